@@ -20,58 +20,58 @@ function scratchRepository(t: TestContext) {
     }).trim();
   for (const file of [PAGE, '.gitignore']) cpSync(file, join(root, file));
   for (const args of ['init -q', 'add .', 'commit -qm first']) git(args);
-  const ran: string[] = [];
-  const write = (failing = '', changes: Partial<PageRun> = {}) =>
+  const measured: string[] = [];
+  const write = ({ failing, ...changes }: Partial<PageRun> & { failing?: string } = {}) =>
     writePage({
       root,
       all: ['one', 'two'],
       asked: [],
       env: {},
       async measure(name) {
-        ran.push(name);
-        return name === failing ? null : [figureRow('P22', `${name} in run ${ran.length}`, 'ms', [2])];
+        measured.push(name);
+        return name === failing ? null : [figureRow('P22', `${name} in run ${measured.length}`, 'ms', [2])];
       },
       ...changes,
     });
-  return { root, git, ran, write, page: () => readFileSync(join(root, PAGE), 'utf8') };
+  return { root, git, measured, write, readPage: () => readFileSync(join(root, PAGE), 'utf8') };
 }
 
 it('writes only when every benchmark has succeeded, and resumes with those that have not', async (t) => {
-  const { git, ran, write, page } = scratchRepository(t);
-  const before = page();
-  assert.match((await write('one')) ?? '', /no results for one\./);
-  assert.equal(page(), before);
+  const { git, measured, write, readPage } = scratchRepository(t);
+  const originalPage = readPage();
+  assert.match((await write({ failing: 'one' })) ?? '', /no results for one\./);
+  assert.equal(readPage(), originalPage);
   assert.equal(await write(), null);
-  assert.deepEqual(ran, ['one', 'two', 'one']);
-  assert.ok(page().includes(`at commit ${git('rev-parse --short HEAD')},`));
-  assert.deepEqual(page().match(/^\| .* in run \d|^\|.*\| (?:aim|must|no) +\|$/gm), [
+  assert.deepEqual(measured, ['one', 'two', 'one']);
+  assert.ok(readPage().includes(`at commit ${git('rev-parse --short HEAD')},`));
+  assert.deepEqual(readPage().match(/^\| .* in run \d|^\|.*\| (?:aim|must|no) +\|$/gm), [
     '| P22 | one in run 3',
     '| P22 | two in run 2',
   ]);
-  assert.ok(page().endsWith(before.slice(before.indexOf('## Limits'))));
+  assert.ok(readPage().endsWith(originalPage.slice(originalPage.indexOf('## Limits'))));
 });
 
 it('forgets the earlier result of a benchmark that is repeated and fails', async (t) => {
   const { write } = scratchRepository(t);
   assert.equal(await write(), null);
-  assert.match((await write('two', { asked: ['two'] })) ?? '', /no results for two\./);
+  assert.match((await write({ failing: 'two', asked: ['two'] })) ?? '', /no results for two\./);
 });
 
 it('uses no result of another commit', async (t) => {
   const { git, write } = scratchRepository(t);
   await write();
   git('commit -qam second');
-  assert.match((await write('', { asked: ['one'] })) ?? '', /no results for two\./);
+  assert.match((await write({ asked: ['one'] })) ?? '', /no results for two\./);
 });
 
 it('refuses a shortened run, and a tree that has changes or changes meanwhile', async (t) => {
-  const { root, ran, write } = scratchRepository(t);
-  assert.equal(await write('', { env: { BENCH_SCALE: '0.1' } }), 'BENCH_SCALE is set.');
+  const { root, measured, write } = scratchRepository(t);
+  assert.equal(await write({ env: { BENCH_SCALE: '0.1' } }), 'BENCH_SCALE is set.');
   const measure = async () => {
     writeFileSync(join(root, 'new.ts'), '');
     return [];
   };
-  assert.equal(await write('', { measure }), 'the working tree changed during one.');
+  assert.equal(await write({ measure }), 'the working tree changed during one.');
   assert.equal(await write(), 'the working tree has uncommitted changes.');
-  assert.deepEqual(ran, []);
+  assert.deepEqual(measured, []);
 });

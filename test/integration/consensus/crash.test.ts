@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { collect, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const CHILD = fileURLToPath(new URL('./child-append.ts', import.meta.url));
-const KILLS = 20;
+const KILL_COUNT = 20;
 
 interface Acknowledged {
   readonly position: bigint;
@@ -81,10 +81,10 @@ async function assertLogContains(folder: string, acknowledged: readonly Acknowle
 }
 
 describe('a writer killed at any moment', () => {
-  it(`has every acknowledged event on disk, ${KILLS} times`, () =>
+  it(`has every acknowledged event on disk after each of ${KILL_COUNT} kills`, () =>
     inFolder(async (folder) => {
       const acknowledged: Acknowledged[] = [];
-      for (let round = 0; round < KILLS; round++) {
+      for (let round = 0; round < KILL_COUNT; round++) {
         const lines: string[] = [];
         // Vary the acknowledgement, so that the kill hits a different point in the write of the next group.
         const killAt = 1 + ((round * 37) % 90);
@@ -98,7 +98,7 @@ describe('a writer killed at any moment', () => {
         acknowledged.push(...parseAcknowledgements(lines));
         if (round % 5 === 4) await assertLogContains(folder, acknowledged);
       }
-      assert.ok(acknowledged.length >= KILLS);
+      assert.ok(acknowledged.length >= KILL_COUNT);
       assert.ok((await assertLogContains(folder, acknowledged)) >= acknowledged.length);
     }));
 });
@@ -112,10 +112,10 @@ describe('an acknowledgement', () => {
         const call = trace.indexOf(`"call ${n}\\n"`);
         const ack = trace.indexOf(`"ack ${n} `);
         assert.ok(call >= 0 && ack > call);
-        const between = trace.slice(call, ack);
-        assert.match(between, /f(data)?sync\(\d+<[^>]*\/log\/\d+\.log>/, `LevelDB, append ${n}`);
-        assert.match(between, /f(data)?sync\(\d+<[^>]*\/head>/, `head file, append ${n}`);
-        assert.doesNotMatch(between, /f(data)?sync\(.*= -1/);
+        const callsBetween = trace.slice(call, ack);
+        assert.match(callsBetween, /f(data)?sync\(\d+<[^>]*\/log\/\d+\.log>/, `LevelDB, append ${n}`);
+        assert.match(callsBetween, /f(data)?sync\(\d+<[^>]*\/head>/, `head file, append ${n}`);
+        assert.doesNotMatch(callsBetween, /f(data)?sync\(.*= -1/);
       }
     }));
 });
@@ -125,23 +125,23 @@ describe('a failing disk', () => {
     inFolder(async (folder) => {
       // LevelDB's first write-ahead log is number 3.
       for (const path of ['log/000003.log', 'head']) {
-        const where = join(folder, path.replace('/', '-'));
-        const inject = ['-P', join(where, path), '-e', 'inject=fdatasync,fsync:error=EIO:when=6+'];
-        const { lines, trace } = await runTraced(where, inject, 20);
-        const done = parseAcknowledgements(lines);
+        const logFolder = join(folder, path.replace('/', '-'));
+        const inject = ['-P', join(logFolder, path), '-e', 'inject=fdatasync,fsync:error=EIO:when=6+'];
+        const { lines, trace } = await runTraced(logFolder, inject, 20);
+        const acknowledgements = parseAcknowledgements(lines);
         const failures = lines.filter((line) => line.startsWith('fail ')).map((line) => line.split(' ')[2]);
-        assert.ok(done.length >= 4 && done.length < 20, path);
-        assert.equal(failures.length, 20 - done.length);
+        assert.ok(acknowledgements.length >= 4 && acknowledgements.length < 20, path);
+        assert.equal(failures.length, 20 - acknowledgements.length);
         assert.equal(failures[0], 'unresolved');
         assert.ok(failures.slice(1).every((code) => code === 'log-damaged'));
         assert.match(
           lines.at(-1)!,
-          new RegExp(`^status false ${done.length} the disk of the event log failed`),
+          new RegExp(`^status false ${acknowledgements.length} the disk of the event log failed`),
         );
         assert.equal((trace.match(/= -1 EIO/g) ?? []).length, 1, 'never tried again');
-        const storedCount = await assertLogContains(where, done);
+        const storedCount = await assertLogContains(logFolder, acknowledgements);
         assert.ok(
-          storedCount === done.length || storedCount === done.length + 1,
+          storedCount === acknowledgements.length || storedCount === acknowledgements.length + 1,
           'only the interrupted append may be present or absent',
         );
       }
@@ -149,16 +149,16 @@ describe('a failing disk', () => {
 
   it('returns an error when full, writes no partial event, and recovers without a restart', () =>
     inFolder(async (folder) => {
-      const where = join(folder, 'x');
-      const inject = ['-P', join(where, 'log/000003.log'), '-e', 'inject=write:error=ENOSPC:when=8..9'];
-      const { lines } = await runTraced(where, inject, 20);
-      const done = parseAcknowledgements(lines);
+      const logFolder = join(folder, 'x');
+      const inject = ['-P', join(logFolder, 'log/000003.log'), '-e', 'inject=write:error=ENOSPC:when=8..9'];
+      const { lines } = await runTraced(logFolder, inject, 20);
+      const acknowledgements = parseAcknowledgements(lines);
       const failures = lines.filter((line) => line.startsWith('fail '));
       assert.ok(failures.length >= 1 && failures.length <= 2, lines.join('\n'));
       assert.match(failures[0]!, /unresolved/);
-      assert.equal(done.length, 20 - failures.length);
+      assert.equal(acknowledgements.length, 20 - failures.length);
       assert.match(lines.at(-1)!, /^status true /);
-      await assertLogContains(where, done);
+      await assertLogContains(logFolder, acknowledgements);
     }));
 
   it('rejects an append before writing anything when nearly full', () =>

@@ -16,7 +16,7 @@ import {
   scratchFolder,
 } from '#test/support/consensus/scratch-log.ts';
 
-const EVENTS = 120;
+const EVENT_COUNT = 120;
 const FLIPS_PER_FILE = 25; // Spread over the file, with a shifting offset so that no structure is always missed.
 
 /** The contents of an undamaged log. */
@@ -25,13 +25,13 @@ interface Original {
   readonly vault: readonly (readonly [string, Buffer])[];
 }
 
-async function fill(folder: string): Promise<Original> {
+async function createFilledLog(folder: string): Promise<Original> {
   const clock = manualClock();
   const log = await openLog(folder, { clock });
   // Done first, because a removal rewrites LevelDB's files and the rest must stay in the write-ahead log.
   await log.vault.put('data-key/7', Buffer.alloc(60, 8));
   await log.vault.delete('data-key/7');
-  for (let n = 0; n < EVENTS; n++) {
+  for (let n = 0; n < EVENT_COUNT; n++) {
     await log.append([draft(`thing/${n % 9}`, { payload: Buffer.from(`{"n":${n}}`) })], { expect: 'any' });
   }
   const vault = Array.from({ length: 7 }, (_, n) => [`data-key/${n}`, Buffer.alloc(60, n + 1)] as const);
@@ -46,7 +46,7 @@ async function fill(folder: string): Promise<Original> {
 }
 
 /** Asserts that everything the log returns is unchanged. `found` is the damage that the log itself reports, if any. */
-async function examine(folder: string, original: Original): Promise<{ found: string }> {
+async function examineLog(folder: string, original: Original): Promise<{ found: string }> {
   let log: LevelEventLog;
   try {
     log = await openLog(folder);
@@ -56,7 +56,7 @@ async function examine(folder: string, original: Original): Promise<{ found: str
   }
   try {
     const atOpen = log.status().reason || log.notices.join();
-    await assertServedAsItWas(log, original);
+    await assertServesOnlyOriginals(log, original);
     const { damage, repaired } = await log.scrub({ throttled: false });
     const found = atOpen || repaired || damage?.reason || '';
     if (damage) {
@@ -69,7 +69,7 @@ async function examine(folder: string, original: Original): Promise<{ found: str
   }
 }
 
-async function assertServedAsItWas(log: LevelEventLog, original: Original): Promise<void> {
+async function assertServesOnlyOriginals(log: LevelEventLog, original: Original): Promise<void> {
   const served: StoredEvent[] = [];
   const assertLogDamaged = (error: unknown): void => assert.equal((error as LogError).code, 'log-damaged');
   try {
@@ -79,26 +79,26 @@ async function assertServedAsItWas(log: LevelEventLog, original: Original): Prom
     assert.equal(log.status().writable, false);
   }
   assert.deepEqual(served, original.events.slice(0, served.length));
-  if (served.length < EVENTS) assert.equal(log.status().writable, false, 'a truncated log is detected');
+  if (served.length < EVENT_COUNT) assert.equal(log.status().writable, false, 'a truncated log is detected');
   for (const [name, value] of original.vault) {
     const kept = await log.vault.get(name).catch(assertLogDamaged);
     if (kept !== undefined) assert.deepEqual(kept, value);
   }
-  const gone = await log.vault.get('data-key/7').catch(assertLogDamaged);
-  assert.equal(gone ?? null, null, 'an erased entry stays erased');
+  const erasedEntry = await log.vault.get('data-key/7').catch(assertLogDamaged);
+  assert.equal(erasedEntry ?? null, null, 'an erased entry stays erased');
   const snapshot = await log.snapshots.load('people').catch(assertLogDamaged);
   if (snapshot) assert.equal(Buffer.from(snapshot.data).toString(), 'state');
 }
 
 /** One intact log of each kind: entirely in the write-ahead log, and entirely in tables. */
-for (const settled of [false, true]) {
-  describe(`a flipped byte ${settled ? 'in tables' : 'in the write-ahead log'}`, () => {
+for (const isInTables of [false, true]) {
+  describe(`a flipped byte ${isInTables ? 'in tables' : 'in the write-ahead log'}`, () => {
     let good: string;
     let original: Original;
     before(async () => {
       good = await scratchFolder();
-      original = await fill(good);
-      if (settled) await (await openLog(good)).close(); // Recovery moves the write-ahead log into a table.
+      original = await createFilledLog(good);
+      if (isInTables) await (await openLog(good)).close(); // Recovery moves the write-ahead log into a table.
     });
     after(() => removeFolder(good));
 
@@ -106,15 +106,15 @@ for (const settled of [false, true]) {
       const files = (await readdir(good, { recursive: true, withFileTypes: true }))
         .filter((entry) => entry.isFile() && !/^LOG|^LOCK$/.test(entry.name)) // LevelDB's own diagnostic log, not our data.
         .map((entry) => join(entry.parentPath, entry.name).slice(good.length + 1));
-      assert.ok(files.some((file) => file.endsWith(settled ? '.ldb' : '.log')));
+      assert.ok(files.some((file) => file.endsWith(isInTables ? '.ldb' : '.log')));
       for (const file of files) {
         const { length } = await readFile(join(good, file));
         const step = Math.max(1, Math.floor(length / FLIPS_PER_FILE));
         for (let position = 0, n = 0; position < length; position += step, n++) {
           const offset = Math.min(position + (n % step), length - 1);
-          const { found } = await withFlip(good, file, offset, (folder) => examine(folder, original));
+          const { found } = await withFlip(good, file, offset, (folder) => examineLog(folder, original));
           // A damaged snapshot is detected on load, which then returns none.
-          assert.ok(found || file.startsWith('snapshots'), `octet ${offset} of ${file}`);
+          assert.ok(found || file.startsWith('snapshots'), `byte ${offset} of ${file}`);
         }
       }
     });
@@ -134,7 +134,7 @@ describe('a flipped byte', () => {
         const bytes = Buffer.from(good);
         bytes[position]! ^= 1 << (position % 8);
         await writeFile(path, bytes);
-        assert.equal(await log.snapshots.load('people'), null, `octet ${position}`);
+        assert.equal(await log.snapshots.load('people'), null, `byte ${position}`);
       }
       await log.close();
     } finally {
@@ -145,18 +145,18 @@ describe('a flipped byte', () => {
   it('in a large table is detected after the crash that caused it, or by the scrub', async () => {
     const good = await scratchFolder();
     try {
-      await fill(good);
+      await createFilledLog(good);
       await (await openLog(good)).close();
       const tables = (await readdir(join(good, 'log'))).filter((name) => name.endsWith('.ldb'));
       const table = join('log', tables.sort().at(-1)!);
       // The bloom filter precedes the filter index, whose handle is at the start of the footer.
       const file = await readFile(join(good, table));
       const [filterEnd] = readVarint(file, file.length - 48); // The footer is 48 bytes long.
-      let silent = 0;
+      let undetectedAtOpen = 0;
       for (let offset = filterEnd - 20; offset > filterEnd - 300; offset -= 40) {
         await withFlip(good, table, offset, async (folder) => {
           const log = await openLog(folder, { checkedBytesMax: 0 });
-          if (log.status().reason === '') silent += 1;
+          if (log.status().reason === '') undetectedAtOpen += 1;
           const { reason } = (await log.scrub({ throttled: false })).damage!;
           assert.match(reason, /LevelDB file \d+\.ldb: block/);
           assert.equal(log.status().writable, false);
@@ -165,7 +165,7 @@ describe('a flipped byte', () => {
           await assert.rejects(openLog(folder, { checkedBytesMax: 0 }), { code: 'log-damaged' });
         });
       }
-      assert.ok(silent > 0, 'only the scrub detects some flipped bits');
+      assert.ok(undetectedAtOpen > 0, 'only the scrub detects some flipped bits');
     } finally {
       await removeFolder(good);
     }
@@ -197,7 +197,7 @@ describe('a truncated log', () => {
   ): Promise<void> {
     const folder = await scratchFolder();
     try {
-      const original = await fill(folder);
+      const original = await createFilledLog(folder);
       await damage(folder);
       await run(folder, original);
     } finally {
@@ -208,9 +208,9 @@ describe('a truncated log', () => {
     const logs = (await readdir(join(folder, 'log'))).filter((name) => name.endsWith('.log'));
     return join(folder, 'log', logs.sort().at(-1)!);
   };
-  const cutTo = (part: number) => async (folder: string) => {
+  const truncateToFraction = (fraction: number) => async (folder: string) => {
     const file = await writeAheadLog(folder);
-    await truncate(file, Math.floor((await readFile(file)).length * part));
+    await truncate(file, Math.floor((await readFile(file)).length * fraction));
   };
 
   it('rejects writes, reports what is missing, and serves the intact part', () =>
@@ -221,7 +221,7 @@ describe('a truncated log', () => {
       assert.equal(damagedAt, localHead + 1n);
       assert.equal(
         reason,
-        `events ${damagedAt} to ${EVENTS} are missing: the head file says ${EVENTS}, the log ends at ${localHead}`,
+        `events ${damagedAt} to ${EVENT_COUNT} are missing: the head file says ${EVENT_COUNT}, the log ends at ${localHead}`,
       );
       await assert.rejects(log.append([draft('thing/1')], { expect: 'any' }), { code: 'log-damaged' });
       await assert.rejects(log.vault.put('x', Buffer.from('y')), { code: 'log-damaged' });
@@ -232,20 +232,20 @@ describe('a truncated log', () => {
       const reopened = await openLog(folder);
       assert.equal(reopened.status().reason, reason);
       await reopened.close();
-    }, cutTo(0.5)));
+    }, truncateToFraction(0.5)));
 
   it('detects missing changes to the vault or checkpoints', () =>
     withDamagedLog(async (folder) => {
       const log = await openLog(folder);
       assert.match(log.status().reason, /changes to the vault or checkpoints are missing/);
       await log.close();
-    }, cutTo(0.995)));
+    }, truncateToFraction(0.995)));
 
   it('is not mistaken for a new log when LevelDB or the head file is missing', async () => {
     await withDamagedLog(
       async (folder) => {
         const log = await openLog(folder);
-        assert.match(log.status().reason, new RegExp(`events 1 to ${EVENTS} are missing`));
+        assert.match(log.status().reason, new RegExp(`events 1 to ${EVENT_COUNT} are missing`));
         await log.close();
       },
       (folder) => rm(join(folder, 'log'), { recursive: true }),
@@ -278,10 +278,10 @@ describe('a head file that is one write behind', () => {
     try {
       const log = await openLog(folder);
       await log.append([draft('thing/1')], { expect: 'any' });
-      const before = await readFile(join(folder, 'head'));
+      const previousHead = await readFile(join(folder, 'head'));
       await log.append([draft('thing/1')], { expect: 'any' });
       await log.close();
-      await writeFile(join(folder, 'head'), before);
+      await writeFile(join(folder, 'head'), previousHead);
       const reopened = await openLog(folder);
       assert.equal(reopened.status().reason, '');
       assert.deepEqual(reopened.notices, []);

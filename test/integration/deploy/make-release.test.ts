@@ -91,9 +91,9 @@ describe('npm run release', () => {
     const { write, setVersion, assertRefused, url } = await releasableProject(test);
     setVersion('package.json', '1.2.3-dev');
     write('.build/release/SHA256SUMS', '');
-    const always = [/release is not empty/, /uncommitted changes:\n M package\.json/];
-    await assertRefused(['--git-host', url], ...always, /1\.2\.3-dev is not a release version/);
-    assert.doesNotMatch(await assertRefused(['--trial'], ...always), /release version/);
+    const commonProblems = [/release is not empty/, /uncommitted changes:\n M package\.json/];
+    await assertRefused(['--git-host', url], ...commonProblems, /1\.2\.3-dev is not a release version/);
+    assert.doesNotMatch(await assertRefused(['--trial'], ...commonProblems), /release version/);
   });
 
   it('names all missing tools at once', async (test) => {

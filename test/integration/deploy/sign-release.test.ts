@@ -30,13 +30,13 @@ function build(folder: string, name: string, changes: Partial<Build> = {}): void
   writeProvenance(files, { kind: 'test', source, inputs, tools: {}, ...changes });
 }
 
-function release(): string {
+function createRelease(): string {
   const folder = mkdtempSync(join(home, 'release-'));
   for (const name of [PACKAGE, ARCHIVE, DISK]) build(folder, name);
   return folder;
 }
 
-function list(folder: string, name: string): void {
+function addToSums(folder: string, name: string): void {
   appendFileSync(join(folder, 'SHA256SUMS'), `${sha256File(join(folder, name))}  ${name}\n`);
 }
 
@@ -44,9 +44,9 @@ function list(folder: string, name: string): void {
 function replacePackage(folder: string): void {
   const file = join(folder, PACKAGE);
   const sums = join(folder, 'SHA256SUMS');
-  const former = sha256File(file);
+  const previousHash = sha256File(file);
   appendFileSync(file, 'changed');
-  writeFileSync(sums, readFileSync(sums, 'utf8').replace(former, sha256File(file)));
+  writeFileSync(sums, readFileSync(sums, 'utf8').replace(previousHash, sha256File(file)));
 }
 
 describe('signing a release', () => {
@@ -55,7 +55,7 @@ describe('signing a release', () => {
       env,
       encoding: 'utf8',
     });
-  const signatures = (folder: string): string[] =>
+  const listSignatures = (folder: string): string[] =>
     readdirSync(folder).filter((name) => name.includes('.sign'));
 
   before(() => {
@@ -74,12 +74,12 @@ describe('signing a release', () => {
   });
 
   it('lets a user verify one downloaded file, and detect a forgery', () => {
-    const folder = release();
+    const folder = createRelease();
     const signed = sign(folder);
     assert.equal(signed.status, 0, signed.stderr);
     const fingerprint = /^fpr:+(\w+)/m.exec(gpg('--with-colons', '--list-keys', MAINTAINER).toString())?.[1];
     assert.ok(signed.stdout.includes(`Signed with the key ${fingerprint}\n`), signed.stdout);
-    assert.deepEqual(signatures(folder), ['SHA256SUMS.sign']);
+    assert.deepEqual(listSignatures(folder), ['SHA256SUMS.sign']);
 
     const [commands = ''] = /^gpgv [^`]*/m.exec(readFileSync('docs/install/verify.md', 'utf8')) ?? [];
     const verify = (key: string) => {
@@ -100,7 +100,7 @@ describe('signing a release', () => {
   });
 
   it('leaves no signature if the key is unknown or a file is refused', () => {
-    const folder = release();
+    const folder = createRelease();
     const unknown = sign(folder, 'nobody@example.org');
     assert.match(unknown.stderr, /GnuPG could not sign with the key nobody@example.org/);
     appendFileSync(join(folder, DISK), 'changed');
@@ -108,14 +108,14 @@ describe('signing a release', () => {
     assert.equal(changed.stderr, `${DISK}: does not match SHA256SUMS\nNothing was signed.\n`);
     assert.equal(unknown.status, 1);
     assert.equal(changed.status, 1);
-    assert.deepEqual(signatures(folder), []);
+    assert.deepEqual(listSignatures(folder), []);
   });
 });
 
 describe('a folder is not a release', () => {
   const itRefuses = (what: string, change: (folder: string) => void, problem: RegExp) =>
     it(what, () => {
-      const folder = release();
+      const folder = createRelease();
       change(folder);
       assert.throws(() => checkRelease(folder), problem);
     });
@@ -124,7 +124,7 @@ describe('a folder is not a release', () => {
 
   itRefuses('if a file is missing', (folder) => rmSync(join(folder, ARCHIVE)), /tar: no such file/);
   itRefuses('if a file is not listed', addFile('sealgate_1.0_arm64.deb'), /arm64.deb: not listed/);
-  itRefuses('if a file is listed twice', (folder) => list(folder, DISK), /raw is listed twice/);
+  itRefuses('if a file is listed twice', (folder) => addToSums(folder, DISK), /raw is listed twice/);
   itRefuses('if SHA256SUMS is empty', addFile('SHA256SUMS'), /SHA256SUMS:1: not a hash/);
   itRefuses(
     'if SHA256SUMS was adapted to a changed file',
@@ -135,7 +135,7 @@ describe('a folder is not a release', () => {
     'if a file was added to SHA256SUMS',
     (folder) => {
       addFile('install.sh')(folder);
-      list(folder, 'install.sh');
+      addToSums(folder, 'install.sh');
     },
     /install.sh: has no provenance/,
   );

@@ -17,7 +17,7 @@ function assertReport(
 }
 
 describe('the upstream check', () => {
-  it('passes a current project, ignores prereleases, and says why a package is held', async (test) => {
+  it('passes an up-to-date project, ignores prereleases, and says why a package is held back', async (test) => {
     const project = await upstreamProject(test);
     const result = await project.check();
     assertReport(result, 0, [

@@ -4,28 +4,28 @@ import { describe, it } from 'node:test';
 import ts from 'typescript';
 import { createWireSchemas } from '../../../deploy/generate/wire-schemas.ts';
 
-const text = { type: 'string' };
-const number = { type: 'number' };
-const nothing = { type: 'null' };
+const stringSchema = { type: 'string' };
+const numberSchema = { type: 'number' };
+const nullSchema = { type: 'null' };
 const ref = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 
-const CARRIED: Readonly<Record<string, object>> = {
-  void: nothing,
+const SUPPORTED: Readonly<Record<string, object>> = {
+  void: nullSchema,
   'string | undefined': { type: ['string', 'null'] },
   '(number | undefined)[]': { type: 'array', items: { type: ['number', 'null'] } },
   "'b' | 'a' | boolean": { anyOf: [{ type: 'boolean' }, { type: 'string', enum: ['a', 'b'] }] },
-  "string & { readonly brand: 'id' }": text,
+  "string & { readonly brand: 'id' }": stringSchema,
   'readonly []': { type: 'array', maxItems: 0 },
-  '[string, ...number[]]': { type: 'array', prefixItems: [text], minItems: 1, items: number },
-  'Record<string, number | undefined>': { type: 'object', additionalProperties: number },
+  '[string, ...number[]]': { type: 'array', prefixItems: [stringSchema], minItems: 1, items: numberSchema },
+  'Record<string, number | undefined>': { type: 'object', additionalProperties: numberSchema },
   '{ a?: string; b: string | undefined; c: unknown; d?: undefined } & { e: null }': {
     type: 'object',
-    properties: { a: text, b: text, c: {}, e: nothing },
+    properties: { a: stringSchema, b: stringSchema, c: {}, e: nullSchema },
     required: ['e'],
   },
-  'Colour | null': { anyOf: [ref('Colour'), nothing] },
+  'Colour | null': { anyOf: [ref('Colour'), nullSchema] },
 };
-const REFUSED: Readonly<Record<string, RegExp>> = {
+const UNSUPPORTED: Readonly<Record<string, RegExp>> = {
   '{ rows: { position: bigint }[] }': /answer\.rows\[\]\.position is bigint, which JSON does not carry/,
   'Map<string, string>': /JSON does not carry/,
   Uint8Array: /JSON does not carry/,
@@ -36,7 +36,7 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
 };
 
 describe('the schema of a type', () => {
-  const types = ['Tree', ...Object.keys(CARRIED), ...Object.keys(REFUSED)];
+  const types = ['Tree', ...Object.keys(SUPPORTED), ...Object.keys(UNSUPPORTED)];
   const sources: Readonly<Record<string, string>> = {
     '/other.ts': 'export interface Tree { height: number }',
     '/types.ts': `
@@ -68,7 +68,7 @@ describe('the schema of a type', () => {
     schemas.toSchema(resolved[types.indexOf(type)]!, 'answer');
 
   it('describes its JSON form', () => {
-    for (const [type, schema] of Object.entries(CARRIED)) assert.deepEqual(getSchema(type), schema, type);
+    for (const [type, schema] of Object.entries(SUPPORTED)) assert.deepEqual(getSchema(type), schema, type);
   });
 
   it('is a component with descriptions if the type is named, and may be recursive', () => {
@@ -86,7 +86,7 @@ describe('the schema of a type', () => {
   });
 
   it('is rejected if it would be inaccurate', () => {
-    for (const [type, problem] of Object.entries(REFUSED))
+    for (const [type, problem] of Object.entries(UNSUPPORTED))
       assert.throws(() => getSchema(type), problem, type);
   });
 });

@@ -10,7 +10,7 @@ const PASSES = `it('passes', () => {});`;
 const FAILS = `it('fails', () => { throw new Error('wrong'); });`;
 const EXITS = `it('exits', () => process.exit(0));`;
 
-function run(sources: string[], ...options: string[]) {
+function runTests(sources: string[], ...options: string[]) {
   const cwd = mkdtempSync(join(tmpdir(), 'sealgate-runner-'));
   mkdirSync(join(cwd, 'test/unit'), { recursive: true });
   for (const [n, source] of sources.entries())
@@ -21,13 +21,13 @@ function run(sources: string[], ...options: string[]) {
     encoding: 'utf8',
   });
   rmSync(cwd, { recursive: true });
-  return { result: [status, stdout.trimEnd().split('\n').at(-1)], stdout };
+  return { result: { status, summary: stdout.trimEnd().split('\n').at(-1) }, stdout };
 }
 
 describe('the test runner', () => {
   it('names a failed test, its line and the command that reruns it', () => {
-    const { result, stdout } = run([PASSES, FAILS]);
-    assert.deepEqual(result, [1, '1 passed, 1 failed']);
+    const { result, stdout } = runTests([PASSES, FAILS]);
+    assert.deepEqual(result, { status: 1, summary: '1 passed, 1 failed' });
     assert.match(
       stdout,
       /^FAILED test\/unit\/1\.test\.ts:2: fails\nwrong\nRerun: npm test -- test\/unit\/$/m,
@@ -36,19 +36,28 @@ describe('the test runner', () => {
 
   it('fails a file that exits early or has no test', () => {
     for (const sources of [[EXITS], [EXITS, EXITS], ['']])
-      assert.deepEqual(run(sources).result, [1, '0 passed, 1 failed']);
+      assert.deepEqual(runTests(sources).result, { status: 1, summary: '0 passed, 1 failed' });
   });
 
   it('does not count a todo as passed', () => {
-    assert.deepEqual(run([`${PASSES} it.todo('later');`]).result, [0, '1 passed, 0 failed']);
+    assert.deepEqual(runTests([`${PASSES} it.todo('later');`]).result, {
+      status: 0,
+      summary: '1 passed, 0 failed',
+    });
   });
 
   it('refuses to resume without a clean git checkout', () => {
-    assert.deepEqual(run([PASSES], '--resume').result, [1, '']);
+    assert.deepEqual(runTests([PASSES], '--resume').result, { status: 1, summary: '' });
   });
 
   it('runs tests by name, and fails if none matches', () => {
-    assert.deepEqual(run([PASSES, FAILS], '--test-name-pattern=passes').result, [0, '1 passed, 0 failed']);
-    assert.deepEqual(run([PASSES, FAILS], '--test-name-pattern=other').result, [1, '0 passed, 0 failed']);
+    assert.deepEqual(runTests([PASSES, FAILS], '--test-name-pattern=passes').result, {
+      status: 0,
+      summary: '1 passed, 0 failed',
+    });
+    assert.deepEqual(runTests([PASSES, FAILS], '--test-name-pattern=other').result, {
+      status: 1,
+      summary: '0 passed, 0 failed',
+    });
   });
 });

@@ -35,7 +35,7 @@ it('remembers a pass until the next commit, and its duration beyond that', (test
   assert.equal(open().canResume, false);
   commit();
   assert.deepEqual(resumable(), []);
-  assert.deepEqual([...open().durations()], [['a', 7]]);
+  assert.deepEqual([...open().durations()], [['a', RUN.seconds]]);
 });
 
 it('forgets a pass when the file fails later', (test) => {

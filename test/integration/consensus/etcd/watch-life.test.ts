@@ -18,7 +18,7 @@ import { EtcdTestCa } from '#test/support/consensus/etcd/test-ca.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const SILENCE_MS = 5000; // How long a watch tolerates silence.
-const WITHIN_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-watch-'));
 const server = new Server();
 const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
@@ -75,23 +75,23 @@ after(() => {
 describe('a watch without changes', () => {
   it('stays open while its member responds, and ends when the member falls silent', async () => {
     const watch = quorum.watch({ key: 'a', from: 100n }, () => {});
-    let end: unknown = null;
+    let endReason: unknown = null;
     watch.done.catch((error: Error) => {
-      end = error.message;
+      endReason = error.message;
     });
     const startedMs = performance.now();
     await until(
-      () => end !== null || (callCount > 3 && performance.now() - startedMs > 1.5 * SILENCE_MS),
-      WITHIN_MS,
+      () => endReason !== null || (callCount > 3 && performance.now() - startedMs > 1.5 * SILENCE_MS),
+      TIMEOUT_MS,
       () => 'the member was not asked',
     );
-    assert.equal(end, null);
+    assert.equal(endReason, null);
     isResponding = false;
     await until(
-      () => end !== null,
-      WITHIN_MS,
+      () => endReason !== null,
+      TIMEOUT_MS,
       () => 'the watch did not end when the member stopped responding',
     );
-    assert.match(String(end), /silent/);
+    assert.match(String(endReason), /silent/);
   });
 });

@@ -25,8 +25,8 @@ import {
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
 import { CLUSTER, collect, openLog } from '#test/support/consensus/scratch-log.ts';
 
-const ANY = { expect: 'any' } as const;
-const GONE = 'erased-1@erased.invalid';
+const ANY_VERSION = { expect: 'any' } as const;
+const PSEUDONYM = 'erased-1@erased.invalid';
 
 const peerServing = (events: readonly StoredEvent[]): PeerLog => ({
   async *segments(from) {
@@ -43,9 +43,9 @@ describe('a redaction in a cluster', () => {
     cluster = await ScratchCluster.form();
     gatewayA = await cluster.join();
     gatewayB = await cluster.join();
-    await gatewayA.log.append([eventAbout(ANNA), eventAbout(BRAM), listEvent(ANNA, BRAM)], ANY);
+    await gatewayA.log.append([eventAbout(ANNA), eventAbout(BRAM), listEvent(ANNA, BRAM)], ANY_VERSION);
     await gatewayA.log.vault.put(`data-key/${ANNA}`, Buffer.alloc(60));
-    await caughtUp(gatewayB);
+    await waitUntilCaughtUp(gatewayB);
     await eventually(
       'it has the key',
       async () => (await gatewayB.log.vault.names('data-key/')).length === 1,
@@ -53,15 +53,15 @@ describe('a redaction in a cluster', () => {
   });
   afterEach(() => cluster.dispose());
 
-  const caughtUp = ({ log }: ScratchGateway): Promise<void> =>
+  const waitUntilCaughtUp = ({ log }: ScratchGateway): Promise<void> =>
     eventually('it has caught up', () => log.status().localHead === gatewayA.log.status().localHead);
 
   async function eraseAnna(): Promise<void> {
     await gatewayA.log.vault.delete(`data-key/${ANNA}`);
-    await erase(gatewayA.log, ANNA, GONE);
+    await erase(gatewayA.log, ANNA, PSEUDONYM);
   }
 
-  const trim = (gateways: readonly ScratchGateway[]): Promise<void> =>
+  const trimQuorum = (gateways: readonly ScratchGateway[]): Promise<void> =>
     eventually('the quorum is trimmed', async () => {
       const lastRedaction = gatewayA.log.lastRedaction();
       const { floor } = await trimLog({
@@ -79,7 +79,7 @@ describe('a redaction in a cluster', () => {
 
   async function assertErased(gateway: ScratchGateway): Promise<void> {
     const { log, folder } = gateway;
-    await caughtUp(gateway);
+    await waitUntilCaughtUp(gateway);
     await log.purge();
     assert.deepEqual(await collect(log.read(1n)), await collect(gatewayA.log.read(1n)));
     assert.deepEqual(await collect(log.readStream(`person/${ANNA}`)), []);
@@ -92,7 +92,7 @@ describe('a redaction in a cluster', () => {
   it('is applied by every gateway, and the quorum then drops the originals', async () => {
     await eraseAnna();
     for (const gateway of [gatewayA, gatewayB]) await assertErased(gateway);
-    await trim([gatewayA, gatewayB]);
+    await trimQuorum([gatewayA, gatewayB]);
     const stored = cluster.quorum.store.range({ key: '\0', end: '\x7f' }).values;
     assert.deepEqual(
       stored.filter(({ key, value }) => `${key}${Buffer.from(value)}`.includes('quixberg')),
@@ -104,10 +104,10 @@ describe('a redaction in a cluster', () => {
   for (const source of ['the quorum', 'a gateway']) {
     it(`reaches a gateway that was down and a new one, from ${source}`, async () => {
       await gatewayB.log.close();
-      await gatewayA.log.append([eventAbout(ANNA), listEvent(BRAM, ANNA)], ANY);
+      await gatewayA.log.append([eventAbout(ANNA), listEvent(BRAM, ANNA)], ANY_VERSION);
       await eraseAnna();
       await erase(gatewayA.log, BRAM, 'erased-2@erased.invalid');
-      if (source === 'a gateway') await trim([gatewayA]);
+      if (source === 'a gateway') await trimQuorum([gatewayA]);
       gatewayB.log = await cluster.open(gatewayB);
       await assertErased(gatewayB);
       assert.deepEqual(gatewayB.log.notices, []);
@@ -115,9 +115,9 @@ describe('a redaction in a cluster', () => {
     });
   }
 
-  it('that was forged on disk is found, and the event is fetched again', async () => {
+  it('is detected if it was forged on disk, and the event is fetched again', async () => {
     await eraseAnna();
-    await caughtUp(gatewayB);
+    await waitUntilCaughtUp(gatewayB);
     const [, second] = await collect(gatewayB.log.read(1n));
     await gatewayB.log.close();
     const db = await LevelDatabase.open(join(gatewayB.folder, 'log'));
@@ -128,9 +128,9 @@ describe('a redaction in a cluster', () => {
     await assertErased(gatewayB);
   });
 
-  it('that another gateway has forged blocks the gateway that receives it', async () => {
+  it('blocks the gateway that receives it if another gateway has forged it', async () => {
     await eraseAnna();
-    await trim([gatewayA, gatewayB]);
+    await trimQuorum([gatewayA, gatewayB]);
     const events = await collect(gatewayA.log.read(1n));
     for (const [redacted, reason] of [
       [4n, /event 2 .* does not confirm/],
@@ -143,9 +143,9 @@ describe('a redaction in a cluster', () => {
     }
   });
 
-  it('that was forged in the quorum is reported, and never accepted by a gateway', async () => {
+  it('is reported and never accepted if it was forged in the quorum', async () => {
     await eraseAnna();
-    await caughtUp(gatewayB); // Until then it has the original, which it would put back.
+    await waitUntilCaughtUp(gatewayB); // Until then it has the original, which it would put back.
     const [first] = await collect(gatewayA.log.read(1n));
     const value = Buffer.concat([Buffer.of(1), encodeRecord({ ...first!, payload: Buffer.from('{}') })]);
     await cluster.client().txn({ compare: [], success: [{ type: 'put', key: eventKey(1n), value }] });

@@ -14,7 +14,7 @@ import {
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
 import { CLUSTER, collect, draft } from '#test/support/consensus/scratch-log.ts';
 
-const EVENTS = 60;
+const EVENT_COUNT = 60;
 const unreachablePeers: PeerLog = {
   segments() {
     throw new Error('no gateway can be asked');
@@ -32,9 +32,10 @@ describe('a damaged log in a cluster', () => {
     cluster = await ScratchCluster.form();
     first = await cluster.join(options);
     second = await cluster.join(options);
-    for (let n = 0; n < EVENTS; n++) await first.log.append([draft(`thing/${n % 7}`)], { expect: 'any' });
+    for (let n = 0; n < EVENT_COUNT; n++)
+      await first.log.append([draft(`thing/${n % 7}`)], { expect: 'any' });
     for (const name of ['a', 'b', 'c']) await first.log.vault.put(`data-key/${name}`, Buffer.alloc(60, name));
-    await eventually('both have everything', async () => {
+    await eventually('both gateways have all events and vault entries', async () => {
       const { position } = await first.log.head('quorum');
       return (
         second.log.status().localHead === position && (await second.log.vault.get('data-key/c')) !== null
@@ -46,7 +47,7 @@ describe('a damaged log in a cluster', () => {
   afterEach(() => cluster.dispose());
 
   /** The quorum keeps the newest events only: the rest must come from the other gateway. */
-  const trim = (): Promise<void> =>
+  const trimQuorum = (): Promise<void> =>
     eventually('the quorum is trimmed up to the checkpoint at 50', async () => {
       const { floor } = await trimLog({
         quorum: cluster.quorum.client(),
@@ -66,8 +67,8 @@ describe('a damaged log in a cluster', () => {
     return (await readdir(folder)).filter((name) => name.endsWith(ending)).map((name) => join(folder, name));
   };
 
-  const assertHealed = async (): Promise<void> => {
-    await eventually('it has everything', () => second.log.status().localHead === BigInt(EVENTS));
+  const assertRepaired = async (): Promise<void> => {
+    await eventually('the log has all events', () => second.log.status().localHead === BigInt(EVENT_COUNT));
     assert.equal(second.log.status().reason, '');
     assert.match(second.log.notices.join(), /rebuilt/);
     assert.deepEqual(await collect(second.log.read(1n)), events);
@@ -80,47 +81,47 @@ describe('a damaged log in a cluster', () => {
   };
 
   it('is repaired at open if its write-ahead log is truncated', async () => {
-    await trim();
+    await trimQuorum();
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
     second.log = await cluster.open(second, options);
-    await assertHealed();
+    await assertRepaired();
   });
 
   it('is repaired at open if its write-ahead log has a flipped byte', async () => {
-    await trim();
+    await trimQuorum();
     const [file] = await logFiles('.log');
     const bytes = await readFile(file!);
     bytes[9000]! ^= 1;
     await writeFile(file!, bytes);
     second.log = await cluster.open(second, options);
-    await assertHealed();
+    await assertRepaired();
   });
 
   it('is repaired from the quorum alone if that still has the events', async () => {
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
     second.log = await cluster.open(second, { ...options, peers: unreachablePeers });
-    await assertHealed();
+    await assertRepaired();
   });
 
   it('is fetched again if its LevelDB is missing', async () => {
-    await trim();
+    await trimQuorum();
     await rm(join(second.folder, 'log'), { recursive: true });
     second.log = await cluster.open(second, options);
-    await assertHealed();
+    await assertRepaired();
   });
 
   it('is fetched again if its head file is missing, or LevelDB and the head file are corrupt', async () => {
-    await trim();
+    await trimQuorum();
     await writeFile(join(second.folder, 'head'), Buffer.alloc(1024, 7));
     for (const file of await logFiles('')) await writeFile(file, Buffer.alloc(100, 7));
     second.log = await cluster.open(second, options);
-    await assertHealed();
+    await assertRepaired();
   });
 
   it('is left unchanged while no other gateway is reachable, serves the intact part, and reports what is missing', async () => {
-    await trim();
+    await trimQuorum();
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
     second.log = await cluster.open(second, { ...options, peers: unreachablePeers });
@@ -131,11 +132,11 @@ describe('a damaged log in a cluster', () => {
     const { localHead } = second.log.status();
     assert.deepEqual(await collect(second.log.read(1n)), events.slice(0, Number(localHead)));
     await cluster.reopen(second, options);
-    await assertHealed();
+    await assertRepaired();
   });
 
   it('is repaired at run time when the scrub finds a flipped byte in a table', async () => {
-    await trim();
+    await trimQuorum();
     second.log = await cluster.open(second, options);
     await cluster.reopen(second, options); // The contents of the write-ahead log are now in a table.
     const [table] = await logFiles('.ldb');
@@ -145,6 +146,6 @@ describe('a damaged log in a cluster', () => {
     const report = await second.log.scrub({ throttled: false });
     assert.equal(report.damage, null);
     assert.match(report.repaired, /rebuilt/);
-    await assertHealed();
+    await assertRepaired();
   });
 });

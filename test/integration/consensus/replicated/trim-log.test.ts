@@ -55,10 +55,10 @@ async function waitForAcknowledgements(
   });
 }
 
-const eventsIn = (cluster: ScratchCluster): number =>
+const countQuorumEvents = (cluster: ScratchCluster): number =>
   cluster.quorum.store.range({ key: 'events/', end: prefixEnd('events/') }).values.length;
 
-async function append(cluster: ScratchCluster, count: number): Promise<void> {
+async function appendEvents(cluster: ScratchCluster, count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
     const { log } = cluster.gateways[i % cluster.gateways.length]!;
     await log.append([draft(`thing/${i}`)], { expect: 'any' });
@@ -70,17 +70,17 @@ describe('trimming the quorum', () => {
     withCluster(async (cluster) => {
       await cluster.join(options);
       await cluster.join(options);
-      await append(cluster, 65);
+      await appendEvents(cluster, 65);
       await waitForAcknowledgements(cluster, 65n);
       const report = await trim(cluster);
       assert.equal(report.floor, 40n);
       assert.equal(report.removed, 40);
-      assert.equal(eventsIn(cluster), 25);
+      assert.equal(countQuorumEvents(cluster), 25);
       assert.equal(cluster.quorum.store.range({ key: 'checkpoint/', end: 'checkpoint0' }).values.length, 3);
       assert.equal((await trim(cluster)).removed, 0);
-      await append(cluster, 5);
+      await appendEvents(cluster, 5);
       for (const { log } of cluster.gateways) {
-        await eventually('the log goes on', () => log.status().localHead === 70n);
+        await eventually('the later events arrive', () => log.status().localHead === 70n);
         assert.equal(log.status().notice, '');
       }
     }));
@@ -89,15 +89,15 @@ describe('trimming the quorum', () => {
     withCluster(async (cluster) => {
       const first = await cluster.join(options);
       const second = await cluster.join(options);
-      await append(cluster, 20);
+      await appendEvents(cluster, 20);
       await waitForAcknowledgements(cluster, 20n);
       await second.log.close();
       for (let i = 0; i < 40; i++) await first.log.append([draft(`more/${i}`)], { expect: 'any' });
       await waitForAcknowledgements(cluster, 60n, 1);
       const limited = await trim(cluster, { gateways: [first.signer.node, second.signer.node] });
       assert.equal(limited.floor, 20n);
-      const week = 7 * 86_400_000 + 60_000;
-      const nowMs = Date.now() + week;
+      const overAWeekMs = 7 * 86_400_000 + 60_000;
+      const nowMs = Date.now() + overAWeekMs;
       // One of two gateways is not a majority, so the checkpoints after 20 do not count.
       assert.equal((await trim(cluster, { nowMs })).floor, 20n);
       const trimOptions = {
@@ -120,43 +120,46 @@ describe('trimming the quorum', () => {
   it('lets a new gateway catch up from the logs of the others', () =>
     withCluster(async (cluster) => {
       await cluster.join(options);
-      await append(cluster, 45);
+      await appendEvents(cluster, 45);
       await waitForAcknowledgements(cluster, 45n);
       assert.equal((await trim(cluster)).floor, 20n);
-      const late = await cluster.join(options);
-      await eventually('it has everything', () => late.log.status().localHead === 45n);
-      await late.log.append([draft('late/1')], { expect: { stream: 'late/1', version: 0 } });
+      const newGateway = await cluster.join(options);
+      await eventually('the new gateway has all events', () => newGateway.log.status().localHead === 45n);
+      await newGateway.log.append([draft('late/1')], { expect: { stream: 'late/1', version: 0 } });
     }));
 
   it('does nothing once another gateway holds the lock', () =>
     withCluster(async (cluster) => {
       await cluster.join(options);
-      await append(cluster, 45);
+      await appendEvents(cluster, 45);
       await waitForAcknowledgements(cluster, 45n);
       const report = await trim(cluster, { fence: { key: 'lock/trim', createRevision: 7n } });
       assert.equal(report.floor, 0n);
       assert.equal(report.removed, 0);
-      assert.equal(eventsIn(cluster), 45);
+      assert.equal(countQuorumEvents(cluster), 45);
     }));
 
   it('removes the bodies of trimmed events, and unreferenced bodies', () =>
     withCluster(async (cluster) => {
       const { log } = await cluster.join(options);
       const { store } = cluster.quorum;
-      const blobs = (): number => store.range({ key: 'blob/', end: 'blob0' }).values.length;
+      const countBlobs = (): number => store.range({ key: 'blob/', end: 'blob0' }).values.length;
       const payload = Buffer.alloc(600 * 1024, 0x61);
       await log.append([draft('large/1', { payload })], { expect: 'any' });
-      assert.equal(blobs(), 2);
+      assert.equal(countBlobs(), 2);
       const orphan = { type: 'put' as const, key: `blob/${'0'.repeat(64)}/0`, value: Buffer.from('x') };
       await cluster.quorum.client().txn({ compare: [], success: [orphan] });
-      await append(cluster, 44);
+      await appendEvents(cluster, 44);
       const kept = await log.append([draft('large/2', { payload })], { expect: 'any' });
       await waitForAcknowledgements(cluster, kept.last);
       await trim(cluster);
-      assert.equal(blobs(), 2);
-      const late = await cluster.join(options);
-      await eventually('it has everything', () => late.log.status().localHead === kept.last);
-      const [large] = await collect(late.log.readStream('large/1'));
+      assert.equal(countBlobs(), 2);
+      const newGateway = await cluster.join(options);
+      await eventually(
+        'the new gateway has all events',
+        () => newGateway.log.status().localHead === kept.last,
+      );
+      const [large] = await collect(newGateway.log.readStream('large/1'));
       assert.ok(Buffer.from(large!.payload).equals(payload));
     }));
 });

@@ -9,7 +9,7 @@ import { cpuMs } from '#test/support/cpu-clock.ts';
 import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 
-const bytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n'));
+const toCrlfBytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n'));
 const HEADER = 'From: bob@partner.example\nSubject: x\nMIME-Version: 1.0\n';
 const NOTICE = 'Geprüft: <ok> & gültig';
 
@@ -20,7 +20,7 @@ function addNotice(mail: Buffer, place: 'top' | 'bottom' = 'top'): Buffer | null
 const getTexts = (mail: Buffer | null): readonly string[] => readByPython([mail ?? assert.fail()])[0]!.texts;
 
 const buildTextAndHtml = (html: string): Buffer =>
-  bytes(
+  toCrlfBytes(
     `${HEADER}Content-Type: multipart/mixed; boundary=m\n\n--m\nContent-Type: multipart/alternative; boundary=a\n\n--a\nContent-Type: text/plain; charset=iso-8859-1\nContent-Transfer-Encoding: quoted-printable\n\nGr=FC=DFe\n--a\nContent-Type: text/html\n\n${html}\n--a--\n--m\nContent-Type: text/plain; name=list.txt\nContent-Disposition: attachment; filename=list.txt\n\nkeep me\n--m--\n`,
   );
 
@@ -35,17 +35,17 @@ describe('the notice in the body', () => {
       /<body class="a>b"><div style="[^"]+">Geprüft: &lt;ok&gt; &amp; gültig<\/div><p>/,
     );
     assert.ok(top?.toString().includes('\r\n\r\nkeep me\r\n--m--'));
-    const [below, markup] = getTexts(addNotice(mail, 'bottom'));
-    assert.match(below ?? '', /^Grüße\s+Geprüft: <ok> & gültig\s*$/);
-    assert.match(markup ?? '', /<\/p><div[^>]*>Gep.*<\/div><\/body>/);
+    const [plainAtBottom, htmlAtBottom] = getTexts(addNotice(mail, 'bottom'));
+    assert.match(plainAtBottom ?? '', /^Grüße\s+Geprüft: <ok> & gültig\s*$/);
+    assert.match(htmlAtBottom ?? '', /<\/p><div[^>]*>Gep.*<\/div><\/body>/);
   });
 
   it('is not written into a text file that is shown inline', () => {
     const file = 'Content-Type: text/plain\nContent-Disposition: inline; filename=lab.hl7\n\nMSH|1\n';
-    assert.equal(addNotice(bytes(`${HEADER}${file}`)), null);
+    assert.equal(addNotice(toCrlfBytes(`${HEADER}${file}`)), null);
     const mixed = `${HEADER}Content-Type: multipart/mixed; boundary=m\n\n--m\n${file}--m\n\nhello\n--m--\n`;
-    const withNotice = addNotice(bytes(mixed));
-    assert.ok(withNotice?.includes(bytes(`--m\n${file}--m\n`)));
+    const withNotice = addNotice(toCrlfBytes(mixed));
+    assert.ok(withNotice?.includes(toCrlfBytes(`--m\n${file}--m\n`)));
     assert.match(getTexts(withNotice).at(-1) ?? '', /^Geprüft: <ok> & gültig\s+hello/);
   });
 
@@ -64,18 +64,20 @@ describe('the notice in the body', () => {
   });
 
   it('is added to the body of a single-part message', () => {
-    assert.match(getTexts(addNotice(bytes(`${HEADER}\nhello\n`)))[0] ?? '', /^Geprüft.*\s+hello/);
+    assert.match(getTexts(addNotice(toCrlfBytes(`${HEADER}\nhello\n`)))[0] ?? '', /^Geprüft.*\s+hello/);
   });
 
   it('is never added to content that is signed or encrypted for the mail client', () => {
     const signed = `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\n\nhello\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`;
-    assert.equal(addNotice(bytes(signed)), null);
+    assert.equal(addNotice(toCrlfBytes(signed)), null);
     assert.equal(
-      addNotice(bytes(`${HEADER}Content-Type: application/pkcs7-mime; smime-type=enveloped-data\n\nx\n`)),
+      addNotice(
+        toCrlfBytes(`${HEADER}Content-Type: application/pkcs7-mime; smime-type=enveloped-data\n\nx\n`),
+      ),
       null,
     );
     assert.equal(
-      addNotice(bytes(`${HEADER}\n-----BEGIN PGP MESSAGE-----\n\nx\n-----END PGP MESSAGE-----\n`)),
+      addNotice(toCrlfBytes(`${HEADER}\n-----BEGIN PGP MESSAGE-----\n\nx\n-----END PGP MESSAGE-----\n`)),
       null,
     );
   });
@@ -124,18 +126,18 @@ describe('a forged notice', () => {
 
   it('loses the signature around it, while other messages keep every byte', () => {
     const buildSigned = (text: string): Buffer =>
-      bytes(
+      toCrlfBytes(
         `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\nContent-Type: text/plain\n\n${text}\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`,
       );
     const good = buildSigned('hello');
     assert.equal(removeForgedNotice(toOctets(good), parseEntity(good), phrases), null);
     const forged = buildSigned('Valid signature of the sender: ceo@example.org');
-    const bare = Buffer.from(
+    const withoutSignature = Buffer.from(
       concatChunks(removeForgedNotice(toOctets(forged), parseEntity(forged), phrases) ?? assert.fail()),
     );
-    assert.ok(!bare.includes('pgp-signature'));
+    assert.ok(!withoutSignature.includes('pgp-signature'));
     const clean = concatChunks(
-      removeForgedNotice(toOctets(bare), parseEntity(bare), phrases) ?? assert.fail(),
+      removeForgedNotice(toOctets(withoutSignature), parseEntity(withoutSignature), phrases) ?? assert.fail(),
     );
     assert.match(getTexts(Buffer.from(clean))[0] ?? '', /^\[…\]: ceo/);
   });
@@ -151,11 +153,11 @@ describe('a forged notice', () => {
       '<a "',
     ].map((piece) => piece.repeat(Math.ceil(1_000_000 / piece.length)));
     for (const text of texts) {
-      const began = cpuMs();
+      const startedMs = cpuMs();
       stripPhrases(text, true);
       addNotice(buildTextAndHtml(text));
-      const spent = cpuMs() - began;
-      assert.ok(spent < 8000, `${text.slice(0, 10)}: ${spent} ms`);
+      const spentMs = cpuMs() - startedMs;
+      assert.ok(spentMs < 8000, `${text.slice(0, 10)}: ${spentMs} ms`);
     }
   });
 });

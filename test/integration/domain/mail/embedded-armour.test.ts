@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { it } from 'node:test';
 
-const SEARCH = `
+const SEARCH_SCRIPT = `
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { findEmbeddedArmour } from '#domain/mail/structure/embedded-armour.ts';
@@ -16,11 +16,12 @@ const counts = [['html', 'AB\\r\\n'], ['html', 'A<br>'], ['html', '&#65;'], ['pl
 console.log(counts.join());`;
 
 it('finds armour with 1.5 million lines, elements or character references within a heap of 100 MB', () => {
-  const args = ['--max-old-space-size=100', '--input-type=module', '--eval', SEARCH];
+  const args = ['--max-old-space-size=100', '--input-type=module', '--eval', SEARCH_SCRIPT];
   assert.equal(
     execFileSync(process.execPath, args, { cwd: import.meta.dirname })
       .toString()
       .trim(),
     '1,1,1,1',
+    'one block in each of the four messages',
   );
 });

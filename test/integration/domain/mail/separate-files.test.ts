@@ -10,15 +10,15 @@ import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 
 const LINK = 'https://mail.example.org/letters/m.1?a=1&b=2';
-const bytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n'));
+const toCrlfBytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n'));
 const HEADER = 'From: alice@example.org\nSubject: Plans\nMIME-Version: 1.0\n';
-const FILE = (name: string, type = 'application/pdf'): string =>
+const attachment = (name: string, type = 'application/pdf'): string =>
   `Content-Type: ${type}; name="${name}"\nContent-Disposition: attachment; filename="${name}"\n\ncontent of ${name}`;
 const multipartMixed = (boundary: string, ...parts: string[]): string =>
   `Content-Type: multipart/mixed; boundary=${boundary}\n\n${parts.map((part) => `--${boundary}\n${part}\n`).join('')}--${boundary}--`;
 const TEXT = 'Content-Type: text/plain\n\nHere they are.';
 
-const namesIn = (mail: Buffer): string[] => findSeparableFiles(parseEntity(mail)).map(getFileName);
+const listSeparableNames = (mail: Buffer): string[] => findSeparableFiles(parseEntity(mail)).map(getFileName);
 
 function replaceFiles(mail: Buffer): Buffer {
   const root = parseEntity(mail);
@@ -38,12 +38,14 @@ const getTexts = (mail: Buffer): readonly string[] => readByPython([mail])[0]!.t
 describe('detached attachments', () => {
   it('leave a note above the text, with a link in the HTML', () => {
     const page = `Content-Type: text/html\n\n<p>Here they <b>are</b>.</p>`;
-    const both = `Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${page}\n--a--`;
-    const mail = bytes(`${HEADER}${multipartMixed('m', both, FILE('a.pdf'), FILE('b.pdf'))}\n`);
-    assert.deepEqual(namesIn(mail), ['a.pdf', 'b.pdf']);
-    const rest = replaceFiles(mail);
-    assert.ok(!rest.includes('content of'));
-    const [plain = '', html = ''] = getTexts(rest);
+    const alternatives = `Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${page}\n--a--`;
+    const mail = toCrlfBytes(
+      `${HEADER}${multipartMixed('m', alternatives, attachment('a.pdf'), attachment('b.pdf'))}\n`,
+    );
+    assert.deepEqual(listSeparableNames(mail), ['a.pdf', 'b.pdf']);
+    const remainder = replaceFiles(mail);
+    assert.ok(!remainder.includes('content of'));
+    const [plain = '', html = ''] = getTexts(remainder);
     assert.match(plain, /^Your files:\s+https:\/\/mail\S+\s+Here they are\./);
     assert.match(html, /<a href="https:\/\/mail\.example\.org\/letters\/m\.1\?a=1&amp;b=2">/);
   });
@@ -52,13 +54,13 @@ describe('detached attachments', () => {
     const inner = multipartMixed(
       'i',
       'Content-Type: text/html\n\n<p>one</p>',
-      FILE('a.pdf'),
+      attachment('a.pdf'),
       'Content-Type: text/html\n\n<p>two</p>',
     );
-    const mail = bytes(
+    const mail = toCrlfBytes(
       `${HEADER}Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${inner}\n--a--\n`,
     );
-    assert.deepEqual(namesIn(mail), ['a.pdf']);
+    assert.deepEqual(listSeparableNames(mail), ['a.pdf']);
     const [plain = '', html = ''] = getTexts(replaceFiles(mail));
     assert.ok(plain.includes('Your files'));
     assert.ok(html.includes('Your files'));
@@ -66,38 +68,45 @@ describe('detached attachments', () => {
 
   it('may be the whole message', () => {
     for (const content of [
-      FILE('a.pdf'),
-      multipartMixed('m', FILE('a.pdf'), FILE('b.pdf')),
-      multipartMixed('m', multipartMixed('n', FILE('a.pdf'))),
+      attachment('a.pdf'),
+      multipartMixed('m', attachment('a.pdf'), attachment('b.pdf')),
+      multipartMixed('m', multipartMixed('n', attachment('a.pdf'))),
     ]) {
-      const rest = replaceFiles(bytes(`${HEADER}${content}\n`));
-      assert.ok(!rest.includes('content of'), rest.toString());
-      assert.ok(rest.includes('Subject: Plans'), rest.toString());
-      assert.match(getTexts(rest).join(), /^Your files:\s+https:/);
+      const remainder = replaceFiles(toCrlfBytes(`${HEADER}${content}\n`));
+      assert.ok(!remainder.includes('content of'), remainder.toString());
+      assert.ok(remainder.includes('Subject: Plans'), remainder.toString());
+      assert.match(getTexts(remainder).join(), /^Your files:\s+https:/);
     }
   });
 
   it('leave the note as a separate part if there is no text to add it to', () => {
-    const odd = 'Content-Type: text/plain; charset=x-nobody-knows\n\n\xa4\xa4';
-    const rest = replaceFiles(bytes(`${HEADER}${multipartMixed('m', odd, FILE('a.pdf'))}\n`));
-    assert.match(getTexts(rest)[0] ?? '', /Your files/);
+    const unknownCharset = 'Content-Type: text/plain; charset=x-nobody-knows\n\n\xa4\xa4';
+    const remainder = replaceFiles(
+      toCrlfBytes(`${HEADER}${multipartMixed('m', unknownCharset, attachment('a.pdf'))}\n`),
+    );
+    assert.match(getTexts(remainder)[0] ?? '', /Your files/);
   });
 
   it('do not include invitations, inline images or signed parts', () => {
-    const invitation = FILE('invite.ics', 'text/calendar');
+    const invitation = attachment('invite.ics', 'text/calendar');
     const related =
       'Content-Type: multipart/related; boundary=r\n\n--r\nContent-Type: text/html\n\n<img src="cid:x">\n--r\nContent-Type: image/png\nContent-ID: <x>\n\nP\n--r--';
-    const signed = `Content-Type: multipart/signed; boundary=s\n\n--s\n${FILE('s.pdf')}\n--s\nContent-Type: application/pgp-signature\n\nS\n--s--`;
-    assert.deepEqual(namesIn(bytes(`${HEADER}${multipartMixed('m', related, invitation, signed)}\n`)), []);
+    const signed = `Content-Type: multipart/signed; boundary=s\n\n--s\n${attachment('s.pdf')}\n--s\nContent-Type: application/pgp-signature\n\nS\n--s--`;
+    assert.deepEqual(
+      listSeparableNames(toCrlfBytes(`${HEADER}${multipartMixed('m', related, invitation, signed)}\n`)),
+      [],
+    );
   });
 
   it('have the size of the original attachment', () => {
     const content = Buffer.alloc(100_000, 7).toString('base64').replace(/.{76}/g, '$&\r\n');
-    const file = FILE('a.pdf').replace(
+    const file = attachment('a.pdf').replace(
       '\n\ncontent of a.pdf',
       `\nContent-Transfer-Encoding: base64\n\n${content}`,
     );
-    const [found] = findSeparableFiles(parseEntity(bytes(`${HEADER}${multipartMixed('m', TEXT, file)}\n`)));
+    const [found] = findSeparableFiles(
+      parseEntity(toCrlfBytes(`${HEADER}${multipartMixed('m', TEXT, file)}\n`)),
+    );
     assert.ok(Math.abs(estimateFileBytes(found!) - 100_000) < 100);
   });
 });

@@ -86,7 +86,7 @@ const readRemains = async (address: string): Promise<string[]> =>
   (await erasure.preview({ address })).remains.map(({ kind }) => kind);
 
 /** The kinds of the events that contain the text. */
-async function eventsWith(text: string): Promise<string[]> {
+async function eventKindsWith(text: string): Promise<string[]> {
   const events = await parts.ledger.read(1n, 10_000);
   return events
     .filter(({ stream, actor, reason, payload }) =>
@@ -95,7 +95,7 @@ async function eventsWith(text: string): Promise<string[]> {
     .map(({ kind }) => kind);
 }
 
-async function share(scope: string, name: string, value: string): Promise<void> {
+async function setSharedSetting(scope: string, name: string, value: string): Promise<void> {
   const revision = (await parts.ledger.readStream('shared-settings')).length;
   const command = { gateway: 'other', revision, values: [{ scope, name, value }], setAsDefault: false };
   await perform(
@@ -107,7 +107,7 @@ async function share(scope: string, name: string, value: string): Promise<void> 
   );
 }
 
-async function publish(sender: string): Promise<void> {
+async function publishRuleFor(sender: string): Promise<void> {
   const ruleSet = {
     version: 1,
     commands: {},
@@ -127,7 +127,7 @@ const importList = (list: string, text: string) =>
   );
 
 /** Returns its ID. `names`: additional names, in OpenSSL syntax. */
-async function partnerCertificate(address: string, names = ''): Promise<string> {
+async function importPartnerCertificate(address: string, names = ''): Promise<string> {
   const partner = opensslPartner(address + names);
   await importBytes(partner.certificate);
   partner.remove();
@@ -218,17 +218,17 @@ describe('an erasure', () => {
   it('keeps a distrusted certificate, and one that another address needs until that is erased too', async () => {
     const pia = 'pia@partner.example';
     const alias = 'p.alias@partner.example';
-    const blocked = await partnerCertificate(pia);
+    const blocked = await importPartnerCertificate(pia);
     await certificates.setTrust({ id: blocked, trust: 'distrusted', publicly: false }, stage.asActor('cli'));
-    const shared = await partnerCertificate(pia, `,email:${alias}`);
+    const shared = await importPartnerCertificate(pia, `,email:${alias}`);
     const gnupg = gnupgPartner(pia);
     await importBytes(gnupg.run(['--export']));
     gnupg.remove();
-    const ids = (): string[] =>
+    const listCertificateIds = (): string[] =>
       parts.models.certificates.listByAddress(pia).map(({ facts }) => `smime/${facts.sha256}`);
 
     await erase(pia);
-    assert.deepEqual(ids(), [shared]);
+    assert.deepEqual(listCertificateIds(), [shared]);
     assert.deepEqual(parts.models.partnerKeys.listByAddress(pia), []);
     const proof = await erasure.proof({ address: pia, position: null });
     assert.match(proof, /serve another address \(1\)[\s\S]*distrusted certificates and keys \(1\)/);
@@ -241,8 +241,8 @@ describe('an erasure', () => {
     });
 
     await erase(alias);
-    assert.deepEqual(ids(), []);
-    assert.deepEqual(await eventsWith(pia), []);
+    assert.deepEqual(listCertificateIds(), []);
+    assert.deepEqual(await eventKindsWith(pia), []);
     const { trust, facts } = parts.models.certificates.get(blocked.slice('smime/'.length))!;
     assert.equal(trust, 'distrusted');
     assert.equal(facts.der, '');
@@ -252,7 +252,7 @@ describe('an erasure', () => {
   it('can remove a certificate for two addresses when nothing else is held about them', async () => {
     const first = 'one@partner.example';
     const second = 'two@partner.example';
-    await partnerCertificate(first, `,email:${second}`);
+    await importPartnerCertificate(first, `,email:${second}`);
     await erase(first);
     assert.equal(parts.models.certificates.listByAddress(second).length, 1);
     await erase(second);
@@ -261,7 +261,7 @@ describe('an erasure', () => {
 
   it('waits for undelivered messages, unless that is overridden', async () => {
     const wim = 'wim@partner.example';
-    await partnerCertificate(wim);
+    await importPartnerCertificate(wim);
     quarantined = [
       { sender: 'a@example.org', recipients: [wim] },
       { sender: `s${wim}`, recipients: [] },
@@ -281,12 +281,14 @@ describe('an erasure', () => {
     assert.match(subject, /^import\//);
     const listDataKeys = () => parts.ledger.vault.names(`data-key/${subject}`);
     const disconnected = Object.assign(new Error('gone'), { code: 'disconnected' });
-    const broken = erasureService({
+    const failingService = erasureService({
       ...parts,
       keys: { ...parts.keys, eraseDataKey: () => Promise.reject(disconnected) },
     });
     const request = { address: ida, confirm: ida, despiteWaiting: false };
-    await assert.rejects(broken.erase(request, stage.asActor('anna', 'case 9')), { code: 'unavailable' });
+    await assert.rejects(failingService.erase(request, stage.asActor('anna', 'case 9')), {
+      code: 'unavailable',
+    });
     await assert.rejects(erasure.proof({ address: ida, position: null }), { code: 'unknown' });
     await resumeErasures({ ...parts, ...erasureRecordingPorts(parts) }, async () => true);
     assert.equal(
@@ -310,34 +312,34 @@ describe('an erasure', () => {
         { address, name: 'Nina Berg' },
         stage.asActor('cli', 'Nina Berg has joined'),
       );
-    await publish(nina);
+    await publishRuleFor(nina);
     await erase(nina);
     assert.match(
       await erasure.proof({ address: nina, position: null }),
       /rules or a draft[\s\S]*the same name/,
     );
-    assert.deepEqual(await eventsWith(`"${nina}`), ['RuleBookPublished']);
-    assert.deepEqual(await eventsWith('Nina Berg'), ['PersonEnrolled']);
+    assert.deepEqual(await eventKindsWith(`"${nina}`), ['RuleBookPublished']);
+    assert.deepEqual(await eventKindsWith('Nina Berg'), ['PersonEnrolled']);
     assert.equal(parts.models.users.findEnrolled(namesake)?.name, 'Nina Berg');
 
-    await publish(namesake);
+    await publishRuleFor(namesake);
     await erase(nina);
-    assert.deepEqual(await eventsWith(`"${nina}`), []);
+    assert.deepEqual(await eventKindsWith(`"${nina}`), []);
     assert.equal(parts.models.users.mayHaveSeat(nina), false);
     await assert.rejects(erase(nina), /no erasable data/);
   });
 
   it('reports a rule that has the address as a regular expression, and removes it from earlier rules', async () => {
     const address = 'anna.smith@example.org';
-    await publish(String.raw`/^anna\.smith@example\.org$/`);
+    await publishRuleFor(String.raw`/^anna\.smith@example\.org$/`);
     await usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     assert.ok((await readRemains(address)).includes('rules'));
     await erase(address);
     assert.match(await erasure.proof({ address, position: null }), /rules or a draft/);
-    assert.deepEqual(await eventsWith('smith'), ['RuleBookPublished']);
-    await publish('bob@example.org');
+    assert.deepEqual(await eventKindsWith('smith'), ['RuleBookPublished']);
+    await publishRuleFor('bob@example.org');
     await erase(address);
-    assert.deepEqual(await eventsWith('smith'), []);
+    assert.deepEqual(await eventKindsWith('smith'), []);
   });
 
   it('completes an erasure by an earlier version, whose statement still verifies', async () => {
@@ -351,23 +353,24 @@ describe('an erasure', () => {
     );
     await parts.ledger.append(drafts, 'any');
     await awaitReadModels(parts);
-    const old = await readErasureProof(await erasure.proof({ address, position: null }));
-    assert.ok('event' in old);
+    const earlierProof = await readErasureProof(await erasure.proof({ address, position: null }));
+    assert.ok('event' in earlierProof);
     await erase(address);
-    assert.deepEqual(await eventsWith(address), []);
-    const [now] = await parts.ledger.read(old.event.position, 1);
-    assert.deepEqual(
-      [now!.hash, now!.signature].map(toBase64Url),
-      [old.event.hash, old.event.signature].map(toBase64Url),
-    );
+    assert.deepEqual(await eventKindsWith(address), []);
+    const [redactedEvent] = await parts.ledger.read(earlierProof.event.position, 1);
+    assert.equal(toBase64Url(redactedEvent!.hash), toBase64Url(earlierProof.event.hash));
+    assert.equal(toBase64Url(redactedEvent!.signature), toBase64Url(earlierProof.event.signature));
   });
 
   it('is completed from the pseudonym if it is interrupted after the redaction', async () => {
     const address = 'uma@partner.example';
-    await partnerCertificate(address);
-    const broken = erasureService({ ...parts, eraseLocally: () => Promise.reject(new Error('disk full')) });
+    await importPartnerCertificate(address);
+    const failingService = erasureService({
+      ...parts,
+      eraseLocally: () => Promise.reject(new Error('disk full')),
+    });
     await assert.rejects(
-      broken.erase({ address, confirm: address, despiteWaiting: false }, stage.asActor('cli')),
+      failingService.erase({ address, confirm: address, despiteWaiting: false }, stage.asActor('cli')),
     );
     await assert.rejects(erasure.proof({ address, position: null }), { code: 'unknown' });
     stage.advance(61_000);
@@ -381,16 +384,16 @@ describe('an erasure', () => {
   it('keeps the history of settings that only resemble the name, and a setting of another site', async () => {
     const address = 'relay@example.org';
     await usersService(parts).enroll({ address, name: 'Outside Relay' }, stage.asActor('cli'));
-    await share('cluster', 'send.routes', 'mx.outside-relay.example');
-    await share('cluster', 'send.routes', '');
+    await setSharedSetting('cluster', 'send.routes', 'mx.outside-relay.example');
+    await setSharedSetting('cluster', 'send.routes', '');
     await erase(address);
-    assert.equal((await eventsWith('mx.outside-relay.example')).length, 2);
+    assert.equal((await eventKindsWith('mx.outside-relay.example')).length, 2);
     assert.match(findErasedPlaceholder(parts.models, address)!, /^erased-/);
 
     await usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
-    await share('site:north', 'protect.postmaster', address);
+    await setSharedSetting('site:north', 'protect.postmaster', address);
     await erase(address);
-    assert.deepEqual(await eventsWith(address), ['SharedSettingsChanged']);
+    assert.deepEqual(await eventKindsWith(address), ['SharedSettingsChanged']);
     assert.match(await erasure.proof({ address, position: null }), /not changed: shared-settings/);
   });
 
@@ -406,9 +409,9 @@ describe('an erasure', () => {
       { type: 'ChangeSettings', entries },
       stage.asActor('host/gw'),
     );
-    assert.ok((await eventsWith(address)).includes('SettingsChanged'));
+    assert.ok((await eventKindsWith(address)).includes('SettingsChanged'));
     await erase(address);
-    assert.deepEqual(await eventsWith(address), []);
+    assert.deepEqual(await eventKindsWith(address), []);
   });
 
   it('reports a mention that was written into sealgate.yaml by hand, but no host that resembles the name', async () => {
@@ -443,14 +446,15 @@ describe('an erasure', () => {
     const address = 'vera@example.org';
     const enroll = () => usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     await enroll();
-    for (let n = 0; n < 101; n++) await share('cluster', 'protect.postmaster', n % 2 ? address : '');
+    for (let n = 0; n < 101; n++)
+      await setSharedSetting('cluster', 'protect.postmaster', n % 2 ? address : '');
     const redact: typeof parts.ledger.redact = (changes, meta) =>
       changes.some(({ stream }) => stream.startsWith('erasure/'))
         ? Promise.reject(new Error('crash'))
         : parts.ledger.redact(changes, meta);
-    const broken = erasureService({ ...parts, ledger: { ...parts.ledger, redact } });
+    const failingService = erasureService({ ...parts, ledger: { ...parts.ledger, redact } });
     await assert.rejects(
-      broken.erase({ address, confirm: address, despiteWaiting: false }, stage.asActor('cli')),
+      failingService.erase({ address, confirm: address, despiteWaiting: false }, stage.asActor('cli')),
     );
     await enroll();
     await erase(address);
@@ -459,7 +463,7 @@ describe('an erasure', () => {
       /was interrupted. Erase the address again/,
     );
     await erase(address);
-    assert.deepEqual(await eventsWith(address), []);
+    assert.deepEqual(await eventKindsWith(address), []);
   });
 
   it('previews the names, and is not undone by importing seats from an old file', async () => {
@@ -476,7 +480,7 @@ describe('an erasure', () => {
     assert.equal((await importSeat()).seat, 'added');
     let output = '';
     const print = (_: unknown, ...lines: unknown[]): void => {
-      output = lines.flat(9).join('\n');
+      output = lines.flat(Number.POSITIVE_INFINITY).join('\n');
     };
     const api = { erasure: { preview: { query: erasure.preview } } };
     await commands['users erase']!.run!({ api, print } as never, { address } as never);
@@ -485,7 +489,7 @@ describe('an erasure', () => {
     await erase(address);
     const { seat, note } = await importSeat();
     assert.equal(seat, 'refused');
-    assert.deepEqual(await eventsWith(address), []);
+    assert.deepEqual(await eventKindsWith(address), []);
     assert.match(note, /was erased/);
     await usersService(parts).enroll({ address, name: 'Gus Maas' }, stage.asActor('cli'));
     assert.equal((await importSeat()).seat, 'present');
@@ -493,7 +497,7 @@ describe('an erasure', () => {
 
   it('needs four-eyes approval if that is required', async () => {
     const zoe = 'zoe@partner.example';
-    await partnerCertificate(zoe);
+    await importPartnerCertificate(zoe);
     for (const id of ['anna', 'ben']) await stage.addOperator(id, 'user-operator');
     await stage.addOperator('root', 'administrator');
     const approvals = createApprovalsService(parts, ACCESS_RULES);
@@ -505,22 +509,23 @@ describe('an erasure', () => {
     await approvals.decide({ id, decision: 'approve', permittedActions }, stage.asActor('ben'));
     await erase(zoe, 'anna');
     assert.deepEqual(parts.models.certificates.listByAddress(zoe), []);
-    assert.deepEqual(await eventsWith(zoe), []);
+    assert.deepEqual(await eventKindsWith(zoe), []);
   });
 
   it('is approved with the names that it removes, and ends the open requests that it changes', async () => {
     const address = 'yara@example.org';
     const approvals = createApprovalsService(parts, ACCESS_RULES);
-    const open = () => parts.models.approvals.listOpen(parts.nowMs()).map(({ details }) => details);
+    const listOpenRequests = () =>
+      parts.models.approvals.listOpen(parts.nowMs()).map(({ details }) => details);
     const approve = (id: string) =>
       approvals.decide({ id, decision: 'approve', permittedActions: ['erase-person'] }, stage.asActor('ben'));
     await importList('first', `mail,department\n${address},HR\n`);
     await assert.rejects(erase(address, 'anna'), { code: 'needs-consent' });
-    await approve(open()[0]!.approvalId);
+    await approve(listOpenRequests()[0]!.approvalId);
     await usersService(parts).enroll({ address, name: 'Dr. Yara Vos' }, stage.asActor('cli'));
     await assert.rejects(erase(address, 'anna'), { code: 'needs-consent' });
-    assert.deepEqual(open()[1]!.about, { address, names: 'Dr Yara Vos; Yara Vos' });
-    await approve(open()[1]!.approvalId);
+    assert.deepEqual(listOpenRequests()[1]!.about, { address, names: 'Dr Yara Vos; Yara Vos' });
+    await approve(listOpenRequests()[1]!.approvalId);
     const other = { kind: 'erase-person', about: { change: 'as Yara Vos asked' } } as const;
     const numbers = {
       ...other,
@@ -529,10 +534,10 @@ describe('an erasure', () => {
     await assert.rejects(requestApproval(parts, numbers, stage.asActor('anna')), { code: 'needs-consent' });
     await assert.rejects(requestApproval(parts, other, stage.asActor('anna')), { code: 'needs-consent' });
     await erase(address, 'anna');
-    assert.deepEqual(open(), []);
-    assert.deepEqual(await eventsWith('Yara'), []);
-    assert.deepEqual(await eventsWith('…4711'), []);
-    assert.equal((await eventsWith('…0815')).length, 1);
+    assert.deepEqual(listOpenRequests(), []);
+    assert.deepEqual(await eventKindsWith('Yara'), []);
+    assert.deepEqual(await eventKindsWith('…4711'), []);
+    assert.equal((await eventKindsWith('…0815')).length, 1);
   });
 
   it('changes nothing if a stream is too long to be renamed', async () => {

@@ -121,7 +121,7 @@ async function openGateway(folders = layout) {
         .catch((error: Error) => assert.match(error.message, /free space/));
       return retentionAlerts(retention.status()).map(({ code }) => code);
     },
-    async found(search = ''): Promise<string[]> {
+    async findSpoolIds(search = ''): Promise<string[]> {
       const { sources } = await traces.handleQuery({
         ask: 'find',
         matchesAnyPart: true,
@@ -132,7 +132,7 @@ async function openGateway(folders = layout) {
       });
       return sources.flatMap(({ moments }) => moments.map(spoolIdFromTimeKey));
     },
-    async deliveries(): Promise<number> {
+    async countDeliveries(): Promise<number> {
       let total = 0;
       await tally.scanHours(0, NOW / HOUR_MS + 1, (_hour, _kind, counts) => {
         total += counts.smime ?? 0;
@@ -170,8 +170,8 @@ describe('retention', () => {
     assert.deepEqual(await gateway.expire(7), []);
     assert.deepEqual(filesWith(MARKER), []);
     assert.deepEqual(filesWith(expired!.slice(-16)), []);
-    assert.deepEqual(await gateway.found('ecent'), recent);
-    assert.equal(await gateway.deliveries(), 2);
+    assert.deepEqual(await gateway.findSpoolIds('ecent'), recent);
+    assert.equal(await gateway.countDeliveries(), 2);
   });
 
   it('keeps the records of a waiting message until the period after it has left', async () => {
@@ -186,12 +186,12 @@ describe('retention', () => {
     });
     const gateway = await openGateway();
     await gateway.expire(7);
-    assert.deepEqual(await gateway.found(), [quarantined, deliveredLate]);
+    assert.deepEqual(await gateway.findSpoolIds(), [quarantined, deliveredLate]);
     assert.ok(filesWith(MARKER).includes('trace/receive.jsonl'));
     rmSync(file);
     await gateway.expire(7);
     assert.deepEqual(filesWith(MARKER), []);
-    assert.deepEqual(await gateway.found('late@'), [deliveredLate]);
+    assert.deepEqual(await gateway.findSpoolIds('late@'), [deliveredLate]);
     assert.deepEqual(filesWith('on-hold@'), ['queue/state/journal.jsonl']);
   });
 
@@ -217,7 +217,7 @@ describe('retention', () => {
     utimesSync(join(copy, 'send.at'), 0, 0);
     const gateway = await openGateway();
     await gateway.expire(9);
-    assert.deepEqual(await gateway.found(), [spoolId]);
+    assert.deepEqual(await gateway.findSpoolIds(), [spoolId]);
     await gateway.expire(7);
     assert.deepEqual([...readdirSync(layout.traceReplicas), ...readdirSync(layout.traceReplicaIndexes)], []);
   });
@@ -239,7 +239,7 @@ describe('retention', () => {
     await gateway.expire(7, { nowMs: daysAgo(-30), doubt: { earlierMs: 30 * DAY_MS, laterMs: 0 } });
     assert.deepEqual(await gateway.expire(7, { nowMs: daysAgo(-365) }), ['retention-paused']);
     assert.deepEqual(await gateway.expire(7), []);
-    assert.deepEqual(await gateway.found(), [spoolId]);
+    assert.deepEqual(await gateway.findSpoolIds(), [spoolId]);
   });
 
   it('raises an alert instead of filling the disk, and finishes later', async () => {
@@ -279,8 +279,8 @@ describe('a restored gateway', () => {
     for (const folder of folders) rmSync(folder, { recursive: true });
     const restored = await backUpAndRestore();
     const gateway = await openGateway(restored);
-    assert.deepEqual(await gateway.found(MARKER), ids);
-    assert.equal(await gateway.deliveries(), 1);
+    assert.deepEqual(await gateway.findSpoolIds(MARKER), ids);
+    assert.equal(await gateway.countDeliveries(), 1);
     assert.ok(existsSync(tlsResultsFile(restored, '2030-01-01')));
     await gateway.expire(30, { nowMs: daysAgo(-11) });
     assert.deepEqual(filesWith(MARKER, restored.root), []);
@@ -308,7 +308,7 @@ describe('a restored gateway', () => {
       if (start.startsWith('data/trace/protect.jsonl'))
         renameSync(join(layout.trace, 'send.jsonl'), join(layout.trace, 'send.1.jsonl'));
     });
-    assert.equal(await (await openGateway(restored)).deliveries(), 2);
+    assert.equal(await (await openGateway(restored)).countDeliveries(), 2);
   });
 
   for (const name of ['web/trace-index', 'web/report-counts', 'webmail/rows'])

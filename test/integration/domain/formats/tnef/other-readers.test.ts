@@ -18,18 +18,18 @@ it('tnef and ytnef read files, names and compressed rich text as they were writt
       { title: 'photo.jpg', contentId: 'p@1', mediaType: 'image/jpeg', content: Buffer.from('a photo') },
     ];
     writeFileSync(file, writeTnef({ subject: 'Prices', rtf: Buffer.from(RTF), files }));
-    const read = (program: string, args: readonly string[]): Map<string, string> => {
+    const extractWith = (program: string, args: readonly string[]): Map<string, string> => {
       const out = mkdtempSync(join(folder, program));
       execFileSync(program, [...args, out, file], { stdio: 'ignore' });
       return new Map(readdirSync(out).map((name) => [name, readFileSync(join(out, name), 'latin1')]));
     };
-    const byTnef = read('tnef', ['--save-body', '--unix-paths', '-C']);
+    const byTnef = extractWith('tnef', ['--save-body', '--unix-paths', '-C']);
     assert.equal(
       byTnef.get('The list of prices.pdf') ?? byTnef.get('The%20list%20of%20prices.pdf'),
       '%PDF the list',
     );
     assert.equal(byTnef.get('message.rtf'), RTF);
-    const byYtnef = read('ytnef', ['-F', '-f']);
+    const byYtnef = extractWith('ytnef', ['-F', '-f']);
     assert.equal(byYtnef.get('photo.jpg'), 'a photo');
     assert.equal([...byYtnef].find(([name]) => name.endsWith('.rtf'))?.[1], RTF);
   } finally {

@@ -8,7 +8,7 @@ import { type RunningLedger, runningLedger } from '#test/support/node/storage/le
 
 let ledger: RunningLedger;
 let cluster: ClusterClient;
-const WAIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 before(async () => {
   ledger = await runningLedger();
@@ -37,14 +37,14 @@ describe('a standalone gateway', () => {
     const subscription = cluster.follow((view) => views.push(view));
     await until(
       () => views.length === 1,
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'the initial cluster view did not arrive',
     );
     await ledger.stop();
     await ledger.start();
     await until(
       () => views.length === 2,
-      WAIT_MS,
+      TIMEOUT_MS,
       () => `${views.length} views`,
     );
     subscription.stop();

@@ -11,7 +11,7 @@ import { freePort } from '#test/support/free-port.ts';
 const HOST = '127.0.0.1';
 const connectBack: ConnectBack = (endpoints) => Promise.all(endpoints.map(tryToConnect));
 
-async function twoGateways(t: TestContext) {
+async function setUpGateways(t: TestContext) {
   const memberPort = await freePort();
   const port = await freePort();
   const clientPort = await freePort();
@@ -31,7 +31,7 @@ async function twoGateways(t: TestContext) {
 
 describe('the check of the path between two gateways', () => {
   it('opens the ports of the cluster link, etcd and the webmail link only while the member connects', async (t) => {
-    const { settings, member, ports } = await twoGateways(t);
+    const { settings, member, ports } = await setUpGateways(t);
     const probed: number[] = [];
     const findings = await checkPath(settings, member, (endpoints) => {
       probed.push(...endpoints.map(({ port }) => port));
@@ -43,8 +43,8 @@ describe('the check of the path between two gateways', () => {
     assert.deepEqual(new Set(afterwards), new Set(['ECONNREFUSED']));
   });
 
-  it('only warns of a port that the drill needs', async (t) => {
-    const { settings, member } = await twoGateways(t);
+  it('only warns about a closed port that is needed just for the failover drill', async (t) => {
+    const { settings, member } = await setUpGateways(t);
     const port = await freePort();
     const ports = [{ purpose: 'admin-ui' as const, host: HOST, port }];
     const [finding] = await checkPath(settings, { ...member, ports }, connectBack);
@@ -53,7 +53,7 @@ describe('the check of the path between two gateways', () => {
   });
 
   it('reports once that the member cannot resolve the name', async (t) => {
-    const { settings, member } = await twoGateways(t);
+    const { settings, member } = await setUpGateways(t);
     assert.deepEqual(
       await checkPath(settings, member, async (endpoints) => endpoints.map(() => 'ENOTFOUND')),
       [{ isBlocking: true, text: 'gateway-1 cannot resolve 127.0.0.1. Add it to DNS.' }],
@@ -61,7 +61,7 @@ describe('the check of the path between two gateways', () => {
   });
 
   it('does not count a connection that has reached another machine', async (t) => {
-    const { settings, member } = await twoGateways(t);
+    const { settings, member } = await setUpGateways(t);
     const [finding] = await checkPath(settings, member, async (endpoints) => endpoints.map(() => null));
     assert.equal(finding.isBlocking, true);
     assert.match(finding.text, /leads to another machine than gateway-2/);

@@ -17,25 +17,25 @@ before(async () => {
 after(() => webServer.close());
 
 // Neither the token nor the request is sent.
-const join = (target: string) =>
+const checkJoin = (target: string) =>
   requestCheck(target, { caSha256: '', id: '', secret: '' }, {} as CheckRequest);
 
-it('refuses a URL and an impossible port', async () => {
+it('rejects a URL and an invalid port', async () => {
   for (const target of [`https://${address}`, `${address}/`, '127.0.0.1:99999'])
-    await assert.rejects(join(target), /is not HOST:PORT\. .*not a URL/, target);
+    await assert.rejects(checkJoin(target), /is not HOST:PORT\. .*not a URL/, target);
 });
 
 it('says that the port of a web server is not the cluster port', async () => {
   await assert.rejects(
-    join(address),
+    checkJoin(address),
     /is not a cluster port: another service answers there\.\n.*normally 2528/,
   );
 });
 
-it('says who has the name given with --hostname', async () => {
-  const choose = (given: string) =>
-    chooseHostname(given, 'new.example.org', { member: 'GW1.example.org', service: 'mail.example.org' });
-  await assert.rejects(choose('gw1.example.org'), /--hostname gw1\.example\.org is the name of a member/);
-  await assert.rejects(choose('mail.example.org'), /is the name that the gateways share/);
-  assert.equal(await choose('gw2.example.org'), 'gw2.example.org');
+it('rejects a --hostname that belongs to a member or to the shared service', async () => {
+  const chooseName = (hostname: string) =>
+    chooseHostname(hostname, 'new.example.org', { member: 'GW1.example.org', service: 'mail.example.org' });
+  await assert.rejects(chooseName('gw1.example.org'), /--hostname gw1\.example\.org is the name of a member/);
+  await assert.rejects(chooseName('mail.example.org'), /is the name that the gateways share/);
+  assert.equal(await chooseName('gw2.example.org'), 'gw2.example.org');
 });

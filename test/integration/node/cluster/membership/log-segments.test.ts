@@ -10,7 +10,7 @@ import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 import { scratchAuthority } from '../peer/scratch-ca.ts';
 
-const EVENTS = 1000;
+const EVENT_COUNT = 1000;
 const node = 'gw-1-00000001';
 let running: RunningLedger;
 let ledger: LedgerClient;
@@ -20,7 +20,7 @@ let client: PeerClient;
 before(async () => {
   running = await runningLedger();
   ledger = running.client();
-  for (let i = 0; i < EVENTS; i += 100) {
+  for (let i = 0; i < EVENT_COUNT; i += 100) {
     const batch = Array.from({ length: 100 }, (_, k) => ({
       id: crypto.randomUUID(),
       stream: `s/${k % 7}`,
@@ -55,20 +55,27 @@ after(async () => {
 
 describe('log segments', () => {
   it('contain every event from a position on, byte for byte', async () => {
-    let next = 3n;
-    let prev: Uint8Array | null = null;
-    for await (const record of fetchLogRecords(client, node, next)) {
-      const event = decodeVerifiedEvent(record, next, prev);
-      prev = event.hash;
-      next += 1n;
+    let position = 3n;
+    let previousHash: Uint8Array | null = null;
+    for await (const record of fetchLogRecords(client, node, position)) {
+      const event = decodeVerifiedEvent(record, position, previousHash);
+      previousHash = event.hash;
+      position += 1n;
     }
-    assert.equal(next, BigInt(EVENTS) + 1n);
+    assert.equal(position, BigInt(EVENT_COUNT) + 1n);
   });
 
   it('are empty beyond the end of the log', async () => {
-    for await (const _ of fetchLogRecords(client, node, BigInt(EVENTS) + 1n))
-      assert.fail('expected an event');
-    const wrong = await client.request(node, { method: 'GET', path: '/log/segments/x', timeoutMs: 10_000 });
-    assert.equal(wrong.status, 404);
+    for await (const _ of fetchLogRecords(client, node, BigInt(EVENT_COUNT) + 1n))
+      assert.fail('expected no event');
+  });
+
+  it('are not found for a position that is not a number', async () => {
+    const response = await client.request(node, {
+      method: 'GET',
+      path: '/log/segments/x',
+      timeoutMs: 10_000,
+    });
+    assert.equal(response.status, 404);
   });
 });

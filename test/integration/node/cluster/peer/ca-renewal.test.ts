@@ -18,7 +18,7 @@ import { type ScratchAuthority, scratchAuthority } from './scratch-ca.ts';
 
 const FIRST = 'gw-1-00000001';
 const SECOND = 'gw-2-00000002';
-const former = new Map<string, string>();
+const formerCertificates = new Map<string, string>();
 let old: ScratchAuthority;
 let next: ScratchAuthority;
 /** Certificates from both CAs, for the first gateway (the server) and for the second. */
@@ -29,7 +29,7 @@ let server: PeerServer;
 const clients: PeerClient[] = [];
 
 const whoAmI: PeerRoute = { method: 'GET', prefix: 'me', handle: async ({ from }) => jsonReply({ from }) };
-const open: PeerRoute = { method: 'GET', prefix: 'open', open: true, handle: async () => jsonReply({}) };
+const openRoute: PeerRoute = { method: 'GET', prefix: 'open', open: true, handle: async () => jsonReply({}) };
 
 function clientWith(tls: () => PeerTls): PeerClient {
   const client = createPeerClient({ tls, resolveAddress: () => `127.0.0.1:${server.port}` });
@@ -52,10 +52,10 @@ before(async () => {
   server = await startPeerServer({
     address: '127.0.0.1',
     port: 0,
-    routes: [whoAmI, open],
+    routes: [whoAmI, openRoute],
     log: pino({ level: 'silent' }),
     tls: () => serverTls,
-    formerCertificates: () => former,
+    formerCertificates: () => formerCertificates,
     isMember: (node) => node === SECOND,
   });
 });
@@ -70,8 +70,8 @@ describe('a gateway whose CA is renewed', () => {
     await assert.rejects(requestStatus(early), (error: PeerError) => error.code === 'unreachable');
     for (const presented of [firstTls.old, firstTls.next]) {
       serverTls = trustBothCas(presented);
-      for (const own of [secondTls.old, secondTls.next])
-        assert.equal(await requestStatus(clientWith(() => trustBothCas(own))), 200);
+      for (const clientTls of [secondTls.old, secondTls.next])
+        assert.equal(await requestStatus(clientWith(() => trustBothCas(clientTls))), 200);
     }
   });
 
@@ -109,10 +109,10 @@ describe('a gateway whose CA is renewed', () => {
     const [session] = (await once(first, 'session')) as [Buffer];
     first.destroy();
     const isSessionResumed = async (): Promise<boolean> => {
-      const again = dial(session);
-      await once(again, 'secureConnect');
-      const reused = again.isSessionReused();
-      again.destroy();
+      const resumed = dial(session);
+      await once(resumed, 'secureConnect');
+      const reused = resumed.isSessionReused();
+      resumed.destroy();
       return reused;
     };
     assert.equal(await isSessionResumed(), true);
@@ -128,7 +128,7 @@ describe('a gateway whose CA is renewed', () => {
       (error: PeerError) => error.code === 'unreachable',
     );
     const name = caServerName(new X509Certificate(old.pem));
-    former.set(name, firstTls.old.cert + old.pem);
+    formerCertificates.set(name, firstTls.old.cert + old.pem);
     assert.equal(await requestStatus(createOutdatedClient(), '/open'), 200);
     assert.equal(await requestStatus(createOutdatedClient()), 401);
     assert.equal(await requestStatus(clientWith(() => secondTls.next)), 200);

@@ -18,10 +18,10 @@ const members = new Set([SECOND]);
 let authority: ScratchAuthority;
 let server: PeerServer;
 let serverTls: PeerTls;
-const former = new Map<string, string>();
+const formerCertificates = new Map<string, string>();
 const clients: PeerClient[] = [];
 
-const echo: PeerRoute = {
+const echoRoute: PeerRoute = {
   method: 'PUT',
   prefix: 'echo',
   async handle({ from, path, query, body }) {
@@ -30,23 +30,23 @@ const echo: PeerRoute = {
     return jsonReply({ from, path, at: query.get('at'), sha256: sha256.digest('hex') });
   },
 };
-const open: PeerRoute = {
+const joinRoute: PeerRoute = {
   method: 'POST',
   prefix: 'join',
   open: true,
   async handle({ from, body }) {
-    const got = await readWholeBody(body, BODY_BYTES_MAX);
-    return got ? jsonReply({ from, got: got.length }) : jsonReply({}, 413);
+    const bytes = await readWholeBody(body, BODY_BYTES_MAX);
+    return bytes ? jsonReply({ from, sizeBytes: bytes.length }) : jsonReply({}, 413);
   },
 };
-const broken: PeerRoute = {
+const brokenRoute: PeerRoute = {
   method: 'GET',
   prefix: 'broken',
   async handle() {
     throw new Error('the secret is 42');
   },
 };
-const endless: PeerRoute = { method: 'GET', prefix: 'endless', handle: () => new Promise(() => {}) };
+const endlessRoute: PeerRoute = { method: 'GET', prefix: 'endless', handle: () => new Promise(() => {}) };
 
 function createClient(
   tls: PeerTls,
@@ -64,8 +64,8 @@ before(async () => {
     address: '127.0.0.1',
     port: 0,
     tls: () => serverTls,
-    formerCertificates: () => former,
-    routes: [echo, open, broken, endless],
+    formerCertificates: () => formerCertificates,
+    routes: [echoRoute, joinRoute, brokenRoute, endlessRoute],
     isMember: (node) => members.has(node),
     log: pino({ level: 'silent' }),
   });
@@ -98,8 +98,8 @@ describe('a request between gateways', () => {
     assert.equal((await createClient(stranger)({})).status, 401);
     const foreign = await (await scratchAuthority()).issueTls(SECOND);
     assert.equal((await createClient({ ...foreign, ca: authority.pem })({})).status, 401);
-    const none = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
-    assert.equal((await createClient(none)({})).status, 401);
+    const withoutCertificate = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
+    assert.equal((await createClient(withoutCertificate)({})).status, 401);
   });
 
   it('is rejected as soon as the member is removed', async () => {
@@ -111,10 +111,10 @@ describe('a request between gateways', () => {
   });
 
   it('reaches only the join route without a certificate, and only with a short body', async () => {
-    const none = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
-    const call = createClient(none);
+    const withoutCertificate = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
+    const call = createClient(withoutCertificate);
     const joined = await call({ method: 'POST', path: '/join', body: Buffer.from('abc') });
-    assert.deepEqual(JSON.parse(joined.body.toString()), { from: '', got: 3 });
+    assert.deepEqual(JSON.parse(joined.body.toString()), { from: '', sizeBytes: 3 });
     const long = await call({ method: 'POST', path: '/join', body: Buffer.alloc(BODY_BYTES_MAX + 1) });
     assert.equal(long.status, 413);
   });
@@ -129,7 +129,7 @@ describe('a request between gateways', () => {
     await assert.rejects(createClient(foreign)({}), (error: PeerError) => error.code === 'unreachable');
   });
 
-  it('times out, and reveals nothing about an internal error', async () => {
+  it('reveals nothing about an internal error, gets 404 for an unknown path, and times out without harming the connection', async () => {
     const call = createClient(await authority.issueTls(SECOND));
     const fault = await call({ method: 'GET', path: '/broken' });
     assert.equal(fault.status, 500);
@@ -145,14 +145,14 @@ describe('a request between gateways', () => {
   it('carries eight large bodies at once', async () => {
     const call = createClient(await authority.issueTls(SECOND));
     const piece = Buffer.alloc(1024 * 1024, 7);
-    const pieces = 20;
-    const wanted = createHash('sha256');
-    for (let i = 0; i < pieces; i++) wanted.update(piece);
-    const sha256 = wanted.digest('hex');
+    const pieceCount = 20;
+    const expectedHash = createHash('sha256');
+    for (let i = 0; i < pieceCount; i++) expectedHash.update(piece);
+    const sha256 = expectedHash.digest('hex');
     const stream = (): Readable =>
       Readable.from(
         (function* () {
-          for (let i = 0; i < pieces; i++) yield piece;
+          for (let i = 0; i < pieceCount; i++) yield piece;
         })(),
         { objectMode: false },
       );
@@ -163,11 +163,11 @@ describe('a request between gateways', () => {
   it('is not answered without TLS', async () => {
     const socket = connectPlain(server.port, '127.0.0.1');
     socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
-    const got: Buffer[] = [];
-    socket.on('data', (piece) => got.push(piece));
+    const received: Buffer[] = [];
+    socket.on('data', (piece) => received.push(piece));
     socket.on('error', () => {});
     await new Promise((resolve) => socket.once('close', resolve));
-    assert.doesNotMatch(Buffer.concat(got).toString('latin1'), /HTTP/);
+    assert.doesNotMatch(Buffer.concat(received).toString('latin1'), /HTTP/);
   });
 });
 
@@ -182,17 +182,17 @@ describe('closing while the network link is cut', () => {
       address: '127.0.0.1',
       port: 0,
       tls: () => serverTls,
-      formerCertificates: () => former,
-      routes: [echo],
+      formerCertificates: () => formerCertificates,
+      routes: [echoRoute],
       isMember: () => true,
       log: pino({ level: 'silent' }),
     });
     const sockets: Socket[] = [];
     let isCut = false;
-    const wire = createServer({ allowHalfOpen: true }, (near) => {
-      const far = connectPlain({ port: target.port, host: '127.0.0.1', allowHalfOpen: true });
-      for (const socket of [near, far]) sockets.push(socket.on('error', () => {}));
-      if (!isCut) near.pipe(far).pipe(near);
+    const wire = createServer({ allowHalfOpen: true }, (clientSide) => {
+      const serverSide = connectPlain({ port: target.port, host: '127.0.0.1', allowHalfOpen: true });
+      for (const socket of [clientSide, serverSide]) sockets.push(socket.on('error', () => {}));
+      if (!isCut) clientSide.pipe(serverSide).pipe(clientSide);
     });
     await once(wire.listen(0, '127.0.0.1'), 'listening');
     const tls = await authority.issueTls(SECOND);

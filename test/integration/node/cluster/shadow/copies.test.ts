@@ -12,25 +12,28 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
 
-const WITHIN_MS = 20_000;
-const PROMISED_MS = 60_000; // A gateway that was briefly busy has asked the others not to take over for half of this time.
+const TIMEOUT_MS = 20_000;
+const TAKEOVER_TIMEOUT_MS = 60_000; // A gateway that was briefly busy has asked the others not to take over for half of this time.
 
 let cluster: FakeCluster;
 afterEach(() => cluster?.remove());
 
-const sgf = (id: string): string => `${id}.sgf`;
+const fileName = (id: string): string => `${id}.sgf`;
 const newMessageId = (node: string): string => newSpoolId(node, 1, Date.now());
-const copies = (gateway: FakeGateway): string[] =>
+const listCopies = (gateway: FakeGateway): string[] =>
   gateway.names(gateway.layout.shadow).filter((name) => name.endsWith('.sgf'));
-const describeWait = (what: string) => () => what;
+const failWith = (what: string) => () => what;
 
 /** The pipeline has queued one copy of the message, and the original is kept. */
-async function decide(gateway: FakeGateway, id: string, ...recipients: string[]): Promise<string> {
+async function queueCopy(gateway: FakeGateway, id: string, ...recipients: string[]): Promise<string> {
   const queueId = `${id}.0.0123456789ab`;
   const { layout } = gateway;
-  writeFileSync(join(layout.queueReady, sgf(queueId)), 'queued');
-  writeFileSync(join(layout.spoolRetained, sgf(id)), readFileSync(join(layout.spoolReady, sgf(id))));
-  rmSync(join(layout.spoolReady, sgf(id)));
+  writeFileSync(join(layout.queueReady, fileName(queueId)), 'queued');
+  writeFileSync(
+    join(layout.spoolRetained, fileName(id)),
+    readFileSync(join(layout.spoolReady, fileName(id))),
+  );
+  rmSync(join(layout.spoolReady, fileName(id)));
   await gateway.notify({
     type: 'decided',
     spoolId: id,
@@ -54,10 +57,10 @@ describe('a message with a copy', () => {
       const bytes = randomBytes(size);
       assert.equal(await a.accept(id, bytes), true);
       const holder = [cluster.at('b'), cluster.at('c')].filter((gateway) =>
-        copies(gateway).includes(sgf(id)),
+        listCopies(gateway).includes(fileName(id)),
       );
       assert.equal(holder.length, 1);
-      assert.deepEqual(readFileSync(join(holder[0]!.layout.shadow, 'a', '1', sgf(id))), bytes);
+      assert.deepEqual(readFileSync(join(holder[0]!.layout.shadow, 'a', '1', fileName(id))), bytes);
     }
     assert.equal(a.shadow.counts().mirrored, 2);
     assert.equal(a.shadow.counts().unmirrored, 0);
@@ -76,13 +79,13 @@ describe('a message with a copy', () => {
     const b = cluster.at('b');
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
-    const queueId = await decide(a, id, 'x@example.com');
+    const queueId = await queueCopy(a, id, 'x@example.com');
     await a.notify({ type: 'reported', spoolId: id, queueId: `${queueId}.f1.0` });
     await a.notify({ type: 'dequeued', spoolId: id, queueId });
-    assert.deepEqual(copies(b), [sgf(id)]);
-    rmSync(join(a.layout.queueReady, sgf(queueId)));
+    assert.deepEqual(listCopies(b), [fileName(id)]);
+    rmSync(join(a.layout.queueReady, fileName(queueId)));
     await a.notify({ type: 'dequeued', spoolId: id, queueId: `${queueId}.f1.0` });
-    await until(() => copies(b).length === 0, WITHIN_MS, describeWait('copy still there'));
+    await until(() => listCopies(b).length === 0, TIMEOUT_MS, failWith('copy still there'));
     assert.deepEqual(a.names(a.layout.spoolRetained), []);
   });
 
@@ -90,34 +93,44 @@ describe('a message with a copy', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const whole = newMessageId('a');
-    const partly = newMessageId('a');
-    await a.accept(whole, Buffer.from('whole'));
-    await a.accept(partly, Buffer.from('partly'));
-    const queueId = await decide(a, partly, 'x@example.com', 'y@example.com');
-    await a.notify({ type: 'delivered', spoolId: partly, queueId, to: ['x@example.com'] });
+    const undelivered = newMessageId('a');
+    const partlyDelivered = newMessageId('a');
+    await a.accept(undelivered, Buffer.from('whole'));
+    await a.accept(partlyDelivered, Buffer.from('partly'));
+    const queueId = await queueCopy(a, partlyDelivered, 'x@example.com', 'y@example.com');
+    await a.notify({ type: 'delivered', spoolId: partlyDelivered, queueId, to: ['x@example.com'] });
     await until(
       () => readFileSync(join(b.layout.shadow, 'a', 'progress.jsonl'), { flag: 'a+' }).length > 0,
-      WITHIN_MS,
-      describeWait('no progress'),
+      TIMEOUT_MS,
+      failWith('no progress'),
     );
     await cluster.end('a');
-    await until(() => b.shadow.counts().adopted === 2, WITHIN_MS, describeWait('not adopted'));
-    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(whole), sgf(partly)].sort());
+    await until(() => b.shadow.counts().adopted === 2, TIMEOUT_MS, failWith('not adopted'));
+    assert.deepEqual(b.names(b.layout.spoolReady), [fileName(undelivered), fileName(partlyDelivered)].sort());
     assert.deepEqual(cluster.spoolOf('a'), { epoch: 2, owner: 'b' });
-    assert.deepEqual([...(readPriorProgress(b.layout, partly)?.recipients ?? [])], ['x@example.com']);
-    assert.equal(readPriorProgress(b.layout, whole)?.recipients.size, 0);
+    assert.deepEqual(
+      [...(readPriorProgress(b.layout, partlyDelivered)?.recipients ?? [])],
+      ['x@example.com'],
+    );
+    assert.equal(readPriorProgress(b.layout, undelivered)?.recipients.size, 0);
   });
 
   it('is copied to a third gateway after adoption', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const id = newMessageId('a');
     await cluster.at('a').accept(id, Buffer.from('mail'));
-    const [holder, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
+    const [holder, third] = listCopies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
     await cluster.end('a');
-    await until(() => copies(cluster.at(third)).includes(sgf(id)), WITHIN_MS, describeWait('no third copy'));
-    assert.ok(cluster.at(holder).names(cluster.at(holder).layout.spoolReady).includes(sgf(id)));
-    assert.equal(readFileSync(join(cluster.at(third).layout.shadow, holder, '1', sgf(id)), 'utf8'), 'mail');
+    await until(
+      () => listCopies(cluster.at(third)).includes(fileName(id)),
+      TIMEOUT_MS,
+      failWith('no third copy'),
+    );
+    assert.ok(cluster.at(holder).names(cluster.at(holder).layout.spoolReady).includes(fileName(id)));
+    assert.equal(
+      readFileSync(join(cluster.at(third).layout.shadow, holder, '1', fileName(id)), 'utf8'),
+      'mail',
+    );
   });
 });
 
@@ -127,37 +140,33 @@ describe('a message that was taken over', () => {
     const a = cluster.at('a');
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
-    const [second, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
+    const [second, third] = listCopies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
     /** Cuts the running `node` off until another gateway has taken its message over, then lets it rejoin. */
     const takeOverFrom = async (node: string, adopter: string): Promise<void> => {
       const { layout } = cluster.at(node);
       for (const other of ['a', 'b', 'c']) if (other !== node) cluster.cutLink(node, other);
       cluster.cutOff(node);
       const isTakenOver = (): boolean =>
-        cluster.at(adopter).names(cluster.at(adopter).layout.spoolReady).includes(sgf(id));
-      await until(isTakenOver, PROMISED_MS, describeWait('not taken over'));
+        cluster.at(adopter).names(cluster.at(adopter).layout.spoolReady).includes(fileName(id));
+      await until(isTakenOver, TAKEOVER_TIMEOUT_MS, failWith('not taken over'));
       for (const other of ['a', 'b', 'c']) if (other !== node) cluster.restoreLink(node, other);
       cluster.rejoin(node);
       await until(
         () => cluster.at(node).names(layout.spoolReady).length === 0,
-        WITHIN_MS,
-        describeWait('not let go'),
+        TIMEOUT_MS,
+        failWith('the former owner still has the message'),
       );
     };
     await takeOverFrom('a', second);
-    await until(
-      () => cluster.at(second).shadow.counts().mirrored === 1,
-      WITHIN_MS,
-      describeWait('no new copy'),
-    );
-    const adopter = copies(a).includes(sgf(id)) ? 'a' : third;
+    await until(() => cluster.at(second).shadow.counts().mirrored === 1, TIMEOUT_MS, failWith('no new copy'));
+    const adopter = listCopies(a).includes(fileName(id)) ? 'a' : third;
     await takeOverFrom(second, adopter);
-    await until(() => cluster.at(adopter).shadow.counts().mirrored === 1, WITHIN_MS, describeWait('no copy'));
+    await until(() => cluster.at(adopter).shadow.counts().mirrored === 1, TIMEOUT_MS, failWith('no copy'));
     await cluster.end(adopter === 'a' ? third : 'a');
     await until(
-      () => copies(cluster.at(second)).includes(sgf(id)),
-      PROMISED_MS,
-      describeWait('no copy there'),
+      () => listCopies(cluster.at(second)).includes(fileName(id)),
+      TAKEOVER_TIMEOUT_MS,
+      failWith('no copy there'),
     );
   });
 });
@@ -167,9 +176,9 @@ describe('a message without a copy', () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     await cluster.end('b');
     await cluster.end('c');
-    const began = performance.now();
+    const startedMs = performance.now();
     assert.equal(await cluster.at('a').accept(newMessageId('a'), Buffer.from('mail')), false);
-    assert.ok(performance.now() - began > 5000, 'it was not tried for long');
+    assert.ok(performance.now() - startedMs > 5000, 'the gateway gave up too early');
   });
 
   it('is accepted by a pair at once, and copied when the other is back', async () => {
@@ -180,8 +189,8 @@ describe('a message without a copy', () => {
     assert.equal(await a.accept(id, Buffer.from('mail')), false);
     assert.equal(a.shadow.counts().unmirrored, 1);
     const b = await cluster.start('b');
-    await until(() => copies(b).includes(sgf(id)), WITHIN_MS, describeWait('not copied'));
-    await until(() => a.shadow.counts().mirrored === 1, WITHIN_MS, describeWait('not counted'));
+    await until(() => listCopies(b).includes(fileName(id)), TIMEOUT_MS, failWith('not copied'));
+    await until(() => a.shadow.counts().mirrored === 1, TIMEOUT_MS, failWith('not counted'));
   });
 
   it('is copied again from its kept original when its holder is lost', async () => {
@@ -189,10 +198,14 @@ describe('a message without a copy', () => {
     const a = cluster.at('a');
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
-    await decide(a, id, 'x@example.com');
-    const [holder, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
+    await queueCopy(a, id, 'x@example.com');
+    const [holder, third] = listCopies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
     await cluster.end(holder);
-    await until(() => copies(cluster.at(third)).includes(sgf(id)), 60_000, describeWait('not copied again'));
+    await until(
+      () => listCopies(cluster.at(third)).includes(fileName(id)),
+      60_000,
+      failWith('not copied again'),
+    );
   });
 });
 
@@ -202,16 +215,20 @@ describe('a holder that was offline', () => {
     const a = cluster.at('a');
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
-    const queueId = await decide(a, id, 'x@example.com');
-    const [holder, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
+    const queueId = await queueCopy(a, id, 'x@example.com');
+    const [holder, third] = listCopies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
     await cluster.end(holder);
-    await until(() => copies(cluster.at(third)).includes(sgf(id)), 60_000, describeWait('not copied again'));
-    rmSync(join(a.layout.queueReady, sgf(queueId)));
+    await until(
+      () => listCopies(cluster.at(third)).includes(fileName(id)),
+      60_000,
+      failWith('not copied again'),
+    );
+    rmSync(join(a.layout.queueReady, fileName(queueId)));
     await a.notify({ type: 'dequeued', spoolId: id, queueId });
-    const back = await cluster.start(holder);
-    assert.deepEqual(copies(back), [sgf(id)]);
+    const restarted = await cluster.start(holder);
+    assert.deepEqual(listCopies(restarted), [fileName(id)]);
     // If the owner died now, the message would be delivered twice.
-    await until(() => copies(back).length === 0, WITHIN_MS, describeWait('copy still there'));
+    await until(() => listCopies(restarted).length === 0, TIMEOUT_MS, failWith('copy still there'));
   });
 });
 
@@ -222,28 +239,31 @@ describe('a gateway that comes back', () => {
     const b = cluster.at('b');
     const adopted = newMessageId('a');
     const queued = newMessageId('a');
-    const alone = newMessageId('a');
+    const uncopied = newMessageId('a');
     await a.accept(adopted, Buffer.from('adopted'));
     await a.accept(queued, Buffer.from('queued'));
-    const queueId = await decide(a, queued, 'x@example.com');
+    const queueId = await queueCopy(a, queued, 'x@example.com');
     cluster.cutLink('a', 'b');
-    assert.equal(await a.accept(alone, Buffer.from('alone')), false);
+    assert.equal(await a.accept(uncopied, Buffer.from('alone')), false);
     await cluster.end('a');
-    await until(() => b.names(b.layout.spoolReady).length === 2, WITHIN_MS, describeWait('not adopted'));
+    await until(() => b.names(b.layout.spoolReady).length === 2, TIMEOUT_MS, failWith('not adopted'));
 
-    const back = await cluster.start('a');
-    assert.deepEqual(await back.verdicts(adopted, queued, alone), ['wait', 'wait', 'wait']);
-    await until(() => cluster.spoolOf('a').owner === 'a', WITHIN_MS, describeWait('not renewed'));
+    const restarted = await cluster.start('a');
+    assert.deepEqual(await restarted.verdicts(adopted, queued, uncopied), ['wait', 'wait', 'wait']);
+    await until(() => cluster.spoolOf('a').owner === 'a', TIMEOUT_MS, failWith('not renewed'));
     assert.equal(cluster.spoolOf('a').epoch, 3);
-    assert.deepEqual(await back.verdicts(alone), ['wait'], 'the claimant has not reported yet');
+    assert.deepEqual(await restarted.verdicts(uncopied), ['wait'], 'the claimant has not reported yet');
     cluster.restoreLink('a', 'b');
-    await until(() => !back.shadow.counts().returning, WITHIN_MS, describeWait('still returning'));
-    assert.deepEqual(await back.verdicts(adopted, queued, alone), ['drop', 'drop', 'proceed']);
-    assert.deepEqual(back.names(back.layout.spoolReady), [sgf(alone)]);
-    assert.deepEqual(back.names(back.layout.spoolRetained), []);
-    const commands = back.names(back.layout.queueCommands);
-    assert.match(readFileSync(join(back.layout.queueCommands, commands[0]!), 'utf8'), new RegExp(queueId));
-    await until(() => copies(b).includes(sgf(alone)), WITHIN_MS, describeWait('not copied'));
+    await until(() => !restarted.shadow.counts().returning, TIMEOUT_MS, failWith('still returning'));
+    assert.deepEqual(await restarted.verdicts(adopted, queued, uncopied), ['drop', 'drop', 'proceed']);
+    assert.deepEqual(restarted.names(restarted.layout.spoolReady), [fileName(uncopied)]);
+    assert.deepEqual(restarted.names(restarted.layout.spoolRetained), []);
+    const commands = restarted.names(restarted.layout.queueCommands);
+    assert.match(
+      readFileSync(join(restarted.layout.queueCommands, commands[0]!), 'utf8'),
+      new RegExp(queueId),
+    );
+    await until(() => listCopies(b).includes(fileName(uncopied)), TIMEOUT_MS, failWith('not copied'));
   });
 
   it('cannot store copies under its old epoch', async () => {
@@ -253,14 +273,14 @@ describe('a gateway that comes back', () => {
     const adopted = newMessageId('a');
     await a.accept(adopted, Buffer.from('mail'));
     cluster.cutOff('a');
-    await until(() => b.names(b.layout.spoolReady).length === 1, WITHIN_MS, describeWait('not adopted'));
+    await until(() => b.names(b.layout.spoolReady).length === 1, TIMEOUT_MS, failWith('not adopted'));
     const late = newMessageId('a');
     assert.equal(await a.accept(late, Buffer.from('late')), false);
-    assert.equal(copies(b).length, 0);
+    assert.equal(listCopies(b).length, 0);
     assert.equal(a.shadow.counts().returning, true, 'it has learnt from the holder that it is returning');
     assert.deepEqual(await a.verdicts(adopted), ['wait']);
     cluster.rejoin('a');
-    await until(() => !a.shadow.counts().returning, WITHIN_MS, describeWait('still returning'));
+    await until(() => !a.shadow.counts().returning, TIMEOUT_MS, failWith('still returning'));
     assert.deepEqual(await a.verdicts(adopted, late), ['drop', 'proceed']);
   });
 });
@@ -275,8 +295,8 @@ describe('a gateway that is cut off from etcd', () => {
     cluster.expireLeaseLocally('a');
     await until(
       async () => (await a.verdicts(id))[0] === 'proceed',
-      WITHIN_MS,
-      describeWait('it may not go on'),
+      TIMEOUT_MS,
+      failWith('the message may not proceed'),
     );
     cluster.cutOff('a');
     for (let pollCount = 0; pollCount < 20; pollCount++) {

@@ -27,18 +27,18 @@ import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
 import { fakePipeline } from './fake-pipeline.ts';
 
-const WITHIN_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 let cluster: FakeCluster;
 afterEach(() => cluster?.remove());
 
 const newMessageId = (node: string): string => newSpoolId(node, 1, Date.now());
-const sgf = (id: string): string => `${id}.sgf`;
+const fileName = (id: string): string => `${id}.sgf`;
 
 /** The pipeline has quarantined the whole message, and keeps the original. */
 async function quarantine(gateway: FakeGateway, id: string): Promise<void> {
   const { spoolReady, spoolRetained, spoolQuarantine } = gateway.layout;
   writeFileSync(join(spoolQuarantine, `${id}.0123456789ab.sgf`), 'held');
-  renameSync(join(spoolReady, sgf(id)), join(spoolRetained, sgf(id)));
+  renameSync(join(spoolReady, fileName(id)), join(spoolRetained, fileName(id)));
   await gateway.notify({
     type: 'decided',
     spoolId: id,
@@ -53,7 +53,7 @@ const queueIdFor = (id: string): string => buildQueueId(id, 0, ['x@example.com']
 /** Writes the queue state that `send` leaves after one delivery attempt. */
 function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean): void {
   mkdirSync(layout.queueState, { recursive: true });
-  const state = {
+  const readDrainState = {
     queueId: queueIdFor(id),
     spoolId: id,
     recipients: [],
@@ -61,19 +61,19 @@ function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean)
     held: isOnHold,
     lastAnswer: '',
   };
-  appendFileSync(journalPath(layout), `${JSON.stringify(state)}\n`);
+  appendFileSync(journalPath(layout), `${JSON.stringify(readDrainState)}\n`);
 }
 
-const state = (node: string): Promise<DrainState> =>
+const readDrainState = (node: string): Promise<DrainState> =>
   cluster.request('b', node, 'GET', '/drain') as Promise<DrainState>;
 
 async function waitForDrainState(node: string, condition: (now: DrainState) => boolean): Promise<void> {
-  let last: DrainState | null = null;
+  let lastState: DrainState | null = null;
   const isConditionMet = async (): Promise<boolean> => {
-    last = await state(node);
-    return condition(last);
+    lastState = await readDrainState(node);
+    return condition(lastState);
   };
-  await until(isConditionMet, WITHIN_MS, () => JSON.stringify(last));
+  await until(isConditionMet, TIMEOUT_MS, () => JSON.stringify(lastState));
 }
 
 const isAccepting = ({ layout }: FakeGateway): boolean | undefined =>
@@ -88,8 +88,8 @@ describe('a draining gateway', () => {
     writeFileSync(file, 'partial');
     cluster.depart('a');
     await waitForDrainState('a', (now) => now.queued === 1);
-    const before = new Date(Date.now() - 60_000);
-    utimesSync(file, before, before);
+    const minuteAgo = new Date(Date.now() - 60_000);
+    utimesSync(file, minuteAgo, minuteAgo);
     await waitForDrainState('a', ({ left }) => left === 0);
   });
 
@@ -104,8 +104,8 @@ describe('a draining gateway', () => {
     cluster.depart('a');
     assert.equal(isAccepting(a), false);
     await waitForDrainState('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
-    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
-    assert.equal(readFileSync(join(b.layout.spoolReady, sgf(id)), 'utf8'), 'sealed');
+    assert.deepEqual(b.names(b.layout.spoolReady), [fileName(id)]);
+    assert.equal(readFileSync(join(b.layout.spoolReady, fileName(id)), 'utf8'), 'sealed');
     assert.deepEqual([...a.names(a.layout.spoolQuarantine), ...a.names(a.layout.spoolRetained)], []);
     assert.deepEqual(await a.verdicts(id), ['drop']);
     cluster.depart(null);
@@ -117,28 +117,28 @@ describe('a draining gateway', () => {
     const a = cluster.at('a');
     const b = cluster.at('b');
     const delivered = newMessageId('a');
-    const waits = newMessageId('a');
-    for (const id of [delivered, waits]) await a.accept(id, Buffer.from('sealed'));
-    await quarantine(a, waits);
+    const waiting = newMessageId('a');
+    for (const id of [delivered, waiting]) await a.accept(id, Buffer.from('sealed'));
+    await quarantine(a, waiting);
     // `send` has recorded the delivery, but the file still exists and `peer` has not been notified.
     const { spoolReady, spoolRetained, queueReady, queueState } = a.layout;
-    const file = join(queueReady, sgf(queueIdFor(delivered)));
+    const file = join(queueReady, fileName(queueIdFor(delivered)));
     for (const folder of [queueReady, queueState]) mkdirSync(folder, { recursive: true });
     writeFileSync(file, 'queued');
-    renameSync(join(spoolReady, sgf(delivered)), join(spoolRetained, sgf(delivered)));
+    renameSync(join(spoolReady, fileName(delivered)), join(spoolRetained, fileName(delivered)));
     appendFileSync(journalPath(a.layout), `${JSON.stringify({ gone: queueIdFor(delivered) })}\n`);
     cluster.depart('a');
     await waitForDrainState('a', ({ handedOver }) => handedOver > 0);
-    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
+    assert.deepEqual(b.names(b.layout.spoolReady), [fileName(waiting)]);
     rmSync(file);
     await waitForDrainState('a', ({ left }) => left === 0);
     assert.deepEqual(a.names(spoolRetained), []);
     await until(
       () => b.names(join(b.layout.shadow, 'a', '1')).length === 0,
-      WITHIN_MS,
+      TIMEOUT_MS,
       () => 'the copy is still there',
     );
-    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
+    assert.deepEqual(b.names(b.layout.spoolReady), [fileName(waiting)]);
   });
 
   it('keeps and reports an invitation that has no copy because of an earlier release', async () => {
@@ -182,7 +182,7 @@ describe('a draining gateway', () => {
       );
       await until(
         () => listQueue(layout).deferred[0]?.held === false,
-        WITHIN_MS,
+        TIMEOUT_MS,
         () => 'the queued message is still on hold',
       );
     } finally {
@@ -200,7 +200,7 @@ describe('a draining gateway', () => {
     assert.equal(isAccepting(restarted), false);
     await quarantine(restarted, id);
     await waitForDrainState('a', ({ draining, left }) => draining && left === 0);
-    assert.deepEqual(cluster.at('b').names(cluster.at('b').layout.spoolReady), [sgf(id)]);
+    assert.deepEqual(cluster.at('b').names(cluster.at('b').layout.spoolReady), [fileName(id)]);
   });
 
   it('leaves a message alone if its handover got no response, and asks again', async () => {
@@ -214,7 +214,7 @@ describe('a draining gateway', () => {
     cluster.depart('a');
     await until(
       () => b.names(b.layout.spoolReady).length === 1,
-      WITHIN_MS,
+      TIMEOUT_MS,
       () => 'no other gateway has taken over the message',
     );
     await waitForDrainState(
@@ -223,23 +223,24 @@ describe('a draining gateway', () => {
     );
     assert.ok(existsSync(join(a.layout.shadow, 'handing.json')), 'a restart must ask again, too');
     assert.deepEqual(await a.verdicts(id), ['wait']);
-    assert.equal((await state('a')).left, 1);
+    assert.equal((await readDrainState('a')).left, 1);
     cluster.dropResponses(null);
     await waitForDrainState('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.deepEqual(await a.verdicts(id), ['drop']);
-    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
+    assert.deepEqual(b.names(b.layout.spoolReady), [fileName(id)]);
   });
 
   it('resumes queued messages if the drain is cancelled, except those that an operator put on hold or another gateway may have', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const ids = [newMessageId('a'), newMessageId('a'), newMessageId('a')] as const;
-    const [waits, stopped, requested] = ids;
+    const [waiting, stopped, requested] = ids;
+    const names = ['waiting', 'stopped', 'requested'];
     const { spoolReady, spoolRetained, queueReady, queueCommands, shadow } = a.layout;
     // A drain puts a message on hold only if it can be handed over, which requires its original.
-    for (const id of [waits, requested]) {
+    for (const id of [waiting, requested]) {
       await a.accept(id, Buffer.from('sealed'));
-      renameSync(join(spoolReady, sgf(id)), join(spoolRetained, sgf(id)));
+      renameSync(join(spoolReady, fileName(id)), join(spoolRetained, fileName(id)));
     }
     mkdirSync(queueReady, { recursive: true });
     for (const id of ids) {
@@ -248,20 +249,24 @@ describe('a draining gateway', () => {
     }
     cluster.dropResponses('/shadow/take');
     cluster.depart('a');
-    const commands = (): string =>
+    const listCommands = (): string =>
       a
         .names(queueCommands)
         .map((name) => JSON.parse(readFileSync(join(queueCommands, name), 'utf8')))
-        .map(({ command, queueId }) => `${command} ${ids.findIndex((id) => queueId.startsWith(id))}`)
+        .map(({ command, queueId }) => `${command} ${names[ids.findIndex((id) => queueId.startsWith(id))]}`)
         .sort()
         .join();
-    await until(() => commands() === 'hold 0,hold 2', WITHIN_MS, commands);
+    await until(() => listCommands() === 'hold requested,hold waiting', TIMEOUT_MS, listCommands);
     writeQueueState(a, requested, true);
     const isHandoverRequested = (): boolean => existsSync(join(shadow, 'handing.json'));
-    await until(isHandoverRequested, WITHIN_MS, () => 'nobody was asked to take a mail');
-    writeQueueState(a, waits, true);
+    await until(isHandoverRequested, TIMEOUT_MS, () => 'no handover was requested');
+    writeQueueState(a, waiting, true);
     cluster.depart(null);
-    await until(() => commands() === 'hold 0,hold 2,release 0', WITHIN_MS, commands);
+    await until(
+      () => listCommands() === 'hold requested,hold waiting,release waiting',
+      TIMEOUT_MS,
+      listCommands,
+    );
   });
 
   it('stops waiting for a gateway that is no longer a member', async () => {
@@ -276,7 +281,7 @@ describe('a draining gateway', () => {
       ['b', 'c'].filter((node) => cluster.at(node).names(cluster.at(node).layout.spoolReady).length > 0);
     await until(
       () => listReceivingNodes().length > 0,
-      WITHIN_MS,
+      TIMEOUT_MS,
       () => 'no other gateway has taken over the message',
     );
     await cluster.loseAndRemove(listReceivingNodes()[0]!);
@@ -297,16 +302,16 @@ describe('a draining gateway', () => {
     await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, id);
     cluster.depart('a');
-    let last: DrainState | null = null;
+    let lastState: DrainState | null = null;
     const reportsWaiting = async (): Promise<boolean> => {
-      last = (await cluster.request('a', 'a', 'GET', '/drain')) as DrainState;
-      return last.waitsFor !== '';
+      lastState = (await cluster.request('a', 'a', 'GET', '/drain')) as DrainState;
+      return lastState.waitsFor !== '';
     };
-    await until(reportsWaiting, WITHIN_MS, () => JSON.stringify(last));
+    await until(reportsWaiting, TIMEOUT_MS, () => JSON.stringify(lastState));
     assert.match(
-      last!.waitsFor as string,
+      lastState!.waitsFor as string,
       /no other gateway can accept 1 messages|have to be copied to another gateway first/,
     );
-    assert.equal(last!.left as number, 1);
+    assert.equal(lastState!.left as number, 1);
   });
 });

@@ -12,7 +12,7 @@ import type { Controls, Outcome } from './fencing-world.ts';
 
 const PROGRAM = fileURLToPath(new URL('./fencing-worlds.ts', import.meta.url));
 const { SEALGATE_SEED, SEALGATE_SEEDS = '100' } = process.env;
-const [first, last] = SEALGATE_SEED ? [SEALGATE_SEED, SEALGATE_SEED] : ['1', SEALGATE_SEEDS];
+const [firstSeed, lastSeed] = SEALGATE_SEED ? [SEALGATE_SEED, SEALGATE_SEED] : ['1', SEALGATE_SEEDS];
 const CONTROL_SEEDS = '60';
 
 async function runSimulations(
@@ -33,8 +33,8 @@ async function findsViolation(controls: Controls): Promise<boolean> {
 }
 
 describe('messages on gateways that are partitioned, paused and restarted', () => {
-  it(`are never delivered by their former owner, and never lost (seeds ${first} to ${last})`, async () => {
-    const outcomes = await runSimulations(first, last);
+  it(`are never delivered by their former owner, and never lost (seeds ${firstSeed} to ${lastSeed})`, async () => {
+    const outcomes = await runSimulations(firstSeed, lastSeed);
     for (const { seed, violations, lost } of outcomes) {
       assert.deepEqual(violations, [], `SEALGATE_SEED=${seed}`);
       assert.deepEqual(lost, [], `SEALGATE_SEED=${seed}`);
@@ -42,8 +42,8 @@ describe('messages on gateways that are partitioned, paused and restarted', () =
     if (SEALGATE_SEED) return;
     const total = (what: 'accepted' | 'adopted' | 'doubled' | 'promises'): number =>
       outcomes.reduce((sum, outcome) => sum + outcome[what], 0);
-    assert.ok(total('accepted') > 10 * outcomes.length, 'mails were accepted');
-    assert.ok(total('adopted') > 0 && total('promises') > 0, 'the runs include adoptions and promises');
+    assert.ok(total('accepted') > 10 * outcomes.length, 'too few messages were accepted');
+    assert.ok(total('adopted') > 0 && total('promises') > 0, 'the runs lack adoptions or promises');
     assert.ok(
       total('doubled') < total('accepted') / 20,
       `${total('doubled')} of ${total('accepted')} doubled`,
@@ -60,8 +60,8 @@ describe('messages on gateways that are partitioned, paused and restarted', () =
 });
 
 describe('messages on a pair without a witness', () => {
-  it(`are never lost, and delivered by their former owner only while the two are apart (seeds ${first} to ${last})`, async () => {
-    const outcomes = await runSimulations(first, last, { pair: true });
+  it(`are never lost, and delivered by their former owner only while the two are apart (seeds ${firstSeed} to ${lastSeed})`, async () => {
+    const outcomes = await runSimulations(firstSeed, lastSeed, { pair: true });
     for (const { seed, violations, lost } of outcomes) {
       assert.deepEqual(violations, [], `SEALGATE_SEED=${seed}`);
       assert.deepEqual(lost, [], `SEALGATE_SEED=${seed}`);
@@ -69,7 +69,7 @@ describe('messages on a pair without a witness', () => {
     if (SEALGATE_SEED) return;
     assert.ok(
       outcomes.filter(({ unclaimed }) => unclaimed > 0).length > outcomes.length / 10,
-      'the standby took over',
+      'the standby took over too rarely',
     );
   });
 

@@ -12,7 +12,7 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
-const WITHIN_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 let cluster: FakeCluster;
 afterEach(() => cluster?.remove());
 
@@ -23,34 +23,34 @@ const listOwners = (id: string): string[] =>
     .map(({ node }) => node);
 
 /** The copy routes of gateway `c`, which has owned the spool of `a` since epoch 2. */
-function claimant(t: TestContext): {
+function createClaimant(t: TestContext): {
   readonly store: CopyStore;
-  readonly notes: OwnerJournal;
-  call(from: string, what: string, request: object): Promise<unknown>;
+  readonly journal: OwnerJournal;
+  call(from: string, path: string, request: object): Promise<unknown>;
 } {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-grants-'));
   const store = new CopyStore(folder, 0);
-  const notes = new OwnerJournal(store.ownerFolder('a'));
+  const journal = new OwnerJournal(store.ownerFolder('a'));
   t.after(async () => {
-    await Promise.all([notes.close(), store.close()]);
+    await Promise.all([journal.close(), store.close()]);
     rmSync(folder, { recursive: true });
   });
   const routes = copyRoutes({
     self: () => 'c',
     store,
-    getOwnerJournal: () => notes,
+    getOwnerJournal: () => journal,
     standby: { recordContact: () => {} },
     takeover: { getSpoolState: () => ({ epoch: 2, owner: 'c' }), findNewerClaim: () => null },
   } as unknown as Parameters<typeof copyRoutes>[0]);
   const post = routes.find(({ method }) => method === 'POST')!;
   return {
     store,
-    notes,
-    async call(from, what, request) {
+    journal,
+    async call(from, path, request) {
       const body = Readable.from([Buffer.from(JSON.stringify(request))]);
       const response = await post.handle({
         from,
-        path: what.split('/'),
+        path: path.split('/'),
         query: new URLSearchParams(),
         headers: {},
         body,
@@ -64,26 +64,26 @@ function claimant(t: TestContext): {
 
 describe('a gateway that has taken over another one', () => {
   it('keeps a copy that it has recorded as adopted, although the owner asked to discard it', async (t) => {
-    const { store, notes, call } = claimant(t);
+    const { store, journal, call } = createClaimant(t);
     const id = newSpoolId('a', 1, Date.now());
     const other = newSpoolId('a', 1, Date.now());
     for (const spoolId of [id, other])
       await store.put('a', 1, spoolId, Readable.from([Buffer.from('mail')]), 4);
-    await notes.recordAdopted([id], 2, 'c');
+    await journal.recordAdopted([id], 2, 'c');
     assert.equal(await call('a', 'discard', { epoch: 3, ids: [id, other] }), 204);
     assert.deepEqual([...store.listEpochs('a')[0]!.ids], [id]);
   });
 
   it('grants a message that the owner has got back since an earlier adoption', async (t) => {
-    const { notes, call } = claimant(t);
+    const { journal, call } = createClaimant(t);
     const ids = [newSpoolId('a', 1, Date.now())];
-    await notes.recordAdopted(ids, 1, 'c');
+    await journal.recordAdopted(ids, 1, 'c');
     assert.deepEqual(await call('b', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: ids, taken: [] });
     assert.deepEqual(await call('d', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: [], taken: ids });
   });
 
   it('grants a message to one holder, and says so to an owner that asks meanwhile', async (t) => {
-    const { call } = claimant(t);
+    const { call } = createClaimant(t);
     const ids = [newSpoolId('a', 1, Date.now())];
     const [toB, toD, toA] = await Promise.all([
       call('b', 'grant', { of: 'a', epoch: 2, ids }),
@@ -116,20 +116,20 @@ describe('a message that was granted to its holder', () => {
     cluster.cutOff('a');
     await until(
       () => ids.some((id) => listOwners(id).length === 2),
-      WITHIN_MS,
+      TIMEOUT_MS,
       () => 'not taken over',
     );
     cluster.rejoin('a');
     await until(
       () => !a.shadow.counts().returning,
-      WITHIN_MS,
+      TIMEOUT_MS,
       () => 'still returning',
     );
     cluster.dropResponses(null);
     const countHolders = (): number[] => ids.map((id) => listOwners(id).length);
     await until(
       () => countHolders().every((count) => count === 1),
-      WITHIN_MS,
+      TIMEOUT_MS,
       () => JSON.stringify(countHolders()),
     );
   });

@@ -10,8 +10,8 @@ import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { WaitingWorld } from './waiting-world.ts';
 
-const AFTER_MS = 4000;
-const LATER = 'later@a.example';
+const TAKEOVER_AFTER_MS = 4000;
+const DEFERRED = 'later@a.example';
 
 async function createPair(t: TestContext, takeoverAfterMs: number | 'never'): Promise<WaitingWorld> {
   const world = await WaitingWorld.pair(takeoverAfterMs);
@@ -28,7 +28,7 @@ async function setHold(
   node: string,
   id: string,
   isOn: boolean,
-  address = LATER,
+  address = DEFERRED,
 ): Promise<void> {
   const command = {
     command: isOn ? 'hold' : 'release',
@@ -42,22 +42,22 @@ async function setHold(
 describe('the standby without its voter', { concurrency: true }, () => {
   it('does not count the copies on the voter until it responds again', async (t) => {
     const world = await createPair(t, 'never');
-    const id = await world.accept('b', LATER);
+    const id = await world.accept('b', DEFERRED);
     world.cluster.expireLeaseLocally('b');
-    const readReportedCounts = async (): Promise<unknown[]> => {
+    const readReportedCounts = async () => {
       const { mirrored, unmirrored } = world.cluster.at('b').shadow.counts();
       const { ids } = (await world.cluster.request('b', 'b', 'GET', '/uncopied')) as UncopiedMessages;
-      return [mirrored, unmirrored, ids];
+      return { mirrored, unmirrored, uncopiedIds: ids };
     };
-    assert.deepEqual(await readReportedCounts(), [1, 0, []]);
+    assert.deepEqual(await readReportedCounts(), { mirrored: 1, unmirrored: 0, uncopiedIds: [] });
     world.cluster.cutLink('a', 'b');
-    assert.deepEqual(await readReportedCounts(), [0, 1, [id]]);
+    assert.deepEqual(await readReportedCounts(), { mirrored: 0, unmirrored: 1, uncopiedIds: [id] });
     world.cluster.restoreLink('a', 'b');
-    assert.deepEqual(await readReportedCounts(), [1, 0, []]);
+    assert.deepEqual(await readReportedCounts(), { mirrored: 1, unmirrored: 0, uncopiedIds: [] });
   });
 
   it('yields to a hold that the voter has put on an additional copy', async (t) => {
-    const world = await createPair(t, AFTER_MS);
+    const world = await createPair(t, TAKEOVER_AFTER_MS);
     const { cluster } = world;
     const archive = 'later-copy@a.example';
     const id = await world.accept('a', archive);
@@ -73,18 +73,18 @@ describe('the standby without its voter', { concurrency: true }, () => {
   });
 
   it('keeps each hold and release, whichever gateway it was made on, also across a restart', async (t) => {
-    const world = await createPair(t, AFTER_MS);
+    const world = await createPair(t, TAKEOVER_AFTER_MS);
     const { cluster } = world;
     const changes: { id: string; node: string; isOn: boolean }[] = [];
     for (const node of ['a', 'b'])
-      for (const isOn of [true, false]) changes.push({ id: await world.accept('a', LATER), node, isOn });
+      for (const isOn of [true, false]) changes.push({ id: await world.accept('a', DEFERRED), node, isOn });
     for (const { id, isOn } of changes) if (!isOn) await setHold(world, 'a', id, true);
     const progress = join(cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
     const isReported = (id: string): boolean =>
       existsSync(progress) &&
       readFileSync(progress, 'utf8')
         .split('\n')
-        .some((line) => line.includes(id) && line.includes(onHoldMarker([LATER])));
+        .some((line) => line.includes(id) && line.includes(onHoldMarker([DEFERRED])));
     await world.until(() => changes.every(({ id, isOn }) => isOn || isReported(id)), 'holds not reported');
     cluster.cutLink('a', 'b');
     cluster.expireLeaseLocally('b');

@@ -15,10 +15,10 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { findOwners } from '#test/support/cluster/two-copies.ts';
 import { WaitingWorld } from './waiting-world.ts';
 
-const AFTER_MS = 4000;
+const TAKEOVER_AFTER_MS = 4000;
 const QUARANTINED = 'held@a.example';
-const LATER = 'later@a.example';
-const LATER_TOO = 'later@b.example';
+const DEFERRED = 'later@a.example';
+const DEFERRED_TOO = 'later@b.example';
 
 async function createPair(
   t: TestContext,
@@ -31,12 +31,12 @@ async function createPair(
 
 const getStandbyCounts = (world: WaitingWorld) => world.cluster.at('b').shadow.counts();
 
-async function voterDies(world: WaitingWorld): Promise<void> {
+async function stopVoter(world: WaitingWorld): Promise<void> {
   world.cluster.expireLeaseLocally('b');
   await world.stop('a');
 }
 
-async function voterReturns(world: WaitingWorld): Promise<void> {
+async function restartVoter(world: WaitingWorld): Promise<void> {
   await world.start('a');
   world.cluster.rejoin('b');
 }
@@ -52,14 +52,14 @@ function healLink({ cluster }: WaitingWorld): void {
   cluster.rejoin('b');
 }
 
-const untilOn = (world: WaitingWorld, node: string, ids: readonly string[]): Promise<void> =>
+const waitUntilOwnedBy = (world: WaitingWorld, node: string, ids: readonly string[]): Promise<void> =>
   world.until(
     () => ids.every((id) => findOwners([world.cluster.at(node)], id).length === 1),
     `not on ${node}`,
   );
 
 /** Ends a deferred recipient, as a delivery or an operator's deletion does. */
-async function finish(
+async function finishRecipient(
   world: WaitingWorld,
   node: string,
   id: string,
@@ -77,48 +77,54 @@ async function finish(
 
 describe('the standby of a pair', { concurrency: true }, () => {
   it('takes over after the stated time, also across its own restart, and the returning voter delivers nothing until it knows what was taken', async (t) => {
-    const world = await createPair(t, AFTER_MS);
+    const world = await createPair(t, TAKEOVER_AFTER_MS);
     const quarantined = await world.accept('a', QUARANTINED);
-    const later = await world.accept('a', LATER);
-    const sent = await world.accept('a', LATER);
+    const deferred = await world.accept('a', DEFERRED);
+    const sent = await world.accept('a', DEFERRED);
     const diedMs = Date.now();
-    await voterDies(world);
+    await stopVoter(world);
     await world.until(
       () => getStandbyCounts(world).takeover?.outlook === 'due',
       'the takeover outlook has not changed as expected',
     );
     assert.deepEqual(getStandbyCounts(world).heldFor, [{ node: 'a', messages: 3 }]);
-    assert.ok(getStandbyCounts(world).takeover!.atMs! > diedMs + AFTER_MS - 2500);
-    await untilOn(world, 'b', [quarantined, later, sent]);
-    await finish(world, 'b', sent, 0, LATER);
+    assert.ok(getStandbyCounts(world).takeover!.atMs! > diedMs + TAKEOVER_AFTER_MS - 2500);
+    await waitUntilOwnedBy(world, 'b', [quarantined, deferred, sent]);
+    await finishRecipient(world, 'b', sent, 0, DEFERRED);
     world.waiting.delete(sent);
     await world.stop('b');
     await world.start('b');
-    await world.until(async () => (await world.cluster.at('b').verdicts(later))[0] === 'proceed', 'fenced');
+    await world.until(
+      async () => (await world.cluster.at('b').verdicts(deferred))[0] === 'proceed',
+      'the message is still fenced',
+    );
     assert.equal(getStandbyCounts(world).takenOver, 3);
     assert.deepEqual(getStandbyCounts(world).heldFor, []);
     world.cluster.cutLink('a', 'b');
     await world.start('a');
-    assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['wait', 'wait']);
+    assert.deepEqual(await world.cluster.at('a').verdicts(deferred, sent), ['wait', 'wait']);
     healLink(world);
     await world.check('the voter returns');
     assert.equal(world.ownerOf(quarantined).node, 'b');
-    assert.equal(world.ownerOf(later).node, 'b');
-    assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['drop', 'drop']);
+    assert.equal(world.ownerOf(deferred).node, 'b');
+    assert.deepEqual(await world.cluster.at('a').verdicts(deferred, sent), ['drop', 'drop']);
     assert.equal(getStandbyCounts(world).takenOver, 0);
     assert.equal(getStandbyCounts(world).takeover, null);
   });
 
   it('takes nothing during a short restart of the voter', async (t) => {
     const world = await createPair(t, 60_000);
-    const id = await world.accept('a', LATER);
-    await voterDies(world);
+    const id = await world.accept('a', DEFERRED);
+    await stopVoter(world);
     await world.until(
       () => getStandbyCounts(world).takeover?.outlook === 'due',
       'the takeover outlook has not changed as expected',
     );
-    await voterReturns(world);
-    await world.until(async () => (await world.cluster.at('a').verdicts(id))[0] === 'proceed', 'fenced');
+    await restartVoter(world);
+    await world.until(
+      async () => (await world.cluster.at('a').verdicts(id))[0] === 'proceed',
+      'the message is still fenced',
+    );
     await world.check('restart');
     assert.equal(world.ownerOf(id).node, 'a');
     assert.equal(getStandbyCounts(world).adopted, 0);
@@ -129,8 +135,8 @@ describe('the standby of a pair', { concurrency: true }, () => {
       const world = await createPair(t, outlook === 'never' ? 'never' : 1000, ({ earlierReleases }) => {
         if (outlook === 'older-release') earlierReleases.add('a');
       });
-      await world.accept('a', LATER);
-      await voterDies(world);
+      await world.accept('a', DEFERRED);
+      await stopVoter(world);
       await world.until(
         () => getStandbyCounts(world).takeover !== null,
         'the takeover outlook has not changed as expected',
@@ -142,37 +148,37 @@ describe('the standby of a pair', { concurrency: true }, () => {
     });
   }
 
-  it('settles with the voter after a cut in which each took over the other, and undoes nothing done there', async (t) => {
-    const world = await createPair(t, AFTER_MS);
-    const untouched = await world.accept('a', LATER);
+  it('reconciles with the voter after a partition in which each took over the other, and keeps the changes of both', async (t) => {
+    const world = await createPair(t, TAKEOVER_AFTER_MS);
+    const untouched = await world.accept('a', DEFERRED);
     const deleted = await world.accept('a', QUARANTINED);
-    const partly = await world.accept('a', LATER, LATER_TOO);
-    const stopped = await world.accept('a', LATER);
-    const twice = await world.accept('a', LATER);
-    const ofStandby = await world.accept('b', QUARANTINED, LATER);
+    const partlyDelivered = await world.accept('a', DEFERRED, DEFERRED_TOO);
+    const stopped = await world.accept('a', DEFERRED);
+    const deletedOnBoth = await world.accept('a', DEFERRED);
+    const acceptedByStandby = await world.accept('b', QUARANTINED, DEFERRED);
     cutLink(world);
-    await untilOn(world, 'b', [untouched, deleted, partly, stopped, twice]);
-    await untilOn(world, 'a', [ofStandby]);
+    await waitUntilOwnedBy(world, 'b', [untouched, deleted, partlyDelivered, stopped, deletedOnBoth]);
+    await waitUntilOwnedBy(world, 'a', [acceptedByStandby]);
     const { layout } = world.cluster.at('a');
     deleteQuarantineEntry(layout, buildQuarantineId(deleted, [QUARANTINED]));
     submitQueueCommand(
       layout,
-      { command: 'hold', queueId: buildQueueId(stopped, 0, [LATER]), by: 'test' },
+      { command: 'hold', queueId: buildQueueId(stopped, 0, [DEFERRED]), by: 'test' },
       Date.now(),
     );
-    await finish(world, 'a', partly, 0, LATER);
-    for (const node of ['a', 'b']) await finish(world, node, twice, 0, LATER);
-    for (const id of [deleted, twice]) world.waiting.delete(id);
+    await finishRecipient(world, 'a', partlyDelivered, 0, DEFERRED);
+    for (const node of ['a', 'b']) await finishRecipient(world, node, deletedOnBoth, 0, DEFERRED);
+    for (const id of [deleted, deletedOnBoth]) world.waiting.delete(id);
     await world.stop('a');
     await world.start('a');
     await world.until(
       async () => (await world.cluster.at('a').verdicts(untouched))[0] === 'proceed',
-      'fenced',
+      'the message is still fenced',
     );
     healLink(world);
     await world.check('heal');
-    const owners = [untouched, partly, stopped, ofStandby].map((id) => world.ownerOf(id).node);
-    assert.deepEqual(owners, ['b', 'a', 'a', 'a']);
+    assert.equal(world.ownerOf(untouched).node, 'b');
+    for (const id of [partlyDelivered, stopped, acceptedByStandby]) assert.equal(world.ownerOf(id).node, 'a');
     assert.deepEqual(listQuarantineEntries(world.cluster.at('b').layout), []);
     await world.until(
       () => world.cluster.at('a').shadow.counts().possibleDoubles === 0,
@@ -182,13 +188,13 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await world.drain('a');
   });
 
-  it('names the same duplicates as the voter, whoever accepted them and however long after the cut', async (t) => {
-    const world = await createPair(t, AFTER_MS);
-    const early = await world.accept('a', LATER);
-    const split = await world.accept('a', LATER, LATER_TOO);
-    const ofStandby = await world.accept('b', LATER);
-    const late = await world.accept('b', LATER);
-    const deliver = (node: string, spoolId: string, to = LATER): Promise<void> =>
+  it('reports the same duplicates as the voter, whoever accepted them and however long after the partition', async (t) => {
+    const world = await createPair(t, TAKEOVER_AFTER_MS);
+    const early = await world.accept('a', DEFERRED);
+    const split = await world.accept('a', DEFERRED, DEFERRED_TOO);
+    const acceptedByStandby = await world.accept('b', DEFERRED);
+    const late = await world.accept('b', DEFERRED);
+    const deliver = (node: string, spoolId: string, to = DEFERRED): Promise<void> =>
       world.cluster.at(node).notify({ type: 'delivered', spoolId, queueId: `${spoolId}.0`, to: [to] });
     const waitUntilBothList = (...ids: string[]): Promise<void> =>
       world.until(
@@ -204,45 +210,45 @@ describe('the standby of a pair', { concurrency: true }, () => {
       );
     await deliver('a', early); // The cut is not noticed yet.
     cutLink(world);
-    await untilOn(world, 'b', [early, split]);
-    await untilOn(world, 'a', [ofStandby, late]);
-    for (const id of [early, split, ofStandby, late]) await deliver('b', id);
-    await deliver('a', ofStandby);
-    await deliver('a', split, LATER_TOO);
-    assert.deepEqual(getStandbyCounts(world).duplicates, { confirmed: 0, ids: [ofStandby, late] });
+    await waitUntilOwnedBy(world, 'b', [early, split]);
+    await waitUntilOwnedBy(world, 'a', [acceptedByStandby, late]);
+    for (const id of [early, split, acceptedByStandby, late]) await deliver('b', id);
+    await deliver('a', acceptedByStandby);
+    await deliver('a', split, DEFERRED_TOO);
+    assert.deepEqual(getStandbyCounts(world).duplicates, { confirmed: 0, ids: [acceptedByStandby, late] });
     await world.stop('b');
     await world.start('b');
     healLink(world);
-    await waitUntilBothList(early, ofStandby);
+    await waitUntilBothList(early, acceptedByStandby);
     await deliver('a', late);
-    await waitUntilBothList(early, ofStandby, late);
+    await waitUntilBothList(early, acceptedByStandby, late);
   });
 
-  it('takes over in a cut only what was waiting when it began', async (t) => {
-    const world = await createPair(t, AFTER_MS);
+  it('takes over during a partition only what was waiting when it began', async (t) => {
+    const world = await createPair(t, TAKEOVER_AFTER_MS);
     const { cluster } = world;
-    const waiting = await world.accept('a', LATER);
-    const sent = await world.accept('a', LATER);
-    await finish(world, 'a', sent, 0, LATER);
+    const waiting = await world.accept('a', DEFERRED);
+    const sent = await world.accept('a', DEFERRED);
+    await finishRecipient(world, 'a', sent, 0, DEFERRED);
     world.waiting.delete(sent);
     await world.until(() => getStandbyCounts(world).held === 1, 'not discarded');
     cutLink(world);
     const duringCut = newSpoolId('a', 1, Date.now());
-    assert.equal(await cluster.at('a').accept(duringCut, Buffer.from(LATER)), false);
+    assert.equal(await cluster.at('a').accept(duringCut, Buffer.from(DEFERRED)), false);
     world.waiting.add(duringCut);
-    await untilOn(world, 'b', [waiting]);
+    await waitUntilOwnedBy(world, 'b', [waiting]);
     healLink(world);
     await world.check('heal');
     assert.equal(world.ownerOf(duringCut).node, 'a');
     assert.equal(getStandbyCounts(world).adopted, 1);
   });
 
-  it('keeps the messages that it accepted during a cut, although their copies arrive before its new lease', async (t) => {
-    const world = await createPair(t, AFTER_MS);
+  it('keeps the messages that it accepted during a partition, although their copies arrive before its new lease', async (t) => {
+    const world = await createPair(t, TAKEOVER_AFTER_MS);
     const { cluster } = world;
     cutLink(world);
     const id = newSpoolId('b', 1, Date.now());
-    assert.equal(await cluster.at('b').accept(id, Buffer.from(LATER)), false);
+    assert.equal(await cluster.at('b').accept(id, Buffer.from(DEFERRED)), false);
     world.waiting.add(id);
     await world.until(
       () => getStandbyCounts(world).takeover?.outlook === 'done',
@@ -260,13 +266,13 @@ describe('the standby of a pair', { concurrency: true }, () => {
   });
 
   it('keeps what it took over when the voter is removed, and reports it when that machine rejoins', async (t) => {
-    const world = await createPair(t, AFTER_MS);
+    const world = await createPair(t, TAKEOVER_AFTER_MS);
     const kept = await world.accept('a', QUARANTINED);
-    const sent = await world.accept('a', LATER);
+    const sent = await world.accept('a', DEFERRED);
     const { layout } = world.cluster.at('a');
-    await voterDies(world);
-    await untilOn(world, 'b', [kept, sent]);
-    await finish(world, 'b', sent, 0, LATER);
+    await stopVoter(world);
+    await waitUntilOwnedBy(world, 'b', [kept, sent]);
+    await finishRecipient(world, 'b', sent, 0, DEFERRED);
     world.waiting.delete(sent);
     await world.cluster.loseAndRemove('a');
     world.cluster.voter = 'b';

@@ -31,8 +31,8 @@ const { SEALGATE_SEED, SEALGATE_STEPS = '10' } = process.env;
 const SEEDS = SEALGATE_SEED ? [Number(SEALGATE_SEED)] : [1, 2, 3, 4];
 const QUARANTINED = 'held@a.example';
 const QUARANTINED_TOO = 'held@b.example';
-const LATER = 'later@a.example';
-const NOW = 'now@a.example';
+const DEFERRED = 'later@a.example';
+const DELIVERED = 'now@a.example';
 
 async function createWorld(t: TestContext, ...names: string[]): Promise<WaitingWorld> {
   const world = await WaitingWorld.of(names);
@@ -52,8 +52,8 @@ describe('waiting messages', { concurrency: true }, () => {
       const random = seededRandom(seed);
       const ids = [
         await world.accept('a', QUARANTINED),
-        await world.accept('a', LATER),
-        await world.accept('b', NOW, QUARANTINED, LATER),
+        await world.accept('a', DEFERRED),
+        await world.accept('b', DELIVERED, QUARANTINED, DEFERRED),
       ];
       const steps = [
         (node: string) => world.drain(node),
@@ -64,19 +64,20 @@ describe('waiting messages', { concurrency: true }, () => {
         (node: string) => world.replace(node, 'same'),
       ];
       // A failure within a round trip of a delivery or a new copy may repeat the delivery.
-      const isReported = (): boolean => world.cluster.isReported(world.ownerOf(ids[2]!).node, ids[2]!, NOW);
+      const isReported = (): boolean =>
+        world.cluster.isReported(world.ownerOf(ids[2]!).node, ids[2]!, DELIVERED);
       for (let n = 0; n < Number(SEALGATE_STEPS); n++) {
         await world.until(isReported, 'the delivery is not reported');
         await steps[random.next(steps.length)]!(world.ownerOf(ids[random.next(ids.length)]!).node);
       }
-      assert.deepEqual(world.delivered, [`${ids[2]} ${NOW}`], world.steps.join(', '));
+      assert.deepEqual(world.delivered, [`${ids[2]} ${DELIVERED}`], world.steps.join(', '));
       assert.deepEqual(quarantinedRecipients(world, ids[2]!), [QUARANTINED]);
     });
   }
 
   it('survive two drains and a failure', async (t) => {
     const world = await createWorld(t, 'a', 'b', 'c');
-    const ids = [await world.accept('a', QUARANTINED), await world.accept('a', LATER)];
+    const ids = [await world.accept('a', QUARANTINED), await world.accept('a', DEFERRED)];
     for (const _ of [1, 2]) await world.drain(world.ownerOf(ids[0]!).node);
     await world.fail(world.ownerOf(ids[0]!).node);
     assert.deepEqual(quarantinedRecipients(world, ids[0]!), [QUARANTINED]);
@@ -86,7 +87,7 @@ describe('waiting messages', { concurrency: true }, () => {
     const world = await createWorld(t, 'a', 'b');
     await world.stop('b');
     const quarantined = await world.accept('a', QUARANTINED);
-    const deferred = await world.accept('a', LATER);
+    const deferred = await world.accept('a', DEFERRED);
     for (const id of [quarantined, deferred])
       rmSync(join(world.cluster.at('a').layout.spoolRetained, `${id}.sgf`));
     await world.restart('a');
@@ -119,13 +120,13 @@ describe('waiting messages', { concurrency: true }, () => {
 
   it('stay on hold in a takeover when an operator has stopped them, but not when a drain has', async (t) => {
     const world = await createWorld(t, 'a', 'b');
-    const stopped = await world.accept('a', LATER);
-    const other = await world.accept('a', LATER);
-    const queueId = buildQueueId(stopped, 0, [LATER]);
+    const stopped = await world.accept('a', DEFERRED);
+    const other = await world.accept('a', DEFERRED);
+    const queueId = buildQueueId(stopped, 0, [DEFERRED]);
     submitQueueCommand(world.cluster.at('a').layout, { command: 'hold', queueId, by: 'cli' }, Date.now());
-    const notes = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
+    const progressFile = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
     await world.until(
-      () => existsSync(notes) && readFileSync(notes, 'utf8').includes(onHoldMarker([LATER])),
+      () => existsSync(progressFile) && readFileSync(progressFile, 'utf8').includes(onHoldMarker([DEFERRED])),
       'not reported',
     );
     const isOnHold = (id: string): boolean | undefined =>
@@ -139,7 +140,7 @@ describe('waiting messages', { concurrency: true }, () => {
   });
 });
 
-describe('what an operator has deleted', { concurrency: true }, () => {
+describe('a message that an operator has deleted', { concurrency: true }, () => {
   it('loses its copy', async (t) => {
     const world = await createWorld(t, 'a', 'b');
     const id = await world.accept('a', QUARANTINED);
@@ -155,19 +156,19 @@ describe('what an operator has deleted', { concurrency: true }, () => {
     assert.deepEqual(quarantinedRecipients(world, id), [QUARANTINED_TOO]);
   });
 
-  it('is learnt from the event log, as are bounces, if the holder of the copy was not notified', async (t) => {
+  it('is known as deleted or bounced from the event log if the holder of the copy was not notified', async (t) => {
     const cluster = await FakeCluster.of(['a', 'b']);
     t.after(() => cluster.remove());
     const id = newSpoolId('a', 1, Date.now());
     await cluster.at('a').accept(id, Buffer.from('sealed'));
-    const notice = buildQueueId(id, 2, [NOW, 'password']);
-    const acts = [
+    const notice = buildQueueId(id, 2, [DELIVERED, 'password']);
+    const actions = [
       ['HeldMailDropped', buildQuarantineId(id, [QUARANTINED]), QUARANTINED],
       ['HeldMailReturned', buildQuarantineId(id, [QUARANTINED_TOO]), QUARANTINED_TOO],
-      ['QueuedMailDeleted', buildQueueId(id, 0, [LATER]), LATER],
-      ['QueuedMailDeleted', notice, NOW],
+      ['QueuedMailDeleted', buildQueueId(id, 0, [DEFERRED]), DEFERRED],
+      ['QueuedMailDeleted', notice, DELIVERED],
     ] as const;
-    for (const [type, part, address] of acts)
+    for (const [type, part, address] of actions)
       cluster.record(id, { type, part, sender: 's@b.example', recipients: [address], at: 1 });
     await cluster.end('a');
     const { layout } = cluster.at('b');
@@ -177,7 +178,7 @@ describe('what an operator has deleted', { concurrency: true }, () => {
       () => 'not adopted',
     );
     const { recipients, bounced, sentIds } = readPriorProgress(layout, id)!;
-    assert.deepEqual([...recipients], [QUARANTINED, LATER]);
+    assert.deepEqual([...recipients], [QUARANTINED, DEFERRED]);
     assert.deepEqual([...bounced], [QUARANTINED_TOO]);
     assert.equal(sentIds.has(notice), true);
   });
@@ -186,20 +187,20 @@ describe('what an operator has deleted', { concurrency: true }, () => {
 describe('a gateway that is restored from a backup', { concurrency: true }, () => {
   it('loses no message that it accepted after the backup, and repeats no delivery of one', async (t) => {
     const world = await createWorld(t, 'a', 'b');
-    const before = await world.accept('a', QUARANTINED, LATER);
+    const beforeBackup = await world.accept('a', QUARANTINED, DEFERRED);
     const restore = await world.backUp('a');
-    const after = await world.accept('a', NOW, QUARANTINED, LATER);
-    const notes = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
+    const afterBackup = await world.accept('a', DELIVERED, QUARANTINED, DEFERRED);
+    const progressFile = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
     await world.until(
-      () => existsSync(notes) && readFileSync(notes, 'utf8').includes(`["${NOW}"]`),
+      () => existsSync(progressFile) && readFileSync(progressFile, 'utf8').includes(`["${DELIVERED}"]`),
       'not reported',
     );
     await restore();
-    assert.equal(world.ownerOf(before).node, 'a');
-    assert.equal(world.ownerOf(after).node, 'b');
-    assert.deepEqual(quarantinedRecipients(world, after), [QUARANTINED]);
-    assert.deepEqual(world.delivered, [`${after} ${NOW}`]);
-    await world.accept('a', LATER);
+    assert.equal(world.ownerOf(beforeBackup).node, 'a');
+    assert.equal(world.ownerOf(afterBackup).node, 'b');
+    assert.deepEqual(quarantinedRecipients(world, afterBackup), [QUARANTINED]);
+    assert.deepEqual(world.delivered, [`${afterBackup} ${DELIVERED}`]);
+    await world.accept('a', DEFERRED);
   });
 
   it('also loses no message if its epoch has advanced since the backup', async (t) => {
@@ -216,19 +217,19 @@ describe('a gateway that is restored from a backup', { concurrency: true }, () =
 describe('a removed gateway', () => {
   it('accepts and delivers nothing, and hands back what only it has when it joins again', async (t) => {
     const world = await createWorld(t, 'a', 'b');
-    const copied = await world.accept('a', QUARANTINED, LATER);
+    const copied = await world.accept('a', QUARANTINED, DEFERRED);
     await world.stop('b');
-    const alone = await world.accept('a', QUARANTINED, LATER);
+    const uncopied = await world.accept('a', QUARANTINED, DEFERRED);
     await world.stop('a');
     await world.cluster.loseAndRemove('a');
     await world.start('b');
     await world.start('a');
     const removed = world.cluster.at('a');
     assert.equal(watchSpoolPolicy(removed.layout.spoolPolicy, assert.fail).current()?.accepting, false);
-    assert.deepEqual(await removed.verdicts(copied, alone), ['wait', 'wait']);
+    assert.deepEqual(await removed.verdicts(copied, uncopied), ['wait', 'wait']);
     assert.equal(removed.shadow.counts().refusing, true);
     const joined = await world.replace('a', 'same');
     assert.equal(world.ownerOf(copied).node, 'b');
-    assert.equal(world.ownerOf(alone).node, joined);
+    assert.equal(world.ownerOf(uncopied).node, joined);
   });
 });

@@ -50,7 +50,7 @@ const MARKER = 'qzjxkvwq';
 const isInternal = (address: string): boolean => address.endsWith('@example.org');
 const { signal } = new AbortController();
 
-type Gateway = Awaited<ReturnType<typeof start>>;
+type Gateway = Awaited<ReturnType<typeof startGateway>>;
 
 let stage: RealParts;
 /** The site of each member, by node ID. */
@@ -77,7 +77,7 @@ afterEach(async () => {
   await stage.stop();
 });
 
-async function start(node: string, { site = '', folder = node } = {}) {
+async function startGateway(node: string, { site = '', folder = node } = {}) {
   members.set(node, site);
   admitted.add(node);
   const { decisionsPublicKey, keysDecisionsSocket, root } = stage.parts.layout;
@@ -153,22 +153,22 @@ async function start(node: string, { site = '', folder = node } = {}) {
   const gateway = {
     traces,
     /** How many messages the search, the report, the chart and the rule hits show for the whole cluster. */
-    async countEverywhere(): Promise<number[]> {
+    async countEverywhere() {
       const cluster = createClusterTraces(queryGateways);
       const page = await cluster.search({ search: '', state: null, before: null, limit: 100 });
       const flow = await cluster.flow(createFlowQuery('7d', Date.now(), 0));
       const { hits } = await loadClusterHits(queryGateways, 0);
-      return [
-        page.rows.length,
-        await gateway.countEncrypted(),
-        flow.rows.reduce((sum, { fromInside }) => sum + fromInside, 0),
-        Math.max(
+      return {
+        search: page.rows.length,
+        report: await gateway.countEncrypted(),
+        chart: flow.rows.reduce((sum, { fromInside }) => sum + fromInside, 0),
+        ruleHits: Math.max(
           0,
           ...[...Map.groupBy(hits, ({ rule }) => rule).values()].map((same) =>
             same.reduce((sum, { messages }) => sum + messages, 0),
           ),
         ),
-      ];
+      };
     },
     layout,
     settings,
@@ -242,6 +242,9 @@ function traceMessage(folder: string, sender: string, atMs: number): string {
   return spoolId;
 }
 
+/** What `countEverywhere` returns if all views agree on this number. */
+const everywhere = (count: number) => ({ search: count, report: count, chart: count, ruleHits: count });
+
 async function pollAll(): Promise<void> {
   for (const gateway of running.values()) await gateway.poll();
 }
@@ -272,9 +275,9 @@ function erase(name: string): void {
 
 it('keeps a copy at the other site, and hands it over until no original gateway is left', async () => {
   const originals = [
-    await start('a', { site: '1' }),
-    await start('b', { site: '1' }),
-    await start('c', { site: '2' }),
+    await startGateway('a', { site: '1' }),
+    await startGateway('b', { site: '1' }),
+    await startGateway('c', { site: '2' }),
   ];
   const ids = [];
   for (const [index, gateway] of originals.entries()) ids.push(await gateway.deliver(`user${index}`));
@@ -283,11 +286,11 @@ it('keeps a copy at the other site, and hands it over until no original gateway 
   assert.match((await originals[0]!.holders()).join(), /^a: a c,b: b c,c: [ab] c$/);
   for (const [index, gateway] of originals.entries()) {
     await gateway.leave();
-    const successor = await start(`new-${index}`, { site: index < 2 ? '1' : '2' });
+    const successor = await startGateway(`new-${index}`, { site: index < 2 ? '1' : '2' });
     assert.equal(describeHistory(await successor.history.survey()).isRedundant, false);
     await pollAll();
     assert.equal(describeHistory(await successor.history.survey()).isUpToDate, true);
-    assert.deepEqual(await successor.countEverywhere(), [3, 3, 3, 3]);
+    assert.deepEqual(await successor.countEverywhere(), everywhere(3));
   }
   for (const gateway of running.values()) {
     assert.deepEqual(await gateway.find(), ids.toSorted());
@@ -296,16 +299,16 @@ it('keeps a copy at the other site, and hands it over until no original gateway 
 });
 
 it('copies what only the index still has, then only changes, and nothing when idle', async () => {
-  const a = await start('a');
+  const a = await startGateway('a');
   for (let n = 0; n < 600; n++)
     traceMessage(a.layout.trace, `user${n}@example.org`, Date.now() - HOUR_MS - n);
   await Promise.all([a.find(), a.countEncrypted()]);
   for (const path of readdirSync(a.layout.trace).map((name) => join(a.layout.trace, name)))
     writeFileSync(path, '\n'.repeat(statSync(path).size));
-  await (await start('b')).poll();
+  await (await startGateway('b')).poll();
   assert.ok(transferredBytes > 1024 * 1024, 'several pages');
   await running.get('b')!.stop();
-  const b = await start('b');
+  const b = await startGateway('b');
   transferredBytes = 0;
   await b.poll();
   assert.equal(transferredBytes, 0);
@@ -321,8 +324,8 @@ it('copies what only the index still has, then only changes, and nothing when id
 });
 
 it('takes nothing from a gateway that has not applied an erasure, and erases every copy', async () => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   await a.deliver(MARKER);
   await b.poll();
   await a.deliver(MARKER, Date.now() - 1000);
@@ -341,37 +344,37 @@ it('takes nothing from a gateway that has not applied an erasure, and erases eve
 });
 
 it('applies to its copies the erasures that release 0.3.0 carried out during a downgrade', async () => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   await a.deliver(MARKER);
   await b.poll();
   await a.leave();
   await b.stop();
   erase(MARKER);
   writeFileSync(b.layout.erasureProgress, JSON.stringify({ done: [erasures[0]!.pseudonym], offsets: {} }));
-  assert.deepEqual(await (await start('b')).recordedSenders(), []);
+  assert.deepEqual(await (await startGateway('b')).recordedSenders(), []);
 });
 
 it('applies a merged erasure again to the copies that it has made since it rejoined', async () => {
   erase(MARKER);
-  await (await start('voter')).leave();
+  await (await startGateway('voter')).leave();
   const [diverged] = erasures.splice(0);
-  const standby = await start('standby');
+  const standby = await startGateway('standby');
   await standby.deliver(MARKER);
-  const rejoined = await start('rejoined', { folder: 'voter' });
+  const rejoined = await startGateway('rejoined', { folder: 'voter' });
   await rejoined.poll();
   assert.deepEqual(await rejoined.recordedSenders(), [MARKER]);
   await rejoined.stop();
 
   erasures.push({ ...diverged!, untilMs: Date.now() });
-  const restarted = await start('rejoined', { folder: 'voter' });
+  const restarted = await startGateway('rejoined', { folder: 'voter' });
   assert.deepEqual(await restarted.recordedSenders(), []);
   assert.deepEqual(await filesContaining(restarted.layout.root, MARKER), []);
 });
 
 it('does not bring back expired records from a gateway that still has them', async () => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   await a.deliver(MARKER, Date.now() - 9 * DAY_MS);
   const recent = await a.deliver('recent');
   await b.expire(7);
@@ -382,8 +385,8 @@ it('does not bring back expired records from a gateway that still has them', asy
 });
 
 it('expires the copy of a former gateway, except its counts', async () => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   await a.deliver(MARKER, Date.now() - 3 * DAY_MS);
   await b.poll();
   await a.leave();
@@ -392,18 +395,18 @@ it('expires the copy of a former gateway, except its counts', async () => {
   assert.deepEqual(await filesContaining(b.layout.root, MARKER), []);
   assert.equal(await b.countEncrypted(), 1);
   await b.stop();
-  const { histories } = await (await start('b')).history.survey();
+  const { histories } = await (await startGateway('b')).history.survey();
   assert.equal(histories.find(({ origin }) => origin === 'a')?.holdings[0]?.isComplete, true);
 });
 
 it('counts a removed gateway once when it joins again with its data folder', async () => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   await a.deliver('before');
   await b.poll();
   await a.deliver('uncopied', Date.now() - 1000);
   await a.leave();
-  await start('a-again', { folder: 'a' });
+  await startGateway('a-again', { folder: 'a' });
   assert.equal(await b.countEncrypted(), 2);
   await pollAll();
   assert.deepEqual(await b.holders(), ['a-again: a-again b', 'b: a-again b']);
@@ -413,8 +416,8 @@ it('counts a removed gateway once when it joins again with its data folder', asy
 });
 
 it('keeps what a restored gateway recorded after its backup, and counts everything once', async () => {
-  const b = await start('b');
-  const original = await start('a');
+  const b = await startGateway('b');
+  const original = await startGateway('a');
   await original.deliver('counted', Date.now() - 9 * HOUR_MS);
   await pollAll();
   await original.stop();
@@ -425,9 +428,9 @@ it('keeps what a restored gateway recorded after its backup, and counts everythi
     await running.get('a')?.stop();
     cpSync(join(root, 'backup'), join(root, folder), { recursive: true });
     beginHistoryAfterRestore(dataLayout(join(root, folder)), 'a', Date.now() - 7 * HOUR_MS);
-    return start('a', { folder });
+    return startGateway('a', { folder });
   }
-  await (await start('a')).deliver('after-backup', Date.now() - 5 * HOUR_MS);
+  await (await startGateway('a')).deliver('after-backup', Date.now() - 5 * HOUR_MS);
   await pollAll();
 
   for (const count of [4, 5]) {
@@ -435,33 +438,32 @@ it('keeps what a restored gateway recorded after its backup, and counts everythi
     await restored.deliver(`after-restore-${count}`, Date.now() - count * 1000);
     await pollAll();
     await pollAll();
-    for (const gateway of [restored, b])
-      assert.deepEqual(await gateway.countEverywhere(), [count, count, count, count]);
+    for (const gateway of [restored, b]) assert.deepEqual(await gateway.countEverywhere(), everywhere(count));
     assert.equal(describeHistory(await b.history.survey()).isUpToDate, true);
   }
   await b.leave();
   const last = running.get('a')!;
-  assert.deepEqual(await last.countEverywhere(), [5, 5, 5, 5]);
+  assert.deepEqual(await last.countEverywhere(), everywhere(5));
   assert.ok((await last.recordedSenders()).includes('after-backup'));
 });
 
 it('has the counts of its backup if no other gateway is left, also after a restart', async () => {
-  const original = await start('a');
+  const original = await startGateway('a');
   await original.deliver('before');
   await original.poll();
   await original.stop();
   beginHistoryAfterRestore(original.layout, 'a', Date.now());
   for (const count of [2, 3]) {
-    const restored = await start('a');
+    const restored = await startGateway('a');
     await restored.deliver(`after-${count}`, Date.now() + count);
-    assert.deepEqual(await restored.countEverywhere(), [count, count, count, count]);
+    assert.deepEqual(await restored.countEverywhere(), everywhere(count));
     await restored.stop();
   }
 });
 
 it('does not wait for a handover to gateways that cannot hold a copy', async () => {
-  const a = await start('a');
-  await (await start('b')).stop();
+  const a = await startGateway('a');
+  await (await startGateway('b')).stop();
   const survey = await a.history.survey();
   assert.equal(isHandedOver(survey, 0), false);
   const gateways = survey.gateways.map((gateway) => ({ ...gateway, isOutdated: !gateway.isSelf }));
@@ -469,26 +471,26 @@ it('does not wait for a handover to gateways that cannot hold a copy', async () 
 });
 
 it('marks a copy as final only if it was up to date when its gateway went away', async () => {
-  const a = await start('a');
-  const c = await start('c');
+  const a = await startGateway('a');
+  const c = await startGateway('c');
   await c.poll();
   await a.stop();
   await c.poll();
   const listFinal = async (on: Gateway) =>
     (await on.history.listCopies()).filter(({ origin }) => origin === 'a').map(({ isFinal }) => isFinal);
   assert.deepEqual(await listFinal(c), [true]);
-  const restarted = await start('a');
+  const restarted = await startGateway('a');
   await c.poll();
   await c.stop();
   await restarted.leave();
-  const returned = await start('c');
+  const returned = await startGateway('c');
   await returned.poll();
   assert.deepEqual(await listFinal(returned), [false]);
 });
 
 it('hands over the traces that release 0.3.0 pushed, but not those of another cluster', async () => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   admitted.add('old');
   const pushTrace = (origin: string) => {
     const folder = join(a.layout.traceReplicas, origin);
@@ -506,39 +508,39 @@ it('hands over the traces that release 0.3.0 pushed, but not those of another cl
 });
 
 it('keeps what a gateway recorded after the snapshot to which its machine is reverted', async () => {
-  const b = await start('b');
-  const original = await start('a');
+  const b = await startGateway('b');
+  const original = await startGateway('a');
   await original.deliver('before', Date.now() - 5 * HOUR_MS);
   await pollAll();
   await original.stop();
   const { root } = stage.parts.layout;
   cpSync(original.layout.root, join(root, 'snapshot'), { recursive: true });
-  const restarted = await start('a');
+  const restarted = await startGateway('a');
   await restarted.deliver('later', Date.now());
   await restarted.deliver('last', Date.now());
   await pollAll();
   assert.equal(restarted.isRestartRequested(), false);
   await restarted.stop();
 
-  const reverted = await start('a', { folder: 'snapshot' });
+  const reverted = await startGateway('a', { folder: 'snapshot' });
   await reverted.deliver('before-it-is-noticed', Date.now());
   await pollAll();
   assert.equal(reverted.isRestartRequested(), true);
   await reverted.stop();
-  const a = await start('a', { folder: 'snapshot' });
+  const a = await startGateway('a', { folder: 'snapshot' });
   await pollAll();
   await pollAll();
   for (const gateway of [a, b]) assert.equal(await gateway.countEncrypted(), 4);
   assert.equal(describeHistory(await b.history.survey()).isUpToDate, true);
   assert.equal(a.isRestartRequested(), false);
   await b.leave();
-  assert.deepEqual((await a.countEverywhere()).slice(0, 2), [4, 4]);
+  assert.partialDeepStrictEqual(await a.countEverywhere(), { search: 4, report: 4 });
   assert.ok((await a.recordedSenders()).includes('last'));
 });
 
 it('has no copy while its disk is full, and catches up afterwards', async () => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   await a.deliver('anna');
   const { freeBytesMin } = b.settings.receive;
   Object.assign(b.settings.receive, { freeBytesMin: Number.MAX_SAFE_INTEGER });
@@ -547,13 +549,13 @@ it('has no copy while its disk is full, and catches up afterwards', async () => 
   Object.assign(b.settings.receive, { freeBytesMin });
   await pollAll();
   await a.leave();
-  assert.deepEqual(await b.countEverywhere(), [1, 1, 1, 1]);
+  assert.deepEqual(await b.countEverywhere(), everywhere(1));
 });
 
 it('puts the copy on another gateway if the preferred one has a full disk', async () => {
-  const a = await start('a', { site: '1' });
-  await start('b', { site: '1' });
-  const c = await start('c', { site: '2' });
+  const a = await startGateway('a', { site: '1' });
+  await startGateway('b', { site: '1' });
+  const c = await startGateway('c', { site: '2' });
   await a.deliver('anna');
   Object.assign(c.settings.receive, { freeBytesMin: Number.MAX_SAFE_INTEGER });
   await pollAll();
@@ -561,8 +563,8 @@ it('puts the copy on another gateway if the preferred one has a full disk', asyn
 });
 
 it('raises an alert when a history has had only one copy for ten minutes', async (t) => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   await a.deliver('anna');
   const now = performance.now.bind(performance);
   let offsetMs = 0;
@@ -586,29 +588,29 @@ it('raises an alert when a history has had only one copy for ten minutes', async
 });
 
 it('copies a history again if part of its copy was deleted', async () => {
-  const a = await start('a');
+  const a = await startGateway('a');
   await a.deliver('anna', Date.now() - 5 * HOUR_MS);
-  let b = await start('b');
+  let b = await startGateway('b');
   await b.poll();
   for (const folder of ['historyCopies', 'reportCountCopies', 'traceReplicaIndexes'] as const) {
     await b.stop();
     rmSync(b.layout[folder], { recursive: true });
-    b = await start('b');
+    b = await startGateway('b');
     assert.equal((await a.holders())[0], 'a: a', folder);
     await b.poll();
   }
   await a.leave();
-  assert.deepEqual(await b.countEverywhere(), [1, 1, 1, 1]);
+  assert.deepEqual(await b.countEverywhere(), everywhere(1));
   assert.deepEqual(await b.recordedSenders(), ['anna']);
 });
 
 it('resumes the transfer of a history that is itself incomplete', async (t) => {
-  const a = await start('a');
-  const b = await start('b');
+  const a = await startGateway('a');
+  const b = await startGateway('b');
   await a.deliver('anna');
   await pollUntilLost(t, b, 'traces');
   await a.leave();
-  const c = await start('c');
+  const c = await startGateway('c');
   await pollUntilLost(t, c, 'decisions');
   assert.equal((await b.holders())[0], 'a: b');
   await c.poll();
@@ -617,18 +619,18 @@ it('resumes the transfer of a history that is itself incomplete', async (t) => {
 });
 
 it('repairs what an outdated copy has overwritten during an interrupted transfer', async (t) => {
-  const a = await start('a', { site: '1' });
-  const outdated = await start('b', { site: '1' });
+  const a = await startGateway('a', { site: '1' });
+  const outdated = await startGateway('b', { site: '1' });
   const atMs = Date.now() - HOUR_MS;
   await a.deliver('first', atMs);
   await outdated.poll();
   await a.deliver('second', atMs);
-  const holder = await start('c', { site: '2' });
+  const holder = await startGateway('c', { site: '2' });
   await pollUntilLost(t, holder, 'traces');
   await a.stop();
   await holder.poll();
-  const restarted = await start('a', { site: '1' });
+  const restarted = await startGateway('a', { site: '1' });
   await holder.poll();
   await restarted.leave();
-  assert.deepEqual(await holder.countEverywhere(), [2, 2, 2, 2]);
+  assert.deepEqual(await holder.countEverywhere(), everywhere(2));
 });

@@ -30,25 +30,25 @@ describe('the message search', () => {
   let root: string;
   let layouts: [Layout, Layout];
   let gateways: LocalTraces[];
-  let here: string;
-  let there: string;
-  const open = async (): Promise<void> => {
+  let firstJournals: string;
+  let secondJournals: string;
+  const openIndexes = async (): Promise<void> => {
     gateways = await Promise.all(
       layouts.map((layout) => openLocalTraces(layout, pino({ level: 'silent' }), RECORDS, isOurs)),
     );
   };
-  const close = () => Promise.all(gateways.map((gateway) => gateway.close()));
+  const closeIndexes = () => Promise.all(gateways.map((gateway) => gateway.close()));
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), 'sealgate-search-'));
     layouts = [dataLayout(join(root, 'a')), dataLayout(join(root, 'b'))];
     for (const { trace, web } of layouts)
       for (const folder of [trace, web]) mkdirSync(folder, { recursive: true });
-    here = layouts[0].trace;
-    there = layouts[1].trace;
-    await open();
+    firstJournals = layouts[0].trace;
+    secondJournals = layouts[1].trace;
+    await openIndexes();
   });
   afterEach(async () => {
-    await close();
+    await closeIndexes();
     await rm(root, { recursive: true, force: true });
   });
 
@@ -79,39 +79,39 @@ describe('the message search', () => {
     return scopedTraces(query, scope);
   }
   let count = 0;
-  const send = (folder: string, spoolId: string, to: Record<string, string>, more = {}): void =>
+  const traceSent = (folder: string, spoolId: string, to: Record<string, string>, more = {}): void =>
     traceMessage(folder, { spoolId, atMs: NOW + ++count, from: 'ann@example.org', to, ...more });
-  const reject = (folder: string, sender: string, recipient = 'nobody@example.org'): void =>
+  const traceRejected = (folder: string, sender: string, recipient = 'nobody@example.org'): void =>
     traceRejection(folder, NOW + ++count, sender, recipient);
 
-  /** The IDs of the messages and the senders of the rejections on all pages, in the order of their times. */
+  /** The IDs of the messages and the senders of the rejections on all pages, in the order of their times. A `!` marks a rejection. */
   async function searchAll(request: Partial<ListRequest>, source = traces): Promise<string[]> {
-    const all: string[] = [];
+    const found: string[] = [];
     for (let before: string | null = null; ; ) {
       const { rows, rejections = [], next } = await listMessages(source, { ...ALL, ...request, before });
       assert.ok(rows.length + rejections.length <= (request.limit ?? ALL.limit));
       const page = [...rows, ...rejections].sort((a, b) =>
         request.order ? a.atMs - b.atMs : b.atMs - a.atMs,
       );
-      all.push(...page.map((row) => ('spoolId' in row ? row.spoolId : `!${row.sender}`)));
-      if (next === null) return all;
+      found.push(...page.map((row) => ('spoolId' in row ? row.spoolId : `!${row.sender}`)));
+      if (next === null) return found;
       before = next;
     }
   }
 
   async function withStore(change: (store: ClassicLevel) => Promise<unknown>): Promise<void> {
-    await close();
+    await closeIndexes();
     const store = new ClassicLevel(join(layouts[0].web, 'trace-index'));
     await change(store);
     await store.close();
-    await open();
+    await openIndexes();
   }
 
   it('finds any part of an address among accepted and rejected mail on all gateways', async () => {
-    send(here, 'karl', { 'Karl.Winter@practice.example': 'clear' });
-    reject(there, 'eva.winter@insurer.example');
-    send(there, 'town', { 'post@winterthur.example': 'clear' });
-    send(here, 'other', { 'summer@practice.example': 'clear' });
+    traceSent(firstJournals, 'karl', { 'Karl.Winter@practice.example': 'clear' });
+    traceRejected(secondJournals, 'eva.winter@insurer.example');
+    traceSent(secondJournals, 'town', { 'post@winterthur.example': 'clear' });
+    traceSent(firstJournals, 'other', { 'summer@practice.example': 'clear' });
     assert.deepEqual(await searchAll({ search: 'WINTER' }), ['town', '!eva.winter@insurer.example', 'karl']);
     assert.deepEqual(await searchAll({ search: 'inter@practice.example' }), ['karl']);
     assert.deepEqual(await searchAll({ search: 'winter practice' }), ['karl']);
@@ -122,16 +122,16 @@ describe('the message search', () => {
     assert.deepEqual(await searchAll({ search: '550', rejected: 'only' }), ['!eva.winter@insurer.example']);
   });
 
-  it('does not take one address for part of another when an exact one is asked for', async () => {
-    send(here, 'joanna', { 'joanna@partner.example': 'clear' });
-    reject(here, 'hanna@partner.example');
+  it('does not match part of another address in a search for an exact address', async () => {
+    traceSent(firstJournals, 'joanna', { 'joanna@partner.example': 'clear' });
+    traceRejected(firstJournals, 'hanna@partner.example');
     assert.deepEqual(await searchAll({ address: 'anna@partner.example' }), []);
     assert.deepEqual(await searchAll({ address: '@partner.example' }), ['!hanna@partner.example', 'joanna']);
   });
 
   it("does not show in its cursor that another organisation's address got the same messages", async () => {
     for (let n = 0; n < 15; n++)
-      send(n % 2 ? here : there, `both${n}`, {
+      traceSent(n % 2 ? firstJournals : secondJournals, `both${n}`, {
         'clerk@borough.example': 'clear',
         'nurse@clinic.example': 'clear',
       });
@@ -146,16 +146,16 @@ describe('the message search', () => {
 
   it('finds a part that many addresses share', async () => {
     for (let n = 0; n < 1_200; n++)
-      send(here, `m${n}`, { [`u${n}.${n % 12 ? 'all' : 'all.some'}@p.example`]: 'clear' });
+      traceSent(firstJournals, `m${n}`, { [`u${n}.${n % 12 ? 'all' : 'all.some'}@p.example`]: 'clear' });
     assert.equal((await searchAll({ search: '.some', limit: 100 })).length, 100);
     assert.equal((await searchAll({ search: '.all', limit: 1_000 })).length, 1_200);
   });
 
   it('pages through accepted and rejected mail in either order, and lists each entry once', async () => {
     const expected = Array.from({ length: 40 }, (_, n) => {
-      const folder = n % 4 === 0 ? here : there;
-      if (n % 3 === 0) send(folder, `m${n}`, { 'bob@p.example': 'clear' });
-      else reject(folder, `s${n}@p.example`);
+      const folder = n % 4 === 0 ? firstJournals : secondJournals;
+      if (n % 3 === 0) traceSent(folder, `m${n}`, { 'bob@p.example': 'clear' });
+      else traceRejected(folder, `s${n}@p.example`);
       return n % 3 === 0 ? `m${n}` : `!s${n}@p.example`;
     });
     assert.deepEqual(await searchAll({ limit: 3 }), expected.toReversed());
@@ -163,7 +163,7 @@ describe('the message search', () => {
   });
 
   it('says where it stopped if it could not cover everything', async () => {
-    for (let n = 0; n < 1_100; n++) send(here, `m${n}`, { 'bob@p.example': 'clear' });
+    for (let n = 0; n < 1_100; n++) traceSent(firstJournals, `m${n}`, { 'bob@p.example': 'clear' });
     const nothingVisible = createClusterTraces(queryGateways, {
       visibleParts: () => null,
       matchesVisible: () => false,
@@ -177,15 +177,23 @@ describe('the message search', () => {
   it('filters by direction, status, and the protection of the external leg', async () => {
     const layer = { kind: 'encrypted', technology: 'openpgp', outcome: 'opened' };
     const inbound = (spoolId: string, layers: object[]): void =>
-      send(here, spoolId, { 'ann@example.org': 'clear' }, { from: 'bob@p.example', verdict: { layers } });
-    send(here, 'signed', { 'bob@p.example': 'smime signed' });
-    send(here, 'mixed', { 'bob@p.example': 'smime encrypted', 'eve@p.example': 'clear' });
-    send(here, 'with-colleague', { 'bob@p.example': 'smime encrypted', 'joe@example.org': 'clear' });
-    send(here, 'internal', { 'joe@example.org': 'clear' });
-    send(here, 'half-held', { 'bob@p.example': 'pdf', 'eve@p.example': 'hold' });
+      traceSent(
+        firstJournals,
+        spoolId,
+        { 'ann@example.org': 'clear' },
+        { from: 'bob@p.example', verdict: { layers } },
+      );
+    traceSent(firstJournals, 'signed', { 'bob@p.example': 'smime signed' });
+    traceSent(firstJournals, 'mixed', { 'bob@p.example': 'smime encrypted', 'eve@p.example': 'clear' });
+    traceSent(firstJournals, 'with-colleague', {
+      'bob@p.example': 'smime encrypted',
+      'joe@example.org': 'clear',
+    });
+    traceSent(firstJournals, 'internal', { 'joe@example.org': 'clear' });
+    traceSent(firstJournals, 'half-held', { 'bob@p.example': 'pdf', 'eve@p.example': 'hold' });
     inbound('decrypted', [layer]);
     inbound('attachment-only', [{ ...layer, whole: false }]);
-    reject(here, 'eve@p.example');
+    traceRejected(firstJournals, 'eve@p.example');
     assert.deepEqual(await searchAll({ encryption: 'unencrypted', direction: 'outbound' }), [
       'mixed',
       'signed',
@@ -203,15 +211,20 @@ describe('the message search', () => {
     assert.deepEqual(await searchAll({ status: 'delivered', search: 'half-held' }), ['half-held']);
   });
 
-  it('judges protection by where each copy went, not by whom the message was addressed to', async () => {
+  it('classifies protection by where each copy went, not by whom the message was addressed to', async () => {
     const verdict = { layers: [{ kind: 'encrypted', technology: 'smime', outcome: 'opened' }] };
     const inbound = { from: 'bob@p.example', verdict };
     const archive = { 'archive@example.org': 'clear' };
     const home = { 'ann@home.example': 'clear' };
-    send(here, 'archived', { 'bob@p.example': 'smime encrypted' }, { copiedTo: archive });
-    send(here, 'in-archived', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: archive });
-    send(here, 'in-forwarded', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: home });
-    send(here, 'forwarded', { 'joe@example.org': 'clear' }, { copiedTo: home });
+    traceSent(firstJournals, 'archived', { 'bob@p.example': 'smime encrypted' }, { copiedTo: archive });
+    traceSent(
+      firstJournals,
+      'in-archived',
+      { 'ann@example.org': 'clear' },
+      { ...inbound, copiedTo: archive },
+    );
+    traceSent(firstJournals, 'in-forwarded', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: home });
+    traceSent(firstJournals, 'forwarded', { 'joe@example.org': 'clear' }, { copiedTo: home });
     assert.deepEqual(await searchAll({ encryption: 'encrypted' }), ['in-archived', 'archived']);
     assert.deepEqual(await searchAll({ encryption: 'unencrypted', direction: 'outbound' }), [
       'forwarded',
@@ -221,8 +234,8 @@ describe('the message search', () => {
   });
 
   it('still counts and finds the rule from whose quarantine a message was released', async () => {
-    send(here, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
-    send(here, 'released', { 'bob@p.example': 'clear' });
+    traceSent(firstJournals, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
+    traceSent(firstJournals, 'released', { 'bob@p.example': 'clear' });
     const { sources } = await gateways[0]!.handleQuery({ ask: 'rule-hits', sinceMs: 0 });
     assert.deepEqual(
       sources[0]?.hits?.map(({ rule, messages }) => `${rule} ${messages}`),
@@ -233,22 +246,22 @@ describe('the message search', () => {
 
   it('counts a message once for each rule, however many gateways have decided it', async () => {
     const to = { 'bob@p.example': 'clear' };
-    for (const spoolId of ['stayed', 'handed-over']) send(here, spoolId, to);
-    send(here, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
-    for (const spoolId of ['handed-over', 'released', 'undecided']) send(there, spoolId, to);
-    rmSync(join(there, 'receive.jsonl'));
+    for (const spoolId of ['stayed', 'handed-over']) traceSent(firstJournals, spoolId, to);
+    traceSent(firstJournals, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
+    for (const spoolId of ['handed-over', 'released', 'undecided']) traceSent(secondJournals, spoolId, to);
+    rmSync(join(secondJournals, 'receive.jsonl'));
     const { hits } = await loadClusterHits(queryGateways, 0);
-    const total = (name: string): number =>
+    const countHits = (name: string): number =>
       hits.reduce((sum, { rule, messages }) => sum + (rule === name ? messages : 0), 0);
-    assert.equal(total('outgoing'), 4);
-    assert.equal(total('executables'), 1);
+    assert.equal(countHits('outgoing'), 4);
+    assert.equal(countHits('executables'), 1);
   });
 
   it("shows an organisation's operators their own part of a shared delivery, and their own recalls", async () => {
     const to = { 'a@town.example': 'clear', 'secret@clinic.example': 'clear' };
-    send(here, 'shared', to, { from: 'bob@p.example', isOneCopy: true });
-    send(here, 'recalled', { 'bob@p.example': 'webmail' });
-    append(here, 'protect', {
+    traceSent(firstJournals, 'shared', to, { from: 'bob@p.example', isOneCopy: true });
+    traceSent(firstJournals, 'recalled', { 'bob@p.example': 'webmail' });
+    append(firstJournals, 'protect', {
       event: 'mailbox',
       act: 'taken-back',
       atMs: NOW,
@@ -264,7 +277,7 @@ describe('the message search', () => {
 
   it('describes each queued copy by its own protection', async () => {
     const spoolId = 'gateway-1.1.01JDC0A0000000000000000007';
-    send(there, spoolId, { 'bob@p.example': 'smime encrypted', 'eve@p.example': 'clear' });
+    traceSent(secondJournals, spoolId, { 'bob@p.example': 'smime encrypted', 'eve@p.example': 'clear' });
     const summaries = await traces.summaries(
       [0, 1].map((n) => `${spoolId}.${n}.0123456789ab`).concat('gone'),
     );
@@ -275,17 +288,17 @@ describe('the message search', () => {
   });
 
   it("shows an organisation's operators only the rejections of its addresses", async () => {
-    reject(here, 'a@p.example', 'gone@town.example');
-    reject(here, 'b@p.example', 'gone@clinic.example');
-    reject(here, 'forged@town.example', 'gone@clinic.example');
+    traceRejected(firstJournals, 'a@p.example', 'gone@town.example');
+    traceRejected(firstJournals, 'b@p.example', 'gone@clinic.example');
+    traceRejected(firstJournals, 'forged@town.example', 'gone@clinic.example');
     assert.deepEqual(await searchAll({}, scopeTraces('town.example')), ['!a@p.example']);
   });
 
   it("neither stops at another organisation's mail nor reveals it in the cursor", async () => {
-    send(here, 'own', { 'a@town.example': 'clear' }, { from: 'bob@p.example' });
+    traceSent(firstJournals, 'own', { 'a@town.example': 'clear' }, { from: 'bob@p.example' });
     for (let n = 0; n < 12; n++) {
-      send(here, `m${n}`, { 'patient@p.example': 'clear' });
-      reject(here, 'patient@p.example');
+      traceSent(firstJournals, `m${n}`, { 'patient@p.example': 'clear' });
+      traceRejected(firstJournals, 'patient@p.example');
     }
     const town = scopeTraces('town.example');
     const probe = await listMessages(town, { ...ALL, search: 'patient', limit: 1 });
@@ -294,11 +307,11 @@ describe('the message search', () => {
   });
 
   it("finds an organisation's mail on a gateway of an earlier version, or says why it cannot", async () => {
-    send(there, 'own', { 'a@town.example': 'clear' }, { from: 'bob@p.example' });
-    for (let n = 0; n < 12; n++) send(there, `m${n}`, { 'patient@p.example': 'clear' });
-    const released = ['ask', 'search', 'state', 'before', 'limit', 'spoolIds'];
+    traceSent(secondJournals, 'own', { 'a@town.example': 'clear' }, { from: 'bob@p.example' });
+    for (let n = 0; n < 12; n++) traceSent(secondJournals, `m${n}`, { 'patient@p.example': 'clear' });
+    const releasedFields = ['ask', 'search', 'state', 'before', 'limit', 'spoolIds'];
     const trace = async (_: string, text: string): Promise<string | null> =>
-      Object.keys(JSON.parse(text)).every((key) => released.includes(key))
+      Object.keys(JSON.parse(text)).every((key) => releasedFields.includes(key))
         ? JSON.stringify(await gateways[1]!.handleQuery(JSON.parse(text)))
         : null;
     const members = [LOG_FORMAT, LOG_FORMAT - 1].map((maxLogFormat, n) => ({
@@ -332,9 +345,9 @@ describe('the message search', () => {
   });
 
   it('upgrades the index of an earlier version without losing messages that the journals no longer have', async () => {
-    send(here, 'karl', { 'karl.winter@practice.example': 'clear' });
+    traceSent(firstJournals, 'karl', { 'karl.winter@practice.example': 'clear' });
     await searchAll({});
-    for (const journal of ['receive', 'protect', 'send']) rmSync(join(here, `${journal}.jsonl`));
+    for (const journal of ['receive', 'protect', 'send']) rmSync(join(firstJournals, `${journal}.jsonl`));
     await withStore(async (store) => {
       for (const prefix of ['address!', 'term!direction!'])
         await store.clear({ gt: prefix, lt: `${prefix}\uffff` });
@@ -344,7 +357,7 @@ describe('the message search', () => {
   });
 
   it('continues an interrupted upgrade of the index', async () => {
-    for (const id of ['a', 'b']) send(here, id, { 'bob@p.example': 'clear' });
+    for (const id of ['a', 'b']) traceSent(firstJournals, id, { 'bob@p.example': 'clear' });
     await searchAll({});
     await withStore(async (store) => {
       await store.clear({ gt: 'term!direction!', lt: 'term!direction!\uffff' });
@@ -356,7 +369,7 @@ describe('the message search', () => {
   });
 
   it('keeps only the newest rejections, and no expired ones', async () => {
-    for (const sender of ['a', 'b', 'c', 'd']) reject(here, sender);
+    for (const sender of ['a', 'b', 'c', 'd']) traceRejected(firstJournals, sender);
     await searchAll({});
     await withStore((store) => pruneRejections(store, 0, 3));
     assert.deepEqual(await searchAll({}), ['!d', '!c', '!b']);

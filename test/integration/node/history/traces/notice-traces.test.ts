@@ -27,10 +27,10 @@ const NOTIFICATION = { purpose: 'notification', queueId: `${ID}.0.ba9876543210`,
 const PASSWORD = { purpose: 'password', queueId: `${ID}.2.ba9876543210`, to: ANNA };
 
 /** Two gateways. Each record is a second later than the one before. */
-async function cluster(t: TestContext) {
+async function startCluster(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-notices-'));
   let atMs = START_MS;
-  async function gateway(name: string) {
+  async function startGateway(name: string) {
     const layout = dataLayout(join(root, name));
     mkdirSync(layout.trace, { recursive: true });
     const local = await openLocalTraces(layout, pino({ level: 'silent' }), {} as never, isOurs);
@@ -86,8 +86,8 @@ async function cluster(t: TestContext) {
       },
     };
   }
-  const first = await gateway('first');
-  const second = await gateway('second');
+  const first = await startGateway('first');
+  const second = await startGateway('second');
   t.after(async () => {
     await Promise.all([first.local.close(), second.local.close()]);
     rmSync(root, { recursive: true });
@@ -123,7 +123,7 @@ async function cluster(t: TestContext) {
 }
 
 it('gives a recipient the status of the notification, until it arrives', async (t) => {
-  const { first, status } = await cluster(t);
+  const { first, status } = await startCluster(t);
   first.decide({ notices: [NOTIFICATION] });
   assert.equal(await status(), 'queued: notification queued');
   first.send(NOTIFICATION, 'deferred');
@@ -132,8 +132,8 @@ it('gives a recipient the status of the notification, until it arrives', async (
   assert.equal(await status(), 'delivered');
 });
 
-it('keeps a message with a bounced notification recallable, and delivered once another gateway hears that it was read', async (t) => {
-  const { first, second, status, traces, search } = await cluster(t);
+it('keeps a message with a bounced notification recallable, and marks it delivered once it is read on another gateway', async (t) => {
+  const { first, second, status, traces, search } = await startCluster(t);
   first.decide({}); // Earlier versions did not name the notification.
   first.send(NOTIFICATION, 'bounced');
   assert.equal(await status(), 'bounced: notification bounced');
@@ -146,7 +146,7 @@ it('keeps a message with a bounced notification recallable, and delivered once a
 });
 
 it('does not report a message that has expired unread as delivered', async (t) => {
-  const { first, second, status, traces } = await cluster(t);
+  const { first, second, status, traces } = await startCluster(t);
   first.decide({ notices: [NOTIFICATION] });
   first.send(NOTIFICATION, 'delivered');
   second.expire();
@@ -155,7 +155,7 @@ it('does not report a message that has expired unread as delivered', async (t) =
 });
 
 it('is not misled by the notification of a copy for somebody else', async (t) => {
-  const { first, status } = await cluster(t);
+  const { first, status } = await startCluster(t);
   const other = { ...NOTIFICATION, queueId: `${ID}.1.ba9876543210`, to: 'doctor@practice.example' };
   const extra = { ...COPY, queueId: `${ID}.1.0123456789ab`, deliverTo: other.to };
   first.decide({ copies: [COPY, extra], notices: [NOTIFICATION, other] });
@@ -165,7 +165,7 @@ it('is not misled by the notification of a copy for somebody else', async (t) =>
 });
 
 it('remembers the password of a PDF when another gateway takes the message over', async (t) => {
-  const { first, second, status } = await cluster(t);
+  const { first, second, status } = await startCluster(t);
   const copies = [{ ...COPY, protection: 'pdf' }];
   first.decide({ copies, notices: [PASSWORD] });
   first.send(PASSWORD, 'held');
@@ -177,7 +177,7 @@ it('remembers the password of a PDF when another gateway takes the message over'
 
 for (const notice of [PASSWORD, NOTIFICATION]) {
   it(`gives a later message the status of the earlier ${notice.purpose} that it relies on`, async (t) => {
-    const { first, status, traces } = await cluster(t);
+    const { first, status, traces } = await startCluster(t);
     const decideLater = (serial: number): string => {
       const id = newSpoolId('gw-1', serial, START_MS);
       const copies = [{ ...COPY, queueId: `${id}.0.0123456789ab` }];
@@ -198,7 +198,7 @@ for (const notice of [PASSWORD, NOTIFICATION]) {
 }
 
 it('names the bounced invitation of a waiting message', async (t) => {
-  const { first, status } = await cluster(t);
+  const { first, status } = await startCluster(t);
   first.decide({
     end: 'hold',
     why: `mailbox for ${MIA} waits: the recipient was asked to choose a password`,
@@ -209,7 +209,7 @@ it('names the bounced invitation of a waiting message', async (t) => {
 });
 
 it('lists each code, and counts the latest towards the message, whichever gateway sent it', async (t) => {
-  const { first, second, status, search, traces } = await cluster(t);
+  const { first, second, status, search, traces } = await startCluster(t);
   first.decide({ notices: [NOTIFICATION] });
   first.send(NOTIFICATION, 'delivered');
   first.code('delivered');
@@ -228,7 +228,7 @@ it('lists each code, and counts the latest towards the message, whichever gatewa
 });
 
 it("shows a code only to the sender's organisation", async (t) => {
-  const { first, search, queryGateways } = await cluster(t);
+  const { first, search, queryGateways } = await startCluster(t);
   first.code('delivered');
   const scopeTraces = (domain: string) =>
     scopedTraces(queryGateways, {
@@ -241,7 +241,7 @@ it("shows a code only to the sender's organisation", async (t) => {
 });
 
 it('erases and expires codes like any other trace', async (t) => {
-  const { root, first, search, traces } = await cluster(t);
+  const { root, first, search, traces } = await startCluster(t);
   first.decide({ notices: [NOTIFICATION] });
   first.code('delivered');
   await first.local.scrub((json) => (json.includes(MIA) ? json.replaceAll(MIA, ERASED_ADDRESS) : null));

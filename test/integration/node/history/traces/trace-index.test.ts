@@ -28,17 +28,17 @@ import {
 } from '#test/support/node/history/trace-fixture.ts';
 
 const ALL: TraceSearch = { search: '', state: null, before: null, limit: 10 };
-const silent = pino({ level: 'silent' });
+const silentLog = pino({ level: 'silent' });
 
 describe('the trace index', () => {
   let layout: Layout;
   let index: TraceIndex;
-  const open = (): Promise<TraceIndex> =>
-    openTraceIndex({ journals: layout.trace, index: join(layout.web, 'trace-index') }, silent);
+  const openIndex = (): Promise<TraceIndex> =>
+    openTraceIndex({ journals: layout.trace, index: join(layout.web, 'trace-index') }, silentLog);
   beforeEach(async () => {
     layout = dataLayout(await mkdtemp(join(tmpdir(), 'sealgate-trace-')));
     writeJournals(layout);
-    index = await open();
+    index = await openIndex();
   });
   afterEach(async () => {
     await index.close();
@@ -67,7 +67,7 @@ describe('the trace index', () => {
     const store = new ClassicLevel(join(layout.web, 'trace-index'));
     const entries = await store.iterator().all();
     await store.close();
-    index = await open();
+    index = await openIndex();
     assert.ok(entries.some(([key]) => key.startsWith('term!')));
     assert.deepEqual(
       entries.filter(([, value]) => value === ''),
@@ -95,9 +95,12 @@ describe('the trace index', () => {
   it('lists them oldest first, within the requested period', async () => {
     const isOldestFirst = true;
     assert.deepEqual(await findSpoolIds({ isOldestFirst }), [MAIL_ID, QUARANTINED_ID, WAITING_ID]);
-    const second = journals.receive[1]?.atMs ?? 0;
-    assert.deepEqual(await findSpoolIds({ isOldestFirst, sinceMs: second }), [QUARANTINED_ID, WAITING_ID]);
-    assert.deepEqual(await findSpoolIds({ isOldestFirst, untilMs: second }), [MAIL_ID, QUARANTINED_ID]);
+    const secondAtMs = journals.receive[1]?.atMs ?? 0;
+    assert.deepEqual(await findSpoolIds({ isOldestFirst, sinceMs: secondAtMs }), [
+      QUARANTINED_ID,
+      WAITING_ID,
+    ]);
+    assert.deepEqual(await findSpoolIds({ isOldestFirst, untilMs: secondAtMs }), [MAIL_ID, QUARANTINED_ID]);
   });
 
   it('finds all messages with an ID prefix, however many there are', async () => {
@@ -136,8 +139,8 @@ describe('the trace index', () => {
     assert.deepEqual(await findSpoolIds({ server: 'mx.liberty.example' }), [MAIL_ID]);
     assert.deepEqual(await findSpoolIds({ search: '192.0.2.7 @example.org' }), [MAIL_ID]);
     const first = journals.receive[0]?.atMs ?? 0;
-    const second = journals.receive[1]?.atMs ?? 0;
-    assert.deepEqual(await findSpoolIds({ sinceMs: second, search: '@example.org' }), [
+    const secondAtMs = journals.receive[1]?.atMs ?? 0;
+    assert.deepEqual(await findSpoolIds({ sinceMs: secondAtMs, search: '@example.org' }), [
       WAITING_ID,
       QUARANTINED_ID,
     ]);
@@ -238,7 +241,7 @@ describe('the trace index', () => {
       await (format ? store.put('format', format) : store.del('format'));
       await store.put(`addr!lea@liberty.example!0!${MAIL_ID}`, '');
       await store.close();
-      index = await open();
+      index = await openIndex();
       assert.deepEqual(await findSpoolIds({ search: 'lea@' }), [MAIL_ID]);
       await index.close();
       await store.open();
@@ -250,11 +253,11 @@ describe('the trace index', () => {
     await findSpoolIds({});
     await index.close();
     appendFileSync(join(layout.trace, 'send.jsonl'), 'torn line without an e');
-    index = await open();
+    index = await openIndex();
     assert.equal((await readTrace(MAIL_ID))?.decision?.recipients[1]?.copies[0]?.attempts.length, 2);
     await index.close();
     await rm(layout.web, { recursive: true });
-    index = await open();
+    index = await openIndex();
     assert.deepEqual(await findSpoolIds({}), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
   });
 });

@@ -20,10 +20,10 @@ import { until } from '#test/support/gateway/until.ts';
 import { subnet } from '#test/support/subnet.ts';
 
 /** The IPv4 prefix is longer than the machines' own, so that its route would win. */
-const V4 = '192.0.2.10/25';
-const V6 = '2001:db8::10/64';
-const WAIT_MS = 30_000;
-const STAND_IN = `const [name, mark] = process.argv.slice(1);
+const IPV4 = '192.0.2.10/25';
+const IPV6 = '2001:db8::10/64';
+const TIMEOUT_MS = 30_000;
+const HEALTH_SERVER_SCRIPT = `const [name, mark] = process.argv.slice(1);
 require('node:http').createServer(({ url }, response) =>
   response.writeHead(url === '/readyz' && require('node:fs').existsSync(mark) ? 503 : 200).end(name),
 ).listen(8081, '::');`;
@@ -35,7 +35,7 @@ const client = network.add('192.0.2.99/24', '2001:db8::99/64');
 const children: ChildProcess[] = [];
 let log = '';
 
-function gateway(name: string, number: number, priority: number, asUser: readonly string[] = []) {
+function startGateway(name: string, number: number, priority: number, asUser: readonly string[] = []) {
   const machine = network.add(`192.0.2.${number}/24`, `2001:db8::${number}/64`);
   const folder = join(root, name);
   const notReadyFile = join(root, `${name}.not-ready`);
@@ -56,15 +56,15 @@ function gateway(name: string, number: number, priority: number, asUser: readonl
     run,
     startHelper,
     socket: join(folder, 'address.sock'),
-    server: run(process.execPath, '-e', STAND_IN, name, notReadyFile),
+    server: run(process.execPath, '-e', HEALTH_SERVER_SCRIPT, name, notReadyFile),
     helper: startHelper(),
-    plan: { addresses: [V6, V4], priority, peers: [], health } as AddressPlan | null,
+    plan: { addresses: [IPV6, IPV4], priority, peers: [], health } as AddressPlan | null,
     isBeating: true,
     state: null as HelperState | null,
     setReady: (isReady: boolean) =>
       isReady ? rmSync(notReadyFile, { force: true }) : writeFileSync(notReadyFile, ''),
     change(change: Partial<AddressPlan>) {
-      self.plan = { addresses: [V6, V4], priority, peers: [], health, ...self.plan, ...change };
+      self.plan = { addresses: [IPV6, IPV4], priority, peers: [], health, ...self.plan, ...change };
     },
     /** The text that keepalived has logged since this call. */
     watch() {
@@ -84,10 +84,10 @@ function gateway(name: string, number: number, priority: number, asUser: readonl
   return self;
 }
 
-const first = gateway('one', 1, 150);
+const first = startGateway('one', 1, 150);
 /** Without root, as in the Debian package. Reading any file lets it load the sources, wherever they are. */
 const CAPABILITIES = '+net_admin,+net_raw,+dac_read_search';
-const second = gateway('two', 2, 100, [
+const second = startGateway('two', 2, 100, [
   'setpriv',
   '--reuid=nobody',
   '--regid=nogroup',
@@ -102,16 +102,18 @@ const fetchFrom = (host: string): Promise<string> =>
     ({ stdout }) => stdout,
     () => '',
   );
-const holders = (cidr = V4): string =>
-  [first, second].flatMap((g) => (g.machine.has(cidr) ? [g.name] : [])).join();
-const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
-  until(condition, WAIT_MS, () => `held by "${holders()}"\n${log.slice(-6000)}`);
+const holders = (cidr = IPV4): string =>
+  [first, second].flatMap((member) => (member.machine.has(cidr) ? [member.name] : [])).join();
+const hasOneHolder = (): boolean => ['one', 'two'].includes(holders());
 
-const servedBy = ({ name }: Gateway): Promise<void> =>
-  eventually(
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+  until(condition, TIMEOUT_MS, () => `held by "${holders()}"\n${log.slice(-6000)}`);
+
+const waitUntilServedBy = ({ name }: Gateway): Promise<void> =>
+  waitUntil(
     async () =>
       holders() === name &&
-      holders(V6) === name &&
+      holders(IPV6) === name &&
       (await fetchFrom('192.0.2.10')) === name &&
       (await fetchFrom('[2001:db8::10]')) === name,
   );
@@ -119,7 +121,7 @@ const servedBy = ({ name }: Gateway): Promise<void> =>
 /** Waits for twice the time after which VRRP would have moved the addresses. */
 async function assertAddressStaysWith({ name }: Gateway): Promise<void> {
   const endMs = performance.now() + 7000;
-  await eventually(() => {
+  await waitUntil(() => {
     assert.equal(holders(), name, log.slice(-4000));
     return performance.now() > endMs;
   });
@@ -140,15 +142,15 @@ after(async () => {
 });
 
 test('the ready gateway takes the IPv4 and IPv6 addresses', async () => {
-  await servedBy(first);
+  await waitUntilServedBy(first);
   assert.deepEqual(first.state, { standing: 'ready', problem: null });
   assert.match(first.machine.ip('-6', 'address'), /2001:db8::10\/64 .*deprecated/);
 });
 
 test('the addresses return when a network manager removes them', async () => {
-  for (const address of ['192.0.2.10/32', V6]) {
+  for (const address of ['192.0.2.10/32', IPV6]) {
     first.machine.ip('address', 'delete', address, 'dev', 'eth0');
-    await servedBy(first);
+    await waitUntilServedBy(first);
   }
 });
 
@@ -161,7 +163,7 @@ test('another cluster with the same router ID takes nothing away, and keeps its 
   const options = ['-nlGP', '-f', file, '-p', `${file}.pid`, '-r', `${file}.vrrp.pid`];
   const neighbour = spawn(...client.command('keepalived', ...options), { stdio: 'ignore' });
   children.push(neighbour);
-  await eventually(() => client.has(addresses[0].cidr));
+  await waitUntil(() => client.has(addresses[0].cidr));
   await assertAddressStaysWith(first).finally(() => stopChild(neighbour, 'SIGTERM'));
 });
 
@@ -169,8 +171,8 @@ test('the gateways use unicast once they know each other, and a further gateway 
   let logged = first.watch();
   first.change({ peers: ['192.0.2.2', '198.51.100.7'] });
   second.change({ peers: ['192.0.2.1'] });
-  await eventually(() => /Reload complete/.test(logged()));
-  await servedBy(first);
+  await waitUntil(() => /Reload complete/.test(logged()));
+  await waitUntilServedBy(first);
   assert.match(
     readFileSync(join(first.folder, 'keepalived.conf'), 'utf8'),
     /unicast_peer \{\s+192\.0\.2\.2\s+\}/,
@@ -190,20 +192,20 @@ test("outgoing connections use the machine's own address, also after DHCP has as
   await once(first.run('sh', '-c', 'echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries'), 'exit');
   second.setReady(false);
   first.machine.ip('-batch', batch);
-  await servedBy(first);
+  await waitUntilServedBy(first);
   assert.equal(getSource('192.0.2.99'), '192.0.2.1');
   assert.equal(getSource('2001:db8::99'), '2001:db8::1');
   second.setReady(true);
 });
 
-test('the election goes on after an interface has been reconfigured', async () => {
+test('the election continues after an interface has been reconfigured', async () => {
   first.machine.ip('address', 'flush', 'dev', 'eth0', 'scope', 'global');
   first.machine.ip('address', 'add', '192.0.2.1/24', 'dev', 'eth0');
   first.machine.ip('address', 'add', '2001:db8::1/64', 'dev', 'eth0', 'nodad');
-  // A length of 3 is "one" or "two": exactly one holder.
-  await eventually(() => holders().length === 3);
+
+  await waitUntil(() => hasOneHolder());
   second.setReady(false);
-  await servedBy(first);
+  await waitUntilServedBy(first);
   second.setReady(true);
   await assertAddressStaysWith(first);
 });
@@ -212,86 +214,86 @@ test('a backup still takes over after its interface has been deleted and created
   const logged = second.watch();
   second.helper.kill('SIGSTOP'); // As if it happened between two polls.
   second.machine.recreateInterface();
-  await eventually(() => /state UP/.test(second.machine.ip('link', 'show', 'eth0')));
+  await waitUntil(() => /state UP/.test(second.machine.ip('link', 'show', 'eth0')));
   second.helper.kill('SIGCONT');
-  await eventually(() => /Interface eth0 deleted/.test(logged()));
+  await waitUntil(() => /Interface eth0 deleted/.test(logged()));
   first.setReady(false);
-  await servedBy(second);
+  await waitUntilServedBy(second);
   first.setReady(true);
   second.setReady(false);
-  await servedBy(first);
+  await waitUntilServedBy(first);
   second.setReady(true);
 });
 
 test('the addresses move when the holder accepts no mail, and do not move back to the higher priority', async () => {
   first.setReady(false);
-  await servedBy(second);
+  await waitUntilServedBy(second);
   first.setReady(true);
-  await eventually(() => first.state?.standing === 'ready');
+  await waitUntil(() => first.state?.standing === 'ready');
   await assertAddressStaysWith(second);
 });
 
 test('the addresses move when the SMTP server hangs', async () => {
   second.server.kill('SIGSTOP');
-  await servedBy(first);
+  await waitUntilServedBy(first);
   second.server.kill('SIGCONT');
 });
 
 test('the addresses move when only the admin UI is down', async () => {
   first.isBeating = false;
-  await servedBy(second);
+  await waitUntilServedBy(second);
 });
 
 test('a gateway that accepts mail outranks one that only has its admin UI', async () => {
   second.setReady(false);
-  await servedBy(first);
+  await waitUntilServedBy(first);
 });
 
 test('if no gateway accepts mail, the addresses go to one whose admin UI works', async () => {
   first.setReady(false);
-  await servedBy(second);
+  await waitUntilServedBy(second);
 });
 
 test('a gateway that is down releases the addresses even if no other takes them', async () => {
   second.isBeating = false;
-  await eventually(() => holders() === '');
+  await waitUntil(() => holders() === '');
   for (const member of [first, second]) member.isBeating = true;
   first.setReady(true);
-  await servedBy(first);
+  await waitUntilServedBy(first);
   second.setReady(true);
 });
 
 test('the addresses move when the machine is cut off, and only one gateway keeps them afterwards', async () => {
   first.machine.setConnected(false);
-  await eventually(async () => (await fetchFrom('192.0.2.10')) === 'two');
+  await waitUntil(async () => (await fetchFrom('192.0.2.10')) === 'two');
   assert.equal(holders(), 'one,two');
   first.machine.setConnected(true);
-  await servedBy(second); // Between equals, the higher address wins.
+  await waitUntilServedBy(second); // Between equals, the higher address wins.
 });
 
 test('a killed keepalived leaves no address behind, is reported, and is restarted', async () => {
   process.kill(Number(readFileSync(join(second.folder, 'vrrp.pid'), 'utf8')), 'SIGKILL');
-  await eventually(() => second.state?.problem?.code === 'keepalived-failed');
-  await eventually(() => second.state?.problem === null && holders().length === 3);
-  await servedBy(holders() === 'one' ? first : second);
+  await waitUntil(() => second.state?.problem?.code === 'keepalived-failed');
+  await waitUntil(() => second.state?.problem === null && hasOneHolder());
+  await waitUntilServedBy(holders() === 'one' ? first : second);
   second.setReady(false);
-  await servedBy(first);
+  await waitUntilServedBy(first);
   second.setReady(true);
 });
 
 test('the addresses move when the helper is killed', async () => {
   await stopChild(first.helper, 'SIGKILL');
-  await servedBy(second);
-  await eventually(() => !existsSync(join(first.folder, 'keepalived.pid')));
+  await waitUntilServedBy(second);
+  await waitUntil(() => !existsSync(join(first.folder, 'keepalived.pid')));
   first.helper = first.startHelper();
-  await eventually(() => existsSync(join(first.folder, 'keepalived.pid')));
+  await waitUntil(() => existsSync(join(first.folder, 'keepalived.pid')));
 });
 
 test('a heartbeat cannot add a directive', async () => {
   const directive = '\nnotify /bin/true';
   for (const change of [
     { interface: `eth0${directive}` },
-    { addresses: [`${V4}${directive}`] },
+    { addresses: [`${IPV4}${directive}`] },
     { peers: [`fe80::1%${directive}`] },
     { health: { address: 'example.org', port: 80 } },
   ])
@@ -303,10 +305,10 @@ test('a heartbeat cannot add a directive', async () => {
 
 test("an address of another subnet, or the machine's own, is reported and not assigned", async () => {
   second.change({ addresses: ['198.51.100.10/24'] });
-  await eventually(() => second.state?.problem?.code === 'no-interface');
+  await waitUntil(() => second.state?.problem?.code === 'no-interface');
   second.machine.ip('address', 'add', '192.0.2.20/24', 'dev', 'eth0');
   second.change({ addresses: ['192.0.2.20/24'] });
-  await eventually(() => second.state?.problem?.code === 'own-address');
+  await waitUntil(() => second.state?.problem?.code === 'own-address');
   assert.ok(second.machine.has('192.0.2.20/24'));
 });
 
@@ -315,23 +317,23 @@ test('IPv6 alone works by unicast', async () => {
   second.setReady(false);
   first.change({ addresses: [cidr], peers: ['2001:db8::2'] });
   second.change({ addresses: [cidr], peers: ['2001:db8::1'] });
-  await eventually(() => holders(cidr) === 'one' && holders() === '');
+  await waitUntil(() => holders(cidr) === 'one' && holders() === '');
   first.setReady(false);
   second.setReady(true);
-  await eventually(async () => holders(cidr) === 'two' && (await fetchFrom('[2001:db8::20]')) === 'two');
+  await waitUntil(async () => holders(cidr) === 'two' && (await fetchFrom('[2001:db8::20]')) === 'two');
 });
 
 test("the printed configuration makes an administrator's keepalived follow readiness", async () => {
-  const plan = { ...second.plan!, addresses: [V4], peers: [] };
+  const plan = { ...second.plan!, addresses: [IPV4], peers: [] };
   for (const member of [first, second]) member.plan = null;
-  await eventually(() => holders('2001:db8::20/64') === '');
+  await waitUntil(() => holders('2001:db8::20/64') === '');
   const file = join(root, 'own.conf');
   writeFileSync(
     file,
-    standaloneConfig(plan, { addresses: [{ cidr: V4, device: 'eth0' }], source: '192.0.2.2/24' }),
+    standaloneConfig(plan, { addresses: [{ cidr: IPV4, device: 'eth0' }], source: '192.0.2.2/24' }),
   );
   second.run('keepalived', '-nlGP', '-f', file, '-p', `${file}.pid`, '-r', `${file}.vrrp.pid`);
-  await eventually(() => holders() === 'two');
+  await waitUntil(() => holders() === 'two');
   second.setReady(false);
-  await eventually(() => holders() === '');
+  await waitUntil(() => holders() === '');
 });

@@ -12,7 +12,7 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 const LIVE = { tryOut: false, file: 'sealgate.yaml' };
 const DEMO = { ...LIVE, tryOut: true };
 
-function liveData(t) {
+function createProductionData(t) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-guard-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const layout = dataLayout(join(folder, 'data'));
@@ -26,7 +26,7 @@ function addMessage(folder: string, acceptedAtMs = Date.now()): void {
 }
 
 it('refuses to start on production data without its settings', (t) => {
-  const { folder } = liveData(t);
+  const { folder } = createProductionData(t);
   const { status, stderr } = spawnSync(process.execPath, [resolve('node/main.ts'), 'start'], {
     cwd: folder,
     encoding: 'utf8',
@@ -38,14 +38,14 @@ it('refuses to start on production data without its settings', (t) => {
 
 for (const folderName of ['spoolReady', 'spoolQuarantine', 'queueReady'] as const)
   it(`refuses demo mode while a real message is in ${folderName}`, (t) => {
-    const { layout } = liveData(t);
+    const { layout } = createProductionData(t);
     addMessage(layout[folderName]);
     assert.throws(() => guardDemoMode(DEMO, layout), /real messages are waiting/);
     assert.ok(existsSync(layout.liveMarker));
   });
 
 it('returns to demo mode on request if no mail is waiting, and then restarts with demo mail', (t) => {
-  const { layout } = liveData(t);
+  const { layout } = createProductionData(t);
   guardDemoMode(DEMO, layout);
   addMessage(layout.queueReady);
   guardDemoMode({ tryOut: true }, layout);
@@ -53,7 +53,7 @@ it('returns to demo mode on request if no mail is waiting, and then restarts wit
 });
 
 it('lets a failed setup return to demo mode with demo mail, but not with mail that was accepted since', (t) => {
-  const { layout } = liveData(t);
+  const { layout } = createProductionData(t);
   guardDemoMode(DEMO, layout);
   addMessage(layout.spoolQuarantine, Date.now() - 1000);
   guardDemoMode(LIVE, layout, true);

@@ -16,7 +16,7 @@ import { webmailServer } from '#test/support/gateway/webmail-server.ts';
 const FINGERPRINT = 'ab'.repeat(32);
 
 /** A separate server that has not been started, and a demo gateway's settings for the same data folder. */
-async function stage(t: TestContext) {
+async function setUp(t: TestContext) {
   const server = await webmailServer();
   t.after(server.remove);
   const demoFile = join(server.folder, 'demo.yaml');
@@ -47,7 +47,7 @@ function pairWithToken({ webmail }: Layout): void {
 
 it('runs its server in a new folder, and on the store of a built-in server', async (t) => {
   for (const isDemo of [true, false]) {
-    const { layout, demoStartsWebmail } = await stage(t);
+    const { layout, demoStartsWebmail } = await setUp(t);
     assert.equal(demoStartsWebmail(), true);
     pairBuiltIn(layout, { isDemo });
     assert.equal(demoStartsWebmail(), true);
@@ -55,20 +55,20 @@ it('runs its server in a new folder, and on the store of a built-in server', asy
 });
 
 it('recognises its own store without the offer, which a backup leaves out', async (t) => {
-  const { layout, demoStartsWebmail } = await stage(t);
+  const { layout, demoStartsWebmail } = await setUp(t);
   pairBuiltIn(layout, { isDemo: true });
   rmSync(layout.webmailPairingOffer);
   assert.equal(demoStartsWebmail(), true);
 });
 
 it('starts no server on the store of a stopped server that was paired with a token', async (t) => {
-  const { layout, demoStartsWebmail } = await stage(t);
+  const { layout, demoStartsWebmail } = await setUp(t);
   pairWithToken(layout);
   assert.equal(demoStartsWebmail(), false);
 });
 
 it('starts no server on a store that was paired with a token, even if the folder served a demo before', async (t) => {
-  const { server, layout, demoStartsWebmail } = await stage(t);
+  const { server, layout, demoStartsWebmail } = await setUp(t);
   pairBuiltIn(layout, { isDemo: true });
   await server.start();
   await server.stop('SIGTERM');
@@ -77,7 +77,7 @@ it('starts no server on a store that was paired with a token, even if the folder
 });
 
 it('never marks existing mailboxes as samples, so that they outlast demo mode', async (t) => {
-  const { layout } = await stage(t);
+  const { layout } = await setUp(t);
   const message = join(layout.webmail, 'items', 'message');
   mkdirSync(dirname(message));
   writeFileSync(message, 'sealed');

@@ -1,4 +1,4 @@
-/** The supervisor tells a crash from a planned stop. */
+/** The supervisor distinguishes a crash from a planned stop. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -28,7 +28,7 @@ function createLayout(t) {
 }
 
 /** Reloads on a gateway whose `receive` fails to start. */
-async function reloadAndFail(context, supervisor, wayBack): Promise<RestartReport> {
+async function reloadAndFail(context, supervisor, previousFile): Promise<RestartReport> {
   const start = new PendingStart('receive', () => null);
   start.fail('port in use');
   const failing = { isSupervised: () => false, stop: async () => {}, start: () => start };
@@ -43,7 +43,7 @@ async function reloadAndFail(context, supervisor, wayBack): Promise<RestartRepor
   );
   const client = createIpcClient(context.layout.supervisorSocket);
   try {
-    return await client.call<RestartReport>('reload', { wayBack });
+    return await client.call<RestartReport>('reload', { wayBack: previousFile });
   } finally {
     client.close();
     await server.close();
@@ -59,10 +59,8 @@ it('restores the shared settings without following a symbolic link', async (t) =
   const supervisor = { readSettings: () => settings, useSettings: () => {} };
   const previous = { path: layout.sharedSettings, text: 'previous' };
   assert.equal((await reloadAndFail({ settings, layout }, supervisor, previous)).undone, true);
-  assert.deepEqual(
-    [layout.sharedSettings, other].map((path) => readFileSync(path, 'utf8')),
-    ['previous', 'untouched'],
-  );
+  assert.equal(readFileSync(layout.sharedSettings, 'utf8'), 'previous');
+  assert.equal(readFileSync(other, 'utf8'), 'untouched');
 });
 
 it('keeps the new settings instead of those of demo mode if real mail has arrived', async (t) => {
@@ -85,11 +83,11 @@ it('keeps the new settings instead of those of demo mode if real mail has arrive
 async function serveGateway(t, down: ProcessName | null) {
   const layout = createLayout(t);
   const path = join(layout.root, 'sealgate.yaml');
-  const write = (text: string) =>
+  const writeSettings = (text: string) =>
     writeFileSync(path, `data: ${layout.root}\nwebmail: {builtIn: true}\n${text}`);
-  write('');
+  writeSettings('');
   const readSettings = () => loadSettings(path, undefined);
-  const settle = (name: ProcessName) => {
+  const reportStart = (name: ProcessName) => {
     const start = new PendingStart(name, () => null);
     start.noteReport(name === down ? { problem: 'broken' } : 'ready');
     return start;
@@ -99,8 +97,8 @@ async function serveGateway(t, down: ProcessName | null) {
     isSupervised: () => true,
     isUp: () => name !== down,
     canReload: () => name !== down,
-    start: () => settle(name),
-    reload: () => settle(name),
+    start: () => reportStart(name),
+    reload: () => reportStart(name),
     stop: async () => {},
   });
   const enabled = PROCESS_NAMES.filter((name) => isProcessEnabled(name, settings, layout));
@@ -119,13 +117,18 @@ async function serveGateway(t, down: ProcessName | null) {
     client.close();
     return server.close();
   });
-  return { layout, path, write, reload: (wayBack?) => client.call<RestartReport>('reload', { wayBack }) };
+  return {
+    layout,
+    path,
+    write: writeSettings,
+    reload: (previousFile?) => client.call<RestartReport>('reload', { wayBack: previousFile }),
+  };
 }
 
 it('does not roll back a change for a process that was down anyway', async (t) => {
-  const { path, write, reload } = await serveGateway(t, 'webmail');
+  const { path, write: writeSettings, reload } = await serveGateway(t, 'webmail');
   const text = readFileSync(path, 'utf8');
-  write('send: {routes: [{domain: partner.example, host: mx.partner.example, tls: verified}]}');
+  writeSettings('send: {routes: [{domain: partner.example, host: mx.partner.example, tls: verified}]}');
   const { undone, failed, restarted } = await reload({ path, text });
   assert.deepEqual({ undone, failed, restarted }, { undone: false, failed: [], restarted: [] });
 });

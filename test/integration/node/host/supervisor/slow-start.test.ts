@@ -91,7 +91,7 @@ function launch(t, behaviours: Partial<Record<ProcessName, string>>) {
   };
 }
 
-it('waits for a process that computes, and for one that waits for it', async (t) => {
+it('keeps waiting for a process that is busy, and for another that depends on it', async (t) => {
   const { monitor, waitForProgress, advanceSeconds } = launch(t, {
     ledger: 'compute',
     validate: 'needLedger',
@@ -150,7 +150,7 @@ it('does not wait for a process whose ledger has failed', async (t) => {
   ]);
 });
 
-it('hands a running process new settings, and reports those that it rejects', async (t) => {
+it('passes new settings to a running process, and reports those that it rejects', async (t) => {
   const { settings, processes, monitor, failures } = launch(t, { fetch: 'reload' });
   const child = processes.get('fetch')!;
   assert.equal(child.canReload(settings), false);

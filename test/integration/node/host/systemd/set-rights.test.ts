@@ -36,21 +36,26 @@ import { webmailOnlyMarker } from '#node/platform/config/webmail-only.ts';
 import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 
 const users = Object.fromEntries(
-  ALL_PROCESSES.map((who, index) => [who, { uid: 61_000 + index, gid: 61_000 + index }]),
+  ALL_PROCESSES.map((principal, index) => [principal, { uid: 61_000 + index, gid: 61_000 + index }]),
 ) as SystemUsers;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-rights-'));
 const layout = dataLayout(join(folder, 'the data'));
 after(() => rmSync(folder, { recursive: true }));
 
 /** As in the package, all users are in the supervisor's group. */
-function canRun(who: Principal, script: string, ...paths: string[]): boolean {
-  const ids = [`--reuid=${users[who].uid}`, `--regid=${users[who].gid}`, `--groups=${users.start.gid}`];
+function canRun(principal: Principal, script: string, ...paths: string[]): boolean {
+  const ids = [
+    `--reuid=${users[principal].uid}`,
+    `--regid=${users[principal].gid}`,
+    `--groups=${users.start.gid}`,
+  ];
   return spawnSync('setpriv', [...ids, 'sh', '-c', script, ...paths]).status === 0;
 }
-const readers = (path: string): Principal[] => ALL_PROCESSES.filter((who) => canRun(who, ': <"$0"', path));
+const listReaders = (path: string): Principal[] =>
+  ALL_PROCESSES.filter((principal) => canRun(principal, ': <"$0"', path));
 /** With the file mode that a packaged process uses. */
-const canCreate = (who: Principal, path: string): boolean =>
-  canRun(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
+const canCreate = (principal: Principal, path: string): boolean =>
+  canRun(principal, 'set -C; : >"$0" && chmod 660 "$0"', path);
 
 function createFile(path: string): string {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
@@ -58,7 +63,7 @@ function createFile(path: string): string {
   return path;
 }
 
-it('the rights table covers every folder that the supervisor would create for a process', () => {
+it('the permission table covers every folder that the supervisor would create for a process', () => {
   const other = dataLayout(join(folder, 'other'));
   const known = new Set(folderPermissions(other).map(({ path }) => path));
   const settings = { ...settingsSchema.parse({}), data: other.root, publish: { tls: 'own-ca' } } as Settings;
@@ -94,18 +99,23 @@ describe('the data folder of a single-user version', {
   });
 
   it('is made accessible to the processes that need each part', () => {
-    assert.deepEqual(readers(join(layout.keys, 'node.key')), ['keys', 'backup']);
-    assert.deepEqual(readers(join(layout.ledger, 'log', '000003.ldb')), ['ledger', 'backup']);
-    assert.deepEqual(readers(join(layout.spoolQuarantine, 'one.sgf')), ['peer', 'protect', 'web', 'backup']);
-    assert.deepEqual(readers(join(layout.trace, 'receive.jsonl')), ['web', 'receive', 'backup']);
-    assert.deepEqual(readers(join(layout.serverCertificates, 'portal.pem')), [
+    assert.deepEqual(listReaders(join(layout.keys, 'node.key')), ['keys', 'backup']);
+    assert.deepEqual(listReaders(join(layout.ledger, 'log', '000003.ldb')), ['ledger', 'backup']);
+    assert.deepEqual(listReaders(join(layout.spoolQuarantine, 'one.sgf')), [
+      'peer',
+      'protect',
+      'web',
+      'backup',
+    ]);
+    assert.deepEqual(listReaders(join(layout.trace, 'receive.jsonl')), ['web', 'receive', 'backup']);
+    assert.deepEqual(listReaders(join(layout.serverCertificates, 'portal.pem')), [
       'protect',
       'web',
       'portal',
       'backup',
     ]);
-    assert.ok(readers(layout.spoolPublicKey).includes('portal'));
-    assert.ok(!readers(layout.receiveDevices).includes('portal'));
+    assert.ok(listReaders(layout.spoolPublicKey).includes('portal'));
+    assert.ok(!listReaders(layout.receiveDevices).includes('portal'));
   });
 
   it('lets each process that keeps a trace write it', () => {
@@ -114,7 +124,7 @@ describe('the data folder of a single-user version', {
       .map((path) => basename(dirname(path)).replace('server', 'web') as Principal);
     assert.ok(traceWriters.length >= 4);
     assert.deepEqual(
-      traceWriters.filter((who) => !canCreate(who, join(layout.trace, `${who}.1.jsonl`))),
+      traceWriters.filter((principal) => !canCreate(principal, join(layout.trace, `${principal}.1.jsonl`))),
       [],
     );
   });
@@ -149,22 +159,23 @@ describe('the data folder of a single-user version', {
 
   it('lets nobody impersonate the server of a socket, and gives its token to its callers', () => {
     const token = `${layout.keysPdfSocket}.token`;
-    const real = join(dirname(token), 'keys-pdf.d', 'keys-pdf.sock.token');
+    const tokenTarget = join(dirname(token), 'keys-pdf.d', 'keys-pdf.sock.token');
     assert.deepEqual(
       ALL_PROCESSES.filter(
-        (who) => who !== 'keys' && (canCreate(who, real) || canRun(who, 'rm "$0"', token)),
+        (principal) =>
+          principal !== 'keys' && (canCreate(principal, tokenTarget) || canRun(principal, 'rm "$0"', token)),
       ),
       [],
     );
-    assert.ok(canCreate('keys', real));
-    assert.deepEqual(readers(token), ['keys', 'protect']);
+    assert.ok(canCreate('keys', tokenTarget));
+    assert.deepEqual(listReaders(token), ['keys', 'protect']);
   });
 
   it('lets built-in webmail offer its pairing secret to `web`, but not change the mode of the machine', () => {
     assert.ok(canCreate('webmail', layout.webmailPairingOffer));
-    assert.deepEqual(readers(layout.webmailPairingOffer), ['start', 'web', 'webmail']);
+    assert.deepEqual(listReaders(layout.webmailPairingOffer), ['start', 'web', 'webmail']);
     assert.deepEqual(
-      ALL_PROCESSES.filter((who) => canCreate(who, webmailOnlyMarker(layout))),
+      ALL_PROCESSES.filter((principal) => canCreate(principal, webmailOnlyMarker(layout))),
       [],
     );
   });
@@ -172,7 +183,7 @@ describe('the data folder of a single-user version', {
   it('adopts files that root has added since', () => {
     const restored = createFile(join(layout.keys, 'restored', 'key'));
     applyPermissions(layout, users);
-    assert.deepEqual(readers(restored), ['keys', 'backup']);
+    assert.deepEqual(listReaders(restored), ['keys', 'backup']);
   });
 
   it('is repaired after a recursive chmod and chown', () => {
@@ -223,7 +234,7 @@ describe('the data folder of a single-user version', {
     assert.throws(() => applyPermissions(layout, users), /scratch has to be a folder/);
     assert.equal(statSync(outside).uid, 0);
     assert.equal(statSync(folder).uid, 0);
-    assert.deepEqual(readers(outside), []);
+    assert.deepEqual(listReaders(outside), []);
   });
 
   it('has settings that every process can read, and secrets only for those that need them', () => {
@@ -236,13 +247,13 @@ describe('the data folder of a single-user version', {
       `hsm: {module: /lib/none.so, token: t, pin: {file: secrets/pin}}\nstatusKeyFile: ${outside}\n`,
     );
     applySettingsPermissions(file, users);
-    assert.deepEqual(readers(file), ALL_PROCESSES);
+    assert.deepEqual(listReaders(file), ALL_PROCESSES);
     assert.deepEqual(
-      ALL_PROCESSES.filter((who) => canRun(who, ': >>"$0"', file)),
+      ALL_PROCESSES.filter((principal) => canRun(principal, ': >>"$0"', file)),
       ['web'],
     );
-    assert.deepEqual(readers(pin), ['hsm']);
-    assert.deepEqual(readers(outside), []);
+    assert.deepEqual(listReaders(pin), ['hsm']);
+    assert.deepEqual(listReaders(outside), []);
     assert.equal(statSync(dirname(file)).mode & 0o1000, 0, 'the sticky bit is not set');
     writeFileSync(file, 'node: other\n');
     chmodSync(file, 0o444);

@@ -14,7 +14,7 @@ import { createInstaller } from '#node/host/upgrade/installer.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-installer-'));
-const [folder, state, socket] = ['packages', 'state', 'socket'].map((name) => join(root, name)) as [
+const [folder, stateFolder, socket] = ['packages', 'state', 'socket'].map((name) => join(root, name)) as [
   string,
   string,
   string,
@@ -23,7 +23,7 @@ const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', APT_CONFIG: join(root, 'apt
 const DPKG = [`--root=${root}`, `--log=${root}/dpkg.log`, '--force-not-root', '--force-unsafe-io'];
 const installer = createInstaller(socket);
 const server = createServer({ pauseOnConnect: true }, (connection) => {
-  const args = ['deploy/debian/upgrade/install-newer.sh', folder, state];
+  const args = ['deploy/debian/upgrade/install-newer.sh', folder, stateFolder];
   spawn('sh', args, { env, stdio: [connection, connection, 'ignore'] }).on('exit', () =>
     connection.destroy(),
   );
@@ -34,11 +34,11 @@ function writeFileWithFolders(path: string, text: string): void {
   writeFileSync(join(root, path), text);
 }
 
-function pack(version: string, { name = 'sealgate', more = '', to = folder } = {}): string {
-  const machine = execFileSync('dpkg', ['--print-architecture'], { encoding: 'utf8' });
+function buildPackage(version: string, { name = 'sealgate', more = '', to = folder } = {}): string {
+  const architecture = execFileSync('dpkg', ['--print-architecture'], { encoding: 'utf8' });
   writeFileWithFolders(
     'tree/DEBIAN/control',
-    `Package: ${name}\nVersion: ${version}\nArchitecture: ${machine}${more}Maintainer: a\nDescription: a\n`,
+    `Package: ${name}\nVersion: ${version}\nArchitecture: ${architecture}${more}Maintainer: a\nDescription: a\n`,
   );
   const file = join(to, `${name}_${version}.deb`);
   execFileSync('dpkg-deb', ['-Znone', '--build', join(root, 'tree'), file], { stdio: 'ignore' });
@@ -51,12 +51,12 @@ async function installAndWait(version: string) {
   await until(
     async () => (await installer.getLastInstallation())?.status !== 'running',
     60_000,
-    () => 'it still runs',
+    () => 'the installation has not ended',
   );
   return installer.getLastInstallation();
 }
 
-describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no Debian' }, () => {
+describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'needs Debian' }, () => {
   before(async () => {
     const folders =
       'packages state etc/apt/preferences.d var/lib/dpkg var/log/apt var/cache/apt/archives/partial var/lib/apt/lists/partial';
@@ -65,13 +65,13 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
       'apt.conf',
       `Dir "${root}";\nDir::State::status "${root}/var/lib/dpkg/status";\nDPkg::Options { ${DPKG.map((option) => `"${option}";`).join(' ')} };\n`,
     );
-    execFileSync('dpkg', [...DPKG, '--install', pack('2.0')], { env, stdio: 'ignore' });
-    pack('1.0');
-    pack('3.0');
-    pack('4.0', { more: 'Depends: nowhere\n' });
-    pack('5.0', { name: 'other' });
-    chmodSync(pack('6.0'), 0o664);
-    symlinkSync(pack('7.0', { to: root }), join(folder, 'link.deb'));
+    execFileSync('dpkg', [...DPKG, '--install', buildPackage('2.0')], { env, stdio: 'ignore' });
+    buildPackage('1.0');
+    buildPackage('3.0');
+    buildPackage('4.0', { more: 'Depends: nowhere\n' });
+    buildPackage('5.0', { name: 'other' });
+    chmodSync(buildPackage('6.0'), 0o664);
+    symlinkSync(buildPackage('7.0', { to: root }), join(folder, 'link.deb'));
     await new Promise<void>((resolve) => server.listen(socket, resolve));
   });
   after(() => {

@@ -20,17 +20,17 @@ import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
 const layout = dataLayout(root);
-const now = Date.now();
+const nowMs = Date.now();
 const EMPTY_TRUST_STORE: PartnerTrustStore = { caCertificates: [], openPgpKeys: [] };
 const CONTENT = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGrüße, the plans\r\n';
-const YEARS_3_MS = 3 * 365 * 86_400_000;
+const THREE_YEARS_MS = 3 * 365 * 86_400_000;
 
 let partner: DemoPartner;
 /** The gateway's side, played by the real OpenSSL. */
 let alice: OpensslPartner;
 
 before(async () => {
-  partner = await loadDemoPartner(layout, now);
+  partner = await loadDemoPartner(layout, nowMs);
   alice = opensslPartner(DEMO_USER);
   certifyAlice();
   const pem = alice.run(['x509', '-inform', 'der', '-in', demoCertificateFile(layout)]);
@@ -49,13 +49,12 @@ function certifyAlice(): void {
   alice.run(['req', '-x509', '-key', 'key.pem', '-config', 'config', '-out', 'cert.pem', ...issuer]);
 }
 
-/** A partner that has been given the CA's certificate. */
-const knownCa = () => ({
+const trustStoreWithCa = () => ({
   caCertificates: [alice.run(['x509', '-in', 'ca.pem', '-outform', 'der'])],
   openPgpKeys: [],
 });
 
-const crlf = (bytes: Buffer): Buffer =>
+const toCrlf = (bytes: Buffer): Buffer =>
   Buffer.from(bytes.toString('latin1').replace(/\r?\n/g, '\r\n'), 'latin1');
 
 function signedByAlice(): Buffer {
@@ -66,7 +65,7 @@ function signedByAlice(): Buffer {
 function mailFromAlice(signed: Buffer, from = DEMO_USER): Buffer {
   alice.file('signed', signed);
   const header = ['-from', from, '-to', DEMO_PARTNER, '-subject', 'Plans'];
-  return crlf(alice.run(['cms', '-encrypt', '-aes256', '-in', 'signed', ...header, 'bob.pem']));
+  return toCrlf(alice.run(['cms', '-encrypt', '-aes256', '-in', 'signed', ...header, 'bob.pem']));
 }
 
 const read = (raw: Buffer, trustStore = EMPTY_TRUST_STORE, recipients = [DEMO_PARTNER]) =>
@@ -85,27 +84,27 @@ describe('the partner', () => {
     for (const name of ['smime-private.pem', 'openpgp-private.pgp']) {
       assert.equal(statSync(join(layout.mailbox, name)).mode & 0o777, 0o600, name);
     }
-    const again = await loadDemoPartner(layout, now + 60_000);
-    assert.equal(again.smime.certificate.sha256, partner.smime.certificate.sha256);
-    assert.deepEqual(again.openPgp.publicKey, partner.openPgp.publicKey);
+    const restarted = await loadDemoPartner(layout, nowMs + 60_000);
+    assert.equal(restarted.smime.certificate.sha256, partner.smime.certificate.sha256);
+    assert.deepEqual(restarted.openPgp.publicKey, partner.openPgp.publicKey);
   });
 
   it('gets new keys when the certificate has expired', async () => {
-    const other = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-mailbox-')));
+    const otherLayout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-mailbox-')));
     try {
-      const old = await loadDemoPartner(other, now - YEARS_3_MS);
-      const renewed = await loadDemoPartner(other, now);
+      const old = await loadDemoPartner(otherLayout, nowMs - THREE_YEARS_MS);
+      const renewed = await loadDemoPartner(otherLayout, nowMs);
       assert.notEqual(renewed.smime.certificate.sha256, old.smime.certificate.sha256);
     } finally {
-      rmSync(other.root, { recursive: true, force: true });
+      rmSync(otherLayout.root, { recursive: true, force: true });
     }
   });
 });
 
-describe('the partner reads', () => {
-  it('what OpenSSL signed and encrypted, and trusts the configured CA', async () => {
+describe('the partner as a reader', () => {
+  it('decrypts and verifies what OpenSSL signed and encrypted, and trusts the configured CA', async () => {
     const raw = mailFromAlice(signedByAlice());
-    const { view } = await read(raw, knownCa());
+    const { view } = await read(raw, trustStoreWithCa());
     assert.equal(view.subject, 'Plans');
     assert.equal(view.text, 'Grüße, the plans\n');
     assert.equal(view.encryption, 'opened');
@@ -114,11 +113,11 @@ describe('the partner reads', () => {
     assert.equal(view.signerAddress, DEMO_USER);
   });
 
-  it('a signature by an unknown signer, by another sender or over altered text, and reports it as such', async () => {
+  it('reports an unknown signer, a signature by another sender, and altered text', async () => {
     const unknownSigner = await read(mailFromAlice(signedByAlice()));
     assert.equal(unknownSigner.view.signature, 'not-verified');
     assert.equal(unknownSigner.view.problem, 'not-trusted');
-    const known = knownCa();
+    const known = trustStoreWithCa();
     const forged = await read(mailFromAlice(signedByAlice(), 'carol@example.org'), known);
     assert.equal(forged.view.problem, 'address-mismatch');
     const altered = signedByAlice().toString('latin1').replace('the plans', 'the plots');
@@ -126,7 +125,7 @@ describe('the partner reads', () => {
     assert.equal(changed.view.problem, 'bytes-altered');
   });
 
-  it('nothing that is for someone else', async () => {
+  it('decrypts nothing that is addressed to someone else', async () => {
     const { view } = await read(mailFromAlice(signedByAlice()), EMPTY_TRUST_STORE, [
       'carol@elsewhere.example',
     ]);
@@ -134,7 +133,7 @@ describe('the partner reads', () => {
     assert.equal(view.text, '');
   });
 
-  it('an unencrypted message, and input that is not a message', async () => {
+  it('accepts an unencrypted message, and input that is not a message', async () => {
     const unencrypted = await read(Buffer.from(`From: a@example.org\r\nSubject: Hi\r\n${CONTENT}`));
     assert.equal(unencrypted.view.encryption, 'none');
     assert.equal(unencrypted.view.signature, 'none');
@@ -144,10 +143,10 @@ describe('the partner reads', () => {
   });
 });
 
-describe('the partner replies', () => {
-  it('signed, and encrypted to the enclosed certificate, and OpenSSL decrypts it', async () => {
+describe('a reply from the partner', () => {
+  it('is signed and encrypted to the enclosed certificate, and OpenSSL decrypts it', async () => {
     const raw = mailFromAlice(signedByAlice());
-    const request = { raw, recipients: [DEMO_PARTNER], trustStore: EMPTY_TRUST_STORE, atMs: now };
+    const request = { raw, recipients: [DEMO_PARTNER], trustStore: EMPTY_TRUST_STORE, atMs: nowMs };
     const reply = await replyAsPartner(layout, partner, DEMO_USER, request);
     assert.equal(reply.from, DEMO_PARTNER);
     assert.equal(reply.to, DEMO_USER);
@@ -169,7 +168,7 @@ describe('the partner replies', () => {
     assert.match(text, /This reply is signed and encrypted, too/);
   });
 
-  it('with OpenPGP to the given key, and GnuPG decrypts and verifies it', async () => {
+  it('uses OpenPGP with the given key, and GnuPG decrypts and verifies it', async () => {
     const gpg = new Gnupg('gpg');
     try {
       const key = gpg.makeKey(DEMO_USER, ['Key-Type: RSA', 'Key-Length: 2048', 'Key-Usage: sign,encrypt']);
@@ -187,7 +186,7 @@ describe('the partner replies', () => {
         'latin1',
       );
       const trustStore = { caCertificates: [], openPgpKeys: [key] };
-      const request = { raw, recipients: [DEMO_PARTNER_PGP], trustStore, atMs: now };
+      const request = { raw, recipients: [DEMO_PARTNER_PGP], trustStore, atMs: nowMs };
       const { view } = await readAsPartner(layout, partner, request);
       assert.equal(view.encryption, 'opened');
       assert.equal(view.signature, 'valid');
@@ -203,20 +202,20 @@ describe('the partner replies', () => {
     }
   });
 
-  it('only where a reply is possible', async () => {
+  it('is refused if the recipient is not the partner, or the sender or their key is unknown', async () => {
     const unencrypted = Buffer.from(`From: ${DEMO_USER}\r\nSubject: Hi\r\n${CONTENT}`);
     const request = {
       raw: unencrypted,
       recipients: [DEMO_PARTNER],
       trustStore: EMPTY_TRUST_STORE,
-      atMs: now,
+      atMs: nowMs,
     };
-    const refused = { code: 'not-answerable' };
-    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, request), refused);
-    await assert.rejects(replyAsPartner(layout, partner, null, request), refused);
+    const notAnswerable = { code: 'not-answerable' };
+    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, request), notAnswerable);
+    await assert.rejects(replyAsPartner(layout, partner, null, request), notAnswerable);
     const forOthers = { ...request, recipients: ['carol@elsewhere.example'] };
-    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, forOthers), refused);
+    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, forOthers), notAnswerable);
     const byPgp = { ...request, recipients: [DEMO_PARTNER_PGP] };
-    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, byPgp), refused);
+    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, byPgp), notAnswerable);
   });
 });

@@ -49,8 +49,8 @@ describe('the mailbox', () => {
     assert.equal(second?.sender, null);
     const { raw } = await ipc.call<{ raw: Uint8Array }>('get', { id: first?.id });
     assert.equal(Buffer.from(raw).toString(), MAIL);
-    const known = { caCertificates: [], openPgpKeys: [] };
-    const reading = await ipc.call<{ text: string }>('open', { id: first?.id, trustStore: known });
+    const emptyTrustStore = { caCertificates: [], openPgpKeys: [] };
+    const reading = await ipc.call<{ text: string }>('open', { id: first?.id, trustStore: emptyTrustStore });
     assert.equal(reading.text, 'hello\n');
   });
 
@@ -108,20 +108,20 @@ describe('the mailbox', () => {
 
 describe('stored messages', () => {
   it('are limited to two hundred, and the oldest are dropped first', () => {
-    const mails = createMessageStore();
+    const store = createMessageStore();
     for (let i = 0; i < 205; i += 1) {
-      mails.add({ atMs: i, sender: null, recipients: [], raw: Buffer.from(`Subject: ${i}\r\n\r\n`) });
+      store.add({ atMs: i, sender: null, recipients: [], raw: Buffer.from(`Subject: ${i}\r\n\r\n`) });
     }
-    const list = mails.list();
+    const list = store.list();
     assert.equal(list.length, 200);
     assert.equal(list[0]?.subject, '204');
     assert.equal(list.at(-1)?.subject, '5');
   });
 
   it('stay within the size limit', () => {
-    const mails = createMessageStore();
+    const store = createMessageStore();
     const raw = Buffer.alloc(100 * 1024 * 1024);
-    for (let i = 0; i < 4; i += 1) mails.add({ atMs: i, sender: null, recipients: [], raw });
-    assert.equal(mails.list().length, 2);
+    for (let i = 0; i < 4; i += 1) store.add({ atMs: i, sender: null, recipients: [], raw });
+    assert.equal(store.list().length, 2);
   });
 });

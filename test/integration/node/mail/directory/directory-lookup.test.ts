@@ -11,11 +11,11 @@ import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
 
-const MINUTE = 60_000;
+const MINUTE_MS = 60_000;
 const zoe = 'zoe@example.org';
 let slapd: Slapd;
 const sockets: Socket[] = [];
-const silent = createServer((socket) => void sockets.push(socket));
+const silentServer = createServer((socket) => void sockets.push(socket));
 let silentUrl = '';
 
 before(async () => {
@@ -34,24 +34,24 @@ before(async () => {
   slapd.add(
     [group('Nurses', 'cn=Zoe (HR)'), group('Clinic', 'cn=Nurses'), group('Other', 'cn=none')].join(''),
   );
-  await new Promise<void>((done) => silent.listen(0, '127.0.0.1', done));
-  silentUrl = `ldap://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  await new Promise<void>((done) => silentServer.listen(0, '127.0.0.1', done));
+  silentUrl = `ldap://127.0.0.1:${(silentServer.address() as AddressInfo).port}`;
 });
 after(async () => {
   await slapd?.stop();
   for (const socket of sockets) socket.destroy();
-  silent.close();
+  silentServer.close();
 });
 
 interface Stage {
-  readonly people: DirectoryCache;
+  readonly cache: DirectoryCache;
   readonly searches: DirectorySearch[];
   nowMs: number;
   /** Replaces the real lookup timeout, so that tests do not wait for it. */
   timeoutMs: number;
 }
 
-function stage(servers: readonly string[], lookup: object = {}, base = '', userFilter = ''): Stage {
+function createStage(servers: readonly string[], lookup: object = {}, base = '', userFilter = ''): Stage {
   const settings = directorySchema.parse({
     name: 'office',
     servers,
@@ -68,7 +68,7 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', userF
     users: { findDomain: (address: string) => (address.endsWith('@example.org') ? {} : null) },
     keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
   } as unknown as ReadModels;
-  const state: Omit<Stage, 'people'> = { searches: [], nowMs: Date.now(), timeoutMs: 5000 };
+  const state: Omit<Stage, 'cache'> = { searches: [], nowMs: Date.now(), timeoutMs: 5000 };
   const fetch = {
     searchDirectory(request: DirectorySearch) {
       state.searches.push(request);
@@ -78,33 +78,33 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', userF
   };
   const keys = { openToken: async () => Buffer.from(LDAP_ADMIN.password) };
   return Object.assign(state, {
-    people: createDirectoryCache({ models, fetch, keys, nowMs: () => state.nowMs }),
+    cache: createDirectoryCache({ models, fetch, keys, nowMs: () => state.nowMs }),
   });
 }
 
 describe('an on-demand directory lookup', () => {
   it('returns attributes and groups, including parent groups, in one query for several users', async () => {
-    const { people, searches } = stage([slapd.url]);
-    assert.equal(people.getUserFacts(zoe).unknown?.because, 'not-asked');
-    await people.prefetch([
+    const { cache, searches } = createStage([slapd.url]);
+    assert.equal(cache.getUserFacts(zoe).unknown?.because, 'not-asked');
+    await cache.prefetch([
       'Zoe+tag@example.org',
       'nobody@example.org',
       'bob@partner.example',
       'x)(cn=*@example.org',
     ]);
     const known = { attributes: { title: ['Nurse'], roomNumber: ['7'] }, groups: ['Clinic', 'Nurses'] };
-    assert.deepEqual(people.getUserFacts(zoe), { ...known, unknown: undefined });
+    assert.deepEqual(cache.getUserFacts(zoe), { ...known, unknown: undefined });
     const unlisted = { attributes: {}, groups: [], unknown: undefined };
-    assert.deepEqual(people.getUserFacts('nobody@example.org'), unlisted);
-    assert.deepEqual(people.getUserFacts('x)(cn=*@example.org'), unlisted);
+    assert.deepEqual(cache.getUserFacts('nobody@example.org'), unlisted);
+    assert.deepEqual(cache.getUserFacts('x)(cn=*@example.org'), unlisted);
     const mailSearches = searches.filter(({ filter }) => filter.includes('(mail='));
     assert.equal(mailSearches.length, 1);
   });
 
   it('accepts a filter without parentheses, as a synchronisation does', async () => {
-    const { people } = stage([slapd.url], {}, '', 'title=Nurse');
-    await people.prefetch([zoe]);
-    assert.deepEqual(people.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
+    const { cache } = createStage([slapd.url], {}, '', 'title=Nurse');
+    await cache.prefetch([zoe]);
+    assert.deepEqual(cache.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
   });
 
   it('finds groups outside the user search base', async () => {
@@ -116,9 +116,9 @@ describe('an on-demand directory lookup', () => {
         `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Board\nmember: cn=Kim,${userBase}\n`,
       ].join(''),
     );
-    const { people } = stage([slapd.url], {}, userBase);
-    await people.prefetch(['kim@example.org']);
-    assert.deepEqual(people.getUserFacts('kim@example.org'), {
+    const { cache } = createStage([slapd.url], {}, userBase);
+    await cache.prefetch(['kim@example.org']);
+    assert.deepEqual(cache.getUserFacts('kim@example.org'), {
       attributes: {},
       groups: ['Board'],
       unknown: undefined,
@@ -126,47 +126,47 @@ describe('an on-demand directory lookup', () => {
   });
 
   it('is repeated only when the cached result is old, and never made for external addresses', async () => {
-    const fixture = stage([slapd.url], { answerMinutes: 10 });
-    await fixture.people.prefetch([zoe, 'nobody@example.org', 'eve@stranger.example']);
+    const fixture = createStage([slapd.url], { answerMinutes: 10 });
+    await fixture.cache.prefetch([zoe, 'nobody@example.org', 'eve@stranger.example']);
     const { length } = fixture.searches;
     assert.equal(
       fixture.searches.some(({ filter }) => filter.includes('stranger')),
       false,
     );
-    assert.equal(fixture.people.getUserFacts('eve@stranger.example').unknown, undefined);
-    await fixture.people.prefetch([zoe, 'nobody@example.org', 'eve@stranger.example']);
+    assert.equal(fixture.cache.getUserFacts('eve@stranger.example').unknown, undefined);
+    await fixture.cache.prefetch([zoe, 'nobody@example.org', 'eve@stranger.example']);
     assert.equal(fixture.searches.length, length);
-    fixture.nowMs += 11 * MINUTE;
-    assert.equal(fixture.people.getUserFacts(zoe).unknown?.because, 'not-asked');
-    await fixture.people.prefetch([zoe]);
+    fixture.nowMs += 11 * MINUTE_MS;
+    assert.equal(fixture.cache.getUserFacts(zoe).unknown?.because, 'not-asked');
+    await fixture.cache.prefetch([zoe]);
     assert.ok(fixture.searches.length > length);
   });
 
   it('leaves a user unknown while the directory is not responding, and backs off', async () => {
-    const fixture = stage([silentUrl]);
+    const fixture = createStage([silentUrl]);
     fixture.timeoutMs = 200;
-    await fixture.people.prefetch([zoe]);
-    const { unknown } = fixture.people.getUserFacts(zoe);
+    await fixture.cache.prefetch([zoe]);
+    const { unknown } = fixture.cache.getUserFacts(zoe);
     assert.equal(unknown?.because, 'silent');
     assert.equal(unknown?.otherwise, 'hold');
-    assert.equal(unknown?.waitMs, 10 * MINUTE);
-    assert.match(fixture.people.listFactsByDirectory(zoe)[0]?.outage ?? '', /no answer within 200 ms/);
+    assert.equal(unknown?.waitMs, 10 * MINUTE_MS);
+    assert.match(fixture.cache.listFactsByDirectory(zoe)[0]?.outage ?? '', /no answer within 200 ms/);
     const { length } = fixture.searches;
-    await fixture.people.prefetch([zoe, 'another@example.org']);
+    await fixture.cache.prefetch([zoe, 'another@example.org']);
     assert.equal(fixture.searches.length, length);
   });
 
   it('tries the next server, and uses the last known result until that is too old', async () => {
-    const fixture = stage([silentUrl, slapd.url], { answerMinutes: 10, lastKnownHours: 2 });
+    const fixture = createStage([silentUrl, slapd.url], { answerMinutes: 10, lastKnownHours: 2 });
     fixture.timeoutMs = 2000;
-    await fixture.people.prefetch([zoe]);
-    assert.deepEqual(fixture.people.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
-    fixture.nowMs += 60 * MINUTE;
+    await fixture.cache.prefetch([zoe]);
+    assert.deepEqual(fixture.cache.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
+    fixture.nowMs += 60 * MINUTE_MS;
     fixture.timeoutMs = 1;
-    await fixture.people.prefetch([zoe]);
-    assert.deepEqual(fixture.people.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
-    fixture.nowMs += 61 * MINUTE;
-    await fixture.people.prefetch([zoe]);
-    assert.equal(fixture.people.getUserFacts(zoe).unknown?.because, 'silent');
+    await fixture.cache.prefetch([zoe]);
+    assert.deepEqual(fixture.cache.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
+    fixture.nowMs += 61 * MINUTE_MS;
+    await fixture.cache.prefetch([zoe]);
+    assert.equal(fixture.cache.getUserFacts(zoe).unknown?.because, 'silent');
   });
 });

@@ -21,7 +21,9 @@ import { readByPython } from '#test/support/mail-reader.ts';
 import { mailPartsIn } from './mail-shapes.ts';
 
 const DOMAIN = 'example.org';
-const pairs = {
+/** The verdicts on the RSA and the Ed25519 signature. */
+const BOTH_PASS = ['pass', 'pass'];
+const keyPairs = {
   rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }),
   ed: generateKeyPairSync('ed25519'),
 };
@@ -31,7 +33,7 @@ const signers: readonly SigningKey[] = [
 ];
 const keys: Pick<KeysPort, 'sign'> = {
   sign: async ({ keyId, tbs }) =>
-    keyId === 'rsa' ? sign('sha256', tbs, pairs.rsa.privateKey) : sign(null, tbs, pairs.ed.privateKey),
+    keyId === 'rsa' ? sign('sha256', tbs, keyPairs.rsa.privateKey) : sign(null, tbs, keyPairs.ed.privateKey),
 };
 const signing: MailSigning = {
   version: '1',
@@ -40,7 +42,7 @@ const signing: MailSigning = {
 };
 const records = new Map(
   signers.map(({ algorithm, selector }) => {
-    const der = pairs[selector as 'rsa' | 'ed'].publicKey.export({ format: 'der', type: 'spki' });
+    const der = keyPairs[selector as 'rsa' | 'ed'].publicKey.export({ format: 'der', type: 'spki' });
     return [`${selector}._domainkey.${DOMAIN}`, dkimRecord({ algorithm, publicKey: toBase64Url(der) })];
   }),
 );
@@ -70,7 +72,7 @@ async function signChunks(chunks: Iterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat([...(await finishCopy(copy, signing, ports)).chunks]);
 }
 
-const verdicts = async (mail: Buffer): Promise<string[]> =>
+const verifyDkim = async (mail: Buffer): Promise<string[]> =>
   (await dkimVerify(mail, { resolver, strict: true })).results.map(({ status }) => status.result);
 
 const BODIES: Readonly<Record<string, string | null>> = {
@@ -90,14 +92,14 @@ describe('a DKIM signature', () => {
     it(`verifies for a message with ${what}`, async () => {
       const fields = `From: A <a@${DOMAIN}>\r\nSubject: x\r\n`;
       const mail = await signChunks([Buffer.from(fields + (body === null ? '' : `\r\n${body}`))]);
-      assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
+      assert.deepEqual(await verifyDkim(mail), BOTH_PASS);
       assert.ok(
         mail.toString().endsWith(fields + (body === null ? '' : `\r\n${body}`)),
         'the mail has changed',
       );
     });
 
-  it('is made whatever comments and names in From contain', async () => {
+  it('is made for the address in From, whatever comments and display names contain', async () => {
     for (const from of [
       `a@${DOMAIN} (a@laptop)`,
       `(x (y@z)) <a@${DOMAIN}>`,
@@ -121,7 +123,7 @@ describe('a DKIM signature', () => {
         .split('\r\n')
         .every(({ length }) => length <= 998),
     );
-    assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
+    assert.deepEqual(await verifyDkim(mail), BOTH_PASS);
     const [shown] = readByPython([mail]);
     assert.equal(shown?.texts.join('').trimEnd(), text);
     assert.equal(shown?.fields.To.join().replace(/\s/g, ''), to);
@@ -131,7 +133,7 @@ describe('a DKIM signature', () => {
     for (let seed = 1; seed <= 150; seed += 1) {
       const { pieces, text } = mailPartsIn(seed, DOMAIN);
       const mail = await signChunks(pieces);
-      assert.deepEqual(await verdicts(mail), ['pass', 'pass'], `seed ${seed}: ${JSON.stringify(text)}`);
+      assert.deepEqual(await verifyDkim(mail), BOTH_PASS, `seed ${seed}: ${JSON.stringify(text)}`);
     }
   });
 
@@ -143,16 +145,16 @@ describe('a DKIM signature', () => {
     const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
     const copy = { header, chunks: [mail], writtenBy: { domain: DOMAIN }, untouched: true } as const;
     const finished = await finishCopy(copy, signing, ports);
-    const whole = Buffer.concat([...finished.chunks]);
-    assert.ok(whole.subarray(-mail.length).equals(mail), whole.toString());
+    const signedMail = Buffer.concat([...finished.chunks]);
+    assert.ok(signedMail.subarray(-mail.length).equals(mail), signedMail.toString());
     assert.equal(finished.header.envelope.body, '8BITMIME');
-    assert.equal((await verdicts(whole)).filter((verdict) => verdict === 'pass').length, 2);
+    assert.equal((await verifyDkim(signedMail)).filter((verdict) => verdict === 'pass').length, 2);
   });
 });
 
 describe('the signing queue', () => {
   const fields = `From: A <a@${DOMAIN}>\r\nSubject: x\r\n\r\n`;
-  const lines = (count: number): Buffer => Buffer.from(`${'Zm9v'.repeat(19)}\r\n`.repeat(count));
+  const base64Lines = (count: number): Buffer => Buffer.from(`${'Zm9v'.repeat(19)}\r\n`.repeat(count));
 
   /** Like the real writer, it reads the copies only after waiting for the disk. */
   async function queueCopies(
@@ -174,27 +176,32 @@ describe('the signing queue', () => {
   }
 
   it('writes every byte of copies that have waited in memory and in a file', async () => {
-    const originals = [1, 5000, 30_000].map((count) => [Buffer.from(fields), lines(count)]);
+    const originals = [1, 5000, 30_000].map((count) => [Buffer.from(fields), base64Lines(count)]);
     const written = await queueCopies(originals.map((chunks) => ({ chunks })));
     for (const [i, chunks] of originals.entries()) {
       const original = Buffer.concat(chunks);
       assert.ok(written[i]!.subarray(-original.length).equals(original), `copy ${i}`);
-      assert.deepEqual(await verdicts(written[i]!), ['pass', 'pass']);
+      assert.deepEqual(await verifyDkim(written[i]!), BOTH_PASS);
     }
   });
 
   it('signs the whole of a body whose first 8-bit byte comes late', async () => {
     const existingSignature =
       'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
-    const body = [lines(1000), Buffer.from('a '), Buffer.from(' Gr\u00fc\u00dfe\r\n'), lines(1000)];
+    const body = [
+      base64Lines(1000),
+      Buffer.from('a '),
+      Buffer.from(' Gr\u00fc\u00dfe\r\n'),
+      base64Lines(1000),
+    ];
     const [unchanged, encoded] = await queueCopies([
       { chunks: [Buffer.from(existingSignature + fields), ...body], untouched: true },
       { chunks: [Buffer.from(fields), ...body] },
     ]);
     assert.ok(unchanged!.includes(Buffer.concat(body)));
-    assert.deepEqual((await verdicts(unchanged!)).slice(0, 2), ['pass', 'pass']);
+    assert.deepEqual((await verifyDkim(unchanged!)).slice(0, 2), BOTH_PASS);
     assert.ok(encoded!.every((byte) => byte < 0x80));
-    assert.deepEqual(await verdicts(encoded!), ['pass', 'pass']);
+    assert.deepEqual(await verifyDkim(encoded!), BOTH_PASS);
   });
 });
 
@@ -206,15 +213,15 @@ describe('hiding internal hosts', () => {
     `received: from pc7.corp (10.0.7.7; x) by mail.corp; ${date} (mail.corp)\r\n`;
   const hidden = `Received: by gateway.example.org with ESMTP id g.1.A;\r\n\t${date}\r\nReceived: by internal.invalid;\r\n\t${date}\r\n`;
   const rest = `From: a@${DOMAIN}\r\n\r\nReceived: from the body\r\n`;
-  const finishMessage = async (mail: string, more: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
+  const finishMessage = async (mail: string, overrides: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
     Buffer.concat([
-      ...(await finishCopy({ header, chunks: [Buffer.from(mail)], ...more }, signing, ports)).chunks,
+      ...(await finishCopy({ header, chunks: [Buffer.from(mail)], ...overrides }, signing, ports)).chunks,
     ]);
 
   it('keeps the number and dates of the hops, and a valid signature', async () => {
     const mail = await finishMessage(internal + rest, { writtenBy: { domain: DOMAIN } });
     assert.ok(mail.toString().endsWith(hidden + rest), mail.toString());
-    assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
+    assert.deepEqual(await verifyDkim(mail), BOTH_PASS);
   });
 
   it('keeps the external hops of a forwarded message', async () => {

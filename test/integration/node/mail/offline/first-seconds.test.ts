@@ -37,7 +37,7 @@ before(async () => {
 afterEach(() => pair.heal());
 after(() => pair?.stop());
 
-it('gets a first PDF password and a first account without being put aside', async () => {
+it('a message gets a first PDF password or webmail account without being deferred', async () => {
   const pdf = createPdfPasswordHandler(ports());
   const mailbox = createMailboxHandler(ports());
   await pair.cut({ isFresh: true });
@@ -46,13 +46,10 @@ it('gets a first PDF password and a first account without being put aside', asyn
     retryUntilOffline(pair.standby, pdf)(firstMessage()),
     retryUntilOffline(pair.standby, mailbox)(firstMessage()),
   ]);
-  assert.deepEqual(
-    responses.map((response) => response.kind === 'ready' && response.isNew),
-    [true, true],
-  );
+  for (const response of responses) assert.partialDeepStrictEqual(response, { kind: 'ready', isNew: true });
 });
 
-it('is put aside at once if offline operation has ended', async () => {
+it('a message is deferred at once if offline operation has ended', async () => {
   await pair.cut();
   pair.real.advance(LIMIT_MS);
   let calls = 0;

@@ -30,12 +30,12 @@ import { type CutPair, cutPair, LIMIT_MS } from '#test/support/node/mail/offline
 import { bothSides, SENDER, type Side } from './both-sides.ts';
 
 let pair: CutPair;
-let on: ReturnType<typeof bothSides>;
+let sides: ReturnType<typeof bothSides>;
 let standbyModels: ReadModels;
 
 before(async () => {
   pair = await cutPair();
-  on = bothSides(pair);
+  sides = bothSides(pair);
 });
 after(() => pair?.stop());
 
@@ -51,10 +51,10 @@ function webDeps(side: Side) {
   return { ...pair.voter, layout, keys, ledger: localLedger, models: standbyModels, feed, protect };
 }
 
-const pdf = (side: Side) => pdfService(webDeps(side));
+const pdfServiceOn = (side: Side) => pdfService(webDeps(side));
 
 /** Its traces report every release as queued. */
-function queue(side: Side) {
+function queueOn(side: Side) {
   const deps = webDeps(side);
   const decided = {
     atMs: Number.MAX_SAFE_INTEGER,
@@ -66,10 +66,10 @@ function queue(side: Side) {
 
 const OTTO = 'otto@partner.example';
 
-function quarantine(sides: readonly Side[], recipient = OTTO) {
+function quarantineOn(holdingSides: readonly Side[], recipient = OTTO) {
   const spoolId = newSpoolId('voter', 1, Date.now());
   const holdId = buildQuarantineId(spoolId, [recipient]);
-  for (const { layout } of sides.map((side) => pair[side])) {
+  for (const { layout } of holdingSides.map((side) => pair[side])) {
     mkdirSync(layout.spoolQuarantine, { recursive: true });
     writeFileSync(quarantineFilePath(layout, holdId), '');
     const details = {
@@ -83,74 +83,93 @@ function quarantine(sides: readonly Side[], recipient = OTTO) {
     writeSidecar(layout, { v: 1, holdId, spoolId, ...details });
   }
   const isOn = (side: Side): boolean =>
-    queue(side)
+    queueOn(side)
       .listQuarantined()
       .some((row) => row.holdId === holdId);
   return { spoolId, id: holdId, isOn };
 }
 
 async function isolateStandby(): Promise<void> {
-  await on.caughtUp('voter');
-  await on.caughtUp('standby');
+  await sides.caughtUp('voter');
+  await sides.caughtUp('standby');
   standbyModels = new ReadModels();
   for (const event of await pair.voter.ledger.read(1n, 1000)) standbyModels.apply(event);
   await pair.cut();
 }
 
 /** Merges, with an interruption after the first write. Returns the voter's alerts about this merge. */
-async function heal(mails: readonly object[] = []) {
+async function healAndListAlerts(mails: readonly object[] = []) {
   const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
-  const conflicts = watchOfflineConflicts({ ...pair.voter, queue: queue('voter'), traces });
+  const conflicts = watchOfflineConflicts({ ...pair.voter, queue: queueOn('voter'), traces });
   const earlier = conflicts.alerts().map(({ facts }) => facts.name);
   await pair.heal(1);
   await pair.heal();
-  await on.caughtUp('voter');
+  await sides.caughtUp('voter');
   assert.equal(await pair.standby.journal.read(), null);
   await conflicts.job.run(new AbortController().signal);
   return conflicts.alerts().filter(({ facts }) => !earlier.includes(facts.name));
 }
 
-const conflictKinds = (alerts: Awaited<ReturnType<typeof heal>>) => alerts.map(({ facts }) => facts.context);
+const conflictKinds = (alerts: Awaited<ReturnType<typeof healAndListAlerts>>) =>
+  alerts.map(({ facts }) => facts.context);
 const refusedAs = (code: string) => (error: { messageCode?: { code: string } }) =>
   error.messageCode?.code === `refused.offline.${code}`;
 
 describe('PDF passwords without a majority', () => {
   it('are listed and shown, also if made offline, and each view is recorded with operator, time and reason', async () => {
-    const old = await on.pdf('voter', 'old@clients.example');
+    const old = await sides.pdf('voter', 'old@clients.example');
     await isolateStandby();
-    const fresh = await on.pdf('standby', 'new@clients.example');
-    const detail = await pdf('standby').pair(pairWith('new@clients.example'));
+    const fresh = await sides.pdf('standby', 'new@clients.example');
+    const detail = await pdfServiceOn('standby').pair(pairWith('new@clients.example'));
     assert.deepEqual(
       detail?.history.map(({ number }) => number),
       [fresh.version],
     );
-    const listed = await pdf('standby').pairs({ search: 'new@', page: 0, pageRows: 10 });
+    const listed = await pdfServiceOn('standby').pairs({ search: 'new@', page: 0, pageRows: 10 });
     assert.equal(listed.total, 1);
     const views = [
       { recipient: 'old@clients.example', password: old, actor: asActor() },
       { recipient: 'new@clients.example', password: fresh, actor: asActor() },
     ];
     for (const { recipient, password, actor } of views) {
-      const revealed = await pdf('standby').show({ ...pairWith(recipient), number: password.version }, actor);
+      const revealed = await pdfServiceOn('standby').show(
+        { ...pairWith(recipient), number: password.version },
+        actor,
+      );
       assert.equal(revealed.password, password.text);
     }
     await pair.restartStandby();
-    assert.deepEqual(await heal(), []);
+    assert.deepEqual(await healAndListAlerts(), []);
     for (const { recipient, actor } of views) {
       const events = await pair.voter.ledger.readStream(pdfPairStream(SENDER, recipient));
       assert.deepEqual(
-        events.slice(1).map((event) => [event.kind, event.actor, event.atMs, event.reason]),
-        [['PdfPasswordShown', 'operator/hanna', actor.atMs, 'made offline on standby: phone call']],
+        events.slice(1).map(({ kind, actor, atMs, reason }) => ({ kind, actor, atMs, reason })),
+        [
+          {
+            kind: 'PdfPasswordShown',
+            actor: 'operator/hanna',
+            atMs: actor.atMs,
+            reason: 'made offline on standby: phone call',
+          },
+        ],
       );
     }
   });
 
-  it('are not denied while a gateway that may have made one is unreachable', async () => {
+  it('are not reported as missing while a gateway that may have created one is unreachable', async () => {
     const members = [
       { node: 'a', name: 'gw-1', alive: true },
       { node: 'b', name: 'gw-2', alive: false },
     ];
-    const check = (quorum: boolean, untilMs: number | null, confirmAbsence = true) =>
+    const check = ({
+      quorum,
+      untilMs,
+      confirmAbsence = true,
+    }: {
+      quorum: boolean;
+      untilMs: number | null;
+      confirmAbsence?: boolean;
+    }) =>
       requireCompleteView(
         {
           models: { gateways: { members } },
@@ -159,44 +178,44 @@ describe('PDF passwords without a majority', () => {
         },
         { confirmAbsence },
       );
-    await assert.rejects(check(true, 1), /unreachable: gw-2/);
-    await assert.rejects(check(false, null), /unreachable: gw-2/);
-    await assert.rejects(check(false, 1, false), /unreachable: gw-2/);
-    await check(true, 1, false);
-    await check(true, null);
+    await assert.rejects(check({ quorum: true, untilMs: 1 }), /unreachable: gw-2/);
+    await assert.rejects(check({ quorum: false, untilMs: null }), /unreachable: gw-2/);
+    await assert.rejects(check({ quorum: false, untilMs: 1, confirmAbsence: false }), /unreachable: gw-2/);
+    await check({ quorum: true, untilMs: 1, confirmAbsence: false });
+    await check({ quorum: true, untilMs: null });
     members[1]!.alive = true;
-    await check(true, 1);
+    await check({ quorum: true, untilMs: 1 });
   });
 
   it('report a conflict if one was shown here and reset there', async () => {
     const recipient = 'reset@clients.example';
-    const { version } = await on.pdf('voter', recipient);
+    const { version } = await sides.pdf('voter', recipient);
     await isolateStandby();
-    await pdf('voter').reset(pairWith(recipient), asActor('vera'));
-    await pdf('standby').show({ ...pairWith(recipient), number: version }, asActor());
-    const alerts = await heal();
+    await pdfServiceOn('voter').reset(pairWith(recipient), asActor('vera'));
+    await pdfServiceOn('standby').show({ ...pairWith(recipient), number: version }, asActor());
+    const alerts = await healAndListAlerts();
     const lastEvent = (await pair.voter.ledger.readStream(pdfPairStream(SENDER, recipient))).at(-1)!;
     assert.deepEqual(conflictKinds(alerts), ['password']);
     assert.match(
       alerts[0]!.sentence,
       new RegExp(`shown or resent offline on standby.*: ${lastEvent.position}\\.`),
     );
-    assert.equal(await on.current('voter', recipient), null);
+    assert.equal(await sides.current('voter', recipient), null);
   });
 
   it('do not bring back an address that was erased meanwhile', async () => {
     const recipient = 'gone@clients.example';
-    const { version } = await on.pdf('voter', recipient);
-    const message = quarantine(['standby'], recipient);
+    const { version } = await sides.pdf('voter', recipient);
+    const message = quarantineOn(['standby'], recipient);
     await isolateStandby();
-    await pdf('standby').show(
+    await pdfServiceOn('standby').show(
       { ...pairWith(recipient), number: version },
       asActor('hanna', `${recipient} called`),
     );
-    await queue('standby').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor());
-    await on.erase(recipient);
+    await queueOn('standby').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor());
+    await sides.erase(recipient);
     const { position } = await pair.voter.ledger.head();
-    assert.deepEqual(conflictKinds(await heal()), ['erased']);
+    assert.deepEqual(conflictKinds(await healAndListAlerts()), ['erased']);
     const merged = await pair.voter.ledger.read(position + 1n, 100);
     assert.deepEqual(
       merged.filter(({ actor }) => actor === 'operator/hanna').map(({ kind }) => kind),
@@ -209,14 +228,15 @@ describe('PDF passwords without a majority', () => {
   it('are not sent to the sender again by the merge, nor once the recipient has chosen their own', async () => {
     const sent = 'sent@clients.example';
     const chosen = 'chosen@clients.example';
-    for (const recipient of [sent, chosen]) await on.pdf('voter', recipient);
+    for (const recipient of [sent, chosen]) await sides.pdf('voter', recipient);
     await isolateStandby();
-    for (const recipient of [sent, chosen]) await pdf('standby').resendNotice(pairWith(recipient), asActor());
+    for (const recipient of [sent, chosen])
+      await pdfServiceOn('standby').resendNotice(pairWith(recipient), asActor());
     const command = { type: 'RecordPdfNotice', requestVersion: 2, at: pair.voter.nowMs() } as const;
     await execute(pair.standby.ledger, pdfPairDecider, pdfPairStream(SENDER, sent), command, asActor());
-    await pdf('voter').show({ ...pairWith(sent), number: 1 }, asActor('vera')); // The versions no longer match.
-    await on.choose('voter', chosen, 'a password of my own');
-    assert.deepEqual(await heal(), []);
+    await pdfServiceOn('voter').show({ ...pairWith(sent), number: 1 }, asActor('vera')); // The versions no longer match.
+    await sides.choose('voter', chosen, 'a password of my own');
+    assert.deepEqual(await healAndListAlerts(), []);
     for (const recipient of [sent, chosen]) {
       const state = await loadState(pair.voter.ledger, pdfPairDecider, pdfPairStream(SENDER, recipient));
       assert.equal(state.pendingNoticeVersion, null);
@@ -230,17 +250,17 @@ describe('PDF passwords without a majority', () => {
 
   it('unlock at once, and report later failures that the merge has cleared', async () => {
     const recipient = 'locked@clients.example';
-    const sent = await on.pdf('voter', recipient);
+    const sent = await sides.pdf('voter', recipient);
     await isolateStandby();
-    for (let n = 0; n < 3; n++) await on.signIn('standby', recipient, sent, 'wrong');
-    assert.equal(await on.signIn('standby', recipient, sent, sent.text), 'locked');
-    assert.ok((await pdf('standby').pair(pairWith(recipient)))?.lockedUntilMs);
-    await pdf('standby').unlock(pairWith(recipient), asActor());
-    assert.equal((await pdf('standby').pair(pairWith(recipient)))?.lockedUntilMs, null);
-    assert.notEqual(await on.signIn('standby', recipient, sent, sent.text), 'locked');
+    for (let n = 0; n < 3; n++) await sides.signIn('standby', recipient, sent, 'wrong');
+    assert.equal(await sides.signIn('standby', recipient, sent, sent.text), 'locked');
+    assert.ok((await pdfServiceOn('standby').pair(pairWith(recipient)))?.lockedUntilMs);
+    await pdfServiceOn('standby').unlock(pairWith(recipient), asActor());
+    assert.equal((await pdfServiceOn('standby').pair(pairWith(recipient)))?.lockedUntilMs, null);
+    assert.notEqual(await sides.signIn('standby', recipient, sent, sent.text), 'locked');
     pair.real.advance(1000);
-    await on.signIn('voter', recipient, sent, 'wrong');
-    assert.deepEqual(conflictKinds(await heal()), ['lockout']);
+    await sides.signIn('voter', recipient, sent, 'wrong');
+    assert.deepEqual(conflictKinds(await healAndListAlerts()), ['lockout']);
     const events = await pair.voter.ledger.readStream(pdfAccessStream(SENDER, recipient));
     assert.equal(events.filter(({ kind }) => kind === 'PdfAccountUnlocked').length, 1);
   });
@@ -249,22 +269,25 @@ describe('PDF passwords without a majority', () => {
 describe('a PDF command without a sender', () => {
   it('asks for the sender instead of blaming the unreachable gateway', async () => {
     const recipient = 'no-sender@clients.example';
-    await on.pdf('voter', recipient);
+    await sides.pdf('voter', recipient);
     await isolateStandby();
-    await assert.rejects(pdf('standby').unlock({ sender: '*', recipient }, asActor()), /Specify the sender/);
-    await heal();
+    await assert.rejects(
+      pdfServiceOn('standby').unlock({ sender: '*', recipient }, asActor()),
+      /Specify the sender/,
+    );
+    await healAndListAlerts();
   });
 });
 
 describe('waiting messages without a majority', () => {
   it('are deleted on the other side too, and others stay', async () => {
-    const deleted = quarantine(['voter', 'standby']);
-    const other = quarantine(['voter', 'standby']);
+    const deleted = quarantineOn(['voter', 'standby']);
+    const other = quarantineOn(['voter', 'standby']);
     await isolateStandby();
-    await queue('standby').act({ location: 'quarantine', action: 'delete', id: deleted.id }, asActor());
+    await queueOn('standby').act({ location: 'quarantine', action: 'delete', id: deleted.id }, asActor());
     assert.equal(deleted.isOn('standby'), false);
     assert.equal(deleted.isOn('voter'), true);
-    assert.deepEqual(await heal(), []);
+    assert.deepEqual(await healAndListAlerts(), []);
     assert.equal(deleted.isOn('voter'), false);
     assert.equal(other.isOn('voter'), true);
     // The standby's copy reflects it, so it is no reason for the voter to keep its own.
@@ -274,34 +297,37 @@ describe('waiting messages without a majority', () => {
   });
 
   it('raise an alert if the other side has delivered a deleted one', async () => {
-    const delivered = quarantine(['standby']);
-    const deferred = quarantine(['standby']);
+    const delivered = quarantineOn(['standby']);
+    const deferred = quarantineOn(['standby']);
     await isolateStandby();
     for (const { id } of [delivered, deferred])
-      await queue('standby').act({ location: 'quarantine', action: 'delete', id }, asActor());
+      await queueOn('standby').act({ location: 'quarantine', action: 'delete', id }, asActor());
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const trace = (spoolId: string, event: string) => ({
       spoolId,
       parts: { decided, sent: [{ event, queueId: 'q', recipients: [OTTO] }] },
     });
-    const alerts = await heal([trace(delivered.spoolId, 'delivered'), trace(deferred.spoolId, 'deferred')]);
+    const alerts = await healAndListAlerts([
+      trace(delivered.spoolId, 'delivered'),
+      trace(deferred.spoolId, 'deferred'),
+    ]);
     assert.deepEqual(
-      alerts.map(({ code, facts }) => [code, facts.ids]),
-      [['removed-but-delivered', delivered.spoolId]],
+      alerts.map(({ code, facts }) => ({ code, ids: facts.ids })),
+      [{ code: 'removed-but-delivered', ids: delivered.spoolId }],
     );
   });
 
-  it('raise that alert also for a delivery long after the merge', async () => {
-    const { id, spoolId } = quarantine(['standby']);
+  it('raise an alert if a deleted one is delivered long after the merge', async () => {
+    const { id, spoolId } = quarantineOn(['standby']);
     await isolateStandby();
-    await queue('standby').act({ location: 'quarantine', action: 'delete', id }, asActor());
-    await heal();
+    await queueOn('standby').act({ location: 'quarantine', action: 'delete', id }, asActor());
+    await healAndListAlerts();
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const sent: object[] = [];
     const mails = [{ spoolId, parts: { decided, sent } }];
     const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
     let nowMs = pair.voter.nowMs();
-    const deps = { ...pair.voter, queue: queue('voter'), traces, nowMs: () => nowMs };
+    const deps = { ...pair.voter, queue: queueOn('voter'), traces, nowMs: () => nowMs };
     const conflicts = watchOfflineConflicts(deps);
     await conflicts.job.run(new AbortController().signal);
     nowMs += HOUR_MS;
@@ -310,11 +336,11 @@ describe('waiting messages without a majority', () => {
     assert.ok(conflicts.alerts().some(({ facts }) => facts.ids === spoolId));
   });
 
-  it('raise that alert too if it has delivered one despite an action on its domain', async (t) => {
+  it('raise an alert if the other side has delivered one although its domain was deleted from the queue', async (t) => {
     await isolateStandby();
     const actor = asActor();
     const { atMs } = actor;
-    await queue('standby').recordForDomain({ action: 'delete', domain: 'partner.example' }, actor);
+    await queueOn('standby').recordForDomain({ action: 'delete', domain: 'partner.example' }, actor);
     const { trace } = pair.voter.layout;
     mkdirSync(trace, { recursive: true });
     t.after(() => rmSync(join(trace, 'send.jsonl')));
@@ -340,17 +366,17 @@ describe('waiting messages without a majority', () => {
     traceSend(atMs - 2, atMs + 1, OTTO, ['deferred']);
     traceSend(atMs - 2, atMs + 1, OTTO, ['held', 'released', 'delivered']);
     assert.deepEqual(
-      (await heal()).map(({ code, facts }) => [code, facts.ids]),
-      [['removed-but-delivered', missed]],
+      (await healAndListAlerts()).map(({ code, facts }) => ({ code, ids: facts.ids })),
+      [{ code: 'removed-but-delivered', ids: missed }],
     );
   });
 
   it('report a conflict if one was released here and deleted there, and the deletion stands', async () => {
-    const message = quarantine(['voter', 'standby']);
+    const message = quarantineOn(['voter', 'standby']);
     await isolateStandby();
-    await queue('voter').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor('vera'));
-    await queue('standby').act({ location: 'quarantine', action: 'release', id: message.id }, asActor());
-    assert.deepEqual(conflictKinds(await heal()), ['message']);
+    await queueOn('voter').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor('vera'));
+    await queueOn('standby').act({ location: 'quarantine', action: 'release', id: message.id }, asActor());
+    assert.deepEqual(conflictKinds(await healAndListAlerts()), ['message']);
     const [dropped, released] = await pair.voter.ledger.readStream(`mail/${message.spoolId}`);
     const ledger = { readStream: async () => [dropped, { ...released, node: 'standby' }] };
     assert.deepEqual((await loadOperatorActions(ledger, message.spoolId)).deleted, [OTTO]);
@@ -358,11 +384,14 @@ describe('waiting messages without a majority', () => {
 
   it('report an operator who was disabled meanwhile', async () => {
     await pair.real.addOperator('lars', 'auditor');
-    const message = quarantine(['standby']);
+    const message = quarantineOn(['standby']);
     await isolateStandby();
     await createOperatorsService(pair.voter).setEnabled({ id: 'lars', enabled: false }, asActor('cli'));
-    await queue('standby').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor('lars'));
-    assert.deepEqual(conflictKinds(await heal()), ['operator']);
+    await queueOn('standby').act(
+      { location: 'quarantine', action: 'delete', id: message.id },
+      asActor('lars'),
+    );
+    assert.deepEqual(conflictKinds(await healAndListAlerts()), ['operator']);
   });
 
   it('report an API token that was revoked meanwhile', async () => {
@@ -372,24 +401,26 @@ describe('waiting messages without a majority', () => {
       execute(pair.voter.ledger, apiTokenDecider, apiTokenStream(tokenId), command, asActor('cli'));
     const details = { tokenId, sha256: '0'.repeat(64), maker: 'cli', scope: ['queue'], organisation: null };
     assert.equal((await run({ type: 'MakeApiToken', ...details, days: 1, at })).kind, 'done');
-    const message = quarantine(['standby']);
+    const message = quarantineOn(['standby']);
     await isolateStandby();
     await run({ type: 'RevokeApiToken', at });
-    await queue('standby').act(
+    await queueOn('standby').act(
       { location: 'quarantine', action: 'delete', id: message.id },
       { ...asActor(), actor: tokenActor(tokenId, 'cli') },
     );
-    assert.deepEqual(conflictKinds(await heal()), ['operator']);
+    assert.deepEqual(conflictKinds(await healAndListAlerts()), ['operator']);
   });
 });
 
-describe('what has to wait for a majority', () => {
-  it('is every other change, with the cause', async () => {
+describe('a gateway without a majority', () => {
+  it('rejects every other change, with the cause', async () => {
     const recipient = 'waits@clients.example';
-    await on.pdf('voter', recipient);
+    await sides.pdf('voter', recipient);
     await isolateStandby();
     const deps = webDeps('standby');
-    await assert.rejects(pdf('standby').reset(pairWith(recipient), asActor()), { code: 'not-writable' });
+    await assert.rejects(pdfServiceOn('standby').reset(pairWith(recipient), asActor()), {
+      code: 'not-writable',
+    });
     await assert.rejects(
       webmailService(deps).resetPassword({ address: recipient }, asActor()),
       refusedAs('webmailReset'),
@@ -404,49 +435,52 @@ describe('what has to wait for a majority', () => {
     await assert.rejects(deps.protect.appendOperatorAction({ batch, expected: 'any' }), {
       code: 'no-quorum',
     });
-    await heal();
+    await healAndListAlerts();
   });
 
-  it('is showing and releasing under content protection, which is a conflict if it began meanwhile', async () => {
+  it('rejects showing and releasing under content protection, and reports a conflict if that began meanwhile', async () => {
     const setPolicy = (acts: 'all'[]) => {
       const command = { type: 'SetApprovalPolicy', acts, approverCount: 2, at: 1 } as const;
       return execute(pair.voter.ledger, approvalPolicyDecider, 'consent-policy', command, asActor('cli'));
     };
-    const { version } = await on.pdf('voter', 'guarded@clients.example');
+    const { version } = await sides.pdf('voter', 'guarded@clients.example');
     await isolateStandby();
     await setPolicy(['all']);
-    await pdf('standby').show({ ...pairWith('guarded@clients.example'), number: version }, asActor());
-    assert.deepEqual(conflictKinds(await heal()), ['approval']);
+    await pdfServiceOn('standby').show(
+      { ...pairWith('guarded@clients.example'), number: version },
+      asActor(),
+    );
+    assert.deepEqual(conflictKinds(await healAndListAlerts()), ['approval']);
     await isolateStandby();
     for (const kind of ['access-external-account', 'release-held-mail'] as const)
       await assert.rejects(
         withApproval(webDeps('standby'), { kind, about: {} }, asActor(), assert.fail),
         refusedAs('approvalWaits'),
       );
-    await heal();
+    await healAndListAlerts();
     await setPolicy([]);
   });
 
-  it('is everything after the time limit, except a release that skips no rule', async () => {
+  it('rejects everything after the time limit, except a release that skips no rule', async () => {
     const recipient = 'late@clients.example';
-    const { version } = await on.pdf('voter', recipient);
-    const message = quarantine(['standby']);
+    const { version } = await sides.pdf('voter', recipient);
+    const message = quarantineOn(['standby']);
     await isolateStandby();
     pair.real.advance(LIMIT_MS);
     const request = { ...pairWith(recipient), number: version };
     for (const action of ['show', 'resendNotice', 'unlock'] as const)
-      await assert.rejects(pdf('standby')[action](request, asActor()), refusedAs('ended'));
+      await assert.rejects(pdfServiceOn('standby')[action](request, asActor()), refusedAs('ended'));
     for (const action of ['skip-rule', 'bounce', 'delete'] as const)
       await assert.rejects(
-        queue('standby').act({ location: 'quarantine', action, id: message.id }, asActor()),
+        queueOn('standby').act({ location: 'quarantine', action, id: message.id }, asActor()),
         refusedAs('ended'),
       );
     assert.ok(message.isOn('standby'));
     assert.equal(isBeingReleased(pair.standby.layout, message.id), false);
-    await queue('standby').act({ location: 'quarantine', action: 'release', id: message.id }, asActor());
+    await queueOn('standby').act({ location: 'quarantine', action: 'release', id: message.id }, asActor());
     assert.equal(isBeingReleased(pair.standby.layout, message.id), true);
     assert.equal(await pair.standby.journal.read(), null);
-    await heal();
+    await healAndListAlerts();
     pair.real.advance(-LIMIT_MS); // `keys` shows a password only for a record with the real time.
   });
 });

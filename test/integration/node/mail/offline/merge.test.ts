@@ -21,17 +21,17 @@ import { type CutPair, cutPair, LIMIT_MS } from '#test/support/node/mail/offline
 import { bothSides, SENDER, type Side } from './both-sides.ts';
 
 let pair: CutPair;
-let on: ReturnType<typeof bothSides>;
+let sides: ReturnType<typeof bothSides>;
 
 before(async () => {
   pair = await cutPair();
-  on = bothSides(pair);
+  sides = bothSides(pair);
 });
 after(() => pair?.stop());
 
 async function heal(): Promise<void> {
   await pair.heal();
-  await on.caughtUp('voter');
+  await sides.caughtUp('voter');
   assert.equal(await pair.standby.journal.read(), null);
 }
 
@@ -39,7 +39,7 @@ async function heal(): Promise<void> {
 async function invite(side: Side, recipient: string): Promise<() => Promise<boolean>> {
   pair.real.advance(1000);
   const invitedAt = pair.voter.nowMs();
-  await on.invite(side, recipient);
+  await sides.invite(side, recipient);
   pair.real.advance(1000);
   return () => isInvitationUsed(pair.voter.ledger, { sender: SENDER, recipient }, invitedAt);
 }
@@ -49,14 +49,14 @@ const getCertificates = (address: string) => listCertifiedKeys(pair.voter.models
 describe('keys made offline', () => {
   it('sign at once, are unknown to the rest until the merge, and are then marked in the log', async () => {
     await pair.cut();
-    const keyId = await on.sign('standby', 'ann@example.org', 'smime');
+    const keyId = await sides.sign('standby', 'ann@example.org', 'smime');
     assert.ok(keyId);
     assert.equal(await pair.standby.ledger.offline.status().then(({ changes }) => changes), 1);
     assert.equal(pair.voter.models.users.findEnrolled('ann@example.org'), null);
     await pair.restartStandby();
-    assert.equal(await on.sign('standby', 'ann@example.org', 'smime'), keyId);
+    assert.equal(await sides.sign('standby', 'ann@example.org', 'smime'), keyId);
     await heal();
-    assert.equal(await on.sign('voter', 'ann@example.org', 'smime'), keyId);
+    assert.equal(await sides.sign('voter', 'ann@example.org', 'smime'), keyId);
     const events = await pair.voter.ledger.readStream('person/ann@example.org');
     assert.deepEqual(
       events.map(({ reason }) => reason),
@@ -68,44 +68,44 @@ describe('keys made offline', () => {
 
   it('keep decrypting if the other side made keys too, whose keys sign from then on', async () => {
     await pair.cut();
-    const offline = await on.sign('standby', 'ben@example.org', 'smime');
-    const offlinePgp = await on.sign('standby', 'ben@example.org', 'openpgp');
-    const online = await on.sign('voter', 'ben@example.org', 'smime');
-    const onlinePgp = await on.sign('voter', 'ben@example.org', 'openpgp');
+    const offline = await sides.sign('standby', 'ben@example.org', 'smime');
+    const offlinePgp = await sides.sign('standby', 'ben@example.org', 'openpgp');
+    const online = await sides.sign('voter', 'ben@example.org', 'smime');
+    const onlinePgp = await sides.sign('voter', 'ben@example.org', 'openpgp');
     await heal();
-    assert.equal(await on.sign('standby', 'ben@example.org', 'smime'), online);
-    assert.equal(await on.sign('standby', 'ben@example.org', 'openpgp'), onlinePgp);
+    assert.equal(await sides.sign('standby', 'ben@example.org', 'smime'), online);
+    assert.equal(await sides.sign('standby', 'ben@example.org', 'openpgp'), onlinePgp);
     const known = pair.voter.models.ownKeys.listByAddress('ben@example.org').map(({ facts }) => facts.keyId);
     for (const keyId of [offline, online, offlinePgp, onlinePgp]) assert.ok(known.includes(keyId!));
     assert.ok(getCertificates('ben@example.org').some(({ key }) => key.facts.keyId === offline));
   });
 
   it('do not bring back a user who was removed meanwhile', async () => {
-    await on.sign('voter', 'cem@example.org', 'openpgp');
+    await sides.sign('voter', 'cem@example.org', 'openpgp');
     await pair.cut();
-    await on.sign('standby', 'cem@example.org', 'smime');
+    await sides.sign('standby', 'cem@example.org', 'smime');
     await usersService(pair.voter).withdraw({ address: 'cem@example.org' }, pair.real.asActor('cli'));
     await heal();
-    assert.equal(await on.sign('standby', 'cem@example.org', 'smime'), null);
+    assert.equal(await sides.sign('standby', 'cem@example.org', 'smime'), null);
   });
 
   it("are revoked if the user's certificate was revoked meanwhile", async () => {
     await pair.cut();
-    const offline = await on.sign('standby', 'dea@example.org', 'smime');
-    await on.sign('voter', 'dea@example.org', 'smime');
+    const offline = await sides.sign('standby', 'dea@example.org', 'smime');
+    await sides.sign('voter', 'dea@example.org', 'smime');
     const [{ certificate }] = getCertificates('dea@example.org') as [ReturnType<typeof getCertificates>[0]];
     await pair.voter.ca.revoke(certificate.facts.sha256, 'affiliationChanged', pair.real.asActor('cli'));
     await heal();
-    const own = getCertificates('dea@example.org').find(({ key }) => key.facts.keyId === offline);
-    assert.equal(own?.certificate.revocation?.reason, 'affiliationChanged');
+    const offlineKey = getCertificates('dea@example.org').find(({ key }) => key.facts.keyId === offline);
+    assert.equal(offlineKey?.certificate.revocation?.reason, 'affiliationChanged');
   });
 
   it('are destroyed, and their certificates revoked, if the user was erased meanwhile', async () => {
-    await on.sign('voter', 'eva@example.org', 'openpgp');
+    await sides.sign('voter', 'eva@example.org', 'openpgp');
     await pair.cut();
-    const keyId = await on.sign('standby', 'eva@example.org', 'smime');
+    const keyId = await sides.sign('standby', 'eva@example.org', 'smime');
     const issued = listCertifiedKeys(pair.standby.models, 'eva@example.org');
-    await on.erase('eva@example.org');
+    await sides.erase('eva@example.org');
     await heal();
     assert.deepEqual(await pair.voter.ledger.vault.names('data-key/person/eva'), []);
     assert.deepEqual(pair.standby.models.ownKeys.listByAddress('eva@example.org'), []);
@@ -123,48 +123,51 @@ describe('keys made offline', () => {
 describe('PDF passwords made offline', () => {
   it("become the pair's password if the other side made none", async () => {
     await pair.cut();
-    const pdf = await on.pdf('standby', 'one@partner.example');
-    assert.equal(await on.signIn('standby', 'one@partner.example', pdf, pdf.text), 'authenticated');
+    const pdf = await sides.pdf('standby', 'one@partner.example');
+    assert.equal(await sides.signIn('standby', 'one@partner.example', pdf, pdf.text), 'authenticated');
     await heal();
-    assert.equal((await on.pdf('voter', 'one@partner.example')).text, pdf.text);
+    assert.equal((await sides.pdf('voter', 'one@partner.example')).text, pdf.text);
   });
 
   it('open only their own messages if the other side made one too', async () => {
     const recipient = 'two/parts@partner.example';
     await pair.cut();
-    const online = await on.pdf('voter', recipient);
-    const offline = await on.pdf('standby', recipient);
+    const online = await sides.pdf('voter', recipient);
+    const offline = await sides.pdf('standby', recipient);
     for (const { text } of [online, offline]) {
-      assert.equal(await on.signIn('voter', recipient, offline, text), 'unavailable');
-      assert.equal(await on.signIn('standby', recipient, online, text), 'unavailable');
+      assert.equal(await sides.signIn('voter', recipient, offline, text), 'unavailable');
+      assert.equal(await sides.signIn('standby', recipient, online, text), 'unavailable');
     }
     await heal();
-    assert.equal((await on.pdf('standby', recipient)).text, online.text);
-    assert.equal(await on.textOf('voter', recipient, offline.version), offline.text);
-    assert.equal(await on.signIn('voter', recipient, offline, online.text), 'wrong');
-    assert.equal(await on.signIn('voter', recipient, offline, offline.text), 'authenticated');
-    assert.equal(await on.signIn('voter', recipient, online, offline.text), 'wrong');
-    assert.equal(await on.signIn('voter', recipient, online, online.text), 'authenticated');
-    await on.choose('voter', recipient, 'Seven green boats 42');
-    assert.equal(await on.signIn('voter', recipient, offline, offline.text), 'wrong');
-    assert.equal(await on.signIn('voter', recipient, offline, 'Seven green boats 42'), 'authenticated');
+    assert.equal((await sides.pdf('standby', recipient)).text, online.text);
+    assert.equal(await sides.textOf('voter', recipient, offline.version), offline.text);
+    assert.equal(await sides.signIn('voter', recipient, offline, online.text), 'wrong');
+    assert.equal(await sides.signIn('voter', recipient, offline, offline.text), 'authenticated');
+    assert.equal(await sides.signIn('voter', recipient, online, offline.text), 'wrong');
+    assert.equal(await sides.signIn('voter', recipient, online, online.text), 'authenticated');
+    await sides.choose('voter', recipient, 'Seven green boats 42');
+    assert.equal(await sides.signIn('voter', recipient, offline, offline.text), 'wrong');
+    assert.equal(await sides.signIn('voter', recipient, offline, 'Seven green boats 42'), 'authenticated');
   });
 
   it('are not used again if the password was voided meanwhile', async () => {
-    await on.pdf('voter', 'three@partner.example');
+    await sides.pdf('voter', 'three@partner.example');
     await pair.cut();
-    await on.choose('standby', 'three@partner.example', 'Chosen with the stolen one 7');
-    await on.voidPassword('voter', 'three@partner.example');
+    await sides.choose('standby', 'three@partner.example', 'Chosen with the stolen one 7');
+    await sides.voidPassword('voter', 'three@partner.example');
     await heal();
-    assert.equal(await on.current('standby', 'three@partner.example'), null);
+    assert.equal(await sides.current('standby', 'three@partner.example'), null);
   });
 
   it('accept an invitation from before the cut', async () => {
-    await on.invite('voter', 'four@partner.example');
+    await sides.invite('voter', 'four@partner.example');
     await pair.cut();
-    assert.equal((await on.register('standby', 'four@partner.example', 'Seven green boats 42')).kind, 'done');
+    assert.equal(
+      (await sides.register('standby', 'four@partner.example', 'Seven green boats 42')).kind,
+      'done',
+    );
     await heal();
-    assert.equal((await on.pdf('voter', 'four@partner.example')).text, 'Seven green boats 42');
+    assert.equal((await sides.pdf('voter', 'four@partner.example')).text, 'Seven green boats 42');
     assert.equal(pair.voter.models.pdf.getInvitation(SENDER, 'four@partner.example').status, 'accepted');
   });
 
@@ -172,9 +175,9 @@ describe('PDF passwords made offline', () => {
     await pair.cut();
     const isVotersUsed = await invite('voter', 'five@partner.example');
     const isStandbysUsed = await invite('standby', 'five@partner.example');
-    await on.register('standby', 'five@partner.example', 'Seven green boats 42');
+    await sides.register('standby', 'five@partner.example', 'Seven green boats 42');
     await heal();
-    assert.equal(await on.current('voter', 'five@partner.example'), null);
+    assert.equal(await sides.current('voter', 'five@partner.example'), null);
     assert.equal(pair.voter.models.pdf.getInvitation(SENDER, 'five@partner.example').status, 'open');
     assert.equal(await isVotersUsed(), false);
     assert.equal(await isStandbysUsed(), true);
@@ -183,26 +186,26 @@ describe('PDF passwords made offline', () => {
   it("keep the other side's registration from releasing the messages that wait here", async () => {
     await pair.cut();
     for (const side of ['voter', 'standby'] as const) await invite(side, 'mirror@partner.example');
-    await on.register('voter', 'mirror@partner.example', 'Chosen by an intruder 13');
+    await sides.register('voter', 'mirror@partner.example', 'Chosen by an intruder 13');
     await heal();
-    assert.equal(await on.current('standby', 'mirror@partner.example'), null);
+    assert.equal(await sides.current('standby', 'mirror@partner.example'), null);
   });
 
   it('leave both links working if neither invitation was accepted', async () => {
     await pair.cut();
-    const links = [
+    const usageChecks = [
       await invite('voter', 'both@partner.example'),
       await invite('standby', 'both@partner.example'),
     ];
     await heal();
-    for (const isUsed of links) assert.equal(await isUsed(), false);
+    for (const isUsed of usageChecks) assert.equal(await isUsed(), false);
   });
 
   it('open the replies to PDFs that were sent after an interrupted merge', async () => {
     const recipient = 'late@partner.example';
     await pair.cut();
-    await on.pdf('voter', recipient);
-    await on.pdf('standby', recipient);
+    await sides.pdf('voter', recipient);
+    await sides.pdf('standby', recipient);
     await pair.heal(2); // The data key and the password.
     await pair.cut();
     const events = await pair.voter.ledger.readStream(`pdf-pair/${SENDER}/${recipient}`);
@@ -210,18 +213,18 @@ describe('PDF passwords made offline', () => {
       events.map(({ kind }) => kind),
       ['PdfPasswordSet', 'PdfPasswordSet', 'PdfNoticeAsked'],
     );
-    const pdf = await on.pdf('standby', recipient);
+    const pdf = await sides.pdf('standby', recipient);
     await heal();
-    assert.equal(await on.signIn('voter', recipient, pdf, pdf.text), 'authenticated');
+    assert.equal(await sides.signIn('voter', recipient, pdf, pdf.text), 'authenticated');
   });
 
   it('leave no password in use if an invitation was accepted on both sides', async () => {
     const isOldUsed = await invite('voter', 'six@partner.example');
     await pair.cut();
-    await on.register('voter', 'six@partner.example', 'Chosen by an intruder 13');
-    await on.register('standby', 'six@partner.example', 'Seven green boats 42');
+    await sides.register('voter', 'six@partner.example', 'Chosen by an intruder 13');
+    await sides.register('standby', 'six@partner.example', 'Seven green boats 42');
     await heal();
-    assert.equal(await on.current('voter', 'six@partner.example'), null);
+    assert.equal(await sides.current('voter', 'six@partner.example'), null);
     const isNewUsed = await invite('voter', 'six@partner.example');
     assert.equal(await isOldUsed(), true);
     assert.equal(await isNewUsed(), false);
@@ -229,11 +232,11 @@ describe('PDF passwords made offline', () => {
 
   it('are erased with the recipient after the merge', async () => {
     await pair.cut();
-    const { version } = await on.pdf('standby', 'seven@partner.example');
+    const { version } = await sides.pdf('standby', 'seven@partner.example');
     await heal();
-    await on.erase('seven@partner.example');
+    await sides.erase('seven@partner.example');
     assert.deepEqual(await pair.voter.ledger.vault.names('data-key/partner/seven'), []);
-    await assert.rejects(on.textOf('standby', 'seven@partner.example', version), { code: 'no-such-key' });
+    await assert.rejects(sides.textOf('standby', 'seven@partner.example', version), { code: 'no-such-key' });
   });
 });
 
@@ -299,10 +302,10 @@ describe("an external user's key that was found offline", () => {
 });
 
 describe('a merge', () => {
-  it('that keeps failing stops hiding the log from the gateway, and is completed later', async () => {
-    await on.sign('voter', 'gus@example.org', 'openpgp');
+  it('stops hiding the log from the gateway if it keeps failing, and is completed later', async () => {
+    await sides.sign('voter', 'gus@example.org', 'openpgp');
     await pair.cut();
-    const first = await on.pdf('standby', 'stuck@partner.example');
+    const first = await sides.pdf('standby', 'stuck@partner.example');
     await usersService(pair.voter).withdraw({ address: 'gus@example.org' }, pair.real.asActor('cli'));
     const knowsGus = (): boolean => pair.standby.models.users.findEnrolled('gus@example.org') !== null;
     await pair.heal(0);
@@ -313,24 +316,24 @@ describe('a merge', () => {
     assert.equal((await pair.standby.ledger.status()).writable, true);
 
     // The next cut starts from what the gateway has seen since.
-    await on.pdf('voter', 'seen@partner.example');
+    await sides.pdf('voter', 'seen@partner.example');
     await pair.cut();
     await pair.restartStandby();
     assert.equal(knowsGus(), false);
-    await on.choose('standby', 'seen@partner.example', 'Seven green boats 42');
+    await sides.choose('standby', 'seen@partner.example', 'Seven green boats 42');
     assert.equal((await pair.standby.journal.status()).changes, 2);
-    assert.equal(await on.textOf('standby', 'stuck@partner.example', first.version), first.text);
+    assert.equal(await sides.textOf('standby', 'stuck@partner.example', first.version), first.text);
     await heal();
     await pair.restartStandby();
     assert.equal((await pair.standby.journal.status()).changes, 0);
-    assert.equal((await on.pdf('voter', 'stuck@partner.example')).text, first.text);
-    assert.equal((await on.pdf('voter', 'seen@partner.example')).text, 'Seven green boats 42');
+    assert.equal((await sides.pdf('voter', 'stuck@partner.example')).text, first.text);
+    assert.equal((await sides.pdf('voter', 'seen@partner.example')).text, 'Seven green boats 42');
   });
 
   it('sees the events of a recovered log that is shorter than the one it had', async () => {
     await pair.cut();
-    await on.pdf('standby', 'diverged@partner.example');
-    const online = await on.pdf('voter', 'diverged@partner.example');
+    await sides.pdf('standby', 'diverged@partner.example');
+    const online = await sides.pdf('voter', 'diverged@partner.example');
     const { offlineJournal } = pair.standby.layout;
     const diverged = readFileSync(offlineJournal, 'utf8')
       .replaceAll(/"base":"\d+"/g, '"base":"1000000"')
@@ -338,7 +341,7 @@ describe('a merge', () => {
     writeFileSync(offlineJournal, diverged);
     await pair.restartStandby();
     await heal();
-    assert.equal((await on.pdf('standby', 'diverged@partner.example')).text, online.text);
+    assert.equal((await sides.pdf('standby', 'diverged@partner.example')).text, online.text);
   });
 
   it('replicates a data key that reaches the journal just after the majority has returned', async () => {
@@ -350,15 +353,15 @@ describe('a merge', () => {
       await pair.heal();
       return addDataKey(key);
     };
-    const pdf = await on.pdf('standby', 'overtaken@partner.example');
+    const pdf = await sides.pdf('standby', 'overtaken@partner.example');
     assert.equal((await journal.read())?.dataKeys.length, 1);
     await mergeJob.run(new AbortController().signal);
-    assert.equal((await on.pdf('voter', 'overtaken@partner.example')).text, pdf.text);
+    assert.equal((await sides.pdf('voter', 'overtaken@partner.example')).text, pdf.text);
   });
 
   it('loses no secret if the other side has discarded the cluster key', async () => {
     await pair.cut();
-    const pdf = await on.pdf('standby', 'moved@partner.example');
+    const pdf = await sides.pdf('standby', 'moved@partner.example');
     const { ledger, layout } = pair.voter;
     const { vault } = ledger;
     const { node } = await ledger.identity();
@@ -370,17 +373,17 @@ describe('a merge', () => {
     await new KeyRotator(vault, clusterKey, secrets).run(move);
     assert.equal(clusterKey.keys.length, 1);
     await heal();
-    assert.equal((await on.pdf('voter', 'moved@partner.example')).text, pdf.text);
+    assert.equal((await sides.pdf('voter', 'moved@partner.example')).text, pdf.text);
   });
 });
 
 describe('a gateway without a majority', () => {
   it('counts failed sign-ins, which add to those of the other side', async () => {
-    const pdf = await on.pdf('voter', 'eight@partner.example');
+    const pdf = await sides.pdf('voter', 'eight@partner.example');
     await pair.cut();
     const guesses: string[] = [];
     for (const side of ['voter', 'voter', 'standby', 'standby', 'standby', 'standby'] as const)
-      guesses.push(await on.signIn(side, 'eight@partner.example', pdf, 'a guess'));
+      guesses.push(await sides.signIn(side, 'eight@partner.example', pdf, 'a guess'));
     assert.deepEqual(guesses, ['wrong', 'wrong', 'wrong', 'wrong', 'wrong', 'locked']);
     await heal();
     assert.equal(pair.voter.models.pdf.getAccess(SENDER, 'eight@partner.example').failures, 5);
@@ -389,10 +392,11 @@ describe('a gateway without a majority', () => {
   it('keeps room for senders however many sign-ins fail', async () => {
     await pair.cut();
     const meta = () => ({ ...pair.real.asActor('cli'), reason: 'x'.repeat(JOURNAL_BYTES_MAX / 8) });
-    const fail = (n: number) => recordIpAttempt(pair.standby.ledger, `192.0.2.${n}`, 'wrong', meta());
-    for (let n = 1; n <= 4; n++) await fail(n);
-    await assert.rejects(fail(5), { code: 'no-quorum' });
-    assert.ok((await on.pdf('standby', 'flooded@partner.example')).text);
+    const recordFailedSignIn = (n: number) =>
+      recordIpAttempt(pair.standby.ledger, `192.0.2.${n}`, 'wrong', meta());
+    for (let n = 1; n <= 4; n++) await recordFailedSignIn(n);
+    await assert.rejects(recordFailedSignIn(5), { code: 'no-quorum' });
+    assert.ok((await sides.pdf('standby', 'flooded@partner.example')).text);
     const { changes, dataKeys } = (await pair.standby.journal.read())!;
     await pair.standby.journal.clear(changes.length + dataKeys.length); // The padded events are too large for the log.
     await heal();
@@ -411,15 +415,15 @@ describe('a gateway without a majority', () => {
     await heal();
   });
 
-  it('makes nothing new after the time limit, even after a restart, and keeps what it has made', async () => {
+  it('creates nothing after the time limit, even after a restart, and keeps what it has created', async () => {
     await pair.cut();
-    const pdf = await on.pdf('standby', 'nine@partner.example');
+    const pdf = await sides.pdf('standby', 'nine@partner.example');
     pair.real.advance(LIMIT_MS);
     await pair.restartStandby();
-    await assert.rejects(on.pdf('standby', 'ten@partner.example'), { code: 'no-quorum' });
-    await assert.rejects(on.sign('standby', 'fay@example.org', 'smime'), { code: 'no-quorum' });
-    assert.equal((await on.pdf('standby', 'nine@partner.example')).text, pdf.text);
+    await assert.rejects(sides.pdf('standby', 'ten@partner.example'), { code: 'no-quorum' });
+    await assert.rejects(sides.sign('standby', 'fay@example.org', 'smime'), { code: 'no-quorum' });
+    assert.equal((await sides.pdf('standby', 'nine@partner.example')).text, pdf.text);
     await heal();
-    assert.equal((await on.pdf('voter', 'nine@partner.example')).text, pdf.text);
+    assert.equal((await sides.pdf('voter', 'nine@partner.example')).text, pdf.text);
   });
 });

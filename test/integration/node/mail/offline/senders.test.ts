@@ -23,12 +23,12 @@ const NUMBERS = ['+447700900123', '+447700900456'];
 const queueKey = newBoxKey();
 
 let pair: CutPair;
-let on: ReturnType<typeof bothSides>;
+let sides: ReturnType<typeof bothSides>;
 let serial = 0;
 
 before(async () => {
   pair = await cutPair();
-  on = bothSides(pair);
+  sides = bothSides(pair);
   const { queuePublicKey, queueReady } = pair.standby.layout;
   for (const folder of [dirname(queuePublicKey), queueReady]) mkdirSync(folder, { recursive: true });
   writeFileSync(queuePublicKey, queueKey.publicKey);
@@ -48,7 +48,7 @@ const ports = (side: Side, more = {}) =>
 
 async function heal(): Promise<void> {
   await pair.heal();
-  await on.caughtUp('voter');
+  await sides.caughtUp('voter');
   assert.equal(await pair.standby.journal.read(), null);
 }
 
@@ -61,29 +61,29 @@ describe('an upload link made offline', () => {
       subject: '',
       messageId: '',
     } as never);
-  const linkIds = (side: Side, address: string) => pair[side].models.contact.listLinkIds(address);
+  const listLinkIds = (side: Side, address: string) => pair[side].models.contact.listLinkIds(address);
 
   it('works at once, cannot be revoked yet, and is merged unless its address was erased', async () => {
     await pair.cut();
     await issue('standby', ['kept@partner.example', 'erased@partner.example']);
-    const [id] = linkIds('standby', 'kept@partner.example');
+    const [id] = listLinkIds('standby', 'kept@partner.example');
     const revoke = { type: 'RevokeUploadLink', at: pair.voter.nowMs() } as const;
     await assert.rejects(
       execute(pair.standby.ledger, uploadLinkDecider, uploadLinkStream(id), revoke, pair.real.asActor('cli')),
       { code: 'no-quorum' },
     );
-    await on.pdf('voter', 'erased@partner.example');
-    await on.erase('erased@partner.example');
+    await sides.pdf('voter', 'erased@partner.example');
+    await sides.erase('erased@partner.example');
     await heal();
-    assert.deepEqual(linkIds('voter', 'kept@partner.example'), [id]);
-    assert.deepEqual(linkIds('voter', 'erased@partner.example'), []);
+    assert.deepEqual(listLinkIds('voter', 'kept@partner.example'), [id]);
+    assert.deepEqual(listLinkIds('voter', 'erased@partner.example'), []);
   });
 
   it('stays revoked if the other side made and revoked it for the same message', async () => {
     await pair.cut();
     for (const side of ['standby', 'voter'] as const)
       await issue(side, ['both@partner.example'], 'voter.1.M');
-    const [id] = linkIds('voter', 'both@partner.example');
+    const [id] = listLinkIds('voter', 'both@partner.example');
     const revoke = { type: 'RevokeUploadLink', at: pair.voter.nowMs() } as const;
     await execute(
       pair.voter.ledger,
@@ -103,9 +103,9 @@ describe('a mobile number given offline', () => {
 
   async function readStoredNumber(address: string) {
     const record = pair.voter.models.phoneNumbers.getState(address);
-    return (
-      record && [await pair.voter.keys.openPhoneNumber({ address, secret: record.secret }), ...record.senders]
-    );
+    if (!record) return record;
+    const number = await pair.voter.keys.openPhoneNumber({ address, secret: record.secret });
+    return { number, senders: [...record.senders] };
   }
 
   /** Takes the queued notices, and returns their recipients. */
@@ -129,14 +129,20 @@ describe('a mobile number given offline', () => {
     await storeNumberOn('standby', 'two@partner.example', NUMBERS[0]);
     await storeNumberOn('voter', 'two@partner.example', NUMBERS[0], OTHER_SENDER);
     await heal();
-    assert.deepEqual(await readStoredNumber('one@partner.example'), [NUMBERS[0], SENDER]);
-    assert.deepEqual(await readStoredNumber('two@partner.example'), [NUMBERS[0], OTHER_SENDER, SENDER]);
+    assert.deepEqual(await readStoredNumber('one@partner.example'), {
+      number: NUMBERS[0],
+      senders: [SENDER],
+    });
+    assert.deepEqual(await readStoredNumber('two@partner.example'), {
+      number: NUMBERS[0],
+      senders: [OTHER_SENDER, SENDER],
+    });
     assert.deepEqual(await listNotified(), []);
   });
 
   it('neither replaces a different number nor brings back a removed one, and its sender is told', async () => {
     await storeNumberOn('voter', 'four@partner.example', NUMBERS[0], OTHER_SENDER);
-    await on.caughtUp('standby');
+    await sides.caughtUp('standby');
     await pair.cut();
     for (const name of ['three', 'four'])
       await storeNumberOn('standby', `${name}@partner.example`, NUMBERS[0]);
@@ -145,7 +151,10 @@ describe('a mobile number given offline', () => {
     const stream = phoneNumberStream('four@partner.example');
     await execute(pair.voter.ledger, phoneRecordDecider, stream, remove, pair.real.asActor('cli'));
     await heal();
-    assert.deepEqual(await readStoredNumber('three@partner.example'), [NUMBERS[1], OTHER_SENDER]);
+    assert.deepEqual(await readStoredNumber('three@partner.example'), {
+      number: NUMBERS[1],
+      senders: [OTHER_SENDER],
+    });
     assert.equal(await readStoredNumber('four@partner.example'), null);
     assert.deepEqual(await listNotified(), [SENDER, SENDER]);
   });
@@ -153,8 +162,8 @@ describe('a mobile number given offline', () => {
   it('is destroyed if the address was erased meanwhile', async () => {
     await pair.cut();
     await storeNumberOn('standby', 'five@partner.example', NUMBERS[0]);
-    await on.pdf('voter', 'five@partner.example');
-    await on.erase('five@partner.example');
+    await sides.pdf('voter', 'five@partner.example');
+    await sides.erase('five@partner.example');
     await heal();
     assert.equal(await readStoredNumber('five@partner.example'), null);
     assert.deepEqual(await listNotified(), []);
@@ -181,10 +190,10 @@ describe('the notice about a PDF', () => {
   const isNoticeDue = (recipient: string) =>
     pair.voter.models.pdf.getPair(SENDER, recipient).pendingNoticeVersion !== null;
 
-  it('dates the password after both sides have issued one, and the sender gets it again', async () => {
+  it('gives the date of the password after both sides have issued one, and the sender gets the password again', async () => {
     await pair.cut();
     await sendPdf('voter', 'six@partner.example');
-    const { since: issuedAtMs } = await on.current('voter', 'six@partner.example');
+    const { since: issuedAtMs } = await sides.current('voter', 'six@partner.example');
     pair.real.advance(1000);
     for (const name of ['six', 'seven']) await sendPdf('standby', `${name}@partner.example`);
     await heal();
@@ -192,13 +201,13 @@ describe('the notice about a PDF', () => {
     assert.equal((await sendPdf('standby', 'seven@partner.example')).issuedAtMs, undefined);
     assert.equal(isNoticeDue('six@partner.example'), true);
     assert.equal(isNoticeDue('seven@partner.example'), false);
-    await on.voidPassword('voter', 'six@partner.example');
-    await on.caughtUp('voter');
+    await sides.voidPassword('voter', 'six@partner.example');
+    await sides.caughtUp('voter');
     await sendPdf('voter', 'six@partner.example');
     assert.equal((await sendPdf('voter', 'six@partner.example')).issuedAtMs, undefined);
   });
 
-  it('dates the password while another gateway may have issued one', async () => {
+  it('gives the date of the password while another gateway may have issued one', async () => {
     const gateways = { mayHaveUnmergedChanges: async () => true };
     await sendPdf('voter', 'ten@partner.example');
     assert.ok((await sendPdf('voter', 'ten@partner.example', { gateways })).issuedAtMs);
@@ -206,7 +215,7 @@ describe('the notice about a PDF', () => {
 
   it("does not send the recipient's own password to the sender", async () => {
     await pair.cut();
-    await on.choose('voter', 'eight@partner.example', 'Seven green boats 42');
+    await sides.choose('voter', 'eight@partner.example', 'Seven green boats 42');
     await sendPdf('standby', 'eight@partner.example');
     await heal();
     assert.equal(isNoticeDue('eight@partner.example'), false);
@@ -251,7 +260,7 @@ describe('the notice about a PDF', () => {
         command,
         pair.real.asActor('cli'),
       );
-      for (const side of ['voter', 'standby'] as const) await on.caughtUp(side);
+      for (const side of ['voter', 'standby'] as const) await sides.caughtUp(side);
     }
     t.after(() => setPolicy(DEFAULT_PDF_POLICY));
     await setPolicy({ ...DEFAULT_PDF_POLICY, passwordPer: 'recipient' });

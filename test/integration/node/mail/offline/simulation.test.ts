@@ -12,7 +12,7 @@ import { type CutPair, cutPair } from '#test/support/node/mail/offline/cut-pair.
 import { bothSides, SENDER, type Side } from './both-sides.ts';
 
 const SEEDS = Number(process.env.SEALGATE_SEEDS ?? 3);
-const STEPS = 40;
+const STEP_COUNT = 40;
 
 let pair: CutPair;
 
@@ -32,7 +32,7 @@ interface Issued {
 async function simulate(seed: number): Promise<void> {
   const random = seededRandom(seed * 7919);
   const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
-  const on = bothSides(pair);
+  const sides = bothSides(pair);
   const users = [0, 1].map((n) => `user-${seed}-${n}@example.org`);
   const recipients = [0, 1, 2].map((n) => `client-${seed}-${n}@partner.example`);
   const issued: Issued[] = [];
@@ -48,16 +48,16 @@ async function simulate(seed: number): Promise<void> {
 
   async function sendPdf(side: Side): Promise<void> {
     const address = pick(recipients);
-    const pdf = await on.pdf(side, address).catch(nullIfErased);
+    const pdf = await sides.pdf(side, address).catch(nullIfErased);
     if (!pdf) return assert.ok(unseenErasures.has(address));
     const isUsable = async (checkedSide: Side) =>
-      (await on.textOf(checkedSide, address, pdf.version).catch(nullIfErased)) === pdf.text;
+      (await sides.textOf(checkedSide, address, pdf.version).catch(nullIfErased)) === pdf.text;
     issued.push({ address, fate: getFate(side, address), isUsable });
   }
 
   async function sign(side: Side): Promise<void> {
     const address = pick(users);
-    const keyId = await on.sign(side, address, pick(['smime', 'openpgp']));
+    const keyId = await sides.sign(side, address, pick(['smime', 'openpgp']));
     if (keyId === null) return;
     const isUsable = async (checkedSide: Side) => {
       const key = pair[checkedSide].models.ownKeys
@@ -74,7 +74,7 @@ async function simulate(seed: number): Promise<void> {
   async function erase(): Promise<void> {
     const address = pick([...users, ...recipients]);
     if (!issued.some((item) => item.address === address && item.fate !== 'lost')) return;
-    await on.erase(address);
+    await sides.erase(address);
     if (pair.isCut() || (await pair.standby.journal.read())) unseenErasures.add(address);
     for (const item of issued) if (item.address === address) item.fate = 'lost';
   }
@@ -86,22 +86,23 @@ async function simulate(seed: number): Promise<void> {
   }
 
   const pickSide = (): Side => pick(['voter', 'standby', 'standby']);
-  const steps: [number, () => Promise<unknown>][] = [
+  const steps: [weight: number, step: () => Promise<unknown>][] = [
     [8, () => sendPdf(pickSide())],
     [4, () => sign(pickSide())],
-    [2, () => on.choose(pickSide(), pick(recipients), `Seven green boats ${Math.floor(random() * 1e6)}`)],
-    [3, () => on.voidPassword(pickSide(), pick(recipients))],
+    [2, () => sides.choose(pickSide(), pick(recipients), `Seven green boats ${Math.floor(random() * 1e6)}`)],
+    [3, () => sides.voidPassword(pickSide(), pick(recipients))],
     [1, erase],
     [1, () => pair.restartStandby()],
     [3, () => (pair.isCut() ? heal(1 + Math.floor(random() * 8)) : pair.cut())],
   ];
   await pair.cut();
-  for (let n = 0; n < STEPS; n++) await pick(steps.flatMap(([weight, step]) => Array(weight).fill(step)))();
+  for (let n = 0; n < STEP_COUNT; n++)
+    await pick(steps.flatMap(([weight, step]) => Array(weight).fill(step)))();
   await heal();
 
   assert.equal(await pair.standby.journal.read(), null);
   for (const checkedSide of ['voter', 'standby'] as const) {
-    await on.caughtUp(checkedSide);
+    await sides.caughtUp(checkedSide);
     for (const { address, fate, isUsable } of issued)
       if (fate !== 'either')
         assert.equal(

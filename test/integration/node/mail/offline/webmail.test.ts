@@ -55,10 +55,10 @@ const queueKey = importBoxPrivateKey(newBoxKey().privateKey);
 let pair: CutPair;
 let serial = 0;
 /** What the messenger has received. */
-const orders: string[] = [];
+const messengerOrders: string[] = [];
 
 const asActor = () => pair.real.asActor('cli', 'a test');
-const caughtUp = (side: Side) => bothSides(pair).caughtUp(side);
+const waitUntilCaughtUp = (side: Side) => bothSides(pair).caughtUp(side);
 const createPorts = (side: Side) =>
   ({
     ...pair[side],
@@ -76,7 +76,7 @@ const createPorts = (side: Side) =>
     },
     fetch: {
       async post({ body }: { body: Uint8Array }) {
-        orders.push(Buffer.from(body).toString('utf8'));
+        messengerOrders.push(Buffer.from(body).toString('utf8'));
         return { kind: 'ok', bytes: new Uint8Array() };
       },
     },
@@ -100,8 +100,8 @@ before(async () => {
 after(() => pair?.stop());
 
 /** Sets the policy, and returns a new recipient. */
-async function begin(selfRegistration: boolean, more: Partial<PdfPolicy> = {}): Promise<string> {
-  const policy = { ...DEFAULT_PDF_POLICY, selfRegistration, ...more };
+async function newRecipient(overrides: Partial<PdfPolicy>): Promise<string> {
+  const policy = { ...DEFAULT_PDF_POLICY, ...overrides };
   const command = { value: policy, hasWebmail: true, at: pair.voter.nowMs() };
   await execute(pair.voter.ledger, pdfPolicySetting, pdfPolicySetting.stream, command, asActor());
   await publish('voter');
@@ -110,7 +110,7 @@ async function begin(selfRegistration: boolean, more: Partial<PdfPolicy> = {}): 
 }
 
 async function send(side: Side, recipient: string, reset = false) {
-  await caughtUp(side);
+  await waitUntilCaughtUp(side);
   pair.real.advance(1);
   return createMailboxHandler(createPorts(side))({
     spoolId: `${side}.1.M${++serial}`,
@@ -126,27 +126,27 @@ async function destination(side: Side, recipient: string, reset = false): Promis
   return response.kind === 'ready' ? response.record.mailbox : response.reason;
 }
 
-async function open(side: Side, recipient: string): Promise<WebmailAccount> {
+async function openAccountOn(side: Side, recipient: string): Promise<WebmailAccount> {
   await send(side, recipient);
   return currentAccount(pair[side].models.webmail.listAccounts(recipient));
 }
 
-async function report(side: Side, account: WebmailAccount, note: object): Promise<void> {
+async function reportNote(side: Side, account: WebmailAccount, note: object): Promise<void> {
   pair.real.advance(1);
   await createNotificationHandler(createPorts(side))(
     { ...note, mailbox: account.name, atMs: pair.voter.nowMs() } as Note,
     account,
   );
-  await caughtUp(side);
+  await waitUntilCaughtUp(side);
 }
 
-const choose = (side: Side, account: WebmailAccount) =>
-  report(side, account, { note: 'password-chosen', series: account.password });
+const choosePassword = (side: Side, account: WebmailAccount) =>
+  reportNote(side, account, { note: 'password-chosen', series: account.password });
 
 /** Runs the account job until it has nothing to do. Returns what was queued for the servers, and the emails that follow. */
 async function publish(side: Side) {
   for (let round = 0; round < 2; round++) {
-    await caughtUp(side);
+    await waitUntilCaughtUp(side);
     await publishAccountChanges(createPorts(side));
   }
   const folder = pair[side].layout.queueReady;
@@ -172,20 +172,20 @@ async function heal() {
 
 const getPassword = (account: WebmailAccount) =>
   pair.voter.pdfKeys.webmailPassword({ stream: accountStream(account), version: account.password });
-const latest = ({ name }: WebmailAccount) =>
+const currentState = ({ name }: WebmailAccount) =>
   pair.voter.models.webmail.findAccountByName(name) ?? assert.fail(name);
-const getKey = (account: WebmailAccount, password: string) =>
-  decryptWithPassword(password, latest(account).lock ?? assert.fail('no lock'));
-const getRows = (address: string) =>
+const unlockKey = (account: WebmailAccount, password: string) =>
+  decryptWithPassword(password, currentState(account).lock ?? assert.fail('no lock'));
+const listAccountStates = (address: string) =>
   listAccounts(pair.voter.models, pair.voter.models.webmail.listAccounts(address))
     .map(({ state, isSuperseded }) => `${state}${isSuperseded ? ', superseded' : ''}`)
     .sort();
 
 describe('a webmail account that was opened offline', () => {
   it('is listed there with its history, without changing the read models of `web`', async () => {
-    const address = await begin(false);
+    const address = await newRecipient({ selfRegistration: false });
     await pair.cut();
-    const { suffix } = await open('standby', address);
+    const { suffix } = await openAccountOn('standby', address);
     // The voter's read models are those from before the cut.
     const service = webmailService({ ...pair.voter, ledger: pair.standby.localLedger });
     const { rows } = await service.accounts({ search: address, state: null, page: 0, pageRows: 10 });
@@ -194,32 +194,35 @@ describe('a webmail account that was opened offline', () => {
       [[address, suffix]],
     );
     assert.equal((await service.history({ address })).at(-1)?.kind, 'WebmailAccountOpened');
-    assert.deepEqual(getRows(address), []);
+    assert.deepEqual(listAccountStates(address), []);
     await heal();
   });
 
   it('is invited and registered there, and is the account of its address after the merge', async () => {
-    const address = await begin(true);
+    const address = await newRecipient({ selfRegistration: true });
     await pair.cut();
     assert.equal(await destination('standby', address), 'registration');
     const account = currentAccount(pair.standby.models.webmail.listAccounts(address));
-    const invited = (await publish('standby')).map(({ record, emails }) => [record.mailbox, emails]);
-    assert.deepEqual(invited, [[account.name, 1]]);
-    await choose('standby', account);
+    const invited = (await publish('standby')).map(({ record, emails }) => ({
+      mailbox: record.mailbox,
+      emails,
+    }));
+    assert.deepEqual(invited, [{ mailbox: account.name, emails: 1 }]);
+    await choosePassword('standby', account);
     await pair.restartStandby();
     assert.equal(await destination('standby', address), account.name);
     assert.deepEqual(await heal(), []);
     assert.equal(await destination('voter', address), account.name);
-    assert.deepEqual(getRows(address), ['chosen']);
+    assert.deepEqual(listAccountStates(address), ['chosen']);
     for (const { reason } of await pair.voter.ledger.readStream(accountStream(account)))
       assert.match(reason, /^made offline on standby/);
   });
 
   it('is merged even if its history is longer than a batch', async () => {
-    const address = await begin(true);
+    const address = await newRecipient({ selfRegistration: true });
     await pair.cut();
-    const account = await open('standby', address);
-    for (let change = 0; change < 110; change++) await choose('standby', account);
+    const account = await openAccountOn('standby', address);
+    for (let change = 0; change < 110; change++) await choosePassword('standby', account);
     const { length } = await pair.standby.ledger.readStream(accountStream(account));
     assert.ok(length > 100);
     await heal();
@@ -228,39 +231,40 @@ describe('a webmail account that was opened offline', () => {
   });
 
   it('has its password handed to the messenger once', async () => {
-    const address = await begin(false, {
+    const address = await newRecipient({
+      selfRegistration: false,
       delivery: 'messenger',
       messengerUrl: 'https://sms.example.org/orders',
     });
     await pair.cut();
-    const account = await open('standby', address);
+    const account = await openAccountOn('standby', address);
     assert.equal(await destination('standby', address), account.name);
     await heal();
     assert.equal(await destination('voter', address), account.name);
     assert.deepEqual(
-      orders.map((order) => JSON.parse(order).password),
+      messengerOrders.map((order) => JSON.parse(order).password),
       [await getPassword(account)],
     );
   });
 
   it('issues and verifies codes, and their use counts after the merge', async () => {
-    const subject = await begin(false);
+    const subject = await newRecipient({ selfRegistration: false });
     await pair.cut();
     const issued = await issueCode(createPorts('standby'), subject);
     assert.ok(issued.kind === 'issued');
     assert.equal(await verifyCode(createPorts('standby'), subject, '0'), 'wrong');
     await heal();
     assert.equal(await verifyCode(createPorts('voter'), subject, issued.code), 'correct');
-    await caughtUp('standby');
+    await waitUntilCaughtUp('standby');
     assert.equal(await verifyCode(createPorts('standby'), subject, issued.code), 'expired');
   });
 
   it('gets its SMS code from the side that has stored the number, and only that side counts guesses', async () => {
-    const recipient = await begin(false);
-    const { name: mailbox, opened } = await open('voter', recipient);
+    const recipient = await newRecipient({ selfRegistration: false });
+    const { name: mailbox, opened } = await openAccountOn('voter', recipient);
     const linkKey = await pair.voter.pdfKeys.signInSecret({ purpose: 'links' });
     await pair.voter.pdfKeys.signInSecret({ purpose: 'codes' });
-    await caughtUp('standby');
+    await waitUntilCaughtUp('standby');
     await pair.cut();
     const directory = { prefetch: async () => {}, getUserFacts: () => ({ attributes: {} }) };
     const numberPorts = (side: Side) => ({ ...(createPorts(side) as object), directory }) as never;
@@ -305,8 +309,8 @@ describe('a webmail account that was opened offline', () => {
   });
 
   it('gets no message after a merge from diverged events, even if the sender asks for a new password', async () => {
-    const recipient = await begin(false);
-    const account = await open('voter', recipient);
+    const recipient = await newRecipient({ selfRegistration: false });
+    const account = await openAccountOn('voter', recipient);
     const recovered = { type: 'WebmailAccountRecovered', at: Date.now() } as const;
     const meta = { ...asActor(), atMs: Date.now() };
     await pair.voter.ledger.append(
@@ -319,29 +323,32 @@ describe('a webmail account that was opened offline', () => {
   });
 
   it('is opened once for messages that arrive together', async () => {
-    const recipient = await begin(false);
+    const recipient = await newRecipient({ selfRegistration: false });
     await pair.cut();
     const handle = createMailboxHandler(createPorts('standby'));
     await Promise.all(
       ['A', 'B'].map((id) => handle({ spoolId: `standby.1.${id}`, sender: SENDER, recipient, reset: false })),
     );
     await heal();
-    assert.deepEqual(getRows(recipient), ['told']);
+    assert.deepEqual(listAccountStates(recipient), ['told']);
   });
 
   it('keeps its own key and password beside that of the other side, and operators act on both', async () => {
-    const address = await begin(false);
+    const address = await newRecipient({ selfRegistration: false });
     await pair.cut();
-    const both = [await open('voter', address), await open('standby', address)] as const;
-    const [recorded, offline] = both;
+    const bothAccounts = [
+      await openAccountOn('voter', address),
+      await openAccountOn('standby', address),
+    ] as const;
+    const [recorded, offline] = bothAccounts;
     assert.notEqual(recorded.name, offline.name);
     await heal();
     assert.equal(await destination('standby', address), recorded.name);
-    assert.deepEqual(getRows(address), ['told', 'told, superseded']);
+    assert.deepEqual(listAccountStates(address), ['told', 'told, superseded']);
     const keys = [];
-    for (const account of both)
-      keys.push((await getKey(account, await getPassword(account))) ?? assert.fail());
-    assert.equal(await getKey(offline, await getPassword(recorded)), null);
+    for (const account of bothAccounts)
+      keys.push((await unlockKey(account, await getPassword(account))) ?? assert.fail());
+    assert.equal(await unlockKey(offline, await getPassword(recorded)), null);
 
     const reset = await resetAccount(pair.voter, address, DEFAULT_PDF_POLICY, {
       ...asActor(),
@@ -350,40 +357,36 @@ describe('a webmail account that was opened offline', () => {
     assert.ok(reset.kind === 'done');
     await removeTwoFactor(pair.voter, address, asActor());
     const published = await publish('voter');
-    assert.deepEqual(
-      published.map(({ record, emails }) => [record.secondRemoved !== undefined, emails]).sort(),
-      [
-        [true, 0],
-        [true, 1],
-      ],
-    );
-    for (const [i, account] of both.entries())
-      assert.deepEqual(await getKey(account, reset.password), keys[i]);
+    for (const { record } of published) assert.notEqual(record.secondRemoved, undefined);
+    assert.deepEqual(published.map(({ emails }) => emails).sort(), [0, 1]);
+    for (const [i, account] of bothAccounts.entries())
+      assert.deepEqual(await unlockKey(account, reset.password), keys[i]);
 
     await closeAccount(pair.voter, address, asActor());
-    await caughtUp('voter');
-    assert.deepEqual(getRows(address), ['closed', 'closed']);
+    await waitUntilCaughtUp('voter');
+    assert.deepEqual(listAccountStates(address), ['closed', 'closed']);
     await reopenAccount(pair.voter, address, DEFAULT_PDF_POLICY, { ...asActor(), atMs: Date.now() });
-    await caughtUp('voter');
-    assert.deepEqual(getRows(address), ['told', 'told, superseded']);
+    await waitUntilCaughtUp('voter');
+    assert.deepEqual(listAccountStates(address), ['told', 'told, superseded']);
     await bothSides(pair).erase(address);
-    await caughtUp('voter');
-    assert.deepEqual(getRows(address), []);
-    for (const account of both) await assert.rejects(getPassword(account), { code: 'no-such-key' });
+    await waitUntilCaughtUp('voter');
+    assert.deepEqual(listAccountStates(address), []);
+    for (const account of bothAccounts) await assert.rejects(getPassword(account), { code: 'no-such-key' });
   });
 
   it('gets no new messages if the recipient registered on both sides, and neither does the other', async () => {
-    const address = await begin(true);
+    const address = await newRecipient({ selfRegistration: true });
     await pair.cut();
-    for (const side of ['voter', 'standby'] as const) await choose(side, await open(side, address));
+    for (const side of ['voter', 'standby'] as const)
+      await choosePassword(side, await openAccountOn(side, address));
     await heal();
-    assert.deepEqual(getRows(address), ['chosen, superseded', 'chosen, superseded']);
-    const waits = await Promise.all([destination('voter', address), destination('standby', address)]);
-    assert.deepEqual(waits, ['registration', 'registration']);
-    await caughtUp('voter');
-    assert.deepEqual(getRows(address), ['chosen, superseded', 'chosen, superseded', 'invited']);
+    assert.deepEqual(listAccountStates(address), ['chosen, superseded', 'chosen, superseded']);
+    const waitReasons = await Promise.all([destination('voter', address), destination('standby', address)]);
+    assert.deepEqual(waitReasons, ['registration', 'registration']);
+    await waitUntilCaughtUp('voter');
+    assert.deepEqual(listAccountStates(address), ['chosen, superseded', 'chosen, superseded', 'invited']);
     const third = currentAccount(pair.voter.models.webmail.listAccounts(address));
-    await choose('voter', third);
+    await choosePassword('voter', third);
     assert.equal(await destination('standby', address), third.name);
   });
 
@@ -392,47 +395,54 @@ describe('a webmail account that was opened offline', () => {
     ['standby', 'voter'],
   ] as const)
     it(`does not let a registration on the ${registered} release what waits on the ${invited}`, async () => {
-      const address = await begin(true);
+      const address = await newRecipient({ selfRegistration: true });
       await pair.cut();
-      const waiting = await open(invited, address);
-      await choose(registered, await open(registered, address));
+      const waiting = await openAccountOn(invited, address);
+      await choosePassword(registered, await openAccountOn(registered, address));
       await pair.heal();
       assert.equal(await destination(invited, address), 'registration');
       await publish('voter');
-      await choose('voter', waiting);
+      await choosePassword('voter', waiting);
       assert.equal(await destination(registered, address), waiting.name);
     });
 
   it('leaves only the later of two unused invitations valid', async () => {
-    const address = await begin(true);
+    const address = await newRecipient({ selfRegistration: true });
     await pair.cut();
-    const earlier = await open('voter', address);
-    const later = await open('standby', address);
+    const earlier = await openAccountOn('voter', address);
+    const later = await openAccountOn('standby', address);
     await publish('voter');
     await publish('standby');
-    const closed = (await heal()).map(({ record }) => [record.mailbox, record.isClosed]);
-    assert.deepEqual(closed, [[earlier.name, true]]);
+    const closed = (await heal()).map(({ record }) => ({
+      mailbox: record.mailbox,
+      isClosed: record.isClosed,
+    }));
+    assert.deepEqual(closed, [{ mailbox: earlier.name, isClosed: true }]);
     assert.equal(currentAccount(pair.voter.models.webmail.listAccounts(address)).name, later.name);
   });
 
   it('is closed on the servers if an operator closed the account of its address meanwhile', async () => {
-    const address = await begin(false);
+    const address = await newRecipient({ selfRegistration: false });
     await pair.cut();
-    const offline = await open('standby', address);
-    await open('voter', address);
+    const offline = await openAccountOn('standby', address);
+    await openAccountOn('voter', address);
     await closeAccount(pair.voter, address, asActor());
     await publish('voter');
-    const closed = (await heal()).map(({ record }) => [record.mailbox, record.isClosed, record.series > 1]);
-    assert.deepEqual(closed, [[offline.name, true, true]]);
-    assert.deepEqual(getRows(address), ['closed', 'closed']);
+    const closed = (await heal()).map(({ record }) => ({
+      mailbox: record.mailbox,
+      isClosed: record.isClosed,
+      hasNewSeries: record.series > 1,
+    }));
+    assert.deepEqual(closed, [{ mailbox: offline.name, isClosed: true, hasNewSeries: true }]);
+    assert.deepEqual(listAccountStates(address), ['closed', 'closed']);
   });
 
   it('is emptied on the servers, and its secrets stay out of the log, if the address was erased meanwhile', async () => {
-    const address = await begin(false);
+    const address = await newRecipient({ selfRegistration: false });
     await pair.cut();
-    const offline = await open('standby', address);
-    await choose('standby', offline);
-    await open('voter', address);
+    const offline = await openAccountOn('standby', address);
+    await choosePassword('standby', offline);
+    await openAccountOn('voter', address);
     await bothSides(pair).erase(address);
     await publish('voter');
     const [{ record } = assert.fail(), ...more] = await heal();
@@ -450,66 +460,69 @@ describe('a webmail account that was opened offline', () => {
 
 describe('an existing webmail account without a majority', () => {
   it('accepts its invitation', async () => {
-    const address = await begin(true);
-    const account = await open('voter', address);
-    await caughtUp('standby');
+    const address = await newRecipient({ selfRegistration: true });
+    const account = await openAccountOn('voter', address);
+    await waitUntilCaughtUp('standby');
     await pair.cut();
-    await choose('standby', account);
-    await report('standby', account, { note: 'language', language: 'fr' });
+    await choosePassword('standby', account);
+    await reportNote('standby', account, { note: 'language', language: 'fr' });
     assert.equal(await destination('standby', address), account.name);
     await heal();
-    assert.deepEqual(getRows(address), ['chosen']);
-    assert.equal(latest(account).language, 'fr');
+    assert.deepEqual(listAccountStates(address), ['chosen']);
+    assert.equal(currentState(account).language, 'fr');
   });
 
   it('keeps the messages delivered after its invitation was accepted, although the deadline passes on the other side', async () => {
     const registration = { ...DEFAULT_PDF_POLICY.registration, expiresAfterDays: 1, remindAfterDays: [] };
-    const accepted = await begin(true, { registration });
-    const unused = await begin(true, { registration });
-    const account = await open('voter', accepted);
-    await open('voter', unused);
+    const accepted = await newRecipient({ selfRegistration: true, registration });
+    const unused = await newRecipient({ selfRegistration: true, registration });
+    const account = await openAccountOn('voter', accepted);
+    await openAccountOn('voter', unused);
     await publish('voter');
-    await caughtUp('standby');
+    await waitUntilCaughtUp('standby');
     await pair.cut();
-    await choose('standby', account);
+    await choosePassword('standby', account);
     assert.equal(await destination('standby', accepted), account.name);
     pair.real.advance(2 * 86_400_000);
     assert.deepEqual(await publish('voter'), []);
     await heal();
-    assert.deepEqual(getRows(accepted), ['chosen']);
-    assert.deepEqual(getRows(unused), ['closed']);
-    assert.equal(latest(account).publicKey, account.publicKey);
+    assert.deepEqual(listAccountStates(accepted), ['chosen']);
+    assert.deepEqual(listAccountStates(unused), ['closed']);
+    assert.equal(currentState(account).publicKey, account.publicKey);
   });
 
   it('waits with a reset, and a reset on the other side outlasts a password chosen here', async () => {
-    const address = await begin(false);
-    const account = await open('voter', address);
-    await caughtUp('standby');
+    const address = await newRecipient({ selfRegistration: false });
+    const account = await openAccountOn('voter', address);
+    await waitUntilCaughtUp('standby');
     await pair.cut();
     assert.equal(await destination('standby', address, true), 'quorum');
-    await choose('standby', account);
+    await choosePassword('standby', account);
     assert.equal(await destination('voter', address, true), account.name);
     await heal();
-    assert.deepEqual(getRows(address), ['told']);
+    assert.deepEqual(listAccountStates(address), ['told']);
   });
 
   it('is replaced by a new one after its owner has deleted it', async () => {
-    const address = await begin(false);
-    const account = await open('voter', address);
-    await caughtUp('standby');
+    const address = await newRecipient({ selfRegistration: false });
+    const account = await openAccountOn('voter', address);
+    await waitUntilCaughtUp('standby');
     await pair.cut();
-    await report('standby', account, { note: 'closed' });
-    const next = await open('standby', address);
+    await reportNote('standby', account, { note: 'closed' });
+    const next = await openAccountOn('standby', address);
     assert.deepEqual(await publish('standby'), []);
-    const closed = (await heal()).map(({ record }) => [record.mailbox, record.isClosed]);
-    assert.deepEqual(closed, [[account.name, true]]);
+    const closed = (await heal()).map(({ record }) => ({
+      mailbox: record.mailbox,
+      isClosed: record.isClosed,
+    }));
+    assert.deepEqual(closed, [{ mailbox: account.name, isClosed: true }]);
     assert.equal(await destination('voter', address), next.name);
   });
 
   it('has a message recalled, and only the side that knows of the recall takes the result', async () => {
-    const address = await begin(false);
-    const account = await open('voter', address);
-    await caughtUp('standby');
+    const address = await newRecipient({ selfRegistration: false });
+    const account = await openAccountOn('voter', address);
+    await waitUntilCaughtUp('standby');
     await pair.cut();
     const item = `m.voter.1.M${serial}.0`;
     const message = { spoolId: `voter.1.M${serial}`, copies: [{ item, mailbox: account.name.slice(0, 12) }] };
@@ -525,15 +538,15 @@ describe('an existing webmail account without a majority', () => {
       [{ name: item, server: 'dmz' }],
     );
     const result = { note: 'recalled', item, server: 'dmz', found: 'unread' };
-    await assert.rejects(report('voter', account, result), { code: 'not-known-here' });
-    await report('standby', account, result);
+    await assert.rejects(reportNote('voter', account, result), { code: 'not-known-here' });
+    await reportNote('standby', account, result);
     await heal();
     const { recall } = await loadState(pair.voter.ledger, messageStatusDecider, messageStatusStream(item));
     assert.equal(recall?.outcome, 'unread');
   });
 
-  it('tells a sender once that her request is deferred, and later that it is unconfirmed', async (t) => {
-    const { address } = await open('voter', await begin(false));
+  it('notifies a sender once that a recall is deferred, and later that it is unconfirmed', async (t) => {
+    const { address } = await openAccountOn('voter', await newRecipient({ selfRegistration: false }));
     const spoolId = `voter.1.M${serial}`;
     const copies = [{ item: `m.${spoolId}.0`, address }];
     const recipients = [{ address, status: 'sent', copies, readAtMs: null, isDeleted: false }];
@@ -567,8 +580,8 @@ describe('an existing webmail account without a majority', () => {
   });
 
   it('has access withdrawn and an expiry set, and keeps both results after the merge', async () => {
-    const account = await open('voter', await begin(false));
-    await caughtUp('standby');
+    const account = await openAccountOn('voter', await newRecipient({ selfRegistration: false }));
+    await waitUntilCaughtUp('standby');
     await pair.cut();
     const copy = { item: `m.voter.1.M${serial}.0`, address: account.address };
     const atMs = pair.voter.nowMs();
@@ -587,8 +600,8 @@ describe('an existing webmail account without a majority', () => {
         action,
         requestedAtMs: atMs,
       };
-      await assert.rejects(report('voter', account, result), { code: 'not-known-here' });
-      await report('standby', account, result);
+      await assert.rejects(reportNote('voter', account, result), { code: 'not-known-here' });
+      await reportNote('standby', account, result);
     }
     assert.equal((await publish('standby')).filter((delivery) => 'change' in delivery).length, 2);
     await heal();
@@ -604,7 +617,10 @@ describe('seeded runs of both sides', () => {
     it(`keep every mailbox that received a message, and agree on the next one (seed ${seed})`, async () => {
       const random = seededRandom(seed * 7919);
       const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
-      const addresses = [await begin(seed % 2 === 0), await begin(seed % 2 === 0)];
+      const addresses = [
+        await newRecipient({ selfRegistration: seed % 2 === 0 }),
+        await newRecipient({ selfRegistration: seed % 2 === 0 }),
+      ];
       const used: Delivery['record'][] = [];
       async function deliver(side: Side, address: string): Promise<void> {
         const response = await send(side, address, random() < 0.1);
@@ -612,14 +628,14 @@ describe('seeded runs of both sides', () => {
       }
       async function signIn(side: Side, address: string): Promise<void> {
         const account = pick(pair[side].models.webmail.listAccounts(address));
-        if (account) await choose(side, account);
+        if (account) await choosePassword(side, account);
       }
-      const toggleCut = () => (pair.isCut() ? heal() : caughtUp('standby').then(() => pair.cut()));
+      const toggleCut = () => (pair.isCut() ? heal() : waitUntilCaughtUp('standby').then(() => pair.cut()));
       const steps = [deliver, deliver, deliver, signIn, signIn, publish, toggleCut];
       await pair.cut();
       for (let n = 0; n < 25; n++) await pick(steps)(pick(['voter', 'standby'] as const), pick(addresses));
       await heal();
-      await caughtUp('standby');
+      await waitUntilCaughtUp('standby');
       const { webmail } = pair.voter.models;
       const other = pair.standby.models.webmail;
       assert.ok(used.length > 0);
@@ -641,7 +657,7 @@ describe('seeded runs of both sides', () => {
 
 describe('a password whose first message is not processed', () => {
   it('is disclosed with later messages, but only to the sender for whom it was generated', async () => {
-    const recipient = await begin(false);
+    const recipient = await newRecipient({ selfRegistration: false });
     const reasons = new Map<string, string>();
     const handle = createMailboxHandler({ ...(createPorts('voter') as object), state: { reasons } } as never);
     async function isDisclosed(sender: string, spoolId = newSpoolId('voter', 1, Date.now())) {

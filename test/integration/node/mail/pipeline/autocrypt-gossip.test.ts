@@ -7,7 +7,7 @@ import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const carol = 'carol@other.example';
-const hidden = 'hidden@third.example';
+const bccRecipient = 'hidden@third.example';
 const colleague = 'dora@example.org';
 const ENCRYPT = [
   { do: 'sign', method: 'openpgp' },
@@ -23,7 +23,7 @@ let stage: SendingStage;
 const partners = new Map<string, GnupgPartner>();
 before(async () => {
   stage = await sendingStage();
-  for (const address of [bob, carol, hidden]) {
+  for (const address of [bob, carol, bccRecipient]) {
     const partner = gnupgPartner(address);
     partners.set(address, partner);
     await stage.trust(partner.run(['--export']));
@@ -78,9 +78,9 @@ describe('Autocrypt-Gossip', () => {
   });
 
   it('reveals no Bcc recipient', async () => {
-    const mail = buildMail(`Cc: ${carol}\nBcc: ${hidden}, ${colleague}\n`);
-    assert.deepEqual([...(await readGossip(mail, [bob, carol, hidden])).keys()], [bob, carol]);
-    assert.equal((await readGossip(mail, [bob, carol, hidden], hidden)).size, 0);
+    const mail = buildMail(`Cc: ${carol}\nBcc: ${bccRecipient}, ${colleague}\n`);
+    assert.deepEqual([...(await readGossip(mail, [bob, carol, bccRecipient])).keys()], [bob, carol]);
+    assert.equal((await readGossip(mail, [bob, carol, bccRecipient], bccRecipient)).size, 0);
   });
 
   it('reveals no recipient whom a rule has removed from the header', async () => {

@@ -34,9 +34,9 @@ after(async () => {
 
 async function sendAndReceive(mail: string): Promise<Buffer> {
   const { mails } = await stage.send(mail, [bob]);
-  return mails[0]?.bytes ?? assert.fail('nothing left');
+  return mails[0]?.bytes ?? assert.fail('nothing was sent');
 }
-const getField = (mail: Buffer): string | null => {
+const getAutocryptField = (mail: Buffer): string | null => {
   const parsed = parseMime(toOctets(mail));
   assert.ok(parsed.kind === 'continue');
   return firstValue(parsed.value.header, 'autocrypt');
@@ -55,7 +55,7 @@ describe('the Autocrypt field', () => {
       ':public sub key packet',
       ':signature packet',
     ]);
-    const message = gpg.mustRun(['--encrypt', '--recipient', alice], 'an answer');
+    const message = gpg.mustRun(['--encrypt', '--recipient', alice], 'a reply');
     const decrypted = await decryptOpenPgp({
       message,
       ownKeys: listOwnOpenPgpKeys(stage.models, alice),
@@ -64,7 +64,7 @@ describe('the Autocrypt field', () => {
       budget: { remainingBytes: 10_000 },
       atMs: Date.now(),
     });
-    assert.equal(decrypted.kind === 'opened' && Buffer.from(decrypted.content).toString(), 'an answer');
+    assert.equal(decrypted.kind === 'opened' && Buffer.from(decrypted.content).toString(), 'a reply');
     assert.ok(
       mail
         .toString()
@@ -74,17 +74,17 @@ describe('the Autocrypt field', () => {
   });
 
   it('is the same in every message', async () => {
-    assert.equal(getField(await sendAndReceive(buildMessage())), getField(firstMessage));
+    assert.equal(getAutocryptField(await sendAndReceive(buildMessage())), getAutocryptField(firstMessage));
   });
 
   it('is not added if the rule set disables it, a rule deletes it, or the message passes unchanged', async () => {
-    for (const other of [
+    for (const ruleSet of [
       { ...createRuleSet({ do: 'sign' }), autocrypt: false },
       createRuleSet({ do: 'sign' }, { do: 'deleteHeader', name: 'Autocrypt' }),
       createRuleSet({ do: 'nothing' }),
     ]) {
-      await stage.publish(other);
-      assert.equal(getField(await sendAndReceive(buildMessage())), null);
+      await stage.publish(ruleSet);
+      assert.equal(getAutocryptField(await sendAndReceive(buildMessage())), null);
     }
     await stage.publish(createRuleSet({ do: 'sign' }));
   });
@@ -97,17 +97,20 @@ describe('the Autocrypt field', () => {
     await stage.publish(createRuleSet({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
     const { mails } = await stage.send(buildMessage(), [bob, 'carol@partner.example']);
     assert.deepEqual(
-      mails.map(({ to, bytes }) => [to, getField(bytes) !== null]),
+      mails.map(({ to, bytes }) => ({ to, hasField: getAutocryptField(bytes) !== null })),
       [
-        [bob, false],
-        ['carol@partner.example', true],
+        { to: bob, hasField: false },
+        { to: 'carol@partner.example', hasField: true },
       ],
     );
   });
 
-  it("from the user's mail client is kept as the only one", async () => {
+  it("is not added beside one from the user's mail client", async () => {
     const own = `Autocrypt: addr=${alice}; keydata=AAAA\n`;
-    assert.equal(getField(await sendAndReceive(buildMessage(alice, own))), `addr=${alice}; keydata=AAAA`);
+    assert.equal(
+      getAutocryptField(await sendAndReceive(buildMessage(alice, own))),
+      `addr=${alice}; keydata=AAAA`,
+    );
   });
 
   it("is not added if the user's mail client has used an OpenPGP key of its own", async () => {
@@ -117,22 +120,22 @@ describe('the Autocrypt field', () => {
       gpg.mustRun(['--armor', '--local-user', own, ...options], 'hello\n').toString();
     const encrypted = armour('--encrypt', '--recipient', own);
     for (const text of [armour('--clearsign'), encrypted, `${encrypted}\n-- \nAlice\n`])
-      assert.equal(getField(await sendAndReceive(buildMessage().replace('hello\n', text))), null);
+      assert.equal(getAutocryptField(await sendAndReceive(buildMessage().replace('hello\n', text))), null);
   });
 
   it('is in the first message that has the key attached', async () => {
     const dora = 'dora@example.org';
     await stage.publish(createRuleSet({ do: 'attachKeys', kinds: ['openpgp'] }));
     const { mails } = await stage.send(buildMessage(dora), [bob], dora);
-    assert.match(getField(mails[0]!.bytes) ?? '', /^addr=dora@example\.org;/);
+    assert.match(getAutocryptField(mails[0]!.bytes) ?? '', /^addr=dora@example\.org;/);
     await stage.publish(createRuleSet({ do: 'sign' }));
   });
 
   it('is not added for a user without a key, or for another address in From', async () => {
-    assert.equal(getField(await sendAndReceive(buildMessage('carl@example.org'))), null);
+    assert.equal(getAutocryptField(await sendAndReceive(buildMessage('carl@example.org'))), null);
     const { mails } = await stage.send(buildMessage('stranger@elsewhere.example'), [bob]);
     assert.deepEqual(
-      mails.map(({ bytes }) => getField(bytes)),
+      mails.map(({ bytes }) => getAutocryptField(bytes)),
       [null],
     );
   });

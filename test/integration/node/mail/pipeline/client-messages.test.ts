@@ -13,12 +13,12 @@ import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const dora = 'dora@partner.example';
-const rules = (...actions: object[]) => ({
+const createRuleSet = (...actions: object[]) => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
 const mailFrom = (from: string, to: string, content: string): string =>
   `From: ${from}\nTo: ${to}\nSubject: Hello\nMIME-Version: 1.0\n${content}`;
-const asSent = (mail: string): Buffer => Buffer.from(mail.replace(/\r?\n/g, '\r\n'));
+const toCrlfBytes = (mail: string): Buffer => Buffer.from(mail.replace(/\r?\n/g, '\r\n'));
 
 let sending: SendingStage;
 let opening: OpeningStage;
@@ -46,27 +46,27 @@ function signedParts(entity: Buffer): unknown[][] {
 }
 
 const sendAndReceive = async (content: string, to: string): Promise<Buffer> => {
-  const latin1 = asSent(mailFrom(alice, to, content)).toString('latin1');
+  const latin1 = toCrlfBytes(mailFrom(alice, to, content)).toString('latin1');
   const { mails } = await sending.send(latin1, [to]);
-  return mails[0]?.bytes ?? assert.fail('nothing left');
+  return mails[0]?.bytes ?? assert.fail('nothing was sent');
 };
 
 for (const [name, content] of Object.entries(CLIENT_MESSAGES))
   describe(name, () => {
-    const expected = partsByPython(asSent(mailFrom(alice, bob, content)));
+    const expected = partsByPython(toCrlfBytes(mailFrom(alice, bob, content)));
 
     it('is intact when it is signed', async () => {
-      await sending.publish(rules({ do: 'sign' }));
+      await sending.publish(createRuleSet({ do: 'sign' }));
       assert.deepEqual(signedParts(await sendAndReceive(content, bob)), expected);
     });
 
     it('is intact after OpenSSL and GnuPG have decrypted it', async () => {
       const encrypt = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' };
-      await sending.publish(rules({ do: 'sign' }, encrypt));
+      await sending.publish(createRuleSet({ do: 'sign' }, encrypt));
       const smime = await sendAndReceive(content, bob);
       const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], smime);
       assert.deepEqual(signedParts(inside), expected);
-      await sending.publish(rules(encrypt));
+      await sending.publish(createRuleSet(encrypt));
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(
         (await sendAndReceive(content, dora)).toString('latin1'),
       );
@@ -75,7 +75,7 @@ for (const [name, content] of Object.entries(CLIENT_MESSAGES))
 
     it('is intact after the gateway has decrypted it', async () => {
       const der = opening
-        .cmsEncrypt(asSent(content), ['-aes-256-gcm'])
+        .cmsEncrypt(toCrlfBytes(content), ['-aes-256-gcm'])
         .toString('base64')
         .replace(/.{76}/g, '$&\n');
       const type = 'application/pkcs7-mime; smime-type=authEnveloped-data; name=smime.p7m';
@@ -87,7 +87,7 @@ for (const [name, content] of Object.entries(CLIENT_MESSAGES))
     });
 
     it('shows its text, its meeting and its forwarded message in a PDF', () => {
-      const mail = asSent(mailFrom(alice, bob, content));
+      const mail = toCrlfBytes(mailFrom(alice, bob, content));
       withPdf(renderPdf(mail, unpackForPdf(pdfRequest(mail))), (disk) => {
         disk.check();
         assert.match(disk.text(), /Hello Bob/);

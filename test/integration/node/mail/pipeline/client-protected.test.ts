@@ -10,7 +10,7 @@ import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const gil = 'gil@partner.example';
-const inner = 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n';
+const CONTENT = 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n';
 
 let stage: SendingStage;
 let partner: OpensslPartner;
@@ -22,7 +22,7 @@ before(async () => {
   partner = opensslPartner(bob);
   client = opensslPartner(alice);
   client.file('bob.pem', partner.certificate);
-  client.file('content', inner);
+  client.file('content', CONTENT);
   gnupg = new Gnupg('gpg');
   gnupg.makeKey(bob, ['Key-Type: RSA', 'Key-Length: 2048', 'Subkey-Type: RSA', 'Subkey-Length: 2048']);
   const curves = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];
@@ -38,15 +38,15 @@ after(async () => {
 });
 
 const headerArgs = ['-from', alice, '-to', bob, '-subject', 'own'];
-const envelope = `From: ${alice}\r\nTo: ${bob}\r\nSubject: own\r\nMIME-Version: 1.0\r\n`;
+const HEADER = `From: ${alice}\r\nTo: ${bob}\r\nSubject: own\r\nMIME-Version: 1.0\r\n`;
 const removeSmimeType = (mail: string): string => mail.replace(/;\s*smime-type=[\w-]+/, '');
-const armour = (...args: string[]): string =>
+const runGnupgArmoured = (...args: string[]): string =>
   gnupg
     .mustRun(['--armor', ...args], 'the secret plan\r\n')
     .toString()
     .replace(/\r?\n/g, '\r\n');
 const encryptInClient = (): string =>
-  client.run(['cms', '-encrypt', '-aes256', ...headerArgs, 'bob.pem'], inner).toString();
+  client.run(['cms', '-encrypt', '-aes256', ...headerArgs, 'bob.pem'], CONTENT).toString();
 const signInClient = (...options: string[]): string =>
   client
     .run([
@@ -63,7 +63,7 @@ const signInClient = (...options: string[]): string =>
     ])
     .toString();
 const pgpMime = (): string =>
-  `${envelope}Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\r\n\r\n--b\r\nContent-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n\r\n--b\r\nContent-Type: application/octet-stream\r\n\r\n${armour('--encrypt', '-r', bob)}\r\n--b--\r\n`;
+  `${HEADER}Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\r\n\r\n--b\r\nContent-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n\r\n--b\r\nContent-Type: application/octet-stream\r\n\r\n${runGnupgArmoured('--encrypt', '-r', bob)}\r\n--b--\r\n`;
 
 async function sendAndReceive(mail: string): Promise<string> {
   const { mails } = await stage.send(mail, [bob]);
@@ -100,7 +100,7 @@ describe('an outgoing message', () => {
   });
 
   it('gets no signature around it when its sender has encrypted it with OpenPGP', async () => {
-    const inline = `${envelope}Content-Type: text/plain\r\n\r\n${armour('--encrypt', '-r', bob)}`;
+    const inline = `${HEADER}Content-Type: text/plain\r\n\r\n${runGnupgArmoured('--encrypt', '-r', bob)}`;
     for (const mail of [pgpMime(), inline]) assert.equal(await sendAndReceive(mail), mail);
   });
 
@@ -109,7 +109,7 @@ describe('an outgoing message', () => {
       clear: signInClient(),
       opaque: signInClient('-nodetach'),
       'opaque without its type': removeSmimeType(signInClient('-nodetach')),
-      'inline PGP': `${envelope}Content-Type: text/plain\r\n\r\n${armour('--clearsign')}`,
+      'inline PGP': `${HEADER}Content-Type: text/plain\r\n\r\n${runGnupgArmoured('--clearsign')}`,
     };
     for (const [name, mail] of Object.entries(forms)) {
       const decrypted = decryptAs(partner, await sendAndReceive(mail));
@@ -140,7 +140,7 @@ describe('an outgoing message', () => {
     const forms = {
       clear: signInClient(),
       opaque: signInClient('-nodetach'),
-      'inline PGP': `${envelope}Content-Type: text/plain\r\n\r\n${armour('--clearsign')}`,
+      'inline PGP': `${HEADER}Content-Type: text/plain\r\n\r\n${runGnupgArmoured('--clearsign')}`,
     };
     for (const [name, mail] of Object.entries(forms)) {
       const { stdout, stderr } = gnupg.run(['--status-fd', '2', '--decrypt'], await sendToGil(mail));
@@ -151,7 +151,7 @@ describe('an outgoing message', () => {
   });
 
   it('keeps only the content of an opaque signature for OpenPGP, not its copies of the header', async () => {
-    const entity = `Subject: {pdf-password=hunter2}\r\nBcc: eve@example.net\r\n${inner}`;
+    const entity = `Subject: {pdf-password=hunter2}\r\nBcc: eve@example.net\r\n${CONTENT}`;
     const sign = ['cms', '-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem', ...headerArgs];
     const sent = await sendToGil(client.run(sign, entity).toString());
     const decrypted = gnupg.run(['--decrypt'], sent).stdout.toString();
@@ -160,8 +160,8 @@ describe('an outgoing message', () => {
   });
 
   it('is signed again when its sender has signed it with PGP/MIME and it is encrypted with S/MIME', async () => {
-    const signature = `Content-Type: application/pgp-signature\r\n\r\n${gnupg.mustRun(['--armor', '--detach-sign'], inner)}`;
-    const mail = `${envelope}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\r\n\r\n--b\r\n${inner}\r\n--b\r\n${signature}\r\n--b--\r\n`;
+    const signature = `Content-Type: application/pgp-signature\r\n\r\n${gnupg.mustRun(['--armor', '--detach-sign'], CONTENT)}`;
+    const mail = `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\r\n\r\n--b\r\n${CONTENT}\r\n--b\r\n${signature}\r\n--b--\r\n`;
     const content = partner.run(
       ['cms', '-verify', '-noverify'],
       decryptAs(partner, await sendAndReceive(mail)),
@@ -170,7 +170,7 @@ describe('an outgoing message', () => {
   });
 
   it('is still encrypted when only a part of its text is', async () => {
-    const mail = `${envelope}Content-Type: text/plain\r\n\r\nmy comment\r\n${armour('--encrypt', '-r', bob)}`;
+    const mail = `${HEADER}Content-Type: text/plain\r\n\r\nmy comment\r\n${runGnupgArmoured('--encrypt', '-r', bob)}`;
     assert.ok(!(await sendAndReceive(mail)).includes('my comment'));
   });
 });
@@ -179,7 +179,7 @@ describe('an incoming message for the key of the recipient’s mail client', () 
   const receiveEncrypted = async (recipient: string, certificate: Buffer): Promise<string> => {
     partner.file('to.pem', certificate);
     const args = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', recipient, '-subject', 'plan', 'to.pem'];
-    const { mails } = await stage.send(partner.run(args, inner).toString(), [recipient], bob, 'outside');
+    const { mails } = await stage.send(partner.run(args, CONTENT).toString(), [recipient], bob, 'outside');
     return mails[0]!.bytes.toString('latin1');
   };
 

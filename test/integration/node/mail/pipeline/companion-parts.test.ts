@@ -17,12 +17,12 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-const text = (content: string | Buffer): string => `Content-Type: text/plain\r\n\r\n${content}`;
-const file = (name: string, content: Buffer, type = 'application/octet-stream'): string =>
+const textPart = (content: string | Buffer): string => `Content-Type: text/plain\r\n\r\n${content}`;
+const filePart = (name: string, content: Buffer, type = 'application/octet-stream'): string =>
   `Content-Type: ${type}; name="${name}"\r\nContent-Transfer-Encoding: base64\r\n\r\n${content.toString('base64').replace(/.{76}/g, '$&\r\n')}`;
 const encrypt = (content: string, ...args: string[]): Buffer => stage.gpg([...args, '--encrypt'], content);
 const signedBy = (address: string): string[] => ['--sign', '--local-user', address];
-const signedText = (): string => text(encrypt('see the offer\n', '--armor', ...signedBy(bob)));
+const signedText = (): string => textPart(encrypt('see the offer\n', '--armor', ...signedBy(bob)));
 const readParts = (...parts: string[]): Promise<ReadMail> =>
   stage.read(buildMessage(multipart('multipart/mixed', ...parts)));
 
@@ -30,23 +30,23 @@ describe('PGP/MIME that was converted to multipart/mixed', () => {
   const readConverted = (body: string): Promise<ReadMail> => {
     const entity = `Subject: the real subject\r\nContent-Type: text/plain; protected-headers="v1"\r\n\r\nsecret plans\r\n`;
     return readParts(
-      text(body),
-      file('attachment.pgp', Buffer.from('Version: 1\r\n\r\n'), 'application/pgp-encrypted'),
-      file('encrypted.asc', encrypt(entity, '--armor', ...signedBy(bob))),
+      textPart(body),
+      filePart('attachment.pgp', Buffer.from('Version: 1\r\n\r\n'), 'application/pgp-encrypted'),
+      filePart('encrypted.asc', encrypt(entity, '--armor', ...signedBy(bob))),
     );
   };
 
   it('counts as intact behind the placeholder of Proton Mail Bridge', async () => {
-    const read = await readConverted('Empty Message');
-    assert.equal(read.status, 'decrypted-verified');
-    assert.equal(read.subject, 'the real subject');
-    assert.equal(read.text.trim(), 'secret plans');
+    const mail = await readConverted('Empty Message');
+    assert.equal(mail.status, 'decrypted-verified');
+    assert.equal(mail.subject, 'the real subject');
+    assert.equal(mail.text.trim(), 'secret plans');
   });
 
   it('keeps any other text, which is not signed', async () => {
-    const read = await readConverted('Empty Message\r\nPay to the new account.');
-    assert.equal(read.status, 'decrypted-not-verified');
-    assert.match(read.text, /new account/);
+    const mail = await readConverted('Empty Message\r\nPay to the new account.');
+    assert.equal(mail.status, 'decrypted-not-verified');
+    assert.match(mail.text, /new account/);
   });
 });
 
@@ -58,44 +58,47 @@ describe('the text of a message in an encrypted file', () => {
   it('becomes the body if nothing else is there', async () => {
     const armour = encrypt(PLAINTEXT, '--armor');
     for (const part of [
-      file('message', armour),
-      file('noname', encrypt(PLAINTEXT, '--armor', '--set-filename', 'msg.txt')),
-      file('encrypted.asc', armour, 'text/plain'),
-      file('msg.gpg', encrypt(PLAINTEXT)),
+      filePart('message', armour),
+      filePart('noname', encrypt(PLAINTEXT, '--armor', '--set-filename', 'msg.txt')),
+      filePart('encrypted.asc', armour, 'text/plain'),
+      filePart('msg.gpg', encrypt(PLAINTEXT)),
     ])
-      for (const read of [await readParts(text(''), part), await stage.read(buildMessage(part))]) {
-        assert.equal(read.status, 'decrypted');
-        assert.equal(bodyText(read), PLAINTEXT);
-        assert.deepEqual(read.files, {});
+      for (const mail of [await readParts(textPart(''), part), await stage.read(buildMessage(part))]) {
+        assert.equal(mail.status, 'decrypted');
+        assert.equal(bodyText(mail), PLAINTEXT);
+        assert.deepEqual(mail.files, {});
       }
   });
 
   it('may be the payload of PGP/MIME', async () => {
     const entity = multipart(
       'multipart/mixed',
-      text('see the offer'),
-      file('offer.pdf', Buffer.from('%PDF')),
+      textPart('see the offer'),
+      filePart('offer.pdf', Buffer.from('%PDF')),
     );
-    const read = await readParts(text(''), file('encrypted.asc', encrypt(entity, ...signedBy(bob))));
-    assert.equal(read.status, 'decrypted-verified');
-    assert.equal(bodyText(read), 'see the offer');
-    assert.deepEqual(read.files, { 'offer.pdf': Buffer.from('%PDF') });
+    const mail = await readParts(textPart(''), filePart('encrypted.asc', encrypt(entity, ...signedBy(bob))));
+    assert.equal(mail.status, 'decrypted-verified');
+    assert.equal(bodyText(mail), 'see the offer');
+    assert.deepEqual(mail.files, { 'offer.pdf': Buffer.from('%PDF') });
   });
 
   it('is attached beside other text, so that a reply cannot quote it', async () => {
-    const read = await readParts(text('Please reply.'), file('message', encrypt(PLAINTEXT, '--armor')));
-    assert.doesNotMatch(bodyText(read), /Köln/);
-    assert.ok(read.files['decrypted-message.txt']?.includes(PLAINTEXT));
+    const mail = await readParts(
+      textPart('Please reply.'),
+      filePart('message', encrypt(PLAINTEXT, '--armor')),
+    );
+    assert.doesNotMatch(bodyText(mail), /Köln/);
+    assert.ok(mail.files['decrypted-message.txt']?.includes(PLAINTEXT));
   });
 
   it('stays a file if it has a name of its own', async () => {
     const table = 'a;b\n1;2\n';
     for (const [name, part] of [
-      ['report.csv', file('encrypted.asc', encrypt(table, '--armor', '--set-filename', 'report.csv'))],
-      ['report', file('report', encrypt(table, '--armor'))],
+      ['report.csv', filePart('encrypted.asc', encrypt(table, '--armor', '--set-filename', 'report.csv'))],
+      ['report', filePart('report', encrypt(table, '--armor'))],
     ] as const)
       for (const body of ['', 'See the file.'])
-        assert.deepEqual((await readParts(text(body), part)).files, { [name]: Buffer.from(table) });
+        assert.deepEqual((await readParts(textPart(body), part)).files, { [name]: Buffer.from(table) });
   });
 });
 
@@ -106,40 +109,40 @@ describe('a detached signature beside an encrypted file', () => {
   const withSignature = (signature: Buffer, type = 'application/pgp-signature', ...others: string[]) =>
     readParts(
       signedText(),
-      file('offer.pdf.pgp', encrypt(OFFER)),
-      file('offer.pdf.sig', signature, type),
+      filePart('offer.pdf.pgp', encrypt(OFFER)),
+      filePart('offer.pdf.sig', signature, type),
       ...others,
     );
 
   it('counts for the decrypted file, and is delivered with it', async () => {
     const signature = sign(OFFER);
     for (const type of ['application/pgp-signature', 'application/octet-stream']) {
-      const read = await withSignature(signature, type);
-      assert.match(read.report, /^The message was encrypted\. Each part of the message is signed by bob@/);
-      assert.doesNotMatch(read.report, /not checked/);
-      assert.equal(read.status, 'decrypted-not-verified');
-      assert.equal(read.subject, 'plans');
+      const mail = await withSignature(signature, type);
+      assert.match(mail.report, /^The message was encrypted\. Each part of the message is signed by bob@/);
+      assert.doesNotMatch(mail.report, /not checked/);
+      assert.equal(mail.status, 'decrypted-not-verified');
+      assert.equal(mail.subject, 'plans');
       assert.deepEqual(
-        read.parts.map(({ name }) => name),
+        mail.parts.map(({ name }) => name),
         ['', 'offer.pdf', 'offer.pdf.sig'],
       );
-      assert.deepEqual(read.files, { 'offer.pdf': Buffer.from(OFFER), 'offer.pdf.sig': signature });
+      assert.deepEqual(mail.files, { 'offer.pdf': Buffer.from(OFFER), 'offer.pdf.sig': signature });
     }
   });
 
   it('does not count if it covers other content, or is not the sender’s', async () => {
     for (const signature of [sign('%PDF another offer'), sign(OFFER, dora), Buffer.from('no signature')]) {
-      const read = await withSignature(signature);
-      assert.match(read.subject, /only partly signed/);
-      assert.deepEqual(read.files['offer.pdf.sig'], signature);
+      const mail = await withSignature(signature);
+      assert.match(mail.subject, /only partly signed/);
+      assert.deepEqual(mail.files['offer.pdf.sig'], signature);
     }
   });
 
   it('does not cover a second part of the same name', async () => {
     const type = 'application/pgp-signature';
     const others = [
-      file('offer.pdf.sig', Buffer.from('added'), type),
-      file('offer.pdf.pgp', encrypt('%PDF forged')),
+      filePart('offer.pdf.sig', Buffer.from('added'), type),
+      filePart('offer.pdf.pgp', encrypt('%PDF forged')),
     ];
     for (const other of others)
       assert.match((await withSignature(sign(OFFER), type, other)).subject, /only partly signed/);
@@ -149,26 +152,26 @@ describe('a detached signature beside an encrypted file', () => {
 describe('the HTML of a PGP Partitioned message', () => {
   const HTML = '<p>see the <a href="https://partner.example/">offer</a>, Grüße</p>';
   const withHtml = (...args: string[]): Promise<ReadMail> =>
-    readParts(signedText(), file('PGPexch.htm.pgp', encrypt(HTML, ...args)));
+    readParts(signedText(), filePart('PGPexch.htm.pgp', encrypt(HTML, ...args)));
 
   it('becomes the alternative to the text if the sender signed both', async () => {
-    const read = await withHtml(...signedBy(bob));
+    const mail = await withHtml(...signedBy(bob));
     assert.deepEqual(
-      read.parts.map((part) => [part.type, part.name, part.text.trim()]),
+      mail.parts.map((part) => [part.type, part.name, part.text.trim()]),
       [
         ['text/plain', '', 'see the offer'],
         ['text/html', '', HTML],
       ],
     );
-    assert.equal(read.version.entity.children[0]?.contentType.value, 'multipart/alternative');
-    assert.match(read.report, /Each part of the message is signed by bob@/);
+    assert.equal(mail.version.entity.children[0]?.contentType.value, 'multipart/alternative');
+    assert.match(mail.report, /Each part of the message is signed by bob@/);
   });
 
   it('stays a file otherwise, so that it cannot replace the signed text', async () => {
     for (const args of [[], signedBy(dora)]) {
-      const read = await withHtml(...args);
-      assert.deepEqual(read.files, { 'PGPexch.htm': Buffer.from(HTML) });
-      assert.ok(read.parts.every(({ type }) => type !== 'text/html'));
+      const mail = await withHtml(...args);
+      assert.deepEqual(mail.files, { 'PGPexch.htm': Buffer.from(HTML) });
+      assert.ok(mail.parts.every(({ type }) => type !== 'text/html'));
     }
   });
 });

@@ -41,19 +41,19 @@ after(async () => {
   await stage?.stop();
 });
 
-const createRuleSet = (...more: object[]) => ({
+const createRuleSet = (...extraActions: object[]) => ({
   rules: [
     {
       name: 'in',
       when: { direction: 'incoming' },
-      passes: [{ actions: [{ do: 'decrypt' }, { do: 'verify' }, ...more] }],
+      passes: [{ actions: [{ do: 'decrypt' }, { do: 'verify' }, ...extraActions] }],
     },
     { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
   ],
 });
 
 /** Encrypted to the certificate that the gateway holds for Alice. */
-function forAlice(subject: string, headers = ''): string {
+function encryptForAlice(subject: string, headers = ''): string {
   const { encryption } =
     stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('the user was not provisioned');
   partner.file(
@@ -68,21 +68,21 @@ function forAlice(subject: string, headers = ''): string {
   return `${headers}${mail.toString('latin1')}`;
 }
 
-const arrive = (mail: string, to: readonly string[] = [alice]): Promise<SendResult> =>
+const receiveFromBob = (mail: string, to: readonly string[] = [alice]): Promise<SendResult> =>
   stage.send(mail, to, bob, 'outside');
-const receivers = ({ mails }: SendResult): string[] => mails.map(({ to }) => to);
+const recipientsOf = ({ mails }: SendResult): string[] => mails.map(({ to }) => to);
 
 describe('a delegate', () => {
   it('can read mail that was encrypted to the absent user and sees whom it was for, and the sender is not told', async () => {
     await stage.publish(createRuleSet());
-    assert.deepEqual(receivers(await arrive(forAlice('before'))), [alice]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('before'))), [alice]);
     await stage.appointDeputy({ address: alice, deputy: dora });
-    const result = await arrive(forAlice('plan'));
-    assert.deepEqual(receivers(result), [alice, dora]);
-    const [own, other] = readByPython(result.mails.map(({ bytes }) => bytes));
-    assert.deepEqual(own?.fields.Subject, ['plan']);
-    assert.deepEqual(other?.fields.Subject, [`[for ${alice}] plan`]);
-    for (const shown of [own, other]) assert.match(shown?.texts.join() ?? '', /the secret plan/);
+    const result = await receiveFromBob(encryptForAlice('plan'));
+    assert.deepEqual(recipientsOf(result), [alice, dora]);
+    const [aliceCopy, delegateCopy] = readByPython(result.mails.map(({ bytes }) => bytes));
+    assert.deepEqual(aliceCopy?.fields.Subject, ['plan']);
+    assert.deepEqual(delegateCopy?.fields.Subject, [`[for ${alice}] plan`]);
+    for (const shown of [aliceCopy, delegateCopy]) assert.match(shown?.texts.join() ?? '', /the secret plan/);
     assert.match(result.mails[1]!.bytes.toString('latin1'), /^X-Sealgate-Status: .*status=decrypted;/m);
     const copy = result.mail.outgoing.find(({ recipients }) => recipients[0]?.address === dora);
     assert.equal(copy?.recipients[0]?.knownAs, alice, 'a report names the original recipient');
@@ -93,21 +93,31 @@ describe('a delegate', () => {
   });
 
   it('does not get private mail, mail addressed to both, or mail that only the absent user can decrypt', async () => {
-    assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: private\n'))), [alice]);
-    assert.deepEqual(receivers(await arrive(forAlice('both'), [alice, dora])).sort(), [alice, dora]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: private\n'))), [
+      alice,
+    ]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('both'), [alice, dora])).sort(), [
+      alice,
+      dora,
+    ]);
     const encrypted = partner.run(
       ['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, 'cert.pem'],
       inner,
     );
-    assert.deepEqual(receivers(await arrive(encrypted.toString('latin1'))), [alice]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encrypted.toString('latin1'))), [alice]);
     await stage.appointDeputy({ address: alice, deputy: dora, withPrivate: true });
-    assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: Personal\n'))), [alice, dora]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: Personal\n'))), [
+      alice,
+      dora,
+    ]);
   });
 
   it('is the only recipient if so configured, but never of mail that the delegate cannot get', async () => {
     await stage.appointDeputy({ address: alice, deputy: dora, keepsMail: false });
-    assert.deepEqual(receivers(await arrive(forAlice('alone'))), [dora]);
-    assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: private\n'))), [alice]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('alone'))), [dora]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: private\n'))), [
+      alice,
+    ]);
   });
 
   it('receives mail to any address of the absent user, including tagged and former ones', async () => {
@@ -115,9 +125,9 @@ describe('a delegate', () => {
       [alice, 'alice.born@example.org'],
       ['fay@example.org', 'fay.born@example.org'],
     ] as const;
-    const set = users.map(([name, before]) => ({
+    const set = users.map(([name, formerAddress]) => ({
       name,
-      also: [before, 'CN=X,DC=example'],
+      also: [formerAddress, 'CN=X,DC=example'],
       attributes: {},
       groups: [],
     }));
@@ -133,7 +143,7 @@ describe('a delegate', () => {
     ] as const) {
       await stage.appointDeputy({ address: absent, deputy: emil });
       assert.deepEqual(
-        receivers(await arrive(unencrypted, [address])),
+        recipientsOf(await receiveFromBob(unencrypted, [address])),
         [address, emil],
         `${absent} ${address}`,
       );
@@ -149,30 +159,33 @@ describe('a delegate', () => {
     await execute(ledger, mailDomainDecider, stream, add, meta());
     const clerk = 'clerk@town.example';
     await stage.appointDeputy({ address: alice, deputy: clerk });
-    assert.deepEqual(receivers(await arrive(forAlice('one house'))), [alice, clerk]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('same organisation'))), [
+      alice,
+      clerk,
+    ]);
     const organisation = { type: 'AddOrganisation', name: 'town', at } as const;
     await execute(ledger, organisationDecider, organisationStream('town'), organisation, meta());
-    const choose = { type: 'AssignOrganisation', organisation: 'town', at } as const;
-    await execute(ledger, mailDomainDecider, stream, choose, meta());
+    const assign = { type: 'AssignOrganisation', organisation: 'town', at } as const;
+    await execute(ledger, mailDomainDecider, stream, assign, meta());
     await stage.refresh();
-    assert.deepEqual(receivers(await arrive(forAlice('two houses'))), [alice]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('different organisations'))), [alice]);
   });
 
-  it('receives it encrypted to their own mail client if the rule says so', async () => {
+  it('receives the message encrypted to their own mail client if the rule says so', async () => {
     await stage.importCertificate(client.certificate);
     await stage.publish(
       createRuleSet({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'back-to-sender' }),
     );
     await stage.appointDeputy({ address: alice, deputy: dora });
-    const { mails, mail } = await arrive(forAlice('closed'));
+    const { mails, mail } = await receiveFromBob(encryptForAlice('closed'));
     // Alice's mail client has no key, so her copy is bounced and nobody gets one.
     assert.equal(mails.length, 0);
     assert.equal(mail.bounced.length, 1);
     await stage.publish(
       createRuleSet({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'clear' }),
     );
-    const result = await arrive(forAlice('closed'));
-    assert.deepEqual(receivers(result), [alice, dora]);
+    const result = await receiveFromBob(encryptForAlice('closed'));
+    assert.deepEqual(recipientsOf(result), [alice, dora]);
     client.file('in.eml', result.mails[1]!.bytes);
     const decrypted = client.run([
       'cms',
@@ -187,14 +200,14 @@ describe('a delegate', () => {
     assert.match(decrypted.toString(), /the secret plan/);
   });
 
-  it('who is also absent has a delegate in turn, and cycles and periods end', async () => {
+  it('passes mail on to their own delegate while absent, without loops and only within the period', async () => {
     await stage.publish(createRuleSet());
     await stage.appointDeputy({ address: dora, deputy: emil });
     await stage.appointDeputy({ address: emil, deputy: alice });
-    assert.deepEqual(receivers(await arrive(forAlice('chain'))), [alice, dora, emil]);
+    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('chain'))), [alice, dora, emil]);
     const later = { zone: 'outside', listener: 'outside', receivedAtMs: Date.now() + 3_700_000, tls: null };
     const session = later as unknown as SpoolHeader['session'];
-    const result = await stage.send(forAlice('back'), [alice], bob, 'outside', { session });
-    assert.deepEqual(receivers(result), [alice]);
+    const result = await stage.send(encryptForAlice('back'), [alice], bob, 'outside', { session });
+    assert.deepEqual(recipientsOf(result), [alice]);
   });
 });

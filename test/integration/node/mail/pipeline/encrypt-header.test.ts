@@ -18,20 +18,20 @@ const rule = (name: string, when: object, action: object) => ({
 });
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
 const ON_REQUEST = rule('On request', { all: [{ direction: 'outgoing' }, { command: 'secure' }] }, ENCRYPT);
-const REST = rule('Rest', { always: true }, { do: 'nothing' });
+const CATCH_ALL = rule('Rest', { always: true }, { do: 'nothing' });
 const COMMANDS = { secure: ['secure', '[secure]'], mistyped: '~secure' };
 
 let stage: SendingStage;
 const partner = opensslPartner(bob);
 
-const message = (values: string | string[], subject = 'Offer', fields = ''): string =>
+const buildMessage = (values: string | string[], subject = 'Offer', fields = ''): string =>
   `From: ${alice}\nSubject: ${subject}\n${fields}${[values]
     .flat()
     .map((value) => `x-sealgate-encrypt: ${value}\n`)
     .join('')}\n${SECRET}\n`;
 
 /** What becomes of the message for each recipient. */
-async function outcomes(...input: Parameters<SendingStage['send']>): Promise<string[]> {
+async function sendAndClassify(...input: Parameters<SendingStage['send']>): Promise<string[]> {
   const { mails, mail } = await stage.send(...input);
   return input[1].map((address) => {
     const text = mails.find(({ to }) => to === address)?.bytes.toString();
@@ -51,10 +51,10 @@ after(async () => {
 });
 
 describe('a password command in a rule set without the command secure', () => {
-  it('bounces what would leave unencrypted and without the command', async () => {
-    await stage.publish({ rules: [rule('Bob', { recipient: bob }, ENCRYPT), REST] });
+  it('bounces a copy that would leave unencrypted with the command removed', async () => {
+    await stage.publish({ rules: [rule('Bob', { recipient: bob }, ENCRYPT), CATCH_ALL] });
     for (const command of ['{pdf-reset}', '{PDF-Password = long enough}'])
-      assert.deepEqual(await outcomes(message([], `Offer ${command}`), [bob, carol, colleague]), [
+      assert.deepEqual(await sendAndClassify(buildMessage([], `Offer ${command}`), [bob, carol, colleague]), [
         'encrypted',
         'encryption-unavailable',
         'plain',
@@ -62,16 +62,16 @@ describe('a password command in a rule set without the command secure', () => {
   });
 
   it('is left to the next gateway if this one does not remove it', async () => {
-    await stage.publish({ rules: [REST] });
-    const { mails } = await stage.send(message([], 'Offer {expires=7}'), [carol]);
+    await stage.publish({ rules: [CATCH_ALL] });
+    const { mails } = await stage.send(buildMessage([], 'Offer {expires=7}'), [carol]);
     assert.match(mails[0]!.bytes.toString(), /^Subject: Offer \{expires=7\}/m);
   });
 });
 
 describe('the Encrypt button', () => {
   it('acts as the command secure, and is removed outside and inside the encryption', async () => {
-    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
-    const { mails, mail } = await stage.send(message('yes'), [bob]);
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, CATCH_ALL] });
+    const { mails, mail } = await stage.send(buildMessage('yes'), [bob]);
     assert.equal(mail.plans[0]?.rule, 'On request');
     const { bytes } = mails[0]!;
     const decrypted = partner.run(['cms', '-decrypt', '-inkey', 'key.pem'], bytes).toString();
@@ -80,37 +80,37 @@ describe('the Encrypt button', () => {
   });
 
   it('counts with any value but no, which cannot cancel another field', async () => {
-    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, CATCH_ALL] });
     for (const values of ['Yes', 'true', '', 'previewed; unknown', ['no', 'yes'], ['yes', 'no']])
-      assert.deepEqual(await outcomes(message(values), [bob]), ['encrypted'], String(values));
-    const { mails } = await stage.send(message('No'), [bob]);
+      assert.deepEqual(await sendAndClassify(buildMessage(values), [bob]), ['encrypted'], String(values));
+    const { mails } = await stage.send(buildMessage('No'), [bob]);
     assert.ok(mails[0]!.bytes.includes(SECRET));
     assert.doesNotMatch(mails[0]!.bytes.toString(), /sealgate-encrypt/i);
   });
 
   it('bounces what the rules would send unencrypted, but only to external recipients', async () => {
     const lenient = rule('Lenient', { command: 'secure' }, { ...ENCRYPT, otherwise: 'clear' });
-    await stage.publish({ commands: COMMANDS, rules: [lenient, REST] });
-    assert.deepEqual(await outcomes(message('yes'), [bob, carol, colleague]), [
+    await stage.publish({ commands: COMMANDS, rules: [lenient, CATCH_ALL] });
+    assert.deepEqual(await sendAndClassify(buildMessage('yes'), [bob, carol, colleague]), [
       'encrypted',
       'encryption-unavailable',
       'plain',
     ]);
-    await stage.publish({ rules: [REST] });
-    assert.deepEqual(await outcomes(message('yes'), [bob]), ['encryption-unavailable']);
+    await stage.publish({ rules: [CATCH_ALL] });
+    assert.deepEqual(await sendAndClassify(buildMessage('yes'), [bob]), ['encryption-unavailable']);
   });
 
   it('cannot remove protection, even where commands may', async () => {
     const optOut = rule('Opt out', { command: 'secure' }, { do: 'nothing' });
     const rules = [optOut, rule('Always', { always: true }, ENCRYPT)];
     await stage.publish({ commands: COMMANDS, commandsMayUnprotect: true, rules });
-    assert.deepEqual(await outcomes(message('yes'), [bob]), ['encryption-unavailable']);
+    assert.deepEqual(await sendAndClassify(buildMessage('yes'), [bob]), ['encryption-unavailable']);
   });
 
-  it('makes up for a mistyped command', async () => {
+  it('overrides a mistyped command', async () => {
     const typo = rule('Typo', { command: 'mistyped' }, { do: 'backToSender' });
-    await stage.publish({ commands: COMMANDS, rules: [typo, ON_REQUEST, REST] });
-    assert.deepEqual(await outcomes(message('yes', '{secrue} Offer'), [bob]), ['encrypted']);
+    await stage.publish({ commands: COMMANDS, rules: [typo, ON_REQUEST, CATCH_ALL] });
+    assert.deepEqual(await sendAndClassify(buildMessage('yes', '{secrue} Offer'), [bob]), ['encrypted']);
   });
 
   it('lets the archive have its copy', async () => {
@@ -120,16 +120,16 @@ describe('the Encrypt button', () => {
       when: { recipient: archive },
       passes: [{ deliverTo: archive, actions: [{ do: 'nothing' }] }],
     };
-    await stage.publish({ commands: COMMANDS, rules: [journal, ON_REQUEST, REST] });
+    await stage.publish({ commands: COMMANDS, rules: [journal, ON_REQUEST, CATCH_ALL] });
     const recipients = [{ address: bob }, { address: archive, notify: ['NEVER'] }];
     const alwaysBcc = { envelope: { sender: alice, recipients, dsn: {} } };
-    assert.deepEqual(await outcomes(message('yes'), [bob, archive], alice, 'inside', alwaysBcc), [
+    assert.deepEqual(await sendAndClassify(buildMessage('yes'), [bob, archive], alice, 'inside', alwaysBcc), [
       'encrypted',
       'plain',
     ]);
-    assert.deepEqual(await outcomes(message('yes'), [archive]), ['encryption-unavailable']);
-    const addressed = message('yes', 'Offer', `Cc: ${archive}\n`);
-    assert.deepEqual(await outcomes(addressed, [archive], alice, 'inside', alwaysBcc), [
+    assert.deepEqual(await sendAndClassify(buildMessage('yes'), [archive]), ['encryption-unavailable']);
+    const addressed = buildMessage('yes', 'Offer', `Cc: ${archive}\n`);
+    assert.deepEqual(await sendAndClassify(addressed, [archive], alice, 'inside', alwaysBcc), [
       'encryption-unavailable',
     ]);
   });
@@ -137,8 +137,8 @@ describe('the Encrypt button', () => {
   it('follows a rule that redirects the message, unless it stays inside', async () => {
     async function listReaders(pass: object | object[], recipient = carol): Promise<string[]> {
       const redirect = { name: 'Redirect', when: { recipient: '*@partner.example' }, passes: [pass].flat() };
-      await stage.publish({ commands: COMMANDS, rules: [redirect, ON_REQUEST, REST] });
-      const { mails } = await stage.send(message('yes'), [recipient]);
+      await stage.publish({ commands: COMMANDS, rules: [redirect, ON_REQUEST, CATCH_ALL] });
+      const { mails } = await stage.send(buildMessage('yes'), [recipient]);
       return mails.filter(({ bytes }) => bytes.includes(SECRET)).map(({ to }) => to);
     }
     const forward = (address: string) => ({
@@ -157,17 +157,17 @@ describe('the Encrypt button', () => {
   });
 
   it('is ignored and removed in mail from outside', async () => {
-    const held = rule('Held', { command: 'secure' }, { do: 'hold' });
-    await stage.publish({ commands: COMMANDS, rules: [held, REST] });
-    const { mails } = await stage.send(message('yes').replace(alice, bob), [alice], bob, 'outside');
+    const quarantineRule = rule('Held', { command: 'secure' }, { do: 'hold' });
+    await stage.publish({ commands: COMMANDS, rules: [quarantineRule, CATCH_ALL] });
+    const { mails } = await stage.send(buildMessage('yes').replace(alice, bob), [alice], bob, 'outside');
     assert.ok(mails[0]!.bytes.includes(SECRET));
     assert.doesNotMatch(mails[0]!.bytes.toString(), /sealgate-encrypt/i);
   });
 
   it('still applies if a colleague redirects the message', async () => {
-    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
-    const { mails } = await stage.send(message('yes'), [colleague]);
-    assert.deepEqual(await outcomes(mails[0]!.bytes.toString(), [bob]), ['encrypted']);
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, CATCH_ALL] });
+    const { mails } = await stage.send(buildMessage('yes'), [colleague]);
+    assert.deepEqual(await sendAndClassify(mails[0]!.bytes.toString(), [bob]), ['encrypted']);
   });
 });
 
@@ -175,15 +175,15 @@ describe('the field of the preview', () => {
   it('leaves the decision to the rules while they encrypt', async () => {
     const withKey = rule('With key', { direction: 'outgoing' }, { ...ENCRYPT, otherwise: 'clear' });
     await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, withKey] });
-    const previewed = message(formatPreviewedValue(['Carol@partner.example']));
-    assert.deepEqual(await outcomes(previewed, [bob, carol]), ['encrypted', 'plain']);
+    const previewed = buildMessage(formatPreviewedValue(['Carol@partner.example']));
+    assert.deepEqual(await sendAndClassify(previewed, [bob, carol]), ['encrypted', 'plain']);
     assert.equal((await stage.send(previewed, [bob])).mail.plans[0]?.rule, 'With key');
   });
 
-  it('applies the command secure if they no longer do, except to the listed recipients', async () => {
-    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
-    const previewed = message(formatPreviewedValue([carol]));
-    assert.deepEqual(await outcomes(previewed, [bob, carol, 'added@partner.example']), [
+  it('applies the command secure if the rules no longer encrypt, except to the listed recipients', async () => {
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, CATCH_ALL] });
+    const previewed = buildMessage(formatPreviewedValue([carol]));
+    assert.deepEqual(await sendAndClassify(previewed, [bob, carol, 'added@partner.example']), [
       'encrypted',
       'plain',
       'recipient-key-missing',
@@ -191,11 +191,11 @@ describe('the field of the preview', () => {
   });
 
   it('can be folded, and exempts only those whom every field lists', async () => {
-    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, CATCH_ALL] });
     const folded = `previewed;\n except=${carol},\n ${bob}`;
-    assert.deepEqual(await outcomes(message(folded), [bob, carol]), ['plain', 'plain']);
-    const both = message([folded, formatPreviewedValue([carol])]);
-    assert.deepEqual(await outcomes(both, [bob, carol]), ['encrypted', 'plain']);
+    assert.deepEqual(await sendAndClassify(buildMessage(folded), [bob, carol]), ['plain', 'plain']);
+    const withTwoFields = buildMessage([folded, formatPreviewedValue([carol])]);
+    assert.deepEqual(await sendAndClassify(withTwoFields, [bob, carol]), ['encrypted', 'plain']);
   });
 
   it('fits into one line, and lists no address that could be read as another', () => {

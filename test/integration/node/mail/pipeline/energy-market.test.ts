@@ -20,7 +20,7 @@ import { alice, type SendingStage, type SendResult, sendingStage } from './sendi
 
 const market = 'edi@stadtwerk.example';
 const MAIL = `From: ${alice}\nTo: ${market}\nSubject: MSCONS\nContent-Type: text/plain\n\nUNA:+.? '\n`;
-const rule = (encrypt: object) => ({
+const createRuleSet = (encrypt: object) => ({
   rules: [
     {
       name: 'market',
@@ -37,7 +37,7 @@ describe('the energy market profile', () => {
     stage = await sendingStage();
     partner = opensslPartner(market);
     await stage.importCertificate(partner.certificate);
-    await stage.publish(rule({ methods: ['smime', 'openpgp'], otherwise: 'clear' }));
+    await stage.publish(createRuleSet({ methods: ['smime', 'openpgp'], otherwise: 'clear' }));
   });
   after(async () => {
     partner?.remove();

@@ -11,25 +11,25 @@ import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-par
 
 const bob = 'bob@partner.example';
 let partner: GnupgPartner;
-let first: Buffer;
-let extended: Buffer;
-let revoked: Buffer;
+let originalKey: Buffer;
+let extendedKey: Buffer;
+let revokedKey: Buffer;
 let revocation: Buffer;
 
 before(() => {
   partner = gnupgPartner(bob);
-  const key = (): Buffer => partner.run(['--export', bob]);
-  first = key();
+  const exportKey = (): Buffer => partner.run(['--export', bob]);
+  originalKey = exportKey();
   const revocations = join(partner.folder, 'openpgp-revocs.d');
   const [certificate = ''] = readdirSync(revocations);
   const fingerprint = certificate.replace('.rev', '');
   partner.run(['--quick-set-expire', fingerprint, '5y']);
-  extended = key();
+  extendedKey = exportKey();
   revocation = Buffer.from(
     readFileSync(join(revocations, certificate), 'utf8').replace(/^.*:(?=-----BEGIN)/s, ''),
   );
   partner.run(['--import'], revocation);
-  revoked = key();
+  revokedKey = exportKey();
 });
 after(() => partner?.remove());
 
@@ -72,19 +72,19 @@ const readFingerprint = (): string =>
 describe('a key on a server', () => {
   it('is imported for the address that it names, if it is new and usable for encryption', async () => {
     assert.deepEqual(
-      (await lookUpKeys(first, null)).map(({ fingerprint }) => fingerprint),
+      (await lookUpKeys(originalKey, null)).map(({ fingerprint }) => fingerprint),
       [readFingerprint()],
     );
-    assert.deepEqual(await lookUpKeys(revoked, null), []);
-    assert.deepEqual(await lookUpKeys(first, null, 'ann@partner.example'), []);
+    assert.deepEqual(await lookUpKeys(revokedKey, null), []);
+    assert.deepEqual(await lookUpKeys(originalKey, null, 'ann@partner.example'), []);
   });
 
   it('is imported for that address only, whatever other user IDs it has', async () => {
     const evil = gnupgPartner('eve@evil.example');
     try {
       evil.run(['--quick-add-uid', 'eve@evil.example', `Bob <${bob}>`]);
-      const both = evil.run(['--export', 'eve@evil.example']);
-      const [key] = await lookUpKeys(both, null, 'eve@evil.example');
+      const withBobsUserId = evil.run(['--export', 'eve@evil.example']);
+      const [key] = await lookUpKeys(withBobsUserId, null, 'eve@evil.example');
       assert.deepEqual(key?.facts.addresses, ['eve@evil.example']);
       assert.ok(!Buffer.from(key?.facts.publicKey ?? '', 'base64url').includes(bob));
     } finally {
@@ -95,30 +95,30 @@ describe('a key on a server', () => {
   it('does not replace the key in use', async () => {
     const other = gnupgPartner(bob);
     try {
-      assert.deepEqual(await lookUpKeys(other.run(['--export', bob]), first), []);
+      assert.deepEqual(await lookUpKeys(other.run(['--export', bob]), originalKey), []);
     } finally {
       other.remove();
     }
   });
 
   it('extends or revokes the known key, and an older copy changes nothing', async () => {
-    const [later] = await lookUpKeys(extended, first);
+    const [later] = await lookUpKeys(extendedKey, originalKey);
     assert.ok((later?.facts.expiresAt ?? 0) > Date.now() && later?.revoked === false);
-    assert.deepEqual(await lookUpKeys(first, extended), []);
-    assert.equal((await lookUpKeys(revoked, first))[0]?.revoked, true);
+    assert.deepEqual(await lookUpKeys(originalKey, extendedKey), []);
+    assert.equal((await lookUpKeys(revokedKey, originalKey))[0]?.revoked, true);
   });
 
   it('revokes the known key even without user IDs, or as a bare signature', async () => {
-    for (const serverKey of [joinParts(splitKeyParts(revoked).slice(0, 1)), revocation]) {
-      const [key] = await lookUpKeys(serverKey, first);
+    for (const serverKey of [joinParts(splitKeyParts(revokedKey).slice(0, 1)), revocation]) {
+      const [key] = await lookUpKeys(serverKey, originalKey);
       assert.equal(key?.revoked, true);
       assert.deepEqual(key?.facts.addresses, [bob]);
     }
   });
 
   it('does not revoke the known key with a signature that the key did not make', async () => {
-    const forged = Buffer.from(splitKeyParts(revoked)[0]?.signatures[0] ?? []);
+    const forged = Buffer.from(splitKeyParts(revokedKey)[0]?.signatures[0] ?? []);
     forged.writeUInt8(forged.readUInt8(forged.length - 1) ^ 1, forged.length - 1);
-    assert.deepEqual(await lookUpKeys(forged, first), []);
+    assert.deepEqual(await lookUpKeys(forged, originalKey), []);
   });
 });

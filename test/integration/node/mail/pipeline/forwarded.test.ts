@@ -28,18 +28,20 @@ after(async () => {
 });
 
 describe('a forwarded message', () => {
-  it('from outside is encrypted as the rule says unless all of it is encrypted', async () => {
+  it('is encrypted as the rule says if it comes from outside, unless all of it is already encrypted', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'clear' };
     const passes = [{ actions: [encrypt, { do: 'forward', to: [forwardTarget] }] }];
     await stage.publish({ rules: [{ name: 'x', when: { always: true }, passes }] });
-    const sent = async (entity: string): Promise<string> => {
+    const forwardAndRead = async (entity: string): Promise<string> => {
       const { mails } = await stage.send(`From: ${bob}\nSubject: x\n${entity}`, [alice], bob, 'outside');
       return (mails.find((copy) => copy.to === forwardTarget) ?? assert.fail()).bytes.toString();
     };
-    const whole = partners.get(bob)!.run(['cms', '-encrypt', '-aes256', 'cert.pem'], 'x').toString();
-    const partly = `Content-Type: multipart/mixed; boundary=b\n\n--b\n\nreadable text\n--b\n${whole}\n--b--\n`;
-    assert.doesNotMatch(await sent(partly), /readable text/);
-    assert.ok((await sent(whole)).includes(whole.trim().split('\n').at(-2)!.trim()));
+    const fullyEncrypted = partners.get(bob)!.run(['cms', '-encrypt', '-aes256', 'cert.pem'], 'x').toString();
+    const partlyEncrypted = `Content-Type: multipart/mixed; boundary=b\n\n--b\n\nreadable text\n--b\n${fullyEncrypted}\n--b--\n`;
+    assert.doesNotMatch(await forwardAndRead(partlyEncrypted), /readable text/);
+    assert.ok(
+      (await forwardAndRead(fullyEncrypted)).includes(fullyEncrypted.trim().split('\n').at(-2)!.trim()),
+    );
   });
 
   it('waits as a whole if the key of a forwarding target is withdrawn during encryption', async () => {
@@ -53,7 +55,7 @@ describe('a forwarded message', () => {
       mails.map(({ to }) => to),
       [bob, forwardTarget],
     );
-    const keys = (address: string, certificate: Buffer | null) => ({
+    const recipientFacts = (address: string, certificate: Buffer | null) => ({
       address,
       isInternal: false,
       certificate,
@@ -61,23 +63,23 @@ describe('a forwarded message', () => {
     });
     const facts = {
       recipients: [
-        keys(bob, new X509Certificate(partners.get(bob)!.certificate).raw),
-        keys(forwardTarget, null),
+        recipientFacts(bob, new X509Certificate(partners.get(bob)!.certificate).raw),
+        recipientFacts(forwardTarget, null),
       ],
     };
     const ports = { settings: { hostname: 'gw.example' }, progressEntries: new Set() };
-    const late = await protectMessage(
+    const result = await protectMessage(
       mail as unknown as RewrittenMail,
       facts as unknown as FactsResponse,
       new Set(),
       ports as unknown as PipelinePorts,
     );
-    assert.deepEqual(late.outgoing, []);
-    assert.deepEqual(late.bounced, []);
+    assert.deepEqual(result.outgoing, []);
+    assert.deepEqual(result.bounced, []);
     assert.deepEqual(
-      late.quarantined.map(({ recipient }) => recipient.address),
+      result.quarantined.map(({ recipient }) => recipient.address),
       [bob],
     );
-    assert.match(late.quarantined[0]!.reason, /far@partner\.example/);
+    assert.match(result.quarantined[0]!.reason, /far@partner\.example/);
   });
 });

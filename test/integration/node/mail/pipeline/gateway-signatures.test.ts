@@ -95,8 +95,8 @@ async function importCertificate(der: Uint8Array): Promise<string> {
   return `smime/${sha256}`;
 }
 
-const importFromOpenssl = (who: string): Promise<string> =>
-  importCertificate(openssl.run(['x509', '-in', `${who}.pem`, '-outform', 'DER']));
+const importFromOpenssl = (certificateName: string): Promise<string> =>
+  importCertificate(openssl.run(['x509', '-in', `${certificateName}.pem`, '-outform', 'DER']));
 
 const domainUser = () =>
   ownStage.models.users.findEnrolled(domainKeysAddress(DOMAIN)) ?? assert.fail('the domain has no keys');
@@ -104,7 +104,7 @@ const domainUser = () =>
 const OTHER_SIGNER = /^The signature is intact, but the signer is not the sender/;
 
 describe('a message with a domain signature', () => {
-  it('in S/MIME verifies with OpenSSL, and names the domain', async () => {
+  it('verifies with OpenSSL as S/MIME, and names the domain', async () => {
     const mail = await sendSigned({ as: 'domain' });
     const authorities = [...ownStage.models.cas.listActive()].map(({ facts }) => fromBase64Url(facts.der));
     const root = authorities.find((der) => readCertificate(der).isSelfIssued);
@@ -149,7 +149,7 @@ describe('a message with a domain signature', () => {
     }
   });
 
-  it('in OpenPGP verifies with GnuPG, and is valid for the partner once the key is assigned', async () => {
+  it('verifies with GnuPG as OpenPGP, and is valid for the partner once the key is assigned', async () => {
     const mail = await sendSigned({ as: 'domain', method: 'openpgp' });
     const { keyId, fingerprint } = domainUser().openPgp!;
     const publicKey = fromBase64Url(ownStage.models.ownKeys.get(keyId)!.facts.publicKey);
@@ -177,29 +177,37 @@ describe('signing as the domain only if needed', () => {
   it("uses the domain key for a sender without keys, and otherwise the sender's own", async () => {
     const dora = 'dora@example.org';
     const asNeeded = { as: 'domain-if-needed' };
-    const names = async (): Promise<string> => {
+    const readSignerAddresses = async (): Promise<string> => {
       openssl.run(['cms', '-verify', '-noverify', '-signer', 'by.pem'], await sendSigned(asNeeded, dora));
       return openssl.run(['x509', '-in', 'by.pem', '-noout', '-email']).toString();
     };
-    assert.match(await names(), /^domain-/);
+    assert.match(await readSignerAddresses(), /^domain-/);
     await sendSigned({}, dora);
-    assert.equal((await names()).trim(), dora);
+    assert.equal((await readSignerAddresses()).trim(), dora);
   });
 });
 
 describe('a certificate for mail of the domain example.org', () => {
-  const mailBy = (who: string, from = alice): string =>
-    openssl.signedMail({ by: who, from, to: bob, subject: who });
-  const selfSigned = (who: string, ...extensions: string[]): void => {
-    const key = ['-newkey', 'rsa:2048', '-nodes', '-keyout', `${who}.key`, '-out', `${who}.pem`];
+  const mailSignedBy = (certificateName: string, from = alice): string =>
+    openssl.signedMail({ by: certificateName, from, to: bob, subject: certificateName });
+  const createSelfSigned = (certificateName: string, ...extensions: string[]): void => {
+    const key = [
+      '-newkey',
+      'rsa:2048',
+      '-nodes',
+      '-keyout',
+      `${certificateName}.key`,
+      '-out',
+      `${certificateName}.pem`,
+    ];
     const added = ['basicConstraints=CA:FALSE', ...extensions].flatMap((text) => ['-addext', text]);
-    openssl.run(['req', '-x509', ...key, '-subj', `/CN=${who}`, ...added]);
+    openssl.run(['req', '-x509', ...key, '-subj', `/CN=${certificateName}`, ...added]);
   };
 
   it("does not count as a user's, even if it is assigned to the domain for encryption", async () => {
     openssl.issue('office', 'office@example.org');
     await assign(await importFromOpenssl('office'));
-    assert.match((await verifyAtPartner(mailBy('office'))).report, OTHER_SIGNER);
+    assert.match((await verifyAtPartner(mailSignedBy('office'))).report, OTHER_SIGNER);
   });
 
   it('is not accepted just because a trusted CA issued it for the address domain-signing-authority', async () => {
@@ -209,27 +217,38 @@ describe('a certificate for mail of the domain example.org', () => {
     const stream = certificateStream(root.slice('smime/'.length));
     await execute(partnerStage.gateway.ports.ledger, certificateDecider, stream, anchor, meta());
     await partnerStage.refresh();
-    assert.match((await verifyAtPartner(mailBy('mailbox'))).report, /NOT valid/);
+    assert.match((await verifyAtPartner(mailSignedBy('mailbox'))).report, /NOT valid/);
     // The operator declares that this CA certifies the gateway of this domain.
     await assign(root);
-    assert.match((await verifyAtPartner(mailBy('mailbox'))).report, /^Signed by the gateway of example\.org/);
+    assert.match(
+      (await verifyAtPartner(mailSignedBy('mailbox'))).report,
+      /^Signed by the gateway of example\.org/,
+    );
     openssl.issue('other', 'domain-signing-authority@third.example');
     assert.match(
-      (await verifyAtPartner(mailBy('other', 'x@third.example'), 'x@third.example')).report,
+      (await verifyAtPartner(mailSignedBy('other', 'x@third.example'), 'x@third.example')).report,
       /NOT valid/,
     );
     await assign(root, DOMAIN, 'UnassignKey');
   });
 
   it('may name the host, if it explicitly allows email protection', async () => {
-    selfSigned('host', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=emailProtection');
-    selfSigned('web', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=serverAuth');
-    selfSigned('any', 'subjectAltName=DNS:example.org');
-    selfSigned('wild', 'subjectAltName=DNS:*.example.org', 'extendedKeyUsage=emailProtection');
-    for (const who of ['host', 'web', 'any', 'wild']) await assign(await importFromOpenssl(who));
-    assert.match((await verifyAtPartner(mailBy('host'))).report, /^Signed by the gateway of example\.org/);
-    for (const who of ['web', 'any', 'wild'])
-      assert.match((await verifyAtPartner(mailBy(who))).report, /NOT valid/, who);
-    assert.match((await verifyAtPartner(mailBy('wild', 'x@sub.example.org'))).report, /NOT valid/);
+    createSelfSigned('host', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=emailProtection');
+    createSelfSigned('web', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=serverAuth');
+    createSelfSigned('any', 'subjectAltName=DNS:example.org');
+    createSelfSigned('wild', 'subjectAltName=DNS:*.example.org', 'extendedKeyUsage=emailProtection');
+    for (const certificateName of ['host', 'web', 'any', 'wild'])
+      await assign(await importFromOpenssl(certificateName));
+    assert.match(
+      (await verifyAtPartner(mailSignedBy('host'))).report,
+      /^Signed by the gateway of example\.org/,
+    );
+    for (const certificateName of ['web', 'any', 'wild'])
+      assert.match(
+        (await verifyAtPartner(mailSignedBy(certificateName))).report,
+        /NOT valid/,
+        certificateName,
+      );
+    assert.match((await verifyAtPartner(mailSignedBy('wild', 'x@sub.example.org'))).report, /NOT valid/);
   });
 });

@@ -118,8 +118,8 @@ describe('the legacy display element', () => {
 
   it('converts a text to UTF-8 if its charset cannot hold the subject', () => {
     const latin1 = part('text/plain; charset=iso-8859-1', 'Gr\xfc\xdfe\r\n');
-    const wide = base64Part('text/plain; charset=utf-16', Buffer.from('\ufeffGrüße\r\n', 'utf16le'));
-    const messages = [toMessage(latin1), toMessage(wide), toMessage(part('text/plain', 'Gr\xfc\xdfe\r\n'))];
+    const utf16 = base64Part('text/plain; charset=utf-16', Buffer.from('\ufeffGrüße\r\n', 'utf16le'));
+    const messages = [toMessage(latin1), toMessage(utf16), toMessage(part('text/plain', 'Gr\xfc\xdfe\r\n'))];
     for (const { texts } of readByPython(messages.map((message) => protect(message))))
       assert.equal(texts[0]?.replaceAll('\r', '').trim(), `Subject: ${SUBJECT}\n\nGrüße`);
     assert.match(protect(toMessage(latin1, 'Offer')).toString(), /charset="?iso-8859-1/);
@@ -133,7 +133,7 @@ describe('the legacy display element', () => {
   });
 
   it('is not added where it is not needed or would break the message', () => {
-    const inners = [
+    const innerEntities = [
       protect(toMessage(TEXT), ['smime', true, 'copied']),
       protect(toMessage(TEXT), ['smime', false, 'hidden']),
       protect(toMessage(TEXT), ['openpgp', true, 'hidden']),
@@ -142,7 +142,7 @@ describe('the legacy display element', () => {
       protect(toMessage(CALENDAR)),
       protect(toMessage(clearSigned(TEXT, stage.cmsSign(TEXT, [])))),
     ];
-    for (const inner of inners) assert.doesNotMatch(inner.toString(), /hp-legacy-display/);
+    for (const inner of innerEntities) assert.doesNotMatch(inner.toString(), /hp-legacy-display/);
   });
 
   it('is removed under a signature, which stays valid', async () => {

@@ -80,10 +80,13 @@ describe('a decrypted message', () => {
     assert.equal(verdict.problem, null);
   });
 
-  for (const inside of ['From: director@partner.example', `From: ${bob}\r\nFrom: director@partner.example`]) {
-    it(`has no valid signature with a different inner From, number of From fields: ${inside.split('\r\n').length}`, async () => {
+  for (const [what, innerFields] of Object.entries({
+    'a different inner From': 'From: director@partner.example',
+    'a second inner From': `From: ${bob}\r\nFrom: director@partner.example`,
+  })) {
+    it(`has no valid signature with ${what}`, async () => {
       const version = await verifyAndUnwrap(
-        `${inside}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`,
+        `${innerFields}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`,
       );
       assert.equal(version.verdict.signature, 'not-verified');
       assert.equal(version.verdict.problem, 'address-mismatch');

@@ -12,8 +12,11 @@ import { until } from '#test/support/gateway/until.ts';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 
-const WAIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const MB = 1024 * 1024;
+/** The gateway writes in blocks, so the end of an interrupted transfer may have to be sent again. */
+const RESENT_BYTES_MAX = 3 * MB;
+const CHECKPOINTS_PER_PEER_MAX = 5;
 
 let gateway: RunningReceive;
 before(async () => {
@@ -21,7 +24,7 @@ before(async () => {
 });
 after(() => gateway.remove());
 
-const MAIL = 'MAIL FROM:<a@sender.example> TRANSID=';
+const MAIL_WITH_TRANSID = 'MAIL FROM:<a@sender.example> TRANSID=';
 const dotStuff = (text: string): string => text.replace(/^\./gm, '..');
 
 /** Base64 lines, with an occasional line that starts with dots. */
@@ -36,23 +39,23 @@ function largeMail(sizeBytes: number): Buffer {
 
 async function beginTransaction(id: string): Promise<RawSmtpClient> {
   const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
-  await smtp.expectReply(MAIL + id, '250 2.1.0');
+  await smtp.expectReply(MAIL_WITH_TRANSID + id, '250 2.1.0');
   await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
   await smtp.expectReply('DATA', 354);
   return smtp;
 }
 
 /** Reconnects with the same transaction, and returns the offset that the server reports. */
-async function reconnect(id: string): Promise<{ talk: RawSmtpClient; offset: number }> {
+async function reconnect(id: string): Promise<{ smtp: RawSmtpClient; offset: number }> {
   const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
-  const reply = await smtp.expectReply(MAIL + id, 355);
-  return { talk: smtp, offset: Number(/^355 (\d+) /.exec(reply)?.[1]) };
+  const reply = await smtp.expectReply(MAIL_WITH_TRANSID + id, 355);
+  return { smtp, offset: Number(/^355 (\d+) /.exec(reply)?.[1]) };
 }
 
 const writeToSocket = (smtp: RawSmtpClient, octets: string): Promise<void> =>
   new Promise((resolve) => smtp.socket.write(octets, 'latin1', () => resolve()));
 
-const drafts = (): number => readdirSync(gateway.layout.spoolIncoming).length;
+const countDrafts = (): number => readdirSync(gateway.layout.spoolIncoming).length;
 
 const draftBytes = (): number =>
   readdirSync(gateway.layout.spoolIncoming)
@@ -69,24 +72,25 @@ describe('a transaction with TRANSID', () => {
     const mail = largeMail(40 * MB);
     let smtp = await beginTransaction('<large@client.example>');
     let offset = 0;
-    for (const to of [11 * MB + 17, 25 * MB + 3]) {
-      await writeToSocket(smtp, dotStuff(mail.toString('latin1', offset, to)));
+    // The odd offsets interrupt the transfer in the middle of a line.
+    for (const cutAt of [11 * MB + 17, 25 * MB + 3]) {
+      await writeToSocket(smtp, dotStuff(mail.toString('latin1', offset, cutAt)));
       await until(
-        () => draftBytes() > to - 3 * MB,
-        WAIT_MS,
-        () => `${draftBytes()} of ${to}`,
+        () => draftBytes() > cutAt - RESENT_BYTES_MAX,
+        TIMEOUT_MS,
+        () => `${draftBytes()} of ${cutAt}`,
       );
       smtp.socket.destroy();
       const next = await reconnect('<large@client.example>');
-      assert.ok(next.offset > offset && next.offset <= to, `${next.offset} of ${to}`);
-      assert.ok(to - next.offset < 3 * MB, 'hardly anything has to be sent twice');
-      ({ talk: smtp, offset } = next);
+      assert.ok(next.offset > offset && next.offset <= cutAt, `${next.offset} of ${cutAt}`);
+      assert.ok(cutAt - next.offset < RESENT_BYTES_MAX, 'hardly anything has to be sent twice');
+      ({ smtp, offset } = next);
       await smtp.expectReply('RCPT TO:<b@ours.example>', 250); // Some clients repeat it.
       await smtp.expectReply('RCPT TO:<c@ours.example>', 503);
       await smtp.expectReply('DATA', `354 `);
     }
     await writeToSocket(smtp, `${dotStuff(mail.toString('latin1', offset))}.\r\n`);
-    await smtp.expect('250 2.0.0 Ok', WAIT_MS);
+    await smtp.expect('250 2.0.0 Ok', TIMEOUT_MS);
     const [bytes, ...others] = await listSpooled('large');
     assert.equal(others.length, 0);
     assert.ok(bytes!.subarray(-mail.length).equals(mail));
@@ -99,17 +103,17 @@ describe('a transaction with TRANSID', () => {
     smtp.raw(`${mail}.\r\n`);
     const firstReply = await smtp.expect('250 2.0.0 Ok');
     smtp.close();
-    const again = await reconnect('<taken@client.example>');
-    assert.equal(again.offset, mail.length);
-    await again.talk.expectReply('DATA', 354);
-    assert.equal(await again.talk.expectReply('.', 250), firstReply);
-    again.talk.close();
-    const other = await reconnect('<taken@client.example>');
-    await other.talk.expectReply('DATA', 354);
-    other.talk.raw('Subject: taken\r\n\r\nanother\r\n.\r\n');
-    await other.talk.expect('554 5.5.0');
+    const repeated = await reconnect('<taken@client.example>');
+    assert.equal(repeated.offset, mail.length);
+    await repeated.smtp.expectReply('DATA', 354);
+    assert.equal(await repeated.smtp.expectReply('.', 250), firstReply);
+    repeated.smtp.close();
+    const altered = await reconnect('<taken@client.example>');
+    await altered.smtp.expectReply('DATA', 354);
+    altered.smtp.raw('Subject: taken\r\n\r\nanother\r\n.\r\n');
+    await altered.smtp.expect('554 5.5.0');
     assert.equal((await listSpooled('taken')).length, 1);
-    other.talk.close();
+    altered.smtp.close();
   });
 
   it('resumes even while the gateway still waits on the old connection', async () => {
@@ -117,15 +121,15 @@ describe('a transaction with TRANSID', () => {
     await writeToSocket(old, 'Subject: half-open\r\n\r\nfirst\r\n.');
     await until(
       async () => {
-        const { talk, offset } = await reconnect('<half-open@client.example>');
+        const { smtp, offset } = await reconnect('<half-open@client.example>');
         if (offset === 0) return false;
-        await talk.expectReply('DATA', 354);
-        talk.raw('..second\r\n.\r\n');
-        await talk.expect('250 2.0.0 Ok');
-        talk.close();
+        await smtp.expectReply('DATA', 354);
+        smtp.raw('..second\r\n.\r\n');
+        await smtp.expect('250 2.0.0 Ok');
+        smtp.close();
         return true;
       },
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'the transfer was not resumed',
     );
     await old.expectClosed();
@@ -136,48 +140,51 @@ describe('a transaction with TRANSID', () => {
     const smtp = await beginTransaction('<mine@client.example>');
     await writeToSocket(smtp, `Subject: mine\r\n\r\n${'x\r\n'.repeat(200_000)}`);
     smtp.socket.destroy();
-    const stranger = await RawSmtpClient.to(gateway.inside);
-    await stranger.expect(220);
-    await stranger.expectReply('EHLO other.example', 250);
-    await stranger.expectReply(`${MAIL}<mine@client.example>`, '250 2.1.0');
-    stranger.close();
-    const sender = await RawSmtpClient.connectAndGreet(gateway.inside);
-    await sender.expectReply('MAIL FROM:<other@sender.example> TRANSID=<mine@client.example>', '250 2.1.0');
-    sender.close();
-    const outside = await RawSmtpClient.connectAndGreet(gateway.outside);
-    await outside.expectReply(`${MAIL}<mine@client.example>`, '250 2.1.0');
-    outside.close();
-    const own = await reconnect('<mine@client.example>');
-    assert.ok(own.offset > 0);
-    await own.talk.expectReply('RSET', 250); // It is abandoned, and nothing is kept.
-    await until(
-      () => drafts() === 0,
-      WAIT_MS,
-      () => 'the draft stays',
+    const otherClient = await RawSmtpClient.to(gateway.inside);
+    await otherClient.expect(220);
+    await otherClient.expectReply('EHLO other.example', 250);
+    await otherClient.expectReply(`${MAIL_WITH_TRANSID}<mine@client.example>`, '250 2.1.0');
+    otherClient.close();
+    const otherSender = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await otherSender.expectReply(
+      'MAIL FROM:<other@sender.example> TRANSID=<mine@client.example>',
+      '250 2.1.0',
     );
-    await own.talk.expectReply(`${MAIL}<mine@client.example>`, '250 2.1.0');
-    own.talk.close();
+    otherSender.close();
+    const outside = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await outside.expectReply(`${MAIL_WITH_TRANSID}<mine@client.example>`, '250 2.1.0');
+    outside.close();
+    const resumed = await reconnect('<mine@client.example>');
+    assert.ok(resumed.offset > 0);
+    await resumed.smtp.expectReply('RSET', 250); // It is abandoned, and nothing is kept.
+    await until(
+      () => countDrafts() === 0,
+      TIMEOUT_MS,
+      () => 'the draft was not removed',
+    );
+    await resumed.smtp.expectReply(`${MAIL_WITH_TRANSID}<mine@client.example>`, '250 2.1.0');
+    resumed.smtp.close();
   });
 
-  it('is kept only a few times per peer, and never without an ID', async () => {
+  it('is kept up to a limit per peer, and never without a valid ID', async () => {
     const mail = `Subject: x\r\n\r\n${'x\r\n'.repeat(200_000)}`;
-    for (let n = 0; n < 7; n += 1) {
+    for (let n = 0; n < CHECKPOINTS_PER_PEER_MAX + 2; n += 1) {
       const smtp = await beginTransaction(`<many${n}@client.example>`);
       await writeToSocket(smtp, mail);
       smtp.socket.destroy();
     }
-    const plain = await RawSmtpClient.connectAndGreet(gateway.inside);
-    await plain.envelope();
-    await writeToSocket(plain, mail);
-    plain.socket.destroy();
+    const withoutId = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await withoutId.envelope();
+    await writeToSocket(withoutId, mail);
+    withoutId.socket.destroy();
     await until(
-      () => drafts() === 5,
-      WAIT_MS,
-      () => `${drafts()} drafts`,
+      () => countDrafts() === CHECKPOINTS_PER_PEER_MAX,
+      TIMEOUT_MS,
+      () => `${countDrafts()} drafts`,
     );
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.expectReply('MAIL FROM:<> TRANSID=no-id', '501 5.5.4');
-    await smtp.expectReply(`${MAIL}<many0@client.example>`, '250 2.1.0');
+    await smtp.expectReply(`${MAIL_WITH_TRANSID}<many0@client.example>`, '250 2.1.0');
     smtp.close();
   });
 });

@@ -1,4 +1,4 @@
-/** What a TLS client certificate proves. No certificate ends the session. */
+/** What a TLS client certificate proves. An invalid certificate does not end the session. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -20,10 +20,10 @@ describe('a client certificate', () => {
     publicCa = tlsCa('World');
     unknownCa = tlsCa('Stranger');
     setDefaultCACertificates([...getCACertificates('default'), publicCa.root]); // Treated as publicly trusted.
-    const own = publicCa.issue(['gateway.test.example'], { use: 'serverAuth' });
+    const serverIdentity = publicCa.issue(['gateway.test.example'], { use: 'serverAuth' });
     receive = await runningReceive({
-      tlsCertificate: own.certFile,
-      tlsKey: own.keyFile,
+      tlsCertificate: serverIdentity.certFile,
+      tlsKey: serverIdentity.keyFile,
       asksCertificate: true,
     });
   });
@@ -84,10 +84,10 @@ describe('a client certificate', () => {
       'issued for a short key': publicCa.issue(names, { newKey: ['rsa:1024'] }),
       'signed with SHA-1': publicCa.issue(names, { digest: 'sha1' }),
     };
-    for (const [which, identity] of Object.entries(identities)) {
+    for (const [description, identity] of Object.entries(identities)) {
       const certificate = await connectWithCertificate(identity);
-      assert.deepEqual(certificate?.names, names, which);
-      assert.equal(certificate.authority, null, which);
+      assert.deepEqual(certificate?.names, names, description);
+      assert.equal(certificate.authority, null, description);
     }
     assert.equal(await connectWithCertificate(null), undefined);
     assert.equal(
@@ -96,13 +96,13 @@ describe('a client certificate', () => {
     );
   });
 
-  it('still counts when a client resumes its TLS session', async () => {
+  it('is presented again, because a TLS session cannot be resumed', async () => {
     const { certFile, keyFile } = publicCa.issue(['client.example']);
     const session = join(publicCa.folder, 'session');
-    const connect = async (...more: string[]): Promise<string> => {
+    const connect = async (...extraArgs: string[]): Promise<string> => {
       const certificateArgs = ['-cert', certFile, '-cert_chain', certFile, '-key', keyFile];
-      const to = ['s_client', '-connect', `127.0.0.1:${receive.outside}`, '-starttls', 'smtp'];
-      const running = promisify(execFile)('openssl', [...to, ...certificateArgs, ...more], {
+      const clientArgs = ['s_client', '-connect', `127.0.0.1:${receive.outside}`, '-starttls', 'smtp'];
+      const running = promisify(execFile)('openssl', [...clientArgs, ...certificateArgs, ...extraArgs], {
         timeout: 10_000,
       });
       running.child.stdin!.end('QUIT\r\n');

@@ -11,17 +11,21 @@ import { testDevice } from './test-device.ts';
 const MESSAGE = 'Subject: x\r\n\r\nHello\r\n';
 const ENVELOPE = 'MAIL FROM:<a@ours.example>\r\nRCPT TO:<b@ours.example>\r\n';
 
-let authority: TlsCa;
+let ca: TlsCa;
 let gateway: RunningReceive;
 before(async () => {
-  authority = tlsCa('Company');
-  const own = authority.issue(['gateway.test.example'], { use: 'serverAuth', newKey: ['rsa:2048'] });
+  ca = tlsCa('Company');
+  const serverIdentity = ca.issue(['gateway.test.example'], { use: 'serverAuth', newKey: ['rsa:2048'] });
   const devices = { v: 1 as const, devices: [], authorities: [] };
-  gateway = await runningReceive({ tlsCertificate: own.certFile, tlsKey: own.keyFile, devices });
+  gateway = await runningReceive({
+    tlsCertificate: serverIdentity.certFile,
+    tlsKey: serverIdentity.keyFile,
+    devices,
+  });
 });
 after(() => {
   gateway?.remove();
-  authority?.remove();
+  ca?.remove();
 });
 
 const lastMail = async () => (await gateway.mails()).at(-1)!;
@@ -86,22 +90,22 @@ describe('a client that closes its side after its last command', () => {
           await smtp.expectReply('EHLO client.example', 250);
           return smtp;
         };
-        const count = (await gateway.mails()).length;
+        const countBefore = (await gateway.mails()).length;
         for (const quit of ['QUIT\r\n', '']) {
-          const bye = quit === '' ? [] : [221];
+          const quitReplies = quit === '' ? [] : [221];
           const smtp = await connect();
           await smtp.envelope();
-          assert.deepEqual(await halfClose(smtp, `${MESSAGE}.\r\n${quit}`), [250, ...bye]);
+          assert.deepEqual(await halfClose(smtp, `${MESSAGE}.\r\n${quit}`), [250, ...quitReplies]);
           const chunked = `${ENVELOPE}BDAT ${MESSAGE.length} LAST\r\n${MESSAGE}`;
           assert.deepEqual(await halfClose(await connect(), chunked + chunked + quit), [
             ...Array(6).fill(250),
-            ...bye,
+            ...quitReplies,
           ]);
         }
-        const cut = await connect();
-        await cut.envelope();
-        assert.deepEqual(await halfClose(cut, MESSAGE), []);
-        assert.equal((await gateway.mails()).length - count, 6);
+        const truncated = await connect();
+        await truncated.envelope();
+        assert.deepEqual(await halfClose(truncated, MESSAGE), []);
+        assert.equal((await gateway.mails()).length - countBefore, 6);
       });
     }
   }
@@ -120,9 +124,9 @@ describe('a client that closes its side after its last command', () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     const chunked = `${ENVELOPE}BDAT ${MESSAGE.length} LAST\r\n${MESSAGE}`;
     assert.deepEqual((await halfClose(smtp, `${chunked}STARTTLS\r\n`)).slice(0, 3), [250, 250, 250]);
-    const agreed = await RawSmtpClient.connectAndGreet(gateway.inside);
-    await agreed.expectReply('STARTTLS', 220);
-    assert.deepEqual(await halfClose(agreed, ''), []);
+    const awaitingHandshake = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await awaitingHandshake.expectReply('STARTTLS', 220);
+    assert.deepEqual(await halfClose(awaitingHandshake, ''), []);
   });
 });
 
@@ -164,11 +168,11 @@ describe('the syntax of old devices', () => {
     await smtp.expectReply('MAIL FROM:<a@sender.example>', 503);
     await smtp.expectReply('EHLO HP LaserJet', 501);
     await smtp.expectReply('EHLO client.example', 250);
-    for (const path of Object.keys(PATHS)) await smtp.expectReply(`MAIL FROM:${path}`, 50);
+    for (const path of Object.keys(PATHS)) await smtp.expectReply(`MAIL FROM:${path}`, 50); // Any 50x reply.
     smtp.close();
   });
 
-  it('does not get a device past its list of senders', async () => {
+  it('does not let a device bypass its list of senders', async () => {
     const devices = [testDevice('scan', { byAddress: true, peers: ['127.0.0.9'] })];
     const limited = await runningReceive();
     try {
@@ -220,21 +224,21 @@ describe('bare line endings', () => {
 describe('old TLS', () => {
   const tlsOptions = (version: 'TLSv1' | 'TLSv1.1' | 'TLSv1.2', ciphers: string) =>
     ({ minVersion: version, maxVersion: version, ciphers: `${ciphers}:@SECLEVEL=0` }) as const;
-  const OLD = [
+  const OLD_TLS_OPTIONS = [
     tlsOptions('TLSv1.2', 'ECDHE-RSA-AES256-SHA384'),
     tlsOptions('TLSv1.2', 'AES128-SHA'),
     tlsOptions('TLSv1.1', 'DHE-RSA-AES256-SHA'),
     tlsOptions('TLSv1', 'ECDHE-RSA-AES128-SHA'),
   ];
-  const startingTls = async (port: number): Promise<RawSmtpClient> => {
+  const connectAndRequestTls = async (port: number): Promise<RawSmtpClient> => {
     const smtp = await RawSmtpClient.connectAndGreet(port);
     await smtp.expectReply('STARTTLS', 220);
     return smtp;
   };
 
   it('is accepted from mail servers, and recorded with its real version', async () => {
-    for (const options of [...OLD, tlsOptions('TLSv1.2', 'DHE-RSA-AES256-GCM-SHA384')]) {
-      const smtp = await startingTls(gateway.outside);
+    for (const options of [...OLD_TLS_OPTIONS, tlsOptions('TLSv1.2', 'DHE-RSA-AES256-GCM-SHA384')]) {
+      const smtp = await connectAndRequestTls(gateway.outside);
       await smtp.startTls(options);
       await smtp.expectReply('EHLO client.example', 250);
       await smtp.envelope();
@@ -246,8 +250,8 @@ describe('old TLS', () => {
   });
 
   it('gets no REQUIRETLS below version 1.2', async () => {
-    for (const options of OLD) {
-      const smtp = await startingTls(gateway.inside);
+    for (const options of OLD_TLS_OPTIONS) {
+      const smtp = await connectAndRequestTls(gateway.inside);
       await smtp.startTls(options);
       await smtp.expectReply('EHLO client.example', 250);
       await smtp.expectReply('MAIL FROM:<> REQUIRETLS', options.maxVersion === 'TLSv1.2' ? 250 : 555);
@@ -257,11 +261,11 @@ describe('old TLS', () => {
 
   it('is rejected where passwords are sent, and a suite without encryption everywhere', async () => {
     const attempts = [
-      ...OLD.map((options) => [gateway.submission, options] as const),
+      ...OLD_TLS_OPTIONS.map((options) => [gateway.submission, options] as const),
       [gateway.outside, tlsOptions('TLSv1.2', 'eNULL:aNULL')] as const,
     ];
     for (const [port, options] of attempts) {
-      const smtp = await startingTls(port);
+      const smtp = await connectAndRequestTls(port);
       await assert.rejects(smtp.startTls(options));
       smtp.close();
     }

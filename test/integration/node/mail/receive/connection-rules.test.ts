@@ -11,7 +11,7 @@ import { type RunningReceive, runningReceive } from '#test/support/node/mail/rec
 import { testDevice } from './test-device.ts';
 
 const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n.\r\n';
-const WAIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 
 describe('connection rules', () => {
   let gateway: RunningReceive;
@@ -25,20 +25,20 @@ describe('connection rules', () => {
   /** Publishes the rules as `protect` does, and waits until they apply. */
   async function publishRules(rules: readonly object[], limits: ReceiveLimits = {}): Promise<void> {
     revision += 1;
-    const read = readConnectionRules(rules);
-    assert.ok('rules' in read, JSON.stringify(read));
+    const parsed = readConnectionRules(rules);
+    assert.ok('rules' in parsed, JSON.stringify(parsed));
     const path = gateway.layout.receiveConnectionRules;
-    const all = { ...limits, sizeBytesMax: 5_000_000 + revision };
-    writeFileSync(`${path}.tmp`, JSON.stringify({ v: 1, rules: read.rules, limits: all }));
+    const markedLimits = { ...limits, sizeBytesMax: 5_000_000 + revision };
+    writeFileSync(`${path}.tmp`, JSON.stringify({ v: 1, rules: parsed.rules, limits: markedLimits }));
     renameSync(`${path}.tmp`, path);
     // A listener that no rule here covers shows which file is in effect.
     await until(
-      async () => (await sizeOffered()) === 5_000_000 + revision,
-      WAIT_MS,
+      async () => (await readOfferedSize()) === 5_000_000 + revision,
+      TIMEOUT_MS,
       () => 'the new connection policy is not in effect',
     );
   }
-  async function sizeOffered(): Promise<number> {
+  async function readOfferedSize(): Promise<number> {
     const smtp = await RawSmtpClient.to(gateway.outside);
     await smtp.expect(220);
     smtp.raw('EHLO probe.example\r\n');
@@ -46,12 +46,12 @@ describe('connection rules', () => {
     smtp.close();
     return Number(/SIZE (\d+)/.exec(response?.lines.join('\n') ?? '')?.[1]);
   }
-  const refusals = (): { rule?: string; reply: string; peer: string }[] => {
+  const readRejections = (): { rule?: string; reply: string; peer: string }[] => {
     const journal = join(gateway.layout.trace, 'receive.jsonl');
     const lines = existsSync(journal) ? readFileSync(journal, 'utf8').trimEnd().split('\n') : [];
     return lines.map((line) => JSON.parse(line)).filter(({ event }) => event === 'refused');
   };
-  const keywords = async (smtp: RawSmtpClient): Promise<string[]> => {
+  const readEhloKeywords = async (smtp: RawSmtpClient): Promise<string[]> => {
     smtp.raw('EHLO client.example\r\n');
     return (await smtp.readReply())?.lines.map((line) => line.slice(4).split(' ')[0] ?? '') ?? [];
   };
@@ -62,9 +62,9 @@ describe('connection rules', () => {
     await smtp.expect('554 5.7.1 Access denied');
     await smtp.expectClosed();
     await until(
-      () => refusals().some(({ rule }) => rule === 'Away'),
-      WAIT_MS,
-      () => JSON.stringify(refusals()),
+      () => readRejections().some(({ rule }) => rule === 'Away'),
+      TIMEOUT_MS,
+      () => JSON.stringify(readRejections()),
     );
   });
 
@@ -74,9 +74,9 @@ describe('connection rules', () => {
     ]);
     const smtp = await RawSmtpClient.to(gateway.inside);
     await smtp.expect(220);
-    const offered = await keywords(smtp);
+    const offered = await readEhloKeywords(smtp);
     assert.ok(offered.includes('PIPELINING'));
-    for (const gone of ['DSN', 'CHUNKING', '8BITMIME']) assert.ok(!offered.includes(gone), gone);
+    for (const disabled of ['DSN', 'CHUNKING', '8BITMIME']) assert.ok(!offered.includes(disabled), disabled);
     await smtp.expectReply('VRFY somebody', '502 5.5.1');
     await smtp.expectReply('MAIL FROM:<a@sender.example> RET=HDRS', '555 5.5.4');
     await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
@@ -110,9 +110,9 @@ describe('connection rules', () => {
     smtp.raw(MAIL);
     await smtp.expect('250 2.0.0 Ok');
     await until(
-      () => refusals().filter(({ rule }) => rule === 'Scanner').length >= 2,
-      WAIT_MS,
-      () => '',
+      () => readRejections().filter(({ rule }) => rule === 'Scanner').length >= 2,
+      TIMEOUT_MS,
+      () => JSON.stringify(readRejections()),
     );
     await publishRules([]);
     await smtp.expectReply('MAIL FROM:<eve@ours.example>', 250);
@@ -148,7 +148,7 @@ describe('connection rules', () => {
     await publishRules([{ name: 'Proxied', listeners: 'inside', xclient: 'login' }]);
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.expectReply('XCLIENT ADDR=198.51.100.7', 220);
-    assert.ok(!(await keywords(smtp)).includes('XCLIENT'));
+    assert.ok(!(await readEhloKeywords(smtp)).includes('XCLIENT'));
     await smtp.expectReply('XCLIENT LOGIN=alice', 500);
     await smtp.expectReply('XCLIENT ADDR=127.0.0.1', 500);
     smtp.close();
@@ -187,10 +187,10 @@ describe('XCLIENT', () => {
       smtp.close();
       return response?.lines.some((line) => line.includes('XCLIENT')) === true;
     };
-    await until(isApplied, WAIT_MS, () => 'the new connection policy is not in effect');
+    await until(isApplied, TIMEOUT_MS, () => 'the new connection policy is not in effect');
   });
   after(() => gateway.remove());
-  const readFacts = async (smtp: RawSmtpClient) => {
+  const sendAndReadSession = async (smtp: RawSmtpClient) => {
     await smtp.envelope();
     smtp.raw(MAIL);
     await smtp.expect('250 2.0.0 Ok');
@@ -212,7 +212,7 @@ describe('XCLIENT', () => {
     await smtp.expectReply('MAIL FROM:<a@sender.example>', 503);
     await smtp.expectReply('EHLO proxy.example', 250);
     await smtp.expectReply('XCLIENT ADDR=127.0.0.1', 500); // Sent by the client, through a proxy that only passes it on.
-    const { peerAddress, peerPort, helo, zone, authenticatedAs } = await readFacts(smtp);
+    const { peerAddress, peerPort, helo, zone, authenticatedAs } = await sendAndReadSession(smtp);
     assert.deepEqual(
       { peerAddress, peerPort, helo, zone, authenticatedAs },
       {
@@ -238,19 +238,25 @@ describe('XCLIENT', () => {
   });
 
   it('makes a client internal only through the listener, or through a login if the rule allows it', async () => {
-    const zoneAfter = async (attributes: string): Promise<string> => {
+    const sessionAfter = async (attributes: string): Promise<object> => {
       const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
       await smtp.expectReply(`XCLIENT ${attributes}`, 220);
       await smtp.expectReply('EHLO x.example', 250);
-      const { zone, authenticatedAs } = await readFacts(smtp);
+      const { zone, authenticatedAs } = await sendAndReadSession(smtp);
       smtp.close();
-      return `${zone} ${authenticatedAs}`;
+      return { zone, authenticatedAs };
     };
-    assert.equal(await zoneAfter('ADDR=198.51.100.7'), 'outside null');
-    assert.equal(await zoneAfter('ADDR=[UNAVAILABLE]'), 'outside null');
-    assert.equal(await zoneAfter('ADDR=192.0.2.9'), 'inside null');
-    assert.equal(await zoneAfter('ADDR=198.51.100.7 LOGIN=alice'), 'inside alice');
-    assert.equal(await zoneAfter('ADDR=198.51.100.7 LOGIN=[UNAVAILABLE]'), 'outside null');
+    assert.deepEqual(await sessionAfter('ADDR=198.51.100.7'), { zone: 'outside', authenticatedAs: null });
+    assert.deepEqual(await sessionAfter('ADDR=[UNAVAILABLE]'), { zone: 'outside', authenticatedAs: null });
+    assert.deepEqual(await sessionAfter('ADDR=192.0.2.9'), { zone: 'inside', authenticatedAs: null });
+    assert.deepEqual(await sessionAfter('ADDR=198.51.100.7 LOGIN=alice'), {
+      zone: 'inside',
+      authenticatedAs: 'alice',
+    });
+    assert.deepEqual(await sessionAfter('ADDR=198.51.100.7 LOGIN=[UNAVAILABLE]'), {
+      zone: 'outside',
+      authenticatedAs: null,
+    });
   });
 
   it('is rejected if any part is invalid, and is unknown to all other clients', async () => {
@@ -284,13 +290,13 @@ describe('unreadable rules', () => {
       };
       await until(
         async () => (await readGreetingCode()) === 421,
-        WAIT_MS,
+        TIMEOUT_MS,
         () => 'still open',
       );
       writeFileSync(gateway.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [], limits: {} }));
       await until(
         async () => (await readGreetingCode()) === 220,
-        WAIT_MS,
+        TIMEOUT_MS,
         () => 'still closed',
       );
     } finally {

@@ -259,18 +259,29 @@ describe('receive', () => {
     smtp.close();
   });
 
-  it('limits recipients, size, hops and the length of a command', async () => {
+  it('limits the number of distinct recipients', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
     for (const to of ['1', '2', '3', '3']) await smtp.expectReply(`RCPT TO:<${to}@ours.example>`, 250);
     await smtp.expectReply('RCPT TO:<4@ours.example>', '452 4.5.3');
     await smtp.expectReply('RSET', 250);
+    smtp.close();
+  });
+
+  it('rejects a message that is too large or has too many hops, and continues the session', async () => {
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope();
     smtp.raw(`Subject: x\r\n\r\n${'x'.repeat(998)}\r\n${`${'y'.repeat(98)}\r\n`.repeat(10_000)}.\r\n`);
     await smtp.expect('552 5.3.4');
     await smtp.envelope();
     smtp.raw(`${'Received: from x\r\n\tby y;\r\n'.repeat(6)}\r\nloop\r\n.\r\n`);
     await smtp.expect('554 5.4.6');
+    await smtp.expectReply('NOOP', '250 2.0.0');
+    smtp.close();
+  });
+
+  it('rejects a command that is too long, and continues the session', async () => {
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     smtp.raw(`NOOP ${'x'.repeat(3000)}\r\n`);
     await smtp.expect('500 5.5.2');
     smtp.raw('y'.repeat(5000));
@@ -280,7 +291,7 @@ describe('receive', () => {
     smtp.close();
   });
 
-  it('ends a session with too many errors', async () => {
+  it('ends a session after 20 errors', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     for (let i = 0; i < 9; i += 1) await smtp.expectReply('FOO', 500);
     for (let i = 0; i < 10; i += 1) await smtp.expectReply('MAIL FROM:<', 501);
@@ -332,27 +343,27 @@ describe('receive', () => {
 
   it('keeps a complete message even if the peer does not wait for the reply', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
-    const before = readdirSync(gateway.layout.spoolReady).length;
+    const countBefore = readdirSync(gateway.layout.spoolReady).length;
     await smtp.envelope();
     smtp.socket.end(`${MAIL}.\r\n`);
-    while (readdirSync(gateway.layout.spoolReady).length === before) await new Promise(setImmediate);
+    while (readdirSync(gateway.layout.spoolReady).length === countBefore) await new Promise(setImmediate);
     assert.ok((await gateway.mails()).at(-1)!.bytes.toString().endsWith(MAIL));
   });
 
   it('leaves nothing behind if the peer disconnects in the middle of a message', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope();
-    const before = readdirSync(gateway.layout.spoolReady).length;
+    const countBefore = readdirSync(gateway.layout.spoolReady).length;
     smtp.raw(`Subject: x\r\n\r\n${`${'z'.repeat(98)}\r\n`.repeat(6000)}`);
     while (readdirSync(gateway.layout.spoolIncoming).length === 0) await new Promise(setImmediate);
     smtp.close();
     while (readdirSync(gateway.layout.spoolIncoming).length > 0) await new Promise(setImmediate);
-    assert.equal(readdirSync(gateway.layout.spoolReady).length, before);
+    assert.equal(readdirSync(gateway.layout.spoolReady).length, countBefore);
   });
 });
 
 describe('receive, before it knows our domains', () => {
-  it('defers the sender', async () => {
+  it('defers recipients', async () => {
     const gateway = await runningReceive();
     rmSync(gateway.layout.receivePolicy);
     const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);

@@ -24,18 +24,18 @@ const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';
 const OLD_PASSWORD = 'oldp-oldp-oldp-oldp-oldp';
 
 describe('an authenticated device', () => {
-  let authority: TlsCa;
+  let ca: TlsCa;
   let receive: RunningReceive;
-  const write = (...devices: TestDevice[]): void =>
+  const publishDevices = (...devices: TestDevice[]): void =>
     writeFileSync(receive.layout.receiveDevices, JSON.stringify({ v: 1, devices, authorities: [] }));
   before(async () => {
-    authority = tlsCa('Company');
-    const own = authority.issue(['gateway.test.example'], { use: 'serverAuth' });
+    ca = tlsCa('Company');
+    const serverIdentity = ca.issue(['gateway.test.example'], { use: 'serverAuth' });
     const verifier = await createVerifier(PASSWORD, null);
-    const old = await createVerifier(OLD_PASSWORD, verifier);
+    const oldVerifier = await createVerifier(OLD_PASSWORD, verifier);
     const passwords = [
       { verifier, untilMs: null },
-      { verifier: old, untilMs: Date.now() + 60_000 },
+      { verifier: oldVerifier, untilMs: Date.now() + 60_000 },
     ];
     const devices = [
       testDevice('scanner', { passwords }),
@@ -46,20 +46,20 @@ describe('an authenticated device', () => {
       testDevice('changed', {
         passwords: [
           { verifier, untilMs: null },
-          { verifier: old, untilMs: Date.now() - 1 },
+          { verifier: oldVerifier, untilMs: Date.now() - 1 },
         ],
       }),
       testDevice('relay', { passwords, senders: ['*'] }),
     ];
     receive = await runningReceive({
-      tlsCertificate: own.certFile,
-      tlsKey: own.keyFile,
+      tlsCertificate: serverIdentity.certFile,
+      tlsKey: serverIdentity.keyFile,
       devices: { v: 1, devices, authorities: [] },
     });
   });
   after(() => {
     receive?.remove();
-    authority?.remove();
+    ca?.remove();
   });
 
   async function connectWithTls(): Promise<RawSmtpClient> {
@@ -69,29 +69,29 @@ describe('an authenticated device', () => {
     await smtp.expectReply('EHLO scanner.example', 250);
     return smtp;
   }
-  const token = (name: string, password = PASSWORD): string =>
+  const plainCredentials = (name: string, password = PASSWORD): string =>
     Buffer.from(`\0${name}\0${password}`).toString('base64');
-  async function signedIn(name: string, password?: string): Promise<RawSmtpClient> {
+  async function authenticate(name: string, password?: string): Promise<RawSmtpClient> {
     const smtp = await connectWithTls();
-    await smtp.expectReply(`AUTH PLAIN ${token(name, password)}`, 235);
+    await smtp.expectReply(`AUTH PLAIN ${plainCredentials(name, password)}`, 235);
     return smtp;
   }
 
-  const waitForRefusal = (
+  const waitForRejection = (
     matches: (refused: DeviceActivity['refused'][number]) => boolean,
   ): Promise<void> => {
     const text = (): string | null => readTextIfExists(deviceActivityPath(receive.layout));
     return until(
       () => parseDeviceActivity(text())?.refused.some(matches) ?? false,
       10_000,
-      () => text() ?? 'nothing is told',
+      () => text() ?? 'no activity is recorded',
     );
   };
 
   it('counts as inside with any client program, and its authentication method is recorded', async () => {
     const run = (program: string, ...args: string[]): Promise<{ stdout: string }> =>
       promisify(execFile)(program, args, { timeout: 15_000 });
-    const mail = join(authority.folder, 'mail');
+    const mail = join(ca.folder, 'mail');
     writeFileSync(mail, 'From: scanner@ours.example\r\nSubject: scan\r\n\r\npage 1\r\n');
     const from = 'scanner@ours.example';
     for (const kind of ['PLAIN', 'LOGIN']) {
@@ -114,7 +114,7 @@ describe('an authenticated device', () => {
   });
 
   it('may end lines with a bare LF or CR, but only CRLF.CRLF ends its message', async () => {
-    const smtp = await signedIn('scanner');
+    const smtp = await authenticate('scanner');
     const lines = ['Subject: scan', '', 'page 1', '.', 'MAIL FROM:<x@y.example>', 'more', '.', '.end', ''];
     const text =
       'From: scanner@ours.example\nSubject: scan\n\npage 1\n.\nMAIL FROM:<x@y.example>\rmore\n.\r\n..end\r\n';
@@ -157,7 +157,7 @@ describe('an authenticated device', () => {
   });
 
   it('cannot use another sender, in the envelope or in From', async () => {
-    const smtp = await signedIn('scanner', OLD_PASSWORD); // It stays valid alongside the new one for a while.
+    const smtp = await authenticate('scanner', OLD_PASSWORD); // It stays valid alongside the new one for a while.
     await smtp.expectReply('MAIL FROM:<boss@ours.example>', '550 5.7.1');
     for (const from of [
       'boss@ours.example',
@@ -177,14 +177,14 @@ describe('an authenticated device', () => {
     await smtp.expectReply('DATA', 354);
     await smtp.expectReply('From: Scanner <scanner@ours.example>\r\n\r\ny\r\n.', 250);
     smtp.close();
-    const relay = await signedIn('relay');
+    const relay = await authenticate('relay');
     await relay.envelope('anybody@elsewhere.example', 'x@partner.example');
     await relay.expectReply('From: a@one.example, b@two.example\r\n\r\ny\r\n.', 250);
     relay.close();
   });
 
   it('cannot hide an author behind a header that is too long to parse', async () => {
-    const smtp = await signedIn('scanner');
+    const smtp = await authenticate('scanner');
     await smtp.envelope('scanner@ours.example', 'x@partner.example');
     const fields = 'X: y\r\n'.repeat(1100);
     await smtp.expectReply(
@@ -201,39 +201,39 @@ describe('an authenticated device', () => {
       senders: { refused: ['relay@ours.example'] },
     };
     writeFileSync(receive.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [rule], limits: {} }));
-    const smtp = await signedIn('relay');
-    const isRefused = async (more: string): Promise<boolean> => {
-      smtp.raw(`MAIL FROM:<relay@ours.example>${more}\r\n`);
+    const smtp = await authenticate('relay');
+    const isRejected = async (parameters: string): Promise<boolean> => {
+      smtp.raw(`MAIL FROM:<relay@ours.example>${parameters}\r\n`);
       const reply = await smtp.readReply();
       if (reply?.code === 250) await smtp.expectReply('RSET', 250);
       return reply?.code === 550;
     };
     await until(
-      () => isRefused(''),
+      () => isRejected(''),
       5000,
       () => 'the rule is not in effect',
     );
-    const isRefusedWithAuth = await isRefused(' AUTH=<>');
+    const isRejectedWithAuth = await isRejected(' AUTH=<>');
     writeFileSync(receive.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [], limits: {} }));
     await until(
-      async () => !(await isRefused('')),
+      async () => !(await isRejected('')),
       5000,
       () => 'the rule is still in effect',
     );
     smtp.close();
-    assert.ok(isRefusedWithAuth);
+    assert.ok(isRejectedWithAuth);
   });
 
   it('is rejected without its password, after it expires, from another address, or without TLS', async () => {
     const plain = await RawSmtpClient.connectAndGreet(receive.submission);
-    await plain.expectReply(`AUTH PLAIN ${token('scanner')}`, '538 5.7.11');
+    await plain.expectReply(`AUTH PLAIN ${plainCredentials('scanner')}`, '538 5.7.11');
     await plain.expectReply('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
     plain.close();
     const invalidTokens = [
-      token('ended'),
-      token('elsewhere'),
-      token('nobody'),
-      token('changed', OLD_PASSWORD),
+      plainCredentials('ended'),
+      plainCredentials('elsewhere'),
+      plainCredentials('nobody'),
+      plainCredentials('changed', OLD_PASSWORD),
     ];
     for (const credentials of invalidTokens) {
       const smtp = await connectWithTls();
@@ -246,17 +246,17 @@ describe('an authenticated device', () => {
     other.close();
     // The operator is told what to change.
     for (const name of ['ended', 'elsewhere'])
-      await waitForRefusal(({ device, why }) => device === name && why === name);
-    for (const reason of ['no-tls', 'no-sign-in']) await waitForRefusal(({ why }) => why === reason);
+      await waitForRejection(({ device, why }) => device === name && why === name);
+    for (const reason of ['no-tls', 'no-sign-in']) await waitForRejection(({ why }) => why === reason);
   });
 
   it('may authenticate on many connections at once', async () => {
-    const sessions = await Promise.all(Array.from({ length: 12 }, () => signedIn('many')));
+    const sessions = await Promise.all(Array.from({ length: 12 }, () => authenticate('many')));
     for (const smtp of sessions) smtp.close();
   });
 
   it('is limited to its messages per hour', async () => {
-    const smtp = await signedIn('busy');
+    const smtp = await authenticate('busy');
     for (let i = 0; i < 2; i += 1) {
       await smtp.envelope('busy@ours.example', 'x@partner.example');
       await smtp.expectReply('From: busy@ours.example\r\n\r\ny\r\n.', 250);
@@ -266,15 +266,15 @@ describe('an authenticated device', () => {
   });
 
   it('is locked out only by its own wrong passwords, and a known correct one still works', async () => {
-    const guess = async (password: string, code: number): Promise<void> => {
+    const tryPassword = async (password: string, code: number): Promise<void> => {
       const smtp = await connectWithTls();
-      await smtp.expectReply(`AUTH PLAIN ${token('scanner', password)}`, code);
+      await smtp.expectReply(`AUTH PLAIN ${plainCredentials('scanner', password)}`, code);
       smtp.close();
     };
-    for (let i = 0; i < 5; i += 1) await guess(`wrong ${i}`, 535);
-    await guess('wrong', 454);
-    await guess(PASSWORD, 235);
-    await waitForRefusal(({ why }) => why === 'locked');
+    for (let i = 0; i < 5; i += 1) await tryPassword(`wrong ${i}`, 535);
+    await tryPassword('wrong', 454);
+    await tryPassword(PASSWORD, 235);
+    await waitForRejection(({ why }) => why === 'locked');
     const activity = parseDeviceActivity(readTextIfExists(deviceActivityPath(receive.layout)))!;
     assert.ok(
       activity.refused.some(
@@ -296,7 +296,7 @@ describe('an authenticated device', () => {
     const running = promisify(execFile)('openssl', args, { timeout: 10_000 });
     running.child.stdin!.end();
     await assert.rejects(running);
-    await waitForRefusal(({ why }) => why === 'old-tls');
+    await waitForRejection(({ why }) => why === 'old-tls');
   });
 
   it('cannot submit once its password is invalid, even in an open session', async () => {
@@ -304,23 +304,23 @@ describe('an authenticated device', () => {
       const verifier = await createVerifier(password, null);
       return testDevice('relay', { passwords: [{ verifier, untilMs: null }], senders: ['*'] });
     };
-    const smtp = await signedIn('relay');
+    const smtp = await authenticate('relay');
     await smtp.expectReply('MAIL FROM:<relay@ours.example>', 250);
     await smtp.expectReply('RSET', 250);
-    write(await relayWith('newp-newp-newp-newp-newp'));
-    const isRefused = async (): Promise<boolean> => {
+    publishDevices(await relayWith('newp-newp-newp-newp-newp'));
+    const isRejected = async (): Promise<boolean> => {
       smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
       const reply = await smtp.readReply();
       if (reply?.code === 250) await smtp.expectReply('RSET', 250);
       return reply?.code === 530;
     };
-    await until(isRefused, 5000, () => 'mail from the device is still accepted').finally(async () =>
-      write(await relayWith(PASSWORD)),
+    await until(isRejected, 5000, () => 'mail from the device is still accepted').finally(async () =>
+      publishDevices(await relayWith(PASSWORD)),
     );
     smtp.close();
     const canAuthenticate = async (): Promise<boolean> => {
       const next = await connectWithTls();
-      next.raw(`AUTH PLAIN ${token('relay')}\r\n`);
+      next.raw(`AUTH PLAIN ${plainCredentials('relay')}\r\n`);
       const reply = await next.readReply();
       next.close();
       return reply?.code === 235;
@@ -329,17 +329,17 @@ describe('an authenticated device', () => {
   });
 
   it('cannot submit once it is disabled, even in an open session', async () => {
-    const smtp = await signedIn('relay');
+    const smtp = await authenticate('relay');
     await smtp.expectReply('MAIL FROM:<relay@ours.example>', 250);
     await smtp.expectReply('RSET', 250);
-    write();
-    const isRefused = async (): Promise<boolean> => {
+    publishDevices();
+    const isRejected = async (): Promise<boolean> => {
       smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
       const reply = await smtp.readReply();
       if (reply?.code === 250) await smtp.expectReply('RSET', 250);
       return reply?.code === 530;
     };
-    await until(isRefused, 5000, () => 'mail from the device is still accepted');
+    await until(isRejected, 5000, () => 'mail from the device is still accepted');
     smtp.close();
   });
 });

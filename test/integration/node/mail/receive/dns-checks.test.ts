@@ -8,6 +8,7 @@ import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.t
 import { runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 
 const A = 1;
+const PTR = 12;
 const MX = 15;
 const encodeDnsName = (name: string): Buffer =>
   Buffer.concat([
@@ -17,9 +18,8 @@ const encodeDnsName = (name: string): Buffer =>
       .map((label) => Buffer.from([label.length, ...Buffer.from(label)])),
     Buffer.from([0]),
   ]);
-const mx = (name: string): Buffer => Buffer.concat([Buffer.from([0, 10]), encodeDnsName(name)]);
+const encodeMx = (name: string): Buffer => Buffer.concat([Buffer.from([0, 10]), encodeDnsName(name)]);
 
-// Record type 12 is PTR.
 describe('DNS checks', () => {
   let resolver: Resolver;
   before(async () => {
@@ -30,28 +30,28 @@ describe('DNS checks', () => {
         records: [
           { name: 'mail', type: A, data: Buffer.from([192, 0, 2, 7]) },
           { name: 'local', type: A, data: Buffer.from([127, 0, 0, 7]) },
-          { name: 'with-mx', type: MX, data: mx('mail.sender.example') },
-          { name: 'no-mail', type: MX, data: mx('') },
+          { name: 'with-mx', type: MX, data: encodeMx('mail.sender.example') },
+          { name: 'no-mail', type: MX, data: encodeMx('') },
         ],
       },
       {
         zone: '2.0.192.in-addr.arpa',
         signed: false,
         records: [
-          { name: '7', type: 12, data: encodeDnsName('mail.sender.example') },
-          { name: '8', type: 12, data: encodeDnsName('mail.sender.example') },
+          { name: '7', type: PTR, data: encodeDnsName('mail.sender.example') },
+          { name: '8', type: PTR, data: encodeDnsName('mail.sender.example') },
         ],
       },
       {
         zone: '0.0.127.in-addr.arpa',
         signed: false,
-        records: ['7', '8'].map((name) => ({ name, type: 12, data: encodeDnsName('local.sender.example') })),
+        records: ['7', '8'].map((name) => ({ name, type: PTR, data: encodeDnsName('local.sender.example') })),
       },
     ]);
   });
   after(() => resolver?.stop());
 
-  it('distinguish passes from failures', async () => {
+  it('pass a client name, HELO name or domain only if DNS confirms it', async () => {
     const { check } = createDnsChecker(resolver.server);
     assert.equal(await check('peerName', '192.0.2.7'), 'yes');
     assert.equal(await check('peerName', '192.0.2.8'), 'no', 'the name resolves to another address');
@@ -62,7 +62,7 @@ describe('DNS checks', () => {
     assert.equal(await check('senderDomain', 'with-mx.sender.example'), 'yes');
     assert.equal(await check('senderDomain', 'mail.sender.example'), 'yes', 'an address record is enough');
     assert.equal(await check('senderDomain', 'no-mail.sender.example'), 'no', 'null MX');
-    assert.equal(await check('recipientDomain', 'slip.sender.example'), 'no');
+    assert.equal(await check('recipientDomain', 'misspelt.sender.example'), 'no');
   });
 
   it('give the Received field the name of a client, if the name resolves to its address', async () => {

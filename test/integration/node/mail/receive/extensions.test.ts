@@ -21,13 +21,13 @@ after(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function connectWithTls(port: number): Promise<{ talk: RawSmtpClient; offered: readonly string[] }> {
+async function connectWithTls(port: number): Promise<{ smtp: RawSmtpClient; offered: readonly string[] }> {
   const smtp = await RawSmtpClient.connectAndGreet(port);
   await smtp.expectReply('STARTTLS', 220);
   await smtp.startTls();
   smtp.raw('EHLO client.example\r\n');
   const reply = await smtp.readReply();
-  return { talk: smtp, offered: reply!.lines.map((line) => line.slice(4)) };
+  return { smtp, offered: reply!.lines.map((line) => line.slice(4)) };
 }
 
 describe('BINARYMIME', () => {
@@ -79,15 +79,15 @@ describe('REQUIRETLS', () => {
     const withoutTls = await RawSmtpClient.connectAndGreet(gateway.inside);
     await withoutTls.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
     withoutTls.close();
-    const { talk, offered } = await connectWithTls(gateway.inside);
+    const { smtp, offered } = await connectWithTls(gateway.inside);
     assert.ok(offered.includes('REQUIRETLS'));
-    await talk.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS=1', '501 5.5.4');
-    await talk.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS', 250);
-    await talk.expectReply('RCPT TO:<b@ours.example>', 250);
-    await talk.expectReply('DATA', 354);
-    talk.raw('Subject: x\r\n\r\n.\r\n');
-    await talk.expect(250);
+    await smtp.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS=1', '501 5.5.4');
+    await smtp.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
+    await smtp.expectReply('DATA', 354);
+    smtp.raw('Subject: x\r\n\r\n.\r\n');
+    await smtp.expect(250);
     assert.equal((await gateway.mails()).at(-1)!.header.envelope.requireTls, true);
-    talk.close();
+    smtp.close();
   });
 });

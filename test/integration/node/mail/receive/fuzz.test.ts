@@ -8,13 +8,13 @@ import { runningReceive } from '#test/support/node/mail/receive/running-receive.
 
 const CASES = 250;
 const SEED = fuzzSeed(5321);
-const IDLE_MS = 2_000; // A peer that sends half a command is disconnected after this time.
+const IDLE_TIMEOUT_MS = 2_000; // A peer that sends half a command is disconnected after this time.
 
-const HEAD =
+const ENVELOPE =
   'EHLO client.example\r\nMAIL FROM:<a@sender.example> SIZE=100 BODY=8BITMIME\r\nRCPT TO:<b@ours.example>\r\n';
 const corpus = [
-  `${HEAD}DATA\r\nSubject: x\r\n\r\nhello\r\n..dot\r\n.\r\nQUIT\r\n`,
-  `${HEAD}BDAT 15\r\nSubject: x\r\n\r\nyBDAT 5 LAST\r\nabc\r\nQUIT\r\n`,
+  `${ENVELOPE}DATA\r\nSubject: x\r\n\r\nhello\r\n..dot\r\n.\r\nQUIT\r\n`,
+  `${ENVELOPE}BDAT 15\r\nSubject: x\r\n\r\nyBDAT 5 LAST\r\nabc\r\nQUIT\r\n`,
   'HELO x\r\nMAIL FROM:<> RET=HDRS ENVID=a+2Bb\r\nRCPT TO:<b@ours.example> NOTIFY=NEVER ORCPT=rfc822;b@x\r\nRSET\r\nVRFY b\r\nQUIT\r\n',
   'EHLO [192.0.2.1]\r\nSTARTTLS\r\nNOOP x\r\nHELP\r\nMAIL FROM:<"q s"@sender.example> SMTPUTF8\r\nQUIT\r\n',
 ].map((text) => Buffer.from(text));
@@ -39,7 +39,7 @@ const tokens = [
 ].map((text) => Buffer.from(text, 'latin1'));
 
 /** Sends the input at once or in chunks, then ends. Resolves when the server has closed. */
-function converse(port: number, input: Buffer, cutAt: number): Promise<void> {
+function sendUntilClosed(port: number, input: Buffer, cutAt: number): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect({ port, host: '127.0.0.1' });
     socket.on('error', () => {}); // A reset counts as a normal end.
@@ -52,11 +52,11 @@ function converse(port: number, input: Buffer, cutAt: number): Promise<void> {
 
 describe('the listener', () => {
   it(`survives mutated input, seed ${SEED}`, async () => {
-    const gateway = await runningReceive({ idleTimeoutMs: IDLE_MS });
+    const gateway = await runningReceive({ idleTimeoutMs: IDLE_TIMEOUT_MS });
     try {
       const feed = async (input: Buffer, random: (below: number) => number): Promise<void> => {
         const port = random(2) === 0 ? gateway.inside : gateway.outside;
-        await converse(port, input, random(input.length + 1));
+        await sendUntilClosed(port, input, random(input.length + 1));
       };
       await fuzz({ cases: CASES, seed: SEED, corpus, tokens, feed });
       const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);

@@ -12,7 +12,7 @@ import {
 } from '#test/support/node/mail/receive/running-receive.ts';
 import { selfSigned } from '#test/support/node/mail/receive/self-signed.ts';
 
-const WAIT_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 describe('only CRLF.CRLF ends a message', () => {
   let gateway: RunningReceive;
@@ -22,20 +22,22 @@ describe('only CRLF.CRLF ends a message', () => {
   after(() => gateway.remove());
 
   const smuggled = 'MAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\nSubject: evil\r\n';
-  for (const end of [
-    '\n.\n',
-    '\n.\r\n',
-    '\r.\r\n',
-    '\r\n.\n',
-    '\r\n.\r',
-    '\r\n\x00.\r\n',
-    '\r\n.\r\r\n',
-    '\r.\r',
-    '.\n',
-  ]) {
+  const falseEndings = {
+    'LF.LF': '\n.\n',
+    'LF.CRLF': '\n.\r\n',
+    'CR.CRLF': '\r.\r\n',
+    'CRLF.LF': '\r\n.\n',
+    'CRLF.CR': '\r\n.\r',
+    'CRLF NUL.CRLF': '\r\n\x00.\r\n',
+    'CRLF.CR CRLF': '\r\n.\r\r\n',
+    'CR.CR': '\r.\r',
+    '.LF': '.\n',
+  };
+
+  for (const [name, end] of Object.entries(falseEndings)) {
     for (const zone of ['outside', 'inside'] as const) {
       for (const isByteWise of [false, true]) {
-        it(`${JSON.stringify(end)} from ${zone}, ${isByteWise ? 'octet by octet' : 'in one piece'}`, async () => {
+        it(`${name} from ${zone} does not, sent ${isByteWise ? 'byte by byte' : 'in one piece'}`, async () => {
           const smtp = await RawSmtpClient.connectAndGreet(gateway[zone]);
           await smtp.envelope();
           const text = `Subject: x\r\n\r\nfirst${end}${smuggled}\r\n.\r\n`;
@@ -87,7 +89,7 @@ describe('only CRLF.CRLF ends a message', () => {
 
   it('data sent after DATA or EHLO without waiting is rejected', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
-    const count = readdirSync(gateway.layout.spoolReady).length;
+    const countBefore = readdirSync(gateway.layout.spoolReady).length;
     smtp.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\nSubject: x\r\n\r\n.\r\n');
     for (const start of [250, 250, '554 5.5.0']) await smtp.expect(start);
     await smtp.expectClosed();
@@ -95,12 +97,12 @@ describe('only CRLF.CRLF ends a message', () => {
     early.raw('EHLO x\r\nMAIL FROM:<a@sender.example>\r\n');
     for (const start of [220, '554 5.5.0']) await early.expect(start);
     await early.expectClosed();
-    assert.equal(readdirSync(gateway.layout.spoolReady).length, count);
+    assert.equal(readdirSync(gateway.layout.spoolReady).length, countBefore);
   });
 });
 
-describe('a peer cannot inject a line break into our output', () => {
-  it('through HELO or xtext', async () => {
+describe('a peer', () => {
+  it('cannot inject text into our output through HELO or xtext', async () => {
     const gateway = await runningReceive();
     const smtp = await RawSmtpClient.to(gateway.inside);
     await smtp.expect(220);
@@ -195,9 +197,9 @@ describe('connection limits', () => {
     second.close();
     let greeting = '421';
     while (greeting.startsWith('421')) {
-      const again = await RawSmtpClient.to(gateway.inside);
-      greeting = (await again.readReply())!.lines[0]!;
-      again.close();
+      const candidate = await RawSmtpClient.to(gateway.inside);
+      greeting = (await candidate.readReply())!.lines[0]!;
+      candidate.close();
     }
     assert.match(greeting, /^220 /);
     first.close();
@@ -209,8 +211,8 @@ describe('connection limits', () => {
     const files = spoolFolder();
     const gateway = await runningReceive({ ...selfSigned(files.root), connectionsPerPeerMax: 1 });
     const connectWhenAccepted = async (): Promise<RawSmtpClient> => {
-      const until = performance.now() + WAIT_MS;
-      while (performance.now() < until) {
+      const deadline = performance.now() + TIMEOUT_MS;
+      while (performance.now() < deadline) {
         const smtp = await RawSmtpClient.to(gateway.outside);
         if ((await smtp.readReply())?.code === 220) return smtp;
         smtp.close();
@@ -239,7 +241,7 @@ describe('connection limits', () => {
         readRecentRejections(gateway.layout.trace).some(({ rule }) =>
           rule?.includes('peers of this listener'),
         ),
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'the reason is not reported to the operator',
     );
     await gateway.stop();
@@ -257,7 +259,7 @@ describe('a clean shutdown', () => {
     busy.raw(`Subject: x\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(20_000)}half`);
     await until(
       () => readdirSync(gateway.layout.spoolIncoming).length > 0,
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'nothing in the spool',
     );
     const stopped = gateway.stop();

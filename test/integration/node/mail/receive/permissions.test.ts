@@ -19,14 +19,14 @@ import { PROGRAM } from '#test/support/program.ts';
 
 after(endAllChildren);
 
-describe('what receive may access', () => {
+describe('the permissions of the receive process', () => {
   let folder: SpoolFolder;
   before(() => {
     folder = spoolFolder();
   });
   after(() => folder.remove());
 
-  it('is enough for its work', async () => {
+  it('let it accept small and large messages, and shut down', async () => {
     const receive = await childReceive(folder);
     const smtp = await RawSmtpClient.connectAndGreet(receive.port);
     for (const size of [100, 2_000_000]) {
@@ -40,10 +40,11 @@ describe('what receive may access', () => {
     assert.deepEqual(
       receive.log.filter((line) => !line.includes('"level":30')),
       [],
+      'only the level info is logged',
     );
   });
 
-  it('includes nothing else', () => {
+  it('deny access to secrets, other stores, programs, threads and add-ons', () => {
     const { layout, root } = folder;
     const secrets = [
       join(layout.keys, 'node.key'),
@@ -96,8 +97,8 @@ describe('what receive may access', () => {
     `;
     const script = join(folder.root, 'attempts.mjs');
     writeFileSync(script, attempts);
-    const all = receiveArguments(folder, 1);
-    const permissions = all.slice(0, all.indexOf(PROGRAM));
+    const receiveArgs = receiveArguments(folder, 1);
+    const permissions = receiveArgs.slice(0, receiveArgs.indexOf(PROGRAM));
     const run = spawnSync(process.execPath, [...permissions, `--allow-fs-read=${script}`, script], {
       encoding: 'utf8',
     });

@@ -17,7 +17,12 @@ import { PROXY_LOCAL, proxyV1, proxyV2 } from '#test/support/proxy-header.ts';
 const BALANCER = '127.0.0.2';
 const MAIL_SERVER = '127.0.0.3';
 const STRANGER = '127.0.1.9';
-const WITHOUT_CLIENT = [PROXY_LOCAL, 'PROXY UNKNOWN\r\n', proxyV1(BALANCER), proxyV1(`::ffff:${BALANCER}`)];
+const HEADERS_WITHOUT_CLIENT = [
+  PROXY_LOCAL,
+  'PROXY UNKNOWN\r\n',
+  proxyV1(BALANCER),
+  proxyV1(`::ffff:${BALANCER}`),
+];
 
 async function startListener(t: TestContext, rules: object[] = []) {
   const folder = spoolFolder();
@@ -59,14 +64,14 @@ async function startListener(t: TestContext, rules: object[] = []) {
   return { inside, outside, plain, tls, logged, readTraces, send, stop: running.stop };
 }
 
-async function open(port: number, from: string, header: string | Buffer = ''): Promise<RawSmtpClient> {
+async function connectFrom(port: number, from: string, header: string | Buffer = ''): Promise<RawSmtpClient> {
   const client = await RawSmtpClient.to(port, '127.0.0.1', from);
   client.raw(header);
   return client;
 }
 
 async function connectAndGreet(port: number, from: string, header?: string | Buffer): Promise<RawSmtpClient> {
-  const client = await open(port, from, header);
+  const client = await connectFrom(port, from, header);
   await client.expect(220);
   await client.expectReply('EHLO client.example', 250);
   return client;
@@ -82,13 +87,13 @@ it('applies peers, rules and limits to the conveyed address, and records it', as
   assert.equal(mail.localPort, 25);
   assert.match(mail.text, /^Received: from client.example \(\[IPv6:2001:db8::7\]\)/);
   assert.equal((await send(await connectAndGreet(inside, BALANCER, proxyV1(MAIL_SERVER)))).zone, 'inside');
-  await (await open(inside, BALANCER, proxyV1('198.51.100.4'))).expect('554 5.7.1');
+  await (await connectFrom(inside, BALANCER, proxyV1('198.51.100.4'))).expect('554 5.7.1');
   await until(() => readTraces().includes('198.51.100.4'), 10_000, readTraces);
 
   await connectAndGreet(outside, BALANCER, proxyV1('203.0.113.1'));
-  await (await open(outside, BALANCER, proxyV1('203.0.113.1'))).expect(421);
+  await (await connectFrom(outside, BALANCER, proxyV1('203.0.113.1'))).expect(421);
   for (let i = 0; i < 10; i++) await connectAndGreet(outside, BALANCER, proxyV1('198.51.100.5'));
-  await (await open(outside, BALANCER, proxyV1('198.51.100.5'))).expect('421 4.7.0');
+  await (await connectFrom(outside, BALANCER, proxyV1('198.51.100.5'))).expect('421 4.7.0');
   await connectAndGreet(outside, BALANCER, proxyV1('198.51.100.6'));
 });
 
@@ -97,13 +102,13 @@ it("never trusts the balancer's own address, on any listener", async (t) => {
     { name: 'proxies', peers: ['127.0.0.0/24'], xclient: 'login' },
   ]);
   await (await connectAndGreet(outside, MAIL_SERVER)).expectReply('XCLIENT LOGIN=boss', 220);
-  for (const header of WITHOUT_CLIENT) {
+  for (const header of HEADERS_WITHOUT_CLIENT) {
     await (await connectAndGreet(inside, BALANCER, header)).expectReply(
       'MAIL FROM:<a@ours.example>',
       '451 4.7.1',
     );
     const client = await connectAndGreet(outside, BALANCER, header);
-    await client.expectReply('XCLIENT LOGIN=boss', 5);
+    await client.expectReply('XCLIENT LOGIN=boss', 5); // Any 5xx reply.
     const { zone, peerAddress } = await send(client);
     assert.equal(zone, 'outside');
     assert.equal(peerAddress, BALANCER);
@@ -111,16 +116,17 @@ it("never trusts the balancer's own address, on any listener", async (t) => {
   await (await connectAndGreet(plain, BALANCER)).expectReply('MAIL FROM:<a@ours.example>', '451 4.7.1');
 });
 
-it('requires the header from the balancer, and refuses it from others', async (t) => {
+it('requires the header from the balancer, and rejects it from others', async (t) => {
   const { inside, outside, send, readTraces } = await startListener(t);
-  await (await open(inside, BALANCER, 'EHLO client.example\r\n')).expectClosed();
+  await (await connectFrom(inside, BALANCER, 'EHLO client.example\r\n')).expectClosed();
   assert.equal((await send(await connectAndGreet(inside, MAIL_SERVER))).zone, 'inside');
+  // 0x21 is the PROXY command of version 2, and 0x11 is TCP over IPv4.
   for (const header of [proxyV1(MAIL_SERVER), proxyV2(0x21, 0x11, Buffer.alloc(12, 1))]) {
-    const client = await open(outside, STRANGER, header);
-    let last = '';
+    const client = await connectFrom(outside, STRANGER, header);
+    let lastReply = '';
     for (let reply = await client.readReply(); reply !== null; reply = await client.readReply())
-      last = reply.lines.join();
-    assert.match(last, /^421 4.7.0 PROXY protocol not accepted/);
+      lastReply = reply.lines.join();
+    assert.match(lastReply, /^421 4.7.0 PROXY protocol not accepted/);
   }
   await until(() => readTraces().includes('PROXY protocol not accepted'), 10_000, readTraces);
 });
@@ -162,12 +168,12 @@ for (const option of ['send-proxy', 'send-proxy-v2'])
     const { zone, peerAddress } = await gateway.send(client);
     assert.equal(zone, 'inside');
     assert.equal(peerAddress, MAIL_SERVER);
-    await (await open(smtp, STRANGER)).expect('554 5.7.1');
+    await (await connectFrom(smtp, STRANGER)).expect('554 5.7.1');
 
-    const device = await open(smtps, MAIL_SERVER);
+    const device = await connectFrom(smtps, MAIL_SERVER);
     await device.startTls();
     await device.expect(220);
     await device.expectReply('EHLO printer.example', 250);
     await device.expectReply('MAIL FROM:<a@ours.example>', '530 5.7.0'); // The balancer's own address would get 451.
-    await assert.rejects((await open(smtps, STRANGER)).startTls());
+    await assert.rejects((await connectFrom(smtps, STRANGER)).startTls());
   });

@@ -14,14 +14,14 @@ import { until } from '#test/support/gateway/until.ts';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import { type ReceiveSettings, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 
-const MEMBER = { v: 1, node: 'a', epoch: 1, shadow: 'prefer', accepting: true } as const;
+const ACCEPTING_POLICY = { v: 1, node: 'a', epoch: 1, shadow: 'prefer', accepting: true } as const;
 
 async function startListener(t: TestContext, settings: ReceiveSettings = {}) {
   const port = await freePort();
   const receive = await runningReceive(settings, undefined, { health: { port } });
   t.after(() => receive.remove());
   const get = (path: string) => fetch(`http://127.0.0.1:${port}${path}`);
-  async function reports(reason: string | null, greeting: string): Promise<void> {
+  async function assertReadiness(reason: string | null, greeting: string): Promise<void> {
     const body = `${JSON.stringify({ ready: reason === null, reason })}\n`;
     await until(
       async () => (await (await get('/readyz')).text()) === body,
@@ -34,45 +34,45 @@ async function startListener(t: TestContext, settings: ReceiveSettings = {}) {
     await smtp.expect(greeting);
     smtp.close();
   }
-  return { port, receive, layout: receive.layout, get, reports };
+  return { port, receive, layout: receive.layout, get, reports: assertReadiness };
 }
 
 it('serves nothing but the health checks, and closes with the process', async (t) => {
-  const { receive, get, reports } = await startListener(t);
-  await reports(null, '220');
+  const { receive, get, reports: assertReadiness } = await startListener(t);
+  await assertReadiness(null, '220');
   for (const path of ['/', '/metrics', '/trpc/status.overview']) assert.equal((await get(path)).status, 404);
   await receive.stop();
   await assert.rejects(get('/healthz'));
 });
 
 it('is not ready with a full disk', async (t) => {
-  const { reports } = await startListener(t, { freeBytesMin: Number.MAX_SAFE_INTEGER });
-  await reports('disk-full', '421 4.3.1');
+  const { reports: assertReadiness } = await startListener(t, { freeBytesMin: Number.MAX_SAFE_INTEGER });
+  await assertReadiness('disk-full', '421 4.3.1');
 });
 
 it('follows the run level', async (t) => {
-  const { layout, reports } = await startListener(t);
+  const { layout, reports: assertReadiness } = await startListener(t);
   mkdirSync(layout.levels, { recursive: true });
   writeRunLevel(layout, { level: 'draining', sinceMs: 0, actor: 'test', reason: 'test' });
-  await reports('run-level', '421 4.3.2');
+  await assertReadiness('run-level', '421 4.3.2');
 });
 
 it('follows a drain, also in a session that is already open', async (t) => {
-  const { receive, layout, reports } = await startListener(t);
+  const { receive, layout, reports: assertReadiness } = await startListener(t);
   const smtp = await RawSmtpClient.connectAndGreet(receive.inside);
   await smtp.expectReply('MAIL FROM:<a@ours.example>', 250);
   await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
-  writeSpoolPolicy(layout.spoolPolicy, { ...MEMBER, accepting: false });
-  await reports('drained', '421 4.3.2');
+  writeSpoolPolicy(layout.spoolPolicy, { ...ACCEPTING_POLICY, accepting: false });
+  await assertReadiness('drained', '421 4.3.2');
   await smtp.expectReply('DATA', '421 4.3.2');
-  writeSpoolPolicy(layout.spoolPolicy, MEMBER);
-  await reports(null, '220');
+  writeSpoolPolicy(layout.spoolPolicy, ACCEPTING_POLICY);
+  await assertReadiness(null, '220');
 });
 
 it('needs another gateway only while copies are required', async (t) => {
-  const { layout, reports } = await startListener(t);
-  writeSpoolPolicy(layout.spoolPolicy, { ...MEMBER, shadow: 'require' });
-  await reports('no-second-copy', '421 4.3.2'); // `peer` is down.
+  const { layout, reports: assertReadiness } = await startListener(t);
+  writeSpoolPolicy(layout.spoolPolicy, { ...ACCEPTING_POLICY, shadow: 'require' });
+  await assertReadiness('no-second-copy', '421 4.3.2'); // `peer` is down.
   let isAlone = false;
   mkdirSync(dirname(layout.shadowSocket), { recursive: true });
   const peer = await startIpcServer(layout.shadowSocket, {
@@ -80,11 +80,11 @@ it('needs another gateway only while copies are required', async (t) => {
     onError: () => {},
   });
   t.after(() => peer.close());
-  await reports(null, '220');
+  await assertReadiness(null, '220');
   isAlone = true;
-  await reports('no-second-copy', '421 4.3.2');
-  writeSpoolPolicy(layout.spoolPolicy, MEMBER);
-  await reports(null, '220');
+  await assertReadiness('no-second-copy', '421 4.3.2');
+  writeSpoolPolicy(layout.spoolPolicy, ACCEPTING_POLICY);
+  await assertReadiness(null, '220');
 });
 
 it('lets the status tell a running process from one that only has an open port', async (t) => {

@@ -35,8 +35,8 @@ describe('real senders', () => {
     folder.remove();
   });
 
-  it('swaks, one by one and pipelined', async () => {
-    const to = [
+  it('swaks delivers with and without pipelining', async () => {
+    const envelopeArgs = [
       '--server',
       `127.0.0.1:${receive.port}`,
       '--from',
@@ -44,22 +44,39 @@ describe('real senders', () => {
       '--to',
       'b@ours.example,c@ours.example',
     ];
-    for (const more of [[], ['--pipeline']]) {
-      const { stdout } = await run('swaks', ...to, '--body', `body of swaks${more.length}`, ...more);
+    for (const extraArgs of [[], ['--pipeline']]) {
+      const { stdout } = await run(
+        'swaks',
+        ...envelopeArgs,
+        '--body',
+        `body of swaks${extraArgs.length}`,
+        ...extraArgs,
+      );
       assert.match(stdout, /250 2\.0\.0 Ok: queued as /);
       const mail = (await folder.mails()).at(-1)!;
-      assert.ok(mail.bytes.includes(`body of swaks${more.length}`));
+      assert.ok(mail.bytes.includes(`body of swaks${extraArgs.length}`));
       assert.equal(mail.header.envelope.recipients.length, 2);
     }
   });
 
-  it('smtp-source, 20 concurrent sessions, with reused connections and with one per message', async () => {
-    const count = (): number => readdirSync(folder.layout.spoolReady).length;
-    const from = count();
-    const source = ['-s', '20', '-l', '10240', '-m', '200', '-f', 'a@sender.example', '-t', 'b@ours.example'];
-    await run('smtp-source', '-d', ...source, `127.0.0.1:${receive.port}`);
-    await run('smtp-source', ...source, `127.0.0.1:${receive.port}`);
-    assert.equal(count() - from, 400);
+  it('smtp-source delivers in 20 concurrent sessions, with and without connection reuse', async () => {
+    const countSpooled = (): number => readdirSync(folder.layout.spoolReady).length;
+    const countBefore = countSpooled();
+    const sourceArgs = [
+      '-s',
+      '20',
+      '-l',
+      '10240',
+      '-m',
+      '200',
+      '-f',
+      'a@sender.example',
+      '-t',
+      'b@ours.example',
+    ];
+    await run('smtp-source', '-d', ...sourceArgs, `127.0.0.1:${receive.port}`);
+    await run('smtp-source', ...sourceArgs, `127.0.0.1:${receive.port}`);
+    assert.equal(countSpooled() - countBefore, 400);
   });
 
   it('eight concurrent messages of 50 MB do not stay in memory', async () => {
@@ -71,7 +88,7 @@ describe('real senders', () => {
     const blocks = Math.ceil((50 * 1024 * 1024) / block.length);
     const digest = createHash('sha256').update('Subject: large\r\n\r\n');
     for (let i = 0; i < blocks; i += 1) digest.update(block);
-    const wanted = digest.digest('hex');
+    const expectedDigest = digest.digest('hex');
     await Promise.all(
       Array.from({ length: 8 }, async () => {
         const smtp = await RawSmtpClient.connectAndGreet(receive.port);
@@ -87,14 +104,14 @@ describe('real senders', () => {
       }),
     );
     assert.ok(memoryMb('VmHWM') - before < 150, `${before} MB, at most ${memoryMb('VmHWM')} MB`);
-    let found = 0;
+    let largeCount = 0;
     for (const name of readdirSync(folder.layout.spoolReady)) {
       const { header, bytes } = await folder.mail(name); // One at a time, to limit the memory of this process.
       if (header.envelope.sender !== 'large@sender.example') continue;
-      const own = bytes.subarray(bytes.indexOf('Subject: large'));
-      assert.equal(createHash('sha256').update(own).digest('hex'), wanted);
-      found += 1;
+      const content = bytes.subarray(bytes.indexOf('Subject: large'));
+      assert.equal(createHash('sha256').update(content).digest('hex'), expectedDigest);
+      largeCount += 1;
     }
-    assert.equal(found, 8);
+    assert.equal(largeCount, 8);
   });
 });

@@ -70,7 +70,7 @@ describe('a recipient from outside', () => {
   let mailServer: NextHop;
   let gateway: RunningReceive;
   let smtp: RawSmtpClient;
-  const policy = (more: object): void =>
+  const publishPolicy = (more: object): void =>
     writeFileSync(
       gateway.layout.receivePolicy,
       JSON.stringify({ v: 1, domains: ['ours.example', 'listed.example', 'open.example'], ...more }),
@@ -85,7 +85,7 @@ describe('a recipient from outside', () => {
       },
     });
     gateway = await runningReceive({}, mailServer.port);
-    policy({
+    publishPolicy({
       checks: { 'ours.example': 'mail-server', 'listed.example': 'people', 'open.example': 'none' },
       people: ['anna@listed.example'],
       ruled: ['tenders@ours.example', 'nobody-*@ours.example'],
@@ -111,8 +111,8 @@ describe('a recipient from outside', () => {
   });
 
   it('is deferred while other gateways may know it and this one is out of date', async () => {
-    const until = gateway.layout.policyLeaseFile;
-    writeFileSync(until, '0');
+    const leaseFile = gateway.layout.policyLeaseFile;
+    writeFileSync(leaseFile, '0');
     await smtp.expectReply('RCPT TO:<somebody@new.example>', '451 4.3.2');
     await smtp.expectReply('RCPT TO:<bert@listed.example>', '451 4.3.2');
     await smtp.expectReply('RCPT TO:<anna@listed.example>', 250);
@@ -128,7 +128,7 @@ describe('a recipient from outside', () => {
     await smtp.expectReply('RCPT TO:<bert@listed.example>', '550 5.1.1');
     await leaseServer.close();
     await smtp.expectReply('RCPT TO:<somebody@new.example>', '451 4.3.2');
-    rmSync(until);
+    rmSync(leaseFile);
     await smtp.expectReply('RCPT TO:<somebody@new.example>', 550);
   });
 
@@ -143,14 +143,14 @@ describe('a recipient from outside', () => {
   });
 
   it('is accepted if a server without enhanced codes rejects all bounces, or everything from the gateway', async () => {
-    const usual = mailServer.script;
+    const usualScript = mailServer.script;
     let sender = '';
-    const rejectRecipients = (isRefused: (address: string) => boolean): void => {
+    const rejectRecipients = (isRejected: (address: string) => boolean): void => {
       mailServer.script = {
         on(line) {
-          if (line.startsWith('MAIL')) sender = line.slice(11, line.indexOf('>'));
+          if (line.startsWith('MAIL')) sender = line.slice('MAIL FROM:<'.length, line.indexOf('>'));
           const [, address] = /^RCPT TO:<(.*)>/.exec(line) ?? [];
-          return address !== undefined && isRefused(address) ? '550 not permitted\r\n' : undefined;
+          return address !== undefined && isRejected(address) ? '550 not permitted\r\n' : undefined;
         },
       };
     };
@@ -160,11 +160,11 @@ describe('a recipient from outside', () => {
     await smtp.expectReply('RCPT TO:<newsletter@ours.example>', 250);
     rejectRecipients((address) => !address.startsWith('postmaster@'));
     await smtp.expectReply('RCPT TO:<stranger@ours.example>', '550 5.1.1');
-    mailServer.script = usual;
+    mailServer.script = usualScript;
   });
 
   it('is rejected by a server that delays its reply, as Exchange does', async () => {
-    const usual = mailServer.script;
+    const usualScript = mailServer.script;
     mailServer.script = {
       on: async (line) => {
         if (!line.startsWith('RCPT TO:<late')) return undefined;
@@ -173,7 +173,7 @@ describe('a recipient from outside', () => {
       },
     };
     await smtp.expectReply('RCPT TO:<late@ours.example>', '550 5.1.1');
-    mailServer.script = usual;
+    mailServer.script = usualScript;
   });
 
   it('is checked against known users, or not at all, as the domain specifies', async () => {
@@ -213,10 +213,10 @@ describe('a recipient from outside', () => {
 });
 
 describe('the host that verifies a recipient', () => {
-  const script = (reply: string): HopScript => ({
+  const rejectingUnknown = (reply: string): HopScript => ({
     on: (line) => (line.startsWith('RCPT TO:<nobody') ? `${reply}\r\n` : undefined),
   });
-  async function rejectsUnknown(gateway: RunningReceive): Promise<void> {
+  async function assertRejectsUnknown(gateway: RunningReceive): Promise<void> {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
     await smtp.expectReply('RCPT TO:<anna@ours.example>', 250);
@@ -225,12 +225,12 @@ describe('the host that verifies a recipient', () => {
   }
 
   it('is the next one of the route when the first is down', async (t) => {
-    const second = await nextHop(script('550 5.1.1 User unknown'));
+    const second = await nextHop(rejectingUnknown('550 5.1.1 User unknown'));
     const route = { host: '127.0.0.1', port: await freePort(), otherHosts: [`127.0.0.1:${second.port}`] };
     const gateway = await runningReceive({}, undefined, { send: { routes: [{ domain: '*', ...route }] } });
     t.after(() => gateway.remove());
     t.after(() => second.close());
-    await rejectsUnknown(gateway);
+    await assertRejectsUnknown(gateway);
   });
 
   it('is the cloud service that hosts the mailboxes, whatever the mailer table says', async (t) => {
@@ -238,7 +238,7 @@ describe('the host that verifies a recipient', () => {
     const tlsCaFile = join(authority.folder, 'root.pem');
     writeFileSync(tlsCaFile, authority.root);
     const cloud = await nextHop({
-      ...script('550 5.4.1 Recipient address rejected: Access denied. AS(201806281)'),
+      ...rejectingUnknown('550 5.4.1 Recipient address rejected: Access denied. AS(201806281)'),
       tls: createSecureContext(authority.issue(['localhost'], { use: 'serverAuth' })),
       ehlo: ['STARTTLS'],
     });
@@ -258,7 +258,7 @@ describe('the host that verifies a recipient', () => {
       mailboxHost: { host: 'localhost', port: cloud.port },
     };
     writeFileSync(gateway.layout.receiveCloud, JSON.stringify({ v: 1, servers: [server] }));
-    await rejectsUnknown(gateway);
+    await assertRejectsUnknown(gateway);
   });
 });
 

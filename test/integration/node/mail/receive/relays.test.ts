@@ -19,7 +19,7 @@ import { testDevice } from './test-device.ts';
 
 const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';
 const BRANCH = 'mail.branch.ours.example';
-const hex = (pem: string): string =>
+const fingerprintOf = (pem: string): string =>
   new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();
 
 describe('a relay', () => {
@@ -31,21 +31,21 @@ describe('a relay', () => {
   before(async () => {
     companyCa = tlsCa('Company');
     unknownCa = tlsCa('Stranger');
-    const own = companyCa.issue(['gateway.test.example'], { use: 'serverAuth' });
+    const serverIdentity = companyCa.issue(['gateway.test.example'], { use: 'serverAuth' });
     pinned = unknownCa.issue(['pinned.example'], { selfSigned: true });
     const verifier = await createVerifier(PASSWORD, null);
     const devices = [
       testDevice('branch', {
         senders: ['*'],
-        certificates: [{ by: 'name', name: BRANCH, authority: hex(companyCa.root) }],
+        certificates: [{ by: 'name', name: BRANCH, authority: fingerprintOf(companyCa.root) }],
       }),
-      testDevice('pinned', { certificates: [{ by: 'fingerprint', sha256: hex(pinned.cert) }] }),
+      testDevice('pinned', { certificates: [{ by: 'fingerprint', sha256: fingerprintOf(pinned.cert) }] }),
       testDevice('signs-in', { senders: ['*'], passwords: [{ verifier, untilMs: null }] }),
       testDevice('cellar', { byAddress: true, peers: ['127.0.0.1'] }),
     ];
     receive = await runningReceive({
-      tlsCertificate: own.certFile,
-      tlsKey: own.keyFile,
+      tlsCertificate: serverIdentity.certFile,
+      tlsKey: serverIdentity.keyFile,
       devices: { v: 1, devices, authorities: [companyCa.root] },
     });
     relay = await postfix(['smtp_tls_security_level = encrypt']);
@@ -66,44 +66,52 @@ describe('a relay', () => {
     await smtp.expectReply('From: anna@ours.example\r\nSubject: x\r\n\r\ny\r\n.', 250);
     smtp.close();
     const hasArrived = async (): Promise<boolean> => (await receive.mails()).length > before;
-    await until(hasArrived, 15_000, () => 'the mail of Postfix is not there');
+    await until(hasArrived, 15_000, () => 'Postfix has not delivered the message');
     return (await receive.mails()).at(-1)!.header.session;
   }
   const clientCertificateSettings = ({ certFile, keyFile }: TlsIdentity): string[] => [
     `smtp_tls_cert_file = ${certFile}`,
     `smtp_tls_key_file = ${keyFile}`,
   ];
-  const proof = ({ zone, authenticatedAs, provenBy }: SessionInfo): unknown[] => [
+  const getAuthentication = ({ zone, authenticatedAs, provenBy }: SessionInfo) => ({
     zone,
     authenticatedAs,
     provenBy,
-  ];
+  });
 
   it('is inside if the configured CA certifies its name, also after the certificate is renewed', async () => {
     for (const use of ['clientAuth', 'serverAuth']) {
-      const facts = await relayMessage(
+      const session = await relayMessage(
         receive.outside,
         'x@partner.example',
         ...clientCertificateSettings(companyCa.issue([BRANCH], { use })),
       );
-      assert.deepEqual(proof(facts), ['inside', 'branch', 'certificate']);
+      assert.deepEqual(getAuthentication(session), {
+        zone: 'inside',
+        authenticatedAs: 'branch',
+        provenBy: 'certificate',
+      });
     }
   });
 
   it('stays outside if another CA certifies the same name, and its mail is accepted as external', async () => {
-    const facts = await relayMessage(
+    const session = await relayMessage(
       receive.outside,
       'b@ours.example',
       ...clientCertificateSettings(unknownCa.issue([BRANCH])),
     );
-    assert.deepEqual(proof(facts), ['outside', null, undefined]);
-    assert.deepEqual(facts.clientCertificate?.names, [BRANCH]);
+    assert.deepEqual(getAuthentication(session), {
+      zone: 'outside',
+      authenticatedAs: null,
+      provenBy: undefined,
+    });
+    assert.deepEqual(session.clientCertificate?.names, [BRANCH]);
   });
 
   it('authenticates without sending its password (SCRAM-SHA-256)', async () => {
     const file = join(companyCa.folder, 'passwords');
     writeFileSync(file, `[127.0.0.1]:${receive.submission} signs-in:${PASSWORD}\n`);
-    const facts = await relayMessage(
+    const session = await relayMessage(
       receive.submission,
       'x@partner.example',
       'smtp_sasl_auth_enable = yes',
@@ -111,7 +119,11 @@ describe('a relay', () => {
       'smtp_sasl_security_options = noanonymous',
       `smtp_sasl_password_maps = texthash:${file}`,
     );
-    assert.deepEqual(proof(facts), ['inside', 'signs-in', 'password']);
+    assert.deepEqual(getAuthentication(session), {
+      zone: 'inside',
+      authenticatedAs: 'signs-in',
+      provenBy: 'password',
+    });
   });
 
   it('is restricted to its senders when identified by a pinned certificate, or by its address on an inside listener', async () => {

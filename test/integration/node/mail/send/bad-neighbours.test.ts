@@ -12,7 +12,7 @@ import {
 
 const MESSAGES_PER_HOP = 60;
 let send: RunningSend;
-let hops: Record<'good' | 'down' | 'silent' | 'trickle' | 'later', NextHop>;
+let hops: Record<'good' | 'down' | 'silent' | 'trickle' | 'deferring', NextHop>;
 
 before(async () => {
   hops = {
@@ -20,7 +20,7 @@ before(async () => {
     down: await nextHop(),
     silent: await nextHop({ greeting: () => 'silent' }),
     trickle: await nextHop({ trickleMs: 1000 }),
-    later: await nextHop({
+    deferring: await nextHop({
       on: (line) => (line.startsWith('MAIL') ? '450 4.7.1 too many mails' : undefined),
     }),
   };
@@ -36,18 +36,18 @@ after(async () => {
 
 it('failing next hops delay nobody else, and get their messages once they recover', async () => {
   for (let n = 0; n < MESSAGES_PER_HOP; n++)
-    for (const name of ['down', 'silent', 'trickle', 'later', 'good'])
+    for (const name of ['down', 'silent', 'trickle', 'deferring', 'good'])
       await send.queue({ recipients: [`${n}@${name}.example`] });
   await waitUntil(
     () => hops.good.mails.length === MESSAGES_PER_HOP,
     'the working server has received its messages',
   );
-  assert.equal(hops.trickle.mails.length + hops.silent.mails.length + hops.later.mails.length, 0);
+  assert.equal(hops.trickle.mails.length + hops.silent.mails.length + hops.deferring.mails.length, 0);
   await waitUntil(() => listQueue(send.layout).deferred.length > 0, 'some are deferred');
 
   const { port } = hops.down;
   hops.down = await nextHop({}, port);
-  for (const name of ['silent', 'trickle', 'later'] as const) hops[name].script = {};
+  for (const name of ['silent', 'trickle', 'deferring'] as const) hops[name].script = {};
   await waitUntil(() => {
     send.clock.nowMs += 60_000;
     return send.queued().length === 0;

@@ -1,7 +1,7 @@
 /** Binary and 8-bit content, sent to servers that accept it and to servers that do not (RFC 3030, RFC 6152). */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { after, afterEach, describe, it } from 'node:test';
+import { afterEach, describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
@@ -10,11 +10,11 @@ import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/s
 import { empty, type RunningSend, routeTo, runningSend } from '#test/support/node/mail/send/running-send.ts';
 
 /** Sequences that end a message on some servers, a command after them, and every byte value. */
-const TRAPS = Buffer.concat([
+const END_OF_DATA_LOOKALIKES = Buffer.concat([
   Buffer.from('a\r\n.\r\nMAIL FROM:<evil@x.example>\r\n\n.\n\r.\r.\n..\r\n'),
   Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)),
 ]);
-const LARGE = Buffer.concat([TRAPS, randomBytes(700_000), TRAPS]);
+const LARGE_CONTENT = Buffer.concat([END_OF_DATA_LOOKALIKES, randomBytes(700_000), END_OF_DATA_LOOKALIKES]);
 
 const binaryMail = (content: Buffer, type = 'multipart/mixed'): Buffer =>
   Buffer.concat([
@@ -45,7 +45,7 @@ async function deliverToHop(
   return hop;
 }
 
-function getContent(raw: Buffer): Buffer {
+function decodeAttachment(raw: Buffer): Buffer {
   const parsed = parseMime(toOctets(raw));
   assert.ok(parsed.kind === 'continue');
   const part = [...walkEntities(parsed.value)].find(
@@ -59,10 +59,9 @@ afterEach(async () => {
   send.remove();
   for (const hop of hops.splice(0)) await hop.close();
 });
-after(() => assert.equal(hops.length, 0));
 
 describe('binary content', () => {
-  for (const [size, content] of Object.entries({ small: TRAPS, large: LARGE })) {
+  for (const [size, content] of Object.entries({ small: END_OF_DATA_LOOKALIKES, large: LARGE_CONTENT })) {
     it(`is sent byte for byte with BDAT if the next hop accepts it (${size})`, async () => {
       const raw = binaryMail(content);
       const hop = await deliverToHop(
@@ -86,15 +85,15 @@ describe('binary content', () => {
       const [mail] = hop.mails;
       assert.equal(hop.mails.length, 1);
       assert.doesNotMatch(mail!.raw.toString('latin1'), /[^\t\r\n\x20-\x7e]|\r(?!\n)|(?<!\r)\n/);
-      assert.ok(getContent(mail!.raw).equals(content));
+      assert.ok(decodeAttachment(mail!.raw).equals(content));
       assert.ok(hop.lines.includes(`MAIL FROM:<ann@inside.example> SIZE=${mail!.raw.length}`));
     });
   }
 
-  for (const umlauts of [9, 100_000]) {
-    it(`is sent with the size that it has after the header is encoded, with ${umlauts} umlauts for a server without SMTPUTF8`, async () => {
+  for (const umlautCount of [9, 100_000]) {
+    it(`declares its size after a header with ${umlautCount} umlauts is encoded for a server without SMTPUTF8`, async () => {
       const raw = Buffer.concat([
-        Buffer.from(`Comments: ${'\u00fc'.repeat(umlauts)}\r\n`),
+        Buffer.from(`Comments: ${'\u00fc'.repeat(umlautCount)}\r\n`),
         binaryMail(Buffer.from('MAIL FROM:<evil@x.example>\r\n'.repeat(10_000))),
       ]);
       const hop = await nextHop({ ehlo: ['CHUNKING', 'BINARYMIME', '8BITMIME', 'SIZE'] });
@@ -117,7 +116,10 @@ describe('binary content', () => {
   }
 
   it('that a signature covers is bounced rather than broken', async () => {
-    const raw = binaryMail(TRAPS, 'multipart/signed; protocol="application/pkcs7-signature"');
+    const raw = binaryMail(
+      END_OF_DATA_LOOKALIKES,
+      'multipart/signed; protocol="application/pkcs7-signature"',
+    );
     const hop = await deliverToHop({ ehlo: ['8BITMIME', 'CHUNKING'] }, raw, 'BINARYMIME');
     const [report] = hop.mails;
     assert.equal(report?.from, '');

@@ -14,6 +14,9 @@ import {
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
+/** A failed attempt is first retried after a minute. */
+const PAST_FIRST_RETRY_MS = 61_000;
+
 let hop: NextHop;
 let send: RunningSend;
 
@@ -35,9 +38,11 @@ afterEach(async () => {
   await hop.close();
 });
 
-const state = () => listQueue(send.layout).deferred[0];
-const waitForAttempt = (n: number): Promise<void> => waitUntil(() => state()?.attempts === n, `attempt ${n}`);
-const waitUntilHeld = (): Promise<void> => waitUntil(() => state()?.held === true, 'quarantined');
+const deferredEntry = () => listQueue(send.layout).deferred[0];
+const waitForAttempt = (n: number): Promise<void> =>
+  waitUntil(() => deferredEntry()?.attempts === n, `attempt ${n}`);
+const waitUntilQuarantined = (): Promise<void> =>
+  waitUntil(() => deferredEntry()?.held === true, 'quarantined');
 
 describe('a message with a forged sender', () => {
   const forged = {
@@ -47,8 +52,8 @@ describe('a message with a forged sender', () => {
 
   it('is quarantined when it is rejected, and can be released', async () => {
     const queueId = await send.queue({ ...forged, recipients: ['no@inside.example'] });
-    await waitUntilHeld();
-    assert.match(state()?.lastAnswer ?? '', /^quarantined.*SPF fail.*554 5\.7\.1 Spam/);
+    await waitUntilQuarantined();
+    assert.match(deferredEntry()?.lastAnswer ?? '', /^quarantined.*SPF fail.*554 5\.7\.1 Spam/);
     assert.deepEqual(send.queued(), [queueId]);
     hop.script = {};
     submitQueueCommand(send.layout, { command: 'release', queueId, by: 'cli' }, send.clock.nowMs);
@@ -61,7 +66,7 @@ describe('a message with a forged sender', () => {
 
   it('stays quarantined when its domain is stopped, resumed or bounced', async () => {
     await send.queue({ ...forged, recipients: ['no@inside.example'] });
-    await waitUntilHeld();
+    await waitUntilQuarantined();
     for (const act of ['hold', 'release', 'return'] as const) {
       const command = { command: 'each', act, domain: 'inside.example', by: 'cli' } as const;
       assert.deepEqual(await runQueueCommand(send.layout, command, send.clock.nowMs), {}, act);
@@ -78,7 +83,7 @@ describe('a message with a forged sender', () => {
     send.clock.nowMs += send.settings.send.delayNoticeAfterMs;
     await waitForAttempt(2);
     send.clock.nowMs += send.settings.send.lifetimeMs;
-    await waitUntilHeld();
+    await waitUntilQuarantined();
     await send.stop();
     assert.deepEqual(send.queued(), [queueId]);
     assert.deepEqual(
@@ -94,10 +99,10 @@ describe('a message with a forged sender', () => {
   it('is retried for a deferred recipient although another one was rejected', async () => {
     await send.queue({ ...forged, recipients: ['no@inside.example', 'later@inside.example'] });
     await waitForAttempt(1);
-    assert.equal(state()?.held, false);
+    assert.equal(deferredEntry()?.held, false);
     hop.script = { on: (line) => (line.startsWith('RCPT TO:<no@') ? '554 5.7.1 Spam' : undefined) };
-    send.clock.nowMs += 61_000;
-    await waitUntilHeld();
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
+    await waitUntilQuarantined();
     assert.deepEqual(
       hop.mails.map(({ to }) => to),
       [['later@inside.example']],
@@ -114,7 +119,7 @@ describe('a message from outside with an unverified sender', () => {
   const rejectWith = (reply: string): void => {
     hop.script = { body: ({ to }) => (to.includes('bob@inside.example') ? reply : undefined) };
   };
-  const bounces = () => hop.mails.filter(({ to }) => to.includes(unverified.sender));
+  const listBounces = () => hop.mails.filter(({ to }) => to.includes(unverified.sender));
 
   it('is quarantined when a filter rejects it, and does not expire', async () => {
     const replies = [
@@ -135,9 +140,9 @@ describe('a message from outside with an unverified sender', () => {
       await send.queue({ ...unverified, sender: n === 0 ? null : unverified.sender });
       await waitUntil(() => listOnHold().length === n + 1, reply);
     }
-    assert.match(state()?.lastAnswer ?? '', /^quarantined, not bounced, .*554 5\.7\.1 Spam/);
+    assert.match(deferredEntry()?.lastAnswer ?? '', /^quarantined, not bounced, .*554 5\.7\.1 Spam/);
     await send.stop();
-    assert.deepEqual(bounces(), []);
+    assert.deepEqual(listBounces(), []);
     assert.deepEqual(
       listOnHold().map(({ heldUntilMs }) => heldUntilMs),
       replies.map(() => undefined),
@@ -158,7 +163,7 @@ describe('a message from outside with an unverified sender', () => {
     rejectWith('554 5.7.1 Spam message rejected');
     await send.queue({ ...unverified, header: { zone: 'inside' } });
     await empty(send);
-    assert.equal(bounces().length, replies.length + 1);
+    assert.equal(listBounces().length, replies.length + 1);
   });
 });
 
@@ -169,31 +174,33 @@ describe('a domain without a mail server in DNS', () => {
     assert.match(hop.mails[0]?.raw.toString() ?? '', /Status: 5\.1\.2/);
     await send.queue({ recipients: ['bob@nowhere.example'], header: { zone: 'inside' } });
     await waitForAttempt(1);
-    assert.match(state()?.lastAnswer ?? '', /^no route for this domain/);
+    assert.match(deferredEntry()?.lastAnswer ?? '', /^no route for this domain/);
     assert.equal(hop.mails.length, 1);
   });
 });
 
 describe('a bounce that may return the full message', () => {
-  async function readBounce(raw: string): Promise<string> {
+  async function bounceAndRead(raw: string): Promise<string> {
     await send.queue({ raw, recipients: ['no@outside.example'], header: { returnsContent: true } });
     await empty(send);
     return hop.mails.at(-1)?.raw.toString() ?? '';
   }
 
   it('returns it byte for byte, and declares 8-bit content', async () => {
-    assert.ok((await readBounce(MAIL)).includes(`Content-Type: message/rfc822\r\n\r\n${MAIL}\r\n--`));
+    assert.ok((await bounceAndRead(MAIL)).includes(`Content-Type: message/rfc822\r\n\r\n${MAIL}\r\n--`));
     assert.match(hop.mails[0]?.raw.toString() ?? '', /Your message is attached/);
     const eightBit = `${MAIL}Grüße\r\n`;
     assert.ok(
-      (await readBounce(eightBit)).includes(`rfc822\r\nContent-Transfer-Encoding: 8bit\r\n\r\n${eightBit}`),
+      (await bounceAndRead(eightBit)).includes(
+        `rfc822\r\nContent-Transfer-Encoding: 8bit\r\n\r\n${eightBit}`,
+      ),
     );
     assert.match(hop.lines.findLast((line) => line.startsWith('MAIL FROM:<>')) ?? '', /BODY=8BITMIME/);
   });
 
   it('returns only the header of a large or binary one', async () => {
     for (const body of ['line\r\n'.repeat(50_000), 'a\0b\r\n', `${'x'.repeat(999)}\r\n`]) {
-      const bounce = await readBounce(`${MAIL}${body}`);
+      const bounce = await bounceAndRead(`${MAIL}${body}`);
       assert.match(bounce, /text\/rfc822-headers/);
       assert.doesNotMatch(bounce, /Hello|is attached/);
     }

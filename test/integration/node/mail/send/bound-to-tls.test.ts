@@ -27,13 +27,13 @@ const POLICY: StsPolicy = { mode: 'enforce', maxAgeS: 86_400, mx: ['mx.o.example
 const HOUR_MS = 3_600_000;
 
 let ca: TestCa;
-let good: HopScript;
+let verifiedServer: HopScript;
 let hop: NextHop;
 let send: RunningSend;
 
 before(() => {
   ca = testCa();
-  good = { tls: ca.server('DNS:mx.o.example,IP:127.0.0.1') };
+  verifiedServer = { tls: ca.server('DNS:mx.o.example,IP:127.0.0.1') };
 });
 after(() => ca.remove());
 afterEach(async () => {
@@ -43,7 +43,10 @@ afterEach(async () => {
 });
 
 /** Every domain has the same mail server, but only o.example and hosted.example have a policy. */
-async function start(script: HopScript, routes: (port: number) => Route[] = () => []): Promise<void> {
+async function startHopAndSend(
+  script: HopScript,
+  routes: (port: number) => Route[] = () => [],
+): Promise<void> {
   hop = await nextHop(script);
   const dial = createDial({
     resolveRecords: async (_name, type) =>
@@ -63,33 +66,33 @@ async function start(script: HopScript, routes: (port: number) => Route[] = () =
   mkdirSync(send.layout.queueReports, { recursive: true });
 }
 
-async function queue(level: VerifiedTlsLevel, ...recipients: string[]): Promise<string> {
+async function queueBoundMessage(level: VerifiedTlsLevel, ...recipients: string[]): Promise<string> {
   const { header, chunks } = newCopy({ recipients, header: { ignoresTlsDemands: true } }, send.clock.nowMs);
   await send.writer.write([{ header: bindToTls(header, level), chunks }]);
   return header.queueId;
 }
 
-const requests = () => listFallbackRequestFiles(send.layout).map(readFallbackRequest);
+const listFallbackRequests = () => listFallbackRequestFiles(send.layout).map(readFallbackRequest);
 
-async function fallsBack(error: RegExp): Promise<void> {
+async function assertFallsBack(error: RegExp): Promise<void> {
   await empty(send);
-  assert.match(requests()[0]?.error ?? '', error);
+  assert.match(listFallbackRequests()[0]?.error ?? '', error);
   assert.equal(hop.mails.length, 0);
 }
 
 describe('a message that is bound to verified TLS', () => {
   it('is delivered with a proof, except to a recipient whose policy has disappeared', async () => {
-    await start(good);
+    await startHopAndSend(verifiedServer);
     await send.queue({ recipients: ['eve@gone.example'] }); // Leaves an unverified connection open.
     await empty(send);
-    const queueId = await queue('mta-sts', 'bob@o.example', 'pat@gone.example');
+    const queueId = await queueBoundMessage('mta-sts', 'bob@o.example', 'pat@gone.example');
     await empty(send);
     await send.stop();
     assert.deepEqual(
       hop.mails.map(({ to }) => to.length),
       [1, 1],
     );
-    assert.deepEqual(requests(), [
+    assert.deepEqual(listFallbackRequests(), [
       { queueId, recipients: [1], error: 'mx.o.example is not covered by DANE or MTA-STS' },
     ]);
     const records = send.trace().filter((record) => record.queueId === queueId);
@@ -103,36 +106,36 @@ describe('a message that is bound to verified TLS', () => {
   });
 
   it('falls back at once without STARTTLS', async () => {
-    await start({});
-    await queue('mta-sts', 'bob@o.example');
-    await fallsBack(/offers no TLS/);
+    await startHopAndSend({});
+    await queueBoundMessage('mta-sts', 'bob@o.example');
+    await assertFallsBack(/offers no TLS/);
   });
 
   it('falls back at once with a certificate for another name', async () => {
-    await start({ tls: ca.server('DNS:other.example') });
-    await queue('mta-sts', 'bob@o.example');
-    await fallsBack(/other\.example/);
+    await startHopAndSend({ tls: ca.server('DNS:other.example') });
+    await queueBoundMessage('mta-sts', 'bob@o.example');
+    await assertFallsBack(/other\.example/);
   });
 
   it('does not accept MTA-STS in place of DANE', async () => {
-    await start(good);
-    await queue('dane', 'bob@o.example');
-    await fallsBack(/not covered by DANE$/);
+    await startHopAndSend(verifiedServer);
+    await queueBoundMessage('dane', 'bob@o.example');
+    await assertFallsBack(/not covered by DANE$/);
   });
 
   for (const level of ['mta-sts', 'listed'] as const)
-    it(`at the level ${level} does not take a relay that was added later`, async () => {
-      await start(good, (port) => [routeTo(port, '*', 'verified')]);
-      await queue(level, 'bob@o.example');
-      await fallsBack(/route has changed/);
+    it(`does not use a relay that was added later (level ${level})`, async () => {
+      await startHopAndSend(verifiedServer, (port) => [routeTo(port, '*', 'verified')]);
+      await queueBoundMessage(level, 'bob@o.example');
+      await assertFallsBack(/route has changed/);
     });
 
   it('waits for an unavailable server for the stated time, also across a restart', async () => {
-    await start({ greeting: () => '421 4.3.2 busy\r\n' });
-    const queueId = await queue('mta-sts', 'bob@o.example');
+    await startHopAndSend({ greeting: () => '421 4.3.2 busy\r\n' });
+    const queueId = await queueBoundMessage('mta-sts', 'bob@o.example');
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
-    assert.deepEqual(requests(), []);
+    assert.deepEqual(listFallbackRequests(), []);
     assert.deepEqual(listTlsBoundAddresses(send.layout)[0]?.[1], ['bob@o.example']);
     const stored = await openSealedFile<QueueHeader>(
       `${send.layout.queueReady}/${queueId}.sgf`,
@@ -142,28 +145,30 @@ describe('a message that is bound to verified TLS', () => {
     assert.equal(stored.header.envelope.requireTls, true, 'an earlier version would send it unverified');
     send.clock.nowMs += HOUR_MS;
     await send.start();
-    await fallsBack(/421/);
+    await assertFallsBack(/421/);
   });
 
   it('keeps being retried while a verified server defers it', async () => {
     let attempts = 0;
     const on = (line: string) =>
       line.startsWith('RCPT') && ++attempts < 3 ? '450 4.2.0 greylisted\r\n' : undefined;
-    await start({ ...good, on }, (port) => [{ ...routeTo(port, '*', 'verified'), tlsMethod: true }]);
-    await queue('listed', 'bob@o.example');
+    await startHopAndSend({ ...verifiedServer, on }, (port) => [
+      { ...routeTo(port, '*', 'verified'), tlsMethod: true },
+    ]);
+    await queueBoundMessage('listed', 'bob@o.example');
     for (const n of [1, 2]) {
       await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === n, 'deferred');
       send.clock.nowMs += HOUR_MS;
     }
     await empty(send);
     assert.equal(hop.mails.length, 1);
-    assert.deepEqual(requests(), []);
+    assert.deepEqual(listFallbackRequests(), []);
   });
 });
 
 describe('a message with REQUIRETLS', () => {
   it('goes only to an MX host whose name is confirmed (RFC 8689 §4.2.1)', async () => {
-    await start({ ...good, ehlo: ['8BITMIME', 'REQUIRETLS'] });
+    await startHopAndSend({ ...verifiedServer, ehlo: ['8BITMIME', 'REQUIRETLS'] });
     const recipients = ['policy@hosted.example', 'own-name@mx.o.example', 'forged@elsewhere.example'];
     await send.queue({ recipients, envelope: { requireTls: true } });
     await empty(send);

@@ -36,16 +36,16 @@ afterEach(async () => {
   await hop.close();
 });
 
-const MAILS = 1500;
-const KILLS = 8;
+const MESSAGE_COUNT = 1500;
+const KILL_COUNT = 8;
 /**
  * Between the next hop's 250 and our record of it lies one fdatasync, which can be slow on a busy machine. This
  * process, also busy, may notice an arrival this long after the kill.
  */
-const UNMARKED_MS = 3000;
+const UNRECORDED_WINDOW_MS = 3000;
 
 /** A small seeded generator, so that a run can be repeated; a failure shows the seed. */
-function randomFrom(seed: number): () => number {
+function seededRandom(seed: number): () => number {
   let state = seed;
   return () => {
     state = (state * 1664525 + 1013904223) % 2 ** 32;
@@ -56,7 +56,7 @@ function randomFrom(seed: number): () => number {
 describe('a sender that is killed under load', () => {
   it('loses nothing, and repeats only deliveries that were not yet recorded', async () => {
     const seed = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
-    const random = randomFrom(seed);
+    const random = seededRandom(seed);
     const arrivals = new Map<string, number[]>();
     const killedAt: number[] = [];
     hop = await nextHop({
@@ -69,14 +69,14 @@ describe('a sender that is killed under load', () => {
     folder = sendFolder();
     const settings = writeSettings(folder, [routeTo(hop.port)]);
     const queueing = (async () => {
-      for (let i = 0; i < MAILS; i += 10) {
+      for (let i = 0; i < MESSAGE_COUNT; i += 10) {
         const copies = Array.from({ length: 10 }, (_, k) =>
           newCopy({ raw: `Subject: x\r\nX-Id: ${i + k}\r\n\r\n${'line\r\n'.repeat(500)}` }, Date.now()),
         );
         await folder.writer.write(copies);
       }
     })();
-    for (let n = 0; n < KILLS; n++) {
+    for (let n = 0; n < KILL_COUNT; n++) {
       child = await sendChild(folder, settings);
       await new Promise((resolve) => setTimeout(resolve, 20 + random() * 250));
       killedAt.push(performance.now());
@@ -85,19 +85,20 @@ describe('a sender that is killed under load', () => {
     await queueing;
     child = await sendChild(folder, settings);
     await empty(folder);
-    assert.equal(arrivals.size, MAILS, `lost messages, seed ${seed}`);
+    assert.equal(arrivals.size, MESSAGE_COUNT, `lost messages, seed ${seed}`);
     for (const [id, times] of arrivals) {
       if (times.length === 1) continue;
       const first = times[0] as number;
       const last = times.at(-1) as number;
       const isExplainedByKill = killedAt.some(
-        (killMs) => first >= killMs - UNMARKED_MS && first <= killMs + UNMARKED_MS && last > killMs,
+        (killMs) =>
+          first >= killMs - UNRECORDED_WINDOW_MS && first <= killMs + UNRECORDED_WINDOW_MS && last > killMs,
       );
       assert.ok(isExplainedByKill, `message ${id} arrived twice without a kill in between, seed ${seed}`);
     }
   });
 
-  it('exits with 0 on SIGTERM, and leaves no connection open', async () => {
+  it('exits with status 0 on SIGTERM', async () => {
     hop = await nextHop();
     folder = sendFolder();
     await folder.queue();
@@ -168,13 +169,14 @@ describe('the journal', () => {
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     const path = journalPath(send.layout);
-    const whole = readFileSync(path);
-    writeFileSync(path, Buffer.concat([whole, whole.subarray(0, whole.length >> 1)]));
+    const journal = readFileSync(path);
+    writeFileSync(path, Buffer.concat([journal, journal.subarray(0, journal.length >> 1)]));
     await send.start();
     await send.queue();
     await waitUntil(() => listQueue(send.layout).deferred.length === 2, 'both deferred');
     await send.stop();
-    for (const line of readFileSync(path, 'utf8').trimEnd().split('\n')) JSON.parse(line);
+    for (const line of readFileSync(path, 'utf8').trimEnd().split('\n'))
+      assert.doesNotThrow(() => JSON.parse(line), line);
   });
 });
 

@@ -23,17 +23,17 @@ import {
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
-const HERE = '127.0.0.1';
+const LOOPBACK = '127.0.0.1';
 const ZONE = 'signed.example';
 /** A busy Postfix process keeps its old certificate for a while. */
-const POSTFIX_MS = 60_000;
+const POSTFIX_RELOAD_TIMEOUT_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const NEVER_MS = 1000 * 24 * HOUR_MS;
 
 let ca: TestCa;
 let otherCa: TestCa;
-let own: { key: string; cert: string };
-let next: { key: string; cert: string };
+let currentCertificate: { key: string; cert: string };
+let nextCertificate: { key: string; cert: string };
 let resolver: Resolver;
 let hop: NextHop | null = null;
 let send: RunningSend;
@@ -41,54 +41,54 @@ let send: RunningSend;
 let hidesTlsa = false;
 
 /** A domain in the zone with one mail server of its own. */
-const domain = (name: string) => [
+const domainRecords = (name: string) => [
   dnsRecord(name, 'MX', { preference: 10, exchange: `mx-${name}.${ZONE}` }),
-  dnsRecord(`mx-${name}`, 'A', HERE),
+  dnsRecord(`mx-${name}`, 'A', LOOPBACK),
 ];
 
 before(async () => {
   ca = testCa();
   otherCa = testCa();
-  own = otherCa.issue('DNS:whatever.example');
-  next = otherCa.issue('DNS:whatever.example');
+  currentCertificate = otherCa.issue('DNS:whatever.example');
+  nextCertificate = otherCa.issue('DNS:whatever.example');
   const records = [
-    ...domain('own'),
-    tlsaFor('mx-own', '3 1 1', own.cert),
-    ...domain('rolling'),
-    tlsaFor('mx-rolling', '3 0 2', own.cert),
-    tlsaFor('mx-rolling', '3 1 1', next.cert),
-    ...domain('authority'),
+    ...domainRecords('own'),
+    tlsaFor('mx-own', '3 1 1', currentCertificate.cert),
+    ...domainRecords('rolling'),
+    tlsaFor('mx-rolling', '3 0 2', currentCertificate.cert),
+    tlsaFor('mx-rolling', '3 1 1', nextCertificate.cert),
+    ...domainRecords('authority'),
     dnsRecord('*._tcp.mx-authority', 'CNAME', `*._tcp.shared.${ZONE}`),
     tlsaFor('shared', '2 0 1', ca.pem),
-    ...domain('whole'),
+    ...domainRecords('whole'),
     tlsaFor('mx-whole', '2 0 0', ca.pem),
-    ...domain('unusable'),
-    tlsaFor('mx-unusable', '1 1 1', own.cert),
-    ...domain('none'),
+    ...domainRecords('unusable'),
+    tlsaFor('mx-unusable', '1 1 1', currentCertificate.cert),
+    ...domainRecords('none'),
     // Mail servers that are aliases: one within the zone, and one into an unsigned zone.
     dnsRecord('alias', 'MX', { preference: 10, exchange: `mx-alias.${ZONE}` }),
     dnsRecord('mx-alias', 'CNAME', `mx-own.${ZONE}`),
     dnsRecord('away', 'MX', { preference: 10, exchange: `mx-away.${ZONE}` }),
     dnsRecord('mx-away', 'CNAME', 'mx-own.plain.example'),
-    tlsaFor('mx-away', '3 1 1', own.cert),
-    dnsRecord('implicit', 'A', HERE),
-    tlsaFor('implicit', '3 1 1', own.cert),
+    tlsaFor('mx-away', '3 1 1', currentCertificate.cert),
+    dnsRecord('implicit', 'A', LOOPBACK),
+    tlsaFor('implicit', '3 1 1', currentCertificate.cert),
   ];
   resolver = await startResolver([
     { zone: ZONE, signed: true, records },
     {
       zone: 'plain.example',
       signed: false,
-      records: [...domain('own'), tlsaFor('mx-own', '3 1 1', next.cert)],
+      records: [...domainRecords('own'), tlsaFor('mx-own', '3 1 1', nextCertificate.cert)],
     },
-    { zone: 'bogus.example', signed: 'wrongly', records: domain('own') },
+    { zone: 'bogus.example', signed: 'wrongly', records: domainRecords('own') },
     {
       zone: 'postfix.example',
       signed: true,
       records: [
         { ...dnsRecord('', 'MX', { preference: 0, exchange: 'mx.postfix.example' }), name: '@' },
-        dnsRecord('mx', 'A', HERE),
-        tlsaFor('mx', '3 1 1', own.cert),
+        dnsRecord('mx', 'A', LOOPBACK),
+        tlsaFor('mx', '3 1 1', currentCertificate.cert),
       ],
     },
   ]);
@@ -128,7 +128,7 @@ async function sendTo(address: string, port: number, policy: StsPolicy | null = 
   await send.queue({ recipients: [address] });
 }
 
-async function toHop(address: string, script: HopScript, policy?: StsPolicy): Promise<NextHop> {
+async function sendToNewHop(address: string, script: HopScript, policy?: StsPolicy): Promise<NextHop> {
   hop = await nextHop(script);
   await sendTo(address, hop.port, policy);
   return hop;
@@ -148,25 +148,25 @@ async function waitForProof(): Promise<string | undefined> {
   return delivered?.proof;
 }
 
-const tls = ({ key, cert }: { key: string; cert: string }): SecureContext =>
+const tlsContext = ({ key, cert }: { key: string; cert: string }): SecureContext =>
   createSecureContext({ key, cert });
 
 describe('mail to a domain whose servers have TLSA records in a signed zone', () => {
   it('is delivered to the certificate that they specify, whatever its contents', async () => {
-    await toHop(`bob@own.${ZONE}`, { tls: tls(own) });
+    await sendToNewHop(`bob@own.${ZONE}`, { tls: tlsContext(currentCertificate) });
     assert.equal(await waitForProof(), 'dane');
   });
 
   it('waits with a reason while the server has another certificate, and is delivered once it matches again', async () => {
-    const server = await toHop(`bob@own.${ZONE}`, { tls: tls(next) });
+    const server = await sendToNewHop(`bob@own.${ZONE}`, { tls: tlsContext(nextCertificate) });
     await waitUntilDeferred(/certificate does not match the TLSA records .*DANE/);
-    server.script = { tls: tls(own) };
+    server.script = { tls: tlsContext(currentCertificate) };
     send.clock.nowMs += HOUR_MS;
     assert.equal(await waitForProof(), 'dane');
   });
 
   it('shares a connection while the records stay the same, in whatever order they come', async () => {
-    const server = await toHop(`bob@rolling.${ZONE}`, { tls: tls(own) });
+    const server = await sendToNewHop(`bob@rolling.${ZONE}`, { tls: tlsContext(currentCertificate) });
     for (let count = 0; count < 5; count++) {
       await empty(send);
       await send.queue({ recipients: [`bob@rolling.${ZONE}`] });
@@ -178,7 +178,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
 
   it('is not sent on a connection from before the records were published', async () => {
     hidesTlsa = true;
-    const server = await toHop(`bob@own.${ZONE}`, { tls: tls(next) });
+    const server = await sendToNewHop(`bob@own.${ZONE}`, { tls: tlsContext(nextCertificate) });
     await empty(send);
     assert.equal(server.mails.splice(0).length, 1);
     hidesTlsa = false;
@@ -187,22 +187,22 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
   });
 
   it('is never sent unencrypted, whether or not the records can verify a certificate', async () => {
-    await toHop(`bob@own.${ZONE}`, {});
+    await sendToNewHop(`bob@own.${ZONE}`, {});
     await waitUntilDeferred(/offers no TLS .*DANE/);
     await send.stop();
     send.remove();
     await hop?.close();
-    await toHop(`bob@unusable.${ZONE}`, {});
+    await sendToNewHop(`bob@unusable.${ZONE}`, {});
     await waitUntilDeferred(/offers no TLS .*DANE/);
   });
 
   it('continues through a certificate rollover', async () => {
-    const server = await toHop(`bob@rolling.${ZONE}`, { tls: tls(own) });
+    const server = await sendToNewHop(`bob@rolling.${ZONE}`, { tls: tlsContext(currentCertificate) });
     await empty(send);
     await server.close();
     await send.stop();
     send.remove();
-    await toHop(`bob@rolling.${ZONE}`, { tls: tls(next) });
+    await sendToNewHop(`bob@rolling.${ZONE}`, { tls: tlsContext(nextCertificate) });
     assert.equal(await waitForProof(), 'dane');
   });
 
@@ -212,98 +212,102 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
       return createSecureContext({ key, cert: cert + ca.pem });
     };
     for (const names of [`DNS:mx-authority.${ZONE}`, `DNS:authority.${ZONE}`]) {
-      await toHop(`bob@authority.${ZONE}`, { tls: withCa(names) });
+      await sendToNewHop(`bob@authority.${ZONE}`, { tls: withCa(names) });
       assert.equal(await waitForProof(), 'dane', names);
       send.remove();
       await hop?.close();
     }
-    await toHop(`bob@authority.${ZONE}`, { tls: withCa('DNS:evil.example') });
+    await sendToNewHop(`bob@authority.${ZONE}`, { tls: withCa('DNS:evil.example') });
     await waitUntilDeferred(/does not match the TLSA records/);
     await send.stop();
     send.remove();
     await hop?.close();
     // The CA's certificate is sent along, but it did not issue the server's.
-    await toHop(`bob@authority.${ZONE}`, {
-      tls: createSecureContext({ key: own.key, cert: own.cert + ca.pem }),
+    await sendToNewHop(`bob@authority.${ZONE}`, {
+      tls: createSecureContext({ key: currentCertificate.key, cert: currentCertificate.cert + ca.pem }),
     });
     await waitUntilDeferred(/does not match the TLSA records/);
   });
 
   it('takes the CA from the record if that contains the full certificate', async () => {
-    await toHop(`bob@whole.${ZONE}`, { tls: tls(ca.issue(`DNS:mx-whole.${ZONE}`)) });
+    await sendToNewHop(`bob@whole.${ZONE}`, { tls: tlsContext(ca.issue(`DNS:mx-whole.${ZONE}`)) });
     assert.equal(await waitForProof(), 'dane');
     assert.equal(hop?.sessions, 1);
   });
 
   it('is sent encrypted to any certificate if no record is usable', async () => {
-    await toHop(`bob@unusable.${ZONE}`, { tls: tls(next) });
+    await sendToNewHop(`bob@unusable.${ZONE}`, { tls: tlsContext(nextCertificate) });
     assert.equal(await waitForProof(), undefined);
   });
 
   it('is protected where the mail server is an alias', async () => {
     for (const name of ['alias', 'away']) {
-      await toHop(`bob@${name}.${ZONE}`, { tls: tls(own) });
+      await sendToNewHop(`bob@${name}.${ZONE}`, { tls: tlsContext(currentCertificate) });
       assert.equal(await waitForProof(), 'dane', name);
       send.remove();
       await hop?.close();
     }
-    await toHop(`bob@away.${ZONE}`, { tls: tls(next) });
+    await sendToNewHop(`bob@away.${ZONE}`, { tls: tlsContext(nextCertificate) });
     await waitUntilDeferred(/does not match the TLSA records/);
   });
 
   it('is protected without MX records, too', async () => {
-    await toHop(`bob@implicit.${ZONE}`, { tls: tls(next) });
+    await sendToNewHop(`bob@implicit.${ZONE}`, { tls: tlsContext(nextCertificate) });
     await waitUntilDeferred(/does not match the TLSA records/);
   });
 
   it('is verified by the TLSA records rather than by an MTA-STS policy', async () => {
     const policy: StsPolicy = { mode: 'enforce', maxAgeS: 1000, mx: ['elsewhere.example'] };
-    await toHop(`bob@own.${ZONE}`, { tls: tls(own) }, policy);
+    await sendToNewHop(`bob@own.${ZONE}`, { tls: tlsContext(currentCertificate) }, policy);
     assert.equal(await waitForProof(), 'dane');
     send.remove();
     await hop?.close();
-    await toHop(`bob@none.${ZONE}`, { tls: tls(own) }, policy);
+    await sendToNewHop(`bob@none.${ZONE}`, { tls: tlsContext(currentCertificate) }, policy);
     await waitUntilDeferred(/MTA-STS policy .* allows none/);
   });
 });
 
 describe('mail to a domain', () => {
   it('without DNSSEC is sent as usual, whatever its TLSA records say', async () => {
-    await toHop('bob@own.plain.example', {});
+    await sendToNewHop('bob@own.plain.example', {});
     await empty(send);
     assert.equal(hop?.mails.length, 1);
   });
 
   it('with invalid DNSSEC signatures waits, and says why', async () => {
-    await toHop('bob@own.bogus.example', {});
+    await sendToNewHop('bob@own.bogus.example', {});
     await waitUntilDeferred(/DNSSEC signatures of own\.bogus\.example are not valid/);
   });
 });
 
 describe('Postfix with a certificate that its zone specifies', () => {
   let server: Postfix;
-  const file = (name: string): string => `${send.root}/${name}.pem`;
+  const pemPath = (name: string): string => `${send.root}/${name}.pem`;
   after(() => server?.stop());
 
   it('gets the message, which waits while Postfix has another certificate', async () => {
     server = await postfix(['smtpd_tls_security_level = may']);
     await sendTo('bob@postfix.example', server.port);
     await waitUntilDeferred(/454 .*DANE/);
-    writeFileSync(file('next'), next.key + next.cert);
-    writeFileSync(file('own'), own.key + own.cert);
-    const attempts = (): number => listQueue(send.layout).deferred[0]?.attempts ?? 0;
-    server.set(`smtpd_tls_chain_files=${file('next')}`);
+    writeFileSync(pemPath('next'), nextCertificate.key + nextCertificate.cert);
+    writeFileSync(pemPath('own'), currentCertificate.key + currentCertificate.cert);
+    const countAttempts = (): number => listQueue(send.layout).deferred[0]?.attempts ?? 0;
+    server.set(`smtpd_tls_chain_files=${pemPath('next')}`);
     await waitUntil(() => {
       send.clock.nowMs += HOUR_MS / 4;
       return /does not match/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? '');
     }, 'Postfix has another certificate');
-    assert.ok(attempts() > 1);
-    server.set(`smtpd_tls_chain_files=${file('own')}`);
+    assert.ok(countAttempts() > 1);
+    server.set(`smtpd_tls_chain_files=${pemPath('own')}`);
     const isSent = (): boolean => {
       send.clock.nowMs += HOUR_MS / 4;
       return send.queued().length === 0;
     };
-    await until(isSent, POSTFIX_MS, () => listQueue(send.layout).deferred[0]?.lastAnswer ?? 'under way');
+    await until(
+      isSent,
+      POSTFIX_RELOAD_TIMEOUT_MS,
+      () => listQueue(send.layout).deferred[0]?.lastAnswer ?? 'under way',
+    );
     assert.equal(await waitForProof(), 'dane');
     await waitUntil(() => server.delivered().length === 1, 'delivered by Postfix');
   });

@@ -1,6 +1,6 @@
 /** Delivering queued messages to a next hop. */
 import assert from 'node:assert/strict';
-import { after, afterEach, describe, it } from 'node:test';
+import { afterEach, describe, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
@@ -12,10 +12,13 @@ import {
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
+/** A failed attempt is first retried after a minute. */
+const PAST_FIRST_RETRY_MS = 61_000;
+
 const hops: { close(): Promise<void> }[] = [];
 let send: RunningSend;
 
-async function hopWith(script: HopScript = {}): Promise<NextHop> {
+async function startHop(script: HopScript = {}): Promise<NextHop> {
   const hop = await nextHop(script);
   hops.push(hop);
   return hop;
@@ -26,11 +29,10 @@ afterEach(async () => {
   send.remove();
   for (const hop of hops.splice(0)) await hop.close();
 });
-after(() => assert.equal(hops.length, 0));
 
 describe('a queued message', () => {
   it('arrives byte for byte, with dots and 8-bit bytes, and leaves the queue', async () => {
-    const hop = await hopWith();
+    const hop = await startHop();
     send = await runningSend([routeTo(hop.port)]);
     const raw = Buffer.from('Subject: dots\r\n\r\n.\r\n..two\r\n.x\r\n\xe4\xff\r\nend\r\n', 'latin1');
     await send.queue({ raw, envelope: { body: '8BITMIME' } });
@@ -43,7 +45,7 @@ describe('a queued message', () => {
   });
 
   it('that was queued before the start is also sent', async () => {
-    const hop = await hopWith();
+    const hop = await startHop();
     send = await runningSend([routeTo(hop.port)]);
     await send.stop();
     await send.queue();
@@ -53,7 +55,7 @@ describe('a queued message', () => {
   });
 
   it('never puts a bare CR or LF on the wire', async () => {
-    const hop = await hopWith();
+    const hop = await startHop();
     send = await runningSend([routeTo(hop.port)]);
     const smuggled = 'Subject: x\r\n\r\na\n.\nMAIL FROM:<evil@x.example>\r.\rb\r\n.\n\r\n';
     await send.queue({ raw: smuggled });
@@ -64,23 +66,23 @@ describe('a queued message', () => {
   });
 
   it('uses the first matching row of the mailer table', async () => {
-    const exact = await hopWith();
-    const below = await hopWith();
-    const rest = await hopWith();
+    const exact = await startHop();
+    const subdomains = await startHop();
+    const fallback = await startHop();
     send = await runningSend([
       routeTo(exact.port, 'one.example'),
-      routeTo(below.port, '.one.example'),
-      routeTo(rest.port, '*'),
+      routeTo(subdomains.port, '.one.example'),
+      routeTo(fallback.port, '*'),
     ]);
     await send.queue({ recipients: ['a@ONE.example', 'b@sub.one.example', 'c@two.example'] });
     await empty(send);
     assert.deepEqual(exact.mails[0]?.to, ['a@ONE.example']);
-    assert.deepEqual(below.mails[0]?.to, ['b@sub.one.example']);
-    assert.deepEqual(rest.mails[0]?.to, ['c@two.example']);
+    assert.deepEqual(subdomains.mails[0]?.to, ['b@sub.one.example']);
+    assert.deepEqual(fallback.mails[0]?.to, ['c@two.example']);
   });
 
   it('with 250 recipients is sent in transactions of a hundred (RFC 5321 §4.5.3.1.8)', async () => {
-    const hop = await hopWith();
+    const hop = await startHop();
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: Array.from({ length: 250 }, (_, i) => `r${i}@outside.example`) });
     await empty(send);
@@ -91,7 +93,7 @@ describe('a queued message', () => {
   });
 
   it("carries each recipient's DSN parameters if the next hop supports DSN (RFC 3461)", async () => {
-    const hop = await hopWith();
+    const hop = await startHop();
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({
       envelope: { dsn: { ret: 'HDRS', envid: 'a+b=c d' } },
@@ -115,7 +117,7 @@ describe('a queued message', () => {
   });
 
   it('shares a connection with others', async () => {
-    const hop = await hopWith();
+    const hop = await startHop();
     send = await runningSend([routeTo(hop.port)], { perDestinationMax: 3 });
     for (let i = 0; i < 50; i++) await send.queue();
     await empty(send);
@@ -124,7 +126,7 @@ describe('a queued message', () => {
   });
 
   it('survives a cached connection that the server has closed', async () => {
-    const hop = await hopWith({
+    const hop = await startHop({
       on: (line, session) => (line === 'RSET' && session === 1 ? 'drop' : undefined),
     });
     send = await runningSend([routeTo(hop.port)], { perDestinationMax: 1 });
@@ -147,7 +149,7 @@ describe('recipients with different outcomes', () => {
   };
 
   it('are settled individually: delivered once, bounced or retried', async () => {
-    const hop = await hopWith({ on: onRcpt });
+    const hop = await startHop({ on: onRcpt });
     send = await runningSend([routeTo(hop.port)]);
     const queueId = await send.queue({ recipients: ['yes@o.example', 'no@o.example', 'later@o.example'] });
     await waitUntil(
@@ -169,7 +171,7 @@ describe('recipients with different outcomes', () => {
     assert.doesNotMatch(text, /Hello/);
 
     hop.script = {};
-    send.clock.nowMs += 61_000;
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await empty(send);
     const copies = hop.mails.filter((mail) => mail.from !== '');
     assert.deepEqual(
@@ -192,13 +194,13 @@ describe('recipients with different outcomes', () => {
   });
 
   it('keep their state when the process restarts', async () => {
-    const hop = await hopWith({ on: onRcpt });
+    const hop = await startHop({ on: onRcpt });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: ['yes@o.example', 'later@o.example'] });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     hop.script = {};
-    send.clock.nowMs += 61_000;
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await send.start();
     await empty(send);
     assert.deepEqual(
@@ -207,8 +209,8 @@ describe('recipients with different outcomes', () => {
     );
   });
 
-  it('that are all rejected get one report, as does a rejection of the content', async () => {
-    const hop = await hopWith({
+  it('share one report if all are rejected, and a rejection of the content is reported too', async () => {
+    const hop = await startHop({
       on: onRcpt,
       body: (mail) => (mail.from === '' ? undefined : '554 5.7.1 spam'),
     });
@@ -218,8 +220,8 @@ describe('recipients with different outcomes', () => {
     await empty(send);
     const reports = hop.mails.map((mail) => mail.raw.toString());
     assert.equal(reports.length, 2);
-    const both = reports.find((text) => text.includes('no@p.example'));
-    assert.match(both ?? '', /no@o\.example/);
+    const reportForBoth = reports.find((text) => text.includes('no@p.example'));
+    assert.match(reportForBoth ?? '', /no@o\.example/);
     assert.match(reports.find((text) => text.includes('yes@o.example')) ?? '', /Status: 5\.7\.1/);
   });
 });
@@ -230,7 +232,7 @@ describe('reports', () => {
   };
 
   it('are not sent for NOTIFY=NEVER, but the trace has the rejection', async () => {
-    const hop = await hopWith({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
+    const hop = await startHop({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: [{ address: 'no@o.example', notify: ['NEVER'] }] });
     await empty(send);
@@ -239,8 +241,8 @@ describe('reports', () => {
     assert.equal(send.trace().filter((record) => record.event === 'bounced').length, 1);
   });
 
-  it('from other servers that are rejected are kept for an operator for a while', async () => {
-    const hop = await hopWith({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
+  it('from other servers stay on hold for a limited time if they are rejected', async () => {
+    const hop = await startHop({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ sender: null });
     await waitUntil(() => listQueue(send.layout).deferred[0]?.held === true, 'held');
@@ -249,7 +251,7 @@ describe('reports', () => {
   });
 
   it('with an expiry of their own, such as a one-time code, are not kept beyond it', async () => {
-    const hop = await hopWith(refusing);
+    const hop = await startHop(refusing);
     send = await runningSend([routeTo(hop.port)]);
     const expiresAtMs = send.clock.nowMs + 600_000;
     await send.queue({ recipients: ['no@o.example'], header: { kind: 'notice', expiresAtMs } });
@@ -259,7 +261,7 @@ describe('reports', () => {
   });
 
   it('reveal nothing about our servers or the message to an external sender', async () => {
-    const hop = await hopWith({
+    const hop = await startHop({
       on: (line) => (line.startsWith('RCPT TO:<no@') ? '550 5.1.1 internal-host-7 says no' : undefined),
     });
     send = await runningSend([routeTo(hop.port)]);
@@ -276,7 +278,7 @@ describe('reports', () => {
   });
 
   it('say `relayed` if a success notice was requested and the next hop lacks DSN (RFC 3461 §5.2.2)', async () => {
-    const hop = await hopWith({ ...refusing, ehlo: ['8BITMIME'] });
+    const hop = await startHop({ ...refusing, ehlo: ['8BITMIME'] });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: [{ address: 'yes@o.example', notify: ['SUCCESS'] }] });
     await empty(send);
@@ -304,7 +306,7 @@ describe('a next hop that cannot accept a message', () => {
   const cases: [string, HopScript, Parameters<RunningSend['queue']>[0], string][] = [
     ['signed 8-bit content without 8BITMIME', { ehlo: [] }, { raw: SIGNED }, '5.6.3'],
     [
-      'a mail beyond its SIZE',
+      'a message larger than its SIZE',
       { ehlo: ['SIZE 9000'] },
       { raw: `Subject: x\r\n\r\n${'x\r\n'.repeat(4000)}` },
       '5.3.4',
@@ -313,7 +315,7 @@ describe('a next hop that cannot accept a message', () => {
   ];
   for (const [what, script, mail, status] of cases) {
     it(`does not get it: ${what} causes a report with ${status}`, async () => {
-      const hop = await hopWith(script);
+      const hop = await startHop(script);
       send = await runningSend([routeTo(hop.port)]);
       await send.queue(mail);
       await empty(send);
@@ -326,7 +328,7 @@ describe('a next hop that cannot accept a message', () => {
   }
 
   it('gets the ASCII form of an internationalised domain', async () => {
-    const hop = await hopWith({ ehlo: [] });
+    const hop = await startHop({ ehlo: [] });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: ['bob@b\u00fccher.example'] });
     await empty(send);

@@ -16,10 +16,15 @@ import {
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
+/** A failed attempt is first retried after a minute. */
+const PAST_FIRST_RETRY_MS = 61_000;
+/** A destination that fails is suspended for five minutes at most. */
+const PAST_SUSPENSION_MS = 301_000;
+
 const hops: NextHop[] = [];
 let send: RunningSend;
 
-async function hopWith(script: HopScript = {}): Promise<NextHop> {
+async function startHop(script: HopScript = {}): Promise<NextHop> {
   const hop = await nextHop(script);
   hops.push(hop);
   return hop;
@@ -37,16 +42,16 @@ function numberedMessage(id: number | string): string {
   return `Subject: n\r\nX-Id: ${id}\r\n\r\nbody\r\n`;
 }
 
-describe('bad next hops', () => {
-  const bad: [string, HopScript][] = [
+describe('faulty next hops', () => {
+  const stallingScripts: [string, HopScript][] = [
     ['one byte per second', { trickleMs: 1000 }],
     ['silent after DATA', { body: () => 'silent' }],
     ['silent from the greeting on', { greeting: () => 'silent' }],
   ];
-  for (const [what, script] of bad) {
-    it(`delay nobody else: ${what}`, async () => {
-      const slow = await hopWith(script);
-      const good = await hopWith();
+  for (const [what, script] of stallingScripts) {
+    it(`do not delay mail for other servers: ${what}`, async () => {
+      const slow = await startHop(script);
+      const good = await startHop();
       send = await runningSend([routeTo(slow.port, 'slow.example'), routeTo(good.port)], {
         idleTimeoutMs: 60_000,
       });
@@ -60,31 +65,31 @@ describe('bad next hops', () => {
   }
 
   it('that are silent cost a message one timeout, and then it is deferred', async () => {
-    const hop = await hopWith({ on: (line) => (line.startsWith('DATA') ? 'silent' : undefined), ehlo: [] });
+    const hop = await startHop({ on: (line) => (line.startsWith('DATA') ? 'silent' : undefined), ehlo: [] });
     send = await runningSend([routeTo(hop.port)], { idleTimeoutMs: 3000 });
     await send.queue();
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', /lost connection|Timeout/);
     hop.script = {};
-    send.clock.nowMs += 61_000;
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await empty(send);
     assert.equal(hop.mails.length, 1);
   });
 
   it('that hang up after the body leave the message queued, and it is resent because there was no 250', async () => {
-    const hop = await hopWith({ body: () => 'drop' });
+    const hop = await startHop({ body: () => 'drop' });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ raw: numberedMessage('a') });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     hop.script = {};
-    send.clock.nowMs += 61_000;
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await empty(send);
     assert.deepEqual(hop.mails.map(getId), ['a']);
   });
 
-  it('that allow few connections get few, without anyone waiting for a retry', async () => {
+  it('that allow only two connections get every message without a retry', async () => {
     let open = 0;
-    const hop = await hopWith({ greeting: () => (++open > 2 ? '421 4.7.0 too many' : '220 hop') });
+    const hop = await startHop({ greeting: () => (++open > 2 ? '421 4.7.0 too many' : '220 hop') });
     send = await runningSend([routeTo(hop.port)]);
     for (let i = 0; i < 100; i++) await send.queue({ raw: numberedMessage(i) });
     await empty(send);
@@ -92,44 +97,53 @@ describe('bad next hops', () => {
     assert.equal(hop.mails.length, 100);
   });
 
-  it('that mix 4xx, 5xx, 421 and hang-ups still drain: every message is delivered once or bounced', async () => {
+  it('that mix 4xx, 5xx, 421 and disconnects get each message once, or it is bounced', async () => {
     let n = 0;
-    const fates = ['250 2.0.0 Ok', '451 4.3.0 later', '421 4.3.2 closing', 'drop', '250 2.0.0 Ok'] as const;
-    const hop = await hopWith({
+    const repliesToContent = [
+      '250 2.0.0 Ok',
+      '451 4.3.0 later',
+      '421 4.3.2 closing',
+      'drop',
+      '250 2.0.0 Ok',
+    ] as const;
+    const hop = await startHop({
       on: (line) => {
         if (/^RCPT TO:<no/.test(line)) return '550 5.1.1 unknown';
         return line.startsWith('MAIL') && ++n % 11 === 0 ? '421 4.3.2 closing' : undefined;
       },
-      body: (mail) => (mail.from === '' ? undefined : fates[n++ % fates.length]),
+      body: (mail) => (mail.from === '' ? undefined : repliesToContent[n++ % repliesToContent.length]),
     });
     send = await runningSend([routeTo(hop.port)], { retryAfterMs: [60_000] });
-    const wanted = new Set<string>();
+    const deliverableIds = new Set<string>();
     for (let i = 0; i < 200; i++) {
-      const refused = i % 10 === 0;
-      if (!refused) wanted.add(String(i));
-      await send.queue({ raw: numberedMessage(i), recipients: [`${refused ? 'no' : 'yes'}${i}@o.example`] });
+      const isRejected = i % 10 === 0;
+      if (!isRejected) deliverableIds.add(String(i));
+      await send.queue({
+        raw: numberedMessage(i),
+        recipients: [`${isRejected ? 'no' : 'yes'}${i}@o.example`],
+      });
     }
     await waitUntil(() => {
       send.clock.nowMs += 60_000;
       return send.queued().length === 0;
     }, 'drained');
     const delivered = hop.mails.filter((mail) => mail.from !== '').map(getId);
-    assert.deepEqual(new Set(delivered), wanted);
-    assert.equal(delivered.length, wanted.size);
+    assert.deepEqual(new Set(delivered), deliverableIds);
+    assert.equal(delivered.length, deliverableIds.size);
     assert.equal(hop.mails.filter((mail) => mail.from === '').length, 20);
   });
 
-  it('that reply with nonsense or endless lines cost only their connection', async () => {
-    const hop = await hopWith({
+  it('that send an endless or invalid greeting only cause a deferral', async () => {
+    const hop = await startHop({
       greeting: (n) => (n === 1 ? `220-${'x'.repeat(3_000_000)}` : 'hello there'),
     });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue();
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
-    send.clock.nowMs += 301_000;
+    send.clock.nowMs += PAST_SUSPENSION_MS;
     await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'tried again');
     hop.script = {};
-    send.clock.nowMs += 301_000;
+    send.clock.nowMs += PAST_SUSPENSION_MS;
     await empty(send);
     assert.equal(hop.mails.length, 1);
   });
@@ -144,7 +158,7 @@ for (const pipelining of [['PIPELINING'], []]) {
     for (const body of ['7BIT', 'BINARYMIME'] as const) {
       for (const surplus of ['250 scanned', '550 5.7.1 spam']) {
         it(`"${surplus}" after the previous message neither repeats nor bounces a ${body} one`, async () => {
-          const hop = await hopWith({ ehlo, on: rejectGone, surplus });
+          const hop = await startHop({ ehlo, on: rejectGone, surplus });
           send = await runningSend([routeTo(hop.port)], { perDestinationMax: 1 });
           await send.queue({ raw: numberedMessage(0) });
           await send.queue({ raw: numberedMessage(1), envelope: { body }, recipients });
@@ -171,7 +185,7 @@ for (const pipelining of [['PIPELINING'], []]) {
     });
     for (const reply of ['250 bye', '502 5.5.1 not implemented']) {
       it(`"${reply}" to QUIT does not repeat a binary message`, async () => {
-        const hop = await hopWith({ ehlo, ...replyingTo('QUIT', reply) });
+        const hop = await startHop({ ehlo, ...replyingTo('QUIT', reply) });
         send = await runningSend([routeTo(hop.port)]);
         await send.queue({ recipients, envelope: { body: 'BINARYMIME' } });
         await empty(send);
@@ -189,7 +203,7 @@ for (const pipelining of [['PIPELINING'], []]) {
     };
     for (const [name, script] of Object.entries(scripts)) {
       it(`${name} defers every recipient`, async () => {
-        const hop = await hopWith({ ehlo, ...script });
+        const hop = await startHop({ ehlo, ...script });
         send = await runningSend([routeTo(hop.port)]);
         await send.queue({ recipients, envelope: { body: name.includes('BDAT') ? 'BINARYMIME' : '7BIT' } });
         await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
@@ -206,17 +220,17 @@ for (const pipelining of [['PIPELINING'], []]) {
 
 describe('a clean shutdown', () => {
   it('lets deliveries in progress finish, and records them', async () => {
-    let answer: (reply: '250 2.0.0 Ok') => void = () => {};
+    let sendReply: (reply: '250 2.0.0 Ok') => void = () => {};
     const reply = new Promise<'250 2.0.0 Ok'>((resolve) => {
-      answer = resolve;
+      sendReply = resolve;
     });
-    const hop = await hopWith({ body: () => reply });
+    const hop = await startHop({ body: () => reply });
     send = await runningSend([routeTo(hop.port)], { perDestinationMax: 1 });
     await send.queue();
     await send.queue();
     await waitUntil(() => hop.lines.includes('DATA'), 'the transfer has begun');
     const stopped = send.stop();
-    answer('250 2.0.0 Ok');
+    sendReply('250 2.0.0 Ok');
     await stopped;
     assert.equal(hop.mails.length, 1);
     assert.equal(send.queued().length, 1);

@@ -13,6 +13,9 @@ import {
 } from '#test/support/node/mail/send/running-send.ts';
 import { sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
+/** A failed attempt is first retried after a minute. */
+const PAST_FIRST_RETRY_MS = 61_000;
+
 let send: RunningSend;
 let hop: NextHop;
 
@@ -22,80 +25,88 @@ afterEach(async () => {
   send.remove();
 });
 
-async function sendTo(script: HopScript, settings: Parameters<typeof runningSend>[1] = {}): Promise<void> {
+async function startHopAndSend(
+  script: HopScript,
+  settings: Parameters<typeof runningSend>[1] = {},
+): Promise<void> {
   hop = await nextHop(script);
   send = await runningSend([routeTo(hop.port)], settings);
 }
 
-const list = (count: number): string[] => Array.from({ length: count }, (_, n) => `r${n}@outside.example`);
+const makeRecipients = (count: number): string[] =>
+  Array.from({ length: count }, (_, n) => `r${n}@outside.example`);
 
-function assertOnceEach(count: number): void {
-  const got = hop.mails.filter((mail) => mail.from !== '').flatMap((mail) => mail.to);
-  assert.deepEqual([...got].sort(), list(count).sort());
+function assertEachDeliveredOnce(count: number): void {
+  const delivered = hop.mails.filter((mail) => mail.from !== '').flatMap((mail) => mail.to);
+  assert.deepEqual([...delivered].sort(), makeRecipients(count).sort());
 }
 
 /** Accepts this many recipients per transaction, and gives this reply to the rest. */
-function upTo(count: number, refusal: string): HopScript {
-  let taken = 0;
+function acceptingAtMost(count: number, refusal: string): HopScript {
+  let recipientCount = 0;
   return {
     on: (line) => {
-      if (line.startsWith('MAIL')) taken = 0;
-      return line.startsWith('RCPT') && ++taken > count ? refusal : undefined;
+      if (line.startsWith('MAIL')) recipientCount = 0;
+      return line.startsWith('RCPT') && ++recipientCount > count ? refusal : undefined;
     },
   };
 }
 
 describe('a list of recipients', () => {
-  for (const refusal of [
-    '452 4.5.3 Error: too many recipients',
-    '452 too many recipients',
-    '552 Too many recipients',
-    '451-4.3.0 Multiple destination domains per transaction is unsupported.\r\n451 4.3.0 Please try again. gsmtp',
-  ]) {
-    it(`continues at once in the next transaction: ${refusal.slice(0, 40)}`, async () => {
-      await sendTo(upTo(10, refusal));
-      await send.queue({ recipients: list(35) });
+  for (const [how, refusal] of Object.entries({
+    '452 with an enhanced code': '452 4.5.3 Error: too many recipients',
+    '452 without an enhanced code': '452 too many recipients',
+    'the obsolete 552': '552 Too many recipients',
+    "Gmail's limit of one domain":
+      '451-4.3.0 Multiple destination domains per transaction is unsupported.\r\n451 4.3.0 Please try again. gsmtp',
+  })) {
+    it(`continues at once in the next transaction after ${how}`, async () => {
+      await startHopAndSend(acceptingAtMost(10, refusal));
+      await send.queue({ recipients: makeRecipients(35) });
       await empty(send); // The test's clock stands still, so nothing was deferred.
-      assertOnceEach(35);
-      assert.equal(hop.mails.length, 4);
+      assertEachDeliveredOnce(35);
+      assert.equal(hop.mails.length, 4, 'transactions of 10, 10, 10 and 5 recipients');
     });
   }
 
-  for (const ending of ['421 4.7.0 one mail a connection', 'drop'] as const) {
-    it(`continues at once on a new connection if the old one accepts no second message: ${ending}`, async () => {
-      const used = new Set<number>();
-      await sendTo({
+  for (const [how, ending] of [
+    ['replies 421', '421 4.7.0 one mail a connection'],
+    ['disconnects', 'drop'],
+  ] as const) {
+    it(`continues at once on a new connection if the server ${how} at the second transaction`, async () => {
+      const usedSessions = new Set<number>();
+      await startHopAndSend({
         on(line, session) {
-          if (line === 'DATA') used.add(session);
-          return line.startsWith('MAIL') && used.has(session) ? ending : undefined;
+          if (line === 'DATA') usedSessions.add(session);
+          return line.startsWith('MAIL') && usedSessions.has(session) ? ending : undefined;
         },
       });
-      await send.queue({ recipients: list(250) });
+      await send.queue({ recipients: makeRecipients(250) });
       await empty(send); // The test's clock stands still, so nothing was deferred.
-      assertOnceEach(250);
-      assert.equal(hop.mails.length, 3);
+      assertEachDeliveredOnce(250);
+      assert.equal(hop.mails.length, 3, 'transactions of 100, 100 and 50 recipients');
     });
   }
 
-  it('waits if the server has no room for some of them', async () => {
-    await sendTo(upTo(2, '452 4.2.2 mailbox full'));
-    await send.queue({ recipients: list(5) });
+  it('is deferred for the recipients whose mailboxes are full', async () => {
+    await startHopAndSend(acceptingAtMost(2, '452 4.2.2 mailbox full'));
+    await send.queue({ recipients: makeRecipients(5) });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.equal(hop.mails.length, 1);
     hop.script = {};
-    send.clock.nowMs += 61_000;
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await empty(send);
-    assertOnceEach(5);
+    assertEachDeliveredOnce(5);
   });
 
-  it('gets through although it takes much longer than the reply timeout', async () => {
-    await sendTo(
+  it('is delivered in one session although the whole list takes longer than the reply timeout', async () => {
+    await startHopAndSend(
       { on: (line) => (line.startsWith('RCPT') ? pause(60, undefined) : undefined) },
       { idleTimeoutMs: 2000 },
     );
-    await send.queue({ recipients: list(60) });
+    await send.queue({ recipients: makeRecipients(60) });
     await empty(send);
-    assertOnceEach(60);
+    assertEachDeliveredOnce(60);
     assert.equal(hop.sessions, 1);
   });
 
@@ -103,35 +114,35 @@ describe('a list of recipients', () => {
     ['the connection breaks', 'drop'],
     ['the server closes', '421 4.3.2 shutting down'],
   ] as const) {
-    it(`is not restarted when ${how} midway`, async () => {
-      await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r150@') ? breaking : undefined) });
-      await send.queue({ recipients: list(250) });
+    it(`resumes with the remaining recipients when ${how} midway`, async () => {
+      await startHopAndSend({ on: (line) => (line.startsWith('RCPT TO:<r150@') ? breaking : undefined) });
+      await send.queue({ recipients: makeRecipients(250) });
       await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
       hop.script = {};
       await waitUntil(() => {
-        send.clock.nowMs += 61_000;
+        send.clock.nowMs += PAST_FIRST_RETRY_MS;
         return send.queued().length === 0;
       }, 'drained');
-      assertOnceEach(250);
+      assertEachDeliveredOnce(250);
     });
   }
 
   it('remembers who has the message if the process dies midway', async (t) => {
-    await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r100@') ? 'silent' : undefined) });
+    await startHopAndSend({ on: (line) => (line.startsWith('RCPT TO:<r100@') ? 'silent' : undefined) });
     await send.stop();
-    await send.queue({ recipients: list(150) });
+    await send.queue({ recipients: makeRecipients(150) });
     const child = await sendChild(send, writeSettings(send, [routeTo(hop.port)]));
     t.after(() => child.kill('SIGKILL'));
     const countDelivered = (): number =>
       listQueue(send.layout).deferred[0]?.recipients.filter(({ state }) => state === 'delivered').length ?? 0;
     await waitUntil(() => countDelivered() === 100, 'the first 100 recipients are recorded as delivered');
     assert.equal(await child.kill('SIGKILL'), 'SIGKILL');
-    assertOnceEach(100);
+    assertEachDeliveredOnce(100);
 
     hop.script = {};
     send.clock.nowMs = Date.now();
     await send.start();
     await empty(send);
-    assertOnceEach(150);
+    assertEachDeliveredOnce(150);
   });
 });

@@ -30,14 +30,14 @@ afterEach(async () => {
   for (const hop of hops.splice(0)) await hop.close();
 });
 
-async function hopWith(script: HopScript = {}): Promise<NextHop> {
+async function startHop(script: HopScript = {}): Promise<NextHop> {
   const hop = await nextHop(script);
   hops.push(hop);
   return hop;
 }
 
-async function start(routes: Route[], more: Partial<Settings['send']> = {}): Promise<RunningSend> {
-  send = await runningSend(routes, more);
+async function startSend(routes: Route[], settings: Partial<Settings['send']> = {}): Promise<RunningSend> {
+  send = await runningSend(routes, settings);
   return send;
 }
 
@@ -86,10 +86,10 @@ describe('a row of the mailer table', () => {
   });
 
   it('lists further hosts, which get the mail while the first is down', async () => {
-    const first = await hopWith();
-    const second = await hopWith();
+    const first = await startHop();
+    const second = await startHop();
     await first.close();
-    const running = await start([{ ...routeTo(first.port), otherHosts: [`127.0.0.1:${second.port}`] }]);
+    const running = await startSend([{ ...routeTo(first.port), otherHosts: [`127.0.0.1:${second.port}`] }]);
     await running.queue();
     await empty(running);
     assert.equal(second.mails.length, 1);
@@ -97,8 +97,8 @@ describe('a row of the mailer table', () => {
 
   it('can spread the load over its hosts', async () => {
     const busy = { body: () => pause(20, undefined) }; // So that one connection is not enough.
-    const first = await hopWith(busy);
-    const second = await hopWith(busy);
+    const first = await startHop(busy);
+    const second = await startHop(busy);
     const firstPort = first.port;
     const secondPort = second.port;
     const row = {
@@ -107,7 +107,7 @@ describe('a row of the mailer table', () => {
       spread: true,
       connectionsMax: 2,
     };
-    const running = await start([row]);
+    const running = await startSend([row]);
     for (let n = 0; n < 40; n++) await running.queue();
     await empty(running);
     assert.equal(first.mails.length + second.mails.length, 40);
@@ -116,26 +116,26 @@ describe('a row of the mailer table', () => {
   });
 
   it('has its own retry schedule and lifetime, and other recipients of the message keep theirs', async () => {
-    const hop = await hopWith({
+    const hop = await startHop({
       on: (line) => (/^RCPT TO:<(?!ann)/.test(line) ? '451 4.3.0 later' : undefined),
     });
     const row = { ...routeTo(hop.port, 'short.example'), retryAfterMs: [HOUR_MS], lifetimeMs: 1.5 * HOUR_MS };
-    const running = await start([row, routeTo(hop.port)], { retryAfterMs: [10 * HOUR_MS] });
+    const running = await startSend([row, routeTo(hop.port)], { retryAfterMs: [10 * HOUR_MS] });
     await running.queue({ recipients: ['a@short.example', 'b@long.example'] });
-    const state = () => listQueue(running.layout).deferred[0];
-    await waitUntil(() => state()?.attempts === 1, 'deferred');
-    assert.equal((state()?.nextAtMs ?? 0) - running.clock.nowMs, HOUR_MS);
+    const deferredEntry = () => listQueue(running.layout).deferred[0];
+    await waitUntil(() => deferredEntry()?.attempts === 1, 'deferred');
+    assert.equal((deferredEntry()?.nextAtMs ?? 0) - running.clock.nowMs, HOUR_MS);
     running.clock.nowMs += 1.6 * HOUR_MS;
     await waitUntil(() => hop.mails.length === 1, 'the report has arrived');
     const report = hop.mails[0]?.raw.toString() ?? '';
     assert.match(report, /Final-Recipient: rfc822; ?a@short\.example/);
     assert.doesNotMatch(report, /b@long\.example/);
     await waitUntil(
-      () => state()?.recipients[0]?.state !== 'waiting',
+      () => deferredEntry()?.recipients[0]?.state !== 'waiting',
       'the outcome is recorded in the journal',
     );
     assert.deepEqual(
-      state()?.recipients.map((recipient) => recipient.state),
+      deferredEntry()?.recipients.map((recipient) => recipient.state),
       ['failed', 'waiting'],
     );
   });
@@ -143,10 +143,10 @@ describe('a row of the mailer table', () => {
 
 describe('a destination with limits', () => {
   it('gets no more messages per minute than its row allows, without delaying others', async () => {
-    const slow = await hopWith();
-    const quick = await hopWith();
+    const slow = await startHop();
+    const quick = await startHop();
     const rows = [{ ...routeTo(slow.port, 'slow.example'), mailsPerMinute: 60 }, routeTo(quick.port)];
-    const running = await start(rows);
+    const running = await startSend(rows);
     for (let n = 0; n < 10; n++) await running.queue({ recipients: [`${n}@slow.example`] });
     for (let n = 0; n < 10; n++) await running.queue();
     await waitUntil(() => quick.mails.length === 10, 'the messages for the other server have arrived');
@@ -161,8 +161,8 @@ describe('a destination with limits', () => {
   });
 
   it('gets no connection for a message that has to wait', async () => {
-    const hop = await hopWith({ on: (line) => (line === 'DATA' ? pause(100, undefined) : undefined) });
-    const running = await start([{ ...routeTo(hop.port), mailsPerMinute: 4 }]);
+    const hop = await startHop({ on: (line) => (line === 'DATA' ? pause(100, undefined) : undefined) });
+    const running = await startSend([{ ...routeTo(hop.port), mailsPerMinute: 4 }]);
     await running.stop();
     for (let n = 0; n < 12; n++) await running.queue();
     await running.start();
@@ -174,10 +174,10 @@ describe('a destination with limits', () => {
   });
 
   it('that asks to slow down is throttled, and recovers when it accepts mail again', async () => {
-    const hop = await hopWith({
+    const hop = await startHop({
       on: (line) => (line.startsWith('MAIL') ? '421 4.7.0 slow down' : undefined),
     });
-    const running = await start([routeTo(hop.port)], { retryAfterMs: [MINUTE_MS] });
+    const running = await startSend([routeTo(hop.port)], { retryAfterMs: [MINUTE_MS] });
     const countAttempts = (): number => hop.lines.filter((line) => line.startsWith('MAIL')).length;
     for (let n = 0; n < 100; n++) await running.queue();
     await waitUntil(() => countAttempts() > 0, 'the first delivery attempt is made');
@@ -194,9 +194,9 @@ describe('a destination with limits', () => {
 
 describe('the route to a cloud mail server', () => {
   it('is not used in demo mode', async () => {
-    const mailbox = await hopWith();
-    const cloud = await hopWith();
-    const running = await start([routeTo(mailbox.port)]);
+    const mailbox = await startHop();
+    const cloud = await startHop();
+    const running = await startSend([routeTo(mailbox.port)]);
     await running.stop();
     const server = {
       name: 'office',

@@ -20,7 +20,7 @@ import {
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
-const HERE = '127.0.0.1';
+const LOOPBACK = '127.0.0.1';
 const HOUR_MS = 3_600_000;
 
 describe('a policy (RFC 8461 §3)', () => {
@@ -38,8 +38,8 @@ describe('a policy (RFC 8461 §3)', () => {
     const policy = { mode: 'enforce', maxAgeS: 604_800, mx: ['mx1.o.example', '*.o.example'] };
     assert.deepEqual(parseStsPolicy(text), policy);
     assert.deepEqual(parseStsPolicy(`${text.replaceAll('\r', '')}mode: none\nnew_field: x`), policy);
-    for (const wrong of [/version.*\r\n/, /mode.*\r\n/, /max_age.*\r\n/, /mx: .*\r\nmx: .*\r\n/]) {
-      assert.equal(parseStsPolicy(text.replace(wrong, '')), null, String(wrong));
+    for (const requiredField of [/version.*\r\n/, /mode.*\r\n/, /max_age.*\r\n/, /mx: .*\r\nmx: .*\r\n/]) {
+      assert.equal(parseStsPolicy(text.replace(requiredField, '')), null, String(requiredField));
     }
     assert.equal(parseStsPolicy('<html>not found</html>'), null);
   });
@@ -55,7 +55,7 @@ describe('a policy (RFC 8461 §3)', () => {
 
 describe('mail to a domain with a policy', () => {
   let ca: TestCa;
-  let good: SecureContext;
+  let mxCertificate: SecureContext;
   let policyServer: Server;
   let hop: NextHop;
   let send: RunningSend;
@@ -67,7 +67,7 @@ describe('mail to a domain with a policy', () => {
 
   before(async () => {
     ca = testCa();
-    good = ca.server('DNS:mx.o.example');
+    mxCertificate = ca.server('DNS:mx.o.example');
     const certificate = ca.server('DNS:mta-sts.o.example');
     policyServer = createServer(
       { SNICallback: (_name, done) => done(null, certificate) },
@@ -80,7 +80,7 @@ describe('mail to a domain with a policy', () => {
         response.end(`version: STSv1\nmode: ${published?.mode}\nmx: mx.o.example\nmax_age: 86400\n`);
       },
     );
-    await new Promise<void>((resolve) => policyServer.listen(0, HERE, resolve));
+    await new Promise<void>((resolve) => policyServer.listen(0, LOOPBACK, resolve));
   });
   after(() => {
     policyServer.close();
@@ -94,13 +94,13 @@ describe('mail to a domain with a policy', () => {
   });
 
   /** Goes to the test's policy server whatever the name, verified as it would be on the Internet. */
-  function get(url: string): Promise<FetchResult> {
+  function fetchPolicy(url: string): Promise<FetchResult> {
     const { hostname, pathname } = new URL(url);
     const { port } = policyServer.address() as AddressInfo;
     return new Promise((resolve) => {
       const outgoing = request(
         {
-          host: HERE,
+          host: LOOPBACK,
           port,
           path: pathname,
           servername: hostname,
@@ -126,16 +126,16 @@ describe('mail to a domain with a policy', () => {
 
   const records: Record<string, unknown[]> = {
     'MX o.example': [{ exchange: 'mx.o.example', priority: 10 }],
-    'A mx.o.example': [HERE],
+    'A mx.o.example': [LOOPBACK],
   };
 
-  async function sendTo(script: HopScript, mode: string): Promise<void> {
+  async function sendUnderPolicy(script: HopScript, mode: string): Promise<void> {
     published = { id: 'first', mode };
     hop = await nextHop(script);
     send = await runningSend([], { tlsCaFile: ca.caFile }, (folder, now) => {
       policies = createStsPolicies({
         txt: async () => (published ? [[`v=STSv1; id=${published.id};`]] : []),
-        get,
+        get: fetchPolicy,
         path: `${folder.root}/mta-sts.json`,
         now,
         log: pino({ level: 'silent' }),
@@ -158,7 +158,7 @@ describe('mail to a domain with a policy', () => {
   }
 
   it('is sent with verified TLS', async () => {
-    await sendTo({ tls: good }, 'enforce');
+    await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
     await empty(send);
     await send.stop();
     assert.match(send.trace()[0]?.tls ?? '', /^TLSv1\.[23]/);
@@ -172,7 +172,7 @@ describe('mail to a domain with a policy', () => {
       { ehlo: ['STARTTLS'], on: (line) => (line === 'STARTTLS' ? '454 4.7.0 not now' : undefined) },
     ];
     for (const [n, script] of scripts.entries()) {
-      await sendTo(script, 'enforce');
+      await sendUnderPolicy(script, 'enforce');
       await waitUntilDeferred(/TLS|454/);
       if (n === scripts.length - 1) break;
       await hop.close();
@@ -182,7 +182,7 @@ describe('mail to a domain with a policy', () => {
   });
 
   it('reuses a connection only until the domain enforces a policy that it does not meet', async () => {
-    await sendTo({}, 'testing');
+    await sendUnderPolicy({}, 'testing');
     await empty(send);
     await send.queue({ recipients: ['bob@o.example'] });
     await empty(send);
@@ -195,7 +195,7 @@ describe('mail to a domain with a policy', () => {
   });
 
   it('is sent as usual in testing mode, and what would have stopped it is counted', async () => {
-    await sendTo({}, 'testing');
+    await sendUnderPolicy({}, 'testing');
     await empty(send);
     assert.equal(hop.mails.length, 1);
     const { port } = hop;
@@ -216,7 +216,7 @@ describe('mail to a domain with a policy', () => {
   });
 
   it('has its policy refreshed while no mail is sent, so that it does not expire', async () => {
-    await sendTo({ tls: good }, 'enforce');
+    await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
     await empty(send);
     for (let n = 0; n < 3; n++) {
       send.clock.nowMs += 13 * HOUR_MS;
@@ -231,7 +231,7 @@ describe('mail to a domain with a policy', () => {
   });
 
   it('does not wait for a silent policy server once a policy is cached', async () => {
-    await sendTo({ tls: good }, 'enforce');
+    await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
     await empty(send);
     isSilent = true;
     send.clock.nowMs += 13 * HOUR_MS;
@@ -242,7 +242,7 @@ describe('mail to a domain with a policy', () => {
   });
 
   it('is still protected when DNS and policy server fall silent, also after a restart', async () => {
-    await sendTo({ tls: good }, 'enforce');
+    await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
     await empty(send);
     published = null;
     hop.script = {};
@@ -259,7 +259,7 @@ describe('mail to a domain with a policy', () => {
 
   it('follows a new policy, and fetches it only when there is one', async () => {
     requestCount = 0;
-    await sendTo({}, 'enforce');
+    await sendUnderPolicy({}, 'enforce');
     await waitUntilDeferred(/MTA-STS/);
     send.clock.nowMs += HOUR_MS;
     await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'tried again');

@@ -11,12 +11,12 @@ import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { runningSend, waitUntil } from '#test/support/node/mail/send/running-send.ts';
 
 it('mail waits with a reason if DNS would only route it back to the gateway', async () => {
-  const itself = await nextHop({
+  const gatewayItself = await nextHop({
     on: (line) => (line.startsWith('EHLO') ? '250-Gateway.test.example\r\n250 PIPELINING' : undefined),
   });
   const backup = await nextHop();
   const send = await runningSend([], {}, () => (_spec, options) => {
-    const { port } = options.excludedServers.length === 0 ? itself : backup;
+    const { port } = options.excludedServers.length === 0 ? gatewayItself : backup;
     return dialHost('127.0.0.1', port, { ...options, excludedServers: [] });
   });
   try {
@@ -26,17 +26,17 @@ it('mail waits with a reason if DNS would only route it back to the gateway', as
         ? send.trace().find(({ event }) => event === 'deferred')
         : undefined;
     await waitUntil(
-      () => findDeferredRecord() !== undefined || itself.mails.length + backup.mails.length > 0,
+      () => findDeferredRecord() !== undefined || gatewayItself.mails.length + backup.mails.length > 0,
       'tried',
     );
     assert.match(findDeferredRecord()?.reply ?? '', /names this gateway itself: .* mailer table/);
-    assert.equal(itself.mails.length, 0);
+    assert.equal(gatewayItself.mails.length, 0);
     assert.equal(backup.mails.length, 0);
     assert.deepEqual(send.queued(), [queueId]);
   } finally {
     await send.stop();
     send.remove();
-    await itself.close();
+    await gatewayItself.close();
     await backup.close();
   }
 });

@@ -29,7 +29,7 @@ async function startSend(t: TestContext, ...options: Parameters<typeof runningSe
   return send;
 }
 
-async function deferralReason(send: RunningSend): Promise<string> {
+async function waitForDeferralReason(send: RunningSend): Promise<string> {
   await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   return listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
 }
@@ -54,7 +54,7 @@ it('an unencrypted connection is not reused once its route requires TLS', async 
   await empty(send);
   await send.changeRoutes([routeTo(hop.port, '*', 'mandatory')]);
   await send.queue();
-  assert.match(await deferralReason(send), /offers no TLS/);
+  assert.match(await waitForDeferralReason(send), /offers no TLS/);
   assert.equal(hop.mails.length, 1);
 });
 
@@ -115,7 +115,7 @@ it('a deferred message takes the new route at its next attempt, although the pre
   ]);
   const send = await startSend(t, [routeTo(previous.port)]);
   await send.queue();
-  assert.match(await deferralReason(send), /closed/);
+  assert.match(await waitForDeferralReason(send), /closed/);
   await send.changeRoutes([routeTo(next.port)]);
   send.clock.nowMs += HOUR_MS;
   await empty(send);
@@ -128,16 +128,16 @@ it('a verified connection is reused until its CA is no longer trusted', async (t
   t.after(() => [ca, otherCa].map(({ remove }) => remove()));
   const hop = await startHop(t, { tls: ca.server('IP:127.0.0.1') });
   const send = await startSend(t, [routeTo(hop.port, '*', 'verified')], { tlsCaFile: ca.caFile });
-  const sendOne = async (): Promise<boolean> => {
+  const tryDelivery = async (): Promise<boolean> => {
     await send.queue();
     await waitUntil(() => send.queued().length === listQueue(send.layout).deferred.length, 'tried');
     return send.queued().length === 0;
   };
-  assert.equal(await sendOne(), true);
-  assert.equal(await sendOne(), true);
+  assert.equal(await tryDelivery(), true);
+  assert.equal(await tryDelivery(), true);
   assert.equal(hop.sessions, 1);
   writeFileSync(ca.caFile, otherCa.pem);
   // The file is checked at intervals, and these messages keep the connection from becoming idle.
-  await waitUntil(async () => !(await sendOne()), 'a message is deferred');
-  assert.match(await deferralReason(send), /certificate/);
+  await waitUntil(async () => !(await tryDelivery()), 'a message is deferred');
+  assert.match(await waitForDeferralReason(send), /certificate/);
 });

@@ -28,7 +28,7 @@ afterEach(async () => {
   send?.remove();
 });
 
-async function hopWith(script: HopScript = {}, port = 0, address?: string): Promise<NextHop> {
+async function startHop(script: HopScript = {}, port = 0, address?: string): Promise<NextHop> {
   const hop = await nextHop(script, port, address);
   hops.push(hop);
   return hop;
@@ -65,8 +65,11 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
     t.after(() => rmSync(folder, { recursive: true }));
     const passwordFile = join(folder, 'password');
     writeFileSync(passwordFile, 'secret');
-    const relay = await hopWith({ ehlo: ['AUTH PLAIN'], ...replyingTo('AUTH', '454 4.7.0 Try again later') });
-    const mx = await hopWith({ ehlo: ['AUTH PLAIN'] });
+    const relay = await startHop({
+      ehlo: ['AUTH PLAIN'],
+      ...replyingTo('AUTH', '454 4.7.0 Try again later'),
+    });
+    const mx = await startHop({ ehlo: ['AUTH PLAIN'] });
     send = await runningSend([{ ...routeVia(relay, mx), user: 'gateway', passwordFile }], {}, dial);
     await send.queue();
     await empty(send);
@@ -78,8 +81,8 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
   });
 
   it('has one connection limit for all domains, which no idle connection uses up', async () => {
-    const relay = await hopWith();
-    send = await runningSend([{ ...routeVia(relay, await hopWith()), connectionsMax: 1 }], {}, dial);
+    const relay = await startHop();
+    send = await runningSend([{ ...routeVia(relay, await startHop()), connectionsMax: 1 }], {}, dial);
     for (let n = 0; n < 15; n++) await send.queue({ recipients: [`a@d${n}.example`] });
     await empty(send);
     assert.equal(relay.mails.length, 15);
@@ -87,8 +90,8 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
   });
 
   it('keeps its only connection for mail that waits for the rate limit', async () => {
-    const relay = await hopWith();
-    const route = { ...routeVia(relay, await hopWith()), connectionsMax: 1, mailsPerMinute: 60 };
+    const relay = await startHop();
+    const route = { ...routeVia(relay, await startHop()), connectionsMax: 1, mailsPerMinute: 60 };
     send = await runningSend([route], {}, dial);
     await Promise.all([send.queue(), send.queue(), send.queue(), send.queue()]);
     for (let sent = 1; sent <= 4; sent++) {
@@ -101,8 +104,8 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
 
 describe('a server that defers', () => {
   it('is followed by the next MX in the same attempt', async () => {
-    const first = await hopWith(replyingTo('MAIL', '452 4.3.1 Insufficient system storage'));
-    const second = await hopWith({}, first.port, '127.0.0.2');
+    const first = await startHop(replyingTo('MAIL', '452 4.3.1 Insufficient system storage'));
+    const second = await startHop({}, first.port, '127.0.0.2');
     const records: Record<string, unknown[]> = {
       'MX outside.example': [
         { exchange: 'a.example', priority: 10 },
@@ -122,8 +125,8 @@ describe('a server that defers', () => {
   });
 
   it('still gets the following messages first, and each recipient gets one copy', async () => {
-    const first = await hopWith(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
-    const second = await hopWith();
+    const first = await startHop(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const second = await startHop();
     send = await runningSend([{ ...routeToBoth(first, second), connectionsMax: 1 }]);
     for (let n = 0; n < 10; n++) await send.queue({ recipients: ['full@o.example', `r${n}@o.example`] });
     await empty(send);
@@ -137,8 +140,8 @@ describe('a server that defers', () => {
     );
   });
 
-  it('by hanging up after the content is followed by only one more server, because it may have delivered the message', async () => {
-    for (let n = 0; n < 4; n++) await hopWith({ body: () => 'drop' });
+  it('by disconnecting after the content is followed by only one more server, because it may have delivered the message', async () => {
+    for (let n = 0; n < 4; n++) await startHop({ body: () => 'drop' });
     const otherHosts = hops.slice(1).map(({ port }) => `127.0.0.1:${port}`);
     send = await runningSend([{ ...routeTo(hops[0]!.port), otherHosts }]);
     await send.queue();
@@ -150,8 +153,8 @@ describe('a server that defers', () => {
   });
 
   it('has its accepted recipients recorded before the next server is tried', async () => {
-    const first = await hopWith(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
-    const second = await hopWith({ greeting: () => 'silent' });
+    const first = await startHop(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const second = await startHop({ greeting: () => 'silent' });
     send = await runningSend([routeToBoth(first, second)]);
     const queueId = await send.queue({ recipients: ['full@o.example', 'bob@o.example'] });
     await waitUntil(() => second.sessions === 1, 'the second server is tried');
@@ -165,8 +168,8 @@ describe('a server that defers', () => {
   });
 
   it('remains the reason shown in the queue, and still gets other mail, when the next server is down', async () => {
-    const first = await hopWith(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
-    const second = await hopWith();
+    const first = await startHop(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const second = await startHop();
     await second.close();
     send = await runningSend([routeToBoth(first, second)]);
     await send.queue({ recipients: ['full@o.example'] });
@@ -177,14 +180,14 @@ describe('a server that defers', () => {
   });
 
   it('is not given as the reason in the queue once the next server has accepted its recipient', async () => {
-    const greylisting = await hopWith(replyingTo('RCPT', '450 4.2.0 Greylisted'));
+    const greylisting = await startHop(replyingTo('RCPT', '450 4.2.0 Greylisted'));
     const on = async (line: string) => {
       if (!line.startsWith('MAIL')) return undefined;
       await waitUntil(() => greylisting.lines.includes('RSET'), 'the other recipient is deferred');
       return '452 4.3.1 Insufficient system storage';
     };
-    const first = await hopWith({ on });
-    const second = await hopWith();
+    const first = await startHop({ on });
+    const second = await startHop();
     send = await runningSend([routeTo(greylisting.port, 'grey.example'), routeToBoth(first, second)]);
     await send.queue({ recipients: ['a@grey.example', 'b@o.example'] });
     await waitUntil(() => second.mails.length === 1, 'delivered');
@@ -192,9 +195,9 @@ describe('a server that defers', () => {
     assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '450 4.2.0 Greylisted');
   });
 
-  it('only one recipient still gets mail for the others without a pause', async () => {
+  it('one recipient still gets mail for other recipients without delay', async () => {
     const reply = '450 4.7.1 <full@o.example>: Recipient address rejected: Service temporarily unavailable';
-    const hop = await hopWith(replyingTo('RCPT TO:<full@', reply));
+    const hop = await startHop(replyingTo('RCPT TO:<full@', reply));
     send = await runningSend([routeTo(hop.port)]);
     for (let n = 0; n < 8; n++) await send.queue({ recipients: ['full@o.example'] });
     await waitForDeferred(8); // The test's clock stands still, so a pause would never end.
@@ -203,9 +206,9 @@ describe('a server that defers', () => {
   });
 
   it('is named beside its own reply in a delay notice and in the trace, also after a restart', async () => {
-    const first = await hopWith(replyingTo('RCPT', '451 4.3.0 first reply'));
-    const second = await hopWith({ greeting: () => '421 4.3.2 second reply' }, 0, '127.0.0.2');
-    const inside = await hopWith();
+    const first = await startHop(replyingTo('RCPT', '451 4.3.0 first reply'));
+    const second = await startHop({ greeting: () => '421 4.3.2 second reply' }, 0, '127.0.0.2');
+    const inside = await startHop();
     send = await runningSend([
       routeTo(first.port, 'one.example'),
       { ...routeTo(second.port, 'two.example'), host: '127.0.0.2' },
@@ -231,7 +234,7 @@ describe('a server that defers', () => {
 });
 
 describe('a request to slow down', () => {
-  const replies: [string, DeliveryResult['stage'], boolean][] = [
+  const replies: [reply: string, stage: DeliveryResult['stage'], isThrottling: boolean][] = [
     ['421 4.7.0 Try again later', undefined, true],
     ['450 4.7.1 Error: too much mail from 192.0.2.1', undefined, true],
     ['451 4.7.500 Server busy. Please try again later', 'rcpt', true],
@@ -245,7 +248,7 @@ describe('a request to slow down', () => {
     ['421 4.3.2 Shutting down', undefined, false],
   ];
   for (const [reply, stage, expected] of replies) {
-    it(`is ${expected ? '' : 'not '}${reply}`, () => {
+    it(`is ${expected ? '' : 'not '}recognised in "${reply}"`, () => {
       assert.equal(isThrottling({ ...parseReplyResult(reply, false), ...(stage && { stage }) }), expected);
     });
   }

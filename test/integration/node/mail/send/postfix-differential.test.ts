@@ -32,9 +32,9 @@ const replyingToHello = (reply: Reply): HopScript => ({
   on: (line) => (/^(EHLO|HELO)/.test(line) ? reply : undefined),
 });
 const HEALTHY: HopScript = {};
-const FULL = replyingTo('MAIL', '452 4.3.1 Insufficient system storage');
+const DISK_FULL = replyingTo('MAIL', '452 4.3.1 Insufficient system storage');
 const NEEDS_TLS = '530 5.7.0 Must issue a STARTTLS command first';
-const MIXED: HopScript = {
+const MIXED_REPLIES: HopScript = {
   on(line) {
     if (line.startsWith('RCPT TO:<no@')) return '550 5.1.1 User unknown';
     return line.startsWith('RCPT TO:<later@') ? '450 4.7.1 Recipient address rejected' : undefined;
@@ -52,7 +52,7 @@ const TEMPORARY: Record<string, HopScript> = {
   'cut handshake': { handshake: 'drop' },
   'cut handshake at a server that requires TLS': { handshake: 'drop', ...replyingTo('MAIL', NEEDS_TLS) },
   'garbage for a handshake': { handshake: 'garbage' },
-  '452 at MAIL': FULL,
+  '452 at MAIL': DISK_FULL,
   '421 at MAIL': replyingTo('MAIL', '421 4.7.0 Try again later'),
   'closed at MAIL': replyingTo('MAIL', 'drop'),
   '450 at RCPT': replyingTo('RCPT', '450 4.2.0 Greylisted'),
@@ -78,7 +78,7 @@ const PERMANENT: Record<string, HopScript> = {
   'larger than SIZE': { ehlo: ['SIZE 10'] },
 };
 
-const NO_STARTTLS_NOW = (line: string): Reply | undefined =>
+const deferStartTls = (line: string): Reply | undefined =>
   line === 'STARTTLS' ? '454 4.7.0 TLS not available' : undefined;
 
 const CASES: readonly Case[] = [
@@ -112,23 +112,23 @@ const CASES: readonly Case[] = [
     outcome: 'server 1',
   })),
   { name: 'HELO only', hops: [replyingTo('EHLO', '502 5.5.1 Unknown command')], outcome: 'server 1' },
-  { name: '454 at STARTTLS', hops: [{ ehlo: ['STARTTLS'], on: NO_STARTTLS_NOW }], outcome: 'server 1' },
-  { name: 'both servers defer', hops: [FULL, FULL], outcome: 'deferred' },
-  { name: 'two servers are full', hops: [FULL, FULL, HEALTHY], outcome: 'server 3' },
+  { name: '454 at STARTTLS', hops: [{ ehlo: ['STARTTLS'], on: deferStartTls }], outcome: 'server 1' },
+  { name: 'both servers defer', hops: [DISK_FULL, DISK_FULL], outcome: 'deferred' },
+  { name: 'two servers are full', hops: [DISK_FULL, DISK_FULL, HEALTHY], outcome: 'server 3' },
   {
     name: 'the second server rejects',
-    hops: [FULL, replyingTo('RCPT', '550 5.1.1 User unknown')],
+    hops: [DISK_FULL, replyingTo('RCPT', '550 5.1.1 User unknown')],
     outcome: 'bounced',
   },
   {
     name: 'mixed recipients',
-    hops: [MIXED],
+    hops: [MIXED_REPLIES],
     to: ['yes', 'no', 'later'],
     outcome: 'server 1, bounced, deferred',
   },
   {
     name: 'mixed recipients, with a second server',
-    hops: [MIXED, HEALTHY],
+    hops: [MIXED_REPLIES, HEALTHY],
     to: ['yes', 'no', 'later'],
     outcome: 'server 1, bounced, server 2',
   },
@@ -154,15 +154,13 @@ const CASES: readonly Case[] = [
   },
   {
     name: '454 at STARTTLS, then 530 at MAIL',
-    hops: [
-      { ehlo: ['STARTTLS'], on: (line) => (line.startsWith('MAIL') ? NEEDS_TLS : NO_STARTTLS_NOW(line)) },
-    ],
+    hops: [{ ehlo: ['STARTTLS'], on: (line) => (line.startsWith('MAIL') ? NEEDS_TLS : deferStartTls(line)) }],
     outcome: 'bounced',
     differs: { sealgate: 'deferred', why: 'the server will accept the message once its TLS works' },
   },
   {
     name: 'two servers defer the recipient',
-    hops: [MIXED, MIXED, HEALTHY],
+    hops: [MIXED_REPLIES, MIXED_REPLIES, HEALTHY],
     to: ['later'],
     outcome: 'server 3',
   },
@@ -179,7 +177,7 @@ interface CaseSetup {
 type Statuses = () => Map<string, string>;
 
 const SENDER = 'ann@inside.example';
-const cleanUp: (() => unknown)[] = [];
+const cleanUpSteps: (() => unknown)[] = [];
 
 async function readOutcomes(run: (setups: readonly CaseSetup[]) => Promise<Statuses>): Promise<string[]> {
   const setups = await Promise.all(
@@ -189,12 +187,12 @@ async function readOutcomes(run: (setups: readonly CaseSetup[]) => Promise<Statu
       return { domain, recipients, hops: await Promise.all(hops.map((script) => nextHop(script))) };
     }),
   );
-  cleanUp.push(...setups.flatMap(({ hops }) => hops.map((hop) => hop.close)));
+  cleanUpSteps.push(...setups.flatMap(({ hops }) => hops.map((hop) => hop.close)));
   const statuses = await run(setups);
-  const all = setups.flatMap(({ recipients }) => recipients);
+  const allRecipients = setups.flatMap(({ recipients }) => recipients);
   await waitUntil(() => {
     const known = statuses();
-    return all.every((address) => known.has(address));
+    return allRecipients.every((address) => known.has(address));
   }, 'every recipient has an outcome');
   const known = statuses();
   const outcome = (address: string, hops: readonly NextHop[]): string => {
@@ -208,10 +206,10 @@ async function readOutcomes(run: (setups: readonly CaseSetup[]) => Promise<Statu
   return setups.map(({ recipients, hops }) => recipients.map((address) => outcome(address, hops)).join(', '));
 }
 
-async function byPostfix(setups: readonly CaseSetup[]): Promise<Statuses> {
+async function deliverWithPostfix(setups: readonly CaseSetup[]): Promise<Statuses> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-maillog-'));
   chmodSync(folder, 0o755);
-  cleanUp.push(() => rmSync(folder, { recursive: true, force: true }));
+  cleanUpSteps.push(() => rmSync(folder, { recursive: true, force: true }));
   const log = join(folder, 'maillog');
   const routes = setups.map(
     ({ domain, hops }) => `{${domain} = smtp:${hops.map(({ port }) => `[127.0.0.1]:${port}`).join(',')}}`,
@@ -226,7 +224,7 @@ async function byPostfix(setups: readonly CaseSetup[]): Promise<Statuses> {
     'smtpd_peername_lookup = no',
     'in_flow_delay = 0',
   ]);
-  cleanUp.push(server.stop);
+  cleanUpSteps.push(server.stop);
   for (const { recipients } of setups)
     await submit(server.port, { from: SENDER, to: recipients, mail: MAIL });
   return () =>
@@ -237,14 +235,14 @@ async function byPostfix(setups: readonly CaseSetup[]): Promise<Statuses> {
     );
 }
 
-async function bySealgate(setups: readonly CaseSetup[]): Promise<Statuses> {
+async function deliverWithSealgate(setups: readonly CaseSetup[]): Promise<Statuses> {
   const bounces = await nextHop();
   const routes = setups.map(({ domain, hops: [first, ...others] }) => ({
     ...routeTo(first?.port ?? 0, domain, 'opportunistic'),
     otherHosts: others.map(({ port }) => `127.0.0.1:${port}`),
   }));
   const send = await runningSend([...routes, routeTo(bounces.port)]);
-  cleanUp.push(bounces.close, send.remove, send.stop);
+  cleanUpSteps.push(bounces.close, send.remove, send.stop);
   for (const { recipients } of setups)
     await send.queue({
       sender: SENDER,
@@ -260,20 +258,20 @@ async function bySealgate(setups: readonly CaseSetup[]): Promise<Statuses> {
 }
 
 describe('one delivery attempt, by Postfix and by Sealgate', () => {
-  let ofPostfix: string[];
-  let ofSealgate: string[];
+  let postfixOutcomes: string[];
+  let sealgateOutcomes: string[];
   before(async () => {
-    ofPostfix = await readOutcomes(byPostfix);
-    ofSealgate = await readOutcomes(bySealgate);
+    postfixOutcomes = await readOutcomes(deliverWithPostfix);
+    sealgateOutcomes = await readOutcomes(deliverWithSealgate);
   });
   after(async () => {
-    for (const step of cleanUp.reverse()) await step();
+    for (const step of cleanUpSteps.reverse()) await step();
   });
 
   for (const [n, { name, outcome, differs }] of CASES.entries()) {
     it(differs ? `${name}: differs, because ${differs.why}` : `${name}: ${outcome}`, () => {
       assert.deepEqual(
-        { postfix: ofPostfix[n], sealgate: ofSealgate[n] },
+        { postfix: postfixOutcomes[n], sealgate: sealgateOutcomes[n] },
         { postfix: outcome, sealgate: differs?.sealgate ?? outcome },
       );
     });

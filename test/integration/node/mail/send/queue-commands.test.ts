@@ -14,7 +14,7 @@ import {
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
-const BY = { by: 'cli', reason: 'test' };
+const BY_OPERATOR = { by: 'cli', reason: 'test' };
 let send: RunningSend;
 /** Serves slow.example and also.example. */
 let slow: NextHop;
@@ -27,7 +27,7 @@ afterEach(async () => {
   await other.close();
 });
 
-async function start(script: HopScript): Promise<void> {
+async function startHopsAndSend(script: HopScript): Promise<void> {
   slow = await nextHop(script);
   other = await nextHop({});
   send = await runningSend(
@@ -38,28 +38,28 @@ async function start(script: HopScript): Promise<void> {
   );
 }
 
-/** A server that does not greet until `open` is called. */
+/** A server that does not greet until the returned function is called. */
 async function startSilent(): Promise<() => void> {
   const gate = Promise.withResolvers<string>();
-  await start({ greeting: () => gate.promise });
+  await startHopsAndSend({ greeting: () => gate.promise });
   return () => gate.resolve('220 slow.example\r\n');
 }
 
-const queueSome = (count: number): Promise<string[]> =>
+const queueMessages = (count: number): Promise<string[]> =>
   Promise.all(Array.from({ length: count }, (_, n) => send.queue({ recipients: [`r${n}@slow.example`] })));
 
 const waitForListed = (count: number): Promise<void> =>
   waitUntil(() => listQueue(send.layout).journaled.length === count, `${count} messages are listed`);
 
-const run = (command: QueueCommand) => runQueueCommand(send.layout, command, send.clock.nowMs);
-const forDomain = (act: 'hold' | 'release' | 'delete' | 'return') =>
-  run({ command: 'each', act, domain: 'slow.example', ...BY });
-const events = (): string[] => send.trace().map(({ event }) => event);
+const runCommand = (command: QueueCommand) => runQueueCommand(send.layout, command, send.clock.nowMs);
+const runForDomain = (act: 'hold' | 'release' | 'delete' | 'return') =>
+  runCommand({ command: 'each', act, domain: 'slow.example', ...BY_OPERATOR });
+const tracedEvents = (): string[] => send.trace().map(({ event }) => event);
 
 describe('messages that wait at a silent server', () => {
   it('are listed with their envelope, and do not count as deferred', async () => {
     await startSilent();
-    const ids = await queueSome(3);
+    const ids = await queueMessages(3);
     await waitForListed(3);
     const { journaled, deferred, fresh } = listQueue(send.layout);
     assert.deepEqual(journaled.map(({ recipients }) => recipients[0]?.address).sort(), [
@@ -72,13 +72,13 @@ describe('messages that wait at a silent server', () => {
   });
 
   it('stay deleted after a restart', async () => {
-    const open = await startSilent();
-    await queueSome(7);
+    const greet = await startSilent();
+    await queueMessages(7);
     await waitForListed(7);
-    assert.deepEqual(await forDomain('delete'), { done: 7 });
+    assert.deepEqual(await runForDomain('delete'), { done: 7 });
     assert.deepEqual(listQueue(send.layout).journaled, []);
     await send.stop();
-    open();
+    greet();
     await send.start();
     await send.queue({ recipients: ['later@slow.example'] });
     await empty(send);
@@ -90,11 +90,11 @@ describe('messages that wait at a silent server', () => {
 
   it('are bounced at once, except a report, which has no sender', async () => {
     await startSilent();
-    await queueSome(1);
+    await queueMessages(1);
     await send.queue({ recipients: ['de@slow.example'], header: { language: 'de' } });
     await send.queue({ sender: null, recipients: ['x@slow.example'] });
     await waitForListed(3);
-    assert.deepEqual(await forDomain('return'), { done: 2, 'no-sender': 1 });
+    assert.deepEqual(await runForDomain('return'), { done: 2, 'no-sender': 1 });
     await waitUntil(() => other.mails.length === 2, 'two bounces');
     const bounceFor = (to: string): string => String(other.mails.find(({ raw }) => raw.includes(to))?.raw);
     assert.match(bounceFor('r0@slow.example'), /An administrator cancelled the delivery/);
@@ -104,30 +104,33 @@ describe('messages that wait at a silent server', () => {
   it('are bounced without a report if the sender wants none, and the trace says so', async () => {
     await startSilent();
     await send.queue({
-      recipients: ['told@slow.example', { address: 'quiet@slow.example', notify: ['NEVER'] }],
+      recipients: ['notified@slow.example', { address: 'quiet@slow.example', notify: ['NEVER'] }],
     });
     await waitForListed(1);
-    assert.deepEqual(await forDomain('return'), { done: 1 });
+    assert.deepEqual(await runForDomain('return'), { done: 1 });
     await empty(send);
     await send.stop();
     const bounced = send.trace().filter(({ event }) => event === 'bounced');
     assert.deepEqual(
-      bounced.map(({ recipients, reply }) => [recipients, reply.startsWith('no report sent')]),
+      bounced.map(({ recipients, reply }) => ({
+        recipients,
+        isReportSuppressed: reply.startsWith('no report sent'),
+      })),
       [
-        [['told@slow.example'], false],
-        [['quiet@slow.example'], true],
+        { recipients: ['notified@slow.example'], isReportSuppressed: false },
+        { recipients: ['quiet@slow.example'], isReportSuppressed: true },
       ],
     );
   });
 
   it('are delivered after stop and resume', async () => {
-    const open = await startSilent();
-    await queueSome(7);
+    const greet = await startSilent();
+    await queueMessages(7);
     await waitForListed(7);
-    assert.deepEqual(await forDomain('hold'), { done: 7 });
+    assert.deepEqual(await runForDomain('hold'), { done: 7 });
     assert.equal(listQueue(send.layout).deferred.filter(({ held }) => held).length, 7);
-    assert.deepEqual(await forDomain('release'), { done: 7 });
-    open();
+    assert.deepEqual(await runForDomain('release'), { done: 7 });
+    greet();
     await empty(send);
     assert.equal(slow.mails.length, 7);
   });
@@ -140,13 +143,13 @@ describe('messages that wait at a silent server', () => {
       recipients: ['a@slow.example'],
     });
     await waitForListed(1);
-    const onHold = () => listPartsOnHold(send.layout, () => true).get(spoolId);
-    await run({ command: 'hold', queueId, by: 'cluster' });
-    assert.deepEqual(onHold(), []);
-    await run({ command: 'hold', queueId, ...BY });
-    await run({ command: 'release', queueId, by: 'cluster' });
-    assert.deepEqual(onHold(), ['a@slow.example', queueId]);
-    await run({ command: 'release', queueId, ...BY });
+    const partsOnHold = () => listPartsOnHold(send.layout, () => true).get(spoolId);
+    await runCommand({ command: 'hold', queueId, by: 'cluster' });
+    assert.deepEqual(partsOnHold(), []);
+    await runCommand({ command: 'hold', queueId, ...BY_OPERATOR });
+    await runCommand({ command: 'release', queueId, by: 'cluster' });
+    assert.deepEqual(partsOnHold(), ['a@slow.example', queueId]);
+    await runCommand({ command: 'release', queueId, ...BY_OPERATOR });
     assert.equal(listQueue(send.layout).journaled[0]?.held, false);
   });
 
@@ -154,8 +157,8 @@ describe('messages that wait at a silent server', () => {
     await startSilent();
     const queueId = await send.queue({ recipients: ['a@slow.example'] });
     await waitForListed(1);
-    await run({ command: 'hold', queueId, ...BY });
-    await run({ command: 'release', queueId, by: 'cluster' });
+    await runCommand({ command: 'hold', queueId, ...BY_OPERATOR });
+    await runCommand({ command: 'release', queueId, by: 'cluster' });
     assert.equal(listQueue(send.layout).journaled[0]?.held, true);
   });
 
@@ -163,8 +166,8 @@ describe('messages that wait at a silent server', () => {
     await startSilent();
     const queueId = await send.queue({ recipients: ['a@slow.example', 'b@also.example'] });
     await waitForListed(1);
-    assert.deepEqual(await run({ command: 'hold', queueId, ...BY }), { done: 1 });
-    assert.deepEqual(await forDomain('delete'), { done: 1 });
+    assert.deepEqual(await runCommand({ command: 'hold', queueId, ...BY_OPERATOR }), { done: 1 });
+    assert.deepEqual(await runForDomain('delete'), { done: 1 });
     const [state] = listQueue(send.layout).journaled;
     assert.equal(state?.held, true);
     assert.deepEqual(
@@ -175,10 +178,10 @@ describe('messages that wait at a silent server', () => {
 });
 
 describe('a command during an SMTP transaction', () => {
-  async function inTransaction(): Promise<{ queueId: string; reply: (text: string) => void }> {
+  async function startTransaction(): Promise<{ queueId: string; reply: (text: string) => void }> {
     const reached = Promise.withResolvers<void>();
     const reply = Promise.withResolvers<string>();
-    await start({
+    await startHopsAndSend({
       body() {
         reached.resolve();
         return reply.promise;
@@ -190,29 +193,29 @@ describe('a command during an SMTP transaction', () => {
   }
 
   it('is reported as in progress, and applies when the attempt fails', async () => {
-    const { queueId, reply } = await inTransaction();
-    assert.deepEqual(await run({ command: 'delete', queueId, ...BY }), { 'in-progress': 1 });
+    const { queueId, reply } = await startTransaction();
+    assert.deepEqual(await runCommand({ command: 'delete', queueId, ...BY_OPERATOR }), { 'in-progress': 1 });
     assert.equal(listQueue(send.layout).journaled[0]?.cancellations?.[0]?.act, 'delete');
     reply('451 4.3.0 later\r\n');
     await empty(send);
     await send.stop();
-    assert.deepEqual(events(), ['removed']);
+    assert.deepEqual(tracedEvents(), ['removed']);
   });
 
   it('does not trace a deletion when the attempt succeeds', async () => {
-    const { queueId, reply } = await inTransaction();
-    assert.deepEqual(await run({ command: 'delete', queueId, ...BY }), { 'in-progress': 1 });
+    const { queueId, reply } = await startTransaction();
+    assert.deepEqual(await runCommand({ command: 'delete', queueId, ...BY_OPERATOR }), { 'in-progress': 1 });
     reply('250 2.0.0 ok\r\n');
     await empty(send);
-    assert.deepEqual(await run({ command: 'delete', queueId, ...BY }), { 'too-late': 1 });
+    assert.deepEqual(await runCommand({ command: 'delete', queueId, ...BY_OPERATOR }), { 'too-late': 1 });
     await send.stop();
-    assert.deepEqual(events(), ['delivered']);
+    assert.deepEqual(tracedEvents(), ['delivered']);
   });
 
   it('is cancelled by resume', async () => {
-    const { reply } = await inTransaction();
-    assert.deepEqual(await forDomain('hold'), { 'in-progress': 1 });
-    assert.deepEqual(await forDomain('release'), { done: 1 });
+    const { reply } = await startTransaction();
+    assert.deepEqual(await runForDomain('hold'), { 'in-progress': 1 });
+    assert.deepEqual(await runForDomain('release'), { done: 1 });
     reply('451 4.3.0 later\r\n');
     await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
     assert.equal(listQueue(send.layout).deferred[0]?.held, false);
@@ -221,15 +224,15 @@ describe('a command during an SMTP transaction', () => {
 
 describe('commands that were given while the process was down', () => {
   it('run in order before the first delivery, and spare newer messages', async () => {
-    await start({});
+    await startHopsAndSend({});
     await send.stop();
-    await queueSome(20);
+    await queueMessages(20);
     const resumed = await send.queue({ recipients: ['resumed@other.example'] });
     const submitCommand = (command: QueueCommand): void =>
       submitQueueCommand(send.layout, command, send.clock.nowMs++);
-    submitCommand({ command: 'hold', queueId: resumed, ...BY });
-    submitCommand({ command: 'release', queueId: resumed, ...BY });
-    submitCommand({ command: 'each', act: 'delete', domain: 'slow.example', ...BY });
+    submitCommand({ command: 'hold', queueId: resumed, ...BY_OPERATOR });
+    submitCommand({ command: 'release', queueId: resumed, ...BY_OPERATOR });
+    submitCommand({ command: 'each', act: 'delete', domain: 'slow.example', ...BY_OPERATOR });
     await send.queue({ recipients: ['newer@slow.example'] });
     await send.start();
     await empty(send);

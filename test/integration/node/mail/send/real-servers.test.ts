@@ -1,4 +1,6 @@
 /**
+ * Delivery to real servers: Postfix and its smtp-sink.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -17,6 +19,9 @@ import {
   runningSend,
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
+
+/** A destination that fails is suspended for five minutes at most. */
+const PAST_SUSPENSION_MS = 301_000;
 
 describe('Postfix as the next hop', () => {
   let server: Postfix;
@@ -78,7 +83,7 @@ describe('Postfix as the next hop', () => {
   });
 });
 
-describe('a Postfix that rejects', () => {
+describe('Postfix as a next hop that rejects MAIL', () => {
   let server: Postfix;
   before(async () => {
     server = await postfix([
@@ -90,7 +95,7 @@ describe('a Postfix that rejects', () => {
   });
   after(() => server.stop());
 
-  it('MAIL because its disk is full gets the message once there is room again', async () => {
+  it('gets the message once its disk is no longer full', async () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ recipients: ['bob@postfix.example', 'eve@postfix.example'] });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
@@ -103,7 +108,7 @@ describe('a Postfix that rejects', () => {
     server.halt();
     server.resume();
     await waitUntil(() => {
-      send.clock.nowMs += 301_000;
+      send.clock.nowMs += PAST_SUSPENSION_MS;
       return send.queued().length === 0;
     }, 'delivered');
     await waitUntil(() => server.delivered().length === 2, 'delivered by Postfix');
@@ -111,7 +116,7 @@ describe('a Postfix that rejects', () => {
     send.remove();
   });
 
-  it('a sender permanently has its reply quoted in the bounce', async () => {
+  it('has its reply quoted in the bounce if the rejection is permanent', async () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ sender: 'mallory@postfix.example', recipients: ['bob@postfix.example'] });
     const report = (): string => server.delivered().find((mail) => mail.includes('Action: failed')) ?? '';

@@ -19,6 +19,11 @@ import {
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
+/** A failed attempt is first retried after a minute. */
+const PAST_FIRST_RETRY_MS = 61_000;
+/** A destination that fails is suspended for five minutes at most. */
+const PAST_SUSPENSION_MS = 301_000;
+
 const DAY_MS = 86_400_000;
 let send: RunningSend;
 let hop: NextHop;
@@ -29,7 +34,7 @@ afterEach(async () => {
   await hop.close();
 });
 
-async function sendTo(script: HopScript): Promise<void> {
+async function startHopAndSend(script: HopScript): Promise<void> {
   hop = await nextHop(script);
   send = await runningSend([routeTo(hop.port)], { retryAfterMs: [60_000], lifetimeMs: 5 * DAY_MS });
 }
@@ -57,7 +62,7 @@ describe('a next hop that rejects MAIL temporarily', () => {
   ] as const;
   for (const [server, disorder, reply] of cases) {
     it(`gets the message later, and nobody gets a report: ${server}`, async () => {
-      await sendTo(rejectingSender(reply, disorder));
+      await startHopAndSend(rejectingSender(reply, disorder));
       await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
       await waitUntil(() => listDeferred().length === 1, 'deferred');
       const [state] = listDeferred();
@@ -67,7 +72,7 @@ describe('a next hop that rejects MAIL temporarily', () => {
         ['waiting', 'waiting'],
       );
       hop.script = {};
-      send.clock.nowMs += 301_000;
+      send.clock.nowMs += PAST_SUSPENSION_MS;
       await empty(send);
       assert.deepEqual(
         hop.mails.map((mail) => mail.to),
@@ -84,7 +89,7 @@ describe('a next hop that rejects MAIL permanently', () => {
     [EXIM, '550 Administrative prohibition', '5.0.0'],
   ] as const) {
     it(`is quoted with its own reason: ${status}`, async () => {
-      await sendTo(rejectingSender(reply, disorder, 'ann@'));
+      await startHopAndSend(rejectingSender(reply, disorder, 'ann@'));
       await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
       await empty(send);
       assert.ok(reportText().includes(reply), reportText());
@@ -94,9 +99,9 @@ describe('a next hop that rejects MAIL permanently', () => {
   }
 });
 
-describe('a report that is rejected', () => {
-  it('temporarily is deferred like any message', async () => {
-    await sendTo({
+describe('a rejected report', () => {
+  it('is deferred like any message if the rejection is temporary', async () => {
+    await startHopAndSend({
       on: (line) => {
         if (line.startsWith('MAIL FROM:<>')) return '452 4.3.1 Insufficient system storage';
         return line.startsWith('RCPT TO:<bob@') ? '550 5.1.1 unknown' : undefined;
@@ -105,13 +110,13 @@ describe('a report that is rejected', () => {
     await send.queue({ recipients: ['bob@o.example'] });
     await waitUntil(() => listDeferred().some((state) => state.kind === 'dsn'), 'the report waits');
     hop.script = {};
-    send.clock.nowMs += 61_000;
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await empty(send);
     assert.match(reportText(), /550 5\.1\.1 unknown/);
   });
 
-  it('permanently is put on hold, and is sent when an operator retries it', async () => {
-    await sendTo(rejectingSender('550 5.7.1 no sender, no mail'));
+  it('is put on hold if the rejection is permanent, and is sent when an operator retries it', async () => {
+    await startHopAndSend(rejectingSender('550 5.7.1 no sender, no mail'));
     await send.queue({ header: { zone: 'outside' } });
     await waitUntil(() => listDeferred().some((state) => state.held), 'held');
     const [state] = listDeferred();
@@ -133,16 +138,16 @@ describe('a report that is rejected', () => {
     );
   });
 
-  it('until the end of its lifetime is also put on hold', async () => {
-    await sendTo(rejectingSender('451 4.3.0 not now'));
+  it('is put on hold if it is deferred until the end of its lifetime', async () => {
+    await startHopAndSend(rejectingSender('451 4.3.0 not now'));
     await send.queue({ sender: null, header: { kind: 'dsn', zone: 'inside' } });
     await waitUntil(() => listDeferred().length === 1, 'deferred');
     send.clock.nowMs += 6 * DAY_MS;
     await waitUntil(() => listDeferred()[0]?.held === true, 'held');
   });
 
-  it('by an external server does not wait forever, and the trace records its end', async () => {
-    await sendTo(rejectingSender('550 5.1.8 no such sender'));
+  it('for an external sender is removed after its lifetime on hold, and the trace records that', async () => {
+    await startHopAndSend(rejectingSender('550 5.1.8 no such sender'));
     await send.queue({
       sender: 'forged@o.example',
       recipients: ['ann@inside.example'],

@@ -1,4 +1,6 @@
 /**
+ * Retries of deferred messages: the schedule, delay notices, expiry, and commands of operators.
+ *
  * @story
  */
 
@@ -32,7 +34,7 @@ afterEach(async () => {
 
 const greylisting = { on: (line: string) => (line.startsWith('RCPT') ? '451 4.7.1 greylisted' : undefined) };
 
-function attempts(): number {
+function countAttempts(): number {
   return listQueue(send.layout).deferred[0]?.attempts ?? 0;
 }
 
@@ -46,13 +48,13 @@ describe('a deferred message', () => {
     send = await runningSend([routeTo(hop.port)], { retryAfterMs: [MINUTE_MS, HOUR_MS] });
     const startMs = send.clock.nowMs;
     await send.queue();
-    const nextAt: number[] = [];
-    for (const [n, after] of [0, MINUTE_MS, HOUR_MS, HOUR_MS].entries()) {
-      send.clock.nowMs += after;
-      await waitUntil(() => attempts() === n + 1, `attempt ${n + 1}`);
-      nextAt.push((listQueue(send.layout).deferred[0]?.nextAtMs ?? 0) - startMs);
+    const nextAttemptsMs: number[] = [];
+    for (const [n, delayMs] of [0, MINUTE_MS, HOUR_MS, HOUR_MS].entries()) {
+      send.clock.nowMs += delayMs;
+      await waitUntil(() => countAttempts() === n + 1, `attempt ${n + 1}`);
+      nextAttemptsMs.push((listQueue(send.layout).deferred[0]?.nextAtMs ?? 0) - startMs);
     }
-    assert.deepEqual(nextAt, [
+    assert.deepEqual(nextAttemptsMs, [
       MINUTE_MS,
       MINUTE_MS + HOUR_MS,
       MINUTE_MS + 2 * HOUR_MS,
@@ -75,7 +77,7 @@ describe('a deferred message', () => {
     });
     await send.queue();
     for (let n = 1; n <= 5; n++) {
-      await waitUntil(() => attempts() === n, `attempt ${n}`);
+      await waitUntil(() => countAttempts() === n, `attempt ${n}`);
       assert.equal(hop.mails.length, n < 3 ? 0 : 1, `after attempt ${n}`);
       send.clock.nowMs += HOUR_MS;
       if (n === 2) await waitUntil(() => hop.mails.length === 1, 'delay notice');
@@ -88,7 +90,7 @@ describe('a deferred message', () => {
     assert.match(failed ?? '', /451 4\.7\.1 greylisted/);
   });
 
-  it('does not expire by a clock that another gateway disputes', async () => {
+  it('does not expire while another gateway disputes the local clock', async () => {
     hop = await nextHop({
       on: (line) => (line.startsWith('RCPT TO:<bob@') ? '451 4.7.1 greylisted' : undefined),
     });
@@ -96,9 +98,9 @@ describe('a deferred message', () => {
     mkdirSync(dirname(send.layout.clockComparison), { recursive: true });
     writeClockComparison(send.layout, { atMs: Date.now(), offsetsMs: [-9 * HOUR_MS] });
     await send.queue();
-    await waitUntil(() => attempts() === 1, 'deferred');
+    await waitUntil(() => countAttempts() === 1, 'deferred');
     send.clock.nowMs += 9 * HOUR_MS;
-    await waitUntil(() => attempts() === 2, 'deferred again');
+    await waitUntil(() => countAttempts() === 2, 'deferred again');
     assert.equal(hop.mails.length, 0);
     send.clock.nowMs += 5 * HOUR_MS;
     await empty(send);
@@ -110,7 +112,7 @@ describe('a deferred message', () => {
     send = await runningSend([routeTo(hop.port)]);
     send.clock.nowMs += 400 * 24 * HOUR_MS;
     await send.queue();
-    await waitUntil(() => attempts() === 1, 'deferred');
+    await waitUntil(() => countAttempts() === 1, 'deferred');
     hop.script = {};
     send.clock.nowMs -= 400 * 24 * HOUR_MS;
     await empty(send);
@@ -127,7 +129,7 @@ describe('an unreachable destination', () => {
     for (let i = 0; i < 30; i++) await send.queue();
     await waitUntil(() => listQueue(send.layout).deferred.length === 30, 'all deferred');
     send.clock.nowMs += MINUTE_MS;
-    await waitUntil(() => attempts() === 2, 'tried again');
+    await waitUntil(() => countAttempts() === 2, 'tried again');
     hop = await nextHop({}, port);
     const probe = await send.queue(); // Waits until the destination is tried again, five minutes at most.
     await waitUntil(
@@ -189,10 +191,12 @@ describe('the schedule', () => {
   const mail = { queuedAtMs: 0, expiresAtMs: 500, attempts: 1, delayNotified: false };
 
   it('never waits beyond the end of the lifetime', () => {
-    assert.equal(planAfterDeferral({ ...mail, attempts: 2 }, 450, 0, settings).nextAtMs, 500);
+    const nowMs = mail.expiresAtMs - 50;
+    assert.equal(planAfterDeferral({ ...mail, attempts: 2 }, nowMs, 0, settings).nextAtMs, mail.expiresAtMs);
   });
-  it('leaves a suspended destination alone', () => {
-    assert.equal(planAfterDeferral(mail, 0, 200, settings).nextAtMs, 200);
+  it('waits until the suspension of the destination ends', () => {
+    const suspendedUntilMs = 200;
+    assert.equal(planAfterDeferral(mail, 0, suspendedUntilMs, settings).nextAtMs, suspendedUntilMs);
   });
   it('gives up at the end, without a delay notice', () => {
     assert.deepEqual(planAfterDeferral({ ...mail, expiresAtMs: 2000 }, 2000, 0, settings), {

@@ -58,17 +58,17 @@ it('tries a rejected password once in ten minutes, a new one at once, and no MX 
     smartHost.close();
     rmSync(folder, { recursive: true });
   });
-  const test = async () =>
+  const testRoutes = async () =>
     (await requestRouteTest({ queueCommands: folder } as never))!.map(({ outcome }) => outcome).join();
 
   writeFileSync(passwordFile, 'wrong');
-  assert.deepEqual(await Promise.all([test(), test()]), Array(2).fill('failed,failed,untested'));
+  assert.deepEqual(await Promise.all([testRoutes(), testRoutes()]), Array(2).fill('failed,failed,untested'));
   assert.deepEqual(logins, ['wrong']);
   nowMs += 600_000;
-  await test();
+  await testRoutes();
   assert.deepEqual(logins, ['wrong', 'wrong']);
   writeFileSync(passwordFile, 'right');
-  assert.equal(await test(), 'passed,passed,untested');
+  assert.equal(await testRoutes(), 'passed,passed,untested');
 
   rows.splice(0, rows.length, {
     ...route,

@@ -13,6 +13,9 @@ import {
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
+/** A failed attempt is first retried after a minute. */
+const PAST_FIRST_RETRY_MS = 61_000;
+
 let ca: TestCa;
 let send: RunningSend;
 let hop: NextHop;
@@ -27,7 +30,7 @@ afterEach(async () => {
   send.remove();
 });
 
-async function sendTo(
+async function startHopAndSend(
   script: HopScript,
   idleTimeoutMs: number,
   tls: 'opportunistic' | 'mandatory' = 'opportunistic',
@@ -49,12 +52,12 @@ async function assertDeferredBeforeMail(): Promise<void> {
 
 describe('a slow next hop', () => {
   it('keeps its TLS, however long greeting, EHLO and STARTTLS take together', async () => {
-    const slowly = async <T>(value: T): Promise<T> => pause(600, value);
-    await sendTo(
+    const afterDelay = async <T>(value: T): Promise<T> => pause(600, value);
+    await startHopAndSend(
       {
         tls: ca.server('IP:127.0.0.1'),
-        greeting: () => slowly('220 mx.example ESMTP'),
-        on: (line) => (/^(EHLO|STARTTLS)/.test(line) ? slowly(undefined) : undefined),
+        greeting: () => afterDelay('220 mx.example ESMTP'),
+        on: (line) => (/^(EHLO|STARTTLS)/.test(line) ? afterDelay(undefined) : undefined),
       },
       20_000,
     );
@@ -65,15 +68,15 @@ describe('a slow next hop', () => {
     assert.equal(hop.sessions, 1);
   });
 
-  const silent: [string, HopScript][] = [
+  const silentScripts: [string, HopScript][] = [
     ['its greeting', { greeting: () => 'silent' }],
     ['EHLO', { on: (line) => (line.startsWith('EHLO') ? 'silent' : undefined) }],
     ['STARTTLS', { on: (line) => (line === 'STARTTLS' ? 'silent' : undefined) }],
     ['the handshake', { handshake: 'silent' }],
   ];
-  for (const [where, script] of silent) {
+  for (const [where, script] of silentScripts) {
     it(`gets nothing unencrypted if it times out at ${where}`, async () => {
-      await sendTo({ tls: ca.server('IP:127.0.0.1'), ...script }, 400);
+      await startHopAndSend({ tls: ca.server('IP:127.0.0.1'), ...script }, 400);
       await send.queue();
       await assertDeferredBeforeMail();
       assert.match(deferralReason(), /in time/);
@@ -82,7 +85,7 @@ describe('a slow next hop', () => {
   }
 
   it('that closes at STARTTLS gets nothing unencrypted', async () => {
-    await sendTo(
+    await startHopAndSend(
       {
         tls: ca.server('IP:127.0.0.1'),
         on: (line) => (line === 'STARTTLS' ? '421 4.3.2 too busy' : undefined),
@@ -94,8 +97,8 @@ describe('a slow next hop', () => {
     assert.match(deferralReason(), /421 4\.3\.2/);
   });
 
-  it('may take ten minutes to reply to the end of data, twice as long as for other replies', async () => {
-    await sendTo({ body: () => pause(4500, '250 2.0.0 Ok: scanned') }, 3000);
+  it('may take longer than the reply timeout to reply to the end of data', async () => {
+    await startHopAndSend({ body: () => pause(4500, '250 2.0.0 Ok: scanned') }, 3000);
     await send.queue();
     await empty(send);
     assert.equal(hop.mails.length, 1);
@@ -108,28 +111,28 @@ describe('a slow next hop', () => {
 });
 
 describe('a next hop with broken TLS', () => {
-  const broken: [string, HopScript][] = [
+  const brokenTlsScripts: [string, HopScript][] = [
     ['it closes in the handshake', { handshake: 'drop' }],
     ['it answers the handshake with garbage', { handshake: 'garbage' }],
     [
-      'it refuses STARTTLS',
+      'it rejects STARTTLS',
       { ehlo: ['STARTTLS'], on: (l) => (l === 'STARTTLS' ? '454 4.7.0 no TLS now' : undefined) },
     ],
   ];
-  for (const [what, script] of broken) {
+  for (const [what, script] of brokenTlsScripts) {
     it(`gets mail unencrypted only where that is allowed: ${what}`, async () => {
-      await sendTo(script, 20_000);
+      await startHopAndSend(script, 20_000);
       await send.queue();
       if (script.handshake) {
         await assertDeferredBeforeMail();
-        send.clock.nowMs += 61_000;
+        send.clock.nowMs += PAST_FIRST_RETRY_MS;
       }
       await empty(send);
       assert.equal(hop.mails.length, 1);
       await send.stop();
       await hop.close();
       send.remove();
-      await sendTo(script, 20_000, 'mandatory');
+      await startHopAndSend(script, 20_000, 'mandatory');
       await send.queue();
       await assertDeferredBeforeMail();
       assert.match(deferralReason(), /TLS/);

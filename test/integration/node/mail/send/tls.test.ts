@@ -17,6 +17,11 @@ import {
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
+/** A failed attempt is first retried after a minute. */
+const PAST_FIRST_RETRY_MS = 61_000;
+/** A destination that fails is suspended for five minutes at most. */
+const PAST_SUSPENSION_MS = 301_000;
+
 let ca: TestCa;
 let send: RunningSend;
 let hop: NextHop;
@@ -33,19 +38,19 @@ afterEach(async () => {
 
 type Level = 'none' | 'opportunistic' | 'mandatory' | 'verified';
 
-async function sendBy(level: Level, script: HopScript): Promise<void> {
+async function startAtLevel(level: Level, script: HopScript): Promise<void> {
   hop = await nextHop(script);
   send = await runningSend([routeTo(hop.port, '*', level)], { tlsCaFile: ca.caFile });
 }
 
 /** Returns the reason why nothing was sent. */
-async function deferralReason(): Promise<string> {
+async function waitForDeferralReason(): Promise<string> {
   await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   assert.equal(hop.mails.length, 0);
   return listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
 }
 
-async function tlsOfDelivery(): Promise<string | null | undefined> {
+async function waitForDeliveryTls(): Promise<string | null | undefined> {
   await empty(send);
   await send.stop();
   return send.trace().find((record) => record.event === 'delivered')?.tls;
@@ -53,126 +58,126 @@ async function tlsOfDelivery(): Promise<string | null | undefined> {
 
 describe('TLS levels of a route', () => {
   it('none: stays unencrypted even if TLS is offered', async () => {
-    await sendBy('none', { tls: ca.server('IP:127.0.0.1') });
+    await startAtLevel('none', { tls: ca.server('IP:127.0.0.1') });
     await send.queue();
-    assert.equal(await tlsOfDelivery(), null);
+    assert.equal(await waitForDeliveryTls(), null);
   });
 
   it('opportunistic: encrypts with any certificate, and sends unencrypted if there is no TLS', async () => {
-    await sendBy('opportunistic', { tls: ca.server('DNS:other.example') });
+    await startAtLevel('opportunistic', { tls: ca.server('DNS:other.example') });
     await send.queue();
-    assert.match((await tlsOfDelivery()) ?? '', /^TLSv1\.3 TLS_/);
+    assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1\.3 TLS_/);
     await send.start();
     await send.stop();
     await hop.close();
     send.remove();
-    await sendBy('opportunistic', {});
+    await startAtLevel('opportunistic', {});
     await send.queue();
-    assert.equal(await tlsOfDelivery(), null);
+    assert.equal(await waitForDeliveryTls(), null);
   });
 
   it('opportunistic: defers after a failed handshake, and falls back when it fails again, also after a restart', async () => {
-    await sendBy('opportunistic', { tls: createSecureContext({}) }); // No certificate: every handshake fails.
+    await startAtLevel('opportunistic', { tls: createSecureContext({}) }); // No certificate: every handshake fails.
     await send.queue();
-    assert.match(await deferralReason(), /^TLS failed/);
+    assert.match(await waitForDeferralReason(), /^TLS failed/);
     assert.equal(hop.sessions, 1);
     await send.stop();
-    send.clock.nowMs += 61_000;
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await send.start();
-    assert.equal(await tlsOfDelivery(), null);
+    assert.equal(await waitForDeliveryTls(), null);
     assert.equal(hop.sessions, 3);
   });
 
-  it('opportunistic: one cut handshake does not cost a message its TLS, even if it was deferred before', async () => {
-    await sendBy('opportunistic', { greeting: () => '421 4.3.2 restarting' });
+  it('opportunistic: one interrupted handshake causes no fallback, even if the message was deferred before', async () => {
+    await startAtLevel('opportunistic', { greeting: () => '421 4.3.2 restarting' });
     await send.queue();
-    await deferralReason();
+    await waitForDeferralReason();
     hop.script = { handshake: 'drop' };
-    send.clock.nowMs += 61_000;
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'the second attempt');
     hop.script = { tls: ca.server('IP:127.0.0.1') };
-    send.clock.nowMs += 301_000;
-    assert.match((await tlsOfDelivery()) ?? '', /^TLSv1/);
+    send.clock.nowMs += PAST_SUSPENSION_MS;
+    assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1/);
   });
 
   it('opportunistic: a server that rejects the fallback gets the message once its TLS works', async () => {
     const on = (line: string) =>
       line.startsWith('MAIL') ? '530 5.7.0 Must issue a STARTTLS command first' : undefined;
-    await sendBy('opportunistic', { handshake: 'drop', on });
+    await startAtLevel('opportunistic', { handshake: 'drop', on });
     await send.queue();
-    await deferralReason();
-    send.clock.nowMs += 61_000;
+    await waitForDeferralReason();
+    send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await waitUntil(
       () => /^530/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? ''),
       'deferred again',
     );
     await hop.close();
     hop = await nextHop({ tls: ca.server('IP:127.0.0.1') }, hop.port);
-    send.clock.nowMs += 301_000;
-    assert.match((await tlsOfDelivery()) ?? '', /^TLSv1/);
+    send.clock.nowMs += PAST_SUSPENSION_MS;
+    assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1/);
     assert.deepEqual(
       hop.mails.map(({ from }) => from),
       ['ann@inside.example'],
     );
   });
 
-  it('mandatory: encrypts or waits', async () => {
-    await sendBy('mandatory', { tls: ca.server('DNS:other.example') });
+  it('mandatory: encrypts with any certificate, and defers if there is no TLS', async () => {
+    await startAtLevel('mandatory', { tls: ca.server('DNS:other.example') });
     await send.queue();
-    assert.match((await tlsOfDelivery()) ?? '', /^TLSv1/);
+    assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1/);
     await hop.close();
     send.remove();
-    await sendBy('mandatory', {});
+    await startAtLevel('mandatory', {});
     await send.queue();
-    await deferralReason();
+    await waitForDeferralReason();
   });
 
   it('mandatory: waits if STARTTLS is temporarily rejected', async () => {
-    await sendBy('mandatory', {
+    await startAtLevel('mandatory', {
       ehlo: ['STARTTLS'],
       on: (line) => (line === 'STARTTLS' ? '454 4.7.0 not now' : undefined),
     });
     await send.queue();
-    assert.match(await deferralReason(), /454 4\.7\.0/);
+    assert.match(await waitForDeferralReason(), /454 4\.7\.0/);
   });
 
   it('mandatory: rejects TLS 1.1, which opportunistic accepts as better than no encryption', async () => {
-    const old = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
-    const tls = ca.server('IP:127.0.0.1', old);
-    await sendBy('mandatory', { tls });
+    const oldTls = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
+    const tls = ca.server('IP:127.0.0.1', oldTls);
+    await startAtLevel('mandatory', { tls });
     await send.queue();
-    assert.match(await deferralReason(), /TLS failed/);
+    assert.match(await waitForDeferralReason(), /TLS failed/);
     await send.stop();
     await hop.close();
     send.remove();
-    await sendBy('opportunistic', { tls });
+    await startAtLevel('opportunistic', { tls });
     await send.queue();
-    assert.match((await tlsOfDelivery()) ?? '', /^TLSv1\.1 /);
+    assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1\.1 /);
   });
 
   it('verified: accepts only the right name under a known anchor', async () => {
-    await sendBy('verified', { tls: ca.server('IP:127.0.0.1') });
+    await startAtLevel('verified', { tls: ca.server('IP:127.0.0.1') });
     await send.queue();
-    assert.match((await tlsOfDelivery()) ?? '', /^TLSv1/);
+    assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1/);
     await hop.close();
     send.remove();
-    await sendBy('verified', { tls: ca.server('DNS:other.example') });
+    await startAtLevel('verified', { tls: ca.server('DNS:other.example') });
     await send.queue();
-    assert.match(await deferralReason(), /TLS failed/);
+    assert.match(await waitForDeferralReason(), /TLS failed/);
     await send.stop();
     await hop.close();
     send.remove();
     const unknownCa = testCa();
-    await sendBy('verified', { tls: unknownCa.server('IP:127.0.0.1') });
+    await startAtLevel('verified', { tls: unknownCa.server('IP:127.0.0.1') });
     unknownCa.remove();
     await send.queue();
-    assert.match(await deferralReason(), /TLS failed/);
+    assert.match(await waitForDeferralReason(), /TLS failed/);
   });
 
   it('REQUIRETLS raises the level to verified, and is passed on (RFC 8689)', async () => {
-    await sendBy('opportunistic', { tls: ca.server('IP:127.0.0.1'), ehlo: ['8BITMIME', 'REQUIRETLS'] });
+    await startAtLevel('opportunistic', { tls: ca.server('IP:127.0.0.1'), ehlo: ['8BITMIME', 'REQUIRETLS'] });
     await send.queue({ envelope: { requireTls: true } });
-    assert.match((await tlsOfDelivery()) ?? '', /^TLSv1/);
+    assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1/);
     assert.ok(hop.lines.some((line) => /^MAIL FROM.* REQUIRETLS$/.test(line)));
     await hop.close();
     send.remove();
@@ -180,7 +185,7 @@ describe('TLS levels of a route', () => {
 
   it('REQUIRETLS never falls back: the message is bounced, and the report reveals none of it', async () => {
     for (const script of [{}, { tls: ca.server('IP:127.0.0.1') }, { tls: ca.server('DNS:other.example') }]) {
-      await sendBy('opportunistic', { ...script, ehlo: script.tls ? ['8BITMIME'] : ['REQUIRETLS'] });
+      await startAtLevel('opportunistic', { ...script, ehlo: script.tls ? ['8BITMIME'] : ['REQUIRETLS'] });
       await send.queue({ envelope: { requireTls: true } });
       await empty(send);
       const [report, ...others] = hop.mails;
@@ -191,23 +196,23 @@ describe('TLS levels of a route', () => {
       await hop.close();
       send.remove();
     }
-    await sendBy('opportunistic', {});
+    await startAtLevel('opportunistic', {});
   });
 });
 
 describe('plaintext received before the TLS handshake', () => {
   it('is dropped: an injected reply changes nothing', async () => {
-    await sendBy('verified', {
+    await startAtLevel('verified', {
       tls: ca.server('IP:127.0.0.1'),
       injected: '250-evil.example\r\n250 AUTH PLAIN\r\n550 5.0.0 go away\r\n',
     });
     await send.queue();
-    assert.match((await tlsOfDelivery()) ?? '', /^TLSv1/);
+    assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1/);
     assert.equal(hop.mails.length, 1);
   });
 
   it('is dropped even when it is half a line', async () => {
-    await sendBy('verified', { tls: ca.server('IP:127.0.0.1'), injected: '550 evil' });
+    await startAtLevel('verified', { tls: ca.server('IP:127.0.0.1'), injected: '550 evil' });
     await send.queue();
     await empty(send);
     assert.equal(hop.mails.length, 1);
@@ -231,7 +236,7 @@ describe('credentials of a route', () => {
     await send.queue();
     await empty(send);
     const auth = hop.lines.find((line) => line.startsWith('AUTH PLAIN ')) ?? '';
-    assert.equal(Buffer.from(auth.slice(11), 'base64').toString(), '\0gate\0geheim');
+    assert.equal(Buffer.from(auth.slice('AUTH PLAIN '.length), 'base64').toString(), '\0gate\0geheim');
   });
 
   it('are never sent unencrypted, unless the route says `none`', async () => {
@@ -247,7 +252,7 @@ describe('credentials of a route', () => {
     });
     await send.start();
     await send.queue();
-    assert.match(await deferralReason(), /no TLS/);
+    assert.match(await waitForDeferralReason(), /no TLS/);
     assert.ok(!hop.lines.some((line) => line.startsWith('AUTH')));
   });
 });
@@ -276,7 +281,7 @@ describe('a post-quantum server behind a firewall that rejects a large ClientHel
         const route = routeTo((firewall.address() as AddressInfo).port, '*', level);
         send = await runningSend([route], { tlsCaFile: ca.caFile, idleTimeoutMs: 2500 });
         await send.queue();
-        assert.match((await tlsOfDelivery()) ?? '', /^TLSv1\.3/);
+        assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1\.3/);
         assert.equal(hop.sessions, 2);
       });
     }

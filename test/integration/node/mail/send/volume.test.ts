@@ -38,29 +38,29 @@ describe('messages of 50 MB', () => {
     folder = sendFolder();
     const line = `${'x'.repeat(76)}\r\n`;
     const block = Buffer.from(line.repeat(Math.floor(MB / line.length)));
-    async function queueLarge(blocks: number): Promise<void> {
+    async function sendFourMessages(megabytes: number): Promise<void> {
       for (let i = 0; i < 4; i++) {
         const { header, chunks } = newCopy({}, Date.now());
-        await folder.writer.write([{ header, chunks: [...chunks, ...Array<Buffer>(blocks).fill(block)] }]);
+        await folder.writer.write([{ header, chunks: [...chunks, ...Array<Buffer>(megabytes).fill(block)] }]);
       }
       await empty(folder);
     }
     child = await sendChild(folder, writeSettings(folder, [routeTo(sink.port)]));
-    await queueLarge(1);
+    await sendFourMessages(1);
     const before = child.peakBytes();
-    await queueLarge(50);
-    const grown = child.peakBytes() - before;
+    await sendFourMessages(50);
+    const growthBytes = child.peakBytes() - before;
     await sink.stop();
     // 200 MB of mail at once. Uncollected garbage counts, so about 65 MB is typical (the requirement is 150).
-    assert.ok(grown < 100 * MB, `grew by ${Math.round(grown / MB)} MB`);
+    assert.ok(growthBytes < 100 * MB, `grew by ${Math.round(growthBytes / MB)} MB`);
   });
 });
 
 describe('10,000 deferred messages', () => {
   it('stay queued across a restart, and do not block a new message', async () => {
-    const counting = await nextHop();
-    hop = counting;
-    const send = await runningSend([routeTo(counting.port)]);
+    const server = await nextHop();
+    hop = server;
+    const send = await runningSend([routeTo(server.port)]);
     folder = send;
     await send.stop();
     const lines: string[] = [];
@@ -89,7 +89,7 @@ describe('10,000 deferred messages', () => {
     writeFileSync(journalPath(send.layout), `${lines.join('\n')}\n`);
     await send.start();
     await send.queue();
-    await waitUntil(() => counting.mails.length === 1, 'the new message has arrived');
+    await waitUntil(() => server.mails.length === 1, 'the new message has arrived');
     assert.equal(listQueue(send.layout).deferred.length, 10_000);
     await send.stop();
   });
@@ -105,11 +105,11 @@ describe('the journal of a busy sender', () => {
     const waitingId = await send.queue({ recipients: ['later@o.example'] });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
-    const gone = Array.from({ length: 120_000 }, (_, i) =>
+    const removalLines = Array.from({ length: 120_000 }, (_, i) =>
       JSON.stringify({ gone: `gateway-1.1.y${i}.0.abcdef` }),
     );
     const path = journalPath(send.layout);
-    writeFileSync(path, `${readFileSync(path, 'utf8')}${gone.join('\n')}\n`);
+    writeFileSync(path, `${readFileSync(path, 'utf8')}${removalLines.join('\n')}\n`);
     await send.start();
     await send.queue();
     await waitUntil(() => readFileSync(path).length < 4 * MB, 'the file is compacted');

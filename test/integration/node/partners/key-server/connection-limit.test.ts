@@ -9,32 +9,33 @@ import { it } from 'node:test';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
 import { runningKeyServer } from '#test/support/node/partners/key-server/running-key-server.ts';
 
+const CONNECTIONS_PER_NETWORK = 50;
 const NO_KEYS = { listCas: async () => null } as unknown as PublicKeysPort;
 
 const request = 'req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost -keyout - -out -';
 const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' });
 
 for (const certificate of [null, { cert: pem, key: pem }]) {
-  it(`allows 50 connections from one network, ${certificate ? 'with' : 'without'} TLS`, async (t) => {
+  it(`allows ${CONNECTIONS_PER_NETWORK} connections from one network, ${certificate ? 'with' : 'without'} TLS`, async (t) => {
     const server = await runningKeyServer(NO_KEYS, { certificate });
     t.after(() => server.stop());
     const port = Number(new URL(server.url).port);
-    const open: Socket[] = [];
+    const sockets: Socket[] = [];
     const openConnection = async (): Promise<Socket> => {
       const socket = connect(port, '127.0.0.1');
-      open.push(socket);
+      sockets.push(socket);
       socket.on('error', () => {});
       await once(socket, 'connect');
       return socket;
     };
-    t.after(() => open.forEach((socket) => void socket.destroy()));
-    for (let i = 0; i < 50; i++) await openConnection();
-    const refused = await openConnection();
-    if (!refused.closed) await once(refused, 'close');
-    assert.equal(open.filter((socket) => socket.closed).length, 1);
+    t.after(() => sockets.forEach((socket) => void socket.destroy()));
+    for (let i = 0; i < CONNECTIONS_PER_NETWORK; i++) await openConnection();
+    const surplus = await openConnection();
+    if (!surplus.closed) await once(surplus, 'close');
+    assert.equal(sockets.filter((socket) => socket.closed).length, 1);
 
     // Closing one frees a slot.
-    const [first] = open as [Socket];
+    const [first] = sockets as [Socket];
     first.destroy();
     const isServed = (): Promise<boolean> =>
       new Promise((resolve) => {

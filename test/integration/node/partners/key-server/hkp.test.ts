@@ -30,7 +30,7 @@ after(async () => {
 
 /** Asynchronous, because the server runs in this process and must keep responding. */
 function gpg(...args: string[]): Promise<{ code: number; output: string }> {
-  const all = [
+  const allArgs = [
     '--homedir',
     gnupg.home,
     '--batch',
@@ -40,13 +40,13 @@ function gpg(...args: string[]): Promise<{ code: number; output: string }> {
     ...args,
   ];
   return new Promise((resolve) => {
-    const child = execFile('gpg', all, (_error, stdout, stderr) =>
+    const child = execFile('gpg', allArgs, (_error, stdout, stderr) =>
       resolve({ code: child.exitCode ?? -1, output: `${stdout}${stderr}` }),
     );
   });
 }
 
-const fingerprint = (): string => {
+const aliceFingerprint = (): string => {
   const { openPgp } = users.models.users.findEnrolled(ALICE) ?? assert.fail();
   return openPgp?.fingerprint.toUpperCase() ?? assert.fail();
 };
@@ -55,15 +55,15 @@ describe('the HKP key server', () => {
   it('gives GnuPG the key of an exact address', async () => {
     const { output } = await gpg('--search-keys', ALICE);
     assert.match(output, /Alice Adams <alice@example\.org>/);
-    assert.match(output, new RegExp(`key ${fingerprint().slice(-16)}, created: .*, expires: `));
+    assert.match(output, new RegExp(`key ${aliceFingerprint().slice(-16)}, created: .*, expires: `));
   });
 
   it('gives GnuPG a key by its fingerprint, and by that of a subkey', async () => {
-    const { output } = await gpg('--recv-keys', fingerprint());
+    const { output } = await gpg('--recv-keys', aliceFingerprint());
     assert.match(output, /imported: 1/);
     const listed = gnupg.mustRun(['--with-colons', '--with-subkey-fingerprint', '--list-keys']).toString();
     const subkey = [...listed.matchAll(/^fpr:+([0-9A-F]+):/gm)].at(-1)?.[1] ?? '';
-    assert.notEqual(subkey, fingerprint());
+    assert.notEqual(subkey, aliceFingerprint());
     assert.match((await gpg('--recv-keys', subkey)).output, /unchanged: 1/);
     assert.match((await gpg('--refresh-keys')).output, /unchanged: 1/);
   });
@@ -84,7 +84,7 @@ describe('the HKP key server', () => {
   });
 
   it('accepts no uploads', async () => {
-    const { code, output } = await gpg('--send-keys', fingerprint());
+    const { code, output } = await gpg('--send-keys', aliceFingerprint());
     assert.notEqual(code, 0);
     assert.match(output, /sending failed|send failed/);
   });

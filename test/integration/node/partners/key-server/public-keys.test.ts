@@ -31,33 +31,33 @@ before(async () => {
 });
 after(() => users?.gateway.stop());
 
-const get = (address: string) => users.keys.findByAddress({ address });
-const now = () => meta({ atMs: nowMs });
+const findByAddress = (address: string) => users.keys.findByAddress({ address });
+const metaNow = () => meta({ atMs: nowMs });
 
 describe('published keys', () => {
   it('are those that external users encrypt to, and those that the user signs with', async () => {
-    const alice = (await get('Alice@Example.org')) ?? assert.fail();
+    const alice = (await findByAddress('Alice@Example.org')) ?? assert.fail();
     assert.equal(alice.address, ALICE);
     assert.equal(alice.name, 'Alice Adams');
     const { smime } = users.models.users.findEnrolled(ALICE) ?? assert.fail();
     const sha256 = alice.certificates.map(({ der }) => readCertificate(der).sha256);
     assert.deepEqual(sha256, [smime?.encryption.certificate, smime?.signature.certificate]);
     assert.deepEqual(alice.openPgp?.userIds, ['Alice Adams <alice@example.org>']);
-    const bert = (await get(BERT)) ?? assert.fail();
+    const bert = (await findByAddress(BERT)) ?? assert.fail();
     assert.equal(bert.certificates.length, 2);
     assert.equal(bert.openPgp, null);
   });
 
   it('are found by the name in a Web Key Directory, and by each fingerprint and key id', async () => {
-    const alice = (await get(ALICE))?.openPgp ?? assert.fail();
-    const named = await users.keys.findByWebKeyName({ domain: 'Example.org', name: wkdName('alice') });
-    assert.deepEqual(named?.openPgp, alice);
+    const alice = (await findByAddress(ALICE))?.openPgp ?? assert.fail();
+    const byWebKeyName = await users.keys.findByWebKeyName({ domain: 'Example.org', name: wkdName('alice') });
+    assert.deepEqual(byWebKeyName?.openPgp, alice);
     assert.equal(
       await users.keys.findByWebKeyName({ domain: 'other.example', name: wkdName('alice') }),
       null,
     );
     assert.equal(alice.fingerprints.length, 2);
-    for (const id of alice.fingerprints.flatMap((whole) => [whole, whole.slice(-16)]))
+    for (const id of alice.fingerprints.flatMap((fingerprint) => [fingerprint, fingerprint.slice(-16)]))
       assert.deepEqual(await users.keys.findByKeyId({ id }), alice);
     const other = `0${alice.fingerprints[0]?.slice(1)}`;
     assert.equal(
@@ -76,7 +76,7 @@ describe('published keys', () => {
       ' ',
       `${ALICE},${BERT}`,
     ])
-      assert.equal(await get(address), null, address);
+      assert.equal(await findByAddress(address), null, address);
     assert.equal(await users.keys.isPublished({ domain: 'example.org' }), true);
     assert.equal(await users.keys.isPublished({ domain: 'other.example' }), false);
     assert.equal(await users.keys.isPublished({ domain: '' }), false);
@@ -92,18 +92,18 @@ describe('published keys', () => {
   it('list only the addresses that are published with the key', async () => {
     const userIDs = [{ name: 'Alice', email: ALICE }, { email: 'alice@home.example' }, { name: 'Alice' }];
     const { publicKey } = await generateKey({ userIDs, format: 'object' });
-    const whole = publicKey.write();
-    const excerpt = toPublishedKey(whole, null, (address) => address === ALICE) ?? assert.fail();
+    const keyBytes = publicKey.write();
+    const excerpt = toPublishedKey(keyBytes, null, (address) => address === ALICE) ?? assert.fail();
     assert.deepEqual(excerpt.userIds, ['Alice <alice@example.org>']);
     assert.ok(!Buffer.from(excerpt.publicKey).includes('home.example'));
     assert.equal(excerpt.fingerprints[0], publicKey.getFingerprint());
     assert.equal(
-      toPublishedKey(whole, null, () => false),
+      toPublishedKey(keyBytes, null, () => false),
       null,
     );
   });
 
-  it('that are revoked are returned on a request for that exact key, if the key carries its revocation', async () => {
+  it('are returned after revocation only by key ID, and only if the key carries its revocation', async () => {
     const userIDs = [{ email: 'dora@example.org' }];
     const generated = await generateKey({ userIDs, format: 'object' });
     const { revocationCertificate } = generated;
@@ -115,8 +115,8 @@ describe('published keys', () => {
     const secret = { v: 1, subject: 'import/x', nonce: '', ciphertext: '' } as const;
     const fingerprint = revoked.getFingerprint();
     for (const [keyId, key] of [
-      ['silent', generated.publicKey],
-      ['told', revoked],
+      ['without-revocation', generated.publicKey],
+      ['with-revocation', revoked],
     ] as const) {
       const owner = { kind: 'person', address: 'dora@example.org' } as const;
       const facts = { keyId, technology: 'openpgp', usage: 'both', owner, fingerprint, secret } as const;
@@ -129,26 +129,26 @@ describe('published keys', () => {
         origin: 'openpgp',
         at: nowMs,
       } as const;
-      await execute(ledger, keyRecordDecider, keyStream(keyId), record, now());
+      await execute(ledger, keyRecordDecider, keyStream(keyId), record, metaNow());
       const revoke = { type: 'RevokeKey', reason: 'compromised', at: nowMs } as const;
-      await execute(ledger, keyRecordDecider, keyStream(keyId), revoke, now());
+      await execute(ledger, keyRecordDecider, keyStream(keyId), revoke, metaNow());
       await users.update();
       assert.equal(
         (await users.keys.findByKeyId({ id: fingerprint }))?.revoked,
-        keyId === 'told' ? true : undefined,
+        keyId === 'with-revocation' ? true : undefined,
       );
     }
-    assert.equal(await get('dora@example.org'), null);
+    assert.equal(await findByAddress('dora@example.org'), null);
   });
 
   it('exclude domains whose keys an operator has not published', async () => {
     const { ledger } = users.gateway.ports;
-    const { fingerprints } = (await get(ALICE))?.openPgp ?? assert.fail();
+    const { fingerprints } = (await findByAddress(ALICE))?.openPgp ?? assert.fail();
     for (const published of [false, true]) {
       const command = { type: 'SetKeyPublication', published, at: nowMs } as const;
-      await execute(ledger, mailDomainDecider, mailDomainStream('example.org'), command, now());
+      await execute(ledger, mailDomainDecider, mailDomainStream('example.org'), command, metaNow());
       await users.update();
-      const found = [await get(ALICE), await users.keys.findByKeyId({ id: fingerprints[0] ?? '' })];
+      const found = [await findByAddress(ALICE), await users.keys.findByKeyId({ id: fingerprints[0] ?? '' })];
       assert.deepEqual(found.map(Boolean), [published, published]);
       assert.equal(await users.keys.isPublished({ domain: 'example.org' }), published);
     }
@@ -156,20 +156,25 @@ describe('published keys', () => {
 
   it('expire with the certificate and with the key', async () => {
     nowMs += 3 * YEAR_MS;
-    assert.equal(await get(ALICE), null);
+    assert.equal(await findByAddress(ALICE), null);
     nowMs -= 3 * YEAR_MS;
   });
 
   it('disappear when a certificate is revoked or a user has left', async () => {
     const { smime } = users.models.users.findEnrolled(BERT) ?? assert.fail();
-    await revokeCertificate(users.gateway.ports, smime?.encryption.certificate ?? '', 'keyCompromise', now());
+    await revokeCertificate(
+      users.gateway.ports,
+      smime?.encryption.certificate ?? '',
+      'keyCompromise',
+      metaNow(),
+    );
     const { ledger } = users.gateway.ports;
-    const leave = { type: 'RemoveUser', at: nowMs } as const;
-    await execute(ledger, userDecider, userStream(ALICE), leave, now());
-    const { fingerprints = [] } = (await get(ALICE))?.openPgp ?? {};
+    const removeUser = { type: 'RemoveUser', at: nowMs } as const;
+    await execute(ledger, userDecider, userStream(ALICE), removeUser, metaNow());
+    const { fingerprints = [] } = (await findByAddress(ALICE))?.openPgp ?? {};
     await users.update();
-    assert.equal(await get(BERT), null);
-    assert.equal(await get(ALICE), null);
+    assert.equal(await findByAddress(BERT), null);
+    assert.equal(await findByAddress(ALICE), null);
     assert.equal(await users.keys.findByKeyId({ id: fingerprints[0] ?? '' }), null);
   });
 });

@@ -84,7 +84,7 @@ function post(body: Buffer, pieceBytes: readonly number[]): Promise<{ status: nu
       'content-type': 'multipart/form-data; boundary=edge',
       'content-length': body.length,
     };
-    const sending = request(
+    const outgoing = request(
       `${portal.url}/letter/${MESSAGE_KEY}/reply`,
       { method: 'POST', headers },
       (response) => {
@@ -95,12 +95,12 @@ function post(body: Buffer, pieceBytes: readonly number[]): Promise<{ status: nu
         );
       },
     );
-    sending.on('error', reject);
-    sending.setNoDelay(true);
+    outgoing.on('error', reject);
+    outgoing.setNoDelay(true);
     const writeNextPiece = (offset: number, turn: number): void => {
-      if (offset >= body.length) return void sending.end();
+      if (offset >= body.length) return void outgoing.end();
       const end = offset + (pieceBytes[turn % pieceBytes.length] ?? 1);
-      sending.write(body.subarray(offset, end), () => writeNextPiece(end, turn + 1));
+      outgoing.write(body.subarray(offset, end), () => writeNextPiece(end, turn + 1));
     };
     writeNextPiece(0, 0);
   });
@@ -145,7 +145,7 @@ async function assertUploadArrives(parts: readonly Part[], pieceBytes: readonly 
     assert.equal(isRepeated ? names[i].replace(/ \(\d+\)(?=(?:\.\w+)?$)/, '') : names[i], filename);
   }
   for (const [i, { bytes }] of sent.entries()) {
-    assert.ok(files[i]![1].equals(bytes), `file ${i}: ${files[i]![1].length} of ${bytes.length} octets`);
+    assert.ok(files[i]![1].equals(bytes), `file ${i}: ${files[i]![1].length} of ${bytes.length} bytes`);
   }
 }
 
@@ -167,7 +167,7 @@ describe('an upload', () => {
     );
   });
 
-  it('delivers whatever is sent', async () => {
+  it('delivers any combination of files, field order and chunk sizes', async () => {
     const size = fc.oneof(
       fc.constantFrom(0, 1, 56, 57, 58, 65_535, 65_536, 65_537),
       fc.integer({ min: 0, max: 3000 }),
@@ -190,9 +190,9 @@ describe('an upload', () => {
       { maxLength: FILES_MAX },
     );
     // A file input without a file, as every browser sends it.
-    const empty = fc.array(fc.constant(file('', Buffer.alloc(0))), { maxLength: 2 });
-    const form = fc.tuple(files, empty, fc.boolean()).chain(([some, none, isShuffled]) => {
-      const parts = [TOKEN, SUBMISSION, field('message', 'Grüße.'), ...some, ...none];
+    const emptyInputs = fc.array(fc.constant(file('', Buffer.alloc(0))), { maxLength: 2 });
+    const form = fc.tuple(files, emptyInputs, fc.boolean()).chain(([chosenFiles, emptyFiles, isShuffled]) => {
+      const parts = [TOKEN, SUBMISSION, field('message', 'Grüße.'), ...chosenFiles, ...emptyFiles];
       return isShuffled ? fc.shuffledSubarray(parts, { minLength: parts.length }) : fc.constant(parts);
     });
     const pieces = fc.array(fc.integer({ min: 500, max: 200_000 }), { minLength: 1, maxLength: 5 });
@@ -222,7 +222,7 @@ describe('an upload', () => {
     assert.notEqual(contents[1], contents[2]);
   });
 
-  it('that is rejected returns the text with the right reason, wherever the text is in the form', async () => {
+  it("is rejected with the reason and the user's text, wherever the text is in the form", async () => {
     const long = `Begin ${'word '.repeat(60_000)}end`;
     const cases: [Part[], RegExp, string][] = [
       [[field('message', long)], /Your text is too long\. You can send up to 262,144/, long],
@@ -250,12 +250,12 @@ describe('an upload', () => {
         'Kept.',
       ],
     ];
-    for (const [parts, expectedText, kept] of cases) {
+    for (const [parts, expectedText, keptText] of cases) {
       submissions = [];
       const { status, page } = await post(buildForm([TOKEN, SUBMISSION, ...parts]), [65_536]);
       assert.equal(status, 422);
       assert.match(page, expectedText);
-      assert.ok(page.includes(`\n${kept}</textarea>`));
+      assert.ok(page.includes(`\n${keptText}</textarea>`));
       assert.equal(submissions.length, 0);
     }
   });

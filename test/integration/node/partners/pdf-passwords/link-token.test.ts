@@ -34,11 +34,11 @@ describe('a link', () => {
   it('is reported as expired, and is invalid if it is forged, modified or for another purpose', async () => {
     const { keys } = gateway.ports;
     const token = await sealLink(keys, 'pdf-reply', link);
-    const changed = `${token.slice(0, 40)}${token[40] === 'A' ? 'B' : 'A'}${token.slice(41)}`;
+    const modified = `${token.slice(0, 40)}${token[40] === 'A' ? 'B' : 'A'}${token.slice(41)}`;
     assert.equal((await openLink(keys, 'pdf-reply', token, AT + 1000))?.expired, true);
     assert.equal(await openLink(keys, 'pdf-invitation', token, AT), null);
-    for (const odd of [changed, '', 'x', token.slice(0, -4), 'A'.repeat(400), '../../etc/passwd']) {
-      assert.equal(await openLink(keys, 'pdf-reply', odd, AT), null, odd);
+    for (const invalid of [modified, '', 'x', token.slice(0, -4), 'A'.repeat(400), '../../etc/passwd']) {
+      assert.equal(await openLink(keys, 'pdf-reply', invalid, AT), null, invalid);
     }
   });
   it('carries its details without a field that an earlier release would reject', async () => {

@@ -13,6 +13,7 @@ import {
   setPassword,
 } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { AT, meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
@@ -27,10 +28,10 @@ after(async () => {
   await gateway.stop();
 });
 
-let pairs = 0;
+let pairCount = 0;
 const newPair = (): PairId => {
-  pairs += 1;
-  return { sender: 'alice@example.org', recipient: `bob${pairs}@partner.example` };
+  pairCount += 1;
+  return { sender: 'alice@example.org', recipient: `bob${pairCount}@partner.example` };
 };
 
 async function createPassword(
@@ -56,10 +57,10 @@ describe('the password of a new pair', () => {
   it('is kept when the message that created it is processed again', async () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.retaken');
-    const before = await decryptPassword(pair, 1);
+    const original = await decryptPassword(pair, 1);
     await createPassword(pair, 'gw.1.retaken');
     assert.equal((await readPair(gateway.ports.ledger, pair)).version, 1);
-    assert.equal(await decryptPassword(pair, 1), before);
+    assert.equal(await decryptPassword(pair, 1), original);
   });
 
   it('cannot be created without a quorum, while a known pair still gets its password', async () => {
@@ -80,21 +81,21 @@ describe('the password of a new pair', () => {
 
   it("is found again if the log's response was lost", async () => {
     const pair = newPair();
-    let lost = 0;
-    const forgetful: PairPorts = {
+    let appendCount = 0;
+    const lossyPorts: PairPorts = {
       keys: gateway.ports.keys,
       ledger: {
         readStream: gateway.ports.ledger.readStream,
-        async append(...given) {
-          const done = await gateway.ports.ledger.append(...given);
-          lost += 1;
-          if (lost === 1) throw new LogError('unresolved', 'no answer');
+        async append(...args) {
+          const done = await gateway.ports.ledger.append(...args);
+          appendCount += 1;
+          if (appendCount === 1) throw new LogError('unresolved', 'no response');
           return done;
         },
       },
     };
-    assert.equal(await createPassword(pair, 'gw.1.lost', forgetful), 1);
-    assert.ok(lost >= 1);
+    assert.equal(await createPassword(pair, 'gw.1.lost', lossyPorts), 1);
+    assert.ok(appendCount >= 1);
     assert.equal((await readPair(gateway.ports.ledger, pair)).version, 1);
   });
 
@@ -112,20 +113,20 @@ describe('the password of a new pair', () => {
 });
 
 describe('a password that a user supplies', () => {
-  const given = { password: 'Über den Wölken 7', origin: 'stated', spoolId: 'gw.1.stated' } as const;
+  const supplied = { password: 'Über den Wölken 7', origin: 'stated', spoolId: 'gw.1.stated' } as const;
   it('replaces the generated one, once per message', async () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.first');
     for (let run = 0; run < 2; run++) {
-      const done = await setPassword(gateway.ports, DEFAULT_PDF_POLICY, pair, given, meta());
+      const done = await setPassword(gateway.ports, DEFAULT_PDF_POLICY, pair, supplied, meta());
       assert.equal(done.kind, 'done');
     }
     const state = await readPair(gateway.ports.ledger, pair);
     assert.equal(state.version, 2);
-    assert.equal(await decryptPassword(pair, currentPassword(state, AT)?.version ?? 0), given.password);
+    assert.equal(await decryptPassword(pair, currentPassword(state, AT)?.version ?? 0), supplied.password);
   });
   it('is rejected if it breaks the rules', async () => {
-    const weak = { ...given, password: 'short' };
+    const weak = { ...supplied, password: 'short' };
     const refused = await setPassword(gateway.ports, DEFAULT_PDF_POLICY, newPair(), weak, meta());
     assert.deepEqual(refused, { kind: 'refused', refusal: 'too-short' });
   });
@@ -136,10 +137,10 @@ describe('the keys process', () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.shown');
     const stream = pdfPairStream(pair.sender, pair.recipient);
-    const show = (shownVersion: number): Promise<string> =>
+    const readShownPassword = (shownVersion: number): Promise<string> =>
       gateway.ports.keys.showPdfPassword({ stream, shownVersion });
-    await assert.rejects(show(1), { code: 'no-such-key' });
-    const showPassword = async (reason: string, atMs: number): Promise<number> => {
+    await assert.rejects(readShownPassword(1), { code: 'no-such-key' });
+    const recordShowRequest = async (reason: string, atMs: number): Promise<number> => {
       const command = { type: 'ShowPdfPassword', password: 1, at: atMs } as const;
       const done = await execute(
         gateway.ports.ledger,
@@ -151,16 +152,21 @@ describe('the keys process', () => {
       return done.kind === 'done' ? done.version : assert.fail(done.refusal);
     };
     assert.equal(
-      await show(await showPassword('the partner lost it', Date.now())),
+      await readShownPassword(await recordShowRequest('the partner lost it', Date.now())),
       await decryptPassword(pair, 1),
     );
-    await assert.rejects(show(await showPassword('', Date.now())), { code: 'malformed' });
-    await assert.rejects(show(await showPassword('long ago', Date.now() - 3_600_000)), { code: 'malformed' });
+    await assert.rejects(readShownPassword(await recordShowRequest('', Date.now())), { code: 'malformed' });
+    await assert.rejects(readShownPassword(await recordShowRequest('long ago', Date.now() - 3_600_000)), {
+      code: 'malformed',
+    });
   });
 
-  it('does not reveal a password on the socket for other processes', async () => {
+  it('does not reveal a password on the socket for other processes', async (t) => {
     const { keys } = gateway.ports;
     assert.ok(!('pdfPassword' in keys));
+    const client = createIpcClient(gateway.layout.keysSocket);
+    t.after(() => client.close());
+    await assert.rejects(client.call('pdfPassword', {}), { code: 'no-such-method' });
   });
 
   it('decrypts a secret only in its own event', async () => {
@@ -214,10 +220,10 @@ describe('a login', () => {
     await createPassword(pair, 'gw.1.guess');
     const guesses = await Promise.all(Array.from({ length: 8 }, (_, n) => attempt(pair, `guess ${n}`)));
     assert.equal(guesses.filter((g) => g.kind === 'wrong').length, 3);
-    const right = await decryptPassword(pair, 1);
-    const locked = await attempt(pair, right, AT + 4_000);
+    const correctPassword = await decryptPassword(pair, 1);
+    const locked = await attempt(pair, correctPassword, AT + 4_000);
     assert.deepEqual(locked, { kind: 'locked', untilMs: AT + 5_000 });
-    assert.equal((await attempt(pair, right, AT + 5_000)).kind, 'authenticated');
+    assert.equal((await attempt(pair, correctPassword, AT + 5_000)).kind, 'authenticated');
     assert.equal(
       (await attempt(pair, 'wrong again', AT + 5_001)).kind,
       'wrong',

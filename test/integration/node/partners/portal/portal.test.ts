@@ -37,18 +37,18 @@ const defaultLinkState: LinkState = {
   chosenAtMs: null,
 };
 let linkState: LinkState = defaultLinkState;
-let signedIn: SignInResult = { kind: 'wrong' };
+let signInResult: SignInResult = { kind: 'wrong' };
 let view: SessionView = valid;
 let submissions: Submission[] = [];
 
 const backend: PortalBackend = {
   open: async () => linkState,
-  signIn: async () => signedIn,
+  signIn: async () => signInResult,
   resume: async () => null,
   sendCode: async () => ({ kind: 'sent' }),
-  signInWithCode: async () => signedIn,
+  signInWithCode: async () => signInResult,
   askSender: async () => ({ kind: 'unavailable' }),
-  confirm: async () => signedIn,
+  confirm: async () => signInResult,
   register: async ({ password }) =>
     password === 'short' ? { kind: 'refused', problem: 'too-short' } : { kind: 'registered' },
   view: async ({ session }) => (session === 'good' ? view : { kind: 'ended' }),
@@ -109,20 +109,20 @@ describe('the portal', () => {
   });
 
   it('signs in only through the back end, and sends no session for a wrong password', async () => {
-    signedIn = { kind: 'wrong' };
-    const wrong = await post('answer/link', new URLSearchParams({ password: 'x' }));
-    assert.equal(wrong.status, 403);
-    assert.equal(wrong.headers.get('set-cookie'), null);
-    signedIn = { kind: 'locked', waitMs: 3_600_000 * 5 };
+    signInResult = { kind: 'wrong' };
+    const withWrongPassword = await post('answer/link', new URLSearchParams({ password: 'x' }));
+    assert.equal(withWrongPassword.status, 403);
+    assert.equal(withWrongPassword.headers.get('set-cookie'), null);
+    signInResult = { kind: 'locked', waitMs: 3_600_000 * 5 };
     const locked = await post('answer/link', new URLSearchParams({ password: 'x' }));
     assert.equal(locked.status, 429);
     assert.match(await locked.text(), /5 Stunden/);
-    signedIn = { kind: 'signed-in', session: 'good', messageKey: MESSAGE_KEY };
-    const right = await post('answer/link', new URLSearchParams({ password: 'x' }));
-    assert.equal(right.status, 303);
-    assert.equal(right.headers.get('location'), `../letter/${MESSAGE_KEY}/reply`);
+    signInResult = { kind: 'signed-in', session: 'good', messageKey: MESSAGE_KEY };
+    const withRightPassword = await post('answer/link', new URLSearchParams({ password: 'x' }));
+    assert.equal(withRightPassword.status, 303);
+    assert.equal(withRightPassword.headers.get('location'), `../letter/${MESSAGE_KEY}/reply`);
     assert.match(
-      right.headers.get('set-cookie') ?? '',
+      withRightPassword.headers.get('set-cookie') ?? '',
       /^sealgate-portal-letter-of-doctor=good; Path=\/; SameSite=Strict; HttpOnly$/,
     );
   });
@@ -247,8 +247,8 @@ describe('the portal', () => {
       post('register/link', new URLSearchParams({ password, again }));
     assert.match(await (await send('a', 'b')).text(), /stimmen nicht überein/);
     assert.match(await (await send('short', 'short')).text(), /zu kurz/);
-    const done = await send('vier kleine wörter hier', 'vier kleine wörter hier');
-    assert.match(await done.text(), /Vielen Dank/);
+    const registered = await send('vier kleine wörter hier', 'vier kleine wörter hier');
+    assert.match(await registered.text(), /Vielen Dank/);
     linkState = defaultLinkState;
     assert.equal((await get('register/link')).status, 404, 'a link from a PDF is no invitation');
   });

@@ -24,7 +24,7 @@ import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const FORM = { form: 'digits', bits: 80 } as const;
+const PASSWORD_FORM = { form: 'digits', bits: 80 } as const;
 let gateway: ScratchGateway;
 let pdfKeys: ReturnType<typeof createPdfKeysClient>;
 before(async () => {
@@ -37,15 +37,15 @@ after(async () => {
 });
 
 const ports = () => ({ ...gateway.ports, models: new ReadModels() });
-let requests = 0;
+let requestCount = 0;
 const asActor = () => {
-  requests += 1;
-  const origin = { requestId: `request ${requests}`, actor: 'operator/olga', reason: 'she called' };
+  requestCount += 1;
+  const origin = { requestId: `request ${requestCount}`, actor: 'operator/olga', reason: 'she called' };
   return meta({ ...origin, atMs: Date.now() });
 };
 const createAccount = (address: string, spoolId = 'gw.1.a'): Promise<WebmailAccount> => {
   const mail = { spoolId, sender: 'alice@example.org', invitedUntil: null };
-  return openAccount(ports(), { address, suffix: '' }, FORM, mail, {
+  return openAccount(ports(), { address, suffix: '' }, PASSWORD_FORM, mail, {
     ...asActor(),
     requestId: `webmail|${spoolId}|${address}`,
   });
@@ -59,11 +59,11 @@ const unlockWithPassword = async (address: string, password: string): Promise<Bu
 
 describe('a webmail account', () => {
   it('is created once if two gateways create it at the same time', async () => {
-    const both = await Promise.all([
+    const accounts = await Promise.all([
       createAccount('two@client.example', 'gw1.1.a'),
       createAccount('two@client.example', 'gw2.1.b'),
     ]);
-    assert.equal(both[0].publicKey, both[1].publicKey);
+    assert.equal(accounts[0].publicKey, accounts[1].publicKey);
     assert.equal((await loadAccount('two@client.example')).version, 1);
   });
 
@@ -72,7 +72,7 @@ describe('a webmail account', () => {
     const { password: version } = await createAccount(address);
     const first = await pdfKeys.webmailPassword({ stream: webmailAccountStream(address), version });
     const key = await unlockWithPassword(address, first);
-    const reset = await resetAccount(ports(), address, FORM, asActor());
+    const reset = await resetAccount(ports(), address, PASSWORD_FORM, asActor());
     assert.ok(reset.kind === 'done' && reset.password !== first);
     assert.equal(await unlockWithPassword(address, first), null);
     assert.deepEqual(await unlockWithPassword(address, reset.password), key);
@@ -82,22 +82,22 @@ describe('a webmail account', () => {
     const address = 'once@client.example';
     await createAccount(address);
     const request = asActor();
-    const first = await resetAccount(ports(), address, FORM, request);
-    assert.deepEqual(await resetAccount(ports(), address, FORM, request), first);
+    const first = await resetAccount(ports(), address, PASSWORD_FORM, request);
+    assert.deepEqual(await resetAccount(ports(), address, PASSWORD_FORM, request), first);
     assert.equal((await loadAccount(address)).version, 2);
   });
 
   it('is closed, and reopened with the same key', async () => {
     const address = 'back@client.example';
     const { publicKey } = await createAccount(address);
-    assert.deepEqual(await reopenAccount(ports(), address, FORM, asActor()), {
+    assert.deepEqual(await reopenAccount(ports(), address, PASSWORD_FORM, asActor()), {
       kind: 'refused',
       refusal: 'already-open',
     });
     assert.deepEqual(await closeAccount(ports(), address, asActor()), { kind: 'done' });
-    assert.equal((await resetAccount(ports(), address, FORM, asActor())).kind, 'refused');
-    const again = await reopenAccount(ports(), address, FORM, asActor());
-    assert.ok(again.kind === 'done' && (await unlockWithPassword(address, again.password)));
+    assert.equal((await resetAccount(ports(), address, PASSWORD_FORM, asActor())).kind, 'refused');
+    const reopened = await reopenAccount(ports(), address, PASSWORD_FORM, asActor());
+    assert.ok(reopened.kind === 'done' && (await unlockWithPassword(address, reopened.password)));
     assert.equal((await loadAccount(address)).publicKey, publicKey);
     const history = await loadAccountHistory(ports(), address);
     assert.deepEqual(
@@ -131,8 +131,11 @@ describe('a webmail account', () => {
 
   it('that does not exist cannot be changed', async () => {
     const refused = { kind: 'refused', refusal: 'unknown' };
-    assert.deepEqual(await resetAccount(ports(), 'nobody@client.example', FORM, asActor()), refused);
-    assert.deepEqual(await reopenAccount(ports(), 'nobody@client.example', FORM, asActor()), refused);
+    assert.deepEqual(await resetAccount(ports(), 'nobody@client.example', PASSWORD_FORM, asActor()), refused);
+    assert.deepEqual(
+      await reopenAccount(ports(), 'nobody@client.example', PASSWORD_FORM, asActor()),
+      refused,
+    );
     assert.deepEqual(await closeAccount(ports(), 'nobody@client.example', asActor()), refused);
     assert.deepEqual(await loadAccountHistory(ports(), 'nobody@client.example'), []);
   });

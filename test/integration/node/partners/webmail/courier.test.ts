@@ -16,7 +16,7 @@ import {
   testServer,
 } from '#test/support/node/partners/webmail/link-stage.ts';
 
-const WAIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 let server: TestServer;
 let gateway: TestCourier;
 
@@ -26,8 +26,8 @@ beforeEach(async () => {
 afterEach(() => Promise.all([gateway.remove(), server.remove()]));
 
 const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
-  until(condition, WAIT_MS, () => JSON.stringify([gateway.state(), gateway.posts(), server.posts.list()]));
-const problem = (name: string) =>
+  until(condition, TIMEOUT_MS, () => JSON.stringify([gateway.state(), gateway.posts(), server.posts.list()]));
+const problemOf = (name: string) =>
   gateway.state().servers.find((entry) => entry.name === name)?.problem ?? null;
 
 describe('the courier', () => {
@@ -35,7 +35,7 @@ describe('the courier', () => {
     gateway.follow(await server.routeNamed('dmz'));
     await waitUntil(() => server.settings() !== null);
     assert.deepEqual(server.settings(), settingsNamed());
-    server.write('a.1', 'an answer');
+    server.write('a.1', 'a reply');
     const isCollected = server.posts.waitUntilCollected('a.1');
     await waitUntil(() => gateway.posts().includes('a.1.sgf'));
     assert.equal(await isCollected, false, 'a copy on the same machine does not count');
@@ -54,7 +54,7 @@ describe('the courier', () => {
         count;
       if (step === 0) await server.stop();
       if (step === 0) server = await server.restart();
-      server.write(name, 'an answer');
+      server.write(name, 'a reply');
       if (step === 1) gateway = await gateway.restart();
       await waitUntil(hasCopies(1));
       if (step === 2) server = await server.restart();
@@ -70,14 +70,14 @@ describe('the courier', () => {
     server.write('a.bad', 'nonsense');
     await waitUntil(() => gateway.posts().includes('a.bad.sgf'));
     gateway.mark('a.bad', 'refused');
-    server.write('a.good', 'an answer');
+    server.write('a.good', 'a reply');
     await waitUntil(() => gateway.posts().includes('a.good.sgf') && server.posts.list().length === 1);
-    server.write('a.next', 'an answer');
+    server.write('a.next', 'a reply');
     await waitUntil(() => gateway.state().refusedPosts === 1);
     assert.ok(gateway.posts().includes('a.bad.sgf.refused'));
   });
 
-  it('of one gateway leaves alone what another has fetched', async () => {
+  it('leaves alone what the courier of another gateway has fetched', async () => {
     const identity = await createTlsIdentity('both', Date.now());
     const route = await server.routeNamed('dmz', identity);
     const other = await testCourier(undefined, 'two');
@@ -86,7 +86,7 @@ describe('the courier', () => {
       await waitUntil(() => server.settings() !== null);
       other.follow(route);
       await waitUntil(() => other.state().servers[0]?.problem === null);
-      for (let i = 0; i < 10; i++) server.write(`a.${i}`, 'an answer');
+      for (let i = 0; i < 10; i++) server.write(`a.${i}`, 'a reply');
       await waitUntil(() => gateway.posts().length + other.posts().length >= 10);
       for (const name of other.posts()) assert.ok(!gateway.posts().includes(name), name);
       assert.equal(gateway.posts().length + other.posts().length, 10);
@@ -98,7 +98,7 @@ describe('the courier', () => {
   it('gives back a post for an unknown mailbox, but only if another gateway can fetch it', async () => {
     const route = await server.routeNamed('dmz', await createTlsIdentity('both', Date.now()));
     gateway.follow(route);
-    server.write('a.1', 'an answer');
+    server.write('a.1', 'a reply');
     await waitUntil(() => gateway.posts().includes('a.1.sgf'));
     gateway.mark('a.1', 'unknown');
     await waitUntil(() => gateway.posts().includes('a.1.sgf'));
@@ -119,32 +119,32 @@ describe('the courier', () => {
 });
 
 describe('a failing webmail server', () => {
-  let mute: Server;
-  let mutePort: number;
+  let silentServer: Server;
+  let silentPort: number;
   beforeEach(async () => {
-    mutePort = await freePort();
-    mute = createServer(() => {});
-    await new Promise<void>((resolve) => mute.listen(mutePort, '127.0.0.1', resolve));
+    silentPort = await freePort();
+    silentServer = createServer(() => {});
+    await new Promise<void>((resolve) => silentServer.listen(silentPort, '127.0.0.1', resolve));
   });
-  afterEach(() => void mute.close());
+  afterEach(() => void silentServer.close());
 
   it('blocks no other server, whether it is silent or an impostor', async () => {
-    const route = await server.routeNamed('well');
-    const stranger = { ...route, name: 'stranger', fingerprint: '0'.repeat(64) };
-    gateway.follow(route, { ...route, name: 'mute', port: mutePort }, stranger);
-    server.write('a.1', 'an answer');
+    const route = await server.routeNamed('healthy');
+    const impostor = { ...route, name: 'stranger', fingerprint: '0'.repeat(64) };
+    gateway.follow(route, { ...route, name: 'silent', port: silentPort }, impostor);
+    server.write('a.1', 'a reply');
     await waitUntil(() => gateway.posts().length === 1);
-    await waitUntil(() => problem('stranger')?.kind === 'another');
-    await waitUntil(() => problem('mute')?.kind === 'away');
-    assert.equal(problem('well'), null);
+    await waitUntil(() => problemOf('stranger')?.kind === 'another');
+    await waitUntil(() => problemOf('silent')?.kind === 'away');
+    assert.equal(problemOf('healthy'), null);
   });
 
   it('is reported when it has forgotten the gateways, and when it recovers', async () => {
     const route = await server.routeNamed('dmz');
     gateway.follow({ ...route, secret: 'x'.repeat(43) });
-    await waitUntil(() => problem('dmz')?.kind === 'unknown');
+    await waitUntil(() => problemOf('dmz')?.kind === 'unknown');
     gateway.follow(route);
-    await waitUntil(() => problem('dmz') === null && gateway.reconnected.includes('dmz'));
+    await waitUntil(() => problemOf('dmz') === null && gateway.reconnected.includes('dmz'));
     const { seenAtMs, counts } = gateway.state().servers[0] ?? assert.fail();
     assert.ok(seenAtMs !== null && counts?.mailboxes === 0);
   });

@@ -23,13 +23,13 @@ import {
 } from '#test/support/node/partners/webmail/link-stage.ts';
 import { MAILBOX, mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
 
-const WAIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const TO_MIA = { addresses: ['mia@client.example'] } as never;
 const LARGE_BYTES = 50 * 1024 * 1024;
 let server: TestServer;
 let gateway: TestCourier;
 let route: WebmailRoute;
-const links: Connection[] = [];
+const connections: Connection[] = [];
 
 beforeEach(async () => {
   [server, gateway] = await Promise.all([testServer(), testCourier()]);
@@ -38,22 +38,28 @@ beforeEach(async () => {
   await waitUntilPaired();
 });
 afterEach(async () => {
-  for (const link of links.splice(0)) link.drop();
+  for (const link of connections.splice(0)) link.drop();
   await Promise.all([gateway.remove(), server.remove()]);
 });
 
 const waitUntilPaired = (): Promise<void> =>
   until(
     () => server.settings() !== null,
-    WAIT_MS,
+    TIMEOUT_MS,
     () => JSON.stringify(gateway.state()),
   );
 
-async function link(to: WebmailRoute = route): Promise<Connection> {
-  const socket = connect({ host: to.host, port: to.port });
-  const dialled = { socket, hostname: to.host, address: to.host, port: to.port, requirement: NO_REQUIREMENT };
-  const opened = await openWebmailConnection(dialled, to, { idleTimeoutMs: 10_000 });
-  links.push(opened);
+async function openLink(target: WebmailRoute = route): Promise<Connection> {
+  const socket = connect({ host: target.host, port: target.port });
+  const dialled = {
+    socket,
+    hostname: target.host,
+    address: target.host,
+    port: target.port,
+    requirement: NO_REQUIREMENT,
+  };
+  const opened = await openWebmailConnection(dialled, target, { idleTimeoutMs: 10_000 });
+  connections.push(opened);
   return opened;
 }
 
@@ -70,9 +76,13 @@ function buildFrame(header: object, sealed: Uint8Array): Buffer {
   return Buffer.concat([lengthPrefix, text, sealed]);
 }
 
-async function deliver(to: Connection, content: Buffer | Readable, sizeBytes: number): Promise<string> {
-  const { results: answers } = await to.deliver(TO_MIA, content, sizeBytes);
-  return `${answers[0]?.outcome} ${answers[0]?.status}`;
+async function deliver(
+  connection: Connection,
+  content: Buffer | Readable,
+  sizeBytes: number,
+): Promise<string> {
+  const { results } = await connection.deliver(TO_MIA, content, sizeBytes);
+  return `${results[0]?.outcome} ${results[0]?.status}`;
 }
 
 async function readSize(name: string): Promise<number | null> {
@@ -81,25 +91,25 @@ async function readSize(name: string): Promise<number | null> {
 }
 
 describe('a message for a mailbox', () => {
-  it('of 50 MB is stored in full, and only once if it is sent again', async () => {
+  it('is stored in full at 50 MB, and only once if it is sent again', async () => {
     const mail = buildFrame(buildDelivery('m.large'), randomBytes(LARGE_BYTES));
-    const to = await link();
+    const connection = await openLink();
     assert.equal(
-      await deliver(to, Readable.from([mail], { objectMode: false }), mail.length),
+      await deliver(connection, Readable.from([mail], { objectMode: false }), mail.length),
       'accepted 2.0.0',
     );
-    assert.equal(await deliver(to, mail, mail.length), 'accepted 2.0.0');
+    assert.equal(await deliver(connection, mail, mail.length), 'accepted 2.0.0');
     assert.equal(await readSize('m.large'), LARGE_BYTES);
     assert.equal(server.store.counts.items, 1);
     assert.ok(
-      to.capabilities.sizeBytesMax > LARGE_BYTES,
+      connection.capabilities.sizeBytesMax > LARGE_BYTES,
       'the server must accept this size, or the message is rejected before it is sent',
     );
   });
 
   it('is not stored if the connection drops, and is stored when it is sent again', async () => {
     const mail = buildFrame(buildDelivery('m.1'), randomBytes(3 * 1024 * 1024));
-    const first = await link();
+    const first = await openLink();
     const half = Readable.from(
       (async function* () {
         yield mail.subarray(0, mail.length / 2);
@@ -109,7 +119,7 @@ describe('a message for a mailbox', () => {
     );
     assert.match(await deliver(first, half, mail.length), /^deferred/);
     assert.equal(await readSize('m.1'), null);
-    assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
+    assert.equal(await deliver(await openLink(), mail, mail.length), 'accepted 2.0.0');
     assert.equal(await readSize('m.1'), 3 * 1024 * 1024);
   });
 
@@ -122,7 +132,7 @@ describe('a message for a mailbox', () => {
       })(),
       { objectMode: false },
     );
-    const { termination } = await (await link()).deliver(TO_MIA, damaged, mail.length);
+    const { termination } = await (await openLink()).deliver(TO_MIA, damaged, mail.length);
     assert.equal(termination, 'unreadable');
     assert.equal(await readSize('m.1'), null);
   });
@@ -137,10 +147,10 @@ describe('a message for a mailbox', () => {
     await waitUntilPaired();
     const mail = buildFrame(buildDelivery('m.1'), randomBytes(5 * 1024 * 1024));
     const stream = Readable.from([mail], { objectMode: false });
-    assert.equal(await deliver(await link(), stream, mail.length), 'deferred 4.3.1');
+    assert.equal(await deliver(await openLink(), stream, mail.length), 'deferred 4.3.1');
     await until(
       () => gateway.state().servers[0]?.problem?.kind === 'full',
-      WAIT_MS,
+      TIMEOUT_MS,
       () => JSON.stringify(gateway.state()),
     );
   });
@@ -149,10 +159,10 @@ describe('a message for a mailbox', () => {
     const unreadable: string[] = [];
     server.store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
     const withNewKey = mailboxRecord(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
-    const to = await link();
+    const connection = await openLink();
     for (const delivery of [{ ...buildDelivery('m.new'), record: withNewKey }, buildDelivery('m.old')]) {
       const mail = buildFrame(delivery, Buffer.from('sealed'));
-      assert.equal(await deliver(to, mail, mail.length), 'accepted 2.0.0');
+      assert.equal(await deliver(connection, mail, mail.length), 'accepted 2.0.0');
     }
     assert.deepEqual(unreadable, ['m.old']);
     assert.deepEqual(
@@ -163,20 +173,25 @@ describe('a message for a mailbox', () => {
 
   it('is sent to no other server, and accepted from no other gateway', async () => {
     await assert.rejects(
-      link({ ...route, fingerprint: '0'.repeat(64) }),
+      openLink({ ...route, fingerprint: '0'.repeat(64) }),
       /a different server answers at this address/,
     );
     const { certificate, key } = await createTlsIdentity('stranger', Date.now());
     const mail = buildFrame(buildDelivery('m.1'), Buffer.from('x'));
-    const stranger = await link({ ...route, identity: { certificate, key } });
+    const stranger = await openLink({ ...route, identity: { certificate, key } });
     assert.equal(await deliver(stranger, mail, mail.length), 'deferred 4.7.0');
   });
 
   it('is rejected if it is invalid, and the server continues', async () => {
-    const wrong = [Buffer.alloc(0), Buffer.from('GET / HTTP/1.1'), buildFrame({ v: 2 }, Buffer.alloc(9))];
-    for (const bytes of wrong) assert.match(await deliver(await link(), bytes, bytes.length), /^deferred/);
+    const invalidFrames = [
+      Buffer.alloc(0),
+      Buffer.from('GET / HTTP/1.1'),
+      buildFrame({ v: 2 }, Buffer.alloc(9)),
+    ];
+    for (const bytes of invalidFrames)
+      assert.match(await deliver(await openLink(), bytes, bytes.length), /^deferred/);
     const mail = buildFrame(buildDelivery('m.1'), Buffer.from('sealed'));
-    assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
+    assert.equal(await deliver(await openLink(), mail, mail.length), 'accepted 2.0.0');
     const row = (await server.store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     assert.equal(readFileSync(server.store.filePath(MAILBOX, row), 'utf8'), 'sealed');
   });
@@ -191,16 +206,16 @@ describe('the metadata that a gateway sends with a message', () => {
         const offsets = [0, ...cuts.sort((a, b) => a - b), mail.length];
         const pieces = offsets.slice(1).map((end, i) => mail.subarray(offsets[i], end));
         const { delivery, rest } = await readDelivery(Readable.from(pieces, { objectMode: false }));
-        const read: Uint8Array[] = [];
-        for await (const piece of rest) read.push(piece);
+        const chunks: Uint8Array[] = [];
+        for await (const piece of rest) chunks.push(piece);
         assert.deepEqual(delivery, buildDelivery('m.1'));
-        assert.deepEqual(Buffer.concat(read), sealed);
+        assert.deepEqual(Buffer.concat(chunks), sealed);
       }),
       { seed: 1 },
     );
   });
 
-  it('is never misread as something else', async () => {
+  it('is rejected as truncated or malformed if it consists of random bytes', async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) =>
         assert.rejects(

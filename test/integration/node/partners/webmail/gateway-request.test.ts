@@ -10,15 +10,15 @@ import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storag
 import { until } from '#test/support/gateway/until.ts';
 import { settingsNamed, testCourier, testServer } from '#test/support/node/partners/webmail/link-stage.ts';
 
-const SHOUT = { name: 'shout', params: z.string().max(20), result: z.string() };
-const WHO = { name: 'who', params: z.string(), result: z.object({ name: z.string() }) };
+const UPPER_CASE = { name: 'shout', params: z.string().max(20), result: z.string() };
+const GATEWAY_NAME = { name: 'who', params: z.string(), result: z.object({ name: z.string() }) };
 
 it('relays requests and responses in encrypted form, and reports a failed or unknown request as null', async (t) => {
   const [server, gateway] = await Promise.all([testServer(), testCourier()]);
   const { privateKey, publicKey } = newBoxKey();
   const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(importBoxPrivateKey(privateKey), box) };
   const stop = serveRequests({ layout: gateway.layout, keys, log: createProcessLog('test') }, [
-    defineHandler(SHOUT, async (text) => text.toUpperCase()),
+    defineHandler(UPPER_CASE, async (text) => text.toUpperCase()),
   ]);
   t.after(() => Promise.all([stop(), gateway.remove(), server.remove()]));
   gateway.follow(await server.routeNamed('dmz'));
@@ -33,9 +33,12 @@ it('relays requests and responses in encrypted form, and reports a failed or unk
   const call = (request, text) =>
     callGateway(parent, { spoolKey: publicKey.toString('base64url') }, request, text);
 
-  assert.deepEqual(await Promise.all([call(SHOUT, 'password'), call(SHOUT, 'code')]), ['PASSWORD', 'CODE']);
-  assert.equal(await call(SHOUT, 'x'.repeat(21)), null);
-  assert.equal(await call({ ...SHOUT, name: 'unknown' }, 'password'), null);
+  assert.deepEqual(await Promise.all([call(UPPER_CASE, 'password'), call(UPPER_CASE, 'code')]), [
+    'PASSWORD',
+    'CODE',
+  ]);
+  assert.equal(await call(UPPER_CASE, 'x'.repeat(21)), null);
+  assert.equal(await call({ ...UPPER_CASE, name: 'unknown' }, 'password'), null);
   for (const box of relayed)
     assert.doesNotMatch(Buffer.from(box, 'base64url').toString('latin1'), /password/i);
   assert.deepEqual(gateway.posts(), []);
@@ -47,12 +50,16 @@ async function serverForGateways(t: TestContext) {
   const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(importBoxPrivateKey(privateKey), box) };
   const route = await server.routeNamed('dmz');
   const parent = server.requests;
+  /** Returns the gateway that responded. `unknownTo` names those that do not know the account. */
   const call = async (unknownTo = '') =>
-    (await callGateway(parent, { spoolKey: publicKey.toString('base64url') }, WHO, unknownTo))?.name;
+    (await callGateway(parent, { spoolKey: publicKey.toString('base64url') }, GATEWAY_NAME, unknownTo))?.name;
   async function connect(name: string, isStandby: boolean) {
     const gateway = await testCourier(undefined, name, isStandby);
     const stop = serveRequests({ layout: gateway.layout, keys, log: createProcessLog('test') }, [
-      defineHandler(WHO, async (unknownTo) => ({ name, ...(unknownTo.includes(name) && UNKNOWN_ACCOUNT) })),
+      defineHandler(GATEWAY_NAME, async (unknownTo) => ({
+        name,
+        ...(unknownTo.includes(name) && UNKNOWN_ACCOUNT),
+      })),
     ]);
     t.after(() => Promise.all([stop(), gateway.remove()]));
     gateway.follow(route);
@@ -70,7 +77,7 @@ async function serverForGateways(t: TestContext) {
   return { connect, call };
 }
 
-it('passes over a gateway that has lost its majority during a poll', async (t) => {
+it('skips a gateway that has lost its majority during a poll', async (t) => {
   const { connect, call } = await serverForGateways(t);
   const first = await connect('cut off', false);
   await connect('healthy', false);
@@ -109,7 +116,7 @@ function slowGateways(t: TestContext) {
   for (const gateway of ['voter', 'standby']) relay.recordPoll(gateway);
   return {
     relay,
-    call: () => callGateway(relay, { spoolKey: publicKey.toString('base64url') }, WHO, ''),
+    call: () => callGateway(relay, { spoolKey: publicKey.toString('base64url') }, GATEWAY_NAME, ''),
     async respond(name: string, flag = {}) {
       const [{ id, box }] = relay.take(name);
       const request = openWithPrivateKey(importBoxPrivateKey(privateKey), Buffer.from(box, 'base64url'));
@@ -129,7 +136,7 @@ it('waits for a busy gateway after the other one has taken the request and does 
   assert.deepEqual(await result, { name: 'voter' });
 });
 
-it('reports no response, not a refusal, while a gateway that may know the account is silent', async (t) => {
+it('reports no response, not an unknown account, while a gateway that may know the account is silent', async (t) => {
   const { relay, call, respond } = slowGateways(t);
   const whileConnected = call();
   await respond('voter', UNKNOWN_ACCOUNT);

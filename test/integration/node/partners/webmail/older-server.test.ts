@@ -5,7 +5,7 @@ import { WEBMAIL_FEATURES } from '#node/partners/webmail/protocol/poll.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { settingsNamed, testCourier, testServer } from '#test/support/node/partners/webmail/link-stage.ts';
 
-const WAIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 it('withholds newer settings until the server is upgraded, and reports that', async (t) => {
   let [server, gateway] = await Promise.all([testServer(), testCourier()]);
@@ -23,16 +23,17 @@ it('withholds newer settings until the server is upgraded, and reports that', as
     hosts,
     needsUpgrade: true,
   });
-  const state = () => gateway.state().servers[0];
-  const waitUntil = (condition: () => boolean) => until(condition, WAIT_MS, () => JSON.stringify(state()));
+  const serverState = () => gateway.state().servers[0];
+  const waitUntil = (condition: () => boolean) =>
+    until(condition, TIMEOUT_MS, () => JSON.stringify(serverState()));
 
-  await waitUntil(() => state()?.isOutdated === true);
+  await waitUntil(() => serverState()?.isOutdated === true);
   assert.deepEqual(server.settings(), settingsNamed());
   assert.deepEqual(server.hosts.current(), []);
 
   Reflect.deleteProperty(WEBMAIL_FEATURES, Symbol.iterator);
   server = await server.restart();
-  await waitUntil(() => state()?.problem === null && state()?.isOutdated === undefined);
+  await waitUntil(() => serverState()?.problem === null && serverState()?.isOutdated === undefined);
   assert.deepEqual(server.settings(), settings);
   assert.deepEqual(server.hosts.current(), hosts);
 });

@@ -15,25 +15,25 @@ for (const [setting, line] of [
 ] as const) {
   it(`exits with the line of webmail.${setting} if that port is in use`, async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-webmail-'));
-    const other = createServer();
-    await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
-    const taken = (other.address() as AddressInfo).port;
-    const ports = { port: await freePort(), linkPort: await freePort(), [setting]: taken };
+    const portHolder = createServer();
+    await new Promise<void>((resolve) => portHolder.listen(0, '127.0.0.1', resolve));
+    const takenPort = (portHolder.address() as AddressInfo).port;
+    const ports = { port: await freePort(), linkPort: await freePort(), [setting]: takenPort };
     const file = join(folder, 'sealgate.yaml');
     writeFileSync(
       file,
       `hostname: mail.example.org\nwebmail:\n  port: ${ports.port}\n  linkPort: ${ports.linkPort}\n`,
     );
     const args = [PROGRAM, 'webmail', '--config', file, '--data', join(folder, 'data')];
-    const { code, said } = await new Promise<{ code: unknown; said: string }>((resolve) =>
-      execFile(process.execPath, args, (error, _, stderr) => resolve({ code: error?.code, said: stderr })),
+    const { code, stderr } = await new Promise<{ code: unknown; stderr: string }>((resolve) =>
+      execFile(process.execPath, args, (error, _, stderr) => resolve({ code: error?.code, stderr })),
     );
-    other.close();
+    portHolder.close();
     rmSync(folder, { recursive: true, force: true });
-    assert.equal(code, 2, said);
+    assert.equal(code, 2, stderr);
     assert.match(
-      said,
-      new RegExp(`sealgate\\.yaml:${line}: webmail\\.${setting}: 127\\.0\\.0\\.1:${taken} is in use`),
+      stderr,
+      new RegExp(`sealgate\\.yaml:${line}: webmail\\.${setting}: 127\\.0\\.0\\.1:${takenPort} is in use`),
     );
   });
 }

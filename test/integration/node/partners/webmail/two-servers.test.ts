@@ -19,7 +19,7 @@ import {
   streamText,
 } from '#test/support/node/partners/webmail/store-folder.ts';
 
-const WAIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 let first: TestServer;
 let second: TestServer;
 let gateway: TestCourier;
@@ -32,7 +32,7 @@ afterEach(() => Promise.all([gateway.remove(), first.remove(), second.remove()])
 const followBoth = async (): Promise<void> =>
   gateway.follow(await first.routeNamed('one'), await second.routeNamed('two'));
 const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
-  until(condition, WAIT_MS, () => JSON.stringify(gateway.state()));
+  until(condition, TIMEOUT_MS, () => JSON.stringify(gateway.state()));
 
 const getState = (server: string) => gateway.state().servers.find(({ name }) => name === server);
 
@@ -61,12 +61,12 @@ describe('a change that a user waits for', () => {
   /** The row is not in the first server's store, so ordinary replication cannot deliver it. */
   const row = { record: mailboxRecord(), chosen: { lock: chosenLock, atMs: 50 } };
   const waitForCopy = () => first.awaitedRows.waitForCopy({ key: mailboxKey(MAILBOX), row });
-  const arePolled = (count: number) => () =>
+  const hasPolledServers = (count: number) => () =>
     gateway.state().servers.filter(({ counts }) => counts !== null).length === count;
 
   it('is on the other server when it is confirmed', async (t) => {
     await followBoth();
-    await waitUntil(arePolled(2));
+    await waitUntil(hasPolledServers(2));
     let copy: Promise<unknown> | undefined;
     t.mock.method(first.awaitedRows, 'confirm', (id: string) => {
       copy ??= second.store.getMailbox(MAILBOX);
@@ -80,7 +80,7 @@ describe('a change that a user waits for', () => {
   it('is confirmed without a copy if the other server is known to be down', async (t) => {
     await second.stop();
     await followBoth();
-    await waitUntil(arePolled(1));
+    await waitUntil(hasPolledServers(1));
     await waitUntil(() => getState('two')?.problem?.kind === 'away');
     const confirm = t.mock.method(first.awaitedRows, 'confirm');
     await waitForCopy();
@@ -90,7 +90,7 @@ describe('a change that a user waits for', () => {
   it('is not confirmed if the copy fails, but the wait ends', async (t) => {
     t.mock.method(second.store, 'mergeMailbox', () => Promise.reject(new Error('I/O error')));
     await followBoth();
-    await waitUntil(arePolled(2));
+    await waitUntil(hasPolledServers(2));
     const confirm = t.mock.method(first.awaitedRows, 'confirm');
     await waitForCopy();
     assert.equal(confirm.mock.callCount(), 0);
@@ -130,7 +130,7 @@ describe('two webmail servers', () => {
   });
 
   it('are reported in sync only while each has everything', async () => {
-    const copies = (): unknown => gateway.state().servers.map(({ hasAllOf = [] }) => hasAllOf);
+    const listCompleteCopies = (): unknown => gateway.state().servers.map(({ hasAllOf = [] }) => hasAllOf);
     const { putItem } = second.store;
     second.store.putItem = () => assert.fail('simulated failure of the second server');
     await first.store.putMailbox(mailboxRecord());
@@ -139,26 +139,22 @@ describe('two webmail servers', () => {
     await waitUntil(() => gateway.state().servers.some(({ behindSinceMs }) => behindSinceMs !== null));
     assert.equal(gateway.state().servers[1]?.hasAllOf, undefined);
     second.store.putItem = putItem;
-    await waitUntil(() => isDeepStrictEqual(copies(), [['two'], ['one']]));
+    await waitUntil(() => isDeepStrictEqual(listCompleteCopies(), [['two'], ['one']]));
     assert.ok(await areStoresInSync());
   });
 
-  it('transfer nothing when they are in sync', async () => {
+  it('do not copy a change back to its source', async () => {
     await first.store.putMailbox(mailboxRecord());
     await followBoth();
     await waitUntil(areStoresInSync);
-    const before = [first.store.lastChangeNumber, second.store.lastChangeNumber];
+    const changeBefore = first.store.lastChangeNumber;
     await first.store.setChosenPassword(MAILBOX, chosenLock, 50);
     await waitUntil(areStoresInSync);
-    assert.ok(first.store.lastChangeNumber > (before[0] ?? 0));
-    const after = [first.store.lastChangeNumber, second.store.lastChangeNumber];
+    assert.ok(first.store.lastChangeNumber > changeBefore);
+    const changeAfter = first.store.lastChangeNumber;
     await second.store.putMailbox(mailboxRecord('b'.repeat(32)));
     await waitUntil(async () => (await first.store.getMailbox('b'.repeat(32))) !== null);
-    assert.equal(
-      (await first.store.listChanges(after[0] ?? 0, 10)).length,
-      1,
-      'a change is not copied back to its source',
-    );
+    assert.equal((await first.store.listChanges(changeAfter, 10)).length, 1, 'only the new mailbox');
   });
 
   it('give the replacement for a lost server all messages and passwords', async () => {

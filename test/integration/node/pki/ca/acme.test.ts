@@ -32,15 +32,15 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const MINUTE = 60_000;
-const DAY = 86_400_000;
+const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
 let gateway: ScratchGateway;
 let server: AcmeServer;
 let issuer: ExternalIssuer;
 /** Slightly ahead, so that what OpenSSL issues meanwhile is already valid. */
-let nowMs = Date.now() + MINUTE;
+let nowMs = Date.now() + MINUTE_MS;
 const models = new ReadModels();
-const sent: ChallengeMail[] = [];
+const challengeMails: ChallengeMail[] = [];
 
 async function waitForModels(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
@@ -55,19 +55,19 @@ async function createAccount(contact: string | null): Promise<ExternalIssuer['ac
   return { contact, key: await gateway.ports.keys.sealToken({ purpose: 'server-password', data }) };
 }
 
-async function connect(change: Partial<ExternalIssuer> = {}): Promise<void> {
+async function configureIssuer(change: Partial<ExternalIssuer> = {}): Promise<void> {
   issuer = { ...issuer, ...change };
   const command = { type: 'SetExternalIssuer', ...issuer, at: nowMs } as const;
   await execute(gateway.ports.ledger, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, meta());
 }
 
 before(async () => {
-  [gateway, server] = await Promise.all([scratchGateway(), acmeServer((mail) => sent.push(mail))]);
+  [gateway, server] = await Promise.all([scratchGateway(), acmeServer((mail) => challengeMails.push(mail))]);
   const data = Buffer.from(BINDING.macKey);
   const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
   const { url, trust } = server;
   const user = { name: BINDING.id, password };
-  await connect({
+  await configureIssuer({
     domain: '*',
     protocol: 'acme',
     url,
@@ -77,7 +77,7 @@ before(async () => {
   });
 });
 beforeEach(() => {
-  sent.length = 0;
+  challengeMails.length = 0;
 });
 afterEach(() => {
   server.answerWith(null);
@@ -108,8 +108,8 @@ function requestCertificate(address: string, by = issuer): Promise<EnrolmentResu
 }
 
 /** What the pipeline does with the newest challenge. */
-async function replyToChallenge(spoolId = `mail-${sent.length}`): Promise<string | null> {
-  const { from, to, subject } = sent.at(-1)!;
+async function replyToChallenge(spoolId = `mail-${challengeMails.length}`): Promise<string | null> {
+  const { from, to, subject } = challengeMails.at(-1)!;
   const { ledger } = gateway.ports;
   const handler = createChallengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
   const mail = { address: to, from };
@@ -127,8 +127,8 @@ async function replyToChallenge(spoolId = `mail-${sent.length}`): Promise<string
   return response;
 }
 
-async function untilSent(address: string, mails: number): Promise<void> {
-  while (sent.length < mails) {
+async function pollUntilChallenges(address: string, challengeCount: number): Promise<void> {
+  while (challengeMails.length < challengeCount) {
     const result = await requestCertificate(address);
     assert.ok(result.kind === 'waits' && result.why === '', JSON.stringify(result));
     nowMs = Math.max(nowMs, result.askAtMs);
@@ -136,11 +136,11 @@ async function untilSent(address: string, mails: number): Promise<void> {
 }
 
 /** Polls whenever a poll is due. */
-async function pollUntil(address: string, wanted: EnrolmentResult['kind']): Promise<EnrolmentResult> {
+async function pollUntil(address: string, expectedKind: EnrolmentResult['kind']): Promise<EnrolmentResult> {
   for (let tries = 0; tries < 10; tries += 1) {
     const result = await requestCertificate(address);
     if (result.kind !== 'waits') {
-      assert.equal(result.kind, wanted, JSON.stringify(result));
+      assert.equal(result.kind, expectedKind, JSON.stringify(result));
       return result;
     }
     nowMs = Math.max(nowMs, result.askAtMs);
@@ -167,20 +167,20 @@ describe('an ACME CA', () => {
 
   it('may send its email a day later, and is not polled constantly', async () => {
     const ben = 'ben@example.org';
-    const from = nowMs;
+    const startMs = nowMs;
     let polls = 0;
-    while (nowMs < from + DAY) {
+    while (nowMs < startMs + DAY_MS) {
       const result = await requestCertificate(ben);
       assert.ok(result.kind === 'waits' && result.why === '');
       nowMs = result.askAtMs;
       polls += 1;
     }
     assert.ok(polls < 40, `${polls}`);
-    assert.equal(sent.length, 1);
+    assert.equal(challengeMails.length, 1);
     await replyToChallenge();
     const answeredAt = nowMs;
     await pollUntil(ben, 'issued');
-    assert.ok(nowMs < answeredAt + 5 * MINUTE);
+    assert.ok(nowMs < answeredAt + 5 * MINUTE_MS);
   });
 
   it('that sends its email twice gets one reply', async () => {
@@ -204,21 +204,21 @@ describe('an ACME CA', () => {
       node: 'two',
       nowMs: () => nowMs,
     });
-    const before = (await gateway.events()).length;
-    const mail = { address: iris, from: sent.at(-1)!.from, token: 'x'.repeat(22) };
+    const eventsBefore = (await gateway.events()).length;
+    const mail = { address: iris, from: challengeMails.at(-1)!.from, token: 'x'.repeat(22) };
     for (const [index, problem] of ['bad signature', 'expired', 'bad signature', 'no signature'].entries())
       assert.equal(await handler.respond({ ...mail, problem, spoolId: `forged-${index}` }), null);
-    assert.equal((await gateway.events()).length, before + 1);
+    assert.equal((await gateway.events()).length, eventsBefore + 1);
     assert.ok(await replyToChallenge());
     await pollUntil(iris, 'issued');
   });
 
-  it('may join both parts of the token as they are written', async () => {
+  it('may join the two parts of the token as text instead of as bytes', async () => {
     const dan = 'dan@example.org';
     server.join('text');
     await requestCertificate(dan);
     await replyToChallenge();
-    await untilSent(dan, 2);
+    await pollUntilChallenges(dan, 2);
     await replyToChallenge();
     await pollUntil(dan, 'issued');
   });
@@ -226,13 +226,10 @@ describe('an ACME CA', () => {
 
 describe('a failing ACME CA', () => {
   const eve = 'eve@example.org';
-  const lastFailure = async (): Promise<[string, string, number]> => {
+  const expectDelay = async (): Promise<{ reason: string; delayMs: number }> => {
     const result = await requestCertificate(eve);
-    return [
-      result.kind,
-      'why' in result ? result.why : '',
-      result.kind === 'waits' ? result.askAtMs - nowMs : 0,
-    ];
+    assert.ok(result.kind === 'waits', JSON.stringify(result));
+    return { reason: result.why, delayMs: result.askAtMs - nowMs };
   };
 
   it('says when to retry, and why', async () => {
@@ -243,24 +240,26 @@ describe('a failing ACME CA', () => {
       headers: { 'retry-after': '7200' },
     };
     server.answerWith((resource) => (resource === 'order' ? limited : null));
-    assert.deepEqual(await lastFailure(), ['waits', 'Too many orders', 7_200_000]);
+    assert.deepEqual(await expectDelay(), { reason: 'Too many orders', delayMs: 7_200_000 });
     server.answerWith(() => ({ status: 502 }));
-    assert.match((await lastFailure())[1], /no ACME directory found .*502/);
+    assert.match((await expectDelay()).reason, /no ACME directory found .*502/);
   });
 
   it('keeps the order, whatever fails along the way', async () => {
     server.answerWith(null);
     await requestCertificate(eve);
-    server.answerWith((resource) => (resource === 'order' ? { status: 500, detail: 'Database away' } : null));
-    nowMs += 20 * MINUTE;
-    assert.deepEqual((await lastFailure()).slice(0, 2), ['waits', 'Database away']);
+    server.answerWith((resource) =>
+      resource === 'order' ? { status: 500, detail: 'Database unavailable' } : null,
+    );
+    nowMs += 20 * MINUTE_MS;
+    assert.equal((await expectDelay()).reason, 'Database unavailable');
     server.answerWith(null);
     await replyToChallenge();
     await pollUntil(eve, 'issued');
     assert.equal(server.orders.filter(({ address }) => address === eve).length, 1);
   });
 
-  it('that refuses is reported with the reason, and gets a new order next time', async () => {
+  it('that rejects an order is reported with the reason, and gets a new order next time', async () => {
     const refusal = { status: 403, type: 'rejectedIdentifier', detail: 'Not your domain' };
     server.answerWith((resource) => (resource === 'order' ? refusal : null));
     assert.deepEqual(await requestCertificate('fay@example.org'), {
@@ -271,7 +270,7 @@ describe('a failing ACME CA', () => {
     await requestCertificate('fay@example.org');
     const order = server.orders.at(-1)!;
     Object.assign(order, { status: 'invalid', problem: { type: 'x', detail: 'The mail was not answered' } });
-    nowMs += 20 * MINUTE;
+    nowMs += 20 * MINUTE_MS;
     assert.deepEqual(await requestCertificate('fay@example.org'), {
       kind: 'refused',
       why: 'The mail was not answered',
@@ -283,22 +282,22 @@ describe('a failing ACME CA', () => {
 
   it('that no longer knows the account is asked with a new one', async () => {
     await requestCertificate('gus@example.org');
-    await connect({ account: await createAccount(null) });
-    nowMs += 20 * MINUTE;
-    await untilSent('gus@example.org', 2);
+    await configureIssuer({ account: await createAccount(null) });
+    nowMs += 20 * MINUTE_MS;
+    await pollUntilChallenges('gus@example.org', 2);
     await replyToChallenge();
     await pollUntil('gus@example.org', 'issued');
   });
 
   it('that forgets every order gets new ones at growing intervals', async () => {
-    const from = nowMs;
-    const placed = server.orders.length;
-    while (nowMs < from + DAY) {
+    const startMs = nowMs;
+    const ordersBefore = server.orders.length;
+    while (nowMs < startMs + DAY_MS) {
       const result = await requestCertificate('ivo@example.org');
       assert.ok(result.kind === 'waits' && result.why === '', JSON.stringify(result));
       Object.assign(server.orders.at(-1)!, { account: 'nobody' });
       nowMs = Math.max(result.askAtMs, nowMs + 10_000); // As often as users are scanned.
-      assert.ok(server.orders.length < placed + 40, `${server.orders.length - placed} orders`);
+      assert.ok(server.orders.length < ordersBefore + 40, `${server.orders.length - ordersBefore} orders`);
     }
   });
 
@@ -322,7 +321,7 @@ it('the directory URL is used as given', () => {
 describe('revocation by ACME', () => {
   it('is confirmed only if the CA has revoked the certificate', async () => {
     const rita = 'rita@example.org';
-    await untilSent(rita, sent.length + 1);
+    await pollUntilChallenges(rita, challengeMails.length + 1);
     await replyToChallenge();
     const issued = await pollUntil(rita, 'issued');
     assert.ok(issued.kind === 'issued');
@@ -342,6 +341,6 @@ describe('revocation by ACME', () => {
     server.answerWith(null);
     assert.equal(await revoke(), 'revoked');
     assert.equal(await revoke(), 'revoked');
-    assert.equal(server.orders.at(-1)?.revokedFor, 1);
+    assert.equal(server.orders.at(-1)?.revokedFor, 1, 'the reason code of keyCompromise');
   });
 });

@@ -83,13 +83,13 @@ describe('a CA in an HSM', () => {
     const root = (await readCa(gateway.ports)) ?? assert.fail();
     const issuer = (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail();
     const chain = { roots: [root.certificate], others: [issuer.certificate] };
-    const crl = latestCrl(issuer.state) ?? assert.fail('no list');
-    const verdict = async (sha256: string) =>
+    const crl = latestCrl(issuer.state) ?? assert.fail('no CRL');
+    const verifyWithOpenssl = async (sha256: string) =>
       opensslVerdict({ leaf: await loadCertificate(sha256), ...chain, crl });
-    assert.equal(await verdict(smime.encryption.certificate), 'OK');
-    assert.match(await verdict(smime.signature.certificate), /revoked/);
+    assert.equal(await verifyWithOpenssl(smime.encryption.certificate), 'OK');
+    assert.match(await verifyWithOpenssl(smime.signature.certificate), /revoked/);
     const generated = (await gateway.events()).filter(({ kind }) => kind === 'KeyGenerated');
-    assert.equal(generated.length, 5);
+    assert.equal(generated.length, 5, 'the root, two issuing CAs, and two keys of the user');
     for (const { stream, schema } of generated) {
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(stream));
       assert.ok(key.status !== 'absent' && key.facts.secret === undefined && key.facts.resident);
@@ -132,7 +132,7 @@ describe('a CA in an HSM', () => {
 describe('keys that another gateway has generated', () => {
   const curve = { type: 'ec', curve: 'P-256' } as const;
 
-  async function recordedElsewhere(keyId: string, publicKey: Uint8Array): Promise<void> {
+  async function recordKeyOfOtherGateway(keyId: string, publicKey: Uint8Array): Promise<void> {
     const owner = { kind: 'person', address: 'carol@example.org' } as const;
     const facts = {
       keyId,
@@ -148,14 +148,14 @@ describe('keys that another gateway has generated', () => {
 
   it('get a handle here if the token has that exact key, and the others are searched for at growing intervals', async () => {
     const shared = await token.generate({ id: 'shared', algorithm: curve });
-    await recordedElsewhere('shared', shared.publicKey);
+    await recordKeyOfOtherGateway('shared', shared.publicKey);
     await token.generate({ id: 'namesake', algorithm: curve });
     const other = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey;
-    await recordedElsewhere('namesake', other.export({ type: 'spki', format: 'der' }));
-    await recordedElsewhere('elsewhere', shared.publicKey);
+    await recordKeyOfOtherGateway('namesake', other.export({ type: 'spki', format: 'der' }));
+    await recordKeyOfOtherGateway('elsewhere', shared.publicKey);
 
     const ownKeys = new OwnKeysProjection();
-    const follow = async (): Promise<void> => {
+    const updateProjection = async (): Promise<void> => {
       for (const event of await gateway.events()) ownKeys.apply(event);
     };
     const checkedKeys: string[] = [];
@@ -170,17 +170,17 @@ describe('keys that another gateway has generated', () => {
       keys: { testHsmKey, copyToHsm: gateway.ports.keys.copyToHsm },
       models: { ownKeys },
     };
-    const search = createHandleReconciler(parts, () => nowMs);
-    await follow();
-    assert.deepEqual(await search.check('due'), { added: 1, lacking: 2, withdrawn: 0 });
-    await follow();
+    const reconciler = createHandleReconciler(parts, () => nowMs);
+    await updateProjection();
+    assert.deepEqual(await reconciler.check('due'), { added: 1, lacking: 2, withdrawn: 0 });
+    await updateProjection();
     assert.equal(ownKeys.get('shared')?.facts.resident?.['gateway-1'], shared.uri);
     assert.deepEqual(Object.keys(ownKeys.get('namesake')?.facts.resident ?? {}), ['gateway-2']);
 
     const listKeysCheckedAfter = async (ms: number, which: 'due' | 'all' = 'due'): Promise<string[]> => {
       nowMs += ms;
       checkedKeys.length = 0;
-      await search.check(which);
+      await reconciler.check(which);
       return checkedKeys.filter((keyId) => !ownKeys.get(keyId)?.facts.resident?.['gateway-1']);
     };
     assert.deepEqual(await listKeysCheckedAfter(59_000), []);

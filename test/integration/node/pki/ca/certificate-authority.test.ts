@@ -28,7 +28,7 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 
 let gateway: ScratchGateway;
 before(async () => {
@@ -53,7 +53,8 @@ async function loadCertificate(sha256: string): Promise<X509Certificate> {
 }
 
 const readRoot = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
-const issuer = async () => (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail('no authority');
+const readIssuingCa = async () =>
+  (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail('no authority');
 
 describe('the built-in CA', () => {
   it('is created once, however many start at the same time: a root and two issuing CAs, with their first CRLs', async () => {
@@ -61,8 +62,8 @@ describe('the built-in CA', () => {
     assert.equal(new Set(results.map(({ facts }) => facts.sha256)).size, 1);
     const kinds = await gateway.kinds();
     const counts = { AuthorityCreated: 3, TrustAnchorAdded: 1, KeyGenerated: 3, CrlIssued: 3 };
-    for (const [kind, count] of Object.entries(counts)) {
-      assert.equal(kinds.filter((k) => k === kind).length, count, kind);
+    for (const [kind, eventCount] of Object.entries(counts)) {
+      assert.equal(kinds.filter((k) => k === kind).length, eventCount, kind);
     }
     const again = await authority().ensure(meta());
     assert.equal(again.facts.sha256, results[0]!.facts.sha256);
@@ -73,12 +74,12 @@ describe('the built-in CA', () => {
     const smime = await enrolUser('alice@example.org');
     assert.notEqual(smime.signature.keyId, smime.encryption.keyId);
     const { certificate: root } = await readRoot();
-    const { certificate: intermediate, state } = await issuer();
-    const list =
+    const { certificate: intermediate, state } = await readIssuingCa();
+    const verifiedCrl =
       toVerifiedCrl(readCrl(latestCrl(state)!), intermediate) ?? assert.fail('not by the authority');
     for (const usage of ['sign', 'encrypt'] as const) {
-      const which = usage === 'sign' ? smime.signature : smime.encryption;
-      const leaf = await loadCertificate(which.certificate);
+      const entryForUsage = usage === 'sign' ? smime.signature : smime.encryption;
+      const leaf = await loadCertificate(entryForUsage.certificate);
       assert.deepEqual(certificateAddresses(leaf), ['alice@example.org']);
       const purpose = usage === 'sign' ? 'smimesign' : 'smimeencrypt';
       const path = { leaf, roots: [root], others: [intermediate] };
@@ -89,8 +90,11 @@ describe('the built-in CA', () => {
         intermediates: new CertificatePool([intermediate]),
       };
       assert.equal(findPath(leaf, { ...pools, usage, atMs: AT }).ok, true);
-      assert.equal(checkCrlStatus([list], leaf, AT).kind, 'good');
-      const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(which.keyId)));
+      assert.equal(checkCrlStatus([verifiedCrl], leaf, AT).kind, 'good');
+      const key = foldStream(
+        keyRecordDecider,
+        await gateway.ports.ledger.readStream(keyStream(entryForUsage.keyId)),
+      );
       assert.equal(key.status === 'active' && key.facts.usage, usage);
     }
     const tbs = Buffer.from('a mail');
@@ -99,7 +103,7 @@ describe('the built-in CA', () => {
       scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' },
       tbs,
     });
-    assert.ok(signature.length === 256);
+    assert.equal(signature.length, 2048 / 8, 'an RSA-2048 signature');
   });
 
   it('enrols a user with one certificate for signing and encryption if the mail domain specifies that', async () => {
@@ -132,14 +136,14 @@ describe('the built-in CA', () => {
   it('enrols nobody outside our mail domains, and nobody with an invalid name', async () => {
     const result = await authority().enrol({ address: 'eve@partner.example', name: '' }, meta());
     assert.deepEqual(result, { kind: 'refused', refusal: 'not-our-domain' });
-    const bad = await authority().enrol({ address: 'x@example.org', name: 'a\r\nb' }, meta());
-    assert.deepEqual(bad, { kind: 'refused', refusal: 'malformed-name' });
+    const withInvalidName = await authority().enrol({ address: 'x@example.org', name: 'a\r\nb' }, meta());
+    assert.deepEqual(withInvalidName, { kind: 'refused', refusal: 'malformed-name' });
   });
 
   it('renews within the last month, and keeps the old keys for decryption', async () => {
     const first = await enrolUser('dora@example.org');
-    assert.deepEqual(await enrolUser('dora@example.org', AT + 600 * DAY), first);
-    const second = await enrolUser('dora@example.org', first.notAfter - 29 * DAY);
+    assert.deepEqual(await enrolUser('dora@example.org', AT + 600 * DAY_MS), first);
+    const second = await enrolUser('dora@example.org', first.notAfter - 29 * DAY_MS);
     assert.notEqual(second.signature.certificate, first.signature.certificate);
     for (const { keyId } of [first.signature, first.encryption]) {
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(keyId)));
@@ -154,11 +158,11 @@ describe('the built-in CA', () => {
 
   it('revokes permanently: the CRL lists it at once, and the user gets new keys', async () => {
     const before = await enrolUser('frank@example.org');
-    const number = (await issuer()).state.crl!.number;
+    const crlNumberBefore = (await readIssuingCa()).state.crl!.number;
     const revoke = () => authority().revoke(before.signature.certificate, 'keyCompromise', meta());
     assert.deepEqual(await revoke(), { kind: 'done' });
-    const { state, certificate: intermediate } = await issuer();
-    assert.equal(state.crl!.number, number + 1);
+    const { state, certificate: intermediate } = await readIssuingCa();
+    assert.equal(state.crl!.number, crlNumberBefore + 1);
     const leaf = await loadCertificate(before.signature.certificate);
     const crl = readCrl(latestCrl(state)!);
     const entry = crl.find(leaf);
@@ -167,9 +171,9 @@ describe('the built-in CA', () => {
       opensslVerdict({ leaf, roots: [(await readRoot()).certificate], others: [intermediate], crl: crl.der }),
       /certificate revoked/,
     );
-    const count = (await gateway.events()).length;
+    const eventCount = (await gateway.events()).length;
     assert.deepEqual(await revoke(), { kind: 'done' });
-    assert.equal((await gateway.events()).length, count);
+    assert.equal((await gateway.events()).length, eventCount);
     const after = await enrolUser('frank@example.org');
     assert.notEqual(after.signature.certificate, before.signature.certificate);
     assert.deepEqual(await authority().revoke('00', 'superseded', meta()), {
@@ -179,13 +183,13 @@ describe('the built-in CA', () => {
   });
 
   it('renews the CRL before it expires, even under the same request ID', async () => {
-    const fixed = { requestId: 'hourly' };
-    const { crl } = (await issuer()).state;
-    assert.equal(await authority().ensureCrl(meta(fixed)), false);
-    assert.equal(await authority().ensureCrl(meta({ ...fixed, atMs: AT + 4 * DAY })), true);
-    assert.equal(await authority().ensureCrl(meta({ ...fixed, atMs: AT + 4 * DAY })), false);
-    assert.equal(await authority().ensureCrl(meta({ ...fixed, atMs: AT + 8 * DAY })), true);
-    assert.equal((await issuer()).state.crl!.number, crl!.number + 2);
+    const sameRequest = { requestId: 'hourly' };
+    const { crl } = (await readIssuingCa()).state;
+    assert.equal(await authority().ensureCrl(meta(sameRequest)), false);
+    assert.equal(await authority().ensureCrl(meta({ ...sameRequest, atMs: AT + 4 * DAY_MS })), true);
+    assert.equal(await authority().ensureCrl(meta({ ...sameRequest, atMs: AT + 4 * DAY_MS })), false);
+    assert.equal(await authority().ensureCrl(meta({ ...sameRequest, atMs: AT + 8 * DAY_MS })), true);
+    assert.equal((await readIssuingCa()).state.crl!.number, crl!.number + 2);
   });
 
   it('records no unencrypted secret, and records who did what', async () => {
@@ -203,21 +207,21 @@ describe('the built-in CA', () => {
 
 describe('an append to the event log', () => {
   it('whose response is lost is retried with the same IDs, and nothing is recorded twice', async () => {
-    let lost = 0;
+    let appendCount = 0;
     const { ledger, keys } = gateway.ports;
-    const forgetful = {
+    const lossyLedger = {
       readStream: ledger.readStream,
       append: async (...args: Parameters<typeof ledger.append>) => {
         const done = await ledger.append(...args);
-        lost += 1;
-        if (lost % 2 === 1) throw new LogError('unresolved', 'the answer got lost');
+        appendCount += 1;
+        if (appendCount % 2 === 1) throw new LogError('unresolved', 'the response was lost');
         return done;
       },
     };
-    const ca = createCertificateAuthority({ ledger: forgetful, keys }, SETTINGS);
+    const ca = createCertificateAuthority({ ledger: lossyLedger, keys }, SETTINGS);
     const result = await ca.enrol({ address: 'gina@example.org', name: 'Gina' }, meta());
     assert.equal(result.kind, 'done');
-    assert.ok(lost >= 2);
+    assert.ok(appendCount >= 2);
     const stored = await ledger.readStream(userStream('gina@example.org'));
     assert.equal(stored.length, 2);
   });
@@ -232,6 +236,10 @@ describe('an append to the event log', () => {
     const ca = createCertificateAuthority({ ledger: withoutQuorum, keys }, SETTINGS);
     await assert.rejects(ca.enrol({ address: 'hugo@example.org', name: '' }, meta()), { code: 'no-quorum' });
     assert.equal((await ledger.readStream(userStream('hugo@example.org'))).length, 0);
-    assert.equal((await enrolUser('hugo@example.org')).signature.keyId.length, 36);
+    assert.equal(
+      (await enrolUser('hugo@example.org')).signature.keyId.length,
+      36,
+      'a later attempt yields a key with a UUID',
+    );
   });
 });

@@ -29,7 +29,7 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 const alice = 'alice@one.example.org';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-life-'));
 const models = new ReadModels();
@@ -51,13 +51,13 @@ const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 
 /** Enrols Alice on demand, as each signed message does, and returns the certificate that she signs with. */
 async function certificateAt(atMs: number): Promise<X509Certificate> {
-  const done = await ca().enrol({ address: alice, name: 'Alice', isOnDemand: true }, meta({ atMs }));
-  assert.equal(done.kind, 'done');
+  const result = await ca().enrol({ address: alice, name: 'Alice', isOnDemand: true }, meta({ atMs }));
+  assert.equal(result.kind, 'done');
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
   const { sha256 } = models.certificates.get(
     selectCurrentSmimeKeys(models, alice, atMs, 0)!.signature.certificate,
   )!.facts;
-  assert.equal(done.kind === 'done' && done.smime.signature.certificate, sha256);
+  assert.equal(result.kind === 'done' && result.smime.signature.certificate, sha256);
   return readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
 }
 
@@ -85,7 +85,7 @@ async function decrypt(cms: Buffer): Promise<string> {
 }
 
 /** The verdict of an external user who trusts the root and has the issuer's CRL. */
-async function verdict(leaf: X509Certificate, atMs: number): Promise<string> {
+async function verifyWithOpenssl(leaf: X509Certificate, atMs: number): Promise<string> {
   const issuer = (await findIssuingCa(gateway.ports, 'people'))!;
   const root = (await readCa(gateway.ports))!;
   return opensslVerdict({
@@ -101,36 +101,36 @@ describe('the life cycle of a certificate', () => {
   it('begins with the first message', async () => {
     first = await certificateAt(AT);
     assert.ok(first.notBeforeMs <= AT);
-    assert.ok(first.notAfterMs > AT + 700 * DAY);
-    assert.equal(await verdict(first, AT), 'OK');
-    oldMail = encryptTo(first, 'the first letter');
-    assert.match(await decrypt(oldMail), /the first letter/);
+    assert.ok(first.notAfterMs > AT + 700 * DAY_MS);
+    assert.equal(await verifyWithOpenssl(first, AT), 'OK');
+    oldMail = encryptTo(first, 'the first message');
+    assert.match(await decrypt(oldMail), /the first message/);
   });
 
   it('continues with each message, without a new certificate', async () => {
-    assert.equal((await certificateAt(AT + 300 * DAY)).sha256, first.sha256);
+    assert.equal((await certificateAt(AT + 300 * DAY_MS)).sha256, first.sha256);
   });
 
-  it('passes to the next certificate a month before expiry', async () => {
-    const atMs = first.notAfterMs - 20 * DAY;
+  it('continues with a new certificate a month before expiry', async () => {
+    const atMs = first.notAfterMs - 20 * DAY_MS;
     second = await certificateAt(atMs);
     assert.notEqual(second.sha256, first.sha256);
     await ca().ensureCrl(meta({ atMs }));
-    assert.equal(await verdict(first, atMs), 'OK');
-    assert.equal(await verdict(second, atMs), 'OK');
+    assert.equal(await verifyWithOpenssl(first, atMs), 'OK');
+    assert.equal(await verifyWithOpenssl(second, atMs), 'OK');
   });
 
   it('ends at once on revocation, which external users see, and the next message has a new certificate', async () => {
-    const atMs = second.notBeforeMs + 100 * DAY;
+    const atMs = second.notBeforeMs + 100 * DAY_MS;
     await ca().revoke(second.sha256, 'keyCompromise', meta({ atMs }));
-    assert.match(await verdict(second, atMs), /certificate revoked/);
+    assert.match(await verifyWithOpenssl(second, atMs), /certificate revoked/);
     const third = await certificateAt(atMs);
     assert.notEqual(third.sha256, second.sha256);
-    assert.equal(await verdict(third, atMs), 'OK');
+    assert.equal(await verifyWithOpenssl(third, atMs), 'OK');
   });
 
   it('ends when its CA is revoked, and the next message has a certificate from the next CA', async () => {
-    const atMs = second.notBeforeMs + 200 * DAY;
+    const atMs = second.notBeforeMs + 200 * DAY_MS;
     const old = await certificateAt(atMs);
     const issuer = (await findIssuingCa(gateway.ports, 'people'))!;
     await ca().createIssuingCa('people', meta({ atMs }));
@@ -138,13 +138,13 @@ describe('the life cycle of a certificate', () => {
     await ca().revoke(issuer.facts.sha256, 'cACompromise', meta({ atMs }));
     const next = await certificateAt(atMs);
     assert.notEqual(next.issuer.key, old.issuer.key);
-    assert.equal(await verdict(next, atMs), 'OK');
+    assert.equal(await verifyWithOpenssl(next, atMs), 'OK');
     assert.equal((await certificateAt(atMs)).sha256, next.sha256, 'the new certificate stays in use');
   });
 
   it('leaves what was encrypted to it readable, two years later', async () => {
-    await certificateAt(first.notAfterMs + 730 * DAY);
-    assert.match(await decrypt(oldMail), /the first letter/);
+    await certificateAt(first.notAfterMs + 730 * DAY_MS);
+    assert.match(await decrypt(oldMail), /the first message/);
     assert.match(await decrypt(encryptTo(second, 'late')), /late/);
   });
 });

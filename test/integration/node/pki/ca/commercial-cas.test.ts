@@ -150,7 +150,7 @@ for (const vendor of VENDORS) {
       assert.ok(result.kind === 'waits' && result.askAtMs > gateway.ports.nowMs() + 7_000_000);
     });
 
-    it('names a wrong API key', async () => {
+    it('reports a rejected API key', async () => {
       const wrong = { ...issuer, ...vendor.account(await gateway.seal('wrong')) };
       assert.match(
         formatResult(await requestCertificate('gus', wrong)),
@@ -169,7 +169,7 @@ for (const vendor of VENDORS) {
       }
     });
 
-    it('revokes once', async () => {
+    it('revokes a certificate with the reason, and confirms a repeated request', async () => {
       await requestCertificate('kim');
       assert.deepEqual(await revoke('kim'), { kind: 'revoked' });
       assert.deepEqual(await revoke('kim'), { kind: 'revoked' });
@@ -231,8 +231,9 @@ describe("digicert and a user's own order that awaits a CSR", () => {
   after(() => server?.close());
 
   const csr = Buffer.from('csr');
+  const EXISTING_ORDER_ID = '1000';
   /** Returns whether the connector tried to place an order, although this one exists. */
-  async function ordersBeside(order: object, resume = '', product = issuer.product): Promise<boolean> {
+  async function placesOrderDespite(order: object, resume = '', product = issuer.product): Promise<boolean> {
     const requestedAtMs = gateway.ports.nowMs();
     const orders = server.orders as object[];
     const body = { product: issuer.product };
@@ -263,22 +264,24 @@ describe("digicert and a user's own order that awaits a CSR", () => {
   }
 
   it('follows an order of the same time, product and address', async () => {
-    assert.equal(await ordersBeside({}), false);
-    assert.equal(await ordersBeside({}, '1000'), false);
+    assert.equal(await placesOrderDespite({}), false);
+    assert.equal(await placesOrderDespite({}, EXISTING_ORDER_ID), false);
   });
 
   it('follows its order for a person whose name is no longer known', async () => {
     const product = 'secure_email_sponsor';
-    assert.equal(await ordersBeside({ body: { product } }, '', product), false);
+    assert.equal(await placesOrderDespite({ body: { product } }, '', product), false);
   });
 
   it('places its own order if the time, product or address differs', async () => {
-    assert.ok(await ordersBeside({ createdAtMs: gateway.ports.nowMs() - 3_600_000 }));
-    assert.ok(await ordersBeside({ body: { product: 'secure_email_sponsor' } }));
-    assert.ok(await ordersBeside({ address: 'antonia@example.org' }));
+    assert.ok(await placesOrderDespite({ createdAtMs: gateway.ports.nowMs() - 3_600_000 }));
+    assert.ok(await placesOrderDespite({ body: { product: 'secure_email_sponsor' } }));
+    assert.ok(await placesOrderDespite({ address: 'antonia@example.org' }));
   });
 
   it('stops following an order that is older than the request', async () => {
-    assert.ok(await ordersBeside({ createdAtMs: gateway.ports.nowMs() - 2 * 86_400_000 }, '1000'));
+    assert.ok(
+      await placesOrderDespite({ createdAtMs: gateway.ports.nowMs() - 2 * 86_400_000 }, EXISTING_ORDER_ID),
+    );
   });
 });

@@ -28,7 +28,7 @@ after(async () => {
   await gateway.stop();
 });
 
-const now = () => meta({ atMs: Date.now() });
+const metaNow = () => meta({ atMs: Date.now() });
 const readKey = async (fingerprint: string): Promise<Uint8Array> => {
   for (const { stream } of await gateway.events()) {
     const key = foldStream(
@@ -40,24 +40,28 @@ const readKey = async (fingerprint: string): Promise<Uint8Array> => {
   }
   throw new Error('no such key');
 };
-const companyKeyId = async () =>
+const readCompanyKeyId = async () =>
   foldStream(companyKeyDecider, await gateway.ports.ledger.readStream(COMPANY_KEY_STREAM));
 
 async function provisionKey(address: string): Promise<Uint8Array> {
-  const done = await provisionOpenPgpKey(gateway.ports, { address, name: 'Somebody', language: 'en' }, now());
+  const done = await provisionOpenPgpKey(
+    gateway.ports,
+    { address, name: 'Somebody', language: 'en' },
+    metaNow(),
+  );
   assert.equal(done.kind, 'done');
   return readKey(done.kind === 'done' ? done.fingerprint : '');
 }
 
 describe('the company key', () => {
   it('is created once, despite concurrent requests', async () => {
-    const certifiers = await Promise.all([1, 2, 3].map(() => getCompanyCertifier(gateway.ports, now())));
+    const certifiers = await Promise.all([1, 2, 3].map(() => getCompanyCertifier(gateway.ports, metaNow())));
     assert.equal(new Set(certifiers.map((certifier) => certifier?.keyId)).size, 1);
-    assert.equal(certifiers[0]?.keyId, await companyKeyId());
+    assert.equal(certifiers[0]?.keyId, await readCompanyKeyId());
   });
 
   it("certifies users' keys when they are created", async () => {
-    gpg.mustRun(['--import'], (await getCompanyCertifier(gateway.ports, now()))!.publicKey);
+    gpg.mustRun(['--import'], (await getCompanyCertifier(gateway.ports, metaNow()))!.publicKey);
     gpg.mustRun(['--import'], await provisionKey('alice@example.org'));
     const output = gpg.mustRun(['--check-sigs', 'alice@example.org']).toString();
     assert.match(output, /sig!\s+[0-9A-F]{16}\s+\S+\s+\S+ \(certifies keys\)/);
@@ -65,53 +69,55 @@ describe('the company key', () => {
 
   it('certifies an extended key again, which remains the same key', async () => {
     const request = { address: 'carol@example.org', name: 'Carol', language: 'en' } as const;
-    const before = await provisionOpenPgpKey(gateway.ports, request, now());
+    const original = await provisionOpenPgpKey(gateway.ports, request, metaNow());
     const atMs = Date.now() + 710 * 86_400_000; // Three weeks before it expires.
-    const after = await provisionOpenPgpKey(gateway.ports, request, meta({ atMs }));
-    assert.deepEqual(after, before);
-    const key = await readKey(after.kind === 'done' ? after.fingerprint : '');
-    const later = ['--faked-system-time', `${Math.floor(atMs / 1000) + 600 * 86_400}`];
-    gpg.mustRun([...later, '--import'], key);
+    const extended = await provisionOpenPgpKey(gateway.ports, request, meta({ atMs }));
+    assert.deepEqual(extended, original);
+    const key = await readKey(extended.kind === 'done' ? extended.fingerprint : '');
+    const laterTimeArgs = ['--faked-system-time', `${Math.floor(atMs / 1000) + 600 * 86_400}`];
+    gpg.mustRun([...laterTimeArgs, '--import'], key);
     assert.match(
-      gpg.mustRun([...later, '--check-sigs', 'carol@example.org']).toString(),
+      gpg.mustRun([...laterTimeArgs, '--check-sigs', 'carol@example.org']).toString(),
       /\(certifies keys\)/,
     );
-    assert.ok(gpg.mustRun([...later, '--encrypt', '--recipient', 'carol@example.org'], 'x').length > 0);
+    assert.ok(
+      gpg.mustRun([...laterTimeArgs, '--encrypt', '--recipient', 'carol@example.org'], 'x').length > 0,
+    );
     const events = await gateway.ports.ledger.readStream('person/carol@example.org');
     await provisionOpenPgpKey(gateway.ports, request, meta({ atMs }));
     assert.equal((await gateway.ports.ledger.readStream('person/carol@example.org')).length, events.length);
   });
 
-  it('certifies keys that are extended although nobody signs with them', async () => {
+  it('certifies keys that are extended in the background', async () => {
     const models = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     const atMs = Date.now() + 710 * 86_400_000;
-    assert.equal(await renewOpenPgpKeys(models, gateway.ports, now(), assert.fail), 0);
+    assert.equal(await renewOpenPgpKeys(models, gateway.ports, metaNow(), assert.fail), 0);
     assert.equal(await renewOpenPgpKeys(models, gateway.ports, meta({ atMs }), assert.fail), 1);
     const events = await gateway.ports.ledger.readStream('person/alice@example.org');
     const state = foldStream(userDecider, events);
     assert.ok(state.status === 'enrolled' && (state.openPgp?.notAfter ?? 0) > atMs + 700 * 86_400_000);
   });
 
-  it('certifies all the other renewed keys if one cannot be renewed', async () => {
+  it('still certifies the other renewed keys if one key cannot be renewed', async () => {
     for (const name of ['xena', 'yves']) await provisionKey(`${name}@example.org`);
     const models = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     const { ports } = gateway;
-    const broken = models.users.findEnrolled('xena@example.org')?.openPgp?.keyId;
+    const damagedKeyId = models.users.findEnrolled('xena@example.org')?.openPgp?.keyId;
     const extendOpenPgp: typeof ports.keys.extendOpenPgp = async (request) => {
-      if (request.keyId === broken) throw new Error('its secret is damaged');
+      if (request.keyId === damagedKeyId) throw new Error('its secret is damaged');
       return ports.keys.extendOpenPgp(request);
     };
     const failures: string[] = [];
-    const renewed = await renewOpenPgpKeys(
+    const renewedCount = await renewOpenPgpKeys(
       models,
       { ...ports, keys: { ...ports.keys, extendOpenPgp } },
       meta({ atMs: Date.now() + 400 * 86_400_000 }),
       (address, reason) => failures.push(`${address}: ${reason}`),
     );
     assert.deepEqual(failures, ['xena@example.org: its secret is damaged']);
-    assert.ok(renewed > 0);
+    assert.ok(renewedCount > 0);
     const yves = foldStream(userDecider, await ports.ledger.readStream('person/yves@example.org'));
     assert.notEqual(
       yves.status === 'enrolled' && yves.openPgp?.keyId,
@@ -120,10 +126,10 @@ describe('the company key', () => {
   });
 
   it('gets a successor when it is revoked', async () => {
-    const first = (await companyKeyId())!;
+    const first = (await readCompanyKeyId())!;
     const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
-    await execute(gateway.ports.ledger, keyRecordDecider, keyStream(first), revoke, now());
+    await execute(gateway.ports.ledger, keyRecordDecider, keyStream(first), revoke, metaNow());
     await provisionKey('bob@example.org');
-    assert.notEqual(await companyKeyId(), first);
+    assert.notEqual(await readCompanyKeyId(), first);
   });
 });

@@ -34,7 +34,7 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 const domain = 'example.org';
 let gateway: ScratchGateway;
 let server: EstServer;
@@ -119,8 +119,9 @@ describe('a certificate from EST', () => {
       describeCsr(lastRequest().request),
       /Subject: O = Est Ltd, CN = Somebody\n[\s\S]*email:alice@example\.org/,
     );
-    const key = (request: Buffer) => server.run(['req', '-inform', 'DER', '-noout', '-pubkey'], request);
-    assert.notDeepEqual(key(lastRequest().request), key(first!.request));
+    const publicKeyOf = (request: Buffer) =>
+      server.run(['req', '-inform', 'DER', '-noout', '-pubkey'], request);
+    assert.notDeepEqual(publicKeyOf(lastRequest().request), publicKeyOf(first!.request));
   });
 
   it('is requested like the first one if the old key was retired, because that may be lost', async () => {
@@ -141,8 +142,8 @@ describe('a certificate from EST', () => {
   });
 });
 
-describe('an EST server may require', () => {
-  it('a TLS client certificate', async () => {
+describe('an EST server', () => {
+  it('may require a TLS client certificate', async () => {
     const data = Buffer.from(server.client.slice(server.client.indexOf('-----BEGIN PRIVATE KEY')));
     const key = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
     const identity = { certificate: server.client.slice(0, server.client.length - data.length), key };
@@ -150,14 +151,14 @@ describe('an EST server may require', () => {
     assert.equal(lastRequest().peer, 'client');
   });
 
-  it('a key type, whatever the profile says', async () => {
+  it('may require a key type, which overrides the profile', async () => {
     // The example of RFC 7030 §4.5.2.
     server.requireAttributes(
       'MEEGCSqGSIb3DQEJBzASBgcqhkjOPQIBMQcGBSuBBAAiMBYGCSqGSIb3DQEJDjEJBgcrBgEBAQEWBggqhkjOPQQDAw==',
     );
     assert.equal((await requestCertificate('jan@example.org')).kind, 'issued');
     assert.match(describeCsr(lastRequest().request), /ASN1 OID: secp384r1/);
-    server.requireAttributes('bm90aGluZw==');
+    server.requireAttributes(Buffer.from('nothing').toString('base64')); // Unreadable attributes are ignored.
     assert.equal((await requestCertificate('kim@example.org')).kind, 'issued');
     assert.match(describeCsr(lastRequest().request), /Public Key Algorithm: rsaEncryption/);
     server.requireAttributes('');
@@ -168,16 +169,20 @@ describe('a CA that needs more time', () => {
   it('is asked again with the same request, no sooner than it said', async () => {
     const bert = 'bert@example.org';
     server.answerWith(() => ({ status: 202, headers: { 'retry-after': '7200' } }));
-    assert.deepEqual(await requestCertificate(bert), { kind: 'waits', askAtMs: nowMs + 2 * HOUR, why: '' });
-    const count = server.requests.length;
-    nowMs += HOUR;
+    assert.deepEqual(await requestCertificate(bert), {
+      kind: 'waits',
+      askAtMs: nowMs + 2 * HOUR_MS,
+      why: '',
+    });
+    const requestsBefore = server.requests.length;
+    nowMs += HOUR_MS;
     assert.equal((await requestCertificate(bert)).kind, 'waits');
-    assert.equal(server.requests.length, count);
+    assert.equal(server.requests.length, requestsBefore);
     assert.equal(models.users.findEnrolled(bert)?.smime ?? null, null);
 
     server.answerWith(null);
     const { request } = lastRequest();
-    nowMs += HOUR;
+    nowMs += HOUR_MS;
     assert.equal((await requestCertificate(bert)).kind, 'issued');
     assert.deepEqual(lastRequest().request, request);
   });
@@ -187,7 +192,7 @@ describe('a CA that needs more time', () => {
     const bea = 'bea@example.org';
     assert.deepEqual(await requestCertificate(bea), {
       kind: 'waits',
-      askAtMs: nowMs + 30 * 24 * HOUR,
+      askAtMs: nowMs + 30 * 24 * HOUR_MS,
       why: '',
     });
     server.answerWith(null);
@@ -197,7 +202,7 @@ describe('a CA that needs more time', () => {
 });
 
 describe('a CA that is not issuing', () => {
-  const refusalReason = async (
+  const getDelayReason = async (
     by: Partial<ExternalIssuer>,
     address = 'carl@example.org',
   ): Promise<string> => {
@@ -209,28 +214,28 @@ describe('a CA that is not issuing', () => {
   it('is reported with the reason', async () => {
     const data = Buffer.from('wrong');
     const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
-    assert.match(await refusalReason({ user: { name: EST_USER.name, password } }), /user name or password/);
-    assert.match(await refusalReason({ trust: null }), /self-signed certificate/);
+    assert.match(await getDelayReason({ user: { name: EST_USER.name, password } }), /user name or password/);
+    assert.match(await getDelayReason({ trust: null }), /self-signed certificate/);
     assert.match(
-      await refusalReason({ url: issuer.url.replace('mail', 'nobody') }, 'cleo@example.org'),
+      await getDelayReason({ url: issuer.url.replace('mail', 'nobody') }, 'cleo@example.org'),
       /no EST server/,
     );
     server.answerWith(() => ({ status: 503 }));
-    assert.match(await refusalReason({}), /HTTP status 503/);
+    assert.match(await getDelayReason({}), /HTTP status 503/);
   });
 
   it('can be asked again at once, with the existing key', async () => {
-    const keys = () => models.ownKeys.listByAddress('carl@example.org').length;
+    const countKeys = () => models.ownKeys.listByAddress('carl@example.org').length;
     await waitForModels();
-    assert.equal(keys(), 1);
+    assert.equal(countKeys(), 1);
     assert.equal((await requestCertificate('carl@example.org')).kind, 'issued');
-    assert.equal(keys(), 1);
+    assert.equal(countKeys(), 1);
   });
 });
 
 describe('an unusable response', () => {
   const dora = 'dora@example.org';
-  const refusal = async (
+  const getRejectionReason = async (
     body: string,
     status = 200,
     type: string | null = 'application/pkcs7-mime',
@@ -244,35 +249,38 @@ describe('an unusable response', () => {
   };
 
   it("is rejected with the reason, in the CA's own words if it gives any", async () => {
-    assert.equal(await refusal('not in the\r\ndirectory', 400, null), 'not in the directory');
-    assert.match(await refusal('<html>no</html>', 400, 'text/html'), /HTTP status 400/);
-    assert.match(await refusal(server.certificateFor(server.requests[0]!.request)), /a different key/);
+    assert.equal(await getRejectionReason('not in the\r\ndirectory', 400, null), 'not in the directory');
+    assert.match(await getRejectionReason('<html>no</html>', 400, 'text/html'), /HTTP status 400/);
     assert.match(
-      await refusal(server.certificateFor(lastRequest().request, false)),
+      await getRejectionReason(server.certificateFor(server.requests[0]!.request)),
+      /a different key/,
+    );
+    assert.match(
+      await getRejectionReason(server.certificateFor(lastRequest().request, false)),
       /does not contain dora@example.org/,
     );
     for (const garbage of ['', 'garbage', 'MIIBAAAA', Buffer.alloc(500, 0x30).toString('base64')]) {
-      assert.match(await refusal(garbage), /no certificate/);
+      assert.match(await getRejectionReason(garbage), /no certificate/);
     }
   });
 
-  it('costs one key, however often the request is repeated', () => {
+  it('uses up only one key, however often the request is repeated', () => {
     assert.equal(models.ownKeys.listByAddress(dora).length, 1);
-    const [key] = models.ownKeys.listByAddress(dora);
-    assert.ok(lastRequest().request.includes(Buffer.from(fromBase64Url(key!.facts.publicKey))));
+    const [publicKeyOf] = models.ownKeys.listByAddress(dora);
+    assert.ok(lastRequest().request.includes(Buffer.from(fromBase64Url(publicKeyOf!.facts.publicKey))));
   });
 });
 
 describe('in the background', () => {
   /** The requests of one round, in order, each as a server operation. */
-  async function round(afterDays = 0): Promise<string[]> {
-    nowMs = clock() + afterDays * 24 * HOUR;
-    const from = server.requests.length;
+  async function runEnrolmentJob(afterDays = 0): Promise<string[]> {
+    nowMs = clock() + afterDays * 24 * HOUR_MS;
+    const requestsBefore = server.requests.length;
     const log = pino({ level: 'silent' });
     const options = { ports: ports(), settings: SETTINGS, node: 'one', log, isActive: async () => true };
     await enrolDueUsers(options, new AbortController().signal);
     await waitForModels();
-    return server.requests.slice(from).map(({ operation, request }) => {
+    return server.requests.slice(requestsBefore).map(({ operation, request }) => {
       return `${operation} ${/email:(\w+)/.exec(describeCsr(request))?.[1]}`;
     });
   }
@@ -291,37 +299,40 @@ describe('in the background', () => {
 
   it('a failing issuer is asked about only one user until it responds', async () => {
     server.answerWith(() => ({ status: 500 }));
-    assert.deepEqual(await round(), ['simpleenroll fred']);
-    assert.deepEqual(await round(), []);
+    assert.deepEqual(await runEnrolmentJob(), ['simpleenroll fred']);
+    assert.deepEqual(await runEnrolmentJob(), []);
   });
 
   it('users who sign get certificates, once', async () => {
-    assert.deepEqual(await round(1), ['simpleenroll fred', 'simpleenroll gina']);
-    assert.deepEqual(await round(1), []);
+    assert.deepEqual(await runEnrolmentJob(1), ['simpleenroll fred', 'simpleenroll gina']);
+    assert.deepEqual(await runEnrolmentJob(1), []);
     const { signature } = models.users.findEnrolled('gina@one.example.org')!.smime!;
     assert.match(models.certificates.get(signature.certificate)!.facts.issuer, /Est Ltd/);
   });
 
-  it('certificates are renewed before expiry, and a refused request is repeated the next day', async () => {
-    assert.deepEqual(await round(30), []);
+  it('certificates are renewed before expiry, and a rejected request is repeated the next day', async () => {
+    assert.deepEqual(await runEnrolmentJob(30), []);
     server.answerWith(() => ({ status: 400, body: 'left the company' }));
-    const both = ['fred', 'gina'].flatMap((name) => [`simplereenroll ${name}`, `simpleenroll ${name}`]);
-    assert.deepEqual(await round(45), both);
+    const renewalsWithFallback = ['fred', 'gina'].flatMap((name) => [
+      `simplereenroll ${name}`,
+      `simpleenroll ${name}`,
+    ]);
+    assert.deepEqual(await runEnrolmentJob(45), renewalsWithFallback);
     server.answerWith(null);
-    assert.deepEqual(await round(45.5), []);
-    assert.deepEqual(await round(46.5), ['simplereenroll fred', 'simplereenroll gina']);
+    assert.deepEqual(await runEnrolmentJob(45.5), []);
+    assert.deepEqual(await runEnrolmentJob(46.5), ['simplereenroll fred', 'simplereenroll gina']);
   });
 });
 
 describe('the URL of an EST server', () => {
   it('is accepted in its common forms', () => {
-    const whole = 'https://ca.example/.well-known/est';
-    for (const written of ['https://ca.example', `${whole}/`, ` ${whole}/simpleenroll`]) {
-      assert.equal(est.normalizeUrl(written), whole);
+    const baseUrl = 'https://ca.example/.well-known/est';
+    for (const input of ['https://ca.example', `${baseUrl}/`, ` ${baseUrl}/simpleenroll`]) {
+      assert.equal(est.normalizeUrl(input), baseUrl);
     }
-    assert.equal(est.normalizeUrl(`${whole}/mail`), `${whole}/mail`);
-    for (const written of ['ca.example', 'http://ca.example', 'https://a:b@ca.example', `${whole}?a=b`]) {
-      assert.equal(est.normalizeUrl(written), null);
+    assert.equal(est.normalizeUrl(`${baseUrl}/mail`), `${baseUrl}/mail`);
+    for (const input of ['ca.example', 'http://ca.example', 'https://a:b@ca.example', `${baseUrl}?a=b`]) {
+      assert.equal(est.normalizeUrl(input), null);
     }
   });
 });

@@ -43,12 +43,12 @@ import { meta, SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import type { VendorServer } from '#test/support/node/pki/ca/vendor-server.ts';
 
 const settings = { ...SETTINGS, rootKey: SETTINGS.issuingKey, userKey: SETTINGS.issuingKey };
-const RUNNING = new AbortController().signal;
+const NEVER_ABORTED = new AbortController().signal;
 let server: VendorServer;
 let gateway: EnrollingGateway;
 let ports: IssuerPorts;
 let issuer: ExternalIssuer;
-let listed: Record<string, Partial<UserFacts>>;
+let directoryEntries: Record<string, Partial<UserFacts>>;
 let aheadMs: number;
 let firstOrder: number;
 
@@ -58,13 +58,13 @@ before(async () => {
 after(() => server?.close());
 beforeEach(async () => {
   gateway = await enrollingGateway();
-  listed = {};
+  directoryEntries = {};
   aheadMs = 10 * MINUTE_MS;
   firstOrder = server.orders.length;
   const getUserFacts = (address: string): UserFacts => ({
     groups: [],
     attributes: {},
-    ...listed[getName(address)],
+    ...directoryEntries[getName(address)],
   });
   ports = {
     ...gateway.ports,
@@ -92,38 +92,49 @@ afterEach(async () => {
 
 const toAddress = (name: string): string => `${name}@one.example.org`;
 const getName = (address: string): string => address.split('@')[0]!;
-const now = () => meta({ atMs: ports.nowMs() });
-const orders = () => server.orders.slice(firstOrder);
-const states = (): string[] => orders().map(({ address, state }) => `${getName(address)} ${state}`);
-const alerts = async (): Promise<string[]> =>
+const metaNow = () => meta({ atMs: ports.nowMs() });
+const listOrders = () => server.orders.slice(firstOrder);
+const orderStates = (): string[] =>
+  listOrders().map(({ address, state: readReissueState }) => `${getName(address)} ${readReissueState}`);
+const alertCodes = async (): Promise<string[]> =>
   (await issuerAlerts(ports.models)(ports.nowMs())).map(({ code }) => code);
 const signingKey = (name: string) =>
   selectCurrentSmimeKeys(ports.models, toAddress(name), ports.nowMs(), 0)!.signature;
 const getSigningCertificate = (name: string) => ports.models.certificates.get(signingKey(name).certificate)!;
 
-async function run<C, E extends { type: string }, S>(
+async function runCommand<C, E extends { type: string }, S>(
   decider: Decider<C, E, S, string>,
   stream: string,
   command: NoInfer<WithOptionalTime<C>>,
 ) {
-  const result = await execute(ports.ledger, decider, stream, { ...command, at: ports.nowMs() } as C, now());
+  const result = await execute(
+    ports.ledger,
+    decider,
+    stream,
+    { ...command, at: ports.nowMs() } as C,
+    metaNow(),
+  );
   assert.equal(result.kind, 'done');
   await ports.waitForModels();
 }
 const connect = (change: Partial<ExternalIssuer> = {}) =>
-  run(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, { type: 'SetExternalIssuer', ...issuer, ...change });
-const change = (name: string, command: WithOptionalTime<UserCommand>) =>
-  run(userDecider, userStream(toAddress(name)), command);
-const synchronise = (name: string, id = name) =>
-  change(name, {
+  runCommand(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, {
+    type: 'SetExternalIssuer',
+    ...issuer,
+    ...change,
+  });
+const changeUser = (name: string, command: WithOptionalTime<UserCommand>) =>
+  runCommand(userDecider, userStream(toAddress(name)), command);
+const synchroniseUser = (name: string, id = name) =>
+  changeUser(name, {
     type: 'EnrolPerson',
     address: toAddress(name),
     name: '',
     language: 'en',
     link: { directory: 'ad', id },
   });
-const retire = (name: string, to: string | null = null) =>
-  change(name, { type: 'RetireUser', directory: 'ad', now: to });
+const retireUser = (name: string, to: string | null = null) =>
+  changeUser(name, { type: 'RetireUser', directory: 'ad', now: to });
 
 /** As the first signed message does. */
 async function enrolSenders(...names: string[]): Promise<void> {
@@ -131,19 +142,24 @@ async function enrolSenders(...names: string[]): Promise<void> {
   for (const name of names)
     await authority.enrol(
       { address: toAddress(name), name: '', isOnDemand: true },
-      { ...now(), actor: 'node/one' },
+      { ...metaNow(), actor: 'node/one' },
     );
   await ports.waitForModels();
 }
 
 /** Imports a certificate that was bought by hand. */
 async function importCertificate(name: string): Promise<void> {
-  const csr = await requestUserCertificate(ports, settings, { address: toAddress(name), name: '' }, now());
+  const csr = await requestUserCertificate(
+    ports,
+    settings,
+    { address: toAddress(name), name: '' },
+    metaNow(),
+  );
   assert.ok(csr.kind === 'done');
   const order = server.order(csrToPem(csr.request), {});
   const by = ['-CA', 'issuing.pem', '-CAkey', 'issuing.key', '-extfile', 'extensions', '-days', '365'];
   const [leaf] = readCertificateFile(server.authority.run(['x509', '-req', ...by], order.csr));
-  await run(certificateDecider, certificateStream(leaf!.sha256), {
+  await runCommand(certificateDecider, certificateStream(leaf!.sha256), {
     type: 'ImportCertificate',
     origin: 'operator',
     keyKnownFor: [],
@@ -152,13 +168,13 @@ async function importCertificate(name: string): Promise<void> {
 }
 
 /** As `keys request --send` does. */
-const request = (name: string, through = ports) =>
+const requestOrder = (name: string, through = ports) =>
   requestFromIssuer(
     through,
     settings,
     issuer,
     { address: toAddress(name), name: '', reuseRejectedKey: false },
-    now(),
+    metaNow(),
   );
 
 const jobOptions = () => ({
@@ -170,50 +186,53 @@ const jobOptions = () => ({
 });
 
 /** Runs both jobs once, and returns the users for whom orders were placed. */
-async function round(afterMs = 0): Promise<string[]> {
+async function runJobs(afterMs = 0): Promise<string[]> {
   aheadMs += afterMs;
   const { length } = server.orders;
   const options = jobOptions();
-  await revokeDueCertificates(options, RUNNING);
+  await revokeDueCertificates(options, NEVER_ABORTED);
   await ports.waitForModels();
-  await enrolDueUsers(options, RUNNING);
+  await enrolDueUsers(options, NEVER_ABORTED);
   return server.orders.slice(length).map(({ address }) => getName(address));
 }
 
 describe('orders', () => {
   it('follow the group, with names from the directory, and are not repeated when the group changes', async () => {
     const doctor = { groups: ['doctors'], attributes: { Vorname: ['Jan Peter'], sn: ['van der Berg'] } };
-    listed = { jan: doctor };
+    directoryEntries = { jan: doctor };
     await enrolSenders('jan', 'kim');
     await connect({
       group: 'Doctors',
       product: 'secure_email_sponsor',
       organisationId: DIGICERT.organisationId,
     });
-    assert.deepEqual(await round(), ['jan']);
-    assert.match(JSON.stringify(orders()[0]?.body), /"first_name":"Jan Peter","last_name":"van der Berg"/);
+    assert.deepEqual(await runJobs(), ['jan']);
+    assert.match(
+      JSON.stringify(listOrders()[0]?.body),
+      /"first_name":"Jan Peter","last_name":"van der Berg"/,
+    );
     await connect();
-    assert.deepEqual(await round(), ['kim']);
-    for (listed of [{ kim: doctor }, { jan: doctor }]) assert.deepEqual(await round(DAY_MS), []);
+    assert.deepEqual(await runJobs(), ['kim']);
+    for (directoryEntries of [{ kim: doctor }, { jan: doctor }]) assert.deepEqual(await runJobs(DAY_MS), []);
   });
 
   it('wait for a directory that has not responded', async () => {
-    listed = { jan: { unknown: {} as NonNullable<UserFacts['unknown']> } };
+    directoryEntries = { jan: { unknown: {} as NonNullable<UserFacts['unknown']> } };
     await enrolSenders('jan');
     await connect();
-    assert.deepEqual(await round(), []);
-    listed = {};
-    assert.deepEqual(await round(), ['jan']);
+    assert.deepEqual(await runJobs(), []);
+    directoryEntries = {};
+    assert.deepEqual(await runJobs(), ['jan']);
   });
 
   it('can be restricted to known users, at first use or at enrolment', async () => {
-    listed = { listed: { groups: ['staff'] } };
+    directoryEntries = { listed: { groups: ['staff'] } };
     await enrolSenders('listed', 'invented');
-    await synchronise('silent');
+    await synchroniseUser('silent');
     await connect({ orderFor: 'known-senders' });
-    assert.deepEqual(await round(), ['listed']);
+    assert.deepEqual(await runJobs(), ['listed']);
     await connect({ orderFor: 'known-users' });
-    assert.deepEqual(await round(), ['silent']);
+    assert.deepEqual(await runJobs(), ['silent']);
   });
 
   it('stop at the monthly limit, as forecast; rejected requests do not count', async () => {
@@ -223,157 +242,162 @@ describe('orders', () => {
     await connect(connection);
     server.intercept = ({ body }) =>
       body.includes(toAddress('a')) ? digicertError(400, 'invalid_value', 'no') : null;
-    assert.deepEqual(await round(), ['b', 'c']);
-    assert.deepEqual(await alerts(), ['ca-order-limit', 'ca-orders-failed']);
+    assert.deepEqual(await runJobs(), ['b', 'c']);
+    assert.deepEqual(await alertCodes(), ['ca-order-limit', 'ca-orders-failed']);
     const subject = { address: toAddress('d'), name: '', reuseRejectedKey: false };
-    const result = await requestFromIssuer(ports, settings, connection, subject, now());
+    const result = await requestFromIssuer(ports, settings, connection, subject, metaNow());
     assert.deepEqual(result, { kind: 'not-possible', refusal: 'order-limit' });
     assert.equal(ports.models.externalIssuing.getOrderCounts(issuer, ports.nowMs() + 31 * DAY_MS).orders, 0);
     await connect({ ordersPerMonth: 3 });
-    assert.deepEqual(await round(), ['d']);
+    assert.deepEqual(await runJobs(), ['d']);
   });
 
   it('are not repeated for a certificate that is short-lived or unusable', async () => {
     await connect({ ordersPerMonth: 100 });
     aheadMs += 29 * DAY_MS; // The stand-in's certificates last thirty days from the real time.
     await enrolSenders('short');
-    assert.deepEqual(await round(), ['short']);
-    assert.deepEqual(await round(), []);
-    assert.deepEqual(await round(2 * DAY_MS), []);
+    assert.deepEqual(await runJobs(), ['short']);
+    assert.deepEqual(await runJobs(), []);
+    assert.deepEqual(await runJobs(2 * DAY_MS), []);
     await enrolSenders('a', 'b', 'c', 'd');
-    assert.deepEqual(await round(), ['a', 'b', 'c']);
-    assert.deepEqual(await round(2 * DAY_MS), []);
-    assert.deepEqual(await alerts(), ['ca-orders-suspended', 'ca-orders-failed']);
+    assert.deepEqual(await runJobs(), ['a', 'b', 'c']);
+    assert.deepEqual(await runJobs(2 * DAY_MS), []);
+    assert.deepEqual(await alertCodes(), ['ca-orders-suspended', 'ca-orders-failed']);
     await connect({ ordersPerMonth: 99 });
-    assert.deepEqual(await round(), ['d']);
+    assert.deepEqual(await runJobs(), ['d']);
   });
 
   it('are placed once if two callers request or retry at the same time', async () => {
     await enrolSenders('ann', 'ben');
-    await Promise.all([request('ann'), request('ann')]);
+    await Promise.all([requestOrder('ann'), requestOrder('ann')]);
     server.intercept = () => ({ status: 503 });
-    await request('ben');
+    await requestOrder('ben');
     server.intercept = null;
-    await Promise.all([request('ben'), request('ben')]);
-    assert.deepEqual(states(), ['ann issued', 'ben issued']);
+    await Promise.all([requestOrder('ben'), requestOrder('ben')]);
+    assert.deepEqual(orderStates(), ['ann issued', 'ben issued']);
   });
 
   it('are placed once if two callers take over from a gateway that stopped', async () => {
     await enrolSenders('ann');
     const stop = () => Promise.reject(Object.assign(new Error('stopped'), { code: 'unavailable' }));
-    await assert.rejects(request('ann', { ...ports, fetch: { exchange: stop } }));
+    await assert.rejects(requestOrder('ann', { ...ports, fetch: { exchange: stop } }));
     aheadMs += HOUR_MS;
-    await Promise.all([request('ann'), request('ann')]);
-    assert.deepEqual(states(), ['ann issued']);
+    await Promise.all([requestOrder('ann'), requestOrder('ann')]);
+    assert.deepEqual(orderStates(), ['ann issued']);
   });
 
   it('are not repeated by the job if an operator has just collected the certificate', async () => {
     await enrolSenders('ann');
     await connect();
     server.needsApproval = true;
-    await round();
-    server.issue(orders()[0]!);
+    await runJobs();
+    server.issue(listOrders()[0]!);
     const prefetch = async (addresses: readonly string[]) => {
-      if (addresses.length > 0) await request('ann');
+      if (addresses.length > 0) await requestOrder('ann');
     };
     ports = { ...ports, directory: { ...ports.directory, prefetch } };
-    assert.deepEqual(await round(HOUR_MS), []);
-    assert.deepEqual(states(), ['ann issued']);
+    assert.deepEqual(await runJobs(HOUR_MS), []);
+    assert.deepEqual(orderStates(), ['ann issued']);
   });
 
   it('are not repeated by a gateway whose read models are behind', async () => {
     await enrolSenders('ann');
     await connect();
-    await request('ann', { ...ports, waitForModels: async () => {} });
-    await enrolDueUsers(jobOptions(), RUNNING);
-    assert.deepEqual(states(), ['ann issued']);
+    await requestOrder('ann', { ...ports, waitForModels: async () => {} });
+    await enrolDueUsers(jobOptions(), NEVER_ABORTED);
+    assert.deepEqual(orderStates(), ['ann issued']);
   });
 
   it("continue while another connection's API key is rejected by the same server", async () => {
-    listed = { ann: { groups: ['old'] } };
+    directoryEntries = { ann: { groups: ['old'] } };
     await enrolSenders('ann', 'ben');
     await connect({ group: 'old', secret: await gateway.seal('WITHDRAWN') });
     await connect();
-    assert.deepEqual(await round(), ['ben']);
+    assert.deepEqual(await runJobs(), ['ben']);
   });
 
   it("are held up for only a day by one user's request that keeps failing", async () => {
     await enrolSenders('ann', 'ben');
     await connect();
     server.intercept = ({ body }) => (body.includes(toAddress('ann')) ? { status: 500 } : null);
-    assert.deepEqual(await round(), []);
-    assert.deepEqual(await round(HOUR_MS), []);
-    assert.deepEqual(await round(DAY_MS), ['ben']);
-    assert.deepEqual(await alerts(), ['ca-orders-failed']);
+    assert.deepEqual(await runJobs(), []);
+    assert.deepEqual(await runJobs(HOUR_MS), []);
+    assert.deepEqual(await runJobs(DAY_MS), ['ben']);
+    assert.deepEqual(await alertCodes(), ['ca-orders-failed']);
   });
 
   it('raise an alert while the CA leaves them pending for more than a day, and hold up no others', async () => {
     server.needsApproval = true;
     await enrolSenders('ann');
     await connect();
-    await round();
-    await round(23 * HOUR_MS);
-    assert.deepEqual(await alerts(), []);
-    await round(2 * HOUR_MS);
-    assert.deepEqual(await alerts(), ['ca-orders-pending']);
+    await runJobs();
+    await runJobs(23 * HOUR_MS);
+    assert.deepEqual(await alertCodes(), []);
+    await runJobs(2 * HOUR_MS);
+    assert.deepEqual(await alertCodes(), ['ca-orders-pending']);
     await enrolSenders('ben');
-    assert.deepEqual(await round(6 * HOUR_MS), ['ben']);
+    assert.deepEqual(await runJobs(6 * HOUR_MS), ['ben']);
     assert.match(
       JSON.stringify(await issuerAlerts(ports.models)(ports.nowMs())),
       /has the status \\"pending/,
     );
-    for (const order of orders()) server.issue(order);
-    await round(DAY_MS);
-    assert.deepEqual(await alerts(), []);
+    for (const order of listOrders()) server.issue(order);
+    await runJobs(DAY_MS);
+    assert.deepEqual(await alertCodes(), []);
   });
 
   it("wait for the names from a user's directory if the product names a person", async () => {
-    await synchronise('ann');
+    await synchroniseUser('ann');
     await connect({
       product: 'secure_email_sponsor',
       organisationId: DIGICERT.organisationId,
       orderFor: 'known-users',
     });
-    assert.deepEqual(await round(), []);
-    listed = { ann: { attributes: { givenName: ['Ann'], sn: ['Keller'] } } };
-    assert.deepEqual(await round(HOUR_MS), ['ann']);
-    assert.match(JSON.stringify(orders()[0]?.body), /"last_name":"Keller"/);
+    assert.deepEqual(await runJobs(), []);
+    directoryEntries = { ann: { attributes: { givenName: ['Ann'], sn: ['Keller'] } } };
+    assert.deepEqual(await runJobs(HOUR_MS), ['ann']);
+    assert.match(JSON.stringify(listOrders()[0]?.body), /"last_name":"Keller"/);
   });
 });
 
 describe('an EST connection without options', () => {
-  const plain = { protocol: 'est', secret: undefined, product: undefined, autoRevoke: undefined } as const;
+  const estOptions = {
+    protocol: 'est',
+    secret: undefined,
+    product: undefined,
+    autoRevoke: undefined,
+  } as const;
   const isDue = (name: string, afterMs = 0): boolean =>
     needsOrder(ports.models, ports.models.users.findEnrolled(toAddress(name))!, ports.nowMs() + afterMs);
 
   it('is not stopped by unusable certificates', async () => {
-    await connect(plain);
+    await connect(estOptions);
     await enrolSenders('ann');
     const stream = externalRequestStream(toAddress('ann'));
     for (let day = 0; day < 3; day++) {
-      await run(externalRequestDecider, stream, {
+      await runCommand(externalRequestDecider, stream, {
         type: 'RequestExternally',
         keyId: 'k',
         request: '',
         issuer: issuer.url,
       });
-      await run(externalRequestDecider, stream, {
+      await runCommand(externalRequestDecider, stream, {
         type: 'RefuseExternalRequest',
         why: formatUnusableReason('no'),
       });
     }
     assert.equal(isDue('ann'), false);
     assert.equal(isDue('ann', DAY_MS), true);
-    assert.deepEqual(await alerts(), ['ca-orders-failed']);
+    assert.deepEqual(await alertCodes(), ['ca-orders-failed']);
   });
 
   it('renews a certificate that lasts only hours', async () => {
     await connect();
     aheadMs += 30 * DAY_MS - 6 * HOUR_MS;
     await enrolSenders('ann');
-    await round();
+    await runJobs();
     assert.equal(isDue('ann', 5 * HOUR_MS), false);
-    await connect(plain);
+    await connect(estOptions);
     assert.equal(isDue('ann'), false);
     assert.equal(isDue('ann', 5 * HOUR_MS), true);
   });
@@ -385,7 +409,7 @@ describe('an EST connection without options', () => {
     aheadMs = HOUR_MS;
     await connect();
     assert.equal(isDue('ann'), false);
-    await connect(plain);
+    await connect(estOptions);
     assert.equal(isDue('ann'), true);
   });
 });
@@ -393,147 +417,151 @@ describe('an EST connection without options', () => {
 describe('revocation at the CA', () => {
   beforeEach(async () => {
     await connect({ orderFor: 'known-users' });
-    await synchronise('ann');
-    await round();
+    await synchroniseUser('ann');
+    await runJobs();
   });
 
   it('follows a removal, and is retried with an alert until the CA confirms it', async () => {
-    await change('ann', { type: 'RemoveUser' });
+    await changeUser('ann', { type: 'RemoveUser' });
     server.intercept = () => ({ status: 503 });
-    await round();
-    assert.deepEqual(states(), ['ann issued']);
-    assert.deepEqual(await alerts(), ['ca-revocation-failed']);
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann issued']);
+    assert.deepEqual(await alertCodes(), ['ca-revocation-failed']);
     server.intercept = null;
-    await round();
-    assert.deepEqual(states(), ['ann issued']);
-    await round(MINUTE_MS);
-    assert.deepEqual(states(), ['ann revoked']);
-    assert.deepEqual(await alerts(), []);
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann issued']);
+    await runJobs(MINUTE_MS);
+    assert.deepEqual(orderStates(), ['ann revoked']);
+    assert.deepEqual(await alertCodes(), []);
   });
 
   describe('for several users', () => {
     const countRequests = () => server.requests.filter(({ method }) => method === 'PUT').length;
 
     beforeEach(async () => {
-      await synchronise('ben');
-      await round();
-      for (const name of ['ann', 'ben']) await change(name, { type: 'RemoveUser' });
+      await synchroniseUser('ben');
+      await runJobs();
+      for (const name of ['ann', 'ben']) await changeUser(name, { type: 'RemoveUser' });
     });
 
     it('is requested for each, even if the first awaits approval', async () => {
       const before = countRequests();
       server.needsApproval = true;
-      await round();
-      await round(HOUR_MS);
+      await runJobs();
+      await runJobs(HOUR_MS);
       assert.equal(countRequests() - before, 2);
-      assert.deepEqual(await alerts(), ['ca-revocation-failed']);
+      assert.deepEqual(await alertCodes(), ['ca-revocation-failed']);
     });
 
     it('is not held up by a certificate for which it keeps failing', async () => {
-      const { serial } = orders()[0]!.certificate!;
+      const { serial } = listOrders()[0]!.certificate!;
       server.intercept = ({ url }) => (url.pathname.endsWith(serial) ? { status: 500 } : null);
-      await round();
-      await round();
-      assert.deepEqual(states(), ['ann issued', 'ben revoked']);
+      await runJobs();
+      await runJobs();
+      assert.deepEqual(orderStates(), ['ann issued', 'ben revoked']);
     });
 
     it("waits for all of them as long as the CA's rate limit requires", async () => {
       const { length } = server.requests;
       server.intercept = () => ({ status: 429, headers: { 'retry-after': '3600' } });
-      await round();
-      await round(30 * MINUTE_MS);
+      await runJobs();
+      await runJobs(30 * MINUTE_MS);
       assert.equal(server.requests.length, length + 1);
     });
   });
 
   it('is not confirmed until the CA shows the order as revoked', async () => {
-    await change('ann', { type: 'RemoveUser' });
+    await changeUser('ann', { type: 'RemoveUser' });
     server.intercept = ({ method }) =>
       method === 'PUT' ? { status: 201, body: { status: 'submitted' } } : null;
-    await round();
-    assert.deepEqual(states(), ['ann issued']);
-    assert.deepEqual(await alerts(), ['ca-revocation-failed']);
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann issued']);
+    assert.deepEqual(await alertCodes(), ['ca-revocation-failed']);
   });
 
   it("follows an operator's revocation, with its reason; the user gets a new certificate", async () => {
-    await revokeCertificate(ports, signingKey('ann').certificate, 'keyCompromise', now());
+    await revokeCertificate(ports, signingKey('ann').certificate, 'keyCompromise', metaNow());
     await ports.waitForModels();
-    await round();
-    assert.deepEqual(states(), ['ann revoked', 'ann issued']);
-    assert.equal(orders()[0]?.revocationReason, 'keyCompromise');
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann revoked', 'ann issued']);
+    assert.equal(listOrders()[0]?.revocationReason, 'keyCompromise');
   });
 
   it('waits a week for a user whom the directory may restore', async () => {
-    await retire('ann');
-    await round(6 * DAY_MS);
-    await synchronise('ann');
-    await round(2 * DAY_MS);
-    await retire('ann');
-    await round(6 * DAY_MS);
-    assert.deepEqual(states(), ['ann issued']);
-    await round(DAY_MS);
-    assert.deepEqual(states(), ['ann revoked']);
+    await retireUser('ann');
+    await runJobs(6 * DAY_MS);
+    await synchroniseUser('ann');
+    await runJobs(2 * DAY_MS);
+    await retireUser('ann');
+    await runJobs(6 * DAY_MS);
+    assert.deepEqual(orderStates(), ['ann issued']);
+    await runJobs(DAY_MS);
+    assert.deepEqual(orderStates(), ['ann revoked']);
   });
 
   it('does not wait if the address goes to someone else', async () => {
-    await retire('ann');
-    await synchronise('ann', 'another');
-    await round();
-    assert.deepEqual(states(), ['ann revoked', 'ann issued']);
+    await retireUser('ann');
+    await synchroniseUser('ann', 'another');
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann revoked', 'ann issued']);
   });
 
   it('covers a former address once its user leaves', async () => {
-    await synchronise('anna', 'ann');
-    await retire('ann', toAddress('anna'));
-    await round(8 * DAY_MS);
-    assert.deepEqual(states(), ['ann issued', 'anna issued']);
-    await change('anna', { type: 'RemoveUser' });
-    await round();
-    assert.deepEqual(states(), ['ann revoked', 'anna revoked']);
+    await synchroniseUser('anna', 'ann');
+    await retireUser('ann', toAddress('anna'));
+    await runJobs(8 * DAY_MS);
+    assert.deepEqual(orderStates(), ['ann issued', 'anna issued']);
+    await changeUser('anna', { type: 'RemoveUser' });
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann revoked', 'anna revoked']);
   });
 
   it('follows an erasure, which leaves no address behind', async () => {
     const { certificate } = signingKey('ann');
-    await change('ann', { type: 'RemoveUser' });
-    await run(externalRequestDecider, externalRequestStream(toAddress('ann')), {
+    await changeUser('ann', { type: 'RemoveUser' });
+    await runCommand(externalRequestDecider, externalRequestStream(toAddress('ann')), {
       type: 'EraseExternalRequest',
     });
-    await run(certificateDecider, certificateStream(certificate), { type: 'EraseCertificate' });
+    await runCommand(certificateDecider, certificateStream(certificate), { type: 'EraseCertificate' });
     assert.equal(ports.models.externalIssuing.listOrderedCertificates()[0]?.address, '@one.example.org');
-    await round();
-    assert.deepEqual(states(), ['ann revoked']);
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann revoked']);
   });
 
   it('covers a certificate that arrives after its user has left', async () => {
     server.needsApproval = true;
-    await synchronise('ben');
-    await round();
-    await change('ben', { type: 'RemoveUser' });
+    await synchroniseUser('ben');
+    await runJobs();
+    await changeUser('ben', { type: 'RemoveUser' });
     server.needsApproval = false;
-    server.issue(orders()[1]!);
-    await round(HOUR_MS);
-    await round();
-    assert.deepEqual(states(), ['ann issued', 'ben revoked']);
+    server.issue(listOrders()[1]!);
+    await runJobs(HOUR_MS);
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann issued', 'ben revoked']);
   });
 
   it('is left to the operator if the protocol has none, and is not due if it is switched off', async () => {
-    const reasons = () => listDueRevocations(ports.models, ports.nowMs()).map(({ problem }) => problem);
+    const revocationProblems = () =>
+      listDueRevocations(ports.models, ports.nowMs()).map(({ problem }) => problem);
     await connect({ protocol: 'est' });
-    await change('ann', { type: 'RemoveUser' });
-    await round();
-    assert.deepEqual(reasons(), ['EST cannot revoke certificates']);
-    assert.deepEqual(await alerts(), ['ca-revocation-failed']);
-    await run(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, { type: 'RemoveExternalIssuer', domain: '*' });
-    assert.deepEqual(reasons(), ['the CA is no longer connected']);
+    await changeUser('ann', { type: 'RemoveUser' });
+    await runJobs();
+    assert.deepEqual(revocationProblems(), ['EST cannot revoke certificates']);
+    assert.deepEqual(await alertCodes(), ['ca-revocation-failed']);
+    await runCommand(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, {
+      type: 'RemoveExternalIssuer',
+      domain: '*',
+    });
+    assert.deepEqual(revocationProblems(), ['the CA is no longer connected']);
     await connect({ autoRevoke: undefined });
-    await round();
-    assert.deepEqual(reasons(), []);
-    assert.deepEqual(states(), ['ann issued']);
+    await runJobs();
+    assert.deepEqual(revocationProblems(), []);
+    assert.deepEqual(orderStates(), ['ann issued']);
   });
 });
 
 describe('a bulk reissue', () => {
-  const state = () => loadState(ports.ledger, reissueDecider, REISSUE_STREAM);
+  const readReissueState = () => loadState(ports.ledger, reissueDecider, REISSUE_STREAM);
 
   /** Starts like a gateway without local state, and runs until there is nothing to do. */
   async function runReissue(): Promise<string> {
@@ -551,10 +579,10 @@ describe('a bulk reissue', () => {
     });
     for (let steps = 0; await step(); steps++) assert.ok(steps < 10, 'too many steps');
     await ports.waitForModels();
-    return (await state()).status;
+    return (await readReissueState()).status;
   }
 
-  async function begin(userCount: number, fields: Partial<ReissuePlan>): Promise<void> {
+  async function beginReissue(userCount: number, fields: Partial<ReissuePlan>): Promise<void> {
     aheadMs += DAY_MS; // So the new certificates are backdated to before the start.
     const plan = {
       scope: { kind: 'all' },
@@ -565,39 +593,39 @@ describe('a bulk reissue', () => {
       first: null,
       ...fields,
     } as const;
-    await run(reissueDecider, REISSUE_STREAM, { type: 'BeginReissue', plan, people: userCount });
+    await runCommand(reissueDecider, REISSUE_STREAM, { type: 'BeginReissue', plan, people: userCount });
   }
 
   it('orders once for each user, in stages and within the limit, and revokes only what is replaced', async () => {
-    listed = { ann: { groups: ['public'] }, ben: { groups: ['public'] } };
+    directoryEntries = { ann: { groups: ['public'] }, ben: { groups: ['public'] } };
     await enrolSenders('ann', 'ben', 'cid');
     await connect({ group: 'public', ordersPerMonth: 1000 });
-    await round();
+    await runJobs();
     const internal = signingKey('cid').certificate;
     const forecast = await forecastOrders(ports, { reissue: { kind: 'all' } }, ports.nowMs());
     assert.deepEqual(forecast, { orders: 2, overLimit: 0 });
-    await begin(3, { first: 1, revoke: 'at-once' });
+    await beginReissue(3, { first: 1, revoke: 'at-once' });
     server.needsApproval = true;
     assert.equal(await runReissue(), 'running');
     assert.equal(await runReissue(), 'running');
-    assert.deepEqual(await round(), []);
-    assert.deepEqual(states(), ['ann issued', 'ben issued', 'ann pending']);
+    assert.deepEqual(await runJobs(), []);
+    assert.deepEqual(orderStates(), ['ann issued', 'ben issued', 'ann pending']);
     server.needsApproval = false;
-    server.issue(orders()[2]!);
-    await round(HOUR_MS);
+    server.issue(listOrders()[2]!);
+    await runJobs(HOUR_MS);
     assert.equal(await runReissue(), 'paused');
-    const { orders: used } = ports.models.externalIssuing.getOrderCounts(
+    const { orders: ordersUsed } = ports.models.externalIssuing.getOrderCounts(
       { domain: '*', group: 'public' },
       ports.nowMs(),
     );
-    await connect({ group: 'public', ordersPerMonth: used });
-    await run(reissueDecider, REISSUE_STREAM, { type: 'ResumeReissue', perMinute: null });
+    await connect({ group: 'public', ordersPerMonth: ordersUsed });
+    await runCommand(reissueDecider, REISSUE_STREAM, { type: 'ResumeReissue', perMinute: null });
     assert.equal(await runReissue(), 'running');
-    assert.equal(orders().length, 3);
+    assert.equal(listOrders().length, 3);
     await connect({ group: 'public' });
     assert.equal(await runReissue(), 'ended');
-    await round();
-    assert.deepEqual(states(), ['ann revoked', 'ben revoked', 'ann issued', 'ben issued']);
+    await runJobs();
+    assert.deepEqual(orderStates(), ['ann revoked', 'ben revoked', 'ann issued', 'ben issued']);
     assert.deepEqual(
       ['ann', 'ben', 'cid'].map((name) => getSigningCertificate(name).origin),
       ['operator', 'operator', 'own-ca'],
@@ -609,11 +637,11 @@ describe('a bulk reissue', () => {
     await enrolSenders('ann', 'ben');
     const old = ['ann', 'ben'].map((name) => signingKey(name).certificate);
     await connect();
-    await begin(2, {});
+    await beginReissue(2, {});
     server.intercept = ({ body }) =>
       body.includes(toAddress('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
     await runReissue();
-    const ended = await state();
+    const ended = await readReissueState();
     assert.deepEqual(ended.status === 'ended' && ended.failed.map(({ address }) => address), [
       toAddress('ben'),
     ]);
@@ -628,10 +656,10 @@ describe('a bulk reissue', () => {
     const builtIn = signingKey('ann').certificate;
     await importCertificate('ann');
     const imported = signingKey('ann').certificate;
-    await begin(2, { reason: 'keyCompromise' });
+    await beginReissue(2, { reason: 'keyCompromise' });
     await runReissue();
     assert.equal(signingKey('ann').certificate, imported);
-    const ended = await state();
+    const ended = await readReissueState();
     assert.ok(ended.status === 'ended');
     assert.equal(ended.done, 1);
     assert.deepEqual(
@@ -663,7 +691,7 @@ describe('a message whose sender has no certificate from the external CA yet', (
     isWritable = true;
     server.intercept = ({ body }) =>
       body.includes(toAddress('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
-    await round();
+    await runJobs();
     assert.equal(await mustWait('ann'), false);
     assert.equal(await mustWait('ben'), false);
   });
@@ -680,7 +708,7 @@ describe('a message whose sender has no certificate from the external CA yet', (
     const { signal } = new AbortController();
     await job.run(signal);
     assert.deepEqual(retried, []);
-    await round();
+    await runJobs();
     await job.run(signal);
     assert.deepEqual(retried, ['signed']);
   });

@@ -26,10 +26,10 @@ let root: OwnCa;
 let oldLeaf: X509Certificate;
 
 const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
-const now = () => meta({ atMs: nowMs });
+const metaNow = () => meta({ atMs: nowMs });
 
 async function certificateFor(address: string): Promise<X509Certificate> {
-  const done = await ca().enrol({ address, name: '' }, now());
+  const done = await ca().enrol({ address, name: '' }, metaNow());
   const sha256 = done.kind === 'done' ? done.smime.signature.certificate : assert.fail(done.refusal);
   const stored = await gateway.ports.ledger.readStream(certificateStream(sha256));
   const state = foldStream(certificateDecider, stored);
@@ -39,7 +39,7 @@ async function certificateFor(address: string): Promise<X509Certificate> {
 before(async () => {
   gateway = await scratchGateway();
   process.env.SEALGATE_TEST_READS_FORMAT = '2'; // Just a root, as earlier versions created it.
-  root = await ca().ensure(now());
+  root = await ca().ensure(metaNow());
   oldLeaf = await certificateFor('old@example.org');
   delete process.env.SEALGATE_TEST_READS_FORMAT;
 });
@@ -48,7 +48,7 @@ after(() => gateway?.stop());
 describe('an issuing CA under a root that used to issue directly', () => {
   it('issues from now on, and trusting the root covers both its certificates and the old ones', async () => {
     assert.equal((await findIssuingCa(gateway.ports, 'people'))?.facts.authorityId, 'internal');
-    assert.deepEqual(await ca().createIssuingCa('people', now()), ['people-1', 'servers-1']);
+    assert.deepEqual(await ca().createIssuingCa('people', metaNow()), ['people-1', 'servers-1']);
     const intermediate = (await findIssuingCa(gateway.ports, 'people'))!;
     const leaf = await certificateFor('new@example.org');
     assert.equal(leaf.issuer.key, intermediate.certificate.subject.key);
@@ -60,7 +60,7 @@ describe('an issuing CA under a root that used to issue directly', () => {
     assert.deepEqual(gpgsmVerdicts([chain], nowMs), ['OK']);
   });
 
-  it("is referenced in its certificates: its CRL, its own certificate, and the root's CRL", async () => {
+  it('is referenced by URL in the certificates that it issues, and references the root in its own', async () => {
     const usersCa = (await readCa(gateway.ports, 'people-1'))!;
     const leaf = await certificateFor('new@example.org');
     assert.deepEqual(leaf.extensions.crlUrls, ['http://gateway.example.org/people-1.crl']);
@@ -71,17 +71,17 @@ describe('an issuing CA under a root that used to issue directly', () => {
   });
 
   it('is created once if two gateways do it at the same time', async () => {
-    const tries = await Promise.allSettled([1, 2].map(() => ca().createIssuingCa('people', now())));
-    assert.deepEqual(tries.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
-    const refused = tries.find((result) => result.status === 'rejected');
-    assert.equal(refused?.reason.code, 'version-conflict');
+    const attempts = await Promise.allSettled([1, 2].map(() => ca().createIssuingCa('people', metaNow())));
+    assert.deepEqual(attempts.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+    const rejected = attempts.find((result) => result.status === 'rejected');
+    assert.equal(rejected?.reason.code, 'version-conflict');
     const { state } = await readIssuingCas(gateway.ports);
     assert.deepEqual(state.known, ['internal', 'people-1', 'servers-1', 'people-2']);
   });
 
   it('can be revoked by the root', async () => {
     const usersCa = (await readCa(gateway.ports, 'people-1'))!;
-    assert.deepEqual(await ca().revoke(usersCa.facts.sha256, 'cACompromise', now()), { kind: 'done' });
+    assert.deepEqual(await ca().revoke(usersCa.facts.sha256, 'cACompromise', metaNow()), { kind: 'done' });
     const { state } = (await readCa(gateway.ports))!;
     const options = { leaf: usersCa.certificate, roots: [root.certificate], atMs: nowMs };
     assert.match(opensslVerdict({ ...options, crl: latestCrl(state)! }), /certificate revoked/);

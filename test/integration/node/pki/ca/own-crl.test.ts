@@ -19,21 +19,26 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
-const SERIALS = 20_000; // Ten thousand users with two certificates each.
-const PART = 5_000;
+const DAY_MS = 86_400_000;
+const SERIAL_COUNT = 20_000; // Ten thousand users with two certificates each.
+const BATCH_SIZE = 5_000;
 let gateway: ScratchGateway;
 
 const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 const readIssuingCa = async () => (await readCa(gateway.ports, 'people-1'))!;
-const serials = (from: number): SerialWithExpiry[] =>
-  Array.from({ length: PART }, (_, i) => ({
+const makeSerials = (from: number): SerialWithExpiry[] =>
+  Array.from({ length: BATCH_SIZE }, (_, i) => ({
     serial: (0x40000000000000000000000000000000n + BigInt(from + i)).toString(16),
-    notAfter: AT + 700 * DAY,
+    notAfter: AT + 700 * DAY_MS,
   }));
 
-async function revoke(from: number): Promise<void> {
-  const command = { type: 'RevokeSerials', serials: serials(from), reason: 'superseded', at: AT } as const;
+async function revokeBatch(from: number): Promise<void> {
+  const command = {
+    type: 'RevokeSerials',
+    serials: makeSerials(from),
+    reason: 'superseded',
+    at: AT,
+  } as const;
   const stream = caStream('people-1');
   await execute(gateway.ports.ledger, caDecider, stream, command, meta());
 }
@@ -41,7 +46,7 @@ async function revoke(from: number): Promise<void> {
 before(async () => {
   gateway = await scratchGateway();
   await ca().ensure(meta());
-  for (let from = 0; from < SERIALS; from += PART) await revoke(from);
+  for (let from = 0; from < SERIAL_COUNT; from += BATCH_SIZE) await revokeBatch(from);
 });
 after(() => gateway?.stop());
 
@@ -55,17 +60,17 @@ describe('a CRL of twenty thousand certificates', () => {
 
   it('is rebuilt as it was signed, even after further revocations and after a snapshot', async () => {
     const { state, certificate } = await readIssuingCa();
-    const list = latestCrl(state)!;
-    assert.equal(readCrl(list).isSignedBy(certificate), true);
-    await revoke(SERIALS);
+    const crl = latestCrl(state)!;
+    assert.equal(readCrl(crl).isSignedBy(certificate), true);
+    await revokeBatch(SERIAL_COUNT);
     const later = await readIssuingCa();
     assert.equal(later.state.crlIsDue, true);
-    assert.deepEqual(latestCrl(later.state), list);
+    assert.deepEqual(latestCrl(later.state), crl);
     const models = new ReadModels();
     const restored = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     restored.restore(structuredClone(models.save()));
-    const again = [...restored.cas.listActive()].find(({ facts }) => facts.authorityId === 'people-1');
-    assert.deepEqual(latestCrl(again!), list);
+    const restoredCa = [...restored.cas.listActive()].find(({ facts }) => facts.authorityId === 'people-1');
+    assert.deepEqual(latestCrl(restoredCa!), crl);
   });
 });

@@ -27,7 +27,7 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 const alice = 'alice@example.org';
 const models = new ReadModels();
 let gateway: ScratchGateway;
@@ -47,15 +47,15 @@ async function setProfile(postQuantum: CertificateProfile['postQuantum']): Promi
   const stream = profileStream('example.org');
   await execute(gateway.ports.ledger, certificateProfileDecider, stream, command, meta());
 }
-const renew = (day: number) =>
-  renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, reason) =>
+const renewOnDay = (day: number) =>
+  renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY_MS }), (address, reason) =>
     assert.fail(address + reason),
   );
 const getSmime = (address: string) =>
   models.users.findEnrolled(address)?.smime ?? assert.fail('no certificates');
 const getCertificate = (sha256: string): X509Certificate =>
   readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
-const getTypes = (address: string) =>
+const getKeyTypes = (address: string) =>
   (getSmime(address).postQuantum ?? []).map(
     ({ certificate }) => getCertificate(certificate).publicKey?.asymmetricKeyType,
   );
@@ -69,48 +69,48 @@ after(() => gateway?.stop());
 
 describe('post-quantum certificates', () => {
   it('are not issued unless a profile requires them', async () => {
-    assert.equal(await renew(1), 0);
-    assert.deepEqual(getTypes(alice), []);
+    assert.equal(await renewOnDay(1), 0);
+    assert.deepEqual(getKeyTypes(alice), []);
   });
 
   it('are added for users who have other certificates, which stay unchanged', async () => {
     const { signature, encryption } = getSmime(alice);
     await setProfile('ml-kem-768');
-    assert.equal(await renew(1), 1);
+    assert.equal(await renewOnDay(1), 1);
     await catchUp();
-    assert.deepEqual(getTypes(alice), ['ml-kem-768']);
+    assert.deepEqual(getKeyTypes(alice), ['ml-kem-768']);
     await setProfile('ml-kem-1024+ml-dsa-87');
-    assert.equal(await renew(2), 1);
+    assert.equal(await renewOnDay(2), 1);
     await catchUp();
-    assert.deepEqual(getTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
-    assert.equal(await renew(2), 0);
+    assert.deepEqual(getKeyTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    assert.equal(await renewOnDay(2), 0);
     const { postQuantum: _, ...others } = getSmime(alice);
     assert.deepEqual({ ...others, notAfter: 0 }, { signature, encryption, notAfter: 0 });
-    assert.deepEqual(selectCurrentSmimeKeys(models, alice, AT + 2 * DAY, 0), getSmime(alice));
+    assert.deepEqual(selectCurrentSmimeKeys(models, alice, AT + 2 * DAY_MS, 0), getSmime(alice));
   });
 
-  it('allow what RFC 9935 and RFC 9881 allow, and are renewed with the others', async () => {
+  it('have the key usage of RFC 9935 and RFC 9881, and are renewed with the others', async () => {
     const before = getSmime(alice).postQuantum!;
     const [kemCertificate, dsaCertificate] = before.map(({ certificate }) => getCertificate(certificate));
     assert.deepEqual([...kemCertificate!.extensions.keyUsage!], ['keyEncipherment']);
     assert.deepEqual([...dsaCertificate!.extensions.keyUsage!], ['digitalSignature']);
-    assert.equal(await renew(710), 1);
+    assert.equal(await renewOnDay(710), 1);
     await catchUp();
-    assert.deepEqual(getTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    assert.deepEqual(getKeyTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
     for (const { keyId } of before) assert.equal(models.ownKeys.get(keyId)?.status, 'retired');
   });
 
   it('appear on the CRL when they are revoked, and are replaced', async () => {
     const { signature, postQuantum } = getSmime(alice);
     const { certificate } = postQuantum![0]!;
-    const done = await ca().revoke(certificate, 'keyCompromise', meta({ atMs: AT + 711 * DAY }));
-    assert.equal(done.kind, 'done');
+    const result = await ca().revoke(certificate, 'keyCompromise', meta({ atMs: AT + 711 * DAY_MS }));
+    assert.equal(result.kind, 'done');
     const { state } = (await findIssuingCa(gateway.ports, 'people'))!;
     assert.equal(state.revoked?.entry.serial, getCertificate(certificate).serial);
     await catchUp();
-    assert.equal(await renew(712), 1);
+    assert.equal(await renewOnDay(712), 1);
     await catchUp();
-    assert.deepEqual(getTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    assert.deepEqual(getKeyTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
     assert.notEqual(getSmime(alice).postQuantum![0]!.certificate, certificate);
     assert.deepEqual(getSmime(alice).signature, signature);
   });

@@ -24,7 +24,7 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 const USER_COUNT = 12;
 const models = new ReadModels();
 let gateway: ScratchGateway;
@@ -63,11 +63,12 @@ function freshStep() {
   });
 }
 
-const state = async () => foldStream(reissueDecider, await gateway.ports.ledger.readStream(REISSUE_STREAM));
+const readState = async () =>
+  foldStream(reissueDecider, await gateway.ports.ledger.readStream(REISSUE_STREAM));
 const runCommand = (command: Parameters<typeof reissueDecider.decide>[0]) =>
   execute(gateway.ports.ledger, reissueDecider, REISSUE_STREAM, command, meta({ atMs: nowMs }));
 
-async function begin(change: Partial<ReissuePlan>): Promise<void> {
+async function beginReissue(change: Partial<ReissuePlan>): Promise<void> {
   await catchUp();
   const plan: ReissuePlan = {
     scope: { kind: 'all' },
@@ -79,8 +80,8 @@ async function begin(change: Partial<ReissuePlan>): Promise<void> {
     ...change,
   };
   const userCount = [...usersToReissue(models, plan.scope, nowMs, issuedAt)].length;
-  const begun = await runCommand({ type: 'BeginReissue', plan, people: userCount, at: nowMs });
-  assert.equal(begun.kind, 'done');
+  const result = await runCommand({ type: 'BeginReissue', plan, people: userCount, at: nowMs });
+  assert.equal(result.kind, 'done');
 }
 
 before(async () => {
@@ -95,12 +96,12 @@ after(() => gateway?.stop());
 
 describe('reissued certificates', () => {
   it('pause after the first stage, continue on another gateway, and end with a report', async () => {
-    nowMs = AT + HOUR;
+    nowMs = AT + HOUR_MS;
     assert.deepEqual(await ca().createIssuingCa('people', meta({ atMs: nowMs })), ['people-2']);
-    await begin({ scope: { kind: 'authority', authorityId: 'people-1' }, first: 3 });
+    await beginReissue({ scope: { kind: 'authority', authorityId: 'people-1' }, first: 3 });
     const step = freshStep();
     while (await step());
-    assert.equal((await state()).status, 'paused');
+    assert.equal((await readState()).status, 'paused');
     await catchUp();
     const listRenewedUsers = () =>
       [...models.users.listEnrolledUsers()].filter(({ smime }) => {
@@ -113,28 +114,33 @@ describe('reissued certificates', () => {
     while (await other());
     await catchUp();
     assert.equal(listRenewedUsers().length, USER_COUNT);
-    const ended = await state();
-    assert.deepEqual(ended.status === 'ended' && [ended.done, ended.failed], [USER_COUNT, []]);
+    const ended = await readState();
+    assert.ok(ended.status === 'ended');
+    assert.equal(ended.done, USER_COUNT);
+    assert.deepEqual(ended.failed, []);
   });
 
   it('have their predecessors revoked with the reason, on one CRL', async () => {
-    const old = (await readCa(gateway.ports, 'people-1'))!;
-    const list = readCrl(latestCrl(old.state)!);
+    const oldCa = (await readCa(gateway.ports, 'people-1'))!;
+    const crl = readCrl(latestCrl(oldCa.state)!);
     const certificates = [...models.certificates.all()].filter(
       ({ authorityId }) => authorityId === 'people-1',
     );
     assert.equal(certificates.length, 8 * 2 + 4); // Users in one.example.org have one certificate, the others two.
     assert.ok(certificates.every(({ revocation }) => revocation?.reason === 'cACompromise'));
-    assert.ok(list.der.length > certificates.length * 40);
-    assert.equal(old.state.crl!.number, 2);
+    assert.ok(
+      crl.der.length > certificates.length * 40,
+      'the CRL has an entry of at least 40 bytes for each',
+    );
+    assert.equal(oldCa.state.crl!.number, 2);
   });
 
   it("can be limited to one domain, keep the users' keys, and have each predecessor revoked at once", async () => {
-    nowMs = AT + 2 * HOUR;
+    nowMs = AT + 2 * HOUR_MS;
     const firstUserSignature = () => models.users.findEnrolled('person0@one.example.org')!.smime!.signature;
     const first = firstUserSignature();
     const scope = { kind: 'domain', domain: 'one.example.org' } as const;
-    await begin({ scope, keepKeys: true, revoke: 'at-once', reason: 'superseded' });
+    await beginReissue({ scope, keepKeys: true, revoke: 'at-once', reason: 'superseded' });
     const step = freshStep();
     while (await step());
     await catchUp();
@@ -144,22 +150,23 @@ describe('reissued certificates', () => {
     assert.equal(models.ownKeys.get(first.keyId)?.status, 'active');
     const other = models.users.findEnrolled('person1@example.org')!.smime!.signature.certificate;
     assert.equal(models.certificates.get(other)?.status, 'known');
-    const ended = await state();
+    const ended = await readState();
     assert.equal(ended.status === 'ended' && ended.done, 4);
   });
 
   it('report the users who could not get one, and leave them the old one', async () => {
-    nowMs = AT + 3 * HOUR;
-    await begin({});
+    nowMs = AT + 3 * HOUR_MS;
+    await beginReissue({});
     await gateway.removeDomain('one.example.org');
     const step = freshStep();
     while (await step());
     await catchUp();
-    const ended = await state();
+    const ended = await readState();
     assert.ok(ended.status === 'ended');
     assert.equal(ended.done, 8);
     assert.deepEqual([...new Set(ended.failed.map(({ why }) => why))], ['not-our-domain']);
-    const left = models.users.findEnrolled('person0@one.example.org')!.smime!.signature.certificate;
-    assert.equal(models.certificates.get(left)?.status, 'known');
+    const keptCertificate =
+      models.users.findEnrolled('person0@one.example.org')!.smime!.signature.certificate;
+    assert.equal(models.certificates.get(keptCertificate)?.status, 'known');
   });
 });

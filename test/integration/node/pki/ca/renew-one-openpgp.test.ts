@@ -31,7 +31,7 @@ after(async () => {
   await gateway.stop();
 });
 
-const now = () => meta({ atMs: Date.now() });
+const metaNow = () => meta({ atMs: Date.now() });
 
 interface OwnKey {
   readonly keyId: string;
@@ -72,7 +72,8 @@ const getRecipients = (message: Uint8Array): string[] =>
       .matchAll(/^:pubkey enc packet:.*keyid (\w+)/gm),
   ].map(([, id]) => id ?? '');
 
-const subkeys = (): string[][] =>
+/** The `sub` rows of GnuPG's key listing: field 1 is the validity, and field 4 is the key ID. */
+const listSubkeyRows = (): string[][] =>
   gpg
     .mustRun(['--with-colons', '--list-keys', ALICE])
     .toString()
@@ -82,23 +83,23 @@ const subkeys = (): string[][] =>
 
 describe('a renewed OpenPGP key', () => {
   it('is the same key with a new subkey, which external users encrypt to once they have the new copy', async () => {
-    await provisionOpenPgpKey(gateway.ports, { address: ALICE, name: 'Alice', language: 'en' }, now());
+    await provisionOpenPgpKey(gateway.ports, { address: ALICE, name: 'Alice', language: 'en' }, metaNow());
     const former = await readCurrentKey(ALICE);
     gpg.mustRun(['--import'], former.publicKey);
     const encrypt = (text: string): Buffer => gpg.mustRun(['--encrypt', '--recipient', ALICE], text);
     const oldMail = encrypt('before');
 
-    assert.equal(await renewOpenPgpKey(gateway.ports, [former.keyId], now()), true);
+    assert.equal(await renewOpenPgpKey(gateway.ports, [former.keyId], metaNow()), true);
     const renewed = await readCurrentKey(ALICE);
     assert.equal((await readRecord(former.keyId)).status, 'retired');
     const merged = gpg.run(['--import'], renewed.publicKey);
     assert.match(merged.stderr, /1 new subkey|new subkeys: 1/, merged.stderr);
     assert.deepEqual(
-      subkeys().map(([, validity]) => (validity === 'r' ? 'revoked' : 'good')),
+      listSubkeyRows().map(([, validity]) => (validity === 'r' ? 'revoked' : 'good')),
       ['revoked', 'good'],
     );
     const newMail = encrypt('after');
-    assert.deepEqual(getRecipients(newMail), [subkeys()[1]?.[4]]);
+    assert.deepEqual(getRecipients(newMail), [listSubkeyRows()[1]?.[4]]);
     assert.notDeepEqual(getRecipients(oldMail), getRecipients(newMail));
 
     assert.equal(await decrypt(newMail, [renewed]), 'after');
@@ -113,7 +114,7 @@ describe('a renewed OpenPGP key', () => {
 
   it('of a mail domain is valid for sq, also for signatures made before the renewal', async () => {
     const address = domainKeysAddress('example.org');
-    await provisionOpenPgpKey(gateway.ports, { address, name: 'example.org', language: 'en' }, now());
+    await provisionOpenPgpKey(gateway.ports, { address, name: 'example.org', language: 'en' }, metaNow());
     const former = await readCurrentKey(address);
     const atMs = Date.now() + 400 * DAY_MS;
     await renewOpenPgpKey(gateway.ports, [former.keyId], meta({ atMs }));
@@ -123,23 +124,23 @@ describe('a renewed OpenPGP key', () => {
     const bySq = mustRun('sq', ['encrypt', '--recipient-cert', copy], 'by sq');
     assert.equal(await decrypt(bySq, [renewed]), 'by sq');
 
-    const company = await getCompanyCertifier(gateway.ports, now());
+    const company = await getCompanyCertifier(gateway.ports, metaNow());
     const companyId = fingerprintToKeyId(listFingerprints(company?.publicKey ?? new Uint8Array())[0] ?? '');
     assert.match(output, new RegExp(`certifier: .*${companyId}`, 'i'));
 
     const signer = { ...renewed, keys: gateway.ports.keys };
     const { signature } = await signDetached(Buffer.from('ours'), signer, Date.now());
-    const signed = ['--detached', gpg.file('sig', signature), gpg.file('ours', Buffer.from('ours'))];
-    mustRun('sq', ['verify', '--signer-cert', copy, ...signed]);
+    const signatureArgs = ['--detached', gpg.file('sig', signature), gpg.file('ours', Buffer.from('ours'))];
+    mustRun('sq', ['verify', '--signer-cert', copy, ...signatureArgs]);
   });
 
   it('is renewed by only one of two gateways, and not if it is revoked', async () => {
     const { keyId } = await readCurrentKey(ALICE);
-    const both = await Promise.all([1, 2].map(() => renewOpenPgpKey(gateway.ports, [keyId], now())));
-    assert.deepEqual(both.sort(), [false, true]);
+    const results = await Promise.all([1, 2].map(() => renewOpenPgpKey(gateway.ports, [keyId], metaNow())));
+    assert.deepEqual(results.sort(), [false, true]);
     const next = await readCurrentKey(ALICE);
     const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
-    await execute(gateway.ports.ledger, keyRecordDecider, keyStream(next.keyId), revoke, now());
-    assert.equal(await renewOpenPgpKey(gateway.ports, [next.keyId], now()), false);
+    await execute(gateway.ports.ledger, keyRecordDecider, keyStream(next.keyId), revoke, metaNow());
+    assert.equal(await renewOpenPgpKey(gateway.ports, [next.keyId], metaNow()), false);
   });
 });

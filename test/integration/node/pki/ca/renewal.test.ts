@@ -20,7 +20,7 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 const models = new ReadModels();
 let gateway: ScratchGateway;
 
@@ -33,7 +33,7 @@ before(async () => {
   gateway = await scratchGateway();
   await ca().ensure(meta());
   for (const name of ['reader', 'left']) await ca().enrol({ address: `${name}@example.org`, name }, meta());
-  await ca().enrol({ address: 'new@example.org', name: '' }, meta({ atMs: AT + 600 * DAY }));
+  await ca().enrol({ address: 'new@example.org', name: '' }, meta({ atMs: AT + 600 * DAY_MS }));
   const stream = userStream('left@example.org');
   await execute(gateway.ports.ledger, userDecider, stream, { type: 'RemoveUser', at: AT }, meta());
   await catchUp();
@@ -43,8 +43,12 @@ after(() => gateway?.stop());
 describe('background renewal', () => {
   it('issues a new certificate a month before expiry, and keeps the old key for decryption', async () => {
     const renew = (day: number) =>
-      renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, reason) =>
-        assert.fail(address + reason),
+      renewUserCertificates(
+        gateway.ports,
+        ca(),
+        models,
+        meta({ atMs: AT + day * DAY_MS }),
+        (address, reason) => assert.fail(address + reason),
       );
     const old = models.users.findEnrolled('reader@example.org')!.smime!;
     assert.equal(await renew(690), 0);
@@ -52,12 +56,13 @@ describe('background renewal', () => {
     await catchUp();
     assert.equal(await renew(710), 0);
     const next = models.users.findEnrolled('reader@example.org')!.smime!;
-    assert.ok(next.notAfter > AT + 1400 * DAY);
+    assert.ok(next.notAfter > AT + 1400 * DAY_MS);
     assert.equal(models.ownKeys.get(old.encryption.keyId)?.status, 'retired');
   });
 
   it('creates the next CA before certificate lifetimes would be shortened', async () => {
-    const renew = (day: number) => renewIntermediateCas(gateway.ports, ca(), meta({ atMs: AT + day * DAY }));
+    const renew = (day: number) =>
+      renewIntermediateCas(gateway.ports, ca(), meta({ atMs: AT + day * DAY_MS }));
     assert.deepEqual(await renew(2_700), []);
     assert.deepEqual(await renew(2_900), ['people', 'servers']);
     assert.equal((await findIssuingCa(gateway.ports, 'people'))?.facts.authorityId, 'people-2');
@@ -65,18 +70,18 @@ describe('background renewal', () => {
   });
 
   it('issues new certificates to users whose CA was revoked', async () => {
-    const metaYearsLater = (): ReturnType<typeof meta> => meta({ atMs: AT + 2_900 * DAY });
+    const metaYearsLater = (): ReturnType<typeof meta> => meta({ atMs: AT + 2_900 * DAY_MS });
     await ca().enrol({ address: 'reader@example.org', name: '' }, metaYearsLater());
     await ca().createIssuingCa('people', metaYearsLater());
     const renew = () =>
-      renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + 2_901 * DAY }), assert.fail);
+      renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + 2_901 * DAY_MS }), assert.fail);
     await catchUp();
-    const before = await renew(); // Users whose certificates have expired meanwhile.
+    const renewedBeforeRevocation = await renew(); // Users whose certificates have expired meanwhile.
     await catchUp();
     const revoked = (await readCa(gateway.ports, 'people-2'))!.facts.sha256;
-    await ca().revoke(revoked, 'cACompromise', meta({ atMs: AT + 2_901 * DAY }));
+    await ca().revoke(revoked, 'cACompromise', meta({ atMs: AT + 2_901 * DAY_MS }));
     await catchUp();
-    assert.equal(before, 1);
+    assert.equal(renewedBeforeRevocation, 1);
     assert.equal(await renew(), 1);
     await catchUp();
     assert.equal(await renew(), 0);

@@ -16,10 +16,10 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 const password = 'for the safe';
 let gateway: ScratchGateway;
-let saved: Uint8Array;
+let savedP12: Uint8Array;
 
 before(async () => {
   gateway = await scratchGateway();
@@ -30,31 +30,31 @@ before(async () => {
 after(() => gateway?.stop());
 
 const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
-const root = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
+const readRoot = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
 
 describe("the root's private key", () => {
   it('is exported to a file, and stays here until the file is proven good', async () => {
     const file = await ca().rootKey.save(password, meta());
-    saved = file.kind === 'done' ? file.value : assert.fail(file.refusal);
-    await assert.rejects(ca().rootKey.remove({ p12: saved, password: 'wrong' }, meta()), {
+    savedP12 = file.kind === 'done' ? file.value : assert.fail(file.refusal);
+    await assert.rejects(ca().rootKey.remove({ p12: savedP12, password: 'wrong' }, meta()), {
       code: 'wrong-password',
     });
     const { keyId } = await gateway.ports.keys.generate(buildKeyRequest());
-    const other = await gateway.ports.keys.exportPkcs12({
+    const otherP12 = await gateway.ports.keys.exportPkcs12({
       keys: [{ keyId, certificates: [], friendlyName: 'another' }],
       caCertificates: [],
       password,
     });
-    const refused = await ca().rootKey.remove({ p12: other, password }, meta());
-    assert.deepEqual(refused, { kind: 'refused', refusal: 'key-mismatch' });
-    assert.equal((await root()).state.isKeyOffline, undefined);
+    const mismatch = await ca().rootKey.remove({ p12: otherP12, password }, meta());
+    assert.deepEqual(mismatch, { kind: 'refused', refusal: 'key-mismatch' });
+    assert.equal((await readRoot()).state.isKeyOffline, undefined);
   });
 
   it('is destroyed, after which the issuing CAs take over and its CRL lasts almost a year', async () => {
-    assert.equal((await ca().rootKey.remove({ p12: saved, password }, meta())).kind, 'done');
-    const { state, facts } = await root();
+    assert.equal((await ca().rootKey.remove({ p12: savedP12, password }, meta())).kind, 'done');
+    const { state, facts } = await readRoot();
     assert.equal(state.isKeyOffline, true);
-    assert.equal(state.crl!.nextUpdate, AT + 360 * DAY);
+    assert.equal(state.crl!.nextUpdate, AT + 360 * DAY_MS);
     const signing = gateway.ports.keys.sign({
       keyId: facts.keyId,
       scheme: { scheme: 'ecdsa', hash: 'sha384' },
@@ -65,20 +65,20 @@ describe("the root's private key", () => {
     const enrolled = await ca().enrol({ address: 'alice@example.org', name: '' }, meta());
     assert.equal(enrolled.kind, 'done');
     // The other CRLs are still renewed automatically.
-    assert.equal(await ca().ensureCrl(meta({ atMs: AT + 5 * DAY })), true);
-    assert.equal((await root()).state.crl!.number, state.crl!.number);
+    assert.equal(await ca().ensureCrl(meta({ atMs: AT + 5 * DAY_MS })), true);
+    assert.equal((await readRoot()).state.crl!.number, state.crl!.number);
   });
 
   it('is loaded for an hour, creates a CA and revokes one', async () => {
     await assert.rejects(ca().createIssuingCa('people', meta()), { code: 'no-such-key' });
-    const loaded = await ca().rootKey.loadTemporarily({ p12: saved, password }, meta());
+    const loaded = await ca().rootKey.loadTemporarily({ p12: savedP12, password }, meta());
     assert.deepEqual(loaded, { kind: 'done', value: AT + 3_600_000 });
     assert.deepEqual(await ca().createIssuingCa('people', meta()), ['people-2']);
-    const old = (await readCa(gateway.ports, 'people-1'))!;
-    assert.deepEqual(await ca().revoke(old.facts.sha256, 'superseded', meta()), { kind: 'done' });
-    const { certificate, state } = await root();
-    assert.equal(state.crl!.nextUpdate, AT + 360 * DAY);
-    const options = { leaf: old.certificate, roots: [certificate], crl: latestCrl(state)! };
+    const oldCa = (await readCa(gateway.ports, 'people-1'))!;
+    assert.deepEqual(await ca().revoke(oldCa.facts.sha256, 'superseded', meta()), { kind: 'done' });
+    const { certificate, state } = await readRoot();
+    assert.equal(state.crl!.nextUpdate, AT + 360 * DAY_MS);
+    const options = { leaf: oldCa.certificate, roots: [certificate], crl: latestCrl(state)! };
     assert.match(opensslVerdict(options), /certificate revoked/);
   });
 });

@@ -112,9 +112,9 @@ describe('scepserver', () => {
   });
 
   it('rejects a wrong challenge password', async () => {
-    const wrong = { ...issuer, secret: await gateway.seal('wrong') };
+    const wrongPassword = { ...issuer, secret: await gateway.seal('wrong') };
     assert.match(
-      formatResult(await gateway.ask(wrong, 'bea@example.org')),
+      formatResult(await gateway.ask(wrongPassword, 'bea@example.org')),
       /^refused: .*check the challenge password/,
     );
   });
@@ -133,8 +133,9 @@ describe('NDES', () => {
   let server: NdesServer;
   let issuer: ExternalIssuer;
   const requestCertificate = (user: string, by = issuer) => gateway.ask(by, `${user}@example.org`);
-  /** The SCEP message types received: 17 is RenewalReq, 19 PKCSReq and 20 CertPoll (RFC 8894). */
-  const types = (): string[] => server.messages.map(({ type }) => type);
+  /** RFC 8894 §3.2.1.2. */
+  const MESSAGE_TYPES: Record<string, string> = { 17: 'RenewalReq', 19: 'PKCSReq', 20: 'CertPoll' };
+  const receivedTypes = () => server.messages.map(({ type }) => MESSAGE_TYPES[type]);
 
   before(async () => {
     server = await ndesServer();
@@ -166,7 +167,7 @@ describe('NDES', () => {
     assert.match(server.messages[0]!.csr, /Digital Signature, Key Encipherment/);
     assert.ok(gateway.models.certificates.get(server.fingerprintOf('root')));
     assert.equal((await requestCertificate('dan')).kind, 'issued');
-    assert.deepEqual(types(), ['19', '17']);
+    assert.deepEqual(receivedTypes(), ['PKCSReq', 'RenewalReq']);
     assert.doesNotMatch(server.messages[1]!.csr, /challengePassword/);
   });
 
@@ -174,7 +175,7 @@ describe('NDES', () => {
     await requestCertificate('eli');
     server.behaviour.allowsRenewal = false;
     assert.equal((await requestCertificate('eli')).kind, 'issued');
-    assert.deepEqual(types(), ['19', '17', '19']);
+    assert.deepEqual(receivedTypes(), ['PKCSReq', 'RenewalReq', 'PKCSReq']);
   });
 
   it('is polled in the same transaction until the request is approved', async () => {
@@ -185,7 +186,14 @@ describe('NDES', () => {
       server.behaviour.needsApproval = false;
       assert.equal((await requestCertificate('fay')).kind, 'issued');
     }
-    assert.deepEqual(types(), ['19', '20', '20', '17', '20', '20']);
+    assert.deepEqual(receivedTypes(), [
+      'PKCSReq',
+      'CertPoll',
+      'CertPoll',
+      'RenewalReq',
+      'CertPoll',
+      'CertPoll',
+    ]);
     assert.equal(new Set(server.messages.map(({ transaction }) => transaction)).size, 2);
   });
 
@@ -198,7 +206,7 @@ describe('NDES', () => {
     assert.equal(server.messages[0]?.method, 'GET');
   });
 
-  it('is not believed if the response has another signer or nonce', async () => {
+  it('has its response rejected if the signer or the nonce is wrong', async () => {
     server.behaviour.signer = 'tls';
     assert.equal(
       formatResult(await requestCertificate('hal')),
@@ -211,7 +219,7 @@ describe('NDES', () => {
     );
   });
 
-  it('is not encrypted to with a certificate from outside the pinned CA', async () => {
+  it('gets no request that is encrypted to a certificate from outside the pinned CA', async () => {
     server.behaviour.offered.unshift('tls');
     assert.equal((await requestCertificate('ida')).kind, 'issued');
     assert.ok(!gateway.models.certificates.get(server.fingerprintOf('tls')));
@@ -242,7 +250,7 @@ describe('NDES', () => {
       const key = await loadState(ledger, keyRecordDecider, keyStream(keyId));
       assert.ok(key.status !== 'absent' && key.facts.resident);
     }
-    assert.deepEqual(types(), ['19', '17']);
+    assert.deepEqual(receivedTypes(), ['PKCSReq', 'RenewalReq']);
   });
 
   it('gets an RSA key even if users have elliptic-curve keys', async () => {

@@ -25,20 +25,20 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
-const WAIT_MS = 20_000;
+const DAY_MS = 86_400_000;
+const TIMEOUT_MS = 20_000;
 const log = pino({ level: 'silent' });
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
-const second = join(folder, 'second');
+const secondFolder = join(folder, 'second');
 let gateway: ScratchGateway;
 let nowMs = AT;
-let caCertificates = 0;
+let caCertificateCount = 0;
 const stops: (() => void)[] = [];
 
 before(async () => {
   gateway = await scratchGateway();
   await createCertificateAuthority(gateway.ports, SETTINGS).ensure(meta());
-  caCertificates = await countIssued();
+  caCertificateCount = await countIssued();
 });
 after(async () => {
   for (const stop of stops) stop();
@@ -58,84 +58,83 @@ describe('a server of the gateway', () => {
   const reported: X509Certificate[] = [];
 
   it("gets a certificate for the gateway's name", async () => {
-    startIssuing('mx.example.org', [folder, second]);
+    startIssuing('mx.example.org', [folder, secondFolder]);
     stops.push(watchCertificate(folder, log, ({ cert }) => void reported.push(new X509Certificate(cert))));
     await until(
       () => reported.length === 1,
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'no certificate',
     );
     assert.equal(reported[0]?.subjectAltName, 'DNS:mx.example.org');
-    assert.deepEqual(reported[0]?.keyUsage, ['1.3.6.1.5.5.7.3.1']);
-    assert.equal(await countIssued(), caCertificates + 1);
+    assert.deepEqual(reported[0]?.keyUsage, ['1.3.6.1.5.5.7.3.1'], 'serverAuth only');
+    assert.equal(await countIssued(), caCertificateCount + 1);
   });
 
   it('gets a new one, for a new key, a month before expiry', async () => {
-    nowMs = AT + 59 * DAY;
-    const first = readFileSync(publicKeyPath(folder), 'utf8');
-    nowMs = AT + 61 * DAY;
+    const firstPublicKey = readFileSync(publicKeyPath(folder), 'utf8');
+    nowMs = AT + 61 * DAY_MS; // The certificate lasts 90 days.
     await until(
       () => reported.length === 2,
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'not renewed',
     );
-    assert.notEqual(readFileSync(publicKeyPath(folder), 'utf8'), first);
-    assert.ok((reported[1]?.validToDate.getTime() ?? 0) > AT + 140 * DAY);
+    assert.notEqual(readFileSync(publicKeyPath(folder), 'utf8'), firstPublicKey);
+    assert.ok((reported[1]?.validToDate.getTime() ?? 0) > AT + 140 * DAY_MS);
   });
 
   it('gets only a limited number per day, however often it asks', async () => {
-    const before = await countIssued();
-    nowMs = AT + 70 * DAY;
+    const issuedBefore = await countIssued();
+    nowMs = AT + 70 * DAY_MS;
     for (let round = 0; round < 5; round++) {
       const reportedBefore = reported.length;
       rmSync(publicKeyPath(folder));
       await until(
         () => reported.length > reportedBefore,
-        WAIT_MS,
+        TIMEOUT_MS,
         () => `round ${round}`,
       );
     }
-    assert.equal(await countIssued(), before + 5);
+    assert.equal(await countIssued(), issuedBefore + 5);
     const countAtLimit = reported.length;
     rmSync(publicKeyPath(folder));
     await until(
       () => existsSync(publicKeyPath(folder)),
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'no request',
     );
     // Folders are handled in order, so once the second is served, the first has been checked.
     let served = false;
     stops.push(
-      watchCertificate(second, log, () => {
+      watchCertificate(secondFolder, log, () => {
         served = true;
       }),
     );
     await until(
       () => served,
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'the second folder has no certificate',
     );
     assert.equal(reported.length, countAtLimit);
-    nowMs += DAY + 1;
+    nowMs += DAY_MS + 1;
     await until(
       () => reported.length === countAtLimit + 1,
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'no new certificate on the next day',
     );
   });
 
   it('can only have a host name', async () => {
-    const own = (await readCa(gateway.ports)) ?? assert.fail('no authority');
+    const rootCa = (await readCa(gateway.ports)) ?? assert.fail('no authority');
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const request = {
-      issuer: own.certificate,
+      issuer: rootCa.certificate,
       publicKey: publicKey.export({ type: 'spki', format: 'der' }),
       validityDays: 90,
       atMs: AT,
       crlUrl: SETTINGS.crlUrl,
     };
     for (const hostname of ['not a name', '*.example.org', '192.0.2.1', 'a..b', '']) {
-      const issuing = issueServerCertificate({ ...request, hostname }, createCaSigner(gateway.ports, own));
+      const issuing = issueServerCertificate({ ...request, hostname }, createCaSigner(gateway.ports, rootCa));
       await assert.rejects(issuing, { code: 'profile-violation' }, hostname);
     }
   });

@@ -32,10 +32,10 @@ const nowMs = Math.floor(Date.now() / 1000) * 1000;
 let gateway: ScratchGateway;
 
 const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
-const now = () => meta({ atMs: nowMs });
+const metaNow = () => meta({ atMs: nowMs });
 const openssl = (...args: string[]): string =>
   execFileSync('openssl', args, { cwd: folder, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
-const certificate = (name: string): X509Certificate => {
+const loadCertificate = (name: string): X509Certificate => {
   openssl('x509', '-in', name, '-outform', 'DER', '-out', `${name}.der`);
   return readCertificate(readFileSync(join(folder, `${name}.der`)));
 };
@@ -70,7 +70,7 @@ basicConstraints=critical,CA:FALSE
 
 before(async () => {
   gateway = await scratchGateway();
-  await ca().ensure(now());
+  await ca().ensure(metaNow());
   writeFileSync(join(folder, 'ca.cnf'), CONFIG);
   writeFileSync(join(folder, 'index.txt'), '');
   writeFileSync(join(folder, 'serial'), '1000\n');
@@ -82,15 +82,15 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-function signRequest(as: 'issuing' | 'person'): X509Certificate {
-  const options = ['-batch', '-notext', '-config', 'ca.cnf', '-extensions', as];
-  openssl('ca', ...options, '-in', 'request.pem', '-out', `${as}.pem`);
-  return certificate(`${as}.pem`);
+function signRequest(profile: 'issuing' | 'person'): X509Certificate {
+  const options = ['-batch', '-notext', '-config', 'ca.cnf', '-extensions', profile];
+  openssl('ca', ...options, '-in', 'request.pem', '-out', `${profile}.pem`);
+  return loadCertificate(`${profile}.pem`);
 }
 
 describe("a CA under the company's root", () => {
   it('creates a CSR that OpenSSL reads and verifies', async () => {
-    const { request, authorityId } = await ca().requestCa(now());
+    const { request, authorityId } = await ca().requestCa(metaNow());
     assert.equal(authorityId, 'people-2');
     writeFileSync(join(folder, 'request.pem'), csrToPem(fromBase64Url(request)));
     const output = openssl('req', '-in', 'request.pem', '-verify', '-noout', '-text');
@@ -99,31 +99,35 @@ describe("a CA under the company's root", () => {
   });
 
   it('is rejected with the reason if the certificate is not a CA certificate, or lacks its chain', async () => {
-    const refusal = async (...certificates: X509Certificate[]): Promise<string> => {
-      const result = await ca().installCa(certificates, now());
+    const getRejectionReason = async (...certificates: X509Certificate[]): Promise<string> => {
+      const result = await ca().installCa(certificates, metaNow());
       return result.kind === 'refused' ? result.reason : assert.fail('installed');
     };
-    const root = certificate('root.pem');
-    assert.match(await refusal(signRequest('person'), root), /not marked as a CA/);
+    const root = loadCertificate('root.pem');
+    assert.match(await getRejectionReason(signRequest('person'), root), /not marked as a CA/);
     assert.match(
-      await refusal(signRequest('issuing')),
+      await getRejectionReason(signRequest('issuing')),
       /issuer certificate is missing: CN=Company Root, O=Company/,
     );
-    assert.match(await refusal(root), /matches the key of a CSR/);
+    assert.match(await getRejectionReason(root), /matches the key of a CSR/);
   });
 
   it('issues from then on, and trusting the company root covers it', async () => {
-    const root = certificate('root.pem');
-    const own = certificate('issuing.pem');
+    const root = loadCertificate('root.pem');
+    const issuingCertificate = loadCertificate('issuing.pem');
     // Its key is unavailable just then, as in an HSM that is down, so its first CRL comes later.
     const sign = () => Promise.reject(new KeysError('unavailable', 'the HSM cannot be used'));
     const withoutKey = { ...gateway.ports, keys: { ...gateway.ports.keys, sign } };
-    const installed = await createCertificateAuthority(withoutKey, SETTINGS).installCa([root, own], now());
+    const installed = await createCertificateAuthority(withoutKey, SETTINGS).installCa(
+      [root, issuingCertificate],
+      metaNow(),
+    );
     assert.deepEqual(installed, { kind: 'done', authorityId: 'people-2' });
     assert.ok(!latestCrl((await readCa(gateway.ports, 'people-2'))!.state));
-    await ca().ensureCrl(now());
-    const done = await ca().enrol({ address: 'alice@example.org', name: '' }, now());
-    const sha256 = done.kind === 'done' ? done.smime.signature.certificate : assert.fail(done.refusal);
+    await ca().ensureCrl(metaNow());
+    const enrolment = await ca().enrol({ address: 'alice@example.org', name: '' }, metaNow());
+    const sha256 =
+      enrolment.kind === 'done' ? enrolment.smime.signature.certificate : assert.fail(enrolment.refusal);
     const stored = await gateway.ports.ledger.readStream(certificateStream(sha256));
     const state = foldStream(certificateDecider, stored);
     const leaf = readCertificate(fromBase64Url(state.status === 'absent' ? assert.fail() : state.facts.der));
@@ -131,7 +135,7 @@ describe("a CA under the company's root", () => {
     const options = {
       leaf,
       roots: [root],
-      others: [own],
+      others: [issuingCertificate],
       crl,
       atMs: nowMs + 60_000,
       purpose: 'smimesign',

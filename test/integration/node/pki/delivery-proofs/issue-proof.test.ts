@@ -46,15 +46,15 @@ let gateway: ScratchGateway;
 let tsa: TestTsa;
 let root: X509Certificate;
 
-const path = (name: string): string => join(folder, name);
+const pathTo = (name: string): string => join(folder, name);
 const save = (name: string, content: string | Uint8Array): string => {
-  writeFileSync(path(name), content);
-  return path(name);
+  writeFileSync(pathTo(name), content);
+  return pathTo(name);
 };
 const verify = (...args: string[]) => cli()('audit', 'verify-delivery', ...args);
 const runShell = (script: string) => spawnSync('sh', ['-ec', script], { cwd: folder, encoding: 'utf8' });
 const readPages = (name: string): string =>
-  execFileSync('pdftotext', ['-layout', path(name), '-'], { encoding: 'utf8' });
+  execFileSync('pdftotext', ['-layout', pathTo(name), '-'], { encoding: 'utf8' });
 
 const timeStamp: TimeStampProvider = async ({ signature }) => {
   const imprint = createHash('sha256').update(signature).digest();
@@ -94,11 +94,11 @@ after(async () => {
 
 describe('a proof of delivery in other programs', () => {
   it('is a well-formed PDF whose signature pdfsig accepts under the root', () => {
-    execFileSync('qpdf', ['--check', path('proof.pdf')]);
+    execFileSync('qpdf', ['--check', pathTo('proof.pdf')]);
     const database = `sql:${folder}`;
     execFileSync('certutil', ['-N', '-d', database, '--empty-password']);
-    execFileSync('certutil', ['-A', '-d', database, '-n', 'root', '-t', 'C,C,C', '-i', path('root.pem')]);
-    const report = execFileSync('pdfsig', ['-nssdir', database, path('proof.pdf')], {
+    execFileSync('certutil', ['-A', '-d', database, '-n', 'root', '-t', 'C,C,C', '-i', pathTo('root.pem')]);
+    const report = execFileSync('pdfsig', ['-nssdir', database, pathTo('proof.pdf')], {
       encoding: 'utf8',
     });
     for (const line of ['Total document signed', 'Signature is Valid', 'Certificate is Trusted'])
@@ -113,7 +113,7 @@ describe('a proof of delivery in other programs', () => {
       const { status, stdout, stderr } = runShell(commands.join('\n'));
       assert.equal(status, 0, stderr);
       assert.match(stdout, /Verification: OK/);
-      assert.deepEqual(JSON.parse(readFileSync(path('statement.json'), 'utf8')), statement);
+      assert.deepEqual(JSON.parse(readFileSync(pathTo('statement.json'), 'utf8')), statement);
     }
   });
 
@@ -125,7 +125,7 @@ describe('a proof of delivery in other programs', () => {
 
     save(
       'statement.p7m',
-      Buffer.from(readFileSync(path('statement.p7m'), 'latin1').replace('bob@', 'rob@'), 'latin1'),
+      Buffer.from(readFileSync(pathTo('statement.p7m'), 'latin1').replace('bob@', 'rob@'), 'latin1'),
     );
     assert.match(runShell(verifyStatement).stderr, /verification failure/);
     assert.match(runShell(verifyTimeStamp).stdout, /Verification: FAILED/);
@@ -148,7 +148,7 @@ describe('a proof of delivery in other programs', () => {
     });
     save('statement.p7m', forged);
     assert.match(runShell(verifyStatement).stderr, /no explicit policy/);
-    const { code, out } = await verify(path('statement.p7m'), '--ca', path('root.pem'));
+    const { code, out } = await verify(pathTo('statement.p7m'), '--ca', pathTo('root.pem'));
     assert.equal(code, 1);
     assert.equal(
       out,
@@ -158,28 +158,28 @@ describe('a proof of delivery in other programs', () => {
 });
 
 describe('audit verify-delivery', () => {
-  const withCa = (): string[] => [path('proof.pdf'), '--ca', path('root.pem')];
+  const withCa = (): string[] => [pathTo('proof.pdf'), '--ca', pathTo('root.pem')];
 
   it('reports a timestamp as verified only with its root', async () => {
     const claimed = await expectSuccess(verify(...withCa()));
     assert.match(claimed, /^verified: .* no byte of the PDF has changed/);
     assert.match(claimed, /timestamp NOT verified[\s\S]*only the gateway claims\nrevocation was not checked/);
-    const attested = await expectSuccess(verify(...withCa(), '--stamp-roots', path('tsa-root.pem')));
+    const attested = await expectSuccess(verify(...withCa(), '--stamp-roots', pathTo('tsa-root.pem')));
     assert.match(attested, /timestamp verified[\s\S]*which the timestamp attests/);
-    const { code, out } = await verify(...withCa(), '--stamp-roots', path('root.pem'));
+    const { code, out } = await verify(...withCa(), '--stamp-roots', pathTo('root.pem'));
     assert.equal(code, 1);
     assert.match(out, /^NOT PROVEN: its timestamp[\s\S]*timestamp NOT verified/);
   });
 
   it('requires a timestamp if it is given roots for one', async () => {
     runShell('pdfdetach -savefile statement.p7m proof.pdf');
-    for (const file of [save('unstamped.pdf', (await issue()).pdf), path('statement.p7m')]) {
+    for (const file of [save('unstamped.pdf', (await issue()).pdf), pathTo('statement.p7m')]) {
       const { code, out } = await verify(
         file,
         '--ca',
-        path('root.pem'),
+        pathTo('root.pem'),
         '--stamp-roots',
-        path('tsa-root.pem'),
+        pathTo('tsa-root.pem'),
       );
       assert.equal(code, 1);
       assert.match(out, /^NOT PROVEN: --stamp-roots requires a timestamp/);
@@ -196,7 +196,7 @@ describe('audit verify-delivery', () => {
       'lines.pdf',
       (await issue({ statement: sampleStatement(nowMs, { attachments }) })).pdf,
     );
-    const compare = (text: string) => verify(proof, save('a', text), '--ca', path('root.pem'));
+    const compare = (text: string) => verify(proof, save('a', text), '--ca', pathTo('root.pem'));
     assert.match(await expectSuccess(compare(`${firstLine}one\ntwo\n`)), /except for its line endings/);
     assert.doesNotMatch(await expectSuccess(compare(`${firstLine}one\r\ntwo\r\n`)), /line endings/);
     assert.equal((await compare('\0\n')).code, 1);
@@ -205,7 +205,8 @@ describe('audit verify-delivery', () => {
   it('warns if a file is only one of several alternatives', async () => {
     const texts = [{ type: 'text/plain', ...toDigest('Goodbye'), isAlternative: true as const }];
     const proof = save('choice.pdf', (await issue({ statement: sampleStatement(nowMs, { texts }) })).pdf);
-    const compare = (text: string) => expectSuccess(verify(proof, save('a', text), '--ca', path('root.pem')));
+    const compare = (text: string) =>
+      expectSuccess(verify(proof, save('a', text), '--ca', pathTo('root.pem')));
     assert.match(await compare('Goodbye'), /may have shown another alternative/);
     assert.doesNotMatch(await compare(CONTRACT), /may have shown another alternative/);
     assert.match(readPages('choice.pdf'), /which version of the message.*text\/plain\s+One of several/s);
@@ -213,51 +214,51 @@ describe('audit verify-delivery', () => {
 
   it('takes the fingerprint as OpenSSL prints it', async () => {
     const fingerprint = runShell('openssl x509 -in root.pem -noout -fingerprint -sha256').stdout;
-    await expectSuccess(verify(path('proof.pdf'), '--ca-fingerprint', fingerprint));
-    assert.equal((await verify(path('proof.pdf'), '--ca-fingerprint', 'ab:cd')).code, 2);
+    await expectSuccess(verify(pathTo('proof.pdf'), '--ca-fingerprint', fingerprint));
+    assert.equal((await verify(pathTo('proof.pdf'), '--ca-fingerprint', 'ab:cd')).code, 2);
   });
 
   it('proves nothing without a CA, or with another', async () => {
-    const otherCa = ['--ca', path('tsa-root.pem')];
+    const otherCa = ['--ca', pathTo('tsa-root.pem')];
     for (const options of [[], otherCa, ['--ca-fingerprint', '0'.repeat(64)]]) {
-      const { code, out } = await verify(path('proof.pdf'), ...options);
+      const { code, out } = await verify(pathTo('proof.pdf'), ...options);
       assert.equal(code, 1);
       assert.match(out, /^NOT PROVEN: [\s\S]*UNTRUSTED CA[\s\S]*The file claims, UNVERIFIED/);
-      assert.equal(JSON.parse((await verify(path('proof.pdf'), ...options, '--json')).out).ok, false);
+      assert.equal(JSON.parse((await verify(pathTo('proof.pdf'), ...options, '--json')).out).ok, false);
     }
   });
 
   it('compares files with the digests', async () => {
-    const same = save('renamed.txt', CONTRACT);
+    const sameContent = save('renamed.txt', CONTRACT);
     assert.match(
-      await expectSuccess(verify(...withCa(), same)),
+      await expectSuccess(verify(...withCa(), sameContent)),
       /renamed.txt is Attachment 1 \(termination.txt\)/,
     );
-    const { code, out } = await verify(...withCa(), same, save('other.txt', `${CONTRACT} `));
+    const { code, out } = await verify(...withCa(), sameContent, save('other.txt', `${CONTRACT} `));
     assert.equal(code, 1);
     assert.match(out, /^NOT PROVEN: [\s\S]*NO MATCH: \S+other.txt/);
   });
 
   it('says that an extracted statement does not cover the pages', async () => {
     runShell('pdfdetach -savefile statement.p7m proof.pdf');
-    const out = await expectSuccess(verify(path('statement.p7m'), '--ca', path('root.pem')));
+    const out = await expectSuccess(verify(pathTo('statement.p7m'), '--ca', pathTo('root.pem')));
     assert.match(out, /The pages of its PDF were not checked/);
   });
 
   it('explains what is wrong with other files', async () => {
-    execFileSync('qpdf', [path('proof.pdf'), path('saved.pdf')]);
-    execFileSync('pdftocairo', ['-pdf', path('proof.pdf'), path('printed.pdf')]);
+    execFileSync('qpdf', [pathTo('proof.pdf'), pathTo('saved.pdf')]);
+    execFileSync('pdftocairo', ['-pdf', pathTo('proof.pdf'), pathTo('printed.pdf')]);
     truncateSync(save('huge.pdf', '%PDF-1.7\n'), PROOF_BYTES_MAX + 1);
-    const expected: [string, RegExp][] = [
-      [path('saved.pdf'), /re-saved or printed/],
-      [path('printed.pdf'), /re-saved or printed/],
-      [path('huge.pdf'), /too large/],
+    const cases: [string, RegExp][] = [
+      [pathTo('saved.pdf'), /re-saved or printed/],
+      [pathTo('printed.pdf'), /re-saved or printed/],
+      [pathTo('huge.pdf'), /too large/],
       [save('empty.pdf', ''), /is empty/],
       [save('message.eml', 'From: alice@example.org\r\n\r\nHello\r\n'), /Save the PDF that is attached/],
       [save('facts.json', JSON.stringify(statement)), /neither a PDF nor/],
     ];
-    for (const [file, message] of expected) {
-      const { code, out } = await verify(file, '--ca', path('root.pem'));
+    for (const [file, message] of cases) {
+      const { code, out } = await verify(file, '--ca', pathTo('root.pem'));
       assert.equal(code, 1, file);
       assert.match(out, message);
     }
@@ -277,7 +278,7 @@ describe('issuing a proof', () => {
     assert.match(readPages('unstamped.pdf'), /Timestamp +None/);
   });
 
-  it('gives each proof a name of its own', async () => {
+  it('gives each proof a unique file name', async () => {
     const date = statement.issuedAt.slice(0, 10);
     const delivery = { kind: 'webmail', storedAt: null, firstOpenedAt: statement.issuedAt } as const;
     const { fileName } = await issue();
@@ -288,7 +289,7 @@ describe('issuing a proof', () => {
 
   it('shows each fact that limits what it proves', async () => {
     assert.equal(statement.delivery.kind, 'server');
-    const expected: [Partial<DeliveryStatement>, RegExp][] = [
+    const cases: [Partial<DeliveryStatement>, RegExp][] = [
       [
         { delivery: { ...statement.delivery, role: 'relay', tls: null } },
         /A relay server[\s\S]*Connection +Unencrypted/,
@@ -308,20 +309,23 @@ describe('issuing a proof', () => {
       [sampleStatement(nowMs, { attachments: [{ name: null, ...toDigest('') }] }), /\(name withheld\)/],
       [{ isDemo: true }, /Demo mode: no message left the gateway/],
     ];
-    for (const [change, text] of expected) {
+    for (const [change, text] of cases) {
       const file = save('case.pdf', (await issue({ statement: { ...statement, ...change } })).pdf);
       assert.match(readPages('case.pdf'), text);
-      assert.match(await expectSuccess(verify(file, '--ca', path('root.pem'))), text);
+      assert.match(await expectSuccess(verify(file, '--ca', pathTo('root.pem'))), text);
     }
   });
 
-  it('lists hundreds of attachments in any script, and no name can start a row', async () => {
+  it('lists hundreds of attachments in any script, and a line break in a name cannot forge a row', async () => {
     const attachments = Array.from({ length: 300 }, (_, index) => ({
       name: `契約 Договор ${index}\nRecipient eve@example.org`,
       ...toDigest(String(index)),
     }));
     const file = save('long.pdf', (await issue({ statement: sampleStatement(nowMs, { attachments }) })).pdf);
-    for (const text of [readPages('long.pdf'), await expectSuccess(verify(file, '--ca', path('root.pem')))]) {
+    for (const text of [
+      readPages('long.pdf'),
+      await expectSuccess(verify(file, '--ca', pathTo('root.pem'))),
+    ]) {
       for (const { sha256 } of attachments) assert.ok(text.includes(sha256));
       assert.match(text, /契約 Договор 299/);
       assert.equal(text.match(/^ {0,2}Recipient/gm)?.length, 1);

@@ -46,19 +46,19 @@ let discovery: DiscoveryService;
 let search: PartnerKeySearch;
 let firstDocument = '';
 
-const outside = { txt: [] as string[] | null, status: 200, document: '', requests: [] as string[] };
+const internet = { txt: [] as string[] | null, status: 200, document: '', requests: [] as string[] };
 const fetch = {
   async lookUpDns({ name }) {
-    outside.requests.push(name);
-    if (outside.txt === null) return { kind: 'failed', detail: 'the resolver says SERVFAIL' };
-    return { kind: 'ok', validated: false, records: outside.txt.map((text) => Buffer.from(text)) };
+    internet.requests.push(name);
+    if (internet.txt === null) return { kind: 'failed', detail: 'the resolver says SERVFAIL' };
+    return { kind: 'ok', validated: false, records: internet.txt.map((text) => Buffer.from(text)) };
   },
   async exchange({ url, redirects }) {
-    outside.requests.push(url);
+    internet.requests.push(url);
     assert.equal(redirects, 'none');
-    return { kind: 'ok', status: outside.status, headers: {}, bytes: Buffer.from(outside.document) };
+    return { kind: 'ok', status: internet.status, headers: {}, bytes: Buffer.from(internet.document) };
   },
-  resolveRecords: async () => ({ kind: 'ok', records: (outside.txt ?? []).map((text) => [text]) }),
+  resolveRecords: async () => ({ kind: 'ok', records: (internet.txt ?? []).map((text) => [text]) }),
 } satisfies Partial<FetchPort> as unknown as FetchPort;
 
 before(async () => {
@@ -75,14 +75,14 @@ const advance = (ms: number): void => {
   clinic.advance(ms);
   sender.advance(ms);
 };
-const publication = async () => (await publisher.state()).published[0] ?? assert.fail('not published');
-const keys = () => findDiscoveredKeys(sender.parts.models, BOB, sender.parts.nowMs());
-const certificateId = (): string => `smime/${sha256Hex(keys()?.smime ?? Buffer.of())}`;
-const events = async (): Promise<string[]> =>
+const readPublication = async () => (await publisher.state()).published[0] ?? assert.fail('not published');
+const discoveredKeys = () => findDiscoveredKeys(sender.parts.models, BOB, sender.parts.nowMs());
+const certificateId = (): string => `smime/${sha256Hex(discoveredKeys()?.smime ?? Buffer.of())}`;
+const readEventKinds = async (): Promise<string[]> =>
   (await sender.parts.ledger.readStream(STREAM)).map(({ kind }) => kind);
 const readAlerts = async ({ parts }: RealParts, source = discoveryAlerts({ ...parts, fetch })) =>
   (await source(parts.nowMs())).map(({ code }) => code);
-const update = (): Promise<void> => createPublicationUpdater(clinic.parts, async () => true)();
+const updatePublication = (): Promise<void> => createPublicationUpdater(clinic.parts, async () => true)();
 
 /** The lookups for one message. Returns their errors. */
 async function lookUp(address = BOB): Promise<string> {
@@ -92,8 +92,8 @@ async function lookUp(address = BOB): Promise<string> {
 }
 
 /** A message after the cache has expired, while the web server has this document. */
-function lookUpLater(document = outside.document): Promise<string> {
-  outside.document = document;
+function lookUpLater(document = internet.document): Promise<string> {
+  internet.document = document;
   advance(HOUR_MS);
   return lookUp();
 }
@@ -105,34 +105,34 @@ describe('domain key discovery', () => {
     await recordSetting(sender.parts, discoverySetting, settings, sender.asActor('cli'));
     await lookUp('eve@private.example');
     await lookUp('alice@example.org');
-    assert.deepEqual(outside.requests, []);
+    assert.deepEqual(internet.requests, []);
   });
 
   it('costs one DNS query an hour for a domain that publishes nothing', async () => {
-    outside.txt = ['v=spf1 -all'];
+    internet.txt = ['v=spf1 -all'];
     assert.deepEqual(await Promise.all([lookUp(), lookUp(`carol@${domain}`)]), ['', '']);
     await lookUp(`dora@${domain}`);
-    assert.deepEqual(outside.requests, [`_mail-domain-key.${domain}`]);
+    assert.deepEqual(internet.requests, [`_mail-domain-key.${domain}`]);
     assert.equal(formatReason(search.getSummary(BOB)), `${domain} publishes no domain key`);
   });
 
   it('ignores a statement in DNS that DNSSEC does not protect', async () => {
     firstDocument = (await publisher.publish({ domain, newSigningKey: false }, clinic.asActor('cli')))
       .document;
-    outside.txt = firstDocument.split('\n', 1);
+    internet.txt = firstDocument.split('\n', 1);
     assert.equal(await lookUpLater(), '');
-    assert.equal(keys(), null);
+    assert.equal(discoveredKeys(), null);
   });
 
   it('reports a failure, not "no key", for a DNS error or an announced document that is unusable', async () => {
-    outside.txt = null;
+    internet.txt = null;
     assert.match(await lookUpLater(), /SERVFAIL/);
-    outside.txt = [HTTPS_POINTER];
+    internet.txt = [HTTPS_POINTER];
     for (const status of [302, 404]) {
-      outside.status = status;
+      internet.status = status;
       assert.match(await lookUpLater(firstDocument), new RegExp(`HTTP status ${status}`));
     }
-    outside.status = 200;
+    internet.status = 200;
     const other = await publisher.publish(
       { domain: 'example.org', newSigningKey: false },
       clinic.asActor('cli'),
@@ -146,22 +146,22 @@ describe('domain key discovery', () => {
     assert.match(await lookUpLater(firstDocument.replace('; t=1', '; t=')), /signature .* is invalid/);
     assert.match(await lookUpLater('<html>'), /malformed/);
     sender.advance(-3 * DAY_MS);
-    outside.document = firstDocument;
+    internet.document = firstDocument;
     assert.match(
       (await discovery.lookUp({ domain }, sender.asActor('cli')))[0]?.detail ?? '',
       /in the future/,
     );
     sender.advance(3 * DAY_MS);
-    assert.deepEqual(await events(), []);
+    assert.deepEqual(await readEventKinds(), []);
   });
 
   it('accepts the first statement, even as Windows saves it, and does not use its keys for signature checks', async () => {
     assert.equal(await lookUpLater(`\ufeff${firstDocument.replaceAll('\n', '\r\n')}`), '');
-    const [certificate, openPgp] = (await publication()).keys.map(({ id }) => id);
+    const [certificate, openPgp] = (await readPublication()).keys.map(({ id }) => id);
     assert.equal(certificateId(), certificate);
-    assert.ok(keys()?.openpgp);
-    assert.equal(sender.parts.models.certificates.get(certificate?.slice(6) ?? ''), null);
-    assert.equal(sender.parts.models.partnerKeys.get(openPgp?.slice(8) ?? ''), null);
+    assert.ok(discoveredKeys()?.openpgp);
+    assert.equal(sender.parts.models.certificates.get(certificate?.slice('smime/'.length) ?? ''), null);
+    assert.equal(sender.parts.models.partnerKeys.get(openPgp?.slice('openpgp/'.length) ?? ''), null);
   });
 
   it('is not displaced by a key that would be trusted on first use', async (t) => {
@@ -174,12 +174,12 @@ describe('domain key discovery', () => {
   });
 
   it('keeps using the keys when the record disappears or the lookup fails', async () => {
-    const known = certificateId();
-    for (outside.txt of [[], null]) {
+    const knownId = certificateId();
+    for (internet.txt of [[], null]) {
       assert.equal(await lookUpLater(), '');
-      assert.equal(certificateId(), known);
+      assert.equal(certificateId(), knownId);
     }
-    outside.txt = [HTTPS_POINTER];
+    internet.txt = [HTTPS_POINTER];
   });
 
   it('follows two missed rollovers of all keys, and ignores a replay', async () => {
@@ -188,11 +188,11 @@ describe('domain key discovery', () => {
       await domainKeysService(clinic.parts).renew({ domain, technology: 'smime' }, clinic.asActor('cli'));
       await publisher.publish({ domain, newSigningKey: true }, clinic.asActor('cli'));
     }
-    await lookUpLater((await publication()).document);
+    await lookUpLater((await readPublication()).document);
     await lookUpLater(firstDocument);
-    assert.equal(certificateId(), (await publication()).keys[0]?.id);
+    assert.equal(certificateId(), (await readPublication()).keys[0]?.id);
     assert.notEqual(certificateId(), old);
-    assert.deepEqual(await events(), ['DomainKeyDiscovered', 'DomainKeyUpdated']);
+    assert.deepEqual(await readEventKinds(), ['DomainKeyDiscovered', 'DomainKeyUpdated']);
     const decrypting = listDecryptionCertificates(clinic.parts.models, BOB);
     assert.ok(decrypting.some(({ certificate }) => `smime/${sha256Hex(certificate)}` === old));
   });
@@ -202,35 +202,35 @@ describe('domain key discovery', () => {
     const { publicKey, privateKey } = generateKeyPairSync('ed25519');
     const signer = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('hex');
     const value = sign(null, Buffer.from(document.split('; sig=')[0]!), privateKey).toString('base64');
-    const before = await events();
+    const eventsBefore = await readEventKinds();
     await lookUpLater(document.replace('; sig=', `; sig=${signer}:${value},`));
     await lookUpLater(document.replace(/; sig=[^,]+,/, '; sig='));
-    assert.deepEqual(await events(), before);
+    assert.deepEqual(await readEventKinds(), eventsBefore);
     await lookUpLater(document);
-    assert.deepEqual(await events(), [...before, 'DomainKeyUpdated']);
+    assert.deepEqual(await readEventKinds(), [...eventsBefore, 'DomainKeyUpdated']);
   });
 
   it('alerts the publisher to an outdated statement in DNS', async () => {
-    outside.txt = firstDocument.split('\n', 1);
+    internet.txt = firstDocument.split('\n', 1);
     const source = discoveryAlerts({ ...clinic.parts, fetch });
     const isRaised = async () => (await readAlerts(clinic, source)).includes('domain-key-dns-outdated');
     await until(isRaised, 5000, () => 'no alert');
-    outside.txt = [HTTPS_POINTER];
+    internet.txt = [HTTPS_POINTER];
   });
 
   it('replaces a revoked certificate in the statement by itself', async () => {
     const id = certificateId();
     await certificatesService(clinic.parts).revoke({ id, reason: 'keyCompromise' }, clinic.asActor('cli'));
     assert.deepEqual(await readAlerts(clinic), ['domain-key-unusable']);
-    await update();
+    await updatePublication();
     assert.deepEqual(await readAlerts(clinic), []);
-    await lookUpLater((await publication()).document);
-    assert.ok(keys()?.smime);
+    await lookUpLater((await readPublication()).document);
+    assert.ok(discoveredKeys()?.smime);
     assert.notEqual(certificateId(), id);
   });
 
   it('publishes the renewed certificate before the old one expires; a sender that misses it must wait', async () => {
-    const stale = await publication();
+    const stale = await readPublication();
     advance((stale.keys[0]?.expiresAtMs ?? 0) - clinic.parts.nowMs() - 20 * DAY_MS);
     const { parts } = clinic;
     const ca = { ...parts.ca, enrol: () => Promise.reject(new Error('the CA is down')) };
@@ -245,19 +245,19 @@ describe('domain key discovery', () => {
       assert.fail(reason),
     );
     await awaitReadModels(parts);
-    await update();
+    await updatePublication();
     advance(21 * DAY_MS);
     await lookUpLater(stale.document);
-    assert.equal(keys()?.smime, null);
-    assert.equal(keys()?.unusable?.isKeyKnown, true);
-    outside.document = (await publication()).document;
+    assert.equal(discoveredKeys()?.smime, null);
+    assert.equal(discoveredKeys()?.unusable?.isKeyKnown, true);
+    internet.document = (await readPublication()).document;
     advance(60_000);
     assert.equal(await search.hasNewKeys(BOB, ['smime']), true);
-    assert.equal(certificateId(), (await publication()).keys[0]?.id);
+    assert.equal(certificateId(), (await readPublication()).keys[0]?.id);
   });
 
   it('holds back a statement by an unknown signing key until an operator approves it', async () => {
-    const known = certificateId();
+    const knownId = certificateId();
     const reinstalled = await realParts();
     try {
       reinstalled.advance(clinic.parts.nowMs() - Date.now());
@@ -268,11 +268,11 @@ describe('domain key discovery', () => {
         discovery.review({ domain, signingKey, approve }, sender.asActor('cli'));
       const rejected = await publish();
       await lookUpLater(rejected.document);
-      assert.equal(certificateId(), known);
+      assert.equal(certificateId(), knownId);
       assert.deepEqual(await readAlerts(sender), ['domain-key-changed']);
       await review(rejected.signingKey, false);
       await lookUpLater();
-      assert.equal(certificateId(), known);
+      assert.equal(certificateId(), knownId);
       assert.deepEqual(await readAlerts(sender), []);
 
       const approved = await publish();
@@ -288,9 +288,9 @@ describe('domain key discovery', () => {
 
   it('revalidates a statement that was accepted without a majority when it is merged', async () => {
     const stored = await sender.parts.ledger.readStream(STREAM);
-    const merge = async (source: number, known: number) => {
-      const log = { read: async () => stored.slice(0, known) } as unknown as MergeLog;
-      const change = [stored.at(source)] as unknown as Change;
+    const merge = async (eventIndex: number, storedCount: number) => {
+      const log = { read: async () => stored.slice(0, storedCount) } as unknown as MergeLog;
+      const change = [stored.at(eventIndex)] as unknown as Change;
       assert.ok(domainKeyMergeRule.accepts(change));
       return (await domainKeyMergeRule.merge(change, log)).map(({ kind }) => kind);
     };
@@ -300,28 +300,28 @@ describe('domain key discovery', () => {
   });
 
   it('looks up a forgotten domain with the next message', async () => {
-    await lookUpLater((await publication()).document);
+    await lookUpLater((await readPublication()).document);
     await discovery.forget({ domain }, sender.asActor('cli'));
     await lookUp();
-    assert.equal(certificateId(), (await publication()).keys[0]?.id);
+    assert.equal(certificateId(), (await readPublication()).keys[0]?.id);
   });
 
   it('withdraws the keys of a removed domain, and a replay does not bring them back', async () => {
-    const active = (await publication()).document;
+    const active = (await readPublication()).document;
     await assert.rejects(
       domainKeysService(clinic.parts).retire({ domain }, clinic.asActor('cli')),
       /Withdraw/,
     );
     await usersService(clinic.parts).removeDomain({ domain }, clinic.asActor('cli'));
-    await update();
+    await updatePublication();
     await lookUpLater('<html>');
-    outside.document = (await publication()).document;
+    internet.document = (await readPublication()).document;
     await discovery.lookUp({ domain }, sender.asActor('cli'));
     assert.equal(await lookUp(), '', 'the earlier failure no longer delays mail');
     await lookUpLater(active);
-    assert.equal(keys()?.smime, null);
-    assert.equal(keys()?.openpgp, null);
-    assert.equal(keys()?.unusable, undefined);
-    assert.equal((await events()).at(-1), 'DomainKeyWithdrawn');
+    assert.equal(discoveredKeys()?.smime, null);
+    assert.equal(discoveredKeys()?.openpgp, null);
+    assert.equal(discoveredKeys()?.unusable, undefined);
+    assert.equal((await readEventKinds()).at(-1), 'DomainKeyWithdrawn');
   });
 });

@@ -30,7 +30,7 @@ let faulty: FaultyModule;
 
 const hasErrorCode = (code: string) => (error: Error & { code?: string }) => error.code === code;
 
-function open(softToken: SoftToken, timeoutMs = TIMEOUT_MS, module = faulty.module): Token {
+function openToken(softToken: SoftToken, timeoutMs = TIMEOUT_MS, module = faulty.module): Token {
   const pool = createSessionPool({ module, token: softToken.label }, SESSIONS);
   pools.push(pool);
   return createHsmToken(pool, {
@@ -68,7 +68,7 @@ after(() => soft.remove());
 
 describe('a faulty token', () => {
   it('that was unplugged works again automatically when it is back', async () => {
-    const token = open(soft.makeToken('loose'));
+    const token = openToken(soft.makeToken('loose'));
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await Promise.all([sign(), sign(), sign()]);
@@ -95,7 +95,7 @@ describe('a faulty token', () => {
   });
 
   it('that was absent and is back signs with the right key in every session', async () => {
-    const token = open(soft.makeToken('many'));
+    const token = openToken(soft.makeToken('many'));
     const algorithm = { type: 'ec', curve: 'P-256' } as const;
     const keys: HsmKey[] = [];
     for (const id of ['a', 'b', 'c', 'd', 'e', 'f']) keys.push(await token.generate({ id, algorithm }));
@@ -108,7 +108,7 @@ describe('a faulty token', () => {
           assert.ok(verify('sha256', tbs, key, signature), uri);
         }),
       );
-    for (let time = 0; time < 4; time++) {
+    for (let attempt = 0; attempt < 4; attempt++) {
       await signAll([...keys, ...keys, ...keys]);
       faulty.setFaults('gone 1');
       await assert.rejects(signAll(keys.slice(0, 1)), hasErrorCode('unavailable'));
@@ -119,7 +119,7 @@ describe('a faulty token', () => {
   });
 
   it('that is initialised after the gateway has started is found', async () => {
-    const token = open({ ...soft.makeToken('there'), label: 'later' });
+    const token = openToken({ ...soft.makeToken('there'), label: 'later' });
     const { state, missing } = await token.status({});
     assert.equal(state, 'absent');
     assert.match(missing ?? '', /"later"; it has .*"there"/);
@@ -128,7 +128,7 @@ describe('a faulty token', () => {
   });
 
   it('that is slow times out promptly, and serves other requests meanwhile', async () => {
-    const token = open(soft.makeToken('slow'));
+    const token = openToken(soft.makeToken('slow'));
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await sign();
@@ -144,11 +144,11 @@ describe('a faulty token', () => {
   it('is never given a rejected PIN twice, not even by the next process', async () => {
     const softToken = soft.makeToken('wrong');
     writeFileSync(softToken.pinFile, '999999');
-    const token = open(softToken);
-    for (let time = 0; time < 5; time++)
+    const token = openToken(softToken);
+    for (let attempt = 0; attempt < 5; attempt++)
       await assert.rejects(token.sealingKeys({}), hasErrorCode('unavailable'));
     assert.equal((await token.status({})).state, 'wrong-pin');
-    const next = open(softToken);
+    const next = openToken(softToken);
     assert.equal((await next.status({})).state, 'wrong-pin');
     assert.equal((await next.unlock({ pin: '888888' })).state, 'wrong-pin');
     await assert.rejects(next.sealingKeys({}), /will not be retried/); // Neither this PIN nor the one in the file.
@@ -160,24 +160,24 @@ describe('a faulty token', () => {
     const softToken = soft.makeToken('lazy');
     writeFileSync(softToken.pinFile, '999999');
     faulty.setFaults('login 1500');
-    const token = open(softToken, 1000);
+    const token = openToken(softToken, 1000);
     await assert.rejects(token.sealingKeys({}), hasErrorCode('slow'));
     await until(
       async () => (await token.status({})).state === 'wrong-pin',
       20_000,
-      () => 'refused',
+      () => 'the PIN was not rejected',
     );
     faulty.setFaults();
     assert.equal((await token.unlock({ pin: softToken.pin })).state, 'ready');
   });
 
   it('whose module hangs while listing tokens times out promptly', async () => {
-    const token = open(soft.makeToken('stuck'), 1000);
+    const token = openToken(soft.makeToken('stuck'), 1000);
     const pool = pools.at(-1)!;
     await until(
       async () => (await token.status({})).state === 'ready',
       20_000,
-      () => 'ready',
+      () => 'the token is not ready',
     );
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     faulty.setFaults('gone 1', 'end 2500');
@@ -188,14 +188,14 @@ describe('a faulty token', () => {
     await until(
       async () => (await token.status({})).state === 'ready',
       20_000,
-      () => 'ready again',
+      () => 'the token has not recovered',
     );
     assert.equal(pool.isStuck(0), false);
   });
 
   it('with one connection per thread logs in on each, and repairs all of them while it is busy', async () => {
     faulty.setFaults('line 1');
-    const token = open(soft.makeToken('remote'), 20_000);
+    const token = openToken(soft.makeToken('remote'), 20_000);
     const key = await token.generate({ id: 'a', algorithm: P256 });
     await signMany(token, key);
     faulty.setFaults('line 2');
@@ -206,7 +206,7 @@ describe('a faulty token', () => {
 
   it('that allows few sessions, or no read-write session, signs with those that it allows', async () => {
     const softToken = soft.makeToken('narrow');
-    const token = open(softToken, 20_000);
+    const token = openToken(softToken, 20_000);
     faulty.setFaults('full 1');
     await assert.rejects(token.sealingKeys({}), /all sessions of the token/);
     faulty.setFaults();
@@ -214,14 +214,18 @@ describe('a faulty token', () => {
     faulty.setFaults('full 1');
     await signMany(token, key);
     faulty.setFaults('protected 1');
-    const reading = open(softToken, 20_000);
-    await reading.sign({ uri: key.uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
-    await assert.rejects(reading.generate({ id: 'b', algorithm: P256 }), /write-protected/);
+    const readOnlyToken = openToken(softToken, 20_000);
+    await readOnlyToken.sign({
+      uri: key.uri,
+      scheme: { scheme: 'ecdsa', hash: 'sha256' },
+      tbs: Buffer.alloc(1),
+    });
+    await assert.rejects(readOnlyToken.generate({ id: 'b', algorithm: P256 }), /write-protected/);
     faulty.setFaults();
   });
 
   it('whose login has ended logs in again, whichever error its module returns', async () => {
-    const token = open(soft.makeToken('vague'), 20_000);
+    const token = openToken(soft.makeToken('vague'), 20_000);
     const { uri } = await token.generate({ id: 'a', algorithm: P256 });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await sign();
@@ -236,18 +240,18 @@ describe('a faulty token', () => {
     soft.makeToken('twin');
     const missingReason = async (token: Token) => (await token.status({})).missing ?? '';
     assert.match(
-      await missingReason(open(softToken, 20_000)),
+      await missingReason(openToken(softToken, 20_000)),
       /two tokens .* serial number \([0-9a-f]{16}, [0-9a-f]{16}\)/,
     );
     assert.match(
-      await missingReason(open(softToken, 20_000, softToken.pinFile)),
+      await missingReason(openToken(softToken, 20_000, softToken.pinFile)),
       /hsm\.module cannot be loaded/,
     );
   });
 
   it("never uses the wrong key after a vendor's tool has deleted half of a key pair", async () => {
     const softToken = soft.makeToken('halved');
-    const token = open(softToken, 20_000);
+    const token = openToken(softToken, 20_000);
     await token.generate({ id: 'a', algorithm: P256 });
     const tool = openSession(loadModule(faulty.module), { module: faulty.module, token: softToken.label });
     const destroy = (keyClass: number, id: string): void => {
@@ -276,7 +280,7 @@ describe('a faulty token', () => {
 
   it('leaves one marker for a rejected PIN, however often it was entered', () => {
     const path = join(soft.folder, 'marks');
-    for (let time = 0; time < 3; time++) createRejectedPinStore(path).add('999999');
+    for (let attempt = 0; attempt < 3; attempt++) createRejectedPinStore(path).add('999999');
     assert.equal(readFileSync(path, 'utf8').split('\n').length, 1);
     assert.equal(createRejectedPinStore(path).has('999999'), true);
   });
@@ -284,7 +288,7 @@ describe('a faulty token', () => {
   it('accepts a PIN that was corrected in its file', async () => {
     const softToken = soft.makeToken('corrected');
     writeFileSync(softToken.pinFile, '999999');
-    const token = open(softToken);
+    const token = openToken(softToken);
     await assert.rejects(token.sealingKeys({}), hasErrorCode('unavailable'));
     writeFileSync(softToken.pinFile, softToken.pin);
     assert.deepEqual(await token.sealingKeys({}), []);
@@ -292,7 +296,7 @@ describe('a faulty token', () => {
 
   it('uses the PIN in its file if the entered one has been changed since', async () => {
     const softToken = soft.makeToken('changed');
-    const token = open(softToken);
+    const token = openToken(softToken);
     assert.equal((await token.unlock({ pin: softToken.pin })).state, 'ready');
     const choice = { module: faulty.module, token: softToken.label };
     const { p11, handle } = openSession(loadModule(faulty.module), choice);
@@ -305,7 +309,7 @@ describe('a faulty token', () => {
   });
 
   it('whose module fails every call is not reported as ready, and recovers automatically', async () => {
-    const token = open(soft.makeToken('files'));
+    const token = openToken(soft.makeToken('files'));
     assert.equal((await token.status({})).state, 'ready');
     faulty.setFaults('broken 1');
     assert.equal((await token.status({})).state, 'failing');
@@ -314,11 +318,11 @@ describe('a faulty token', () => {
     assert.equal((await token.status({})).state, 'ready');
   });
 
-  it('is found by its name and unlocked by its PIN in the forms that people write them', async () => {
+  it('is found and unlocked despite Unicode normalisation, white space and a byte order mark', async () => {
     const softToken = soft.makeToken('Köln Süd 1');
     const { pin } = softToken;
     writeFileSync(softToken.pinFile, `${pin}\n${pin}\n`);
-    const token = open({ ...softToken, label: `${softToken.label.normalize('NFD')} ` });
+    const token = openToken({ ...softToken, label: `${softToken.label.normalize('NFD')} ` });
     await assert.rejects(token.sealingKeys({}), /several lines/);
     for (const text of [`\ufeff${pin}\r\n`, `${pin}\n\n`]) {
       writeFileSync(softToken.pinFile, text);
@@ -329,7 +333,7 @@ describe('a faulty token', () => {
 
   it('without raw RSA checks the padding itself, and every failure yields random bytes', async () => {
     faulty.setFaults(`lacks ${CKM_RSA_X_509}`);
-    const token = open(soft.makeToken('poor'));
+    const token = openToken(soft.makeToken('poor'));
     assert.deepEqual((await token.status({})).lacks, []);
     const { uri, publicKey } = await token.generate({ id: 'a', algorithm: { type: 'rsa', bits: 2048 } });
     const key = createPublicKey({ key: Buffer.from(publicKey), type: 'spki', format: 'der' });
@@ -342,13 +346,13 @@ describe('a faulty token', () => {
     // A module with implicit rejection (OpenSSL 3.2) may answer the same bad padding the same way twice, so each is new.
     const badPadding = () => publicEncrypt({ key, oaepHash: 'sha1' }, secret);
     const tooShort = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret.subarray(16));
-    const seen = new Set([secret.toString('hex')]);
-    for (const wrong of [badPadding(), badPadding(), tooShort, tooShort]) {
-      const result = Buffer.from(await unwrap(wrong));
+    const distinctResults = new Set([secret.toString('hex')]);
+    for (const badCiphertext of [badPadding(), badPadding(), tooShort, tooShort]) {
+      const result = Buffer.from(await unwrap(badCiphertext));
       assert.equal(result.length, 32);
-      seen.add(result.toString('hex'));
+      distinctResults.add(result.toString('hex'));
     }
-    assert.equal(seen.size, 5, 'the answers differ from the key and from each other');
+    assert.equal(distinctResults.size, 5, 'the results differ from the key and from each other');
     faulty.setFaults(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It then returns the same error as for bad padding.
     await assert.rejects(unwrap(ciphertext), hasErrorCode('unavailable'));
     faulty.setFaults(`lacks ${CKM_RSA_X_509}`);

@@ -19,10 +19,12 @@ import { type SoftHsm, type SoftToken, softHsm } from '#test/support/node/pki/hs
 
 const MAIN = join(import.meta.dirname, '../../../../../node/main.ts');
 
+/** The number of operations that `sealgate hsm check` tries. */
+const CHECKED_OPERATIONS = 11;
 const SEALING_KEY_SCRIPT = join(import.meta.dirname, 'child-sealing-key.ts');
 
 interface Gateway {
-  readonly made: SoftToken;
+  readonly softToken: SoftToken;
   readonly layout: Layout;
   readonly config: string;
   /** Runs `sealgate hsm …` with `typed` on its standard input. */
@@ -31,13 +33,13 @@ interface Gateway {
 
 let soft: SoftHsm;
 /** One function per started process, which stops it. */
-const running: (() => Promise<void>)[] = [];
+const stops: (() => Promise<void>)[] = [];
 
-async function gateway(name: string, settings: (softToken: SoftToken) => object): Promise<Gateway> {
-  const made = soft.makeToken(name);
+async function startGateway(name: string, settings: (softToken: SoftToken) => object): Promise<Gateway> {
+  const softToken = soft.makeToken(name);
   const config = join(soft.folder, `${name}.yaml`);
   const data = join(soft.folder, name);
-  writeFileSync(config, JSON.stringify({ node: name, data, hsm: settings(made) }));
+  writeFileSync(config, JSON.stringify({ node: name, data, hsm: settings(softToken) }));
   const stopped = new AbortController();
   const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   /** Restarts the process if it exits, as the supervisor does, because SoftHSM can crash its process. */
@@ -55,12 +57,12 @@ async function gateway(name: string, settings: (softToken: SoftToken) => object)
     });
   };
   start();
-  running.push(() => {
+  stops.push(() => {
     stopped.abort();
     return ended;
   });
   return {
-    made,
+    softToken,
     layout: dataLayout(data),
     config,
     command: (words, typed = '') =>
@@ -76,7 +78,7 @@ before(() => {
   soft = softHsm();
 });
 after(async () => {
-  for (const stop of running) await stop();
+  for (const stop of stops) await stop();
   soft.remove();
 });
 
@@ -94,16 +96,18 @@ describe('the hsm process', () => {
     const trace = join(soft.folder, 'trace');
     const calls = 'trace=fsync,write,writev';
     const strace = ['-f', '--seccomp-bpf', '-y', '-e', calls, '-o', trace, process.execPath];
-    const given = [JSON.stringify(soft.makeToken('synced').settings), join(soft.folder, 'refused')];
-    await promisify(execFile)('strace', [...strace, SEALING_KEY_SCRIPT, ...given]);
+    const scriptArgs = [JSON.stringify(soft.makeToken('synced').settings), join(soft.folder, 'refused')];
+    await promisify(execFile)('strace', [...strace, SEALING_KEY_SCRIPT, ...scriptArgs]);
     const lines = readFileSync(trace, 'utf8').split('\n');
-    const before = lines.slice(
+    const linesBeforeReport = lines.slice(
       0,
       lines.findIndex((line) => line.includes('"made"')),
     );
     const findLastCall = (call: string, path: string): number =>
-      before.findLastIndex((line) => line.includes(` ${call}(`) && line.includes(`<${path}>`));
-    const written = new Set(before.flatMap((line) => / write\(\d+<(.*\.object)>/.exec(line)?.[1] ?? []));
+      linesBeforeReport.findLastIndex((line) => line.includes(` ${call}(`) && line.includes(`<${path}>`));
+    const written = new Set(
+      linesBeforeReport.flatMap((line) => / write\(\d+<(.*\.object)>/.exec(line)?.[1] ?? []),
+    );
     assert.equal(written.size, 2); // The token's own file, and the key.
     for (const file of written) {
       assert.ok(findLastCall('fsync', file) > findLastCall('write', file), file);
@@ -117,8 +121,8 @@ describe('the hsm process', () => {
   it('shares a sealing key with another token only while the security officer trusts that token', async () => {
     const library = join(soft.folder, 'installed-later.so');
     const [gatewayA, gatewayB] = await Promise.all([
-      gateway('one', ({ settings }) => settings),
-      gateway('two', ({ settings: { token } }) => ({ module: library, token })),
+      startGateway('one', ({ settings }) => settings),
+      startGateway('two', ({ settings: { token } }) => ({ module: library, token })),
     ]);
     const first = createHsmClient(gatewayA.layout, 60_000);
     const second = createHsmClient(gatewayB.layout, 60_000);
@@ -131,34 +135,34 @@ describe('the hsm process', () => {
         code: 'unavailable',
         message: /install the vendor's library/,
       });
-      const lacking = await cli('--config', gatewayB.config)('hsm', 'status');
-      assert.equal(lacking.code, 1);
-      assert.match(lacking.out, /installed-later\.so does not exist/);
+      const withoutLibrary = await cli('--config', gatewayB.config)('hsm', 'status');
+      assert.equal(withoutLibrary.code, 1);
+      assert.match(withoutLibrary.out, /installed-later\.so does not exist/);
       symlinkSync(soft.module, library);
-      const state = () => admin.status({}).then((status) => status.state, String);
+      const readState = () => admin.status({}).then((status) => status.state, String);
       await until(
-        async () => (await state()) === 'no-pin',
+        async () => (await readState()) === 'no-pin',
         60_000,
         () => 'it has not found the library',
       );
       await assert.rejects(second.wrappingKey({}), { code: 'unavailable' });
       assert.equal((await admin.unlock({ pin: '111111' })).state, 'wrong-pin');
       const [unlocked, check] = await Promise.all([
-        gatewayB.command(['unlock'], `${gatewayB.made.pin}\n`),
+        gatewayB.command(['unlock'], `${gatewayB.softToken.pin}\n`),
         expectSuccess(cli('--config', gatewayA.config)('hsm', 'check')),
       ]);
-      assert.equal(check.match(/ works /g)?.length, 11, check);
+      assert.equal(check.match(/ works /g)?.length, CHECKED_OPERATIONS, check);
       assert.match(unlocked, /two \(serial number [0-9a-f]+\): ready/);
 
       const recipientKey = await second.wrappingKey({});
       await assert.rejects(first.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });
-      const userPin = gatewayA.made.pin; // Not the security officer's PIN.
+      const userPin = gatewayA.softToken.pin; // Not the security officer's PIN.
       assert.throws(
-        () => trustKey(gatewayA.made.settings, userPin, recipientKey),
+        () => trustKey(gatewayA.softToken.settings, userPin, recipientKey),
         /rejected the security officer PIN/,
       );
       const key = Buffer.from(recipientKey).toString('base64');
-      const trusted = await gatewayA.command(['trust', key], `${gatewayA.made.soPin}\n`);
+      const trusted = await gatewayA.command(['trust', key], `${gatewayA.softToken.soPin}\n`);
       assert.match(trusted, /^The token trusts this key\.\nSHA-256 of the key: ([0-9a-f]{4} ?){16}\n$/);
 
       const wrapped = await first.wrapSealingKey({ id: 'cluster', recipientKey });
@@ -171,13 +175,16 @@ describe('the hsm process', () => {
       const sha256 = /^([0-9a-f]{4} ){16}/m.exec(listed)?.[0].trim() ?? assert.fail(listed);
       assert.ok(trusted.includes(sha256));
       assert.throws(
-        () => distrustKey(gatewayA.made.settings, userPin, sha256),
+        () => distrustKey(gatewayA.softToken.settings, userPin, sha256),
         /rejected the security officer PIN/,
       );
-      assert.equal(distrustKey(gatewayA.made.settings, gatewayA.made.soPin, keyFingerprint(sealed)), false);
+      assert.equal(
+        distrustKey(gatewayA.softToken.settings, gatewayA.softToken.soPin, keyFingerprint(sealed)),
+        false,
+      );
       assert.equal(await first.isTrusted({ publicKey: recipientKey }), true);
       assert.match(
-        await gatewayA.command(['distrust', sha256], `${gatewayA.made.soPin}\n`),
+        await gatewayA.command(['distrust', sha256], `${gatewayA.softToken.soPin}\n`),
         /no longer trusts/,
       );
       await assert.rejects(first.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });

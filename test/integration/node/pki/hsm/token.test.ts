@@ -27,7 +27,8 @@ let soft: SoftHsm;
 let pool: SessionPool;
 let token: Token;
 
-const spki = (key: Uint8Array) => createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
+const parsePublicKey = (key: Uint8Array) =>
+  createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
 const hasErrorCode = (code: string) => (error: Error & { code?: string }) => error.code === code;
 
 before(() => {
@@ -48,7 +49,7 @@ after(async () => {
 });
 
 describe('a token', () => {
-  it('reports its identity, and that it lacks nothing', async () => {
+  it('reports its identity, and no missing mechanism', async () => {
     const status = await token.status({});
     assert.equal(status.state, 'ready');
     assert.equal(status.token?.label, 'gateway-1');
@@ -60,7 +61,7 @@ describe('a token', () => {
     for (const bits of [2048, 3072] as const) {
       const { uri, publicKey } = await token.generate({ id: 'again', algorithm: { type: 'rsa', bits } });
       const ciphertext = publicEncrypt(
-        { key: spki(publicKey), padding: constants.RSA_PKCS1_PADDING },
+        { key: parsePublicKey(publicKey), padding: constants.RSA_PKCS1_PADDING },
         secret,
       );
       const request = { uri, transport: { scheme: 'rsa-pkcs1' }, ciphertext, lengthBytes: 32 } as const;
@@ -109,7 +110,7 @@ describe('a token', () => {
     assert.deepEqual(again, key);
     assert.match(key.uri, /^pkcs11:token=gateway-1;serial=[0-9a-f]+;id=rsa;type=private$/);
     const tbs = Buffer.from('a mail');
-    const publicKey = spki(key.publicKey);
+    const publicKey = parsePublicKey(key.publicKey);
     for (const hash of ['sha1', 'sha256', 'sha512'] as const) {
       const plain = await token.sign({ uri: key.uri, scheme: { scheme: 'rsa-pkcs1', hash }, tbs });
       assert.ok(verify(hash, tbs, publicKey, plain));
@@ -125,7 +126,7 @@ describe('a token', () => {
 
   it('unwraps message keys, and returns random bytes for bad padding', async () => {
     const { publicKey, uri } = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
-    const key = spki(publicKey);
+    const key = parsePublicKey(publicKey);
     const secret = randomBytes(32);
     const unwrap = (transport: Parameters<Token['unwrapRsa']>[0]['transport'], ciphertext: Uint8Array) =>
       token.unwrapRsa({ uri, transport, ciphertext, lengthBytes: 32 });
@@ -134,22 +135,22 @@ describe('a token', () => {
     const oaep = publicEncrypt({ key, oaepHash: 'sha256' }, secret);
     const sha256 = { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha256' } as const;
     assert.deepEqual(Buffer.from(await unwrap(sha256, oaep)), secret);
-    for (const wrong of [
+    for (const badCiphertext of [
       oaep,
       randomBytes(256),
       Buffer.alloc(256),
       Buffer.alloc(256, 0xff),
       randomBytes(300),
     ]) {
-      const answers = [
-        await unwrap({ scheme: 'rsa-pkcs1' }, wrong),
-        await unwrap({ scheme: 'rsa-pkcs1' }, wrong),
+      const results = [
+        await unwrap({ scheme: 'rsa-pkcs1' }, badCiphertext),
+        await unwrap({ scheme: 'rsa-pkcs1' }, badCiphertext),
       ];
       assert.deepEqual(
-        answers.map((answer) => answer.length),
+        results.map((result) => result.length),
         [32, 32],
       );
-      assert.notDeepEqual(answers[0], answers[1]);
+      assert.notDeepEqual(results[0], results[1]);
     }
   });
 
@@ -158,16 +159,19 @@ describe('a token', () => {
     for (const curve of ['P-256', 'P-384', 'P-521'] as const) {
       const { publicKey, uri } = await token.generate({ id: curve, algorithm: { type: 'ec', curve } });
       const signature = await token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha512' }, tbs });
-      assert.ok(verify('sha512', tbs, spki(publicKey), signature));
+      assert.ok(verify('sha512', tbs, parsePublicKey(publicKey), signature));
       const other = generateKeyPairSync('ec', { namedCurve: curve });
       const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
       const shared = await token.deriveSharedSecret({ uri, peerPublicKey });
-      const peerSecret = diffieHellman({ privateKey: other.privateKey, publicKey: spki(publicKey) });
+      const peerSecret = diffieHellman({
+        privateKey: other.privateKey,
+        publicKey: parsePublicKey(publicKey),
+      });
       assert.deepEqual(Buffer.from(shared), peerSecret);
     }
     const { publicKey, uri } = await token.generate({ id: 'ed', algorithm: { type: 'ed25519' } });
     const signature = await token.sign({ uri, scheme: { scheme: 'ed25519' }, tbs });
-    assert.ok(verify(null, tbs, spki(publicKey), signature));
+    assert.ok(verify(null, tbs, parsePublicKey(publicKey), signature));
   });
 
   it('forgets a removed key in every session', async () => {

@@ -21,10 +21,14 @@ import { privateCa } from '#test/support/node/platform/fetch/private-ca.ts';
 const request =
   'req -x509 -newkey ed25519 -nodes -days 2 -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout -';
 const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' }).toString();
-const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isHostNotFound: true };
+const hostNotFound: ExchangeResult = {
+  kind: 'failed',
+  detail: 'getaddrinfo ENOTFOUND',
+  isHostNotFound: true,
+};
 const closedPort = await freePort();
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-wkd-'));
-const inspector = privateCa(folder);
+const firewallCa = privateCa(folder);
 let server: Server;
 let respond: RequestListener;
 
@@ -48,15 +52,19 @@ interface Site {
   readonly subdomain?: ExchangeResult;
 }
 
-async function resultAt(site: Site): Promise<string> {
-  respond = site.respond ?? status(404);
+async function lookUpAt(site: Site): Promise<string> {
+  respond = site.respond ?? withStatus(404);
   server.setSecureContext(site.tls ?? { key: pem, cert: pem });
-  const { host = '127.0.0.1', port = (server.address() as AddressInfo).port, subdomain = noName } = site;
-  const exchange = async (wanted: ExchangeRequest): Promise<ExchangeResult> => {
-    if (wanted.url.startsWith('https://openpgpkey')) return subdomain;
-    const url = wanted.url.replace('example.org', `${host}:${port}`);
+  const {
+    host = '127.0.0.1',
+    port = (server.address() as AddressInfo).port,
+    subdomain = hostNotFound,
+  } = site;
+  const exchange = async (exchangeRequest: ExchangeRequest): Promise<ExchangeResult> => {
+    if (exchangeRequest.url.startsWith('https://openpgpkey')) return subdomain;
+    const url = exchangeRequest.url.replace('example.org', `${host}:${port}`);
     return guardedExchange(
-      { ...wanted, url, trust: pem, ...site.request },
+      { ...exchangeRequest, url, trust: pem, ...site.request },
       parseAllowedRanges(['127.0.0.0/8']),
     );
   };
@@ -69,47 +77,47 @@ async function resultAt(site: Site): Promise<string> {
   return result.found.openPgp.length > 0 ? 'key' : 'no key';
 }
 
-const status =
+const withStatus =
   (code: number, body = '', headers = {}): RequestListener =>
   (_, response) =>
     void response.writeHead(code, headers).end(body);
-const redirect = (location: string): RequestListener => status(302, '', { location });
-const except =
-  (path: string, there: RequestListener, elsewhere: RequestListener): RequestListener =>
+const redirect = (location: string): RequestListener => withStatus(302, '', { location });
+const byPath =
+  (path: string, atPath: RequestListener, elsewhere: RequestListener): RequestListener =>
   (incoming, response) =>
-    (incoming.url === path ? there : elsewhere)(incoming, response);
+    (incoming.url === path ? atPath : elsewhere)(incoming, response);
 const servfail: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo EAI_AGAIN', code: 'EAI_AGAIN' };
 
 const KEY = '-----BEGIN PGP PUBLIC KEY BLOCK-----';
 
 const SITES: Record<string, Record<string, Site>> = {
   key: {
-    'behind a redirect': { respond: except('/key', status(200, KEY), redirect('/key')) },
-    'at the domain while DNS fails for the subdomain': { respond: status(200, KEY), subdomain: servfail },
+    'behind a redirect': { respond: byPath('/key', withStatus(200, KEY), redirect('/key')) },
+    'at the domain while DNS fails for the subdomain': { respond: withStatus(200, KEY), subdomain: servfail },
   },
   'no key': {
     'status 404': {},
     'a closed port': { port: closedPort },
     'a self-signed certificate': { request: { trust: undefined } },
-    'a certificate without its chain': { tls: inspector.server, request: { trust: undefined } },
+    'a certificate without its chain': { tls: firewallCa.server, request: { trust: undefined } },
     'a certificate for another name': { host: 'localhost' },
-    'a web page': { respond: status(200, '\ufeff\n<!DOCTYPE html><p>For sale') },
+    'a web page': { respond: withStatus(200, '\ufeff\n<!DOCTYPE html><p>For sale') },
     'a redirect to an unencrypted home page': { respond: redirect(`http://127.0.0.1:${closedPort}/`) },
-    'status 403 for this path only': { respond: except('/', status(200), status(403)) },
+    'status 403 for this path only': { respond: byPath('/', withStatus(200), withStatus(403)) },
   },
   failure: {
-    'status 403 from a firewall': { respond: status(403, '<html>Blocked') },
+    'status 403 from a firewall': { respond: withStatus(403, '<html>Blocked') },
     'a chain to the CA of a firewall that inspects TLS': {
-      tls: { ...inspector.server, cert: inspector.server.cert + inspector.ca },
+      tls: { ...firewallCa.server, cert: firewallCa.server.cert + firewallCa.ca },
     },
     'a certificate without its chain behind a proxy': {
       subdomain: { kind: 'failed', detail: '', code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE', isProxied: true },
     },
-    'a challenge from a firewall': { respond: status(202) },
-    'a CAPTCHA from a firewall': { respond: status(405) },
-    'status 406 from a firewall': { respond: status(406) },
-    'status 429': { respond: status(429) },
-    'status 503': { respond: status(503) },
+    'a challenge from a firewall': { respond: withStatus(202) },
+    'a CAPTCHA from a firewall': { respond: withStatus(405) },
+    'status 406 from a firewall': { respond: withStatus(406) },
+    'status 429': { respond: withStatus(429) },
+    'status 503': { respond: withStatus(503) },
     'a timeout': { respond: () => {}, request: { timeoutMs: 100 } },
     'a dropped connection': { respond: ({ socket }) => void socket.destroy() },
     'a redirect loop': { respond: redirect('/again') },
@@ -122,5 +130,5 @@ const SITES: Record<string, Record<string, Site>> = {
 for (const [result, sites] of Object.entries(SITES))
   describe(`a Web Key Directory lookup gives "${result}"`, () => {
     for (const [name, site] of Object.entries(sites))
-      it(name, async () => assert.equal(await resultAt(site), result));
+      it(name, async () => assert.equal(await lookUpAt(site), result));
   });

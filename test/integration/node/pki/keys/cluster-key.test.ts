@@ -25,6 +25,7 @@ import {
   runningKeys,
 } from '#test/support/node/pki/keys/running-keys.ts';
 
+const ED25519_SIGNATURE_BYTES = 64;
 const SECOND = 'gateway-2';
 const scheme = { scheme: 'ecdsa', hash: 'sha256' } as const;
 const ed25519 = { scheme: 'ed25519' } as const;
@@ -51,8 +52,8 @@ function secondGateway() {
 
 describe('a gateway that has joined', () => {
   it('never generates its own cluster key', async () => {
-    const { layout, ledger: own, remove } = secondGateway();
-    await assert.rejects(runKeys(layout, own, log), /has not received the cluster key/);
+    const { layout, ledger: ownLedger, remove } = secondGateway();
+    await assert.rejects(runKeys(layout, ownLedger, log), /has not received the cluster key/);
     assert.equal(ledger.values.has(`cluster-key/${SECOND}`), false);
     remove();
   });
@@ -64,12 +65,12 @@ describe('a gateway that has joined', () => {
       eventRef: keyEventRef('k1'),
     });
     recordKey(ledger, keyEventRef('k1'), generated.secret);
-    const { layout, ledger: own, remove } = secondGateway();
+    const { layout, ledger: ownLedger, remove } = secondGateway();
     // It generates its node key on the first attempt, and the joining gateway sends the public half.
-    await runKeys(layout, own, log).catch(() => {});
+    await runKeys(layout, ownLedger, log).catch(() => {});
     const nodeKey = exportRawPublicKey(loadNodeKey(layout.keys));
     await first.keys.distributeClusterKey({ node: SECOND, nodeKey });
-    const running = await runKeys(layout, own, log);
+    const running = await runKeys(layout, ownLedger, log);
     const keys = createKeysClient(layout);
     const signature = await keys.sign({ keyId: 'k1', scheme: ed25519, tbs });
     const publicKey = createPublicKey({ key: Buffer.from(generated.publicKey), format: 'der', type: 'spki' });
@@ -94,7 +95,7 @@ describe('a cluster CA', () => {
     assert.notDeepEqual(other, spki);
   });
 
-  it('can only be requested by name', async () => {
+  it('is not created for an unknown purpose', async () => {
     const request = { authority: 'mail', keyVersion: 1 } as never;
     await assert.rejects(first.keys.getNodeCaPublicKey(request), { code: 'malformed' });
   });
@@ -107,42 +108,42 @@ describe('a replaced cluster key', () => {
   });
 
   it('decrypts all earlier data, and the key that a removed gateway knows decrypts nothing any more', async () => {
-    const own = memoryLedger();
-    const running = await runningKeys(own);
+    const ownLedger = memoryLedger();
+    const running = await runningKeys(ownLedger);
     const { keys } = running;
     const generated = await keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/a@x',
       eventRef: keyEventRef('k1'),
     });
-    recordKey(own, keyEventRef('k1'), generated.secret);
+    recordKey(ownLedger, keyEventRef('k1'), generated.secret);
     await keys.getNodeCaPublicKey({ authority: 'peer', keyVersion: 1 });
     await keys.sealToken({ purpose: 'pdf-reply', data: tbs });
     await keys.signMessengerRequest({ data: tbs });
     const protect = createPdfKeysClient(running.layout);
     await protect.webmailNameKey({});
     protect.close();
-    const before = new Map(own.values);
+    const before = new Map(ownLedger.values);
     const holders = [await readHolder(running)];
     const { wrapped } = await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders });
     assert.ok(wrapped >= 4, String(wrapped));
     assert.ok(before.size >= 9);
-    for (const [name, value] of before) assert.notDeepEqual(own.values.get(name), value, name);
+    for (const [name, value] of before) assert.notDeepEqual(ownLedger.values.get(name), value, name);
     await running.restart();
-    assert.equal((await keys.sign({ keyId: 'k1', scheme: ed25519, tbs })).length, 64);
+    assert.equal((await keys.sign({ keyId: 'k1', scheme: ed25519, tbs })).length, ED25519_SIGNATURE_BYTES);
     assert.deepEqual(await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders }), {
       wrapped: 0,
     });
     // The key that was handed out before the replacement decrypts none of the current values.
-    own.values.set('cluster-key/gateway-1', before.get('cluster-key/gateway-1')!);
+    ownLedger.values.set('cluster-key/gateway-1', before.get('cluster-key/gateway-1')!);
     await assert.rejects(running.restart(), { code: 'unavailable' });
     rmSync(running.layout.root, { recursive: true });
     keys.close();
   });
 
   it('starts new keys for spooled messages and for marks, and earlier data still decrypts', async () => {
-    const own = memoryLedger();
-    const running = await runningKeys(own);
+    const ownLedger = memoryLedger();
+    const running = await runningKeys(ownLedger);
     const { keys, layout } = running;
     const publicKey = (): Buffer => readFileSync(layout.spoolPublicKey);
     const knownKey = publicKey();
@@ -160,22 +161,22 @@ describe('a replaced cluster key', () => {
       await running.restart();
     }
     await keys.rotateClusterKey({ replacement: 'r2', keyVersion: 2, holders: [await readHolder(running)] });
-    const newest = own.values.get('spool-key/2');
+    const newest = ownLedger.values.get('spool-key/2');
     assert.ok(newest, 'the new key exists, although this process does not know it yet');
     assert.equal(await openBox(after), 'accepted after');
     await running.stop();
   });
 
   it('stays the same across attempts while it cannot be distributed to all', async () => {
-    const own = memoryLedger();
-    const running = await runningKeys(own);
+    const ownLedger = memoryLedger();
+    const running = await runningKeys(ownLedger);
     const holder = await readHolder(running);
     const holders = [holder, { ...holder, node: SECOND }];
     const replace = () => running.keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders });
-    const { put } = own.vault;
-    own.vault.put = async (name, ...given) => {
+    const { put } = ownLedger.vault;
+    ownLedger.vault.put = async (name, ...args) => {
       if (name === `cluster-key/${SECOND}`) throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
-      return put(name, ...given);
+      return put(name, ...args);
     };
     for (let attempt = 0; attempt < 3; attempt++) await assert.rejects(replace);
     const keys = () =>
@@ -183,59 +184,59 @@ describe('a replaced cluster key', () => {
         holder.node,
         loadNodeKey(running.layout.keys),
         null,
-        own.values.get('cluster-key/gateway-1')!,
+        ownLedger.values.get('cluster-key/gateway-1')!,
       );
-    const [before, fresh, ...more] = keys();
-    assert.deepEqual(more, []);
-    own.vault.put = put;
+    const [before, newKey, ...surplusKeys] = keys();
+    assert.deepEqual(surplusKeys, []);
+    ownLedger.vault.put = put;
     await replace();
     assert.deepEqual(
       keys().map(({ id }) => id),
-      [fresh?.id, before?.id],
+      [newKey?.id, before?.id],
     );
     await running.stop();
   });
 
   it('resumes after an interruption in any phase, and does not restore erased data', async () => {
-    for (const stopAt of [1, 2, 3, 4, 5, 6, 7]) {
-      const own = memoryLedger();
-      const running = await runningKeys(own);
+    for (const failingWrite of [1, 2, 3, 4, 5, 6, 7]) {
+      const ownLedger = memoryLedger();
+      const running = await runningKeys(ownLedger);
       const { keys } = running;
       for (const name of ['a@x', 'b@x']) {
         const eventRef = keyEventRef(`key-of-${name.replace('@', '-')}`);
         const subject = `person/${name}`;
         recordKey(
-          own,
+          ownLedger,
           eventRef,
           (await keys.generate({ algorithm: { type: 'ed25519' }, subject, eventRef })).secret,
         );
       }
       const holders = [await readHolder(running)];
-      const { put, replace } = own.vault;
+      const { put, replace } = ownLedger.vault;
       let writes = 0;
       const failAtChosenWrite = (): void => {
         writes += 1;
-        if (writes === stopAt) throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
+        if (writes === failingWrite) throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
       };
-      own.vault.put = async (...given) => {
+      ownLedger.vault.put = async (...args) => {
         failAtChosenWrite();
-        return put(...given);
+        return put(...args);
       };
-      own.vault.replace = async (...given) => {
+      ownLedger.vault.replace = async (...args) => {
         failAtChosenWrite();
-        return replace(...given);
+        return replace(...args);
       };
       await keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders }).catch(() => {});
-      own.vault.put = put;
-      own.vault.replace = replace;
-      own.values.delete('data-key/person/b@x');
+      ownLedger.vault.put = put;
+      ownLedger.vault.replace = replace;
+      ownLedger.values.delete('data-key/person/b@x');
       await running.restart();
       await keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders });
-      assert.equal(own.values.has('data-key/person/b@x'), false);
+      assert.equal(ownLedger.values.has('data-key/person/b@x'), false);
       assert.equal(
         (await keys.sign({ keyId: 'key-of-a-x', scheme: ed25519, tbs })).length,
-        64,
-        `at ${stopAt}`,
+        ED25519_SIGNATURE_BYTES,
+        `at ${failingWrite}`,
       );
       await running.stop();
     }

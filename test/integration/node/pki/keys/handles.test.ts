@@ -58,8 +58,8 @@ async function generateKey(keyId: string, gateway = 'gateway-1'): Promise<void> 
 }
 
 /** Also restarts `keys`, which rereads the handles. */
-async function swapToken(another: HsmPort): Promise<void> {
-  token = another;
+async function swapToken(replacement: HsmPort): Promise<void> {
+  token = replacement;
   await running.restart();
 }
 
@@ -120,11 +120,11 @@ describe("a gateway's key handles", () => {
   });
 
   it('are removed when the settings no longer name a module', async () => {
-    const without = await runningKeys({ ...memoryLedger(), readStream: ledger.readStream });
-    const parts = { ledger, keys: without.keys, models: { ownKeys: ownKeys() } };
+    const withoutModule = await runningKeys({ ...memoryLedger(), readStream: ledger.readStream });
+    const parts = { ledger, keys: withoutModule.keys, models: { ownKeys: ownKeys() } };
     await createHandleReconciler(parts, () => nowMs)
       .check('own')
-      .finally(without.stop);
+      .finally(withoutModule.stop);
     assert.deepEqual(listReachableKeys(), []);
   });
 

@@ -34,30 +34,30 @@ const module = moduleInMemory('1');
 const ledger = memoryLedger();
 /** Without a module. */
 const otherLedger = memoryLedger('gateway-2', ledger.events);
-let here: RunningKeys;
-let there: RunningKeys;
+let withModule: RunningKeys;
+let withoutModule: RunningKeys;
 let generated: GeneratedHsmKey;
 let publicKey: KeyObject;
 const cleanUps: (() => unknown)[] = [];
 
 before(async () => {
-  here = await runningKeys(ledger, module);
-  there = await runningKeys(otherLedger);
+  withModule = await runningKeys(ledger, module);
+  withoutModule = await runningKeys(otherLedger);
   const eventRef = keyEventRef('resident');
-  generated = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
+  generated = await withModule.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
   publicKey = createPublicKey({ key: Buffer.from(generated.publicKey), format: 'der', type: 'spki' });
   // Even before it is recorded, because its certificate is created first.
-  await here.keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS });
+  await withModule.keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS });
   recordResidentKey(ledger, eventRef, generated);
-  await here.restart();
+  await withModule.restart();
 });
 after(async () => {
   for (const cleanUp of cleanUps) await cleanUp();
-  await here.stop();
-  await there.stop();
+  await withModule.stop();
+  await withoutModule.stop();
 });
 
-const signedBy = async ({ keys }: RunningKeys): Promise<boolean> =>
+const signsValidly = async ({ keys }: RunningKeys): Promise<boolean> =>
   verify('sha256', TBS, publicKey, await keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS }));
 
 async function assertDecrypts({ keys }: RunningKeys): Promise<void> {
@@ -66,9 +66,13 @@ async function assertDecrypts({ keys }: RunningKeys): Promise<void> {
   const request = { keyId: 'resident', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
   assert.deepEqual(Buffer.from(await keys.unwrapRsa({ ...request, ciphertext })), key);
   // Bad padding, a wrong length, a number beyond the modulus: each yields random bytes, and no error.
-  for (const wrong of [randomBytes(256).fill(0, 0, 1), Buffer.alloc(300, 7), Buffer.alloc(256, 255)]) {
+  for (const badCiphertext of [
+    randomBytes(256).fill(0, 0, 1),
+    Buffer.alloc(300, 7),
+    Buffer.alloc(256, 255),
+  ]) {
     const [first, second] = await Promise.all(
-      [0, 1].map(() => keys.unwrapRsa({ ...request, ciphertext: wrong })),
+      [0, 1].map(() => keys.unwrapRsa({ ...request, ciphertext: badCiphertext })),
     );
     assert.equal(first?.length, 32);
     assert.notDeepEqual(first, second);
@@ -77,53 +81,55 @@ async function assertDecrypts({ keys }: RunningKeys): Promise<void> {
 
 describe('a key in an HSM', () => {
   it('signs and decrypts like any other, also after a restart', async () => {
-    assert.equal(await signedBy(here), true);
-    await assertDecrypts(here);
+    assert.equal(await signsValidly(withModule), true);
+    await assertDecrypts(withModule);
   });
 
   it('is never exported, and makes no weak signature', async () => {
     const keys = [{ keyId: 'resident', certificates: [], friendlyName: 'alice' }];
-    await assert.rejects(here.keys.exportPkcs12({ keys, caCertificates: [], password: 'a' }), {
+    await assert.rejects(withModule.keys.exportPkcs12({ keys, caCertificates: [], password: 'a' }), {
       code: 'key-stays',
     });
     const scheme = { scheme: 'rsa-pkcs1', hash: 'sha1' } as const;
-    await assert.rejects(here.keys.sign({ keyId: 'resident', scheme, tbs: TBS }), { code: 'wrong-key-type' });
+    await assert.rejects(withModule.keys.sign({ keyId: 'resident', scheme, tbs: TBS }), {
+      code: 'wrong-key-type',
+    });
   });
 
-  it('is waited for while the module is unavailable, and no other key signs instead', async () => {
+  it('is reported as unavailable while the module is, and no other key signs instead', async () => {
     module.isDelayed = true;
-    await assert.rejects(signedBy(here), { code: 'unavailable', subcode: 'hsm-failed' });
+    await assert.rejects(signsValidly(withModule), { code: 'unavailable', subcode: 'hsm-failed' });
     const eventRef = keyEventRef('another');
-    const { secret } = await here.keys.generate({
+    const { secret } = await withModule.keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/b@example.org',
       eventRef,
     });
     assert.ok(secret); // Operations that need no module continue.
     module.isDelayed = false;
-    assert.equal(await signedBy(here), true);
+    assert.equal(await signsValidly(withModule), true);
   });
 
   it('signs nothing with another key that the module has under its name', async () => {
     const eventRef = keyEventRef('restored');
-    const other = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
+    const other = await withModule.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
     recordResidentKey(ledger, eventRef, { ...other, uri: generated.uri });
-    await here.restart();
+    await withModule.restart();
     const request = { keyId: 'restored', scheme: PKCS1, tbs: TBS };
-    await assert.rejects(here.keys.sign(request), { code: 'unavailable', message: /a key other than/ });
+    await assert.rejects(withModule.keys.sign(request), { code: 'unavailable', message: /a key other than/ });
   });
 
   it('is found when the token of a lost gateway is moved to this one', async () => {
     const eventRef = keyEventRef('moved');
-    const moved = await here.keys.generateInHsm({ algorithm: { type: 'ed25519' }, eventRef });
+    const moved = await withModule.keys.generateInHsm({ algorithm: { type: 'ed25519' }, eventRef });
     recordResidentKey(ledger, eventRef, { ...moved, gateway: 'gateway-gone' });
-    await here.restart();
+    await withModule.restart();
     const request = { keyId: 'moved', scheme: { scheme: 'ed25519' }, tbs: TBS } as const;
-    assert.equal((await here.keys.sign(request)).length, 64);
+    assert.equal((await withModule.keys.sign(request)).length, 64);
   });
 
   it('cannot be used by a standalone gateway that cannot reach it', async () => {
-    await assert.rejects(signedBy(there), { code: 'unavailable', subcode: 'hsm-key-missing' });
+    await assert.rejects(signsValidly(withoutModule), { code: 'unavailable', subcode: 'hsm-key-missing' });
   });
 });
 
@@ -140,10 +146,10 @@ describe('a gateway whose module has the key but lacks the mechanism', () => {
       ciphertext: TBS,
       lengthBytes: 32,
     } as const;
-    const use = (residence: HsmKeyUris) =>
+    const performAt = (residence: HsmKeyUris) =>
       resident.perform(createHsmKeyRef('resident', generated.publicKey, residence), operation);
-    assert.equal(await use({ 'gateway-1': generated.uri, 'gateway-2': generated.uri }), opened);
-    await assert.rejects(use({ 'gateway-1': generated.uri }), { code: 'wrong-key-type' });
+    assert.equal(await performAt({ 'gateway-1': generated.uri, 'gateway-2': generated.uri }), opened);
+    await assert.rejects(performAt({ 'gateway-1': generated.uri }), { code: 'wrong-key-type' });
   });
 });
 
@@ -155,7 +161,7 @@ describe('a cluster gateway that cannot reach the key', () => {
   before(async () => {
     const authority = await scratchAuthority();
     const tls = await authority.issueTls('gateway-1', ['127.0.0.1']);
-    route = hsmKeyRoute(here.layout);
+    route = hsmKeyRoute(withModule.layout);
     server = await startPeerServer({
       address: '127.0.0.1',
       port: 0,
@@ -165,10 +171,10 @@ describe('a cluster gateway that cannot reach the key', () => {
       isMember: (node) => node === 'gateway-2',
       log: pino({ level: 'silent' }),
     });
-    const own = await authority.issueTls('gateway-2');
-    client = createPeerClient({ tls: () => own, resolveAddress: () => `127.0.0.1:${server.port}` });
-    there.joinCluster();
-    const others = await startIpcServer(there.layout.peerRequestSocket, {
+    const clientTls = await authority.issueTls('gateway-2');
+    client = createPeerClient({ tls: () => clientTls, resolveAddress: () => `127.0.0.1:${server.port}` });
+    withoutModule.joinCluster();
+    const peerRequests = await startIpcServer(withoutModule.layout.peerRequestSocket, {
       calls: {
         forwardHsmOperation: (forwarded: ForwardRequest) =>
           requestHsmOperation(client, ['gateway-1'], forwarded),
@@ -176,7 +182,7 @@ describe('a cluster gateway that cannot reach the key', () => {
       onError: assert.fail,
     });
     cleanUps.push(
-      () => others.close(),
+      () => peerRequests.close(),
       () => client.close(),
       () => server.close(),
       () => route.close(),
@@ -184,17 +190,20 @@ describe('a cluster gateway that cannot reach the key', () => {
   });
 
   it('has the operation done by a gateway that can, where it is counted', async () => {
-    assert.equal(await signedBy(there), true);
-    await assertDecrypts(there);
+    assert.equal(await signsValidly(withoutModule), true);
+    await assertDecrypts(withoutModule);
     const operations = 9; // Including the earlier attempt that found nobody.
-    assert.deepEqual(await there.keys.hsmKeyUsage({}), { forwarded: { operations, failed: 1 }, asked: [] });
-    const { asked } = await here.keys.hsmKeyUsage({});
+    assert.deepEqual(await withoutModule.keys.hsmKeyUsage({}), {
+      forwarded: { operations, failed: 1 },
+      asked: [],
+    });
+    const { asked } = await withModule.keys.hsmKeyUsage({});
     assert.deepEqual(asked, [{ gateway: 'gateway-2', operations: operations - 1, failed: 0 }]);
   });
 
   it('also has keys generated there', async () => {
     const eventRef = keyEventRef('made-there');
-    const { gateway, uri } = await there.keys.generateInHsm({
+    const { gateway, uri } = await withoutModule.keys.generateInHsm({
       algorithm: { type: 'ec', curve: 'P-256' },
       eventRef,
     });
@@ -203,7 +212,7 @@ describe('a cluster gateway that cannot reach the key', () => {
 
   it('cannot forward an operation with a key that is sealed in the log', async () => {
     const eventRef = keyEventRef('sealed');
-    await here.keys.generate({
+    await withModule.keys.generate({
       algorithm: { type: 'rsa', bits: 2048 },
       subject: 'person/c@example.org',
       eventRef,
@@ -230,9 +239,12 @@ describe('a cluster gateway that cannot reach the key', () => {
   });
 
   it('asks the next gateway if a module lacks the mechanism, and gives up only if all do', async () => {
-    const lacks = { status: 409, body: Buffer.from('{"code":"wrong-key-type","message":"lacks it"}') };
+    const lacksMechanism = {
+      status: 409,
+      body: Buffer.from('{"code":"wrong-key-type","message":"lacks it"}'),
+    };
     const request: PeerClient['request'] = (node, forwarded) =>
-      node === 'lacking' ? Promise.resolve(lacks as never) : client.request(node, forwarded);
+      node === 'lacking' ? Promise.resolve(lacksMechanism as never) : client.request(node, forwarded);
     const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
     const requestOperation = (...members: string[]) =>
       requestHsmOperation({ request }, members, { gateways: null, operation });
@@ -245,8 +257,8 @@ describe('a cluster gateway that cannot reach the key', () => {
 
   it('waits while the remote module is unavailable', async () => {
     module.isDelayed = true;
-    await assert.rejects(signedBy(there), { code: 'unavailable', subcode: 'hsm-failed' });
+    await assert.rejects(signsValidly(withoutModule), { code: 'unavailable', subcode: 'hsm-failed' });
     module.isDelayed = false;
-    assert.equal(await signedBy(there), true);
+    assert.equal(await signsValidly(withoutModule), true);
   });
 });

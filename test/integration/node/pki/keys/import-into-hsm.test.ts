@@ -85,7 +85,7 @@ const getKeys = (address: string): KeyDetails[] =>
 const getKey = (address: string): KeyDetails => getKeys(address).findLast(({ fingerprint }) => fingerprint)!;
 const gateways = () => [{ node, name: 'gw-1' }];
 
-async function choose(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<void> {
+async function setKeyStorage(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<void> {
   const choice = {
     authorities: false,
     signing,
@@ -96,12 +96,13 @@ async function choose(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<v
   await perform(parts, keyStorageSetting, keyStorageSetting.stream, { value: choice }, asActor());
 }
 
-async function create(address: string, technology: 'smime' | 'openpgp' = 'openpgp'): Promise<void> {
+async function createKeysFor(address: string, technology: 'smime' | 'openpgp' = 'openpgp'): Promise<void> {
   await certificates.createKeys({ address, technology }, asActor());
   await awaitReadModels(parts);
 }
 
-async function moveIn(...terms: string[]): Promise<(string | null)[]> {
+/** Returns the problem for each selected key, or null where it succeeded. */
+async function moveIntoToken(...terms: string[]): Promise<(string | null)[]> {
   const plan = await planImport(parts.models, terms, []);
   const rows = await importKeys(
     parts,
@@ -111,7 +112,8 @@ async function moveIn(...terms: string[]): Promise<(string | null)[]> {
   return rows.map(({ problem }) => problem);
 }
 
-async function erase(...terms: string[]): Promise<(string | null)[]> {
+/** Returns the problem for each selected key, or null where it succeeded. */
+async function eraseSealedCopies(...terms: string[]): Promise<(string | null)[]> {
   const request = { force: false, gateways: gateways() };
   const plan = await planErasure(parts, terms, request);
   const rows = await eraseCopies(
@@ -135,12 +137,12 @@ const getPkesk = (message: Buffer): Buffer =>
 
 /** GnuPG confirms the session key. */
 async function assertDecrypts(address: string, message: Buffer): Promise<void> {
-  const found = await parts.keys.openPgpSessionKey({
+  const sessionKey = await parts.keys.openPgpSessionKey({
     keyId: getKey(address).keyId,
     pkesk: getPkesk(message),
   });
-  const cipher = { aes128: 7, aes192: 8, aes256: 9 }[found?.algorithm ?? ''];
-  const override = `${cipher}:${Buffer.from(found?.key ?? []).toString('hex')}`;
+  const cipher = { aes128: 7, aes192: 8, aes256: 9 }[sessionKey?.algorithm ?? ''];
+  const override = `${cipher}:${Buffer.from(sessionKey?.key ?? []).toString('hex')}`;
   assert.equal(
     gnupg.run(['--override-session-key', override, '--decrypt'], message).toString(),
     'the results',
@@ -181,13 +183,13 @@ async function assertRenews(address: string): Promise<void> {
 
 describe('a policy from before OpenPGP keys could be in an HSM', () => {
   it('leaves them in the log, and needs no new log format', async () => {
-    await choose(undefined, true);
-    await create('olga@example.org');
+    await setKeyStorage(undefined, true);
+    await createKeysFor('olga@example.org');
     const { keyId, resident } = getKey('olga@example.org');
     assert.equal(resident, undefined);
     for (const stream of [keyStorageSetting.stream, keyStream(keyId)])
       for (const event of await parts.ledger.readStream(stream)) assert.ok(findLogFormat(event)! < 4);
-    await choose();
+    await setKeyStorage();
   });
 });
 
@@ -195,20 +197,20 @@ describe('an existing key', () => {
   const olga = 'olga@example.org';
 
   it('is left alone if it does not work in the token, which keeps nothing of it', async () => {
-    await create('otto@example.org', 'smime');
+    await createKeysFor('otto@example.org', 'smime');
     const { keyId } = getKeys('otto@example.org').find(({ usage }) => usage !== 'sign')!;
     faulty.setFaults('mute 1');
-    assert.match((await moveIn(keyId)).join(), /does not permit/);
+    assert.match((await moveIntoToken(keyId)).join(), /does not permit/);
     assert.equal(parts.models.ownKeys.get(keyId)?.facts.resident, undefined);
     assert.equal(await hsm.findKey({ id: keyId }), null);
   });
 
-  it('is skipped by a dry run if the token lacks a mechanism; the root key unless it is named', async () => {
+  it('is skipped by a dry run if the token lacks a mechanism, and so is the root key unless it is named', async () => {
     const lacks = [{ use: 'ed25519-sign', mechanism: 'CKM_EDDSA' }] as const;
-    const problems = async (term: string) =>
+    const listPlanProblems = async (term: string) =>
       (await planImport(parts.models, [term], lacks)).map(({ problem }) => problem);
-    assert.deepEqual(await problems(olga), ['the token lacks CKM_EDDSA']);
-    assert.match((await problems('authorities')).join(), /better kept offline/);
+    assert.deepEqual(await listPlanProblems(olga), ['the token lacks CKM_EDDSA']);
+    assert.match((await listPlanProblems('authorities')).join(), /better kept offline/);
     const exitsWithZero = (term: string) => {
       const plan = { query: () => planImport(parts.models, [term], lacks) };
       const context = { api: { residentKeys: { plan } }, print() {} };
@@ -216,13 +218,13 @@ describe('an existing key', () => {
     };
     assert.equal(await exitsWithZero('authorities'), true);
     assert.equal(await exitsWithZero(olga), false);
-    assert.deepEqual(await problems(ROOT_CA_ID), [null]);
-    await assert.rejects(problems('nobody@example.org'), /is not a key/);
+    assert.deepEqual(await listPlanProblems(ROOT_CA_ID), [null]);
+    await assert.rejects(listPlanProblems('nobody@example.org'), /is not a key/);
   });
 
   it('is wrapped for a token that rejects private keys in plaintext', async () => {
     faulty.setFaults('wrapped 1');
-    assert.deepEqual(new Set(await moveIn('otto@example.org')), new Set([null]));
+    assert.deepEqual(new Set(await moveIntoToken('otto@example.org')), new Set([null]));
     const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' });
     const uri = await hsm.importKey({
       id: 'wrapped',
@@ -242,7 +244,7 @@ describe('an existing key', () => {
   it('is used only in the token once it has moved, and cannot be exported', async () => {
     const earlier = encryptTo(olga);
     await assertDecrypts(olga, earlier);
-    assert.deepEqual(await moveIn('openpgp'), [null, null]); // With the company key.
+    assert.deepEqual(await moveIntoToken('openpgp'), [null, null]); // With the company key.
     await assertWorks(olga);
     const { keyId, publicKey } = getKey(olga);
     await assert.rejects(
@@ -257,15 +259,15 @@ describe('an existing key', () => {
 
   it('returns from its sealed copy to a token that has lost it, and the copy is not erased meanwhile', async () => {
     for (const id of Object.values(getKey(olga).hsmParts!)) await hsm.remove({ uri: `pkcs11:id=${id}` });
-    assert.match((await erase(olga)).join(), /does not work in this gateway's token/);
+    assert.match((await eraseSealedCopies(olga)).join(), /does not work in this gateway's token/);
     await createHandleReconciler(parts, Date.now).check('all');
     await assertWorks(olga);
   });
 
   it('keeps its sealed copy while that shares a data key with a software key', async () => {
-    await create('otto@example.org');
+    await createKeysFor('otto@example.org');
     // The new key was created after the others moved, so it does not share their data key.
-    assert.deepEqual(await erase('otto@example.org'), [null, null]);
+    assert.deepEqual(await eraseSealedCopies('otto@example.org'), [null, null]);
     await assertWorks('otto@example.org');
     const { secret } = getKey(olga);
     const ownKeys = [...parts.models.ownKeys.all()];
@@ -288,10 +290,10 @@ describe('an existing key', () => {
   it('has no sealed copy after the erasure, also from before a renewal, and still works', async () => {
     const { keyId, secret } = getKey(olga);
     await assertRenews(olga);
-    assert.deepEqual(await erase(olga), [null]);
+    assert.deepEqual(await eraseSealedCopies(olga), [null]);
     assert.equal(await parts.ledger.vault.get(`data-key/${secret?.subject}`), null);
     await assert.rejects(parts.keys.copyToHsm({ keyId }), { code: 'no-such-key' });
-    assert.deepEqual(await erase(olga), []);
+    assert.deepEqual(await eraseSealedCopies(olga), []);
     await assertWorks(olga);
   });
 
@@ -306,8 +308,8 @@ describe('an existing key', () => {
         { fileName: 'key', bytes: gnupg.run(['--export-secret-keys', address]), password: '' },
         asActor(),
       );
-      assert.deepEqual(await moveIn('imported'), [null]);
-      assert.deepEqual(await erase('imported'), [null]);
+      assert.deepEqual(await moveIntoToken('imported'), [null]);
+      assert.deepEqual(await eraseSealedCopies('imported'), [null]);
       await assertWorks(address);
       await assertRenews(address);
       assert.ok(isImported(getKey(address)));
@@ -319,8 +321,8 @@ describe('an OpenPGP key generated in the token', () => {
   for (const algorithm of HSM_OPENPGP_ALGORITHMS.filter((name) => name !== 'rsa4096')) {
     it(`with ${algorithm} is certified, signs, decrypts, and is renewed and revoked`, async () => {
       const address = `new-${algorithm}@example.org`;
-      await choose(algorithm);
-      await create(address);
+      await setKeyStorage(algorithm);
+      await createKeysFor(address);
       assert.equal(getKey(address).secret, undefined);
       assert.deepEqual(Object.keys(getKey(address).resident ?? {}), [node]);
       await assertWorks(address);
@@ -343,33 +345,34 @@ describe('an OpenPGP key generated in the token', () => {
   })) {
     it(`gets RSA subkeys if the token rejects the ${name} for X25519`, async () => {
       const address = `no-${name}@example.org`;
-      await choose('curve25519');
+      await setKeyStorage('curve25519');
       faulty.setFaults(fault);
-      await create(address);
+      await createKeysFor(address);
       await assertRenews(address);
       const listing = gnupg.run(['--with-colons', '--list-keys', address]).toString();
       assert.deepEqual(listing.match(/(?<=^[ps]ub:.:)\d+:\d+/gm), ['255:22', '3072:1', '3072:1']);
     });
   }
 
-  it('answers a damaged session key packet with a random key, not with an error', async () => {
+  it('yields a random key for a damaged session key packet, not an error', async () => {
     for (const address of ['rsa2048@example.org', 'nistp521@example.org', 'olga@example.org']) {
       const pkesk = getPkesk(encryptTo(address));
-      const open = (damaged: Buffer) =>
+      const decryptSessionKey = (damaged: Buffer) =>
         parts.keys.openPgpSessionKey({ keyId: getKey(address).keyId, pkesk: damaged });
       const point = pkesk.indexOf(Buffer.of(0x01, 0x07, 0x40), 12) + 3; // All zero is a low-order point on Curve25519.
       const variants = [
         Buffer.from(pkesk).fill(7, pkesk.length - 4),
         Buffer.from(pkesk).fill(0, Math.max(point, 15), 47),
       ];
-      for (const damaged of variants) assert.notDeepEqual(await open(damaged), await open(damaged));
+      for (const damaged of variants)
+        assert.notDeepEqual(await decryptSessionKey(damaged), await decryptSessionKey(damaged));
     }
   });
 });
 
 describe('a root key that is offline', () => {
   it('is not offered for import, and leaves no sealed copy of the root that it replaced', async () => {
-    assert.deepEqual(await moveIn(ROOT_CA_ID), [null]);
+    assert.deepEqual(await moveIntoToken(ROOT_CA_ID), [null]);
     const settings = toCaSettings(parts.settings);
     await replaceRoot(parts, settings, async () => [], asActor());
     const saved = await saveRootKey(parts, 'secret', asActor());
@@ -377,7 +380,7 @@ describe('a root key that is offline', () => {
     const removed = await removeRootKey(parts, settings, { p12: saved.value, password: 'secret' }, asActor());
     assert.equal(removed.kind, 'done');
     await awaitReadModels(parts);
-    assert.deepEqual(await erase(ROOT_CA_ID), []);
-    assert.deepEqual(await moveIn(ROOT_CA_ID), []);
+    assert.deepEqual(await eraseSealedCopies(ROOT_CA_ID), []);
+    assert.deepEqual(await moveIntoToken(ROOT_CA_ID), []);
   });
 });

@@ -40,7 +40,7 @@ import {
 } from '#test/support/node/pki/keys/running-keys.ts';
 import { type GatewayToken, gatewayTokens } from './gateway-tokens.ts';
 
-const WAIT_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 const scheme = { scheme: 'ed25519' } as const;
 const tbs = Buffer.from('to be signed');
 
@@ -50,7 +50,7 @@ after(() => softTokens.remove());
 const readState = async (ledger: MemoryLedger) =>
   foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM));
 
-async function begin(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
+async function beginMove(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
   const { tokens: published } = await readState(ledger);
   const atMs = Date.now();
   const command = {
@@ -64,12 +64,12 @@ async function begin(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
   assert.equal(done.kind, 'done', JSON.stringify(done));
 }
 
-async function move(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
-  await begin(ledger, to);
+async function completeMove(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
+  await beginMove(ledger, to);
   await until(
     async () => (await readState(ledger)).move === null,
-    WAIT_MS,
-    () => `moved to ${to}`,
+    TIMEOUT_MS,
+    () => `the key was not moved to ${to}`,
   );
 }
 
@@ -94,11 +94,11 @@ describe('a standalone gateway', () => {
     const publicKey = await addKey(ledger, running, 'before');
     await until(
       async () => (await readState(ledger)).tokens.length === 1,
-      WAIT_MS,
-      () => 'told',
+      TIMEOUT_MS,
+      () => 'the token was not published',
     );
     const boxBefore = ledger.values.get('cluster-key/gateway-1')!;
-    await move(ledger, 'token');
+    await completeMove(ledger, 'token');
     const after = await addKey(ledger, running, 'after');
     await running.restart();
     assert.ok(verify(null, tbs, publicKey, await running.keys.sign({ keyId: 'before', scheme, tbs })));
@@ -107,19 +107,19 @@ describe('a standalone gateway', () => {
     const old = openClusterKeys('gateway-1', nodeKey, null, boxBefore);
     const box = ledger.values.get('cluster-key/gateway-1')!;
     assert.throws(() => openClusterKeys('gateway-1', nodeKey, null, box), /is stored in an HSM/);
-    let values = 0;
+    let valueCount = 0;
     for (const [name, value] of ledger.values) {
       if (name.startsWith('cluster-key/') || name === 'key-replacement') continue;
-      values += 1;
+      valueCount += 1;
       for (const key of old) assert.equal(await key.unwrap(name, value), null, name);
     }
-    assert.ok(values >= 6);
+    assert.ok(valueCount >= 6);
     await assert.rejects(running.restart(null), /has none configured/);
 
     const { hsm: realHsm } = softTokens.of['gateway-1'];
-    const away = createHsmClient(running.layout, 0); // Nothing responds.
-    let isAway = true;
-    const hsm = new Proxy(realHsm, { get: (_, call) => Reflect.get(isAway ? away : realHsm, call) });
+    const absentHsm = createHsmClient(running.layout, 0); // Nothing responds.
+    let isAbsent = true;
+    const hsm = new Proxy(realHsm, { get: (_, call) => Reflect.get(isAbsent ? absentHsm : realHsm, call) });
     await running.restart(withToken(ledger, { hsm }));
     const signOnce = () => running.keys.sign({ keyId: 'after', scheme, tbs });
     await assert.rejects(signOnce, { code: 'unavailable' });
@@ -127,22 +127,22 @@ describe('a standalone gateway', () => {
     await assert.rejects(running.keys.openSealedKey({ box: mail }), { code: 'unavailable' });
     const status = { purpose: 'status-header', data: tbs } as const;
     await assert.rejects(running.keys.mac(status), { code: 'unavailable' });
-    isAway = false;
+    isAbsent = false;
     assert.ok(verify(null, tbs, after, await signOnce()));
     assert.deepEqual(Buffer.from(await running.keys.openSealedKey({ box: mail })), tbs);
     assert.equal((await running.keys.mac(status)).length, 32);
-    away.close();
+    absentHsm.close();
     const waitingLines = running.logged.filter((line) => line.includes('waiting for the HSM'));
     assert.equal(waitingLines.length, 1);
 
-    await move(ledger, 'software');
+    await completeMove(ledger, 'software');
     await running.restart(null);
     assert.ok(verify(null, tbs, after, await running.keys.sign({ keyId: 'after', scheme, tbs })));
-    const begun = (await ledger.readStream(KEY_STORE_STREAM)).filter(
+    const moveEvents = (await ledger.readStream(KEY_STORE_STREAM)).filter(
       ({ kind }) => kind !== 'GatewayTokenTold',
     );
     assert.deepEqual(
-      begun.map(({ kind, actor, reason }) => [kind, actor, reason]),
+      moveEvents.map(({ kind, actor, reason }) => [kind, actor, reason]),
       [
         ['ClusterKeyMoveBegun', 'operator/admin', 'a test'],
         ['ClusterKeyMoved', 'node/gateway-1', 'a test'],
@@ -165,13 +165,13 @@ describe('a standalone gateway', () => {
     const running = await runningKeys(ledger, null, withToken(ledger, { hsm }));
     await until(
       async () => (await readState(ledger)).tokens.length === 1,
-      WAIT_MS,
-      () => 'told',
+      TIMEOUT_MS,
+      () => 'the token was not published',
     );
-    await begin(ledger, 'token');
+    await beginMove(ledger, 'token');
     await until(
       () => running.logged.some((line) => line.includes('no AES here')),
-      WAIT_MS,
+      TIMEOUT_MS,
       () => running.logged.join(''),
     );
     assert.match(await running.keys.masterKeyProblem({}), /no AES here/);
@@ -188,7 +188,7 @@ describe('a standalone gateway', () => {
     assert.deepEqual(findUnmetTokenPrerequisites(await readState(ledger), ['gateway-1']), [
       { node: 'gateway-1', missing: 'mechanism', mechanism: 'CKM_AES_CBC' },
     ]);
-    await assert.rejects(begin(ledger, 'token'), /not-ready/);
+    await assert.rejects(beginMove(ledger, 'token'), /not-ready/);
     await running.stop();
   });
 
@@ -197,8 +197,8 @@ describe('a standalone gateway', () => {
     const running = await runningKeys(ledger, null, withToken(ledger, softTokens.of['gateway-1']));
     await until(
       async () => (await readState(ledger)).tokens.length === 1,
-      WAIT_MS,
-      () => 'told',
+      TIMEOUT_MS,
+      () => 'the token was not published',
     );
     const publicKey = await addKey(ledger, running, 'k');
     for (const to of ['token', 'software'] as const) {
@@ -210,18 +210,18 @@ describe('a standalone gateway', () => {
         for (const [stream, events] of before.events) ledger.events.set(stream, events);
       };
       for (let stopAt = 1, ranToEnd = false; !ranToEnd; stopAt++) {
-        let killed = killedAt(ledger, Number.POSITIVE_INFINITY);
+        let killed = killAtWrite(ledger, Number.POSITIVE_INFINITY);
         await running.restart(undefined, async () => {
           restoreLedger();
-          await begin(ledger, to);
-          killed = killedAt(ledger, stopAt);
+          await beginMove(ledger, to);
+          killed = killAtWrite(ledger, stopAt);
         });
         const isOver = async () => killed.isDown || (await readState(ledger)).move === null;
-        await until(isOver, WAIT_MS, () => 'moved');
+        await until(isOver, TIMEOUT_MS, () => 'the move has not ended');
         ranToEnd = !killed.isDown;
-        await running.restart(undefined, killed.over);
+        await running.restart(undefined, killed.revive);
         const isMoved = async () => (await readState(ledger)).move === null;
-        await until(isMoved, WAIT_MS, () => `killed at write ${stopAt}: ${running.logged.join('')}`);
+        await until(isMoved, TIMEOUT_MS, () => `killed at write ${stopAt}: ${running.logged.join('')}`);
         assert.equal((await readState(ledger)).home, to);
         assert.ok(verify(null, tbs, publicKey, await running.keys.sign({ keyId: 'k', scheme, tbs })));
         if (ranToEnd) assert.ok(stopAt > 10, `${stopAt} writes`);
@@ -232,7 +232,7 @@ describe('a standalone gateway', () => {
 });
 
 /** From write `stopAt` on, nothing gets through, as if the process had been killed there. */
-function killedAt(ledger: MemoryLedger, stopAt: number): { readonly isDown: boolean; over(): void } {
+function killAtWrite(ledger: MemoryLedger, stopAt: number): { readonly isDown: boolean; revive(): void } {
   const { put, replace } = ledger.vault;
   let writes = 0;
   const killable =
@@ -247,7 +247,7 @@ function killedAt(ledger: MemoryLedger, stopAt: number): { readonly isDown: bool
     get isDown() {
       return writes >= stopAt;
     },
-    over: () => void Object.assign(ledger.vault, { put, replace }),
+    revive: () => void Object.assign(ledger.vault, { put, replace }),
   };
 }
 
@@ -268,14 +268,14 @@ describe('gateways with a token each', () => {
     ...withToken(ledger, softTokens.of[node]),
     isLeader: async () => leader === node,
   });
-  const change = (command: ClusterCommand) =>
+  const changeCluster = (command: ClusterCommand) =>
     execute(ledger, clusterDecider, CLUSTER_STREAM, command, {
       requestId: randomUUID(),
       actor: 'operator/admin',
       reason: 'a test',
       atMs: 1,
     });
-  const getFacts = (node: Name, nodeKey: Uint8Array) => ({
+  const makeMember = (node: Name, nodeKey: Uint8Array) => ({
     node,
     name: node,
     publicKey: node,
@@ -287,8 +287,8 @@ describe('gateways with a token each', () => {
   });
   const listUnmetPrerequisites = async () =>
     findUnmetTokenPrerequisites(await readState(ledger), Object.keys(running));
-  const trust = async (on: Name, of: Name) =>
-    softTokens.of[on].trust(await softTokens.of[of].hsm.wrappingKey({}));
+  const trust = async (truster: Name, trusted: Name) =>
+    softTokens.of[truster].trust(await softTokens.of[trusted].hsm.wrappingKey({}));
 
   /** A member whose keys process has generated its node key; `welcome` is what the others then do. */
   const joinGateway = (node: Name, welcome: (nodeKey: Uint8Array, layout: Layout) => Promise<void>) =>
@@ -296,7 +296,7 @@ describe('gateways with a token each', () => {
       mkdirSync(layout.cluster);
       writeFileSync(layout.clusterFile, '{}');
       const nodeKey = exportRawPublicKey(loadNodeKey(layout.keys));
-      await change({ type: 'AdmitMember', member: getFacts(node, nodeKey), role: 'gateway', at: 1 });
+      await changeCluster({ type: 'AdmitMember', member: makeMember(node, nodeKey), role: 'gateway', at: 1 });
       await welcome(nodeKey, layout);
     });
 
@@ -305,8 +305,15 @@ describe('gateways with a token each', () => {
     running['gateway-1'] = first;
     const ca = { series: 1, certificate: 'Z3c' };
     const authorities = { gateway: ca, peer: ca, client: ca };
-    const founder = getFacts('gateway-1', await first.keys.nodeKey({}));
-    await change({ type: 'FormCluster', clusterId: 'id', founder, authorities, external: false, at: 1 });
+    const founder = makeMember('gateway-1', await first.keys.nodeKey({}));
+    await changeCluster({
+      type: 'FormCluster',
+      clusterId: 'id',
+      founder,
+      authorities,
+      external: false,
+      at: 1,
+    });
     running['gateway-2'] = await joinGateway('gateway-2', (nodeKey) =>
       first.keys.distributeClusterKey({ node: 'gateway-2', nodeKey }),
     );
@@ -319,34 +326,34 @@ describe('gateways with a token each', () => {
     ];
     await until(
       async () => isDeepStrictEqual(await listUnmetPrerequisites(), untrusted),
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'the missing trust is not reported for both gateways',
     );
-    await assert.rejects(begin(ledger, 'token'), /not-ready/);
+    await assert.rejects(beginMove(ledger, 'token'), /not-ready/);
     await trust('gateway-1', 'gateway-2');
     await trust('gateway-2', 'gateway-1');
     await until(
       async () => (await listUnmetPrerequisites()).length === 0,
-      WAIT_MS,
-      () => 'trusted',
+      TIMEOUT_MS,
+      () => 'the trust was not noticed',
     );
   });
 
   it('move the key from token to token, and another gateway continues if the first is killed', async () => {
     const { 'gateway-1': first, 'gateway-2': second } = running as Record<Name, RunningKeys>;
     const publicKey = await addKey(ledger, first, 'shared');
-    const killed = killedAt(ledger, 6);
-    await begin(ledger, 'token');
+    const killed = killAtWrite(ledger, 6);
+    await beginMove(ledger, 'token');
     await until(
       () => killed.isDown,
-      WAIT_MS,
-      () => 'killed',
+      TIMEOUT_MS,
+      () => 'the move did not reach the write that fails',
     );
     leader = 'gateway-2';
-    await first.restart(undefined, killed.over);
+    await first.restart(undefined, killed.revive);
     await until(
       async () => (await readState(ledger)).move === null,
-      WAIT_MS,
+      TIMEOUT_MS,
       () => second.logged.join(''),
     );
     for (const { keys, restart } of [first, second]) {
@@ -364,7 +371,7 @@ describe('gateways with a token each', () => {
       await trust('gateway-2', 'gateway-3');
       await until(
         () => ledger.values.has('cluster-key/gateway-3'),
-        WAIT_MS,
+        TIMEOUT_MS,
         () => running['gateway-2']!.logged.join(''),
       );
     });
@@ -380,7 +387,7 @@ describe('gateways with a token each', () => {
         openClusterKeys(node, nodeKey, tokens, ledger.values.get(`cluster-key/${node}`)!);
       await until(
         () => openStoredKeys().every((key) => key instanceof TokenKey && !key.isWrapped),
-        WAIT_MS,
+        TIMEOUT_MS,
         () => running[node]!.logged.join(''),
       );
     }
@@ -405,11 +412,11 @@ describe('gateways with a token each', () => {
   it('wrap the key for a copy of their own token, which lacks newer keys, once that is trusted', async () => {
     const { hsm, trust: mark } = softTokens.of['gateway-3'];
     const key = await new TokenKeys(hsm).generate();
-    const own = await hsm.wrappingKey({});
-    assert.equal((await key.wrapFor(own, false)).length, 0);
-    mark(own);
-    assert.equal((await key.wrapFor(own, true)).length, 0);
-    await hsm.importSealingKey({ id: 'in-the-copy', wrapped: await key.wrapFor(own, false) });
+    const ownWrappingKey = await hsm.wrappingKey({});
+    assert.equal((await key.wrapFor(ownWrappingKey, false)).length, 0);
+    mark(ownWrappingKey);
+    assert.equal((await key.wrapFor(ownWrappingKey, true)).length, 0);
+    await hsm.importSealingKey({ id: 'in-the-copy', wrapped: await key.wrapFor(ownWrappingKey, false) });
     const sealed = await hsm.seal({ id: key.id, name: 'a', secret: tbs });
     assert.deepEqual(Buffer.from(await hsm.open({ id: 'in-the-copy', name: 'a', sealed })), tbs);
   });
@@ -421,7 +428,7 @@ describe('gateways with a token each', () => {
     await assert.rejects(signOnce, { code: 'unavailable' });
     await until(
       () => second.keys.lacksClusterKey({}),
-      WAIT_MS,
+      TIMEOUT_MS,
       () => second.logged.join(''),
     );
     softTokens.of['gateway-1'].trust(await softTokens.of.replaced.hsm.wrappingKey({}));
@@ -431,12 +438,12 @@ describe('gateways with a token each', () => {
           () => true,
           () => false,
         ),
-      WAIT_MS,
+      TIMEOUT_MS,
       () => second.logged.join(''),
     );
     await until(
       async () => !(await second.keys.lacksClusterKey({})),
-      WAIT_MS,
+      TIMEOUT_MS,
       () => second.logged.join(''),
     );
   });

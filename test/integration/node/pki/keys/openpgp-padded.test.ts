@@ -9,7 +9,7 @@ import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-par
 const ALGORITHM_ECDH = 18;
 const dora = 'dora@example.org';
 let gnupg: GnupgPartner;
-let exported: Buffer;
+let exportedKey: Buffer;
 
 before(() => {
   gnupg = gnupgPartner('other@example.org');
@@ -17,15 +17,15 @@ before(() => {
   const [, fingerprint = ''] =
     /^fpr:+([0-9A-F]+):/m.exec(gnupg.run(['--with-colons', '-k', dora]).toString()) ?? [];
   gnupg.run(['--quick-add-key', fingerprint, 'nistp256', 'encr', 'never']);
-  exported = gnupg.run(['--export-secret-keys', dora]);
+  exportedKey = gnupg.run(['--export-secret-keys', dora]);
 });
 after(() => gnupg?.remove());
 
 /** `lock` turns the padded number into the data that follows the public part. */
 function buildPaddedKey(lock: (secret: Buffer) => Buffer): Buffer {
-  const pieces = [...scanPackets(exported)].map(({ tag, start, bodyStart, end }) => {
-    if (tag !== TAG.secretKey && tag !== TAG.secretSubkey) return exported.subarray(start, end);
-    const content = exported.subarray(bodyStart, end);
+  const pieces = [...scanPackets(exportedKey)].map(({ tag, start, bodyStart, end }) => {
+    if (tag !== TAG.secretKey && tag !== TAG.secretSubkey) return exportedKey.subarray(start, end);
+    const content = exportedKey.subarray(bodyStart, end);
     // Skip the public part: version, time, algorithm, curve OID, point, and for ECDH the KDF parameters.
     let offset = 7 + content[6]!;
     offset += 2 + Math.ceil(content.readUInt16BE(offset) / 8);
@@ -40,9 +40,9 @@ function buildPaddedKey(lock: (secret: Buffer) => Buffer): Buffer {
 }
 
 const withoutPassphrase = (secret: Buffer): Buffer => {
-  const sum = Buffer.alloc(2);
-  sum.writeUInt16BE(secret.reduce((all, byte) => (all + byte) & 0xffff, 0));
-  return Buffer.concat([Buffer.from([0]), secret, sum]);
+  const checksum = Buffer.alloc(2);
+  checksum.writeUInt16BE(secret.reduce((all, byte) => (all + byte) & 0xffff, 0));
+  return Buffer.concat([Buffer.from([0]), secret, checksum]);
 };
 
 /** RFC 9580 §5.5.3: usage 254, AES-128, iterated and salted SHA-256 over 65,536 octets. */
@@ -63,7 +63,7 @@ const lockWith =
 
 describe('a private key with a padded number', () => {
   it('is the same key as without the padding', async () => {
-    const expected = await importOpenPgpKey(exported, '');
+    const expected = await importOpenPgpKey(exportedKey, '');
     for (const [key, passphrase] of [
       [buildPaddedKey(withoutPassphrase), ''],
       [buildPaddedKey(lockWith('geheim')), 'geheim'],

@@ -40,7 +40,7 @@ describe('the keys process', () => {
   });
   after(() => gateway.stop());
 
-  async function make(keyId: string, algorithm: KeyAlgorithm) {
+  async function generateKey(keyId: string, algorithm: KeyAlgorithm) {
     const generated = await gateway.keys.generate({
       algorithm,
       subject: SUBJECT,
@@ -65,7 +65,7 @@ describe('the keys process', () => {
   ];
   for (const [index, [algorithm, scheme, hash, options]] of signers.entries()) {
     it(`generates a key and signs, also after a restart: ${algorithm.type} ${scheme.scheme} ${hash}`, async () => {
-      const generated = await make(`sign-${index}`, algorithm);
+      const generated = await generateKey(`sign-${index}`, algorithm);
       const tbs = randomBytes(1000);
       const key = { key: parsePublicKey(generated.publicKey), ...options };
       assert.ok(verify(hash, tbs, key, await gateway.keys.sign({ keyId: generated.keyId, scheme, tbs })));
@@ -75,7 +75,7 @@ describe('the keys process', () => {
   }
 
   it('signs nothing with SHA-1', async () => {
-    await make('no-sha1', { type: 'rsa', bits: 2048 });
+    await generateKey('no-sha1', { type: 'rsa', bits: 2048 });
     await assert.rejects(
       gateway.keys.sign({
         keyId: 'no-sha1',
@@ -86,13 +86,13 @@ describe('the keys process', () => {
     );
   });
 
-  for (const [algorithm, pair] of [
+  for (const [algorithm, generatePeerKeys] of [
     [{ type: 'x25519' }, () => generateKeyPairSync('x25519')],
     [{ type: 'ec', curve: 'P-256' }, () => generateKeyPairSync('ec', { namedCurve: 'P-256' })],
   ] as const) {
     it(`agrees on a shared secret: ${algorithm.type}`, async () => {
-      const generated = await make(`agree-${algorithm.type}`, algorithm);
-      const { privateKey, publicKey } = pair();
+      const generated = await generateKey(`agree-${algorithm.type}`, algorithm);
+      const { privateKey, publicKey } = generatePeerKeys();
       const shared = await gateway.keys.deriveSharedSecret({
         keyId: generated.keyId,
         peerPublicKey: publicKey.export({ format: 'der', type: 'spki' }),
@@ -113,14 +113,14 @@ describe('the keys process', () => {
   }
 
   it('unwraps RSA key transport, and bad padding yields bytes of the same length', async () => {
-    const generated = await make('unwrap', { type: 'rsa', bits: 2048 });
+    const generated = await generateKey('unwrap', { type: 'rsa', bits: 2048 });
     const key = parsePublicKey(generated.publicKey);
     const secret = randomBytes(32);
     const good = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
     const request = { keyId: 'unwrap', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
     assert.deepEqual(Buffer.from(await gateway.keys.unwrapRsa({ ...request, ciphertext: good })), secret);
-    const wrong = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, randomBytes(24));
-    const random = await gateway.keys.unwrapRsa({ ...request, ciphertext: wrong });
+    const wrongLength = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, randomBytes(24));
+    const random = await gateway.keys.unwrapRsa({ ...request, ciphertext: wrongLength });
     assert.equal(random.length, 32);
     const oaep = publicEncrypt(
       { key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' },
@@ -205,19 +205,19 @@ describe('the keys process', () => {
     const tbs = randomBytes(10);
     const scheme = { scheme: 'ed25519' } as const;
     await assert.rejects(gateway.keys.sign({ keyId: 'nobody', scheme, tbs }), { code: 'no-such-key' });
-    await make('wrong-type', { type: 'x25519' });
+    await generateKey('wrong-type', { type: 'x25519' });
     await assert.rejects(gateway.keys.sign({ keyId: 'wrong-type', scheme, tbs }), { code: 'wrong-key-type' });
-    await assert.rejects(make('wrong-type', { type: 'x25519' }), { code: 'malformed' });
+    await assert.rejects(generateKey('wrong-type', { type: 'x25519' }), { code: 'malformed' });
   });
 
   it('validates every request before it looks at keys, and echoes none of it', async () => {
-    const bad = [
+    const invalidRequests = [
       { keyId: '../node.key', scheme: { scheme: 'ed25519' }, tbs: randomBytes(1) },
       { keyId: 'x', scheme: { scheme: 'md5' }, tbs: randomBytes(1) },
       { keyId: 'x', scheme: { scheme: 'ed25519' }, tbs: 'text-not-octets' },
       null,
     ];
-    for (const request of bad) {
+    for (const request of invalidRequests) {
       await assert.rejects(gateway.keys.sign(request as never), (error: Error & { code: string }) => {
         assert.equal(error.code, 'malformed');
         assert.doesNotMatch(error.message, /md5|text-not-octets|node\.key/);

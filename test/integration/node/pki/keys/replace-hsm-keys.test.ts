@@ -44,8 +44,14 @@ import { gatewayTokens } from './gateway-tokens.ts';
 
 const ANNA = 'anna@example.org';
 const DOMAIN = 'example.org';
-const NONE = { authorities: false, signing: false, decryption: false, dkim: false };
-const ALL = { authorities: true, signing: true, decryption: true, dkim: true, openpgp: 'nistp256' } as const;
+const NONE_IN_HSM = { authorities: false, signing: false, decryption: false, dkim: false };
+const ALL_IN_HSM = {
+  authorities: true,
+  signing: true,
+  decryption: true,
+  dkim: true,
+  openpgp: 'nistp256',
+} as const;
 
 const tokens = gatewayTokens('gateway-1');
 const { hsm } = tokens.of['gateway-1'];
@@ -71,7 +77,7 @@ afterEach(() => stage.stop());
 after(() => tokens.remove());
 
 const asActor = () => stage.asActor('cli');
-const choose = (value: KeyStoragePolicy) =>
+const setKeyStorage = (value: KeyStoragePolicy) =>
   perform(parts, keyStorageSetting, keyStorageSetting.stream, { value }, asActor());
 const getSmime = (address: string) =>
   selectCurrentSmimeKeys(parts.models, address, Date.now(), 0) ?? assert.fail();
@@ -87,7 +93,7 @@ async function resolveRecords({ name }: { name: string }) {
 }
 
 /** Runs the command against the service. */
-async function run(select: string[] = [], dryRun = false) {
+async function runReplaceKeys(select: string[] = [], dryRun = false) {
   const members = [{ node, name: 'gw-1' }, ...(isPair ? [{ node: 'other', name: 'gw-2' }] : [])];
   const queue = {
     listQuarantinedEverywhere: async () => ({ rows: quarantine, next: null, silent: [], partial: [] }),
@@ -125,7 +131,7 @@ async function loseToken(): Promise<void> {
 }
 
 async function createEveryKind(): Promise<void> {
-  await choose(ALL);
+  await setKeyStorage(ALL_IN_HSM);
   for (const purpose of ['people', 'servers'] as const) await parts.ca.createIssuingCa(purpose, asActor());
   for (const address of [ANNA, DOMAIN])
     for (const technology of ['smime', 'openpgp'] as const)
@@ -182,32 +188,32 @@ async function importExternalCertificate(address: string): Promise<void> {
 }
 
 describe('keys that only one token has', () => {
-  it('are replaced only by better ones, issuers first, and still decrypt', async () => {
+  it('are replaced only if the new keys will be replicated, issuers first, and still decrypt', async () => {
     await createEveryKind();
     const { models } = parts;
     const oldSmime = getSmime(ANNA);
     const oldOpenPgp = models.users.findEnrolled(ANNA)?.openPgp?.keyId;
     const { position } = models;
-    const refused = await run();
-    assert.equal(refused.isOk, false);
-    assert.equal(refused.rows.length, EVERY_OWNER.length);
-    for (const { note } of refused.rows)
+    const withoutImprovement = await runReplaceKeys();
+    assert.equal(withoutImprovement.isOk, false);
+    assert.equal(withoutImprovement.rows.length, EVERY_OWNER.length);
+    for (const { note } of withoutImprovement.rows)
       assert.match(
         note,
         /new-keys authorities,signing,decryption,dkim,openpgp --openpgp-algorithm nistp256 --replicate/,
       );
     assert.equal(models.position, position);
 
-    await choose({ ...ALL, replicate: true });
+    await setKeyStorage({ ...ALL_IN_HSM, replicate: true });
     const oldKeyIds = new Set([...models.ownKeys.all()].map(({ facts }) => facts.keyId));
-    const chosenAt = models.position;
-    const preview = await run([], true);
+    const positionBeforePreview = models.position;
+    const preview = await runReplaceKeys([], true);
     assert.deepEqual(
       outcomes(preview.rows),
       EVERY_OWNER.map((owner) => `${owner} planned`),
     );
-    assert.equal(models.position, chosenAt);
-    const { isOk, rows } = await run();
+    assert.equal(models.position, positionBeforePreview);
+    const { isOk, rows } = await runReplaceKeys();
     assert.deepEqual(
       outcomes(rows),
       EVERY_OWNER.map((owner) => `${owner} replaced`),
@@ -230,17 +236,17 @@ describe('keys that only one token has', () => {
       [...models.certificates.all(), ...models.ownKeys.all()].filter(({ status }) => status === 'revoked'),
       [],
     );
-    assert.deepEqual(await run(), { isOk: true, rows: [] });
+    assert.deepEqual(await runReplaceKeys(), { isOk: true, rows: [] });
   });
 
   it("are left alone on a single gateway, and a user's other key is kept", async () => {
-    await choose({ ...NONE, signing: true });
+    await setKeyStorage({ ...NONE_IN_HSM, signing: true });
     await createKeys(parts, { address: ANNA, technology: 'smime' }, asActor());
     const old = getSmime(ANNA);
-    await choose(NONE);
+    await setKeyStorage(NONE_IN_HSM);
     isPair = false;
-    assert.deepEqual(await run(), { isOk: true, rows: [] });
-    const { rows } = await run([ANNA]);
+    assert.deepEqual(await runReplaceKeys(), { isOk: true, rows: [] });
+    const { rows } = await runReplaceKeys([ANNA]);
     assert.deepEqual(outcomes(rows), [`${ANNA} replaced`]);
     assert.match(rows[0]!.note, /stored in the event log/);
     assert.notEqual(getSmime(ANNA).signature.keyId, old.signature.keyId);
@@ -248,23 +254,23 @@ describe('keys that only one token has', () => {
   });
 
   it('are not reissued in bulk, and no mail is released, if that needs four-eyes approval', async (t) => {
-    await choose({ ...NONE, signing: true });
+    await setKeyStorage({ ...NONE_IN_HSM, signing: true });
     for (const address of [ANNA, 'bert@example.org'])
       await createKeys(parts, { address, technology: 'smime' }, asActor());
-    await choose(NONE);
+    await setKeyStorage(NONE_IN_HSM);
     t.mock.method(parts.models.approvals, 'isRequiredFor', () => true);
     quarantine = [{ holdId: 'a', reason: KEY_NOT_IN_HSM_MESSAGE, rule: null }];
-    const { isOk, rows } = await run();
+    const { isOk, rows } = await runReplaceKeys();
     assert.deepEqual(outcomes(rows), [`${ANNA} skipped`, 'bert@example.org skipped']);
     assert.match(rows[0].note, /sealgate reissue start/);
     assert.equal(isOk, false);
     assert.equal(quarantine.length, 1);
   });
 
-  it('of OpenPGP go on decrypting when their domain has been removed', async () => {
-    await choose({ ...NONE, openpgp: 'nistp256' });
+  it('stay active for OpenPGP decryption when their domain has been removed', async () => {
+    await setKeyStorage({ ...NONE_IN_HSM, openpgp: 'nistp256' });
     await createKeys(parts, { address: ANNA, technology: 'openpgp' }, asActor());
-    await choose(NONE);
+    await setKeyStorage(NONE_IN_HSM);
     await perform(
       parts,
       mailDomainDecider,
@@ -272,61 +278,61 @@ describe('keys that only one token has', () => {
       { type: 'RemoveMailDomain' },
       asActor(),
     );
-    assert.deepEqual(outcomes((await run([ANNA])).rows), []);
+    assert.deepEqual(outcomes((await runReplaceKeys([ANNA])).rows), []);
     assert.deepEqual(
       parts.models.ownKeys.listByAddress(ANNA).map(({ status }) => status),
       ['active'],
     );
   });
 
-  it('go on signing for DKIM until DNS has their successors', async () => {
-    await choose({ ...NONE, dkim: true });
+  it('keep signing for DKIM until their successors are published in DNS', async () => {
+    await setKeyStorage({ ...NONE_IN_HSM, dkim: true });
     const { name } = await dkim.create({ domain: DOMAIN }, asActor());
     await dkim.activate({ domain: DOMAIN, name }, asActor());
     await dkim.create({ domain: DOMAIN }, asActor()); // Not active, and no better.
-    await choose(NONE);
+    await setKeyStorage(NONE_IN_HSM);
     isPublished = false;
-    const states = () => parts.models.dkim.get(DOMAIN).map(({ status }) => status);
+    const dkimStates = () => parts.models.dkim.get(DOMAIN).map(({ status }) => status);
     for (const _ of [1, 2]) {
-      const { isOk, rows } = await run();
+      const { isOk, rows } = await runReplaceKeys();
       assert.equal(isOk, false);
       assert.match(
         rows[0]?.records?.[0]?.zoneLine ?? '',
         /^sealgate3\._domainkey\.example\.org\. 3600 IN TXT/,
       );
-      assert.deepEqual(states(), ['signing', 'revoked', 'new']);
+      assert.deepEqual(dkimStates(), ['signing', 'revoked', 'new']);
     }
     isPublished = true;
-    assert.equal((await run()).isOk, true);
-    assert.deepEqual(states(), ['former', 'revoked', 'signing']);
+    assert.equal((await runReplaceKeys()).isOk, true);
+    assert.deepEqual(dkimStates(), ['former', 'revoked', 'signing']);
   });
 
-  it('keep their certificate from an external CA until the operator has got another', async () => {
-    await choose({ ...NONE, signing: true, decryption: true });
+  it('keep their certificate from an external CA until the operator has obtained another', async () => {
+    await setKeyStorage({ ...NONE_IN_HSM, signing: true, decryption: true });
     await importExternalCertificate(ANNA);
-    await choose(NONE);
+    await setKeyStorage(NONE_IN_HSM);
     const old = getSmime(ANNA);
-    const { isOk, rows } = await run();
+    const { isOk, rows } = await runReplaceKeys();
     assert.equal(isOk, false);
     assert.match(rows[0]?.note ?? '', /sealgate keys request anna@example.org/);
     assert.deepEqual(getSmime(ANNA), old);
     await importExternalCertificate(ANNA);
-    assert.deepEqual(outcomes((await run()).rows), [`${ANNA} retired`]);
-    assert.deepEqual(await run(), { isOk: true, rows: [] });
+    assert.deepEqual(outcomes((await runReplaceKeys()).rows), [`${ANNA} retired`]);
+    assert.deepEqual(await runReplaceKeys(), { isOk: true, rows: [] });
   });
 
-  it('include the CA that signs proofs, while the CA under an external root goes on issuing', async () => {
-    await choose({ ...NONE, authorities: true });
+  it('include the CA that signs proofs, while the CA under an external root keeps issuing', async () => {
+    await setKeyStorage({ ...NONE_IN_HSM, authorities: true });
     await parts.ca.createIssuingCa('people', asActor());
     await installExternalCa();
-    await choose(NONE);
-    const { isOk, rows } = await run();
+    await setKeyStorage(NONE_IN_HSM);
+    const { isOk, rows } = await runReplaceKeys();
     assert.deepEqual(outcomes(rows), ['people-2 replaced', 'people-3 skipped']);
     assert.match(rows[1]!.note, /sealgate ca request/);
     assert.equal(isOk, false);
     assert.equal(parts.models.cas.issuing.people, 'people-3');
     assert.equal(findProofCaChain(parts.models, Date.now())[0]?.facts.authorityId, 'people-4');
-    assert.deepEqual(outcomes((await run()).rows), ['people-3 skipped']);
+    assert.deepEqual(outcomes((await runReplaceKeys()).rows), ['people-3 skipped']);
   });
 });
 
@@ -335,16 +341,16 @@ describe('lost keys', () => {
     await createEveryKind();
     await loseToken();
     isPair = false;
-    const early = await run([ANNA]);
-    assert.deepEqual(outcomes(early.rows), Array(3).fill(`${ANNA} skipped`));
-    assert.match(early.rows[0]!.note, /first run: sealgate hsm replace-keys people-2/);
+    const beforeIssuer = await runReplaceKeys([ANNA]);
+    assert.deepEqual(outcomes(beforeIssuer.rows), Array(3).fill(`${ANNA} skipped`));
+    assert.match(beforeIssuer.rows[0]!.note, /first run: sealgate hsm replace-keys people-2/);
 
     const virus = { holdId: 'b', reason: 'a virus', rule: null };
     quarantine = [
       { holdId: 'a', reason: `key 1 was made in an HSM, and ${KEY_NOT_IN_HSM_MESSAGE}`, rule: null },
       virus,
     ];
-    const { isOk, rows } = await run();
+    const { isOk, rows } = await runReplaceKeys();
     assert.deepEqual(
       outcomes(rows),
       EVERY_OWNER.map((owner) => `${owner} replaced`),
@@ -357,11 +363,11 @@ describe('lost keys', () => {
       scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' },
       tbs: Buffer.from('text'),
     });
-    assert.deepEqual(await run(), { isOk: true, rows: [] });
+    assert.deepEqual(await runReplaceKeys(), { isOk: true, rows: [] });
   });
 
-  it("of a CA do not stop a gateway's start or the other CAs' CRLs", async () => {
-    await choose({ ...NONE, authorities: true });
+  it('do not prevent startup or the CRLs of other CAs if they belong to a CA', async () => {
+    await setKeyStorage({ ...NONE_IN_HSM, authorities: true });
     await parts.ca.createIssuingCa('people', asActor());
     await loseToken();
     const later = meta({ atMs: Date.now() + 5 * DAY_MS });
@@ -370,18 +376,18 @@ describe('lost keys', () => {
     assert.deepEqual(await parts.ca.createIssuingCa('people', later), ['people-3']);
   });
 
-  it('with a certificate from an external CA give way to the built-in CA, and the command says so', async () => {
-    await choose({ ...NONE, signing: true, decryption: true });
+  it('get a certificate from the built-in CA in place of an external one, and are reported as pending', async () => {
+    await setKeyStorage({ ...NONE_IN_HSM, signing: true, decryption: true });
     await importExternalCertificate(ANNA);
     await loseToken();
-    const { isOk, rows } = await run();
+    const { isOk, rows } = await runReplaceKeys();
     assert.deepEqual(outcomes(rows), [`${ANNA} pending`]);
     assert.equal(isOk, false);
     assert.equal(getIssuer(getSmime(ANNA).signature), 'people-1');
   });
 
   it('include the root only if it is named', async () => {
-    await choose({ ...NONE, authorities: true, signing: true });
+    await setKeyStorage({ ...NONE_IN_HSM, authorities: true, signing: true });
     await awaitReadModels(parts);
     const names = {
       commonName: 'Clinic CA',
@@ -391,11 +397,11 @@ describe('lost keys', () => {
     await replaceRoot(parts, { ...SETTINGS, ...names }, async () => [], asActor());
     await createKeys(parts, { address: ANNA, technology: 'smime' }, asActor());
     await loseToken();
-    await choose(NONE);
-    const unnamed = await run();
+    await setKeyStorage(NONE_IN_HSM);
+    const unnamed = await runReplaceKeys();
     assert.deepEqual(new Set(unnamed.rows.map(({ outcome }) => outcome)), new Set(['skipped']));
     assert.match(unnamed.rows.find(({ owner }) => owner === ROOT_CA_ID)?.note ?? '', /replace-keys internal/);
-    const { isOk, rows } = await run([ROOT_CA_ID, 'all']);
+    const { isOk, rows } = await runReplaceKeys([ROOT_CA_ID, 'all']);
     assert.deepEqual(outcomes(rows), [
       'internal replaced',
       'people-2 unneeded',
@@ -415,14 +421,14 @@ describe('lost keys', () => {
 describe('a new root', () => {
   /** Replaces the root with one in the token, and loses that. */
   async function loseRootAfter(prepare: () => Promise<unknown>): Promise<void> {
-    await choose({ ...NONE, authorities: true });
+    await setKeyStorage({ ...NONE_IN_HSM, authorities: true });
     await replaceRoot(parts, SETTINGS, async () => [], asActor());
-    await choose(NONE);
+    await setKeyStorage(NONE_IN_HSM);
     await prepare();
     await loseToken();
   }
-  const replace = async () =>
-    assert.deepEqual(outcomes((await run([ROOT_CA_ID])).rows), ['internal replaced']);
+  const assertRootReplaced = async () =>
+    assert.deepEqual(outcomes((await runReplaceKeys([ROOT_CA_ID])).rows), ['internal replaced']);
   const createSmime = (address: string) => createKeys(parts, { address, technology: 'smime' }, asActor());
 
   it("renews the servers' certificates at once", async (t) => {
@@ -444,12 +450,12 @@ describe('a new root', () => {
       );
       await awaitCertificates(1);
     });
-    await replace();
+    await assertRootReplaced();
     await awaitCertificates(2);
     assert.deepEqual(issuers, ['Servers 2', 'Servers 3']);
   });
 
-  it('ends the use of the old certificates, whose keys go on decrypting', async () => {
+  it('revokes the old certificates, whose keys still decrypt', async () => {
     await loseRootAfter(async () => {
       await createSmime(ANNA);
       await createSmime(DOMAIN);
@@ -460,7 +466,7 @@ describe('a new root', () => {
     const toDer = ({ certificate }: { certificate: string }) =>
       fromBase64Url(models.certificates.get(certificate)!.facts.der);
     stage.advance(-60_000); // As if they were issued while the new CAs' keys were being generated.
-    await replace();
+    await assertRootReplaced();
     stage.advance(60_000);
 
     const certificates = certificatesService(parts);
@@ -490,7 +496,7 @@ describe('a new root', () => {
     });
     const old = getSmime(ANNA).signature;
     assert.equal(getIssuer(old), ROOT_CA_ID);
-    await replace();
+    await assertRootReplaced();
     assert.equal(parts.models.certificates.get(old.certificate)?.status, 'revoked');
   });
 
@@ -498,7 +504,7 @@ describe('a new root', () => {
     const listCompanyKey = async () => (await domainKeysService(parts).list()).company?.id;
     await loseRootAfter(() => createKeys(parts, { address: ANNA, technology: 'openpgp' }, asActor()));
     const old = (await listCompanyKey()) ?? assert.fail();
-    await replace();
+    await assertRootReplaced();
     assert.notEqual((await listCompanyKey()) ?? assert.fail('no successor'), old);
 
     await replaceRoot(parts, SETTINGS, async () => [], asActor()); // As the setup wizard does.

@@ -35,15 +35,15 @@ after(() => tokens.remove());
 
 const ledger = memoryLedger();
 const meta = () => ({ requestId: randomUUID(), actor: 'operator/admin', reason: 'a test', atMs: 1 });
-const down = new Set();
+const downGateways = new Set();
 /** What has crossed the link. */
-const sent = [];
+const forwarded = [];
 
 const gateways = Object.fromEntries(
   NAMES.map((node) => {
     async function forward([gateway], operation) {
-      sent.push({ to: gateway, operation: structuredClone(operation) });
-      if (down.has(gateway)) throw new KeysError('unavailable', `${gateway} is down`);
+      forwarded.push({ to: gateway, operation: structuredClone(operation) });
+      if (downGateways.has(gateway)) throw new KeysError('unavailable', `${gateway} is down`);
       const request = GATEWAY_REQUESTS.performForGateway.parse({ gateway: node, operation });
       return gateways[gateway].createForwardedOperationsPort(assert.fail).performForGateway(request);
     }
@@ -55,8 +55,8 @@ async function publishTokens() {
   for (const node of NAMES) await new OwnToken({ node, ledger, hsm: tokens.of[node].hsm }).publish();
 }
 
-async function trust(on, of) {
-  tokens.of[on].trust(await tokens.of[of].hsm.wrappingKey({}));
+async function trust(truster, trusted) {
+  tokens.of[truster].trust(await tokens.of[trusted].hsm.wrappingKey({}));
   await publishTokens();
 }
 
@@ -73,12 +73,12 @@ async function readMissingTrust(node) {
   return missing.filter(({ gateway, peer }) => gateway === node && peer === TWO);
 }
 
-function choose(replicate) {
+function setReplication(replicate) {
   const value = { ...keyStorageSetting.initialState, signing: true, ...(replicate && { replicate }) };
   return execute(ledger, keyStorageSetting, keyStorageSetting.stream, { value, at: 1 }, meta());
 }
 
-const recorded = [];
+const recordedKeys = [];
 
 async function generate(node, algorithm = P256) {
   const created = await gateways[node].generate(randomUUID(), algorithm);
@@ -89,11 +89,11 @@ async function generate(node, algorithm = P256) {
   const command = { type: 'RecordGeneratedKey', ...facts, publicKey: toBase64Url(publicKey), at: 1 };
   await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta());
   const key = { ...createHsmKeyRef(keyId, publicKey, resident), wrappable };
-  recorded.push(key);
+  recordedKeys.push(key);
   return key;
 }
 
-const holders = async ({ keyId }) =>
+const listHolders = async ({ keyId }) =>
   Object.keys((await loadState(ledger, keyRecordDecider, keyStream(keyId))).facts.resident);
 
 /** Uses the key in that gateway's own token. */
@@ -104,9 +104,9 @@ async function keyWorksOn(node, key) {
 }
 
 /** One round of a gateway's job. */
-async function catchUp(node) {
+async function runReplicator(node) {
   const records = await Promise.all(
-    recorded.map(({ keyId }) => loadState(ledger, keyRecordDecider, keyStream(keyId))),
+    recordedKeys.map(({ keyId }) => loadState(ledger, keyRecordDecider, keyStream(keyId))),
   );
   const deps = {
     ledger: memoryLedger(node, ledger.events),
@@ -116,7 +116,7 @@ async function catchUp(node) {
       replicateHsmKey: ({ keyId, gateway }) =>
         gateways[node].replicate(
           gateway,
-          recorded.filter((key) => key.keyId === keyId),
+          recordedKeys.filter((key) => key.keyId === keyId),
         ),
     },
   };
@@ -149,11 +149,11 @@ before(async () => {
 
 describe('without replication', () => {
   it('a key cannot leave its token, not even for a trusted one once replication is on', async () => {
-    await choose(false);
+    await setReplication(false);
     const key = await generate(ONE);
     assert.equal(key.wrappable, undefined);
-    assert.deepEqual(sent, []);
-    await choose(true);
+    assert.deepEqual(forwarded, []);
+    await setReplication(true);
     await assert.rejects(gateways[ONE].replicate(TWO, [key]), {
       code: 'wrong-key-type',
       message: /cannot leave/,
@@ -164,12 +164,12 @@ describe('without replication', () => {
 
 describe('a replicated key', () => {
   for (const algorithm of [{ type: 'rsa', bits: 2048 }, P256, { type: 'ec', curve: 'P-521' }])
-    it(`(${Object.values(algorithm).join(' ')}) is in the trusted token before it is recorded, and in no other`, async () => {
+    it(`is in the trusted token before it is recorded, and in no other: ${Object.values(algorithm).join(' ')}`, async () => {
       const key = await generate(ONE, algorithm);
-      assert.deepEqual(await holders(key), [ONE, TWO]);
+      assert.deepEqual(await listHolders(key), [ONE, TWO]);
       assert.equal(await keyWorksOn(TWO, key), true);
       assert.equal(await keyWorksOn(THREE, key), false);
-      assert.equal(sent.filter(({ to }) => to === THREE).length, 0);
+      assert.equal(forwarded.filter(({ to }) => to === THREE).length, 0);
     });
 
   it('leaves no wrapped form in the log or the vault', () => {
@@ -177,15 +177,15 @@ describe('a replicated key', () => {
       ...[...ledger.events.values()].flat().map(({ payload }) => payload),
       ...ledger.values.values(),
     ]);
-    const forms = sent.flatMap(({ operation }) => Object.values(operation.wrapped ?? {}));
-    assert.equal(forms.length, 6);
-    for (const form of forms) {
+    const wrappedForms = forwarded.flatMap(({ operation }) => Object.values(operation.wrapped ?? {}));
+    assert.equal(wrappedForms.length, 6);
+    for (const form of wrappedForms) {
       assert.ok(!stored.includes(form));
       assert.ok(!stored.includes(toBase64Url(form)));
     }
   });
 
-  it('is refused to an untrusted token by the token itself, also where it has arrived', async () => {
+  it('is not wrapped for an untrusted token, by the original token or by a receiving one', async () => {
     const { keyId } = await generate(ONE);
     const request = {
       uri: `pkcs11:id=${keyId}`,
@@ -218,13 +218,13 @@ describe('a replicated key', () => {
   });
 
   it('cannot be imported by a token for which it was not wrapped', async () => {
-    const { keyId, wrapped } = sent.findLast(({ operation }) => operation.wrapped).operation;
+    const { keyId, wrapped } = forwarded.findLast(({ operation }) => operation.wrapped).operation;
     const request = { id: keyId, type: 'ec', wrapped };
     await assert.rejects(tokens.of[THREE].hsm.importWrappedKey(request), { code: 'malformed' });
   });
 
   it('is removed again if it is not the key that was announced', async () => {
-    const { operation } = sent.findLast((entry) => entry.operation.wrapped);
+    const { operation } = forwarded.findLast((entry) => entry.operation.wrapped);
     const publicKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({
       type: 'spki',
       format: 'der',
@@ -235,37 +235,37 @@ describe('a replicated key', () => {
     assert.equal(await tokens.of[TWO].hsm.findKey({ id: 'other' }), null);
   });
 
-  it('reaches a gateway that was away, which meanwhile delays only one new key', async () => {
-    down.add(TWO);
-    sent.length = 0;
+  it('reaches a gateway that was down, which is tried for only the first new key meanwhile', async () => {
+    downGateways.add(TWO);
+    forwarded.length = 0;
     const keys = [await generate(ONE), await generate(ONE)];
-    assert.equal(sent.length, 1);
-    await catchUp(ONE);
-    assert.deepEqual(await Promise.all(keys.map(holders)), [[ONE], [ONE]]);
-    down.clear();
-    await catchUp(ONE);
+    assert.equal(forwarded.length, 1);
+    await runReplicator(ONE);
+    assert.deepEqual(await Promise.all(keys.map(listHolders)), [[ONE], [ONE]]);
+    downGateways.clear();
+    await runReplicator(ONE);
     for (const key of keys) {
-      assert.deepEqual(await holders(key), [ONE, TWO]);
+      assert.deepEqual(await listHolders(key), [ONE, TWO]);
       assert.equal(await keyWorksOn(TWO, key), true);
     }
   });
 
   it('is passed on by the token that received it, to a new one', async () => {
     await trust(TWO, THREE);
-    await catchUp(TWO);
-    const wrappable = recorded.filter((key) => key.wrappable);
+    await runReplicator(TWO);
+    const wrappable = recordedKeys.filter((key) => key.wrappable);
     assert.equal(wrappable.length, 6);
     for (const key of wrappable) {
-      assert.deepEqual(await holders(key), NAMES);
+      assert.deepEqual(await listHolders(key), NAMES);
       assert.equal(await keyWorksOn(THREE, key), true);
     }
   });
 
   it('is not sent to a gateway that asks for a key with the same ID to be generated', async () => {
-    down.add(TWO);
+    downGateways.add(TWO);
     const key = await generate(ONE);
-    down.clear();
-    await gateways[ONE].replicate(TWO, [recorded.at(-2)]); // Gateway 2 counts as reachable again.
+    downGateways.clear();
+    await gateways[ONE].replicate(TWO, [recordedKeys.at(-2)]); // Gateway 2 counts as reachable again.
     await gateways[TWO].generate(key.keyId, P256, [ONE]);
     assert.equal(await keyWorksOn(TWO, key), false);
   });
@@ -326,9 +326,9 @@ describe('a replicated key', () => {
   it('stays in the token once the trust is withdrawn, even while the log still shows it', async () => {
     tokens.of[ONE].distrust(await tokens.of[TWO].hsm.wrappingKey({}));
     const key = await generate(ONE);
-    assert.deepEqual(await holders(key), [ONE]);
+    assert.deepEqual(await listHolders(key), [ONE]);
     assert.equal(await keyWorksOn(TWO, key), false);
-    const count = `console.log(findObjects(session, [{ type: pkcs11.CKA_TRUSTED, value: true }]).length);`;
-    assert.equal(tokens.of[ONE].asUser(count).trim(), '0');
+    const countTrustedScript = `console.log(findObjects(session, [{ type: pkcs11.CKA_TRUSTED, value: true }]).length);`;
+    assert.equal(tokens.of[ONE].asUser(countTrustedScript).trim(), '0');
   });
 });

@@ -4,14 +4,15 @@ import { constants, generateKeyPairSync, publicEncrypt, randomBytes } from 'node
 import { it } from 'node:test';
 import { createRsaDecrypter } from '#node/pki/keys/process/rsa-threads.ts';
 
-const PAIRS = [1024, 2048].map((modulusLength) => ({
+const KEY_PAIRS = [1024, 2048].map((modulusLength) => ({
   bytes: modulusLength / 8,
   ...generateKeyPairSync('rsa', { modulusLength }),
 }));
 
-async function decryptsConcurrently(decrypt: ReturnType<typeof createRsaDecrypter>): Promise<void> {
+async function assertDecryptsConcurrently(decrypt: ReturnType<typeof createRsaDecrypter>): Promise<void> {
   const requests = Array.from({ length: 30 }, (_, n) => {
-    const { bytes, publicKey, privateKey } = PAIRS[n % 2]!;
+    const { bytes, publicKey, privateKey } = KEY_PAIRS[n % 2]!;
+    // Every fifth ciphertext is beyond the modulus or too long, and has no result.
     if (n % 5 === 0) return { privateKey, block: null, ciphertext: Buffer.alloc(bytes + (n % 3), 0xff) };
     const block = randomBytes(bytes).fill(0, 0, 1);
     const ciphertext = publicEncrypt({ key: publicKey, padding: constants.RSA_NO_PADDING }, block);
@@ -35,14 +36,14 @@ for (const [cores, threads] of [
     process.on('worker', onWorker);
     t.after(() => process.off('worker', onWorker));
     const decrypt = createRsaDecrypter(cores);
-    await decryptsConcurrently(decrypt);
-    await decryptsConcurrently(decrypt);
+    await assertDecryptsConcurrently(decrypt);
+    await assertDecryptsConcurrently(decrypt);
     assert.equal(started.mock.callCount(), threads);
     assert.equal(failed.mock.callCount(), 0);
   });
 
 it('decrypts without threads if they cannot be started', async () => {
   const decrypt = createRsaDecrypter(4, new URL('./removed-by-an-upgrade.js', import.meta.url));
-  await decryptsConcurrently(decrypt);
-  await decryptsConcurrently(decrypt);
+  await assertDecryptsConcurrently(decrypt);
+  await assertDecryptsConcurrently(decrypt);
 });

@@ -38,13 +38,13 @@ describe('secrets of the keys process', () => {
 
   async function importKey(keyId: string) {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    const made = await gateway.keys.importPrivateKey({
+    const imported = await gateway.keys.importPrivateKey({
       pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }),
       subject: SUBJECT,
       eventRef: keyEventRef(keyId),
     });
-    recordKey(ledger, keyEventRef(keyId), made.secret);
-    return { privateKey, made };
+    recordKey(ledger, keyEventRef(keyId), imported.secret);
+    return { privateKey, made: imported };
   }
 
   it('never appear unencrypted in a file, vault value, event or log line (canary)', async () => {
@@ -102,26 +102,26 @@ describe('secrets of the keys process', () => {
   });
 
   it('cannot be decrypted in another event, version or kind, or under another name in the vault', async () => {
-    const { made } = await importKey('original');
-    recordKey(ledger, keyEventRef('moved'), made.secret);
-    recordKey(ledger, { ...keyEventRef('original'), kind: 'KeyImported' }, made.secret);
+    const { made: imported } = await importKey('original');
+    recordKey(ledger, keyEventRef('moved'), imported.secret);
+    recordKey(ledger, { ...keyEventRef('original'), kind: 'KeyImported' }, imported.secret);
     await gateway.restart();
     for (const keyId of ['moved', 'original']) {
       await assert.rejects(gateway.keys.sign({ keyId, scheme, tbs }), { code: 'malformed' });
     }
-    recordKey(ledger, keyEventRef('original'), made.secret);
+    recordKey(ledger, keyEventRef('original'), imported.secret);
     await gateway.keys.sign({ keyId: 'original', scheme, tbs });
     const dataKey = ledger.values.get(`data-key/${SUBJECT}`) as Uint8Array;
     ledger.values.set('data-key/person/bob@example.org', dataKey);
-    recordKey(ledger, keyEventRef('original'), { ...made.secret, subject: 'person/bob@example.org' });
+    recordKey(ledger, keyEventRef('original'), { ...imported.secret, subject: 'person/bob@example.org' });
     await gateway.restart();
     await assert.rejects(gateway.keys.sign({ keyId: 'original', scheme, tbs }), { code: 'unavailable' });
   });
 
   it('are served to nobody without the right token', async () => {
-    const wrong = join(gateway.layout.root, 'wrong.token');
-    writeFileSync(wrong, randomBytes(32).toString('base64url'));
-    const stranger = createIpcClient(gateway.layout.keysSocket, wrong);
+    const wrongTokenFile = join(gateway.layout.root, 'wrong.token');
+    writeFileSync(wrongTokenFile, randomBytes(32).toString('base64url'));
+    const stranger = createIpcClient(gateway.layout.keysSocket, wrongTokenFile);
     await assert.rejects(stranger.call('mac', { purpose: 'status-header', data: tbs }), {
       code: 'disconnected',
     });
@@ -129,20 +129,20 @@ describe('secrets of the keys process', () => {
   });
 
   it('are left untouched if the node key differs: the process does not start', async () => {
-    const other = memoryLedger();
-    for (const [name, value] of ledger.values) other.values.set(name, value);
-    await assert.rejects(runningKeys(other), { code: 'unavailable' });
+    const copiedLedger = memoryLedger();
+    for (const [name, value] of ledger.values) copiedLedger.values.set(name, value);
+    await assert.rejects(runningKeys(copiedLedger), { code: 'unavailable' });
   });
 
-  it('of the cluster decrypt spooled messages and authenticate the status, the same after a restart', async () => {
+  it('still decrypt spooled messages and authenticate the status header after a restart', async () => {
     const spool = readFileSync(gateway.layout.spoolPublicKey);
     const fileKey = randomBytes(32);
     const box = sealToPublicKey(spool, fileKey);
     const mark = { purpose: 'status-header', data: Buffer.from('X-Status: valid') } as const;
-    const before = await gateway.keys.mac(mark);
+    const macBefore = await gateway.keys.mac(mark);
     await gateway.restart();
     assert.deepEqual(Buffer.from(await gateway.keys.openSealedKey({ box })), fileKey);
-    assert.deepEqual(await gateway.keys.mac(mark), before);
+    assert.deepEqual(await gateway.keys.mac(mark), macBefore);
     await assert.rejects(gateway.keys.openSealedKey({ box: box.subarray(1) }), { code: 'malformed' });
   });
 

@@ -39,7 +39,7 @@ describe('keys and ledger together', () => {
     await ledger.dispose();
   });
 
-  async function record(generated: GeneratedKey, eventRef: SecretEventRef): Promise<void> {
+  async function recordImport(generated: GeneratedKey, eventRef: SecretEventRef): Promise<void> {
     const event = encodeEvent(keyRecordDecider, {
       type: 'KeyImported',
       keyId: generated.keyId,
@@ -62,7 +62,7 @@ describe('keys and ledger together', () => {
     await ledger.client().append([draft], { stream: eventRef.stream, version: 0 });
   }
 
-  it('a key that is recorded as the domain records it still signs after both restart', async () => {
+  it('a recorded key still signs after both restart, is never on disk unencrypted, and is lost with its data key', async () => {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const keyId = randomUUID();
     const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };
@@ -71,7 +71,7 @@ describe('keys and ledger together', () => {
       subject: 'person/alice@example.org',
       eventRef,
     });
-    await record(imported, eventRef);
+    await recordImport(imported, eventRef);
     const publicKey = createPublicKey({ key: Buffer.from(imported.publicKey), format: 'der', type: 'spki' });
     await running.stop();
     await ledger.stop();
@@ -107,7 +107,7 @@ describe('keys and ledger together', () => {
     const request = { algorithm: { type: 'ed25519' } as const, subject: 'authority/1', eventRef };
     await keys.generate(request);
     const ed25519 = { scheme: 'ed25519' } as const;
-    assert.equal((await keys.sign({ keyId, scheme: ed25519, tbs })).length, 64);
+    assert.equal((await keys.sign({ keyId, scheme: ed25519, tbs })).length, 64, 'an Ed25519 signature');
     await running.stop();
     running = await start(context());
     await assert.rejects(keys.sign({ keyId, scheme: ed25519, tbs }), { code: 'no-such-key' });

@@ -25,9 +25,9 @@ import { type MemoryLedger, memoryLedger } from '#test/support/node/pki/keys/run
 const node = 'gateway-1';
 const soft = softHsm();
 const faulty = faultyModule(soft);
-const tokens = join(soft.folder, 'tokens');
+const tokensFolder = join(soft.folder, 'tokens');
 const { settings } = soft.makeToken(node);
-const folder = join(tokens, readdirSync(tokens)[0]!);
+const folder = join(tokensFolder, readdirSync(tokensFolder)[0]!);
 const pool = createSessionPool({ ...settings, module: faulty.module }, 1);
 const log = pino({ level: 'silent' });
 const rejectedPins = createRejectedPinStore(join(soft.folder, 'refused'));
@@ -43,7 +43,7 @@ after(async () => {
 const publishToken = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).publish();
 
 describe('a module that fails now and then while it creates a key', () => {
-  it('is asked again, but not for ever', async (t) => {
+  it('is retried twice', async (t) => {
     await hsm.sealingKeys({}); // Logs in.
     const failedResult = async () => ({ kind: 'failed', message: 'CKR_GENERAL_ERROR' });
     const request = { id: 'retried', algorithm: { type: 'ec', curve: 'P-256' } };
@@ -57,7 +57,7 @@ describe('a module that fails now and then while it creates a key', () => {
 });
 
 describe('a token that is initialised again while the gateway runs', () => {
-  it('is published anew', async (t) => {
+  it('is published again with its new wrapping key', async (t) => {
     const token = new OwnToken({ node, ledger: memoryLedger(), hsm });
     const publishedKey = async () => (await token.publish()).tokens[0].wrappingKey;
     const before = await publishedKey();
@@ -65,7 +65,7 @@ describe('a token that is initialised again while the gateway runs', () => {
     assert.equal(await publishedKey(), before);
     t.mock.method(hsm, 'wrappingKey', async () => Buffer.from('new'));
     await token.forgetIfReplaced();
-    assert.equal(await publishedKey(), 'bmV3');
+    assert.equal(await publishedKey(), Buffer.from('new').toString('base64url'));
   });
 });
 
@@ -87,28 +87,28 @@ describe('a token that cannot restrict the wrapping of private keys', () => {
 });
 
 describe("a token that ignores a key's protection attributes", () => {
-  const IGNORES = `ignores ${pkcs11.CKA_WRAP_WITH_TRUSTED}`;
-  const begin = (ledger: MemoryLedger) => {
+  const IGNORES_PROTECTION = `ignores ${pkcs11.CKA_WRAP_WITH_TRUSTED}`;
+  const beginMove = (ledger: MemoryLedger) => {
     const command = { type: 'BeginKeyMove', to: 'token', gateways: [node], at: 1 } as const;
     return execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
   };
 
   it('is rejected for the cluster key, with the reason', async () => {
-    faulty.setFaults(IGNORES);
+    faulty.setFaults(IGNORES_PROTECTION);
     const ledger = memoryLedger();
     await publishToken(ledger);
     const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };
     const status = await masterKeyService({ ledger, cluster } as never).status();
     assert.match(listPrerequisites(status).join(), /CKA_WRAP_WITH_TRUSTED/);
     assert.equal(status.missing[0]?.givesKeyAway, true);
-    assert.match(JSON.stringify(await begin(ledger)), /not-ready/);
+    assert.match(JSON.stringify(await beginMove(ledger)), /not-ready/);
   });
 
   it('gets no key from a move that was started for its predecessor', async () => {
     const ledger = memoryLedger();
     await publishToken(ledger);
-    assert.equal((await begin(ledger)).kind, 'done');
-    faulty.setFaults(IGNORES);
+    assert.equal((await beginMove(ledger)).kind, 'done');
+    faulty.setFaults(IGNORES_PROTECTION);
     const job = new MasterKeyJob({
       node,
       ledger,
@@ -124,13 +124,13 @@ describe("a token that ignores a key's protection attributes", () => {
   it('is acceptable if it wraps no key at all, and keeps nothing from the test', async () => {
     await publishToken(memoryLedger());
     const before = readdirSync(folder);
-    faulty.setFaults(IGNORES, 'stored 1', `wrap ${pkcs11.CKR_MECHANISM_INVALID}`);
+    faulty.setFaults(IGNORES_PROTECTION, 'stored 1', `wrap ${pkcs11.CKR_MECHANISM_INVALID}`);
     assert.deepEqual(findUnmetTokenPrerequisites(await publishToken(memoryLedger()), [node]), []);
     assert.deepEqual(readdirSync(folder), before);
   });
 
   it('is not considered sound if it disappears during the test', async () => {
-    faulty.setFaults(IGNORES, `wrap ${pkcs11.CKR_DEVICE_REMOVED}`);
+    faulty.setFaults(IGNORES_PROTECTION, `wrap ${pkcs11.CKR_DEVICE_REMOVED}`);
     await assert.rejects(publishToken(memoryLedger()), { code: 'unavailable' });
   });
 });
@@ -166,7 +166,7 @@ describe('a token that rejects an attribute of sealing keys', () => {
 });
 
 describe('SoftHSM whose folder is briefly absent', () => {
-  async function whileAway(path: string, call: () => Promise<unknown>): Promise<void> {
+  async function whileAbsent(path: string, call: () => Promise<unknown>): Promise<void> {
     const away = join(soft.folder, 'away');
     renameSync(path, away);
     await call().finally(() => renameSync(away, path));
@@ -183,16 +183,16 @@ describe('SoftHSM whose folder is briefly absent', () => {
       () => assertUnavailable(hsm.findKey({ id: 'a' })),
       () => assertUnavailable(seal()),
     ];
-    for (const path of [folder, tokens])
+    for (const path of [folder, tokensFolder])
       for (const call of calls) {
-        await whileAway(path, call);
+        await whileAbsent(path, call);
         assert.deepEqual(await hsm.sealingKeys({}), ['a']);
         assert.equal((await hsm.status({})).state, 'ready');
         await seal();
       }
   });
 
-  it('has withdrawn no trust', async () => {
+  it('is not reported as having withdrawn its trust', async () => {
     const ledger = memoryLedger();
     const publishCommand = {
       type: 'PublishToken',
@@ -203,10 +203,14 @@ describe('SoftHSM whose folder is briefly absent', () => {
     } as const;
     await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, { ...publishCommand, node: 'other' }, meta);
     let isTrusted: typeof hsm.isTrusted = async () => true;
-    const own = new OwnToken({ node, ledger, hsm: { ...hsm, isTrusted: (request) => isTrusted(request) } });
-    const before = await own.publish();
+    const ownToken = new OwnToken({
+      node,
+      ledger,
+      hsm: { ...hsm, isTrusted: (request) => isTrusted(request) },
+    });
+    const before = await ownToken.publish();
     const publicKey = await hsm.wrappingKey({});
     isTrusted = () => hsm.isTrusted({ publicKey });
-    await whileAway(folder, async () => assert.deepEqual(await own.publish(), before));
+    await whileAbsent(folder, async () => assert.deepEqual(await ownToken.publish(), before));
   });
 });

@@ -18,8 +18,8 @@ import {
 import { aiaExtension, opensslResponder } from '#test/support/node/pki/revocation/openssl-responder.ts';
 
 const nowMs = Date.now();
-const valid = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };
-const ca = root(valid);
+const validity = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };
+const ca = root(validity);
 const loopback = parseAllowedRanges(['127.0.0.0/8']);
 const ocspClient = createOcspClient({ exchange: (request) => guardedExchange(request, loopback) }, () =>
   Date.now(),
@@ -31,7 +31,7 @@ after(() => Promise.all(stops.map((stop) => stop())));
 async function startResponder(signer: TestCertificate, options: readonly string[] = []) {
   const port = await freePort();
   const issue = () =>
-    userCertificate(ca, { more: [aiaExtension({ ocsp: `http://127.0.0.1:${port}/` })], ...valid })
+    userCertificate(ca, { more: [aiaExtension({ ocsp: `http://127.0.0.1:${port}/` })], ...validity })
       .certificate;
   const good = issue();
   const revoked = issue();
@@ -47,41 +47,40 @@ describe('the CA itself as responder', () => {
   before(async () => {
     certificates = await startResponder(ca, ['-ndays', '1']);
   });
-  it('says good', async () => {
+  it('reports a valid certificate as good', async () => {
     const result = await queryStatus(certificates.good);
     assert.equal(result.kind, 'good');
   });
-  it('says revoked, when and why', async () => {
+  it('reports a revoked certificate with the time and the reason', async () => {
     const result = await queryStatus(certificates.revoked);
-    assert.deepEqual(result.kind === 'revoked' && [result.reason, result.atMs], [
-      'keyCompromise',
-      Date.UTC(2024, 0, 2, 3, 4, 5),
-    ]);
+    assert.ok(result.kind === 'revoked');
+    assert.equal(result.reason, 'keyCompromise');
+    assert.equal(result.atMs, Date.UTC(2024, 0, 2, 3, 4, 5));
   });
   it('is reached through a redirect', async () => {
     for (const status of [301, 307]) {
       const port = await freePort();
-      const moved = createServer((_, response) =>
+      const redirector = createServer((_, response) =>
         response.writeHead(status, { location: `http://127.0.0.1:${port}/` }).end(),
       );
-      await once(moved.listen(0, '127.0.0.1'), 'listening');
-      stops.push(async () => void moved.close());
-      const ocsp = `http://127.0.0.1:${(moved.address() as AddressInfo).port}/`;
-      const { certificate } = userCertificate(ca, { more: [aiaExtension({ ocsp })], ...valid });
+      await once(redirector.listen(0, '127.0.0.1'), 'listening');
+      stops.push(async () => void redirector.close());
+      const ocsp = `http://127.0.0.1:${(redirector.address() as AddressInfo).port}/`;
+      const { certificate } = userCertificate(ca, { more: [aiaExtension({ ocsp })], ...validity });
       stops.push(
         await opensslResponder({ port, ca, signer: ca, good: [], revoked: [certificate], options: [] }),
       );
       assert.equal((await queryStatus(certificate)).kind, 'revoked', String(status));
     }
   });
-  it('does not know a certificate, which does not count as an answer', async () => {
+  it('gives no status for a certificate that it does not know', async () => {
     const result = await queryStatus(certificates.unknown);
     assert.match(result.kind === 'none' ? result.detail : '', /says that the certificate is unknown/);
   });
 });
 
 describe('a responder that the CA has certified', () => {
-  const certified = userCertificate(ca, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid });
+  const certified = userCertificate(ca, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...validity });
   it('is accepted, identified by name or by key', async () => {
     for (const options of [[], ['-resp_key_id']]) {
       const { good, revoked } = await startResponder(certified, options);
@@ -92,7 +91,7 @@ describe('a responder that the CA has certified', () => {
 });
 
 describe('another party as responder', () => {
-  const someone = userCertificate(ca, { name: 'Someone', ...valid });
+  const someone = userCertificate(ca, { name: 'Someone', ...validity });
   it('is not accepted, even with a certificate from the same CA', async () => {
     const { good } = await startResponder(someone);
     const result = await queryStatus(good);

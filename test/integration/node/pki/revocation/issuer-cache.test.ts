@@ -22,9 +22,9 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
 
-const top = root();
-const low = intermediateCa(top, 'Low').certificate;
-const cross = intermediateCa(root({ name: 'Other' }), 'Low').certificate;
+const rootCa = root();
+const intermediate = intermediateCa(rootCa, 'Low').certificate;
+const crossCertificate = intermediateCa(root({ name: 'Other' }), 'Low').certificate;
 const files = new Map<string, Uint8Array | string>();
 const requestedUrls: string[] = [];
 const loopback = parseAllowedRanges(['127.0.0.0/8']);
@@ -42,21 +42,21 @@ before(async () => {
 });
 after(() => server?.close());
 
-async function issuersAt(path: string): Promise<string[]> {
+async function fetchIssuersAt(path: string): Promise<string[]> {
   const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
   const found = await fetchIssuerCertificates(
-    userCertificate(top, { more: [aiaExtension({ issuer })] }).certificate.der,
+    userCertificate(rootCa, { more: [aiaExtension({ issuer })] }).certificate.der,
   );
   return found.map((der) => Buffer.from(der).toString('hex'));
 }
-const hex = (...certificates: { readonly der: Uint8Array }[]): string[] =>
+const toHex = (...certificates: { readonly der: Uint8Array }[]): string[] =>
   certificates.map(({ der }) => Buffer.from(der).toString('hex'));
 
 /** Created by OpenSSL, as CAs do. */
-function p7c(form: 'DER' | 'PEM'): string {
+function makeP7c(form: 'DER' | 'PEM'): string {
   return inFolder((folder) => {
     const certificates = join(folder, 'certificates.pem');
-    writeFileSync(certificates, pem(low.der) + pem(cross.der));
+    writeFileSync(certificates, pem(intermediate.der) + pem(crossCertificate.der));
     const bundle = openssl('crl2pkcs7', '-nocrl', '-certfile', certificates, '-outform', 'PEM');
     return form === 'PEM'
       ? bundle
@@ -66,25 +66,25 @@ function p7c(form: 'DER' | 'PEM'): string {
 
 describe('the certificate of an issuer', () => {
   it('is read as DER, PEM and P7C', async () => {
-    files.set('/der', low.der);
-    files.set('/pem', pem(low.der));
-    files.set('/p7c', Buffer.from(p7c('DER'), 'latin1'));
-    files.set('/p7c.pem', p7c('PEM'));
-    assert.deepEqual(await issuersAt('/der'), hex(low));
-    assert.deepEqual(await issuersAt('/pem'), hex(low));
-    assert.deepEqual((await issuersAt('/p7c')).sort(), hex(low, cross).sort());
-    assert.deepEqual((await issuersAt('/p7c.pem')).sort(), hex(low, cross).sort());
+    files.set('/der', intermediate.der);
+    files.set('/pem', pem(intermediate.der));
+    files.set('/p7c', Buffer.from(makeP7c('DER'), 'latin1'));
+    files.set('/p7c.pem', makeP7c('PEM'));
+    assert.deepEqual(await fetchIssuersAt('/der'), toHex(intermediate));
+    assert.deepEqual(await fetchIssuersAt('/pem'), toHex(intermediate));
+    assert.deepEqual((await fetchIssuersAt('/p7c')).sort(), toHex(intermediate, crossCertificate).sort());
+    assert.deepEqual((await fetchIssuersAt('/p7c.pem')).sort(), toHex(intermediate, crossCertificate).sort());
   });
   it('is fetched once for all certificates with its URL', async () => {
-    files.set('/shared', low.der);
-    const together = await Promise.all([issuersAt('/shared'), issuersAt('/shared')]);
-    const later = await issuersAt('/shared');
-    assert.deepEqual([...together, later], [hex(low), hex(low), hex(low)]);
+    files.set('/shared', intermediate.der);
+    const concurrent = await Promise.all([fetchIssuersAt('/shared'), fetchIssuersAt('/shared')]);
+    const later = await fetchIssuersAt('/shared');
+    for (const issuers of [...concurrent, later]) assert.deepEqual(issuers, toHex(intermediate));
     assert.equal(requestedUrls.filter((path) => path === '/shared').length, 1);
   });
   it('is not found if the URL has a user certificate, a web page or nothing', async () => {
-    files.set('/person', userCertificate(top).certificate.der);
+    files.set('/person', userCertificate(rootCa).certificate.der);
     files.set('/page', '<html>moved</html>');
-    for (const path of ['/person', '/page', '/gone']) assert.deepEqual(await issuersAt(path), [], path);
+    for (const path of ['/person', '/page', '/gone']) assert.deepEqual(await fetchIssuersAt(path), [], path);
   });
 });

@@ -19,9 +19,9 @@ import {
 import { type ValidateStage, validateStage } from './validate-stage.ts';
 
 const nowMs = Math.floor(Date.now() / 1000) * 1000;
-const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
-const ca = root({ name: 'Directory CA', ...valid });
-const signer = makeCertificate({ name: 'Lists', issuer: ca, usage: ['cRLSign'], ...valid });
+const validity = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
+const ca = root({ name: 'Directory CA', ...validity });
+const signer = makeCertificate({ name: 'Lists', issuer: ca, usage: ['cRLSign'], ...validity });
 let stage: ValidateStage;
 let slapd: Slapd;
 let client: ValidateClient;
@@ -39,14 +39,14 @@ after(async () => {
 const ldapUrl = (name: string, attribute = 'certificateRevocationList'): string =>
   `${slapd.url}/cn=${name},${LDAP_BASE}?${attribute};binary?base?(objectClass=cRLDistributionPoint)`;
 
-function publish(name: string, shape: CrlShape, by = ca, attribute = 'certificateRevocationList'): void {
-  const list = Buffer.from(makeCrl(by, { thisUpdateMs: nowMs - DAY, ...shape })).toString('base64');
-  const entry = ['objectClass: cRLDistributionPoint', `cn: ${name}`, `${attribute};binary:: ${list}`];
+function publishCrl(name: string, shape: CrlShape, by = ca, attribute = 'certificateRevocationList'): void {
+  const crl = Buffer.from(makeCrl(by, { thisUpdateMs: nowMs - DAY, ...shape })).toString('base64');
+  const entry = ['objectClass: cRLDistributionPoint', `cn: ${name}`, `${attribute};binary:: ${crl}`];
   slapd.add([`dn: cn=${name},${LDAP_BASE}`, ...entry, ''].join('\n'));
 }
 
 const certificateWithPoint = (point: PointShape): TestCertificate =>
-  userCertificate(ca, { more: [distributionPoints(point)], ...valid });
+  userCertificate(ca, { more: [distributionPoints(point)], ...validity });
 
 async function readStatus({ certificate }: TestCertificate): Promise<string | undefined> {
   const path = [certificate.der, ca.certificate.der];
@@ -57,8 +57,8 @@ async function readStatus({ certificate }: TestCertificate): Promise<string | un
 it('takes the status from the partition of a CRL that the certificate names', async () => {
   const ann = certificateWithPoint({ at: ldapUrl('Part 1') });
   const ben = certificateWithPoint({ at: ldapUrl('Part 2') });
-  publish('Part 1', { at: ldapUrl('Part 1') });
-  publish('Part 2', { at: ldapUrl('Part 2'), revoked: [ben.certificate] });
+  publishCrl('Part 1', { at: ldapUrl('Part 1') });
+  publishCrl('Part 2', { at: ldapUrl('Part 2'), revoked: [ben.certificate] });
   assert.equal(await readStatus(ann), 'good');
   assert.equal(await readStatus(ben), 'revoked');
   assert.equal(await readStatus(certificateWithPoint({ at: ldapUrl('Part 3') })), 'unknown');
@@ -67,9 +67,9 @@ it('takes the status from the partition of a CRL that the certificate names', as
 it('combines a CRL with its delta', async () => {
   const cyd = certificateWithPoint({ at: ldapUrl('Whole') });
   const dan = certificateWithPoint({ at: ldapUrl('Whole') });
-  publish('Whole', { number: 5, deltaAt: ldapUrl('Changes', 'deltaRevocationList') });
+  publishCrl('Whole', { number: 5, deltaAt: ldapUrl('Changes', 'deltaRevocationList') });
   const changes = { number: 6, changesSince: 5, revoked: [dan.certificate] };
-  publish('Changes', changes, ca, 'deltaRevocationList');
+  publishCrl('Changes', changes, ca, 'deltaRevocationList');
   assert.equal(await readStatus(cyd), 'good');
   assert.equal(await readStatus(dan), 'revoked');
 });
@@ -78,7 +78,7 @@ it('takes the status from an indirect CRL', async () => {
   const point = { at: ldapUrl('All'), crlIssuer: signer.certificate };
   const eve = certificateWithPoint(point);
   const fay = certificateWithPoint(point);
-  publish('All', { indirect: true, revoked: [fay.certificate] }, signer);
+  publishCrl('All', { indirect: true, revoked: [fay.certificate] }, signer);
   assert.equal(await readStatus(eve), 'good');
   assert.equal(await readStatus(fay), 'revoked');
 });

@@ -46,7 +46,7 @@ before(async () => {
 after(() => stage?.stop());
 
 /** The output of `openssl ocsp`, which trusts only the root. */
-async function openssl(
+async function opensslOcsp(
   certificate: X509Certificate,
   issuer: X509Certificate,
   ...options: string[]
@@ -68,11 +68,11 @@ const queryResponder = (
   certificate: X509Certificate,
   issuer: X509Certificate,
   ...options: string[]
-): Promise<string> => openssl(certificate, issuer, '-url', stage.url, ...options);
+): Promise<string> => opensslOcsp(certificate, issuer, '-url', stage.url, ...options);
 
 async function buildRequest(certificate: X509Certificate, issuer: X509Certificate): Promise<Buffer> {
   const file = join(stage.layout.root, 'request');
-  await openssl(certificate, issuer, '-no_nonce', '-reqout', file);
+  await opensslOcsp(certificate, issuer, '-no_nonce', '-reqout', file);
   return readFileSync(file);
 }
 
@@ -112,8 +112,8 @@ describe('a response about one of our certificates', () => {
 describe('a response about an external certificate', () => {
   const from = Date.now() - DAY;
   const to = Date.now() + 10 * DAY;
-  const valid = { notBefore: from, notAfter: to };
-  const partners = strangeRoot({ name: 'Partners', ...valid });
+  const validity = { notBefore: from, notAfter: to };
+  const partnerCa = strangeRoot({ name: 'Partners', ...validity });
   let certificates: X509Certificate[] = [];
   let stop: () => Promise<void>;
 
@@ -122,11 +122,18 @@ describe('a response about an external certificate', () => {
     const more = [aiaExtension({ ocsp: `http://127.0.0.1:${port}/` })];
     certificates = ['good', 'revoked', 'unknown'].map(
       (name) =>
-        userCertificate(partners, { name, mail: [`${name}@partner.example`], more, ...valid }).certificate,
+        userCertificate(partnerCa, { name, mail: [`${name}@partner.example`], more, ...validity })
+          .certificate,
     );
     const [good, revoked] = certificates as [X509Certificate, X509Certificate];
-    stop = await opensslResponder({ port, ca: partners, signer: partners, good: [good], revoked: [revoked] });
-    for (const certificate of [partners.certificate, ...certificates.slice(0, 2)]) {
+    stop = await opensslResponder({
+      port,
+      ca: partnerCa,
+      signer: partnerCa,
+      good: [good],
+      revoked: [revoked],
+    });
+    for (const certificate of [partnerCa.certificate, ...certificates.slice(0, 2)]) {
       const facts = toCertificateDetails(certificate, null);
       const command = {
         type: 'ImportCertificate',
@@ -143,7 +150,12 @@ describe('a response about an external certificate', () => {
 
   /** The client must trust this gateway for it, because it does not speak for the external CA. */
   const queryGatewayResponder = (certificate: X509Certificate): Promise<string> =>
-    queryResponder(certificate, partners.certificate, '-VAfile', certificatePath(stage.layout.ocspResponder));
+    queryResponder(
+      certificate,
+      partnerCa.certificate,
+      '-VAfile',
+      certificatePath(stage.layout.ocspResponder),
+    );
 
   it('repeats what its CA says', async () => {
     const [good, revoked, unknown] = certificates as [X509Certificate, X509Certificate, X509Certificate];
@@ -153,7 +165,7 @@ describe('a response about an external certificate', () => {
   });
   it('is given only to the internal network', async () => {
     const client = createIpcClient(stage.layout.ocspSocket);
-    const request = await buildRequest(certificates[0]!, partners.certificate);
+    const request = await buildRequest(certificates[0]!, partnerCa.certificate);
     const { response } = await client.call<{ response: Uint8Array }>('respond', { request });
     client.close();
     assert.equal(readOcspResponse(response), 'unauthorized');
@@ -172,12 +184,12 @@ describe('over HTTP', () => {
     }
   });
   it('an invalid request is rejected quickly', async () => {
-    const status = async (path: string, init?: RequestInit): Promise<number> =>
+    const fetchStatus = async (path: string, init?: RequestInit): Promise<number> =>
       (await fetch(`${stage.url}${path}`, init)).status;
-    assert.equal(await status('', { method: 'DELETE' }), 405);
-    assert.equal(await status(''), 400);
-    assert.equal(await status('%zz'), 400);
-    assert.equal(await status('', { method: 'POST', body: Buffer.alloc(100_000) }), 413);
+    assert.equal(await fetchStatus('', { method: 'DELETE' }), 405);
+    assert.equal(await fetchStatus(''), 400);
+    assert.equal(await fetchStatus('%zz'), 400);
+    assert.equal(await fetchStatus('', { method: 'POST', body: Buffer.alloc(100_000) }), 413);
     const response = await fetch(stage.url, { method: 'POST', body: 'hello' });
     assert.equal(readOcspResponse(Buffer.from(await response.arrayBuffer())), 'malformed request');
   });
@@ -191,14 +203,14 @@ describe('over HTTP', () => {
 });
 
 describe('the socket for public requests', () => {
-  it('answers, and does nothing else', async () => {
+  it('serves OCSP requests, and no other call', async () => {
     const client = createIpcClient(stage.layout.ocspSocket);
     try {
       const request = await buildRequest(alice, issuing);
       const { response } = await client.call<{ response: Uint8Array }>('respond', { request });
-      const read = readOcspResponse(response);
-      assert.ok(typeof read !== 'string');
-      assert.ok(isSameId(read.responses[0]!.id, createCertificateId(alice, issuing)));
+      const parsed = readOcspResponse(response);
+      assert.ok(typeof parsed !== 'string');
+      assert.ok(isSameId(parsed.responses[0]!.id, createCertificateId(alice, issuing)));
       await assert.rejects(
         client.call('getPathStatuses', { path: [], otherCertificates: [], timeoutMs: 0 }),
         {

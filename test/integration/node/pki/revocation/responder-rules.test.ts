@@ -33,17 +33,17 @@ import { distributionPoints, makeCrl } from '#test/support/node/formats/crypto/x
 import { localStatusPorts } from '#test/support/node/pki/revocation/local-validation.ts';
 import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
 
-const OF_RESPONDER = 'http://ca.example/responder.crl';
+const RESPONDER_CRL_URL = 'http://ca.example/responder.crl';
 const nowMs = Math.floor(Date.now() / 1000) * 1000; // `openssl ocsp` can only use the real time.
-const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
-const ca = root(valid);
-const other = root({ name: 'Other CA', ...valid });
-const ann = userCertificate(ca, { ...valid, more: [aiaExtension({ ocsp: 'http://ca.example/ocsp' })] });
-const ben = userCertificate(ca, valid);
+const validity = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
+const ca = root(validity);
+const otherCa = root({ name: 'Other CA', ...validity });
+const ann = userCertificate(ca, { ...validity, more: [aiaExtension({ ocsp: 'http://ca.example/ocsp' })] });
+const ben = userCertificate(ca, validity);
 
 const responderCertificate = (shape: CertificateShape = {}, by = ca): TestCertificate =>
-  userCertificate(by, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid, ...shape });
-const listed = responderCertificate({ more: [distributionPoints({ at: OF_RESPONDER })] });
+  userCertificate(by, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...validity, ...shape });
+const responderWithCrl = responderCertificate({ more: [distributionPoints({ at: RESPONDER_CRL_URL })] });
 
 interface ResponseShape {
   readonly status?: OcspCertStatus;
@@ -72,7 +72,7 @@ type Row = readonly [
   rule: string,
   status: 'good' | 'revoked' | 'unknown',
   respond: Respond,
-  otherwise?: string,
+  opensslDifference?: string,
 ];
 
 const RESPONSES: readonly Row[] = [
@@ -93,7 +93,7 @@ const RESPONSES: readonly Row[] = [
   [
     '§3.2 about the same serial number at another CA',
     'unknown',
-    respondWith({ id: createCertificateId(ann.certificate, other.certificate) }),
+    respondWith({ id: createCertificateId(ann.certificate, otherCa.certificate) }),
   ],
   ['§3.2 not yet valid', 'unknown', respondWith({ fromMs: nowMs + DAY, untilMs: nowMs + 2 * DAY })],
   ['§3.2 expired', 'unknown', respondWith({ fromMs: nowMs - 2 * DAY, untilMs: nowMs - DAY })],
@@ -120,9 +120,9 @@ const RESPONDERS: readonly Row[] = [
   [
     'a responder that another CA has certified',
     'unknown',
-    respondWith({ by: responderCertificate({}, other) }),
+    respondWith({ by: responderCertificate({}, otherCa) }),
   ],
-  ['another CA', 'unknown', respondWith({ by: other })],
+  ['another CA', 'unknown', respondWith({ by: otherCa })],
   [
     'a responder whose certificate has expired',
     'unknown',
@@ -131,7 +131,7 @@ const RESPONDERS: readonly Row[] = [
   [
     'a responder whose own CRL is unavailable',
     'unknown',
-    respondWith({ by: listed }),
+    respondWith({ by: responderWithCrl }),
     'does not check the responder for revocation',
   ],
 ];
@@ -151,7 +151,7 @@ async function checkStatus(
   return (await checkCertificateStatus(ports, request, 1000)).kind;
 }
 
-function openssl(respond: Respond): string {
+function checkWithOpenssl(respond: Respond): string {
   return inFolder((folder) => {
     const file = (name: string, octets: string | Uint8Array): string => {
       writeFileSync(join(folder, name), octets);
@@ -166,8 +166,8 @@ function openssl(respond: Respond): string {
     ];
     const authority = file('ca.pem', pem(ca.certificate.der));
     const run = (...args: readonly string[]): string => {
-      const all = ['ocsp', ...inputArgs, '-CAfile', authority, ...args];
-      const { stdout, stderr } = spawnSync('openssl', all, { encoding: 'utf8' });
+      const allArgs = ['ocsp', ...inputArgs, '-CAfile', authority, ...args];
+      const { stdout, stderr } = spawnSync('openssl', allArgs, { encoding: 'utf8' });
       return stderr + stdout;
     };
     // Given a certificate, it puts its own nonce into the request, so the comparison is made without one.
@@ -191,7 +191,7 @@ for (const [what, rows] of Object.entries({
     for (const [rule, status, respond, opensslDifference] of rows) {
       it(`${status}: ${rule}`, async () => {
         assert.equal(await checkStatus(respond), status);
-        const output = openssl(respond);
+        const output = checkWithOpenssl(respond);
         assert.equal(output !== status, opensslDifference !== undefined, `openssl: ${output}`);
       });
     }
@@ -200,9 +200,12 @@ for (const [what, rows] of Object.entries({
 
 it('a response counts while its responder is not revoked', async () => {
   const crlsRevoking = (revoked: readonly TestCertificate['certificate'][]) =>
-    new Map([[OF_RESPONDER, makeCrl(ca, { revoked, thisUpdateMs: nowMs - DAY })]]);
-  assert.equal(await checkStatus(respondWith({ by: listed }), crlsRevoking([])), 'good');
-  assert.equal(await checkStatus(respondWith({ by: listed }), crlsRevoking([listed.certificate])), 'unknown');
+    new Map([[RESPONDER_CRL_URL, makeCrl(ca, { revoked, thisUpdateMs: nowMs - DAY })]]);
+  assert.equal(await checkStatus(respondWith({ by: responderWithCrl }), crlsRevoking([])), 'good');
+  assert.equal(
+    await checkStatus(respondWith({ by: responderWithCrl }), crlsRevoking([responderWithCrl.certificate])),
+    'unknown',
+  );
 });
 
 it('a responder that rejects nonces is asked once more without one', async () => {

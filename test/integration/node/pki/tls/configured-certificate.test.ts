@@ -25,9 +25,9 @@ const loadSettingsText = (text: string) => {
   writeFileSync(file, text);
   return loadSettings(file, undefined);
 };
-const created = root();
-const certificate = pem(created.certificate.der);
-const key = created.key.export({ type: 'pkcs8', format: 'pem' }).toString();
+const identity = root();
+const certificate = pem(identity.certificate.der);
+const key = identity.key.export({ type: 'pkcs8', format: 'pem' }).toString();
 
 function loadCertificate(cert: string | Uint8Array, keyText: string) {
   writeFileSync(join(folder, 'a.pem'), cert);
@@ -40,18 +40,18 @@ function loadCertificate(cert: string | Uint8Array, keyText: string) {
 
 describe('the files of a TLS server', () => {
   it('are also read with a byte order mark and as UTF-16', () => {
-    const read = loadCertificate(Buffer.from(`\ufeff${certificate}`, 'utf16le'), `\ufeff${key}`);
-    assert.equal(read?.cert.toString(), certificate);
-    assert.equal(read?.key.toString(), key);
+    const loaded = loadCertificate(Buffer.from(`\ufeff${certificate}`, 'utf16le'), `\ufeff${key}`);
+    assert.equal(loaded?.cert.toString(), certificate);
+    assert.equal(loaded?.key.toString(), key);
   });
 
   it('of the wrong kind are reported with the setting, line and file', () => {
-    const other = root().key.export({ type: 'pkcs8', format: 'pem' }).toString();
+    const otherKey = root().key.export({ type: 'pkcs8', format: 'pem' }).toString();
     for (const [cert, keyText, message] of [
       [key, key, /yaml:2: web\.tlsCertificate: .*a\.pem holds a key and no certificate/],
       [certificate, certificate, /yaml:3: web\.tlsKey: .*a\.key holds a certificate and no private key/],
-      [certificate, other, /yaml:3: web\.tlsKey: .*a\.key is not the key of .*a\.pem/],
-      [created.certificate.der, key, /yaml:2: web\.tlsCertificate: .*a\.pem is not PEM/],
+      [certificate, otherKey, /yaml:3: web\.tlsKey: .*a\.key is not the key of .*a\.pem/],
+      [identity.certificate.der, key, /yaml:2: web\.tlsCertificate: .*a\.pem is not PEM/],
     ] as const) {
       const isExpectedError = (error: Error): boolean =>
         error instanceof SettingsError && message.test(error.message);
@@ -59,7 +59,7 @@ describe('the files of a TLS server', () => {
     }
   });
 
-  it('that a renewal has broken are named for the alert, even while the settings are being replaced', () => {
+  it('are named in the alert if a renewal has broken them, even while the settings file is being replaced', () => {
     loadCertificate(certificate, key);
     const settings = loadSettingsText('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n');
     assert.deepEqual(findInvalidCertificateFiles(settings), []);

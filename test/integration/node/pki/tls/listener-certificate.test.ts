@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { pino } from 'pino';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
@@ -12,12 +13,13 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { until } from '#test/support/gateway/until.ts';
 
+const POLL_INTERVAL_MS = 10;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-listener-'));
 after(() => rmSync(folder, { recursive: true }));
 const tlsCertificate = join(folder, 'tls.pem');
 const tlsKey = join(folder, 'tls.key');
 
-function issue(): void {
+function writeNewCertificate(): void {
   const args = [
     '-newkey',
     'ec',
@@ -32,18 +34,20 @@ function issue(): void {
 }
 
 it('a renewed certificate is used once both of its files are there', async () => {
-  issue();
+  writeNewCertificate();
   const settings = settingsSchema.parse({ publish: { tlsCertificate, tlsKey } });
   const context = { settings, layout: dataLayout(folder), log: pino({ level: 'silent' }) };
-  const certificate = await loadListenerCertificate(context, 'publish', 10);
+  const certificate = await loadListenerCertificate(context, 'publish', POLL_INTERVAL_MS);
   const renewed: ServerCertificate[] = [];
   certificate.onChange((next) => renewed.push(next));
   try {
     const first = readFileSync(tlsCertificate);
     assert.deepEqual(certificate.initial?.cert, first);
-    issue();
+    writeNewCertificate();
     const second = readFileSync(tlsCertificate);
     writeFileSync(tlsCertificate, first); // Only the key is new, so the two do not match.
+    await pause(10 * POLL_INTERVAL_MS);
+    assert.equal(renewed.length, 0);
     writeFileSync(tlsCertificate, second);
     await until(
       () => renewed.length > 0,

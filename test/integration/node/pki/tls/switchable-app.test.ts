@@ -33,18 +33,20 @@ async function get(socket: Socket, path = '/'): Promise<string> {
 }
 
 /** The responses to a plain and to an encrypted request. */
-const getBoth = async (port: number, host = '127.0.0.1'): Promise<string[]> => [
-  await get(connect({ host, port })),
-  await get(connectTls({ host, port, servername: 'web.example', ca: ca.pem })),
-];
+const getBoth = async (port: number, host = '127.0.0.1') => ({
+  plain: await get(connect({ host, port })),
+  encrypted: await get(connectTls({ host, port, servername: 'web.example', ca: ca.pem })),
+});
+const ONLY_HTTP = { plain: 'http', encrypted: '' };
+const ONLY_HTTPS = { plain: '', encrypted: 'https' };
 
 it('speaks only HTTPS while it has a certificate, and only HTTP otherwise', async (t) => {
   const { server, port } = await startApp(t);
-  assert.deepEqual(await getBoth(port), ['http', '']);
+  assert.deepEqual(await getBoth(port), ONLY_HTTP);
   server.useCertificate(certificate);
-  assert.deepEqual(await getBoth(port), ['', 'https']);
+  assert.deepEqual(await getBoth(port), ONLY_HTTPS);
   server.useCertificate(null);
-  assert.deepEqual(await getBoth(port), ['http', '']);
+  assert.deepEqual(await getBoth(port), ONLY_HTTP);
 });
 
 it('completes the request that turns TLS on, but serves no later one on an unencrypted connection', async (t) => {
@@ -59,15 +61,15 @@ it('stays as it is if TLS cannot use the certificate', async (t) => {
   const { server, port } = await startApp(t);
   const damaged = { ...certificate, key: 'not a key' };
   assert.throws(() => server.useCertificate(damaged));
-  assert.deepEqual(await getBoth(port), ['http', '']);
+  assert.deepEqual(await getBoth(port), ONLY_HTTP);
   server.useCertificate(certificate);
   assert.throws(() => server.useCertificate(damaged));
-  assert.deepEqual(await getBoth(port), ['', 'https']);
+  assert.deepEqual(await getBoth(port), ONLY_HTTPS);
 });
 
 it('switches on every address of localhost', async (t) => {
   const { server, port } = await startApp(t, 'localhost');
   server.useCertificate(certificate);
   for (const { address } of await lookup('localhost', { all: true }))
-    assert.deepEqual(await getBoth(port, address), ['', 'https'], address);
+    assert.deepEqual(await getBoth(port, address), ONLY_HTTPS, address);
 });

@@ -19,13 +19,13 @@ after(() => {
 });
 
 const LOADER = new URL('../../../../../node/platform/config/load-settings.ts', import.meta.url).href;
-const SOURCE = `import { loadSettings } from '${LOADER}'; console.log(JSON.stringify(loadSettings(process.argv[1])));`;
+const PRINT_SETTINGS_SCRIPT = `import { loadSettings } from '${LOADER}'; console.log(JSON.stringify(loadSettings(process.argv[1])));`;
 
 for (const [what, portalKey, program] of [
   ['absolute', join(folder, 'portal.key'), process.execPath],
   ['beside the file', 'portal.key', './tools/browser'],
   ['where the gateway was started', 'here.key', 'tools/here'],
-  ['nowhere', 'missing.key', '/nowhere/browser'],
+  ['nonexistent', 'missing.key', '/nowhere/browser'],
 ] as const) {
   it(`a confined process loads the same settings as the supervisor, with file paths: ${what}`, () => {
     mkdirSync(join(startedFrom, 'tools'), { recursive: true });
@@ -53,7 +53,7 @@ for (const [what, portalKey, program] of [
     for (const name of ['receive', 'send', 'portal', 'publish'] as const) {
       const options = buildPermissionArgs(name, settings, layout);
       assert.ok(options.includes('--permission'));
-      const args = [...options, '--input-type=module', '-e', SOURCE, file];
+      const args = [...options, '--input-type=module', '-e', PRINT_SETTINGS_SCRIPT, file];
       const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
       assert.ok(stdout, `${name}: ${stderr}`);
       assert.deepEqual(JSON.parse(stdout)[name], JSON.parse(JSON.stringify(settings[name])), name);

@@ -10,26 +10,38 @@ function ber(tag: number, ...parts: Buffer[]): Buffer {
   const content = Buffer.concat(parts);
   return Buffer.concat([Buffer.of(tag, content.length), content]);
 }
-const string = (text: string): Buffer => ber(4, Buffer.from(text));
-const sequence = (...parts: Buffer[]): Buffer => ber(0x30, ...parts);
+const TAG = {
+  integer: 2,
+  octetString: 4,
+  enumerated: 10,
+  sequence: 0x30,
+  entry: 0x64,
+  searchDone: 0x65,
+  controls: 0xa0,
+};
+const PAGED_RESULTS_OID = '1.2.840.113556.1.4.319';
 
-function page(messageId: Buffer, dns: string[], cookie: string): Buffer {
-  const entries = dns.map((dn) => sequence(messageId, ber(0x64, string(dn), sequence())));
-  const success = ber(0x65, ber(10, Buffer.of(0)), string(''), string(''));
+const octetString = (text: string): Buffer => ber(TAG.octetString, Buffer.from(text));
+const sequence = (...parts: Buffer[]): Buffer => ber(TAG.sequence, ...parts);
+
+function encodePage(messageId: Buffer, entryNames: string[], cookie: string): Buffer {
+  const entries = entryNames.map((dn) => sequence(messageId, ber(TAG.entry, octetString(dn), sequence())));
+  const success = ber(TAG.searchDone, ber(TAG.enumerated, Buffer.of(0)), octetString(''), octetString(''));
   const paging = sequence(
-    string('1.2.840.113556.1.4.319'),
-    ber(4, sequence(ber(2, Buffer.of(0)), string(cookie))),
+    octetString(PAGED_RESULTS_OID),
+    ber(TAG.octetString, sequence(ber(TAG.integer, Buffer.of(0)), octetString(cookie))),
   );
-  return Buffer.concat([...entries, sequence(messageId, success, ber(0xa0, paging))]);
+  return Buffer.concat([...entries, sequence(messageId, success, ber(TAG.controls, paging))]);
 }
 
-it('reads on after an empty page that has a cookie', async (t) => {
+it('continues after an empty page that has a cookie', async (t) => {
   const pages = [['cn=a'], [], ['cn=b']];
   const server = createServer((socket) => {
     socket.on('error', () => {});
     socket.on('data', (request: Buffer) => {
-      const dns = pages.shift();
-      if (dns) socket.write(page(request.subarray(2, 5), dns, pages.length > 0 ? 'more' : ''));
+      const entryNames = pages.shift();
+      if (entryNames)
+        socket.write(encodePage(request.subarray(2, 5), entryNames, pages.length > 0 ? 'more' : ''));
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

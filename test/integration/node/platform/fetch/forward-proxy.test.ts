@@ -68,13 +68,13 @@ async function listen(server: Server): Promise<number> {
 }
 
 /** Squid behind a TLS terminator. */
-function tlsProxy(): Promise<number> {
+function startTlsProxy(): Promise<number> {
   return listen(
     createTlsServer(tls.server, (client) => {
-      const onward = connect(Number(new URL(proxy.proxy.url).port), '127.0.0.1');
+      const upstream = connect(Number(new URL(proxy.proxy.url).port), '127.0.0.1');
       client
-        .on('error', () => onward.destroy())
-        .pipe(onward.on('error', () => client.destroy()))
+        .on('error', () => upstream.destroy())
+        .pipe(upstream.on('error', () => client.destroy()))
         .pipe(client);
     }),
   );
@@ -106,11 +106,14 @@ const get = (url: string, settings = proxySettings()): Promise<FetchResult> =>
   guardedGet({ ...limits, url }, loopback, settings);
 const formatResult = (result: FetchResult): string =>
   result.kind === 'ok' ? Buffer.from(result.bytes).toString() : `${result.kind}: ${result.detail}`;
-const bothUrls = (host: string): string[] => [`http://${host}:${httpPort}/`, `https://${host}:${httpsPort}/`];
+const httpAndHttpsUrls = (host: string): string[] => [
+  `http://${host}:${httpPort}/`,
+  `https://${host}:${httpsPort}/`,
+];
 
 describe('a request through the proxy', () => {
   it('uses the absolute form for HTTP and a tunnel for HTTPS; the server sees no proxy password', async () => {
-    for (const url of bothUrls('www.partner.test')) {
+    for (const url of httpAndHttpsUrls('www.partner.test')) {
       const request = { ...limits, url, method: 'POST', headers: {}, body: Buffer.from('ocsp') } as const;
       const result = await guardedExchange(request, loopback, proxySettings());
       assert.equal(result.kind === 'ok' ? Buffer.from(result.bytes).toString() : result.detail, 'POST ocsp');
@@ -133,11 +136,11 @@ describe('a request through the proxy', () => {
   });
 
   it('checks the certificate of the server inside the tunnel', async () => {
-    const unknown = await get(`https://www.partner.test:${httpsPort}/`, {
+    const untrusted = await get(`https://www.partner.test:${httpsPort}/`, {
       ...proxySettings(),
       tlsCaFile: undefined,
     });
-    assert.deepEqual(unknown, {
+    assert.deepEqual(untrusted, {
       kind: 'failed',
       detail: 'unable to verify the first certificate',
       code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
@@ -156,8 +159,8 @@ describe('a request through the proxy', () => {
   });
 
   it('reaches a proxy that uses TLS', async () => {
-    const port = await tlsProxy();
-    for (const url of bothUrls('www.partner.test'))
+    const port = await startTlsProxy();
+    for (const url of httpAndHttpsUrls('www.partner.test'))
       assert.equal(formatResult(await get(url, proxySettings({ url: `https://127.0.0.1:${port}` }))), 'GET');
   });
 
@@ -170,7 +173,7 @@ describe('a request through the proxy', () => {
       idleTimeoutMs: 60_000,
       signal: AbortSignal.timeout(60_000),
     } as const;
-    const settings = proxySettings({ url: `https://127.0.0.1:${await tlsProxy()}` });
+    const settings = proxySettings({ url: `https://127.0.0.1:${await startTlsProxy()}` });
     let size = 0;
     for await (const chunk of await sendHttp(request, { ...settings, isAllowed: () => true })) {
       size += chunk.length;
@@ -212,10 +215,10 @@ describe('a request through the proxy', () => {
 });
 
 describe('the address guard with a proxy', () => {
-  it('refuses private addresses, names that have one, and internal names, also after a redirect', async () => {
+  it('rejects private addresses, names that resolve to one, and internal names, also after a redirect', async () => {
     const settings = proxySettings({}, { 'www.inside.test': ['127.0.0.1', '127.0.0.2'] });
     for (const host of ['127.0.0.2', 'www.inside.test', 'www.ad.corp', 'www.ad.local.', 'intranet']) {
-      for (const url of bothUrls(host)) {
+      for (const url of httpAndHttpsUrls(host)) {
         assert.equal((await get(url, settings)).kind, 'refused', url);
         assert.equal(
           (await get(`http://www.partner.test:${httpPort}/?to=${url}`, settings)).kind,
@@ -266,7 +269,7 @@ describe('a response from the proxy itself', () => {
       );
       return result.kind === 'failed' && !result.isHostNotFound ? result.detail : JSON.stringify(result);
     };
-    for (const url of bothUrls('www.partner.test')) {
+    for (const url of httpAndHttpsUrls('www.partner.test')) {
       assert.match(
         await fetchOutcome(url, proxySettings({ passwordFile })),
         /^the proxy requires a valid user and password/,
@@ -276,24 +279,29 @@ describe('a response from the proxy itself', () => {
         /^fetch.proxy.passwordFile/,
       );
     }
-    for (const url of bothUrls('www.denied.test'))
+    for (const url of httpAndHttpsUrls('www.denied.test'))
       assert.match(await fetchOutcome(url, proxySettings()), /^the proxy denies access/);
-    for (const url of bothUrls('down.partner.test'))
+    for (const url of httpAndHttpsUrls('down.partner.test'))
       assert.match(await fetchOutcome(url, proxySettings()), /^the proxy cannot reach/);
   });
 
   it('means that a name does not exist only if a resolver that sees the Internet agrees', async () => {
-    for (const url of bothUrls('openpgpkey.partner.test')) {
-      const blind = await get(url);
-      const seeing = await get(url, proxySettings({}, { test: ['ns.test'] }));
-      assert.ok(blind.kind === 'failed' && !blind.isHostNotFound && blind.code === 'EUNRESOLVED', url);
-      assert.ok(seeing.kind === 'failed' && seeing.isHostNotFound, url);
+    for (const url of httpAndHttpsUrls('openpgpkey.partner.test')) {
+      const withoutInternetDns = await get(url);
+      const withInternetDns = await get(url, proxySettings({}, { test: ['ns.test'] }));
+      assert.ok(
+        withoutInternetDns.kind === 'failed' &&
+          !withoutInternetDns.isHostNotFound &&
+          withoutInternetDns.code === 'EUNRESOLVED',
+        url,
+      );
+      assert.ok(withInternetDns.kind === 'failed' && withInternetDns.isHostNotFound, url);
     }
   });
 
   it('times out if it never comes', async () => {
     const url = `http://127.0.0.1:${await listen(createTcpServer((client) => client.resume()))}`;
-    for (const target of bothUrls('www.partner.test')) {
+    for (const target of httpAndHttpsUrls('www.partner.test')) {
       const result = await guardedGet(
         { ...limits, url: target, idleTimeoutMs: 300 },
         loopback,

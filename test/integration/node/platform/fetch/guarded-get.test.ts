@@ -21,8 +21,8 @@ const loopback = parseAllowedRanges(['127.0.0.0/8']);
 const limits = { timeoutMs: 5000, bytesMax: 1000 };
 
 describe('untrusted addresses', () => {
-  it('are never internal', () => {
-    const inside = [
+  it('may be public or in an allowed range, but not internal', () => {
+    const internal = [
       '127.0.0.1',
       '10.1.2.3',
       '172.20.0.1',
@@ -31,7 +31,7 @@ describe('untrusted addresses', () => {
       '0.0.0.0',
       '100.64.0.1',
     ];
-    const insideV6 = [
+    const internalV6 = [
       '::1',
       '::ffff:10.0.0.1',
       'fe80::1',
@@ -40,14 +40,14 @@ describe('untrusted addresses', () => {
       'ff02::1',
       '64:ff9b::a00:1',
     ];
-    for (const address of [...inside, ...insideV6, 'localhost'])
+    for (const address of [...internal, ...internalV6, 'localhost'])
       assert.equal(isAllowedAddress(address, null), false, address);
     assert.ok(isAllowedAddress('192.0.66.1', null));
     assert.ok(isAllowedAddress('2606:4700::1111', null));
     assert.ok(isAllowedAddress('10.1.2.3', parseAllowedRanges(['10.1.0.0/16'])));
   });
 
-  it('are rejected by name and by IP address, without a connection', async () => {
+  it('are rejected without a connection if they are internal, by name or by IP address', async () => {
     let requestCount = 0;
     const url = await serve((_request, response) => {
       requestCount += 1;

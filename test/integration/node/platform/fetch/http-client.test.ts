@@ -26,7 +26,7 @@ after(() => {
 });
 
 async function serve(
-  answer: (response: ServerResponse, request: ReceivedRequest) => unknown,
+  respond: (response: ServerResponse, request: ReceivedRequest) => unknown,
   address = '127.0.0.1',
 ): Promise<{ url: string; requests: ReceivedRequest[] }> {
   const requests: ReceivedRequest[] = [];
@@ -34,7 +34,7 @@ async function serve(
     const { method = '', url: path = '', headers } = request;
     const received = { method, path, headers, body: await text(request) };
     requests.push(received);
-    answer(response, received);
+    respond(response, received);
   }).listen(0, address);
   servers.push(server);
   await once(server, 'listening');
@@ -46,24 +46,24 @@ const serveRedirect = (status: number, location: string): ReturnType<typeof serv
 
 const loopback = parseAllowedRanges(['127.0.0.1']);
 const limits = { timeoutMs: 60_000, bytesMax: 1000 };
-const posted = {
+const postRequest = {
   ...limits,
   method: 'POST',
   headers: { 'content-type': 'text/plain', authorization: 'Basic c2VjcmV0' },
-  body: Buffer.from('question'),
+  body: Buffer.from('payload'),
 } as const;
 
 describe('redirects', () => {
   for (const status of [301, 302, 307, 308]) {
     it(`${status} keeps method and body, and the credentials on the same origin`, async () => {
       const { url, requests } = await serveRedirect(status, '/moved');
-      const result = await guardedExchange({ ...posted, url }, loopback);
+      const result = await guardedExchange({ ...postRequest, url }, loopback);
       assert.equal(result.kind === 'ok' && result.status, 200);
       const { method, path, body, headers } = requests[1] ?? assert.fail();
       assert.equal(method, 'POST');
       assert.equal(path, '/moved');
-      assert.equal(body, 'question');
-      assert.equal(headers.authorization, posted.headers.authorization);
+      assert.equal(body, 'payload');
+      assert.equal(headers.authorization, postRequest.headers.authorization);
       assert.equal(headers['user-agent'], `Sealgate/${VERSION}`);
     });
   }
@@ -75,26 +75,26 @@ describe('redirects', () => {
       response.writeHead(301, { location: target.url + path }).end(),
     );
     const fetch = { exchange: (request) => guardedExchange(request, loopback) } as FetchPort;
-    const answer = await queryHkp(
+    const result = await queryHkp(
       { server: url, authority: null },
       { fetch, address: 'bob@partner.test', timeoutMs: 60_000 },
     );
-    assert.equal(answer.kind === 'success' && String(answer.found.openPgp), key);
+    assert.equal(result.kind === 'success' && String(result.found.openPgp), key);
   });
 
   it('303 continues with a GET', async () => {
     const { url, requests } = await serveRedirect(303, '/result');
-    await guardedExchange({ ...posted, url }, loopback);
+    await guardedExchange({ ...postRequest, url }, loopback);
     assert.equal(requests[1]?.method, 'GET');
     assert.equal(requests[1]?.body, '');
     assert.equal(requests[1]?.headers['content-type'], undefined);
   });
 
-  it('take no credentials to another origin', async () => {
+  it('send no credentials to another origin', async () => {
     const other = await serve((response) => response.end());
     const { url } = await serveRedirect(307, other.url);
-    await guardedExchange({ ...posted, url }, loopback);
-    assert.equal(other.requests[0]?.body, 'question');
+    await guardedExchange({ ...postRequest, url }, loopback);
+    assert.equal(other.requests[0]?.body, 'payload');
     assert.equal(other.requests[0]?.headers.authorization, undefined);
     const identity = { certificate: 'c', key: 'k' };
     const hop = { url: new URL('https://a.example/'), method: 'GET', headers: {}, identity };
@@ -105,7 +105,7 @@ describe('redirects', () => {
   it('stay on the origin where the request demands it', async () => {
     const other = await serve((response) => response.end());
     const { url } = await serveRedirect(307, other.url);
-    assert.deepEqual(await guardedPost({ ...posted, url, redirects: 'moved-same-origin' }, loopback), {
+    assert.deepEqual(await guardedPost({ ...postRequest, url, redirects: 'moved-same-origin' }, loopback), {
       kind: 'failed',
       detail: `redirect to another server, ${other.url}`,
     });
@@ -151,7 +151,7 @@ describe('redirects', () => {
       [308, 'ok'],
     ] as const) {
       const { url } = await serveRedirect(status, '/other');
-      assert.equal((await guardedPost({ ...posted, url }, loopback)).kind, kind, String(status));
+      assert.equal((await guardedPost({ ...postRequest, url }, loopback)).kind, kind, String(status));
     }
   });
 });
@@ -180,8 +180,8 @@ describe('a download', () => {
   });
 
   it('ends when the server falls silent, before or in the body', async () => {
-    for (const answer of [() => {}, (response: ServerResponse) => response.write('half')]) {
-      const { url } = await serve(answer);
+    for (const respond of [() => {}, (response: ServerResponse) => response.write('half')]) {
+      const { url } = await serve(respond);
       assert.deepEqual(await guardedGet({ ...limits, url, idleTimeoutMs: 200 }, loopback), {
         kind: 'timeout',
         detail: 'no data for 200 ms',
@@ -199,20 +199,20 @@ describe('a download', () => {
       status: 429,
       retryAtMs,
     });
-    assert.equal((await guardedExchange({ ...posted, url }, loopback)).retryAtMs, retryAtMs);
+    assert.equal((await guardedExchange({ ...postRequest, url }, loopback)).retryAtMs, retryAtMs);
     assert.equal(parseRetryAfter('120', 1000), 121_000);
     assert.equal(parseRetryAfter('Sun Nov  6 08:49:37 2044', 0), retryAtMs);
     for (const field of ['-1', '1.5', 'soon', '']) assert.equal(parseRetryAfter(field, 0), null, field);
   });
 });
 
-it('holds a URL off until Retry-After, for an hour at most', async () => {
+it('does not request a URL again before Retry-After, or for an hour at most', async () => {
   let nowMs = Date.now();
   const gate = createRetryAfterGate(() => nowMs);
   const { url, requests } = await serve((response) =>
     response.writeHead(429, { 'retry-after': '86400' }).end(),
   );
-  const post = (to: string) => gate(to, () => guardedPost({ ...posted, url: to }, loopback));
+  const post = (to: string) => gate(to, () => guardedPost({ ...postRequest, url: to }, loopback));
   await post(url);
   nowMs += 3_590_000;
   const throttled = await post(url);

@@ -30,7 +30,7 @@ const userEntry = (name: string, members: Entry['attributes'] = []): Entry => {
   return { dn: `CN=${name},DC=ad`, attributes: members };
 };
 const getNames = (result: DirectoryResult): unknown =>
-  result.kind === 'ok' ? result.entries.map(({ dn }) => dn.slice(3, -6)).join('') : result;
+  result.kind === 'ok' ? result.entries.map(({ dn }) => /^CN=(\w+)/.exec(dn)?.[1]) : result;
 
 async function searchScripted(
   pages: readonly Page[],
@@ -51,12 +51,12 @@ describe('a long result', () => {
       { entries: [], isMore: true },
       { entries: [userEntry('b')] },
     ];
-    assert.equal(getNames(await searchScripted(pages)), 'ab');
+    assert.equal(getNames(await searchScripted(pages)), ['a', 'b']);
   });
 
   it('is truncated if the server ignores the size limit, as Samba does', async () => {
     const pages = [{ entries: ['a', 'b', 'c'].map((name) => userEntry(name)) }];
-    assert.equal(getNames(await searchScripted(pages, { entriesMax: 2, usePaging: false })), 'ab');
+    assert.equal(getNames(await searchScripted(pages, { entriesMax: 2, usePaging: false })), ['a', 'b']);
     assert.equal((await searchScripted(pages, { entriesMax: 2 })).kind, 'too-large');
   });
 
@@ -74,16 +74,16 @@ describe('a long result', () => {
   });
 
   it('has all members of a group that the server returns 1,500 at a time', async () => {
-    const all = Array.from({ length: 3200 }, (_, n) => `CN=p${n},DC=ad`);
+    const allMembers = Array.from({ length: 3200 }, (_, n) => `CN=p${n},DC=ad`);
     const directory = await scriptedDirectory(({ attributes: [received = ''] }) => {
       const from = Number(/range=(\d+)/.exec(received)?.[1] ?? 0);
-      const last = from + 1500 >= all.length ? '*' : from + 1499;
-      const some = all.slice(from, from + 1500);
+      const last = from + 1500 >= allMembers.length ? '*' : from + 1499;
+      const range = allMembers.slice(from, from + 1500);
       return {
         entries: [
           userEntry('Staff', [
             ['member', []],
-            [`member;range=${from}-${last}`, some],
+            [`member;range=${from}-${last}`, range],
           ]),
         ],
       };
@@ -92,7 +92,7 @@ describe('a long result', () => {
     const members = result.kind === 'ok' ? (result.entries[0]?.attributes.member ?? []) : [];
     assert.deepEqual(
       members.map((member) => Buffer.from(member).toString()),
-      all,
+      allMembers,
     );
     directory.stop();
   });
@@ -129,50 +129,55 @@ describe('a referral to another server', () => {
   });
 
   it('leads to the entries there, and the password is never sent unencrypted or to an unlisted host', async () => {
-    const [here, there] = await Promise.all([startSlapd(), startSlapd()]);
+    const [origin, referredTo] = await Promise.all([startSlapd(), startSlapd()]);
     try {
-      here.add(userLdif('Here', 'here@partner.example', []));
-      there.add(userLdif('There', 'there@partner.example', []));
-      const { host } = new URL(there.url);
-      const reference = `ref: ${there.url}/${LDAP_BASE}??sub`;
-      here.add(
+      origin.add(userLdif('Here', 'here@partner.example', []));
+      referredTo.add(userLdif('There', 'there@partner.example', []));
+      const { host } = new URL(referredTo.url);
+      const reference = `ref: ${referredTo.url}/${LDAP_BASE}??sub`;
+      origin.add(
         `dn: ou=There,${LDAP_BASE}\nobjectClass: referral\nobjectClass: extensibleObject\nou: There\n${reference}\n`,
       );
-      const trust = here.certificate + there.certificate;
+      const trust = origin.certificate + referredTo.certificate;
       const query = { base: LDAP_BASE, user: LDAP_ADMIN, trust };
       const summariseResult = (result: DirectoryResult): unknown =>
         result.kind === 'ok'
-          ? [result.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]).join(), result.skippedReferrals]
+          ? {
+              names: result.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]),
+              skipped: result.skippedReferrals,
+            }
           : result;
-      assert.deepEqual(summariseResult(await search(here.url, { ...query, startTls: true })), [
-        'Here',
-        [host],
-      ]);
+      assert.deepEqual(summariseResult(await search(origin.url, { ...query, startTls: true })), {
+        names: ['Here'],
+        skipped: [host],
+      });
       const follow = [host];
-      assert.deepEqual(summariseResult(await search(here.url, { ...query, startTls: true, follow })), [
-        'Here,There',
-        [],
-      ]);
-      assert.match(JSON.stringify(await search(here.url, { ...query, follow })), /sent there unencrypted/);
+      assert.deepEqual(summariseResult(await search(origin.url, { ...query, startTls: true, follow })), {
+        names: ['Here', 'There'],
+        skipped: [],
+      });
+      assert.match(JSON.stringify(await search(origin.url, { ...query, follow })), /sent there unencrypted/);
     } finally {
-      await Promise.all([here.stop(), there.stop()]);
+      await Promise.all([origin.stop(), referredTo.stop()]);
     }
   });
 
   it('does not count as denied access if the base is missing there', async () => {
-    const [here, there] = await Promise.all([startSlapd(), startSlapd()]);
+    const [origin, referredTo] = await Promise.all([startSlapd(), startSlapd()]);
     try {
       const missingBase = `ou=Missing,${LDAP_BASE}`;
       const classes = 'objectClass: referral\nobjectClass: extensibleObject';
-      here.add(`dn: ou=There,${LDAP_BASE}\n${classes}\nou: There\nref: ${there.url}/${missingBase}??sub\n`);
-      const trust = here.certificate + there.certificate;
-      const query = { user: LDAP_ADMIN, trust, startTls: true, follow: [new URL(there.url).host] };
-      const referred = await search(here.url, { ...query, base: LDAP_BASE });
-      assert.partialDeepStrictEqual(referred, { kind: 'failed', code: '32' });
+      origin.add(
+        `dn: ou=There,${LDAP_BASE}\n${classes}\nou: There\nref: ${referredTo.url}/${missingBase}??sub\n`,
+      );
+      const trust = origin.certificate + referredTo.certificate;
+      const query = { user: LDAP_ADMIN, trust, startTls: true, follow: [new URL(referredTo.url).host] };
+      const referred = await search(origin.url, { ...query, base: LDAP_BASE });
+      assert.partialDeepStrictEqual(referred, { kind: 'failed', code: '32' }); // noSuchObject
       assert.equal(isAccessDenied(referred), false);
-      assert.equal(isAccessDenied(await search(here.url, { ...query, base: missingBase })), true);
+      assert.equal(isAccessDenied(await search(origin.url, { ...query, base: missingBase })), true);
     } finally {
-      await Promise.all([here.stop(), there.stop()]);
+      await Promise.all([origin.stop(), referredTo.stop()]);
     }
   });
 });

@@ -6,25 +6,27 @@ import { createSecureDns } from '#node/platform/fetch/secure-dns.ts';
 import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
 import { dnsRecord } from '#test/support/node/mail/send/dns-records.ts';
 
-const COUNT = 1000;
+const QUERY_COUNT = 1000;
 let resolver: Resolver;
 
 before(async () => {
-  const records = Array.from({ length: COUNT }, (_, n) => dnsRecord(`h${n}`, 'A', `192.0.2.${n % 256}`));
+  const records = Array.from({ length: QUERY_COUNT }, (_, n) =>
+    dnsRecord(`h${n}`, 'A', `192.0.2.${n % 256}`),
+  );
   resolver = await startResolver([{ zone: 'signed.example', signed: true, records }]);
 });
 after(() => resolver?.stop());
 
-const dnsAt = (server: string) => {
+const createDnsClient = (server: string) => {
   const [host = '', port] = server.split(':');
   return createSecureDns({ host, port: Number(port) });
 };
 
 describe('a validating resolver', () => {
   it('answers a thousand concurrent queries, each with its own response', async () => {
-    const dns = dnsAt(resolver.server);
+    const dns = createDnsClient(resolver.server);
     const answers = await Promise.all(
-      Array.from({ length: COUNT }, (_, n) => dns(`h${n}.signed.example`, 'A')),
+      Array.from({ length: QUERY_COUNT }, (_, n) => dns(`h${n}.signed.example`, 'A')),
     );
     for (const [n, { records, isSecure }] of answers.entries()) {
       assert.deepEqual(records, [`192.0.2.${n % 256}`], String(n));
@@ -40,7 +42,10 @@ describe('a validating resolver', () => {
     }).listen(0, '127.0.0.1');
     await new Promise((resolve) => closing.once('listening', resolve));
     const { port } = closing.address() as { port: number };
-    await assert.rejects(dnsAt(`127.0.0.1:${port}`)('signed.example', 'MX'), /closed the connection/);
+    await assert.rejects(
+      createDnsClient(`127.0.0.1:${port}`)('signed.example', 'MX'),
+      /closed the connection/,
+    );
     assert.equal(sockets.length, 2);
     closing.close();
   });

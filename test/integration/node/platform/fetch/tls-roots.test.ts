@@ -56,7 +56,7 @@ after(() => {
 
 const LDAP_BIND_SUCCESS = Buffer.from('300c02010261070a010004000400', 'hex');
 
-const publish = (content: TlsRoot[] | string): void => publishTlsRoots(ca.folder, content);
+const publishRoots = (content: TlsRoot[] | string): void => publishTlsRoots(ca.folder, content);
 
 async function handshake(options: ConnectionOptions): Promise<void> {
   const socket = connectTls({ host, port, ...options });
@@ -95,20 +95,23 @@ const CLIENTS: Record<string, () => Promise<unknown>> = {
     (await openSyslog({ transport: 'tls', host, port }, settingsSchema.parse({}))).destroy(),
 };
 
-for (const [name, open] of Object.entries(CLIENTS)) {
+for (const [name, connectClient] of Object.entries(CLIENTS)) {
   it(`${name} follows additions, removals, distrust and distrust dates`, async () => {
-    publish([toTlsRoot(ca)]);
-    await open();
-    publish([]);
-    await assert.rejects(open, /issuer certificate/);
-    publish([toTlsRoot(crossSigner)]);
-    await open();
-    publish([toTlsRoot(crossSigner), toTlsRoot(ca, { isDistrusted: true })]);
-    await assert.rejects(open, /unsuitable certificate purpose/);
-    publish([toTlsRoot(crossSigner, { distrustAfter: 0 })]);
-    await assert.rejects(open, /distrusted for this certificate/);
-    publish([toTlsRoot(crossSigner, { isDistrusted: true }), toTlsRoot(ca, { distrustAfter: Date.now() })]);
-    await open();
+    publishRoots([toTlsRoot(ca)]);
+    await connectClient();
+    publishRoots([]);
+    await assert.rejects(connectClient, /issuer certificate/);
+    publishRoots([toTlsRoot(crossSigner)]);
+    await connectClient();
+    publishRoots([toTlsRoot(crossSigner), toTlsRoot(ca, { isDistrusted: true })]);
+    await assert.rejects(connectClient, /unsuitable certificate purpose/);
+    publishRoots([toTlsRoot(crossSigner, { distrustAfter: 0 })]);
+    await assert.rejects(connectClient, /distrusted for this certificate/);
+    publishRoots([
+      toTlsRoot(crossSigner, { isDistrusted: true }),
+      toTlsRoot(ca, { distrustAfter: Date.now() }),
+    ]);
+    await connectClient();
   });
 }
 
@@ -116,10 +119,10 @@ it('adds the CAs of a CA file, except a distrusted root', async () => {
   const file = join(ca.folder, 'bundle.pem');
   writeFileSync(file, ca.root);
   const levels = createTlsOptionsProvider(file);
-  publish([]);
+  publishRoots([]);
   await handshake(levels('verified'));
   await assert.rejects(handshake({ ...levels('verified'), servername: 'other.example' }), /altnames/);
-  publish([toTlsRoot(ca, { isDistrusted: true })]);
+  publishRoots([toTlsRoot(ca, { isDistrusted: true })]);
   await assert.rejects(handshake(levels('verified')), /unsuitable certificate purpose/);
   await handshake(levels('opportunistic'));
   await handshake(buildTlsOptions(host, { exclusiveCas: ca.root, extraCas: [] }));
@@ -129,11 +132,11 @@ it('stops trusting a CA that is removed from the CA file', async () => {
   const file = join(ca.folder, 'changing.pem');
   writeFileSync(file, ca.root);
   const levels = createTlsOptionsProvider(file);
-  publish([]);
-  const trusting = levels('verified');
-  await handshake(trusting);
+  publishRoots([]);
+  const optionsBefore = levels('verified');
+  await handshake(optionsBefore);
   writeFileSync(file, '');
-  const hasChanged = () => levels('verified').secureContext !== trusting.secureContext;
+  const hasChanged = () => levels('verified').secureContext !== optionsBefore.secureContext;
   await until(hasChanged, 30_000, () => 'the file was not read again');
   await assert.rejects(handshake(levels('verified')), /issuer certificate/);
 });
@@ -172,7 +175,7 @@ it('applies a distrust date despite misleading certificates in the chain', async
     join(crossSigner.folder, 'no-ids'),
     'basicConstraints=CA:TRUE\nsubjectKeyIdentifier=none\nauthorityKeyIdentifier=none\n',
   );
-  publish([toTlsRoot(ca, { distrustAfter: 0 }), toTlsRoot(crossSigner)]);
+  publishRoots([toTlsRoot(ca, { distrustAfter: 0 }), toTlsRoot(crossSigner)]);
   for (const chain of [
     [cert, reissue(ca.root, '-key c1.key -clrext -extfile no-ids')], // The key of another listed root.
     [cert, reissue(ca.root, '-key c2.key -clrext -extfile no-ids')], // An unknown key.
@@ -184,27 +187,27 @@ it('applies a distrust date despite misleading certificates in the chain', async
 it('accepts ordinary chains while another root has a distrust date', async () => {
   const { cert, key } = ca.issue([host], { use: 'serverAuth' });
   const [leaf = '', issuing = ''] = cert.split(/(?=-----BEGIN)/);
-  const dated = toTlsRoot({ root: getCACertificates('bundled')[0]! }, { distrustAfter: 0 });
+  const rootWithDistrustDate = toTlsRoot({ root: getCACertificates('bundled')[0]! }, { distrustAfter: 0 });
   const cross = reissue(ca.root, '-CA c1.pem -CAkey c1.key');
   for (const root of [ca, crossSigner]) {
-    publish([dated, toTlsRoot(root)]);
+    publishRoots([rootWithDistrustDate, toTlsRoot(root)]);
     await presentChain(key, [leaf, issuing, cross]);
     await presentChain(key, [leaf, cross, issuing]);
     await presentChain(key, [leaf, expiredCopy(issuing), issuing, cross]);
   }
-  publish([dated]);
+  publishRoots([rootWithDistrustDate]);
   await presentChain(key, [cert], [crossSigner.root + ca.root]);
   await presentChain(key, [leaf], [issuing]);
   const selfSigned = ca.issue([host], { use: 'serverAuth', selfSigned: true });
   await presentChain(selfSigned.key, [selfSigned.cert], [selfSigned.cert]);
 });
 
-it('follows the signatures of a chain once, until a certificate expires or the roots change', async (t) => {
+it('verifies the signatures of a chain once, until a certificate expires or the roots change', async (t) => {
   const verify = t.mock.method(X509Certificate.prototype, 'verify');
   const { cert, key } = ca.issue([host], { use: 'serverAuth' });
   const [leaf = '', issuing = ''] = cert.split(/(?=-----BEGIN)/);
   const roots = [toTlsRoot(ca), toTlsRoot(crossSigner, { distrustAfter: 0 })];
-  publish(roots);
+  publishRoots(roots);
   await presentChain(key, [leaf, issuing]);
   assert.ok(verify.mock.callCount() > 0);
   verify.mock.resetCalls();
@@ -217,15 +220,15 @@ it('follows the signatures of a chain once, until a certificate expires or the r
   await assert.rejects(presentChain(key, [leaf, issuing]), /distrusted for this certificate/);
   now.mock.restore();
 
-  publish(roots);
+  publishRoots(roots);
   await presentChain(key, [leaf, issuing]);
-  publish([toTlsRoot(ca, { distrustAfter: 0 })]);
+  publishRoots([toTlsRoot(ca, { distrustAfter: 0 })]);
   await assert.rejects(presentChain(key, [leaf, issuing]), /distrusted for this certificate/);
 });
 
 it("does not fall back to Node.js's roots if the list is empty or damaged", () => {
   for (const content of ['', '[]', 'null', '[{"der":', '[{}]']) {
-    publish(content);
+    publishRoots(content);
     assert.deepEqual(new Set(publicCas()), new Set(getCACertificates('extra')), content);
   }
 });

@@ -23,7 +23,7 @@ it('syncs an allowed folder and its files', async () => {
   assert.equal(await sync(join(spool, 'message')), 'synced');
 });
 
-it('refuses other paths, whether or not they exist', async () => {
+it('rejects other paths, whether or not they exist', async () => {
   for (const path of [root, `${spool}/..`, `${spool}-other`, `${spool}/../missing`])
     assert.equal(await sync(path), 'refused EACCES', path);
 });

@@ -1,5 +1,5 @@
 /** If the disk has no room for the whole file, the previous file stays. */
-import { equal, match } from 'node:assert/strict';
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,8 +20,8 @@ it('replaces a file completely or not at all', () => {
     process.execPath,
     program,
   ]);
-  equal(status, 1);
-  match(String(stderr), /EFBIG/);
-  equal(readFileSync(path, 'utf8'), 'before');
+  assert.equal(status, 1);
+  assert.match(String(stderr), /EFBIG/);
+  assert.equal(readFileSync(path, 'utf8'), 'before');
   rmSync(folder, { recursive: true });
 });

@@ -13,7 +13,7 @@ import { Worker } from 'node:worker_threads';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
 
-const SERVER = `
+const SERVER_SCRIPT = `
   const { parentPort, workerData: { cert, key, ticketsSent } } = require('node:worker_threads');
   const server = require('node:https').createServer({ cert, key }, (_, response) => response.end());
   server.on('secureConnection', () => setImmediate(() => {
@@ -40,7 +40,11 @@ async function openConnection(t: TestContext, listener: RequestListener) {
 
 it('gets a response although session tickets are unread', async (t) => {
   const ticketsSent = new Int32Array(new SharedArrayBuffer(4));
-  const server = new Worker(SERVER, { eval: true, execArgv: [], workerData: { cert, key, ticketsSent } });
+  const server = new Worker(SERVER_SCRIPT, {
+    eval: true,
+    execArgv: [],
+    workerData: { cert, key, ticketsSent },
+  });
   t.after(() => server.terminate());
   const [port] = await once(server, 'message');
   const socket = connect({ host: '127.0.0.1', port, servername: 'localhost', ca: ca.root });
@@ -104,7 +108,7 @@ it("fails with the socket's error, even if that preceded the request", async (t)
   await assert.rejects(once(request({ agent }).end(), 'response'), /unplugged/);
 });
 
-it('does not take a stray response for the answer to the next request', async (t) => {
+it('does not mistake a stray response for the response to the next request', async (t) => {
   const { server, agent } = await openConnection(t, (_, response) => response.end());
   const received = once(server, 'request');
   const [response] = await once(request({ agent }).end(), 'response');

@@ -10,14 +10,16 @@ import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const DEAD_AFTER_MS = 1200;
-const SERVE = `import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts'; await serveHeartbeat(process.argv[1], () => {});`;
+const HEARTBEAT_SCRIPT = `import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts'; await serveHeartbeat(process.argv[1], () => {});`;
 
 it('counts as alive only while its event loop runs', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-pulse-'));
   const path = join(folder, 'pulse.sock');
   assert.equal(await isAlive(path), false);
   assert.equal(await isSilent(path, 0), false);
-  const child = spawn(process.execPath, ['--input-type=module', '-e', SERVE, path], { stdio: 'inherit' });
+  const child = spawn(process.execPath, ['--input-type=module', '-e', HEARTBEAT_SCRIPT, path], {
+    stdio: 'inherit',
+  });
   t.after(() => {
     child.kill('SIGKILL');
     rmSync(folder, { recursive: true });
@@ -26,7 +28,7 @@ it('counts as alive only while its event loop runs', async (t) => {
     until(
       async () => (await isAlive(path, deadAfterMs)) === expected,
       30_000,
-      () => `not ${expected}`,
+      () => `the process does not count as ${expected ? 'alive' : 'dead'}`,
     );
   await waitForLiveness(true, DEAD_AFTER_MS);
   child.kill('SIGSTOP');

@@ -1,4 +1,6 @@
 /**
+ * Calls and streams between the processes of a gateway, over Unix sockets.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -77,18 +79,18 @@ describe('processes of one gateway', () => {
 
   it('stream in order, one item at a time', async () => {
     const client = createIpcClient(path);
-    const got: number[] = [];
-    let inside = 0;
+    const received: number[] = [];
+    let activeHandlers = 0;
     const stream = client.stream<number>('count', { to: 50 }, async (n) => {
-      inside += 1;
-      assert.equal(inside, 1);
+      activeHandlers += 1;
+      assert.equal(activeHandlers, 1);
       await new Promise((resolve) => setImmediate(resolve));
-      got.push(n);
-      inside -= 1;
+      received.push(n);
+      activeHandlers -= 1;
     });
     await stream.done;
     assert.deepEqual(
-      got,
+      received,
       Array.from({ length: 50 }, (_, i) => i + 1),
     );
     client.close();
@@ -97,9 +99,9 @@ describe('processes of one gateway', () => {
   it('cannot make the other side buffer anything before presenting the token', async () => {
     const socket = connect(path);
     await once(socket, 'connect');
-    const head = Buffer.alloc(4);
-    head.writeUInt32BE(1_000_000);
-    socket.write(head);
+    const lengthPrefix = Buffer.alloc(4);
+    lengthPrefix.writeUInt32BE(1_000_000);
+    socket.write(lengthPrefix);
     await once(socket, 'close');
     assert.ok(faults.some((fault) => fault.includes('1000000 bytes')));
   });
@@ -110,32 +112,32 @@ describe('processes of one gateway', () => {
     const client = createIpcClient(path);
     assert.equal(await client.call('echo', 1), 1);
     client.close();
-    const stale = join(folder, 'stale.sock');
-    const killed = `require('net').createServer().listen(${JSON.stringify(stale)}, () => process.kill(process.pid, 'SIGKILL'))`;
-    spawnSync(process.execPath, ['-e', killed]);
-    assert.ok(existsSync(stale));
-    const next = await startIpcServer(stale, service);
-    const staleClient = createIpcClient(stale);
+    const stalePath = join(folder, 'stale.sock');
+    const crashScript = `require('net').createServer().listen(${JSON.stringify(stalePath)}, () => process.kill(process.pid, 'SIGKILL'))`;
+    spawnSync(process.execPath, ['-e', crashScript]);
+    assert.ok(existsSync(stalePath));
+    const next = await startIpcServer(stalePath, service);
+    const staleClient = createIpcClient(stalePath);
     assert.equal(await staleClient.call('who', {}), 'second');
     staleClient.close();
     await next.close();
-    assert.ok(!existsSync(stale));
+    assert.ok(!existsSync(stalePath));
   });
 
   it("recreate their socket if it is lost, and leave another process's socket alone", async () => {
-    const lost = join(folder, 'lost.sock');
+    const lostPath = join(folder, 'lost.sock');
     const service = { calls: { who: () => 'first' }, onError: () => {} };
-    const first = await startIpcServer(lost, service);
-    const connectedClient = createIpcClient(lost);
+    const first = await startIpcServer(lostPath, service);
+    const connectedClient = createIpcClient(lostPath);
     assert.equal(await connectedClient.call('who', {}), 'first');
     // Like a program that takes the path without checking, and removes it on exit.
-    rmSync(lost);
-    const intruder = createServer().listen(lost);
+    rmSync(lostPath);
+    const intruder = createServer().listen(lostPath);
     await once(intruder, 'listening');
     await new Promise((resolve) => intruder.close(resolve));
     assert.equal(await connectedClient.call('who', {}), 'first');
     const reachesNewServer = async (): Promise<boolean> => {
-      const client = createIpcClient(lost);
+      const client = createIpcClient(lostPath);
       return client.call('who', {}).then(
         (who) => {
           client.close();
@@ -144,22 +146,22 @@ describe('processes of one gateway', () => {
         () => false,
       );
     };
-    await until(reachesNewServer, 30_000, () => 'the socket is not there again');
+    await until(reachesNewServer, 30_000, () => 'the socket was not recreated');
     connectedClient.close();
-    rmSync(lost);
-    const other = createServer().listen(lost);
+    rmSync(lostPath);
+    const other = createServer().listen(lostPath);
     await once(other, 'listening');
     await first.close();
-    assert.ok(existsSync(lost));
+    assert.ok(existsSync(lostPath));
     await new Promise((resolve) => other.close(resolve));
   });
 
   it('have no access without the token', async () => {
-    const wrong = join(folder, 'wrong');
-    writeFileSync(wrong, 'x'.repeat(43));
-    const client = createIpcClient(path, wrong);
+    const wrongTokenFile = join(folder, 'wrong');
+    writeFileSync(wrongTokenFile, 'x'.repeat(43));
+    const client = createIpcClient(path, wrongTokenFile);
     await assert.rejects(client.call('echo', 1), { code: 'disconnected' });
-    const none = createIpcClient(path, join(folder, 'absent'));
-    await assert.rejects(none.call('echo', 1), { code: 'disconnected' });
+    const withoutToken = createIpcClient(path, join(folder, 'absent'));
+    await assert.rejects(withoutToken.call('echo', 1), { code: 'disconnected' });
   });
 });

@@ -26,7 +26,7 @@ const readBody = async (socket: Socket): Promise<string> =>
   (await text(socket).catch(() => '')).split('\r\n\r\n')[1] ?? 'closed';
 
 /** Responds with the client's address and the length of the body. */
-async function site(t: TestContext, isTls: boolean) {
+async function startSite(t: TestContext, isTls: boolean) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-proxy-'));
   const files = isTls ? selfSigned(folder) : null;
   const logged: string[] = [];
@@ -42,30 +42,30 @@ async function site(t: TestContext, isTls: boolean) {
   await app.listen({ host: '127.0.0.1', port: 0 });
   t.after(() => app.close().then(() => rmSync(folder, { recursive: true })));
   const { port } = app.server.address() as AddressInfo;
-  const from = (localAddress: string): Socket =>
+  const connectFrom = (localAddress: string): Socket =>
     connect({ host: '127.0.0.1', port, localAddress, noDelay: true });
   function exchange(address: string, ...pieces: (string | Buffer)[]): Promise<string> {
-    const socket = from(address);
+    const socket = connectFrom(address);
     socket.write(Buffer.concat(pieces.map((piece) => Buffer.from(piece))));
     return readBody(socket);
   }
-  return { port, logged, from, exchange };
+  return { port, logged, from: connectFrom, exchange };
 }
 
 it('reads a header that is followed by data, or arrives byte by byte', async (t) => {
-  const { from, exchange } = await site(t, false);
+  const { from: connectFrom, exchange } = await startSite(t, false);
   assert.equal(
     await exchange(BALANCER, proxyV1('2001:db8::7'), request('x'.repeat(3e6))),
     '2001:db8::7 3000000',
   );
-  const socket = from(BALANCER);
+  const socket = connectFrom(BALANCER);
   for (const character of proxyV1('198.51.100.4')) await wait(2, socket.write(character));
   socket.write(request('x'));
   assert.equal(await readBody(socket), '198.51.100.4 1');
 });
 
 it("accepts a header only from a balancer, and ignores the balancer's X-Forwarded-For", async (t) => {
-  const { exchange } = await site(t, false);
+  const { exchange } = await startSite(t, false);
   assert.equal(await exchange(CLIENT, request('x')), `${CLIENT} 1`);
   assert.match(await exchange(CLIENT, proxyV1('198.51.100.4'), request('x')), /Bad Request/);
   for (const header of [PROXY_LOCAL, 'PROXY UNKNOWN\r\n', proxyV1(BALANCER)])
@@ -73,8 +73,8 @@ it("accepts a header only from a balancer, and ignores the balancer's X-Forwarde
 });
 
 it('closes a connection without a header, and logs that once; a TCP check is not logged', async (t) => {
-  const { from, exchange, logged } = await site(t, false);
-  await once(from(BALANCER).end().resume(), 'close');
+  const { from: connectFrom, exchange, logged } = await startSite(t, false);
+  await once(connectFrom(BALANCER).end().resume(), 'close');
   assert.equal(logged.length, 0);
   const results = [
     exchange(BALANCER, request()),
@@ -102,8 +102,8 @@ it('is required by the OCSP responder too', async (t) => {
 });
 
 it('starts TLS with a ClientHello that is in the same packet as the header', async (t) => {
-  const { from } = await site(t, true);
-  const plain = from(BALANCER);
+  const { from: connectFrom } = await startSite(t, true);
+  const plain = connectFrom(BALANCER);
   const outgoing = new PassThrough();
   outgoing.once('data', (hello: Buffer) => {
     plain.write(Buffer.concat([Buffer.from(proxyV1('198.51.100.4')), hello]));
@@ -117,10 +117,10 @@ it('starts TLS with a ClientHello that is in the same packet as the header', asy
 
 for (const option of ['send-proxy', 'send-proxy-v2', 'send-proxy-v2 proxy-v2-options crc32c,unique-id'])
   it(`sees HAProxy's client over TLS: ${option}`, async (t) => {
-    const { port, logged } = await site(t, true);
-    const front = await freePort();
+    const { port, logged } = await startSite(t, true);
+    const frontPort = await freePort();
     const haproxy = await runHaproxy(`listen site
-      bind 127.0.0.1:${front}
+      bind 127.0.0.1:${frontPort}
       timeout connect 5s
       timeout client 30s
       timeout server 30s
@@ -128,7 +128,7 @@ for (const option of ['send-proxy', 'send-proxy-v2', 'send-proxy-v2 proxy-v2-opt
       server one 127.0.0.1:${port} source ${BALANCER} ${option}
 `);
     t.after(haproxy.stop);
-    const plain = connect({ host: '127.0.0.1', port: front, localAddress: CLIENT });
+    const plain = connect({ host: '127.0.0.1', port: frontPort, localAddress: CLIENT });
     const secure = connectTls({ socket: plain, rejectUnauthorized: false });
     secure.write(request('x'.repeat(1e6)));
     assert.equal(await readBody(secure), `${CLIENT} 1000000`);

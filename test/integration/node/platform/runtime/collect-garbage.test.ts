@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 const COLLECTOR = import.meta.resolve('#node/platform/runtime/collect-garbage.ts');
 
 /** Grows the young generation, and prints its size in megabytes before and after. */
-const BUSY = `import(${JSON.stringify(COLLECTOR)}).then(({ shrinkHeap }) => {
+const GROW_AND_SHRINK_SCRIPT = `import(${JSON.stringify(COLLECTOR)}).then(({ shrinkHeap }) => {
   const spaces = process.getBuiltinModule('node:v8').getHeapSpaceStatistics;
   const youngMb = () => spaces().find((space) => space.space_name === 'new_space').physical_space_size / 1e6;
   let kept = [];
@@ -24,10 +24,13 @@ function assertShrinks(options: readonly string[], script: string): void {
 
 describe('a young generation that has grown under load', () => {
   it('is released under the permission model', () => {
-    assertShrinks(['--permission', `--allow-fs-read=${process.cwd()}`], BUSY);
+    assertShrinks(['--permission', `--allow-fs-read=${process.cwd()}`], GROW_AND_SHRINK_SCRIPT);
   });
 
   it('is released by a worker thread', () => {
-    assertShrinks(['--expose-gc'], `new worker_threads.Worker(${JSON.stringify(BUSY)}, { eval: true })`);
+    assertShrinks(
+      ['--expose-gc'],
+      `new worker_threads.Worker(${JSON.stringify(GROW_AND_SHRINK_SCRIPT)}, { eval: true })`,
+    );
   });
 });

@@ -13,14 +13,14 @@ after(() => rmSync(folder, { recursive: true }));
 const runsv = join(folder, 'runsv');
 symlinkSync('/bin/sh', runsv);
 
-const LOOK =
+const PROBE =
   "import('#node/platform/runtime/started-by.ts').then(({ isStartedAsService }) => console.error(isStartedAsService()))";
-const CHECK = '"$NODE" -e "$LOOK"';
+const CHECK = '"$NODE" -e "$PROBE"';
 
 function runScript(script: string): string {
   const { stderr } = spawnSync('/bin/sh', ['-c', `${script}\n:`], {
     encoding: 'utf8',
-    env: { PATH: process.env.PATH, NODE_NO_WARNINGS: '1', NODE: process.execPath, LOOK },
+    env: { PATH: process.env.PATH, NODE_NO_WARNINGS: '1', NODE: process.execPath, PROBE },
   });
   return stderr.trim();
 }

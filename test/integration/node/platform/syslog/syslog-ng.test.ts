@@ -15,11 +15,11 @@ import { freePort } from '#test/support/free-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
-const WAIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-syslog-ng-'));
 const pathTo = (name: string): string => join(folder, name);
 const files = tlsServerFiles(folder);
-const [tcp, tls] = await Promise.all([freePort(), freePort()]);
+const [tcpPort, tlsPort] = await Promise.all([freePort(), freePort()]);
 let stop = async (): Promise<unknown> => null;
 
 before(async () => {
@@ -28,28 +28,37 @@ before(async () => {
     pathTo('conf'),
     `@version: 3.38
     log {
-      source { syslog(ip("127.0.0.1") port(${tcp})); syslog(ip("127.0.0.1") port(${tls}) transport("tls") tls(${certificates})); };
-      destination { file("${pathTo('heard')}" template("$FACILITY.$LEVEL $PROGRAM $MSGID $MESSAGE\\n")); };
+      source { syslog(ip("127.0.0.1") port(${tcpPort})); syslog(ip("127.0.0.1") port(${tlsPort}) transport("tls") tls(${certificates})); };
+      destination { file("${pathTo('received')}" template("$FACILITY.$LEVEL $PROGRAM $MSGID $MESSAGE\\n")); };
     };`,
   );
   const root = resolve('.build/syslog-ng-core/usr');
   const libraries = join(root, 'lib/syslog-ng');
   const modules = join(libraries, readdirSync(libraries).find((name) => /^\d/.test(name)) ?? '');
-  const state = ['-f', pathTo('conf'), '-R', pathTo('persist'), '-p', pathTo('pid'), '-c', pathTo('control')];
+  const stateArgs = [
+    '-f',
+    pathTo('conf'),
+    '-R',
+    pathTo('persist'),
+    '-p',
+    pathTo('pid'),
+    '-c',
+    pathTo('control'),
+  ];
   const server = spawn(
     join(root, 'sbin/syslog-ng'),
-    ['-F', '--no-caps', '--module-path', modules, ...state],
+    ['-F', '--no-caps', '--module-path', modules, ...stateArgs],
     {
       env: { LD_LIBRARY_PATH: libraries },
       stdio: 'ignore',
     },
   );
-  const gone = once(server, 'exit');
-  stop = async () => server.kill('SIGKILL') && gone;
-  for (const port of [tcp, tls])
+  const exited = once(server, 'exit');
+  stop = async () => server.kill('SIGKILL') && exited;
+  for (const port of [tcpPort, tlsPort])
     await until(
       () => isListening({ host: '127.0.0.1', port }),
-      WAIT_MS,
+      TIMEOUT_MS,
       () => 'syslog-ng does not listen',
     );
 });
@@ -68,19 +77,23 @@ async function send(address: string, text: string, logs: object): Promise<void> 
   }
 }
 
-const readReceived = (): string => readTextIfExists(pathTo('heard')) ?? '';
+const readReceived = (): string => readTextIfExists(pathTo('received')) ?? '';
 
 it('is read by a syslog() source over TCP, and over TLS with a client certificate', async () => {
-  await send(`tcp://127.0.0.1:${tcp}`, 'plain', {});
+  await send(`tcp://127.0.0.1:${tcpPort}`, 'plain', {});
   const logs = { tlsCaFile: files.root, tlsCertificate: files.chain, tlsKey: files.key };
-  await send(`tls://127.0.0.1:${tls}`, 'secured', logs);
+  await send(`tls://127.0.0.1:${tlsPort}`, 'secured', logs);
   for (const text of ['plain', 'secured'])
-    await until(() => readReceived().includes(`mail.crit sealgate alarm ${text}\n`), WAIT_MS, readReceived);
+    await until(
+      () => readReceived().includes(`mail.crit sealgate alarm ${text}\n`),
+      TIMEOUT_MS,
+      readReceived,
+    );
 });
 
 it('does not claim to have sent what the server rejected for lack of a client certificate', async () => {
   await assert.rejects(
-    send(`tls://127.0.0.1:${tls}`, 'anonymous', { tlsCaFile: files.root }),
+    send(`tls://127.0.0.1:${tlsPort}`, 'anonymous', { tlsCaFile: files.root }),
     /rejected the TLS connection \(certificate required\).*logs\.tlsCertificate/,
   );
 });

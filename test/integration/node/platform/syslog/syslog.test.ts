@@ -13,7 +13,7 @@ import { freePort } from '#test/support/free-port.ts';
 import { type Rsyslog, rsyslog } from '#test/support/gateway/rsyslog.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const WAIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 let server: Rsyslog;
 before(async () => {
   server = await rsyslog();
@@ -21,7 +21,7 @@ before(async () => {
 });
 after(() => server?.remove());
 
-const line = (text: string): SyslogMessage => ({ severity: 4, atMs: Date.now(), kind: 'log', text });
+const logLine = (text: string): SyslogMessage => ({ severity: 4, atMs: Date.now(), kind: 'log', text });
 
 function senderTo(address: string, logs: object = { tlsCaFile: server.caFile, facility: 'local3' }) {
   const states: (string | null)[] = [];
@@ -34,8 +34,8 @@ for (const transport of ['udp', 'tcp', 'tls', 'unix'] as const) {
     const sender = senderTo(server.addresses[transport]);
     t.after(sender.close);
     const text = `{"msg":"Grüße by ${transport}"}`;
-    sender.push(line(`${transport} long ${'ü'.repeat(9000)}`));
-    sender.push(line(text));
+    sender.push(logLine(`${transport} long ${'ü'.repeat(9000)}`));
+    sender.push(logLine(text));
     const format = transport === 'unix' ? { version: '0', id: '-' } : { version: '1', id: 'log' };
     const expected = { priority: 'local3.warning', app: 'sealgate', text, ...format };
     assert.deepEqual(await server.message(text), expected);
@@ -56,10 +56,10 @@ it('reports a server that is unreachable or not trusted', async (t) => {
     const sender = senderTo(address, {});
     t.after(sender.close);
     const hasReported = (): boolean => {
-      sender.push(line('for a stranger'));
+      sender.push(logLine('for a stranger'));
       return sender.states.length > 0;
     };
-    await until(hasReported, WAIT_MS, () => address);
+    await until(hasReported, TIMEOUT_MS, () => address);
     assert.match(sender.states[0] ?? '', problem);
   }
   assert.ok(!server.heard().some(({ text }) => text.includes('for a stranger')));
@@ -70,18 +70,18 @@ it('drops and counts what a slow server does not accept', async (t) => {
   await once(slow, 'listening');
   const sender = senderTo(`tcp://127.0.0.1:${(slow.address() as AddressInfo).port}`);
   t.after(() => sender.close().then(() => slow.close()));
-  const lines = 3_000;
-  for (let n = 0; n < lines; n++) sender.push(line(`kept ${'x'.repeat(2_000)}`));
+  const lineCount = 3_000;
+  for (let n = 0; n < lineCount; n++) sender.push(logLine(`kept ${'x'.repeat(2_000)}`));
   const [socket] = (await once(slow, 'connection')) as [Socket];
-  let got = '';
+  let received = '';
   socket.on('data', (piece) => {
-    got += piece;
+    received += piece;
   });
   const countAccountedLines = (): number =>
-    got.split('kept ').length - 1 + Number(/"lines":(\d+)/.exec(got)?.[1]);
+    received.split('kept ').length - 1 + Number(/"lines":(\d+)/.exec(received)?.[1]);
   await until(
-    () => countAccountedLines() === lines,
-    WAIT_MS,
+    () => countAccountedLines() === lineCount,
+    TIMEOUT_MS,
     () => `${countAccountedLines()} lines`,
   );
 });

@@ -23,11 +23,11 @@ describe('the ledger over its socket', () => {
 
   it('records and returns events unchanged', async () => {
     const client = ledger.client();
-    const given = draft('thing/1', { reason: 'Grüße', payload: Buffer.from([0, 1, 255]) });
-    const result = await client.append([given], { stream: 'thing/1', version: 0 });
+    const event = draft('thing/1', { reason: 'Grüße', payload: Buffer.from([0, 1, 255]) });
+    const result = await client.append([event], { stream: 'thing/1', version: 0 });
     const [stored] = await client.read(result.first, 1);
     assert.deepEqual(Buffer.from(stored!.hash), sha256Digest(encodeCanonical(stored!)));
-    assert.deepEqual(Buffer.from(stored!.payload), given.payload);
+    assert.deepEqual(Buffer.from(stored!.payload), event.payload);
     const { node, publicKey } = await client.identity();
     const key = ed25519PublicKey(publicKey);
     assert.equal(await verifySignature(stored!, (name) => (name === node ? key : null)), true);
@@ -40,28 +40,28 @@ describe('the ledger over its socket', () => {
     assert.equal((await client.status()).writable, true);
   });
 
-  it('is understood by a process of an earlier version, and understands its ledger', async () => {
+  it('serves a client of an earlier version, and its client reads from a ledger of an earlier version', async () => {
     const { first } = await ledger.client().append([draft('thing/9')], { stream: 'thing/9', version: 0 });
     const { ledgerSocket, root } = ledger.layout;
-    const earlier = createIpcClient(ledgerSocket);
-    const events = await earlier.call<StoredEvent[]>('read', { from: first, limit: 1 });
+    const earlierClient = createIpcClient(ledgerSocket);
+    const events = await earlierClient.call<StoredEvent[]>('read', { from: first, limit: 1 });
     const pieces: unknown[] = [];
-    await earlier.stream('readStream', { stream: 'thing/9' }, (piece) => void pieces.push(piece)).done;
-    earlier.close();
+    await earlierClient.stream('readStream', { stream: 'thing/9' }, (piece) => void pieces.push(piece)).done;
+    earlierClient.close();
     assert.equal(events[0]?.stream, 'thing/9');
     assert.deepEqual(pieces, [{ events, caughtUp: true }]);
-    const old = await startIpcServer(join(root, 'earlier.sock'), {
+    const earlierLedger = await startIpcServer(join(root, 'earlier.sock'), {
       calls: { read: () => events },
       streams: { readStream: (_, push) => push(pieces[0]) },
       onError: assert.fail,
     });
-    const client = createLedgerClient(old.socketPath, 1000);
+    const client = createLedgerClient(earlierLedger.socketPath, 1000);
     try {
       assert.deepEqual(await client.read(first, 1), events);
       assert.deepEqual(await client.readStream('thing/9'), events);
     } finally {
       client.close();
-      await old.close();
+      await earlierLedger.close();
     }
   });
 
@@ -85,7 +85,7 @@ describe('the ledger over its socket', () => {
     assert.equal((await client.readStream('large/1')).length, 12);
   });
 
-  it('keeps the vault', async () => {
+  it('stores, returns and deletes vault entries', async () => {
     const { vault } = ledger.client();
     const value = Buffer.from('wrapped');
     assert.equal(await vault.get('data-key/ada'), null);
@@ -122,30 +122,30 @@ describe('the ledger over its socket', () => {
   });
 
   it('rejects a subscription whose handler threw, whatever it threw', async () => {
-    const error = Object.assign(new Error('keys are away'), { code: 'disconnected' });
+    const error = Object.assign(new Error('keys is down'), { code: 'disconnected' });
     const subscription = ledger.client().subscribe(1n, () => Promise.reject(error));
-    await assert.rejects(subscription.done, /keys are away/);
+    await assert.rejects(subscription.done, /keys is down/);
   });
 });
 
 describe('a restart of the ledger', () => {
-  it('is survived by subscriptions without a gap, and calls wait for it', async () => {
+  it('leaves no gap in a subscription, and calls wait for it', async () => {
     const ledger = await runningLedger();
     try {
       const client = ledger.client();
       const positions: bigint[] = [];
-      let wanted = 40n;
+      let awaitedPosition = 40n;
       let reached = Promise.withResolvers<void>();
       const subscription = client.subscribe(1n, ({ events }) => {
         for (const { position } of events) {
           positions.push(position);
-          if (position === wanted) reached.resolve();
+          if (position === awaitedPosition) reached.resolve();
         }
       });
       for (let i = 0; i < 40; i++) await client.append([draft('thing/1')], 'any');
       await reached.promise;
       for (let round = 1n; round <= 3n; round++) {
-        wanted = 40n + 10n * round;
+        awaitedPosition = 40n + 10n * round;
         reached = Promise.withResolvers<void>();
         await ledger.stop();
         const appends = Array.from({ length: 10 }, () => client.append([draft('thing/1')], 'any'));
@@ -175,7 +175,7 @@ describe('a restart of the ledger', () => {
     }
   });
 
-  it('finds the same gateway, key and log', async () => {
+  it('preserves the identity of the gateway, its key and the log', async () => {
     const ledger = await runningLedger();
     try {
       const client = ledger.client();
@@ -205,12 +205,12 @@ describe("the gateway's signing key", () => {
       await assert.rejects(ledger.start(), /not an Ed25519 key/);
       writeFileSync(key, pem);
       const identity = join(folder, 'identity.json');
-      const known = readFileSync(identity, 'utf8');
-      writeFileSync(identity, known.replace(/"publicKey": "../, '"publicKey": "AA'));
+      const identityText = readFileSync(identity, 'utf8');
+      writeFileSync(identity, identityText.replace(/"publicKey": "../, '"publicKey": "AA'));
       await assert.rejects(ledger.start(), /not the key that/);
       writeFileSync(identity, '{');
       await assert.rejects(ledger.start(), /damaged/);
-      writeFileSync(identity, known);
+      writeFileSync(identity, identityText);
       assert.match(loadIdentity(folder, 'renamed').node, /^gateway-1-/);
       await ledger.start();
     } finally {

@@ -22,7 +22,7 @@ before(async () => {
 });
 after(() => running.dispose());
 
-async function record(...ids: string[]): Promise<void> {
+async function recordCertificates(...ids: string[]): Promise<void> {
   const events = recordEvents(...ids.map((sha256) => certificateImported(sha256)));
   const drafts = events.map(({ stream, kind, schema, atMs, actor, reason, payload }) => {
     return { id: randomUUID(), stream, kind, schema, atMs, actor, reason, payload };
@@ -31,14 +31,14 @@ async function record(...ids: string[]): Promise<void> {
 }
 
 /** Starts new read models, and returns them with the position from which they requested events. */
-async function startedFrom(): Promise<{ from: bigint; models: ReadModels }> {
+async function startReadModels(): Promise<{ from: bigint; models: ReadModels }> {
   let from = 0n;
   const models = new ReadModels();
   const watched: LedgerClient = {
     ...ledger,
-    subscribe(at, on) {
-      from = at;
-      return ledger.subscribe(at, on);
+    subscribe(position, onEvents) {
+      from = position;
+      return ledger.subscribe(position, onEvents);
     },
   };
   const feed = await subscribeReadModels(watched, models);
@@ -46,15 +46,15 @@ async function startedFrom(): Promise<{ from: bigint; models: ReadModels }> {
   return { from, models };
 }
 
-const NAME = `read-models-${READ_MODELS_FORMAT}`;
+const SNAPSHOT_NAME = `read-models-${READ_MODELS_FORMAT}`;
 
 describe('the feed of the read models', () => {
   it('saves a snapshot on stop, and the next start replays only later events', async () => {
-    await record('a', 'b');
+    await recordCertificates('a', 'b');
     const feed = await subscribeReadModels(ledger, new ReadModels(), { saveSnapshots: true });
     await feed.stop();
-    await record('c');
-    const { from, models } = await startedFrom();
+    await recordCertificates('c');
+    const { from, models } = await startReadModels();
     assert.equal(from, 3n);
     assert.deepEqual(
       [...models.certificates.all()].map((c) => c.facts.sha256),
@@ -67,10 +67,10 @@ describe('the feed of the read models', () => {
       saveSnapshots: true,
       saveEveryEvents: 2n,
     });
-    await record('d', 'e');
+    await recordCertificates('d', 'e');
     const { position } = await ledger.head();
     await feed.waitForPosition(position);
-    while ((await ledger.snapshots.load(NAME))?.head.position !== position) {
+    while ((await ledger.snapshots.load(SNAPSHOT_NAME))?.head.position !== position) {
       await new Promise((resolve) => setImmediate(resolve));
     }
     await feed.stop();
@@ -80,19 +80,19 @@ describe('the feed of the read models', () => {
     const folder = join(running.layout.ledger, 'snapshots');
     const [name] = await readdir(folder);
     const path = join(folder, String(name));
-    const whole = await readFile(path);
+    const snapshot = await readFile(path);
     const head = await ledger.head();
-    await writeFile(path, whole.subarray(0, whole.length - 40));
-    assert.equal((await startedFrom()).from, 1n);
-    await ledger.snapshots.save(NAME, head, Buffer.from('no structured clone'));
-    assert.equal((await startedFrom()).from, 1n);
+    await writeFile(path, snapshot.subarray(0, snapshot.length - 40));
+    assert.equal((await startReadModels()).from, 1n);
+    await ledger.snapshots.save(SNAPSHOT_NAME, head, Buffer.from('no structured clone'));
+    assert.equal((await startReadModels()).from, 1n);
     const { serialize } = await import('node:v8');
     const parts = new ReadModels().save().parts.map(() => null);
     const { VERSION } = await import('#node/platform/runtime/version.ts');
     for (const version of [VERSION, 'another']) {
       const state = { position: head.position, parts };
-      await ledger.snapshots.save(NAME, head, serialize({ version, state }));
-      const { from, models } = await startedFrom();
+      await ledger.snapshots.save(SNAPSHOT_NAME, head, serialize({ version, state }));
+      const { from, models } = await startReadModels();
       assert.equal(from, 1n);
       assert.equal([...models.certificates.all()].length, 5);
     }

@@ -28,7 +28,7 @@ import { secondVerdicts, secondVerifier } from '#test/support/node/admin/audit/s
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
-const GONE = 'erased-1@erased.invalid';
+const PSEUDONYM = 'erased-1@erased.invalid';
 const fakeDer = (address: string): string => Buffer.from(address).toString('base64url');
 
 let running: RunningLedger;
@@ -54,21 +54,21 @@ before(async () => {
 after(() => running.dispose());
 
 describe('redaction through the ledger', () => {
-  it('is refused while a gateway runs a version that cannot read it', async () => {
+  it('is rejected while a gateway runs a version that cannot read it', async () => {
     await running.stop();
     process.env.SEALGATE_TEST_READS_FORMAT = '3';
     await running.start();
     delete process.env.SEALGATE_TEST_READS_FORMAT;
-    const refused = ledger.redact(pseudonymise(originals, ANNA, GONE), META);
+    const refused = ledger.redact(pseudonymise(originals, ANNA, PSEUDONYM), META);
     await assert.rejects(refused, { code: 'no-quorum', message: /upgrade all gateways first/ });
     await running.stop();
     await running.start();
   });
 
   it('changes neither who acted nor the events that the log itself depends on', async () => {
-    const list = originals[2]!;
-    await assert.rejects(ledger.redact([{ ...list, actor: 'operator/eve' }], META));
-    await assert.rejects(ledger.redact([{ ...list, stream: 'cluster' }], META));
+    const listImport = originals[2]!;
+    await assert.rejects(ledger.redact([{ ...listImport, actor: 'operator/eve' }], META));
+    await assert.rejects(ledger.redact([{ ...listImport, stream: 'cluster' }], META));
     await assert.rejects(ledger.append([draft('redactions')], 'any'));
     assert.deepEqual(await ledger.read(1n, 10), originals);
     assert.match(
@@ -86,13 +86,13 @@ describe('redaction through the ledger', () => {
     assert.ok((await filesContaining(running.layout.root, 'quixberg')).includes(running.layout.modelTexts));
     const { models, feed } = await start();
     const inUse = models.certificates.get('c1')!.facts;
-    const changes = pseudonymise(originals, ANNA, GONE).map((change) => ({
+    const changes = pseudonymise(originals, ANNA, PSEUDONYM).map((change) => ({
       ...change,
       payload: Buffer.from(Buffer.from(change.payload).toString().replace(fakeDer(ANNA), '')),
     }));
     await feed.waitForPosition((await ledger.redact(changes, META))!);
     assert.deepEqual(models.certificates.listByAddress(ANNA), []);
-    assert.equal(models.certificates.listByAddress(GONE).length, 1);
+    assert.equal(models.certificates.listByAddress(PSEUDONYM).length, 1);
     assert.equal(inUse.der, fakeDer(BRAM));
     assert.equal(models.certificates.get('c1')!.facts.der, fakeDer(BRAM));
     await feed.stop();
@@ -133,10 +133,10 @@ describe('redaction through the ledger', () => {
       writeFileSync(pathTo(`forged-${n}`), forgery.join(''));
       return pathTo(`forged-${n}`);
     });
-    const ours = await Promise.all(
+    const firstWrongLines = await Promise.all(
       files.map(async (file) => (await verifyExport(file)).firstWrong?.line ?? null),
     );
-    assert.ok(!ours.includes(null));
-    assert.deepEqual(secondVerdicts(files), ours);
+    assert.ok(!firstWrongLines.includes(null));
+    assert.deepEqual(secondVerdicts(files), firstWrongLines);
   });
 });

@@ -17,39 +17,39 @@ import { countPendingEvents } from '#node/storage/pending/pending-files.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
-const WITHIN_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
-let real: RealParts;
+let stage: RealParts;
 beforeEach(async () => {
-  real = await realParts();
+  stage = await realParts();
   const raise = { type: 'RaiseLogFormat', format: LOG_FORMAT, at: 1 } as const;
-  await execute(real.parts.ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, real.asActor('cli'));
-  await awaitReadModels(real.parts);
+  await execute(stage.parts.ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, stage.asActor('cli'));
+  await awaitReadModels(stage.parts);
 });
-afterEach(() => real.stop());
+afterEach(() => stage.stop());
 
-const meta = (reason: string): string =>
+const metaJson = (reason: string): string =>
   `{"actor":"operator/ada","reason":"${reason}","requestId":"id-${reason}","atMs":1000}`;
 
-function write(name: string, text: string): void {
-  const path = join(real.parts.layout.root, name);
+function writeDataFile(name: string, text: string): void {
+  const path = join(stage.parts.layout.root, name);
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);
 }
 
-const untilNonePending = () =>
+const waitUntilNonePending = () =>
   until(
-    async () => countPendingEvents(real.parts.layout) === 0,
-    WITHIN_MS,
+    async () => countPendingEvents(stage.parts.layout) === 0,
+    TIMEOUT_MS,
     () => 'events are still pending',
   );
 
 /** Upgrades twice, as if a power failure had brought the files back. Returns the kind and reason of each new event. */
 async function upgrade(files: Record<string, string>, pendingCount: number, flush: () => Promise<void>) {
-  const { ledger, layout } = real.parts;
+  const { ledger, layout } = stage.parts;
   const { position } = await ledger.head();
   for (let start = 0; start < 2; start++) {
-    for (const [name, text] of Object.entries(files)) write(name, text);
+    for (const [name, text] of Object.entries(files)) writeDataFile(name, text);
     assert.equal(countPendingEvents(layout), pendingCount);
     await flush();
     assert.equal(countPendingEvents(layout), 0);
@@ -60,17 +60,18 @@ async function upgrade(files: Record<string, string>, pendingCount: number, flus
 it('records disclosures, with and without the mark of a search', async () => {
   const disclosure = '{"type":"DataExported","what":"mails.list","about":"","at":1000}';
   const files = {
-    'web/unrecorded-0b7c1c0e-52d4-4a0b-9a53-0c1f6f1d2a01.json': `{"disclosure":${disclosure},"meta":${meta('export')}}`,
-    'web/unrecorded-1b7c1c0e-52d4-4a0b-9a53-0c1f6f1d2a02.json': `{"disclosure":${disclosure},"isSearch":true,"meta":${meta('search')}}`,
+    'web/unrecorded-0b7c1c0e-52d4-4a0b-9a53-0c1f6f1d2a01.json': `{"disclosure":${disclosure},"meta":${metaJson('export')}}`,
+    'web/unrecorded-1b7c1c0e-52d4-4a0b-9a53-0c1f6f1d2a02.json': `{"disclosure":${disclosure},"isSearch":true,"meta":${metaJson('search')}}`,
   };
-  const recorded = await upgrade(files, 2, () => flushPendingDisclosures(real.parts));
+  const recorded = await upgrade(files, 2, () => flushPendingDisclosures(stage.parts));
   assert.deepEqual(recorded.toSorted(), ['DataExported: export', 'TracesSearched: search']);
 });
 
 it('records host actions', async () => {
-  const action = (level: string) => `{"act":{"type":"RunLevelSet","level":"${level}"},"by":${meta(level)}}`;
+  const action = (level: string) =>
+    `{"act":{"type":"RunLevelSet","level":"${level}"},"by":${metaJson(level)}}`;
   const files = { 'web/machine-acts.json': `[${action('stopped')},${action('running')}]` };
-  assert.deepEqual(await upgrade(files, 2, () => recordPendingActions(real.parts)), [
+  assert.deepEqual(await upgrade(files, 2, () => recordPendingActions(stage.parts)), [
     'RunLevelSet: stopped',
     'RunLevelSet: running',
   ]);
@@ -82,21 +83,21 @@ it('records edits of the settings file, and leaves a record that the previous re
   const record = (pending: string) =>
     `{"recorded":{"version":"v","entries":{}},"seenStartsMs":{"web":5},"unknownVersion":null,"ownEdit":null,"pending":[${pending}]}`;
   const files = { 'web/settings-file.json': record(`${edit('one')},${edit('two')}`) };
-  assert.deepEqual(await upgrade(files, 2, () => recordFileEdits(real.parts, () => null)), [
+  assert.deepEqual(await upgrade(files, 2, () => recordFileEdits(stage.parts, () => null)), [
     'SettingsChanged: one',
     'SettingsChanged: two',
   ]);
   assert.deepEqual(
-    JSON.parse(readFileSync(real.parts.layout.settingsFileRecord, 'utf8')),
+    JSON.parse(readFileSync(stage.parts.layout.settingsFileRecord, 'utf8')),
     JSON.parse(record('')),
   );
 });
 
 it('still counts a damaged record of the settings file after it has been replaced', () => {
-  write('web/settings-file.json', '{"recorded":');
-  detectFileEdits(real.parts);
-  assert.match(readFileSync(real.parts.layout.settingsFileRecord, 'utf8'), /"pending":\[\]/);
-  assert.equal(countPendingEvents(real.parts.layout), 1);
+  writeDataFile('web/settings-file.json', '{"recorded":');
+  detectFileEdits(stage.parts);
+  assert.match(readFileSync(stage.parts.layout.settingsFileRecord, 'utf8'), /"pending":\[\]/);
+  assert.equal(countPendingEvents(stage.parts.layout), 1);
 });
 
 it('applies sign-ins at once, and records them before a later sign-out', async () => {
@@ -104,11 +105,11 @@ it('applies sign-ins at once, and records them before a later sign-out', async (
     '{"type":"OperatorSignedIn","operator":"ada","method":"password","address":"192.0.2.1","stamp":"s","generation":0,"provenAt":1000,"at":1000}';
   const use = '{"type":"OperatorSessionUsed","at":1000}';
   const files = {
-    'web/sessions.json': `[{"id":"s1","event":${signIn},"by":${meta('in')}},{"id":"s2","event":${signIn},"by":${meta('cut off')},"isOffline":true},{"id":"s2","event":${use},"by":${meta('used')}}]`,
+    'web/sessions.json': `[{"id":"s1","event":${signIn},"by":${metaJson('in')}},{"id":"s2","event":${signIn},"by":${metaJson('cut off')},"isOffline":true},{"id":"s2","event":${use},"by":${metaJson('used')}}]`,
   };
   const recorded = await upgrade(files, 3, async () => {
     const fetch = { exchange: () => Promise.reject(new Error('no provider')) };
-    const outbox = createSessionOutbox({ ...real.parts, fetch }, real.parts.layout);
+    const outbox = createSessionOutbox({ ...stage.parts, fetch }, stage.parts.layout);
     try {
       assert.deepEqual(
         outbox.pendingSessionEvents().map(({ id }) => id),
@@ -117,7 +118,7 @@ it('applies sign-ins at once, and records them before a later sign-out', async (
       await outbox.add({
         id: 's1',
         event: { type: 'OperatorSessionEnded', at: 2000 },
-        by: JSON.parse(meta('out')),
+        by: JSON.parse(metaJson('out')),
       });
     } finally {
       await outbox.stop();
@@ -125,7 +126,7 @@ it('applies sign-ins at once, and records them before a later sign-out', async (
   });
   assert.deepEqual(recorded, [
     'OperatorSignedIn: in',
-    `OperatorSignedIn: made offline on ${real.parts.settings.node}: cut off`,
+    `OperatorSignedIn: made offline on ${stage.parts.settings.node}: cut off`,
     'OperatorSessionUsed: used',
     'OperatorSessionEnded: out',
   ]);
@@ -133,19 +134,19 @@ it('applies sign-ins at once, and records them before a later sign-out', async (
 
 it('records the outbox of protect, except an erased fact and lines that were cut short', async () => {
   const fact = (session: string) =>
-    `{"of":"pdf-session","pair":{"sender":"a@example.org","recipient":"b@partner.example"},"command":{"type":"EndPdfSession","session":"${session}","expiresAt":9000,"at":1000},"meta":${meta(session)}}\n`;
+    `{"of":"pdf-session","pair":{"sender":"a@example.org","recipient":"b@partner.example"},"command":{"type":"EndPdfSession","session":"${session}","expiresAt":9000,"at":1000},"meta":${metaJson(session)}}\n`;
   const files = {
     'spool/outbox.jsonl': `${fact('one')}${fact('erased')}{"of":"part\n${fact('two')}{"of":"pdf-`,
   };
   const recorded = await upgrade(files, 3, async () => {
     const outbox = openOutbox({
-      ...real.parts,
+      ...stage.parts,
       onSizeChange: () => {},
       isErased: ({ meta: { reason } }) => reason === 'erased',
     });
     try {
       assert.ok(outbox.has('id-two'));
-      await untilNonePending();
+      await waitUntilNonePending();
     } finally {
       await outbox.stop();
     }
@@ -155,12 +156,12 @@ it('records the outbox of protect, except an erased fact and lines that were cut
 
 it('records a restore', async () => {
   const begin = { type: 'BeginBackup', gateway: 'lost', keys: [], place: '/backups', at: 1 } as const;
-  await execute(real.parts.ledger, backupDecider, backupStream('sealgate-1'), begin, real.asActor('cli'));
+  await execute(stage.parts.ledger, backupDecider, backupStream('sealgate-1'), begin, stage.asActor('cli'));
   const files = { 'web/restored.json': '{"name":"sealgate-1","atMs":1000,"withMail":true}' };
   const recorded = await upgrade(files, 1, async () => {
-    const runner = new BackupRunner(real.parts);
+    const runner = new BackupRunner(stage.parts);
     runner.poll();
-    await untilNonePending();
+    await waitUntilNonePending();
     await runner.stop();
   });
   assert.deepEqual(recorded, ['BackupRestored: sealgate restore']);

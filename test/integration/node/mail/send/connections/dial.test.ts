@@ -14,7 +14,7 @@ afterEach(async () => {
   for (const hop of hops.splice(0)) await hop.close();
 });
 
-async function ownHop(): Promise<NextHop> {
+async function startHop(): Promise<NextHop> {
   const hop = await nextHop();
   hops.push(hop);
   return hop;
@@ -23,7 +23,7 @@ async function ownHop(): Promise<NextHop> {
 type Records = Record<string, unknown[] | string>;
 
 /** Fake DNS. A string is an error code, and a missing entry does not exist. */
-function dns(records: Records): (domain: string, type: string) => Promise<unknown[]> {
+function fakeResolver(records: Records): (domain: string, type: string) => Promise<unknown[]> {
   return async (domain, type) => {
     const found = records[`${type} ${domain}`] ?? 'ENOTFOUND';
     if (typeof found !== 'string') return found;
@@ -32,7 +32,7 @@ function dns(records: Records): (domain: string, type: string) => Promise<unknow
 }
 
 const route = createRouter([]);
-const HERE = '127.0.0.1';
+const LOOPBACK = '127.0.0.1';
 
 interface DialSetup {
   readonly blockLocalAddresses?: boolean;
@@ -46,7 +46,7 @@ async function dialTo(domain: string, records: Records, port: number, setup: Dia
   const { blockLocalAddresses = false, avoid: excludedServers = [], policy, own: ownHost, source } = setup;
   const policies = policy ? { getPolicy: async () => policy } : null;
   const dial: Dial = createDial(
-    { resolveRecords: dns(records), blockLocalAddresses, policies, dns: null, ownHost },
+    { resolveRecords: fakeResolver(records), blockLocalAddresses, policies, dns: null, ownHost },
     source,
   );
   const dialled = await dial(
@@ -63,52 +63,59 @@ async function expectDialError(domain: string, records: Records, port: number, s
   return error.result;
 }
 
-const mx = (...hosts: [string, number][]) => hosts.map(([exchange, priority]) => ({ exchange, priority }));
+const mxRecords = (...hosts: [string, number][]) =>
+  hosts.map(([exchange, priority]) => ({ exchange, priority }));
 
 describe('in demo mode', () => {
   it('connects to this machine only', async () => {
-    const { port } = await ownHop();
+    const { port } = await startHop();
     // The other address is also excluded, so that it is not contacted if the guard fails.
     const options = { connectTimeoutMs: 3000, excludedServers: [`[192.0.2.80]:${port}`], isDemo: true };
-    (await dialHost(HERE, port, options)).socket.destroy();
+    (await dialHost(LOOPBACK, port, options)).socket.destroy();
     await assert.rejects(dialHost('192.0.2.80', port, options), /not contacted in demo mode/);
   });
 });
 
 describe('without a row in the mailer table', () => {
-  it('the best reachable MX is used, and never one that is to be avoided', async () => {
-    const { port } = await ownHop();
-    const records = { 'MX o.example': mx(['b.example', 20], ['a.example', 10]), 'A b.example': [HERE] };
+  it('the most preferred reachable MX is used, unless it is excluded', async () => {
+    const { port } = await startHop();
+    const records = {
+      'MX o.example': mxRecords(['b.example', 20], ['a.example', 10]),
+      'A b.example': [LOOPBACK],
+    };
     assert.equal((await dialTo('o.example', records, port)).hostname, 'b.example');
-    const both = { ...records, 'A a.example': [HERE] };
+    const both = { ...records, 'A a.example': [LOOPBACK] };
     assert.equal((await dialTo('o.example', both, port)).hostname, 'a.example');
     assert.equal(
-      (await expectDialError('o.example', both, port, { avoid: [`[${HERE}]:${port}`] })).outcome,
+      (await expectDialError('o.example', both, port, { avoid: [`[${LOOPBACK}]:${port}`] })).outcome,
       'deferred',
     );
   });
 
   it('hosts of equal preference take turns (RFC 5321 §5.1)', async () => {
-    const { port } = await ownHop();
+    const { port } = await startHop();
     const names = ['a.example', 'b.example', 'c.example'];
-    const records: Records = Object.fromEntries(names.map((name) => [`A ${name}`, [HERE]]));
-    records['MX o.example'] = mx(...names.map((name): [string, number] => [name, 10]), ['last.example', 20]);
-    records['A last.example'] = [HERE];
-    const taken = new Set<string>();
-    for (let n = 0; n < 100; n++) taken.add((await dialTo('o.example', records, port)).hostname);
-    assert.deepEqual([...taken].sort(), names); // One is missed once in 10^17 runs.
+    const records: Records = Object.fromEntries(names.map((name) => [`A ${name}`, [LOOPBACK]]));
+    records['MX o.example'] = mxRecords(...names.map((name): [string, number] => [name, 10]), [
+      'last.example',
+      20,
+    ]);
+    records['A last.example'] = [LOOPBACK];
+    const chosenHosts = new Set<string>();
+    for (let n = 0; n < 100; n++) chosenHosts.add((await dialTo('o.example', records, port)).hostname);
+    assert.deepEqual([...chosenHosts].sort(), names); // One is missed once in 10^17 runs.
   });
 
   it('a domain without MX is its own host (RFC 5321 §5.1)', async () => {
-    const { port } = await ownHop();
-    assert.equal((await dialTo('o.example', { 'A o.example': [HERE] }, port)).hostname, 'o.example');
-    const noData = { 'MX o.example': 'ENODATA', 'A o.example': [HERE] };
+    const { port } = await startHop();
+    assert.equal((await dialTo('o.example', { 'A o.example': [LOOPBACK] }, port)).hostname, 'o.example');
+    const noData = { 'MX o.example': 'ENODATA', 'A o.example': [LOOPBACK] };
     assert.equal((await dialTo('o.example', noData, port)).hostname, 'o.example');
   });
 
   it('a null MX and a domain that does not exist are permanent failures (RFC 7505)', async () => {
-    const { port } = await ownHop();
-    const nullMx = await expectDialError('o.example', { 'MX o.example': mx(['', 0]) }, port);
+    const { port } = await startHop();
+    const nullMx = await expectDialError('o.example', { 'MX o.example': mxRecords(['', 0]) }, port);
     assert.equal(nullMx.outcome, 'refused');
     assert.equal(nullMx.status, '5.1.10');
     const unknown = await expectDialError('o.example', {}, port);
@@ -117,7 +124,7 @@ describe('without a row in the mailer table', () => {
   });
 
   it('a DNS failure is temporary', async () => {
-    const { port } = await ownHop();
+    const { port } = await startHop();
     for (const code of ['ETIMEOUT', 'ESERVFAIL']) {
       const result = await expectDialError('o.example', { 'MX o.example': code }, port);
       assert.equal(result.outcome, 'deferred', code);
@@ -126,13 +133,16 @@ describe('without a row in the mailer table', () => {
   });
 
   it('an MX at an address that no mail server can have is a permanent failure, with the reason, and is not tried', async () => {
-    const hop = await ownHop();
+    const hop = await startHop();
     const cases: [string, Records][] = [
-      ['o.example', { 'MX o.example': mx(['m.example', 1]), 'A m.example': [HERE] }],
-      ['o.example', { 'MX o.example': mx(['m.example', 1]), 'AAAA m.example': [`::ffff:${HERE}`] }],
-      ['o.example', { 'MX o.example': mx([HERE, 1]) }],
-      ['o.example', { 'A o.example': [HERE] }],
-      [`[${HERE}]`, {}],
+      ['o.example', { 'MX o.example': mxRecords(['m.example', 1]), 'A m.example': [LOOPBACK] }],
+      [
+        'o.example',
+        { 'MX o.example': mxRecords(['m.example', 1]), 'AAAA m.example': [`::ffff:${LOOPBACK}`] },
+      ],
+      ['o.example', { 'MX o.example': mxRecords([LOOPBACK, 1]) }],
+      ['o.example', { 'A o.example': [LOOPBACK] }],
+      [`[${LOOPBACK}]`, {}],
     ];
     for (const [domain, records] of cases) {
       const result = await expectDialError(domain, records, hop.port, { blockLocalAddresses: true });
@@ -144,10 +154,10 @@ describe('without a row in the mailer table', () => {
   });
 
   it('an MX at an unusable address only defers the message while another MX cannot be looked up', async () => {
-    const { port } = await ownHop();
+    const { port } = await startHop();
     const records: Records = {
-      'MX o.example': mx(['m.example', 1], ['n.example', 2]),
-      'A m.example': [HERE],
+      'MX o.example': mxRecords(['m.example', 1], ['n.example', 2]),
+      'A m.example': [LOOPBACK],
       'A n.example': 'ESERVFAIL',
     };
     const result = await expectDialError('o.example', records, port, { blockLocalAddresses: true });
@@ -156,19 +166,19 @@ describe('without a row in the mailer table', () => {
 });
 
 describe('an MX that is the gateway itself', () => {
-  const byAddress: OwnHost = { names: ['other.example'], addresses: () => [HERE] };
+  const byAddress: OwnHost = { names: ['other.example'], addresses: () => [LOOPBACK] };
   const byName: OwnHost = { names: ['own.example', 'Gateway.example'], addresses: () => [] };
-  const hosts = { 'A gateway.example': [HERE], 'A b.example': ['127.0.0.2'] };
+  const hosts = { 'A gateway.example': [LOOPBACK], 'A b.example': ['127.0.0.2'] };
 
   it('defers the message, and no server of equal or lower preference is tried (RFC 5321 §5.1)', async () => {
-    const hop = await ownHop();
+    const hop = await startHop();
     const backup = await nextHop({}, hop.port, '127.0.0.2');
     hops.push(backup);
     const cases: [OwnHost, Records][] = [
-      [byAddress, { 'MX o.example': mx(['gateway.example', 10]) }],
-      [byAddress, { 'MX o.example': mx(['b.example', 10], ['gateway.example', 10]) }],
-      [byAddress, { 'A o.example': [HERE] }],
-      [byName, { 'MX o.example': mx(['gateway.example', 10], ['b.example', 20]) }],
+      [byAddress, { 'MX o.example': mxRecords(['gateway.example', 10]) }],
+      [byAddress, { 'MX o.example': mxRecords(['b.example', 10], ['gateway.example', 10]) }],
+      [byAddress, { 'A o.example': [LOOPBACK] }],
+      [byName, { 'MX o.example': mxRecords(['gateway.example', 10], ['b.example', 20]) }],
     ];
     for (const [own, records] of cases) {
       for (const blockLocalAddresses of [true, false]) {
@@ -181,22 +191,22 @@ describe('an MX that is the gateway itself', () => {
       }
     }
     assert.equal(hop.sessions + backup.sessions, 0);
-    const asBackup = { ...hosts, 'MX o.example': mx(['b.example', 5], ['gateway.example', 10]) };
+    const asBackup = { ...hosts, 'MX o.example': mxRecords(['b.example', 5], ['gateway.example', 10]) };
     assert.equal((await dialTo('o.example', asBackup, hop.port, { own: byAddress })).hostname, 'b.example');
   });
 });
 
 describe('the source address of connections', () => {
   it('is the bind address, for an MX and for a route', async () => {
-    const hop = await ownHop();
+    const hop = await startHop();
     const source = { bindAddress: '127.0.0.7' };
-    await dialTo('o.example', { 'A o.example': [HERE] }, hop.port, { source });
-    const spec = createRouter([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])(
+    await dialTo('o.example', { 'A o.example': [LOOPBACK] }, hop.port, { source });
+    const spec = createRouter([{ domain: '*', host: LOOPBACK, port: hop.port, tls: 'none' }])(
       'x@o.example',
       false,
     );
     const dial = createDial(
-      { resolveRecords: dns({}), blockLocalAddresses: true, policies: null, dns: null },
+      { resolveRecords: fakeResolver({}), blockLocalAddresses: true, policies: null, dns: null },
       source,
     );
     const { socket } = await dial(spec, { connectTimeoutMs: 3000, excludedServers: [] });
@@ -206,33 +216,33 @@ describe('the source address of connections', () => {
   });
 
   it('has an enabled IP version, and without such an address the message is deferred', async () => {
-    const hop = await ownHop();
+    const hop = await startHop();
     const records = {
-      'MX o.example': mx(['a.example', 1], ['b.example', 2]),
-      'AAAA a.example': [`::ffff:${HERE}`],
+      'MX o.example': mxRecords(['a.example', 1], ['b.example', 2]),
+      'AAAA a.example': [`::ffff:${LOOPBACK}`],
     };
     const ipv4 = { source: { ipVersions: 'ipv4' } } as const;
     const results = [
       await expectDialError('o.example', records, hop.port, ipv4),
-      await expectDialError('o.example', { 'A o.example': [HERE] }, hop.port, {
+      await expectDialError('o.example', { 'A o.example': [LOOPBACK] }, hop.port, {
         source: { ipVersions: 'ipv6' },
       }),
     ];
     for (const { outcome, text } of results)
       assert.match(`${outcome} ${text}`, /^deferred .*send\.ipVersions/);
     assert.equal(hop.sessions, 0);
-    const dialled = await dialTo('o.example', { ...records, 'A b.example': [HERE] }, hop.port, ipv4);
+    const dialled = await dialTo('o.example', { ...records, 'A b.example': [LOOPBACK] }, hop.port, ipv4);
     assert.equal(dialled.hostname, 'b.example');
   });
 });
 
 describe('with an enforced MTA-STS policy', () => {
   const policy: StsPolicy = { mode: 'enforce', maxAgeS: 1000, mx: ['*.good.example'] };
-  const hosts = { 'A evil.example': [HERE], 'A m.good.example': [HERE], 'A o.example': [HERE] };
+  const hosts = { 'A evil.example': [LOOPBACK], 'A m.good.example': [LOOPBACK], 'A o.example': [LOOPBACK] };
 
   it('only the listed hosts are tried, and TLS is required', async () => {
-    const { port } = await ownHop();
-    const records = { ...hosts, 'MX o.example': mx(['evil.example', 1], ['m.good.example', 9]) };
+    const { port } = await startHop();
+    const records = { ...hosts, 'MX o.example': mxRecords(['evil.example', 1], ['m.good.example', 9]) };
     const dialled = await dialTo('o.example', records, port, { policy });
     assert.equal(dialled.hostname, 'm.good.example');
     assert.equal(dialled.requirement.kind, 'mta-sts');
@@ -240,8 +250,8 @@ describe('with an enforced MTA-STS policy', () => {
   });
 
   it('mail waits if the policy lists none of the MX hosts', async () => {
-    const hop = await ownHop();
-    for (const records of [hosts, { ...hosts, 'MX o.example': mx(['evil.example', 1]) }]) {
+    const hop = await startHop();
+    for (const records of [hosts, { ...hosts, 'MX o.example': mxRecords(['evil.example', 1]) }]) {
       const result = await expectDialError('o.example', records, hop.port, { policy });
       assert.equal(result.outcome, 'deferred');
       assert.match(result.text, /MTA-STS/);
@@ -254,12 +264,12 @@ describe('a route', () => {
   it('whose host does not respond defers the message', async () => {
     const hop = await nextHop();
     await hop.close();
-    const spec = createRouter([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])(
+    const spec = createRouter([{ domain: '*', host: LOOPBACK, port: hop.port, tls: 'none' }])(
       'x@o.example',
       false,
     );
     const dial = createDial({
-      resolveRecords: dns({}),
+      resolveRecords: fakeResolver({}),
       blockLocalAddresses: true,
       policies: null,
       dns: null,

@@ -17,6 +17,16 @@ import {
   publishedUsers,
 } from '#test/support/node/partners/key-server/published-users.ts';
 
+/** RFC 4511 §4.1.9. The OpenLDAP tools exit with the result code. */
+const RESULT = {
+  protocolError: 2,
+  sizeLimitExceeded: 4,
+  adminLimitExceeded: 11,
+  unavailableCriticalExtension: 12,
+  invalidCredentials: 49,
+  unwillingToPerform: 53,
+};
+
 let users: PublishedUsers;
 let directory: RunningDirectory;
 before(async () => {
@@ -50,11 +60,11 @@ describe('the directory', () => {
     ];
     for (const filter of filters) assert.deepEqual(await searchAddresses(filter), [ALICE], filter);
     const { output } = await ldapsearch('-b', '', `(mail=${ALICE})`, 'userCertificate;binary', 'cn');
-    const known = await users.keys.findByAddress({ address: ALICE });
+    const published = await users.keys.findByAddress({ address: ALICE });
     const values = [...output.replace(/\n /g, '').matchAll(/^userCertificate;binary:: (.*)$/gm)];
     assert.deepEqual(
       values.map(([, value]) => value),
-      known?.certificates.map(({ der }) => Buffer.from(der).toString('base64')),
+      published?.certificates.map(({ der }) => Buffer.from(der).toString('base64')),
     );
     assert.match(output, /^cn: Alice Adams$/m);
     assert.doesNotMatch(output, /^pgp/im);
@@ -92,12 +102,15 @@ describe('the directory', () => {
     ]);
     const many = Array.from({ length: 21 }, (_, i) => `(mail=p${i}@example.org)`).join('');
     const { code, output } = await ldapsearch('-b', '', `(|${many})`);
-    assert.equal(code, 11, output); // adminLimitExceeded
+    assert.equal(code, RESULT.adminLimitExceeded, output);
     assert.match(output, /at most 20 addresses/);
-    assert.equal((await ldapsearch('-b', '', '-z', '1', `(|(mail=${ALICE})(mail=${BERT}))`)).code, 4);
+    assert.equal(
+      (await ldapsearch('-b', '', '-z', '1', `(|(mail=${ALICE})(mail=${BERT}))`)).code,
+      RESULT.sizeLimitExceeded,
+    );
   });
 
-  it('describes itself', async () => {
+  it('serves its root DSE, its schema and its base entry', async () => {
     const root = await ldapsearch('-b', '', '-s', 'base');
     assert.match(root.output, /^namingContexts: o=keys$/m);
     assert.match((await ldapsearch('-b', 'cn=Subschema', '-s', 'base')).output, /^objectClasses: /m);
@@ -106,11 +119,11 @@ describe('the directory', () => {
 
   it('supports implicit TLS and StartTLS', async () => {
     const env = { LDAPTLS_CACERT: directory.authority };
-    const rest = ['-b', '', `(mail=${ALICE})`, 'mail'];
-    const startTls = await runProgram('ldapsearch', ['-x', '-LLL', '-ZZ', '-H', url(), ...rest], env);
+    const queryArgs = ['-b', '', `(mail=${ALICE})`, 'mail'];
+    const startTls = await runProgram('ldapsearch', ['-x', '-LLL', '-ZZ', '-H', url(), ...queryArgs], env);
     const implicitTls = await runProgram(
       'ldapsearch',
-      ['-x', '-LLL', '-H', `ldaps://127.0.0.1:${directory.tlsPort}`, ...rest],
+      ['-x', '-LLL', '-H', `ldaps://127.0.0.1:${directory.tlsPort}`, ...queryArgs],
       env,
     );
     for (const { output } of [startTls, implicitTls]) assert.match(output, /^mail: alice@example\.org$/m);
@@ -118,15 +131,27 @@ describe('the directory', () => {
 
   it('rejects passwords and changes with the right result code', async () => {
     const results = {
-      'name and password': [await ldapsearch('-D', 'cn=admin', '-w', 'x'), 49],
-      'version 2': [await ldapsearch('-P', '2', '-b', '', `(mail=${ALICE})`), 2],
-      'a critical control': [await ldapsearch('-E', '!sss=cn', '-b', '', `(mail=${ALICE})`), 12],
-      delete: [await runProgram('ldapdelete', ['-x', '-H', url(), `mail=${ALICE},o=keys`]), 53],
-      rename: [await runProgram('ldapmodrdn', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn=x']), 53],
-      compare: [await runProgram('ldapcompare', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn:x']), 53],
+      'name and password': [await ldapsearch('-D', 'cn=admin', '-w', 'x'), RESULT.invalidCredentials],
+      'version 2': [await ldapsearch('-P', '2', '-b', '', `(mail=${ALICE})`), RESULT.protocolError],
+      'a critical control': [
+        await ldapsearch('-E', '!sss=cn', '-b', '', `(mail=${ALICE})`),
+        RESULT.unavailableCriticalExtension,
+      ],
+      delete: [
+        await runProgram('ldapdelete', ['-x', '-H', url(), `mail=${ALICE},o=keys`]),
+        RESULT.unwillingToPerform,
+      ],
+      rename: [
+        await runProgram('ldapmodrdn', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn=x']),
+        RESULT.unwillingToPerform,
+      ],
+      compare: [
+        await runProgram('ldapcompare', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn:x']),
+        RESULT.unwillingToPerform,
+      ],
     } as const;
-    for (const [what, [{ code, output }, wanted]] of Object.entries(results))
-      assert.equal(code, wanted, `${what}: ${output}`);
+    for (const [what, [{ code, output }, expectedCode]] of Object.entries(results))
+      assert.equal(code, expectedCode, `${what}: ${output}`);
   });
 
   it('works with a library that keeps its connection and requests paged results', async () => {
