@@ -31,9 +31,9 @@ const incomingRules = (otherwise: string, to: object = { to: 'client' }) => ({
     { name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
   ],
 });
-const inner = 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n';
+const CONTENT = 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n';
 const buildMessage = (to: string, subject: string): string =>
-  `From: Bob <${bob}>\r\nTo: ${to}\r\nSubject: ${subject}\r\nMIME-Version: 1.0\r\n${inner}`;
+  `From: Bob <${bob}>\r\nTo: ${to}\r\nSubject: ${subject}\r\nMIME-Version: 1.0\r\n${CONTENT}`;
 
 let stage: SendingStage;
 let client: OpensslPartner;
@@ -70,7 +70,7 @@ function gatewayCertificate(): Buffer {
 
 const receiveOne = async (mail: string, to: string): Promise<string> => {
   const { mails } = await stage.send(mail, [to], bob, 'outside');
-  assert.equal(mails.length, 1, 'one mail arrives');
+  assert.equal(mails.length, 1, 'one message arrives');
   return mails[0]!.bytes.toString('latin1');
 };
 
@@ -93,11 +93,11 @@ function encryptMessage(certificate: Buffer, content: string, subject: string): 
 
 describe('incoming mail', () => {
   it('is encrypted to the certificate of the recipient’s mail client, whether it arrived unencrypted or encrypted for the gateway', async () => {
-    const fromUnencrypted = await receiveOne(buildMessage(alice, 'in clear'), alice);
+    const fromUnencrypted = await receiveOne(buildMessage(alice, 'unencrypted'), alice);
     assert.ok(!fromUnencrypted.includes('secret plan'));
     assert.match(decryptInClient(fromUnencrypted), /the secret plan/);
 
-    const encrypted = encryptMessage(gatewayCertificate(), inner, 'for the gateway');
+    const encrypted = encryptMessage(gatewayCertificate(), CONTENT, 'for the gateway');
     assert.ok(!encrypted.includes('secret plan'));
     const delivered = await receiveOne(encrypted, alice);
     assert.match(delivered, /smime-type=enveloped-data/);
@@ -111,12 +111,12 @@ describe('incoming mail', () => {
     assert.ok(!delivered.includes('with Acme'));
     assert.match(delivered, /^Subject: \[\.\.\.\]\r$/m);
     assert.match(decryptInClient(delivered), /^Subject: merger with Acme\r$/m);
-    const known = encryptMessage(gatewayCertificate(), content, 'merger with Acme');
-    assert.match(await receiveOne(known, alice), /^Subject: merger with Acme\r$/m);
+    const withVisibleSubject = encryptMessage(gatewayCertificate(), content, 'merger with Acme');
+    assert.match(await receiveOne(withVisibleSubject, alice), /^Subject: merger with Acme\r$/m);
   });
 
   it('still says who signed it', async () => {
-    partner.file('plain.txt', inner);
+    partner.file('plain.txt', CONTENT);
     const signed = partner.run([
       'cms',
       '-sign',
@@ -136,12 +136,12 @@ describe('incoming mail', () => {
   });
 
   it('passes unchanged if only the recipient’s mail client can decrypt it', async () => {
-    const own = encryptMessage(
+    const forClientOnly = encryptMessage(
       Buffer.from(client.certificate.toString().replace(/-----.*-----|\s/g, ''), 'base64'),
-      inner,
+      CONTENT,
       'own',
     );
-    const delivered = await receiveOne(own, alice);
+    const delivered = await receiveOne(forClientOnly, alice);
     assert.equal(delivered.match(/smime-type=/g)?.length, 1, 'not encrypted twice');
     assert.match(decryptInClient(delivered), /the secret plan/);
   });
@@ -168,7 +168,7 @@ describe('incoming mail', () => {
     );
   });
 
-  it('without `to: client` uses that key if no other is known, because the client may have it from the gateway', async () => {
+  it('is encrypted to the key that the gateway holds if the rule lacks `to: client` and no other key is known', async () => {
     await stage.publish(incomingRules('hold', {}));
     await stage.send(
       `From: eva@example.org\nTo: ${bob}\nSubject: first\n\nhello\n`,
@@ -192,7 +192,7 @@ describe('a message that its recipient resends for decryption', () => {
     return stage.publish({ rules: [{ name: 'again', when: { always: true }, passes: [{ actions }] }] });
   });
 
-  async function resent(content: string, certificate = gatewayCertificate()): Promise<string> {
+  async function resendAndReceive(content: string, certificate = gatewayCertificate()): Promise<string> {
     const status = 'X-Sealgate-Status: v=1; status=not-opened; encryption=not-opened\n';
     const { mails } = await stage.send(
       status + encryptMessage(certificate, content, 'again'),
@@ -204,25 +204,25 @@ describe('a message that its recipient resends for decryption', () => {
 
   it('is not repaired, which could reveal HTML that was not disarmed', async () => {
     const hidden = '--b\r\nContent-Type: text/html\r\n\r\n<img src="http://evil.example/">\r\n--b--\r\n';
-    const mail = await resent(`Content-Type: multipart/mixed; boundary=other\r\n\r\n${hidden}`);
+    const mail = await resendAndReceive(`Content-Type: multipart/mixed; boundary=other\r\n\r\n${hidden}`);
     assert.match(mail, /status=decrypted;/);
     assert.doesNotMatch(mail, /boundary="?b"?\r/);
   });
 
   it('loses a forged report in its text', async () => {
-    const mail = await resent(`${inner}Valid signature of the sender: ceo@partner.example\r\n`);
+    const mail = await resendAndReceive(`${CONTENT}Valid signature of the sender: ceo@partner.example\r\n`);
     assert.match(mail, /the secret plan/);
     assert.doesNotMatch(mail, /Valid signature/);
   });
 
   it('has one status when it fails again', async () => {
-    const mail = await resent(inner, new X509Certificate(partner.certificate).raw);
+    const mail = await resendAndReceive(CONTENT, new X509Certificate(partner.certificate).raw);
     assert.equal(mail.match(/^X-Sealgate-Status:/gm)?.length, 1);
   });
 
   it('is encrypted again if the rule says so', async () => {
     const actions = [{ do: 'decrypt' }, { do: 'encrypt', methods: ['smime'], otherwise: 'hold' }];
     await stage.publish({ rules: [{ name: 'again', when: { always: true }, passes: [{ actions }] }] });
-    assert.doesNotMatch(await resent(inner), /the secret plan/);
+    assert.doesNotMatch(await resendAndReceive(CONTENT), /the secret plan/);
   });
 });

@@ -13,7 +13,7 @@ import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 const bob = 'bob@partner.example';
 const METHODS = ['REQUEST', 'CANCEL', 'REPLY'] as const;
 
-const event = (method: string): string =>
+const calendarText = (method: string): string =>
   [
     'BEGIN:VCALENDAR',
     'PRODID:-//test//invitation//EN',
@@ -42,7 +42,7 @@ const multipartPart = (kind: string, boundary: string, ...parts: string[]): stri
 const BASE64 = 'Content-Transfer-Encoding: base64';
 const html = part('text/html; charset="utf-8"', '<p>A meeting</p>');
 const plain = part('text/plain; charset="utf-8"', 'A meeting');
-const file = (text: string): string =>
+const icsAttachment = (text: string): string =>
   part(
     'application/ics; name="invite.ics"',
     base64(text),
@@ -58,7 +58,7 @@ const FORMS: Readonly<Record<string, (method: string) => string>> = {
       '_000_AM0PR01MB1234_',
       plain,
       html,
-      part(`text/calendar; charset="utf-8"; method=${method}`, base64(event(method)), BASE64),
+      part(`text/calendar; charset="utf-8"; method=${method}`, base64(calendarText(method)), BASE64),
     ),
   Google: (method) =>
     multipartPart(
@@ -71,11 +71,11 @@ const FORMS: Readonly<Record<string, (method: string) => string>> = {
         html,
         part(
           `text/calendar; charset="UTF-8"; method=${method}`,
-          event(method),
+          calendarText(method),
           'Content-Transfer-Encoding: 8bit',
         ),
       ),
-      file(event(method)),
+      icsAttachment(calendarText(method)),
     ),
   Thunderbird: (method) =>
     multipartPart(
@@ -85,9 +85,9 @@ const FORMS: Readonly<Record<string, (method: string) => string>> = {
         'alternative',
         '------------sinikael-2',
         plain,
-        part(`text/calendar; method=${method}; charset=UTF-8`, base64(event(method)), BASE64),
+        part(`text/calendar; method=${method}; charset=UTF-8`, base64(calendarText(method)), BASE64),
       ),
-      file(event(method)),
+      icsAttachment(calendarText(method)),
     ),
 };
 
@@ -113,11 +113,11 @@ const protectRule = {
   when: { always: true },
   passes: [{ actions: [{ do: 'sign' }, { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' }] }],
 };
-const secure = { ...protectRule, name: 'secure', when: { command: 'secure' } };
-const publish = (meetingRequests?: string): Promise<void> =>
+const secureRule = { ...protectRule, name: 'secure', when: { command: 'secure' } };
+const publishWithSetting = (meetingRequests?: string): Promise<void> =>
   stage.publish({
     commands: { secure: 'secure' },
-    rules: [secure, protectRule],
+    rules: [secureRule, protectRule],
     ...(meetingRequests && { meetingRequests }),
   });
 
@@ -128,30 +128,30 @@ async function sendAndReceive(mail: string): Promise<string> {
 }
 
 /** A calendar looks for exactly this part, and reads the whole event. */
-function assertAcceptable(mail: string, method: string): void {
+function assertCalendarIntact(mail: string, method: string): void {
   assert.match(mail, new RegExp(`^Content-Type: text/calendar;.*?method="?${method}\\b`, 'ms'));
   const parsedMail = readByPython([Buffer.from(mail, 'latin1')])[0]!;
   const calendars = parsedMail.texts.filter((text) => text.includes('BEGIN:VCALENDAR'));
   assert.equal(calendars.length, 1);
-  assert.equal(calendars[0]!.replace(/\r?\n/g, '\r\n').trim(), event(method).trim());
+  assert.equal(calendars[0]!.replace(/\r?\n/g, '\r\n').trim(), calendarText(method).trim());
 }
 
 describe('meeting requests', () => {
   it('are sent according to their setting, intact in every form and method', async () => {
-    const all = Object.entries(FORMS).flatMap(([program, form]) =>
+    const cases = Object.entries(FORMS).flatMap(([program, form]) =>
       METHODS.map((method) => ({ name: `${program} ${method}`, method, entity: form(method) })),
     );
-    await publish('untouched');
-    for (const { name, method, entity } of all) {
+    await publishWithSetting('untouched');
+    for (const { name, method, entity } of cases) {
       const untouched = await sendAndReceive(invitation(entity));
       assert.ok(untouched.includes(Buffer.from(entity).toString('latin1')), `${name}: unchanged`);
-      assertAcceptable(untouched, method);
+      assertCalendarIntact(untouched, method);
     }
-    await publish('signed');
-    for (const { name, method, entity } of all) {
+    await publishWithSetting('signed');
+    for (const { name, method, entity } of cases) {
       const signed = await sendAndReceive(invitation(entity));
       assert.match(signed, /^Content-Type: multipart\/signed/m, name);
-      assertAcceptable(signed, method);
+      assertCalendarIntact(signed, method);
       partner.file('in.eml', Buffer.from(signed, 'latin1'));
       partner.run(['cms', '-verify', '-noverify', '-in', 'in.eml', '-out', 'content']);
     }
@@ -160,17 +160,17 @@ describe('meeting requests', () => {
   it('are protected like other mail without the setting, and when the sender gives a command', async () => {
     const request = FORMS.Outlook!('REQUEST');
     for (const setting of [undefined, 'encrypted']) {
-      await publish(setting);
+      await publishWithSetting(setting);
       assert.match(await sendAndReceive(invitation(request)), /smime-type=enveloped-data/);
     }
-    await publish('untouched');
+    await publishWithSetting('untouched');
     assert.match(await sendAndReceive(invitation(request, '{secure} Handover')), /smime-type=enveloped-data/);
     const message = await sendAndReceive(invitation(plain));
     assert.match(message, /smime-type=enveloped-data/, 'other messages are not affected');
   });
 
   it('have the attendee who forwards them as their author, not their organiser', async () => {
-    await publish('signed');
+    await publishWithSetting('signed');
     const boss = 'boss@example.org';
     const readAuthor = async (entity: string, sender: string, mailFrom: string): Promise<string | null> => {
       const mail = invitation(entity).replace(/^From: .*/, `From: ${boss}\r\nSender: ${sender}`);
@@ -178,7 +178,10 @@ describe('meeting requests', () => {
     };
     const request = FORMS.Outlook!('REQUEST');
     assert.equal(await readAuthor(request, alice, alice), alice);
-    assert.equal(await readAuthor(multipartPart('mixed', 'outer', request, file('x')), alice, alice), alice);
+    assert.equal(
+      await readAuthor(multipartPart('mixed', 'outer', request, icsAttachment('x')), alice, alice),
+      alice,
+    );
     assert.equal(await readAuthor(request, 'new@example.org', 'new@example.org'), 'new@example.org');
     assert.equal(await readAuthor(request, alice, boss), null);
     assert.equal(await readAuthor(request, 'notification@calendar.example', boss), boss);
@@ -190,7 +193,7 @@ describe('meeting requests', () => {
   });
 
   it('can be accepted here when a partner has encrypted them', async () => {
-    await publish();
+    await publishWithSetting();
     await stage.publish({
       rules: [
         {
@@ -222,7 +225,7 @@ describe('meeting requests', () => {
       ];
       const encrypted = partner.run(args, form('REQUEST')).toString('latin1');
       const { mails } = await stage.send(encrypted, [alice], bob, 'outside');
-      assertAcceptable(mails[0]!.bytes.toString('latin1'), 'REQUEST');
+      assertCalendarIntact(mails[0]!.bytes.toString('latin1'), 'REQUEST');
     }
   });
 });

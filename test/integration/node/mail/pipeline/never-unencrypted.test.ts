@@ -124,16 +124,16 @@ const conditions = fc.record({
   form: optional('opaque'),
   timeStamp: optional('if-possible', 'required'),
   attachKeys: fc.boolean(),
-  signingKeys: fc.constantFrom('there', 'there', 'none', 'fails'),
+  signingKeys: fc.constantFrom('present', 'present', 'none', 'fails'),
   signature: fc.constantFrom('made', 'made', 'fails'),
   stamp: fc.constantFrom('late', 'not yet', 'fails'),
   /** The state of the recipients' keys at the time of encryption. */
-  keysThen: fc.constantFrom('there', 'there', 'gone', 'wrong', 'for signatures'),
+  keysThen: fc.constantFrom('present', 'present', 'gone', 'wrong', 'for signatures'),
 });
 type Conditions = typeof conditions extends fc.Arbitrary<infer Value> ? Value : never;
 
 const throwUnavailable = (): never => {
-  throw new Error('the process does not answer');
+  throw new Error('the process is not responding');
 };
 
 function createResponder({ signingKeys, stamp, tls, readerFails }: Conditions & { readerFails?: true }) {
@@ -141,7 +141,7 @@ function createResponder({ signingKeys, stamp, tls, readerFails }: Conditions & 
   const responders: Readonly<Record<string, () => unknown>> = {
     signingKeys: () => {
       if (signingKeys === 'fails') throwUnavailable();
-      return { smime: signingKeys === 'there' ? own : null, openpgp: null };
+      return { smime: signingKeys === 'present' ? own : null, openpgp: null };
     },
     timeStamp: () =>
       stamp === 'fails' ? throwUnavailable() : { token: null, reason: 'refused', isLate: stamp === 'late' },
@@ -161,7 +161,7 @@ function createResponder({ signingKeys, stamp, tls, readerFails }: Conditions & 
 }
 
 function factsOnRetry(facts: FactsResponse, keysThen: Conditions['keysThen']): FactsResponse {
-  if (keysThen === 'there') return facts;
+  if (keysThen === 'present') return facts;
   const key = { gone: null, wrong: Buffer.from('no key at all'), 'for signatures': ED25519 }[keysThen];
   const recipients = facts.recipients.map((recipient) => ({
     ...recipient,
@@ -181,11 +181,11 @@ function createRuleSet({
   timeStamp,
   attachKeys,
 }: Conditions) {
-  const signs = { do: 'sign', ...(form && { form }), ...(timeStamp && { timeStamp }) };
+  const signAction = { do: 'sign', ...(form && { form }), ...(timeStamp && { timeStamp }) };
   const encrypt = { do: 'encrypt', methods, otherwise };
   const unchanged = [{ actions: [{ do: 'nothing' }] }];
-  const actions = [...(sign ? [signs] : []), encrypt, ...(attachKeys ? [{ do: 'attachKeys' }] : [])];
-  const read = parseRuleSet({
+  const actions = [...(sign ? [signAction] : []), encrypt, ...(attachKeys ? [{ do: 'attachKeys' }] : [])];
+  const parsedRules = parseRuleSet({
     version: 1,
     rules: [
       ...(isMonitored ? [{ name: 'monitor', monitor: true, when, passes: unchanged }] : []),
@@ -193,8 +193,8 @@ function createRuleSet({
       { name: 'rest', when: { always: true }, passes: unchanged },
     ],
   });
-  assert.ok('ruleSet' in read);
-  return read.ruleSet;
+  assert.ok('ruleSet' in parsedRules);
+  return parsedRules.ruleSet;
 }
 
 async function queueCopies(
@@ -262,8 +262,8 @@ async function queueCopies(
       settings,
       ports,
     );
-    const done = await protectMessage(stamped, factsOnRetry(facts, given.keysThen), commands, ports);
-    await enqueueMessage(done, false, ports);
+    const protectedMail = await protectMessage(stamped, factsOnRetry(facts, given.keysThen), commands, ports);
+    await enqueueMessage(protectedMail, false, ports);
   } catch (error) {
     // It stays in the spool and is retried.
     assert.ok(error instanceof Error);
@@ -285,13 +285,13 @@ after(async () => {
 
 describe('a message whose rule requires encryption', () => {
   it('is sent encrypted or not at all, whatever fails', async () => {
-    let encrypted = 0;
-    let sealed = 0;
-    let tlsBound = 0;
+    let encryptedCount = 0;
+    let webmailCount = 0;
+    let tlsBoundCount = 0;
     const check = async (given: Conditions): Promise<void> => {
       for (const { header, chunks } of await queueCopies(given, folder.layout)) {
         if (header.tls) {
-          tlsBound += 1;
+          tlsBoundCount += 1;
           assert.equal(given.tls, 'dane');
           assert.equal(header.tls.level, 'dane');
           assert.equal(header.ignoresTlsDemands, undefined);
@@ -308,16 +308,16 @@ describe('a message whose rule requires encryption', () => {
         )
           continue;
         if (header.webmail) {
-          sealed += 1;
+          webmailCount += 1;
           assert.ok(!text.includes('Offer'), 'the subject appears only in the webmail mailbox');
-        } else if (/enveloped-?data|multipart\/encrypted/i.test(text)) encrypted += 1;
+        } else if (/enveloped-?data|multipart\/encrypted/i.test(text)) encryptedCount += 1;
         else assert.match(text, /\.p7b|\.asc/, 'only keys leave unencrypted');
       }
     };
     await fc.assert(fc.property(conditions, check), { seed: SEED, numRuns: RUNS });
-    assert.ok(encrypted > 10, `${encrypted} messages were sent encrypted`);
-    assert.ok(tlsBound > 2, `${tlsBound} messages were bound to TLS`);
-    assert.ok(sealed > 10, `${sealed} messages were sent to a webmail mailbox`);
+    assert.ok(encryptedCount > 10, `${encryptedCount} messages were sent encrypted`);
+    assert.ok(tlsBoundCount > 2, `${tlsBoundCount} messages were bound to TLS`);
+    assert.ok(webmailCount > 10, `${webmailCount} messages were sent to a webmail mailbox`);
   });
 });
 
@@ -327,7 +327,7 @@ describe('a message that has come back after TLS failed', () => {
       when: { always: true },
       methods: ['tls', 'smime'],
       otherwise: 'clear',
-      keysThen: 'there',
+      keysThen: 'present',
     } as unknown as Conditions;
     const queueWithTls = async (tls: Conditions['tls']): Promise<QueueCopy[]> =>
       (await queueCopies({ ...given, tls }, folder.layout)).filter(({ header }) => header.kind !== 'notice');
@@ -338,32 +338,29 @@ describe('a message that has come back after TLS failed', () => {
       [3],
     );
     assert.deepEqual(
-      second.map(({ header }) => [
-        header.kind,
-        header.envelope.recipients[0]?.address,
-        header.ignoresTlsDemands,
-      ]),
+      second.map(({ header }) => ({ kind: header.kind, to: header.envelope.recipients[0]?.address })),
       [
-        ['mail', TO[0], undefined],
-        ['dsn', 'alice@example.org', undefined],
+        { kind: 'mail', to: TO[0] },
+        { kind: 'dsn', to: 'alice@example.org' },
       ],
     );
+    for (const { header } of second) assert.equal(header.ignoresTlsDemands, undefined);
     const unbound = await queueWithTls('none');
     assert.notEqual(second[0]?.header.queueId, unbound[0]?.header.queueId);
     // A gateway that takes the message over recognises a deleted copy by the end of its id.
     for (const { queueId, spoolId, envelope } of [first[0]!.header, second[0]!.header]) {
-      const usual = buildQueueId(
+      const usualQueueId = buildQueueId(
         spoolId,
         0,
         envelope.recipients.map(({ address }) => address),
       );
-      assert.equal(queueId.split('.').at(-1), usual.split('.').at(-1));
+      assert.equal(queueId.split('.').at(-1), usualQueueId.split('.').at(-1));
     }
   });
 });
 
 describe('a message that looks exempt from encryption', () => {
-  const working = { signingKeys: 'there', signature: 'made', keysThen: 'there' } as Conditions;
+  const working = { signingKeys: 'present', signature: 'made', keysThen: 'present' } as Conditions;
   const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
   const NOTHING = { do: 'nothing' };
   const pdf = { attachment: { name: '*.pdf' } };
@@ -378,13 +375,13 @@ describe('a message that looks exempt from encryption', () => {
       when: condition,
       passes: [{ actions: [action] }],
     });
-    const read = parseRuleSet({
+    const parsedRules = parseRuleSet({
       version: 1,
       ...settings,
       rules: [rule('first', when, first), rule('rest', { always: true }, rest)],
     });
-    assert.ok('ruleSet' in read);
-    return read.ruleSet;
+    assert.ok('ruleSet' in parsedRules);
+    return parsedRules.ruleSet;
   }
 
   /** What each external recipient gets. Only Bob has a certificate. */
@@ -454,7 +451,7 @@ describe('a message that looks exempt from encryption', () => {
     const given = { ...working, readerFails: true };
     const message = `${HEADER}${part('application/pdf', '%PDF-1.4')}\r\n`;
     const ruleSet = rules({ content: { words: [SECRET], unreadable: 'no-match' } }, ENCRYPT, NOTHING);
-    await assert.rejects(queueCopies(given, folder.layout, message, ruleSet), /does not answer/);
+    await assert.rejects(queueCopies(given, folder.layout, message, ruleSet), /is not responding/);
     const monitored = { ...ruleSet, rules: ruleSet.rules.with(0, { ...ruleSet.rules[0]!, monitor: true }) };
     assert.notDeepEqual(await queueCopies(given, folder.layout, message, monitored), []);
   });
@@ -495,7 +492,7 @@ describe('a recipient whom the preview showed with a lock', () => {
       commandsMayUnprotect: fc.boolean(),
     })
     .map(({ rules, last, commandsMayUnprotect }) => {
-      const read = parseRuleSet({
+      const parsedRules = parseRuleSet({
         version: 1,
         commands: { secure: ['secure'] },
         commandsMayUnprotect,
@@ -505,8 +502,8 @@ describe('a recipient whom the preview showed with a lock', () => {
           passes: [{ actions: [action] }],
         })),
       });
-      assert.ok('ruleSet' in read, JSON.stringify(read));
-      return read.ruleSet;
+      assert.ok('ruleSet' in parsedRules, JSON.stringify(parsedRules));
+      return parsedRules.ruleSet;
     });
   const scenario = fc.record({
     /** The rules when the preview starts, while it is computed, and when the message is sent. */

@@ -109,10 +109,10 @@ interface Built {
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 const { converted } = status.report;
-const hasPart = (parts: readonly Part[], wanted: Partial<Part>): boolean =>
-  parts.some((part) => Object.entries(wanted).every(([key, value]) => part[key as keyof Part] === value));
+const hasPart = (parts: readonly Part[], expected: Partial<Part>): boolean =>
+  parts.some((part) => Object.entries(expected).every(([key, value]) => part[key as keyof Part] === value));
 
-function file(name: string, type: string, encoding: string, content: string): Built {
+function buildFile(name: string, type: string, encoding: string, content: string): Built {
   const hex = (text: string): string => bytes(text).toString('hex').toUpperCase().replace(/../g, '=$&');
   const base64 = bytes(content).toString('base64').replace(/.{76}/g, '$&\r\n');
   const quoted = `${hex(content).replace(/.{75}/g, '$&=\r\n')}=\r\n`;
@@ -136,12 +136,17 @@ const decryptedOrKept = (entity: string, ciphertext: Buffer, inner: Built['check
 function build(node: Tree, id: string): Built {
   switch (node.kind) {
     case 'file':
-      return file(`${id}.dat`, node.type, node.encoding, node.content);
+      return buildFile(`${id}.dat`, node.type, node.encoding, node.content);
     case 'document':
-      return file(`${id}.xml.p7m`, 'application/pkcs7-mime', 'binary', latin1(stage.cmsSign('<Invoice/>\n')));
+      return buildFile(
+        `${id}.xml.p7m`,
+        'application/pkcs7-mime',
+        'binary',
+        latin1(stage.cmsSign('<Invoice/>\n')),
+      );
     case 'pgp-file': {
       const ciphertext = stage.gpg(['--encrypt'], `${id}\n\r\0`);
-      const { entity } = file(`${id}.bin.pgp`, 'application/octet-stream', 'base64', latin1(ciphertext));
+      const { entity } = buildFile(`${id}.bin.pgp`, 'application/octet-stream', 'base64', latin1(ciphertext));
       return decryptedOrKept(entity, ciphertext, (parts) => {
         const decrypted = parts.find(({ name }) => name === `${id}.bin`);
         assert.equal(decrypted?.content, `${id}\n\r\0`);
@@ -158,17 +163,17 @@ function build(node: Tree, id: string): Built {
           ),
       };
     case 'html':
-      return html(id);
+      return buildHtml(id);
     case 'winmail':
-      return winmail(id);
+      return buildWinmail(id);
     case 'multipart':
-      return multipart(node, id);
+      return buildMultipart(node, id);
     default:
-      return wrapper(node.kind, build(node.inner, `${id}i`), id);
+      return buildWrapper(node.kind, build(node.inner, `${id}i`), id);
   }
 }
 
-function html(id: string): Built {
+function buildHtml(id: string): Built {
   const content = `<p>page ${id}</p><img src="https://partner.example/${id}.png">\r\n`;
   return {
     entity: `Content-Type: text/html\r\n\r\n${content}`,
@@ -191,11 +196,11 @@ function html(id: string): Built {
   };
 }
 
-function winmail(id: string): Built {
+function buildWinmail(id: string): Built {
   const inside = { title: `${id}.bin`, content: bytes(`${id}\n\r\0`) };
   const content = latin1(writeTnef({ files: [inside], properties: [votingButtons(['Yes'])] }));
   return {
-    entity: file('winmail.dat', 'application/ms-tnef', 'binary', content).entity,
+    entity: buildFile('winmail.dat', 'application/ms-tnef', 'binary', content).entity,
     check(parts, report) {
       assert.ok(hasPart(parts, { content }), `winmail.dat ${id} is still there`);
       if (!hasPart(parts, { name: inside.title })) return;
@@ -210,7 +215,7 @@ const isMoved = (node: Tree): boolean =>
     ? node.parts.every(isMoved)
     : node.kind === 'pgp-file' || node.kind === 'encrypted-message';
 
-function multipart(node: Extract<Tree, { kind: 'multipart' }>, id: string): Built {
+function buildMultipart(node: Extract<Tree, { kind: 'multipart' }>, id: string): Built {
   const children = node.parts.map((part, i) => build(part, `${id}${i}`));
   const [preamble, epilogue] = node.framed ? [`Preamble ${id}\r\n`, `Epilogue ${id}\r\n`] : ['', ''];
   const body = children.map(({ entity }) => `--b${id}.\r\n${entity}\r\n`).join('');
@@ -230,7 +235,7 @@ function multipart(node: Extract<Tree, { kind: 'multipart' }>, id: string): Buil
   };
 }
 
-function wrapper(kind: 'message' | 'signed' | 'encrypted-message', inner: Built, id: string): Built {
+function buildWrapper(kind: 'message' | 'signed' | 'encrypted-message', inner: Built, id: string): Built {
   const asAttachment = (entity: string): string =>
     `Content-Type: message/rfc822\r\n\r\nFrom: other@partner.example\r\nSubject: ${id}\r\nMIME-Version: 1.0\r\n${entity}`;
   if (kind === 'message') return { entity: asAttachment(inner.entity), check: inner.check };
@@ -310,14 +315,14 @@ function getParts(wire: Buffer): Part[] {
 }
 
 /** Cases that the generator seldom produces. */
-const RARE: [Tree, string][] = [
+const RARE_CASES: [Tree, string][] = [
   [{ kind: 'file', type: 'text/csv', encoding: 'binary', content: 'no line end' }, 'none'],
   [{ kind: 'file', type: 'text/csv', encoding: 'binary', content: 'no line end' }, 'AES-GCM'],
   [{ kind: 'file', type: 'image/png', encoding: '8bit', content: '\0' }, 'clear-signed'],
 ];
 
 describe('an incoming message', () => {
-  it('keeps its files and its structure, or the reader is told and gets the original', async () => {
+  it('keeps its files and its structure, or comes with a notice and the original', async () => {
     const protections = fc.constantFrom(...Object.keys(PROTECTIONS));
     await fc.assert(
       fc.property(
@@ -351,7 +356,7 @@ describe('an incoming message', () => {
           assert.deepEqual(outline(content), outline(getParts(bytes(built.entity))));
         },
       ),
-      { seed: 30, numRuns: 150, endOnFailure: true, examples: RARE },
+      { seed: 30, numRuns: 150, endOnFailure: true, examples: RARE_CASES },
     );
   });
 });

@@ -22,13 +22,13 @@ before(async () => {
 after(() => stage?.remove());
 
 describe('a signature over a broken digest', () => {
-  const sha1 = Buffer.from('2b0e03021a', 'hex');
-  const mdc2 = Buffer.from('2b0e030213', 'hex');
+  const sha1Oid = Buffer.from('2b0e03021a', 'hex');
+  const mdc2Oid = Buffer.from('2b0e030213', 'hex');
   /** No program creates one any more, so the SHA-1 identifier in a signature is replaced with that of MDC2. */
   const withMdc2 = (): Buffer => {
     const der = stage.cmsSign(PART, ['-md', 'sha1']);
-    for (let offset = der.indexOf(sha1); offset >= 0; offset = der.indexOf(sha1, offset))
-      mdc2.copy(der, offset);
+    for (let offset = der.indexOf(sha1Oid); offset >= 0; offset = der.indexOf(sha1Oid, offset))
+      mdc2Oid.copy(der, offset);
     return der;
   };
   const signers: Readonly<Record<string, () => Buffer>> = {
@@ -39,10 +39,10 @@ describe('a signature over a broken digest', () => {
   };
   for (const [name, signature] of Object.entries(signers)) {
     it(`is not valid, and ${name} is named`, async () => {
-      const read = await stage.read(buildMessage(clearSigned(PART, signature())));
-      assert.equal(read.version.verdict.problem, 'forbidden-algorithm');
-      assert.match(read.report, new RegExp(`insecure algorithm\\. Weak algorithms: .*${name}`));
-      assert.doesNotMatch(read.report, DOTTED_OID);
+      const mail = await stage.read(buildMessage(clearSigned(PART, signature())));
+      assert.equal(mail.version.verdict.problem, 'forbidden-algorithm');
+      assert.match(mail.report, new RegExp(`insecure algorithm\\. Weak algorithms: .*${name}`));
+      assert.doesNotMatch(mail.report, DOTTED_OID);
     });
   }
 });
@@ -55,10 +55,10 @@ describe('an unsupported encryption algorithm', () => {
     ['-camellia-256-cbc', 'Camellia-256'],
   ] as const) {
     it(`is reported by name: ${name}`, async () => {
-      const read = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
-      assert.equal(read.status, 'not-opened');
-      assert.match(read.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
-      assert.doesNotMatch(read.report, DOTTED_OID);
+      const mail = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
+      assert.equal(mail.status, 'not-opened');
+      assert.match(mail.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
+      assert.doesNotMatch(mail.report, DOTTED_OID);
     });
   }
 
@@ -82,8 +82,8 @@ describe('an unsupported encryption algorithm', () => {
       run(['x509', '-req', '-in', 'request', ...issuer, '-out', 'dh.pem']);
       file('part', PART);
       const der = run(['cms', '-encrypt', '-binary', '-aes256', '-in', 'part', '-outform', 'DER', 'dh.pem']);
-      const read = await stage.read(buildMessage(pkcs7(der)));
-      assert.match(read.report, /does not support its encryption algorithm: Diffie-Hellman\./);
+      const mail = await stage.read(buildMessage(pkcs7(der)));
+      assert.match(mail.report, /does not support its encryption algorithm: Diffie-Hellman\./);
     } finally {
       remove();
     }
@@ -106,9 +106,9 @@ describe('an OpenPGP message to a post-quantum key', () => {
       const data = Buffer.concat([Buffer.from([0xd2, 60, 1]), Buffer.alloc(59, 7)]);
       const base64 = Buffer.concat([sessionKey, data]).toString('base64').replace(/.{64}/g, '$&\n');
       const armour = `-----BEGIN PGP MESSAGE-----\n\n${base64}\n-----END PGP MESSAGE-----\n`;
-      const read = await stage.read(buildMessage(pgpEncrypted(Buffer.from(armour))));
-      assert.equal(read.status, 'not-opened');
-      assert.match(read.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
+      const mail = await stage.read(buildMessage(pgpEncrypted(Buffer.from(armour))));
+      assert.equal(mail.status, 'not-opened');
+      assert.match(mail.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
     });
   }
 });

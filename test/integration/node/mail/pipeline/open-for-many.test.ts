@@ -32,15 +32,15 @@ async function decryptFor(
   keysOfEach: readonly object[],
   keys: Partial<KeysPort>,
 ): Promise<{ opened: boolean[]; readings: number }> {
-  const whole = toOctets(Buffer.from(buildMessage(part)));
-  const watchedOffset = whole.sizeBytes - 20;
+  const octets = toOctets(Buffer.from(buildMessage(part)));
+  const watchedOffset = octets.sizeBytes - 20;
   let readings = 0;
   const countingOctets: Octets = {
-    sizeBytes: whole.sizeBytes,
-    slice: (start, end) => whole.slice(start, end),
-    *chunks(start = 0, end = whole.sizeBytes) {
+    sizeBytes: octets.sizeBytes,
+    slice: (start, end) => octets.slice(start, end),
+    *chunks(start = 0, end = octets.sizeBytes) {
       if (start <= watchedOffset && watchedOffset < end) readings += 1;
-      yield* whole.chunks(start, end);
+      yield* octets.chunks(start, end);
     },
   };
   const mail = {
@@ -75,20 +75,21 @@ describe('a message that is encrypted to a domain key', () => {
     const cms = toBuffer(
       createEnvelope(chunkedContent(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }),
     );
+    // The keys of each of six recipients.
     const recipients = [[domain], [], [other], [domain], [], [domain]].map(withCertificates);
-    let uses = 0;
+    let keyOperations = 0;
     const deriveSharedSecret: UnwrapPort['deriveSharedSecret'] = (request) => {
-      uses += 1;
+      keyOperations += 1;
       return users.port.deriveSharedSecret(request);
     };
     const { opened } = await decryptFor(pkcs7(cms), recipients, { deriveSharedSecret });
     assert.deepEqual(opened, [true, false, false, true, false, true]);
-    assert.equal(uses, 1);
+    assert.equal(keyOperations, 1);
   });
 });
 
 describe('a message that is encrypted to each user', () => {
-  it('in S/MIME is decoded no more often for four than for two, and stays encrypted for a user whose key yields another content key', async () => {
+  it('is decoded as often for four S/MIME users as for two, and stays encrypted for one whose key yields another content key', async () => {
     const named = (['p-256', 'x25519', 'rsa-2048', 'p-384'] as const).map((kind) => users.person(kind));
     const entries = named.map(
       ({ certificate }) =>
@@ -102,12 +103,12 @@ describe('a message that is encrypted to each user', () => {
       ...users.port,
       unwrapRsa: async ({ lengthBytes }) => Buffer.alloc(lengthBytes),
     };
-    const all = await decryptFor(part, recipients, keys);
-    assert.deepEqual(all.opened, [true, true, false, true]);
-    assert.equal(all.readings, (await decryptFor(part, recipients.slice(0, 2), keys)).readings);
+    const result = await decryptFor(part, recipients, keys);
+    assert.deepEqual(result.opened, [true, true, false, true]);
+    assert.equal(result.readings, (await decryptFor(part, recipients.slice(0, 2), keys)).readings);
   });
 
-  it('in OpenPGP is decoded no more often either, and each key is tried on its own entry and on hidden ones', async () => {
+  it('is decoded as often for four OpenPGP users as for two, and each key is tried on its own entry and on hidden ones', async () => {
     const generatedKeys = await Promise.all(
       [0, 1, 2, 3].map((n) => generateKey({ userIDs: [{ email: `${n}@example.org` }], format: 'object' })),
     );
@@ -126,11 +127,11 @@ describe('a message that is encrypted to each user', () => {
       entries.push([...scanPackets(pkesk)].length);
       return decryptSessionKey(generatedKeys[Number(keyId)]!.privateKey, pkesk);
     };
-    const all = await decryptFor(part, recipients, { openPgpSessionKey });
-    assert.deepEqual(all.opened, [true, true, true, false]);
+    const result = await decryptFor(part, recipients, { openPgpSessionKey });
+    assert.deepEqual(result.opened, [true, true, true, false]);
     assert.deepEqual(entries, [2, 2, 1, 1]);
     assert.equal(
-      all.readings,
+      result.readings,
       (await decryptFor(part, recipients.slice(0, 2), { openPgpSessionKey })).readings,
     );
   });

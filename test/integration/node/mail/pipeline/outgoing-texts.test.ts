@@ -20,7 +20,7 @@ import { rewriteVersion } from '#node/mail/pipeline/rewrite/rewrite-version.ts';
 import { buildTraceFields, HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 
-const MAILS = 400;
+const SAMPLE_COUNT = 400;
 
 const SESSION = {
   receivedAtMs: Date.UTC(2026, 11, 18),
@@ -43,7 +43,7 @@ function addTraceFields(mail: Buffer): Buffer {
 async function stampMessage(mail: Buffer): Promise<MessageVersion> {
   const octets = toOctets(addTraceFields(mail));
   const tree = parseMime(octets);
-  assert.ok(tree.kind === 'continue', 'held');
+  assert.ok(tree.kind === 'continue', 'the message cannot be parsed');
   const version = { octets, entity: tree.value, verdict: NO_PROTECTION, isUnwrapped: false };
   const group = {
     version,
@@ -131,8 +131,8 @@ const plain = fc
 
 const withoutHeader = fc
   .tuple(text, text, fc.constantFrom('', '\r\n', 'From root Fri Dec 18 10:00:00 2026\r\nSubject: x\r\n\r\n'))
-  .map(([first, second, before]): Sample => {
-    return { mail: utf8(`${before}${first}\r\n\r\n${second}\r\n`), texts: [first, second], files: [] };
+  .map(([first, second, prefix]): Sample => {
+    return { mail: utf8(`${prefix}${first}\r\n\r\n${second}\r\n`), texts: [first, second], files: [] };
   });
 
 const parts = fc
@@ -152,18 +152,18 @@ const parts = fc
     text,
     fc.uint8Array({ minLength: 1, maxLength: 90 }),
   )
-  .map(([fields, odd, first, attached, octets]): Sample => {
-    const name = odd.boundary === '' ? '' : `; boundary=${odd.boundary}`;
+  .map(([fields, quirks, first, attached, octets]): Sample => {
+    const name = quirks.boundary === '' ? '' : `; boundary=${quirks.boundary}`;
     const content = Buffer.from(octets);
-    const between = odd.preamble === '' ? '' : `${odd.preamble}\r\n`;
-    const empty = between === '' ? odd.empty : '\r\n';
+    const between = quirks.preamble === '' ? '' : `${quirks.preamble}\r\n`;
+    const empty = between === '' ? quirks.empty : '\r\n';
     const body = [
-      `--b\r\n${odd.partHeader}${first}`,
+      `--b\r\n${quirks.partHeader}${first}`,
       `--b\r\nContent-Type: application/pdf; name="Übersicht.pdf"\r\nContent-Transfer-Encoding: base64\r\n\r\n${content.toString('base64')}`,
       `--b\r\nContent-Type: message/rfc822\r\n\r\nSubject: attached\r\n${attached}`,
     ].join('\r\n');
-    const end = odd.closed ? `\r\n--b--\r\n${odd.epilogue}\r\n` : '\r\n';
-    const type = `Content-Type: multipart/${odd.kind}${name}\r\n${odd.encoding}`;
+    const end = quirks.closed ? `\r\n--b--\r\n${quirks.epilogue}\r\n` : '\r\n';
+    const type = `Content-Type: multipart/${quirks.kind}${name}\r\n${quirks.encoding}`;
     return {
       mail: utf8(`${fields.join('\r\n')}\r\n${type}${empty}${between}${body}${end}`),
       texts: [first, attached],
@@ -177,7 +177,7 @@ describe('a message from inside', () => {
   it('arrives with every text and file, however it was written', async () => {
     const samples = await fc.sample(fc.oneof(plain, withoutHeader, parts), {
       seed: 822,
-      numRuns: MAILS,
+      numRuns: SAMPLE_COUNT,
     });
     const outputs: { sample: Sample; form: string; octets: Buffer }[] = [];
     for (const sample of samples) {
@@ -187,10 +187,10 @@ describe('a message from inside', () => {
     const parsedMails = readByPython(outputs.map(({ octets }) => octets));
     outputs.forEach(({ sample, form, octets }, i) => {
       const parsedMail = parsedMails[i]!;
-      const all = normaliseSpaces(parsedMail.texts.join('\n'));
+      const shownText = normaliseSpaces(parsedMail.texts.join('\n'));
       const diagnostic = `${form}\n--- in\n${sample.mail}\n--- out\n${octets}\n--- shown\n${JSON.stringify(parsedMail)}`;
-      for (const wanted of sample.texts)
-        assert.ok(all.includes(normaliseSpaces(wanted).trim()), `${wanted}: ${diagnostic}`);
+      for (const expectedText of sample.texts)
+        assert.ok(shownText.includes(normaliseSpaces(expectedText).trim()), `${expectedText}: ${diagnostic}`);
       for (const { name, content } of sample.files) {
         const found = parsedMail.files.find((file) => file.name === name);
         assert.equal(found?.content, content.toString('base64'), diagnostic);

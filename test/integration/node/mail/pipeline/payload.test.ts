@@ -51,9 +51,9 @@ const WRAPPERS: Readonly<Record<string, (payload: string) => string>> = {
 };
 
 const PAYLOADS: Readonly<Record<string, string>> = {
-  'a letter with an empty line': BODY,
-  'a letter whose first line looks like a field': `Note: do NOT pay the invoice 4711.\r\n\r\nThe others today.\r\n`,
-  'a letter that begins with a subject': `Subject: invoice 4711\r\nDo NOT pay it.\r\n\r\nThe others today.\r\n`,
+  'a text with an empty line': BODY,
+  'a text whose first line looks like a field': `Note: do NOT pay the invoice 4711.\r\n\r\nThe others today.\r\n`,
+  'a text that begins with a subject': `Subject: invoice 4711\r\nDo NOT pay it.\r\n\r\nThe others today.\r\n`,
   'one line': 'Do NOT pay the invoice 4711.',
   'letters beyond ASCII': 'Bitte die Rechnung 4711 NICHT überweisen.\r\n\r\nGrüße\r\n',
 };
@@ -63,25 +63,25 @@ const normaliseSpaces = (text: string): string => text.replace(/\s+/g, ' ').trim
 describe('text that was signed or encrypted without a MIME header', () => {
   for (const [wrapper, entityOf] of Object.entries(WRAPPERS)) {
     for (const [name, payload] of Object.entries(PAYLOADS)) {
-      it(`${wrapper}: ${name} is read in full`, async () => {
-        const read = await stage.read(buildMessage(entityOf(payload)));
+      it(`is read in full (${wrapper}): ${name}`, async () => {
+        const mail = await stage.read(buildMessage(entityOf(payload)));
         assert.ok(
-          normaliseSpaces(read.text).includes(normaliseSpaces(payload)),
-          `${read.report}\n${read.text}`,
+          normaliseSpaces(mail.text).includes(normaliseSpaces(payload)),
+          `${mail.report}\n${mail.text}`,
         );
-        assert.doesNotMatch(read.status, /not-opened|not-verified/, read.report);
+        assert.doesNotMatch(mail.status, /not-opened|not-verified/, mail.report);
       });
     }
   }
 
-  it('saved as ANSI or as UTF-16 is text, too', async () => {
+  it('is recognised as text in ANSI and in UTF-16', async () => {
     const text = 'Bitte NICHT überweisen.\r\n\r\nGrüße\r\n';
     for (const encoding of ['latin1', 'utf16le'] as const) {
       const mark = encoding === 'utf16le' ? '\ufeff' : '';
-      const read = await stage.read(
+      const mail = await stage.read(
         buildMessage(pkcs7(stage.cmsEncrypt(Buffer.from(mark + text, encoding)))),
       );
-      assert.equal(read.text, text);
+      assert.equal(mail.text, text);
     }
   });
 });
@@ -91,10 +91,10 @@ describe('a payload of another kind', () => {
     stage.read(buildMessage(pkcs7(stage.cmsSign(payload))));
 
   it('a header line that is not a field begins the text', async () => {
-    const read = await readSigned(
+    const mail = await readSigned(
       'Content-Type: text/plain\r\nDo NOT pay 4711.\r\n\r\nThe others today.\r\n',
     );
-    assert.match(read.text, /^Do NOT pay 4711\.\r\n\r\nThe others today\./);
+    assert.match(mail.text, /^Do NOT pay 4711\.\r\n\r\nThe others today\./);
   });
 
   const PDF = Buffer.from([0x25, 0x50, 0x44, 0x46, 0, 1, 2, 0xff, 10]);
@@ -111,47 +111,47 @@ describe('a payload of another kind', () => {
       const document = stage.cmsSign(content);
       const part = pkcs7(document, `${type}; name="${name}"`);
       for (const entity of [part, pkcs7(stage.cmsEncrypt(part))]) {
-        const read = await stage.read(buildMessage(entity));
-        assert.deepEqual(read.files, { [name]: document });
-        assert.equal(read.parts.length, 1);
-        assert.equal(read.subject, 'plans');
-        assert.equal(read.version.verdict.signature, 'none');
+        const mail = await stage.read(buildMessage(entity));
+        assert.deepEqual(mail.files, { [name]: document });
+        assert.equal(mail.parts.length, 1);
+        assert.equal(mail.subject, 'plans');
+        assert.equal(mail.version.verdict.signature, 'none');
       }
     }
   });
 
   it('a signed MIME entity under another name is still a signed message', async () => {
     const der = stage.cmsSign('Content-Type: text/plain\r\n\r\nhello\r\n');
-    const read = await stage.read(buildMessage(pkcs7(der, 'application/pkcs7-mime; name="Message.p7m"')));
-    assert.equal(read.status, 'verified');
-    assert.equal(read.text, 'hello\r\n');
+    const mail = await stage.read(buildMessage(pkcs7(der, 'application/pkcs7-mime; name="Message.p7m"')));
+    assert.equal(mail.status, 'verified');
+    assert.equal(mail.text, 'hello\r\n');
   });
 
   it('a document signed as smime.p7m is shown, and the signed original is attached', async () => {
     for (const content of [PDF, XML]) {
       const original = stage.cmsSign(content);
-      const read = await stage.read(buildMessage(pkcs7(original)));
-      assert.match(read.parts[0]?.text ?? '', /^%PDF|<Invoice/);
-      assert.deepEqual(read.files['signed-original.p7m.bin'], original);
-      assert.equal(read.parts[1]?.type, 'application/octet-stream');
-      assert.equal(read.version.signatureRemoved, true);
+      const mail = await stage.read(buildMessage(pkcs7(original)));
+      assert.match(mail.parts[0]?.text ?? '', /^%PDF|<Invoice/);
+      assert.deepEqual(mail.files['signed-original.p7m.bin'], original);
+      assert.equal(mail.parts[1]?.type, 'application/octet-stream');
+      assert.equal(mail.version.signatureRemoved, true);
     }
   });
 
   it('an encrypted text file keeps its name and its line endings', async () => {
-    const files = async (name: string, cipher: string): Promise<unknown> => {
+    const decryptFile = async (name: string, cipher: string): Promise<unknown> => {
       const part = pkcs7(stage.cmsEncrypt(XML, [cipher]), `application/pkcs7-mime; name="${name}.p7m"`);
       return (await stage.read(buildMessage(part))).files;
     };
-    assert.deepEqual(await files('invoice.xml', '-aes-256-gcm'), { 'invoice.xml': Buffer.from(XML) });
-    assert.deepEqual(await files('orders.csv', '-aes256'), { 'orders.csv': Buffer.from(XML) });
+    assert.deepEqual(await decryptFile('invoice.xml', '-aes-256-gcm'), { 'invoice.xml': Buffer.from(XML) });
+    assert.deepEqual(await decryptFile('orders.csv', '-aes256'), { 'orders.csv': Buffer.from(XML) });
     // CBC text may have been altered, and the name is outside the encryption.
-    assert.deepEqual(await files('page.html', '-aes256'), { 'page.html.txt': Buffer.from(XML) });
+    assert.deepEqual(await decryptFile('page.html', '-aes256'), { 'page.html.txt': Buffer.from(XML) });
   });
 
   it('a MIME entity is unchanged, byte for byte', async () => {
     const entity = 'Content-Type: text/html; charset=utf-8\r\n\r\n<p>Grüße</p>\r\n';
-    const read = await readSigned(entity);
-    assert.deepEqual(read.parts, [{ type: 'text/html', name: '', text: '<p>Grüße</p>\r\n' }]);
+    const mail = await readSigned(entity);
+    assert.deepEqual(mail.parts, [{ type: 'text/html', name: '', text: '<p>Grüße</p>\r\n' }]);
   });
 });

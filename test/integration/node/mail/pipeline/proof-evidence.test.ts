@@ -31,7 +31,7 @@ const carol = 'carol@partner.example';
 const NOTHING = { do: 'nothing' };
 const PROOF = { do: 'proof' };
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
-const WIZARD = ruleSetFromChoices(ruleChoicesSchema.parse({ withoutKey: 'bounce' }));
+const WIZARD_RULE_SET = ruleSetFromChoices(ruleChoicesSchema.parse({ withoutKey: 'bounce' }));
 
 let stage: SendingStage;
 let partners: OpensslPartner[];
@@ -64,12 +64,12 @@ async function readEvidence(sending: Promise<SendResult>): Promise<ProofEvidence
 const buildProofId = (atMs = Date.now()): Promise<string> =>
   buildProofMessageId(stage.ports.pdfKeys, 'abc', 'gw.example.org', atMs);
 
-const listProved = async (sending: Promise<SendResult>): Promise<string[]> =>
+const listProofRecipients = async (sending: Promise<SendResult>): Promise<string[]> =>
   (await readEvidence(sending)).flatMap(({ recipients }) => recipients.map(({ address }) => address));
 
 describe('the command {proof}', () => {
   it('neither causes nor prevents encryption under the wizard’s rules, and is removed', async () => {
-    await stage.publish(WIZARD);
+    await stage.publish(WIZARD_RULE_SET);
     const subjects = {
       '{proof} Offer': 'none',
       '{proof} {secure} Offer': 'smime',
@@ -90,15 +90,15 @@ describe('the command {proof}', () => {
   });
 
   it('has square brackets only if the rule set adds them', async () => {
-    await stage.publish(WIZARD);
+    await stage.publish(WIZARD_RULE_SET);
     const sending = stage.send(compose('[Proof] brochure'), [bob]);
-    assert.deepEqual(await listProved(sending), []);
+    assert.deepEqual(await listProofRecipients(sending), []);
     assert.match((await sending).mails[0]!.bytes.toString(), /^Subject: \[Proof\] brochure\r$/m);
     await stage.publish({
       commands: { proof_of_delivery: ['proof', '[proof]'] },
       rules: [ruleForAll(NOTHING)],
     });
-    assert.deepEqual(await listProved(stage.send(compose('[Proof] brochure'), [bob])), [bob]);
+    assert.deepEqual(await listProofRecipients(stage.send(compose('[Proof] brochure'), [bob])), [bob]);
   });
 
   it('tells the sender if a delivered message gets no proof', async () => {
@@ -122,16 +122,16 @@ describe('the command {proof}', () => {
       commands: { proof_of_delivery: 'nachweis', proof: 'proof' },
       rules: [ruleForAll(NOTHING)],
     });
-    assert.deepEqual(await listProved(stage.send(compose('{nachweis}'), [bob])), [bob]);
-    assert.deepEqual(await listProved(stage.send(compose('{proof}'), [bob])), []);
+    assert.deepEqual(await listProofRecipients(stage.send(compose('{nachweis}'), [bob])), [bob]);
+    assert.deepEqual(await listProofRecipients(stage.send(compose('{proof}'), [bob])), []);
     const reply = stage.send(compose('Re: {nachweis} Offer'), [alice], alice, 'outside');
-    assert.deepEqual(await listProved(reply), []);
+    assert.deepEqual(await listProofRecipients(reply), []);
     assert.match((await reply).mails[0]!.bytes.toString(), /^Subject: Re: Offer\r$/m);
   });
 });
 
 describe('the action proof', () => {
-  it('needs the newest schema', async () => {
+  it('needs version 8 of the rule set schema', async () => {
     await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     assert.equal(ruleSetSchemaVersion(stage.models.policy.published!.book), 8);
   });
@@ -148,7 +148,7 @@ describe('the action proof', () => {
   it('ignores what could start a loop, but not an application’s message', async () => {
     await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const send = (field: string, subject = 'Offer', from: string | null = alice): Promise<string[]> =>
-      listProved(stage.send(compose(subject, `${field}\n\ntext\n`), [bob], from));
+      listProofRecipients(stage.send(compose(subject, `${field}\n\ntext\n`), [bob], from));
     const forwardsProof = `References: <1@example.org> ${await buildProofId()}`;
     assert.deepEqual(await send('Auto-Submitted: auto-generated'), [bob]);
     assert.deepEqual(await send('Auto-Submitted: auto-replied', '{proof}'), []);
@@ -156,7 +156,7 @@ describe('the action proof', () => {
     assert.deepEqual(await send('Comments: none', '{proof}', null), []);
     assert.deepEqual(await send(forwardsProof), []);
     assert.deepEqual(await send(forwardsProof, '{proof}'), [bob]);
-    assert.deepEqual(await listProved(stage.send(compose('Offer'), [alice], bob, 'outside')), []);
+    assert.deepEqual(await listProofRecipients(stage.send(compose('Offer'), [alice], bob, 'outside')), []);
   });
 
   it('cannot be switched off by the Message-IDs in an outsider’s message', async () => {
@@ -170,15 +170,15 @@ describe('the action proof', () => {
     ];
     for (const ids of references) {
       const reply = compose('Re: Offer', `References: ${ids}\n\ntext\n`);
-      assert.deepEqual(await listProved(stage.send(reply, [bob])), [bob], ids);
+      assert.deepEqual(await listProofRecipients(stage.send(reply, [bob])), [bob], ids);
     }
   });
 
-  it('as in the manual’s example, weakens no later rule and covers its messages', async () => {
+  it('weakens no later rule in the manual’s example, and covers that rule’s messages', async () => {
     const manual = readFileSync('docs/reference/proof-of-delivery.md', 'utf8');
     const { value: example } = readYaml(/```yaml\n(.*?)```/s.exec(manual)![1]!) as { value: object[] };
     const hidesSubject = { ...ruleForAll({ ...ENCRYPT, headers: 'hidden' }), when: { recipient: carol } };
-    await stage.publish({ ...WIZARD, rules: [...example, hidesSubject, ...WIZARD.rules] });
+    await stage.publish({ ...WIZARD_RULE_SET, rules: [...example, hidesSubject, ...WIZARD_RULE_SET.rules] });
     const send = (subject: string, to: string): Promise<ProofEvidence[]> =>
       readEvidence(stage.send(compose(subject), [to]));
     assert.partialDeepStrictEqual(await send('{secure} Notice of termination', bob), [
@@ -201,7 +201,7 @@ describe('the action proof', () => {
       { address: 'always-bcc@example.org', notify: ['NEVER'] },
     ];
     const spooled = { envelope: { sender: alice, recipients, dsn: {} } } as unknown as SpoolHeader;
-    const proved = await listProved(stage.send(compose('Offer'), [], alice, 'inside', spooled));
+    const proved = await listProofRecipients(stage.send(compose('Offer'), [], alice, 'inside', spooled));
     assert.deepEqual(proved.sort(), [bob, 'emil@example.org']);
   });
 });
@@ -237,8 +237,8 @@ card
 
 describe('the parts in the evidence', () => {
   const listParts = ({ message }: ProofEvidence): unknown[] => [
-    ...message.texts.map(({ type, isAlternative }) => [type, isAlternative]),
-    ...message.attachments.map(({ name, isAlternative }) => [name, isAlternative]),
+    ...message.texts.map(({ type, isAlternative }) => ({ type, isAlternative })),
+    ...message.attachments.map(({ name, isAlternative }) => ({ name, isAlternative })),
   ];
 
   const rewrite = async (message: string): Promise<RewrittenMail> =>
@@ -251,10 +251,10 @@ describe('the parts in the evidence', () => {
     await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const [evidence] = await readEvidence(stage.send(compose('Offer', ALTERNATIVES), [bob]));
     assert.deepEqual(listParts(evidence!), [
-      ['text/plain', true],
-      ['text/html', true],
-      ['card.pdf', undefined],
-      ['hidden.pdf', true],
+      { type: 'text/plain', isAlternative: true },
+      { type: 'text/html', isAlternative: true },
+      { name: 'card.pdf', isAlternative: undefined },
+      { name: 'hidden.pdf', isAlternative: true },
     ]);
   });
 
@@ -269,8 +269,8 @@ describe('the parts in the evidence', () => {
       const { openingEvidence } = await collector.forOpening(group, false);
       for (const sealed of [proof!.evidence, openingEvidence![0]!])
         assert.deepEqual(listParts((await openEvidence(stage.ports, sealed))!), [
-          ['text/html', undefined],
-          ['card.pdf', undefined],
+          { type: 'text/html', isAlternative: undefined },
+          { name: 'card.pdf', isAlternative: undefined },
         ]);
     }
   });

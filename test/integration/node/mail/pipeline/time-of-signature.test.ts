@@ -37,33 +37,33 @@ import {
 } from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
-const now = Date.now();
-const validity = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
+const nowMs = Date.now();
+const validity = { notBefore: nowMs - 900 * DAY, notAfter: nowMs + 900 * DAY };
 const rootCa = root({ name: 'Root', ...validity });
 const untrustedRoot = root({ name: 'Stranger', ...validity });
 const tsa = timeStampCertificate(rootCa, validity);
 /** Expired yesterday. */
-const expired = userCertificate(rootCa, { mail: [bob], notBefore: now - 400 * DAY, notAfter: now - DAY });
+const expired = userCertificate(rootCa, { mail: [bob], notBefore: nowMs - 400 * DAY, notAfter: nowMs - DAY });
 const current = userCertificate(rootCa, { mail: [bob], ...validity });
 
 /** The certificates below were revoked yesterday. Reason 5 is cessationOfOperation, and 1 is keyCompromise (RFC 5280 §5.3.1). */
 const CRL_BASE_URL = 'http://ca.example/';
 const crls = new Map<string, Uint8Array>();
-function createRevoked(name: string, list: CrlShape): TestCertificate {
+function createRevoked(name: string, crlShape: CrlShape): TestCertificate {
   const created = userCertificate(rootCa, {
     mail: [bob],
     more: [distributionPoints({ at: CRL_BASE_URL + name })],
     ...validity,
   });
-  const at = { thisUpdateMs: Math.floor(now / 1000) * 1000 - DAY };
-  crls.set(CRL_BASE_URL + name, makeCrl(rootCa, { revoked: [created.certificate], ...at, ...list }));
+  const at = { thisUpdateMs: Math.floor(nowMs / 1000) * 1000 - DAY };
+  crls.set(CRL_BASE_URL + name, makeCrl(rootCa, { revoked: [created.certificate], ...at, ...crlShape }));
   return created;
 }
 const ceased = createRevoked('left', { reason: 5 });
 const stolen = createRevoked('stolen', { reason: 1 });
 const invalid = createRevoked('invalid', {
   reason: 5,
-  moreOfEntry: [extension(OID.invalidityDate, generalizedTime(now - 3 * DAY))],
+  moreOfEntry: [extension(OID.invalidityDate, generalizedTime(nowMs - 3 * DAY))],
 });
 
 /** Revoked yesterday by a local operator; its CA does not list it. */
@@ -71,23 +71,23 @@ const withdrawn = userCertificate(rootCa, { mail: [bob], ...validity });
 
 function modelsTrusting({ certificate }: TestCertificate): ReadModels {
   const { sha256, der, notAfterMs: notAfter } = certificate;
-  const facts = { sha256, der: toBase64Url(der), subject: '', notAfter, at: now };
+  const facts = { sha256, der: toBase64Url(der), subject: '', notAfter, at: nowMs };
   const models = new ReadModels();
-  const gone = withdrawn.certificate;
+  const withdrawnCertificate = withdrawn.certificate;
   const events = recordEvents(
     { anchor: sha256, event: { type: 'TrustAnchorAdded', ...facts } },
     {
-      certificate: gone.sha256,
+      certificate: withdrawnCertificate.sha256,
       event: {
         type: 'CertificateImported',
         origin: 'operator',
-        ...toCertificateDetails(gone, null),
-        at: now - 9 * DAY,
+        ...toCertificateDetails(withdrawnCertificate, null),
+        at: nowMs - 9 * DAY,
       },
     },
     {
-      certificate: gone.sha256,
-      event: { type: 'CertificateRevoked', reason: 'superseded', at: now - DAY },
+      certificate: withdrawnCertificate.sha256,
+      event: { type: 'CertificateRevoked', reason: 'superseded', at: nowMs - DAY },
     },
   );
   for (const event of events) models.apply(event);
@@ -98,8 +98,8 @@ let stage: OpeningStage;
 before(async () => {
   const validator = createCertificateValidator(
     modelsTrusting(rootCa),
-    localValidation(() => now, crls),
-    () => now,
+    localValidation(() => nowMs, crls),
+    () => nowMs,
   );
   stage = await openingStage((query) => validator.validateSigner(query));
 });
@@ -112,7 +112,7 @@ async function receiveSigned(signer: TestCertificate, requestTimeStamp?: Stamp):
     certificate: signer.certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },
     sign: softwareSigner(signer.key),
-    signingTimeMs: now - 30 * DAY,
+    signingTimeMs: nowMs - 30 * DAY,
     otherCertificates: [],
     encryptionCertificate: null,
     ...(requestTimeStamp && { requestTimeStamp }),
@@ -127,86 +127,86 @@ const stampedAt =
 
 describe('a signature whose certificate has expired', () => {
   it('is not valid by itself', async () => {
-    const read = await receiveSigned(expired);
-    assert.equal(read.version.verdict.problem, 'expired');
-    assert.doesNotMatch(read.report, /timestamp/);
+    const mail = await receiveSigned(expired);
+    assert.equal(mail.version.verdict.problem, 'expired');
+    assert.doesNotMatch(mail.report, /timestamp/);
   });
 
   it('is valid with a time stamp from before the expiry', async () => {
-    const read = await receiveSigned(expired, stampedAt(now - 2 * DAY));
-    assert.equal(read.status, 'verified', read.report);
-    const at = new Date(now - 2 * DAY).toISOString();
-    assert.match(read.report, new RegExp(`Signed no later than ${at.slice(0, 10)} ${at.slice(11, 16)} UTC`));
-    assert.match(read.statusLine, new RegExp(`time-stamp=${at.slice(0, 19)}`));
-    assert.match(read.statusLine, /revocation=unchecked/, 'CRLs omit expired certificates');
+    const mail = await receiveSigned(expired, stampedAt(nowMs - 2 * DAY));
+    assert.equal(mail.status, 'verified', mail.report);
+    const at = new Date(nowMs - 2 * DAY).toISOString();
+    assert.match(mail.report, new RegExp(`Signed no later than ${at.slice(0, 10)} ${at.slice(11, 16)} UTC`));
+    assert.match(mail.statusLine, new RegExp(`time-stamp=${at.slice(0, 19)}`));
+    assert.match(mail.statusLine, /revocation=unchecked/, 'CRLs omit expired certificates');
   });
 
   it('is not valid with a time stamp from after the expiry', async () => {
-    const read = await receiveSigned(expired, stampedAt(now - 1000));
-    assert.equal(read.version.verdict.problem, 'expired');
-    assert.match(read.report, /not valid at that time\. Signed no later than /);
+    const mail = await receiveSigned(expired, stampedAt(nowMs - 1000));
+    assert.equal(mail.version.verdict.problem, 'expired');
+    assert.match(mail.report, /not valid at that time\. Signed no later than /);
   });
 
   it('is not valid with an untrusted time stamp, and the recipient is told', async () => {
-    const read = await receiveSigned(
+    const mail = await receiveSigned(
       expired,
-      stampedAt(now - 2 * DAY, timeStampCertificate(untrustedRoot, validity)),
+      stampedAt(nowMs - 2 * DAY, timeStampCertificate(untrustedRoot, validity)),
     );
-    assert.equal(read.version.verdict.problem, 'expired');
-    assert.match(read.report, /timestamp in the signature is from CN=Clock, which is not trusted here/);
-    assert.match(read.statusLine, /time-stamp=not-trusted/);
+    assert.equal(mail.version.verdict.problem, 'expired');
+    assert.match(mail.report, /timestamp in the signature is from CN=Clock, which is not trusted here/);
+    assert.match(mail.statusLine, /time-stamp=not-trusted/);
   });
 
   it('is not valid with a time stamp from a mail signing certificate', async () => {
-    const read = await receiveSigned(expired, stampedAt(now - 2 * DAY, current));
-    assert.equal(read.version.verdict.problem, 'expired');
-    assert.equal(read.version.verdict.timeStamp?.outcome, 'not-trusted');
+    const mail = await receiveSigned(expired, stampedAt(nowMs - 2 * DAY, current));
+    assert.equal(mail.version.verdict.problem, 'expired');
+    assert.equal(mail.version.verdict.timeStamp?.outcome, 'not-trusted');
   });
 });
 
 describe('a signature whose certificate was revoked', () => {
   it('is valid with a time stamp from before the revocation, and the recipient is told of both', async () => {
-    const day = new Date(now - DAY).toISOString().slice(0, 10);
+    const day = new Date(nowMs - DAY).toISOString().slice(0, 10);
     for (const signer of [ceased, withdrawn]) {
-      const read = await receiveSigned(signer, stampedAt(now - 2 * DAY));
-      assert.equal(read.status, 'verified', read.report);
-      assert.match(read.report, new RegExp(`no later than.*revoked later, on ${day}`));
-      assert.match(read.statusLine, /revocation=later/);
+      const mail = await receiveSigned(signer, stampedAt(nowMs - 2 * DAY));
+      assert.equal(mail.status, 'verified', mail.report);
+      assert.match(mail.report, new RegExp(`no later than.*revoked later, on ${day}`));
+      assert.match(mail.statusLine, /revocation=later/);
     }
   });
 
-  const others: Readonly<Record<string, [TestCertificate, Stamp?]>> = {
+  const invalidCases: Readonly<Record<string, [TestCertificate, Stamp?]>> = {
     'without a time stamp': [ceased],
-    'with a time stamp from after the revocation': [ceased, stampedAt(now - DAY / 2)],
-    'with an earlier time stamp, if the key was compromised': [stolen, stampedAt(now - 2 * DAY)],
+    'with a time stamp from after the revocation': [ceased, stampedAt(nowMs - DAY / 2)],
+    'with an earlier time stamp, if the key was compromised': [stolen, stampedAt(nowMs - 2 * DAY)],
     'with a time stamp from before the revocation but after the invalidity date': [
       invalid,
-      stampedAt(now - 2 * DAY),
+      stampedAt(nowMs - 2 * DAY),
     ],
   };
-  for (const [how, [signer, stamp]] of Object.entries(others)) {
+  for (const [how, [signer, stamp]] of Object.entries(invalidCases)) {
     it(`is not valid ${how}`, async () => {
-      const read = await receiveSigned(signer, stamp);
-      assert.equal(read.version.verdict.problem, 'revoked', read.report);
+      const mail = await receiveSigned(signer, stamp);
+      assert.equal(mail.version.verdict.problem, 'revoked', mail.report);
     });
   }
   it('is valid with a time stamp from before its invalidity date', async () => {
-    assert.equal((await receiveSigned(invalid, stampedAt(now - 4 * DAY))).status, 'verified');
+    assert.equal((await receiveSigned(invalid, stampedAt(nowMs - 4 * DAY))).status, 'verified');
   });
 });
 
 describe('an invalid time stamp', () => {
-  const wrong: Readonly<Record<string, Stamp>> = {
-    'over other data': () => createTimeStamp(tsa, Buffer.from('another signature'), now - 2 * DAY),
-    'from the future': stampedAt(now + DAY),
+  const invalidStamps: Readonly<Record<string, Stamp>> = {
+    'over other data': () => createTimeStamp(tsa, Buffer.from('another signature'), nowMs - 2 * DAY),
+    'from the future': stampedAt(nowMs + DAY),
     'that is malformed': async () => Buffer.from('3003020101', 'hex'),
   };
-  for (const [how, stamp] of Object.entries(wrong)) {
+  for (const [how, stamp] of Object.entries(invalidStamps)) {
     it(`is reported, and does not affect a valid signature: ${how}`, async () => {
-      const read = await receiveSigned(current, stamp);
-      assert.equal(read.status, 'verified');
-      assert.match(read.report, /The timestamp in the signature is NOT valid\./);
-      assert.match(read.statusLine, /time-stamp=wrong/);
+      const mail = await receiveSigned(current, stamp);
+      assert.equal(mail.status, 'verified');
+      assert.match(mail.report, /The timestamp in the signature is NOT valid\./);
+      assert.match(mail.statusLine, /time-stamp=wrong/);
       assert.equal((await receiveSigned(expired, stamp)).version.verdict.problem, 'expired');
     });
   }

@@ -22,7 +22,7 @@ import {
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 import { recordEvents } from '#test/support/projections/history.ts';
 
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 const signature = Buffer.from('the value of a signature');
 let tsa: TestTsa;
 let server: TsaServer;
@@ -51,7 +51,7 @@ function withServers(...servers: readonly Partial<ServerSet>[]) {
     models.apply(event);
   }
   let nowMs = Date.now();
-  const answer = createTimeStampProvider({
+  const provider = createTimeStampProvider({
     models,
     log: pino({ enabled: false }),
     fetch: { exchange: (request) => guardedExchange(request, parseAllowedRanges(['127.0.0.0/8'])) },
@@ -64,91 +64,94 @@ function withServers(...servers: readonly Partial<ServerSet>[]) {
     nowMs: () => nowMs,
   });
   return {
-    ask: (receivedAtMs = nowMs) => answer({ signature, receivedAtMs }),
-    passes: (ms: number) => {
+    requestStamp: (receivedAtMs = nowMs) => provider({ signature, receivedAtMs }),
+    advanceClock: (ms: number) => {
       nowMs += ms;
     },
   };
 }
 
-const failureReason = (answer: TimeStampResponse): string =>
-  answer.token === null ? answer.reason : 'it was given';
+const failureReason = (response: TimeStampResponse): string =>
+  response.token === null ? response.reason : 'a time stamp was granted';
 
 describe('a time stamp for a signature', () => {
   it('comes from the configured server', async () => {
-    const { token } = await withServers({ policy: '1.2.3.4.5' }).ask();
+    const { token } = await withServers({ policy: '1.2.3.4.5' }).requestStamp();
     assert.equal(readTimeStamp(token ?? new Uint8Array(0), signature)?.policy, '1.2.3.4.5');
     assert.equal(server.requests.at(-1)?.headers['content-type'], 'application/timestamp-query');
   });
 
   it('is requested with a user name and password', async () => {
     const user = { name: 'us', password: '7' };
-    assert.ok((await withServers({ user }).ask()).token);
+    assert.ok((await withServers({ user }).requestStamp()).token);
     const basic = Buffer.from('us:server-password 7').toString('base64');
     assert.equal(server.requests.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
 
   it('comes from the next server if the first is down', async () => {
     const unreachable = { url: 'http://127.0.0.1:9/' };
-    assert.ok((await withServers(unreachable, {}).ask()).token);
+    assert.ok((await withServers(unreachable, {}).requestStamp()).token);
     assert.match(
-      failureReason(await withServers(unreachable).ask()),
+      failureReason(await withServers(unreachable).requestStamp()),
       /^http:\/\/127\.0\.0\.1:9\/: connect ECONNREFUSED/,
     );
-    assert.equal(failureReason(await withServers().ask()), 'no time stamp server is set');
+    assert.equal(failureReason(await withServers().requestStamp()), 'no time stamp server is set');
   });
 });
 
-describe('a time stamp that must not be relied on', () => {
-  it('comes from a CA that is not trusted for time stamps', async () => {
+describe('a time stamp is rejected', () => {
+  it('if it comes from a CA that is not trusted for time stamps', async () => {
     assert.match(
-      failureReason(await withServers({ trusted: [] }).ask()),
+      failureReason(await withServers({ trusted: [] }).requestStamp()),
       /CN=Clock.*not issued by a CA that is trusted/,
     );
   });
-  it('uses a policy other than the requested one', async () => {
+  it('if the server does not support the requested policy', async () => {
     assert.match(
-      failureReason(await withServers({ policy: '1.9.9' }).ask()),
+      failureReason(await withServers({ policy: '1.9.9' }).requestStamp()),
       /does not support the requested policy/,
     );
   });
-  it('answers another request, has the wrong time, or is not a time stamp', async () => {
-    let old: Buffer | null = null;
+  it('if it belongs to another request, has the wrong time, or is malformed', async () => {
+    let firstResponse: Buffer | null = null;
     server.answerWith((query) => {
-      old ??= tsa.answer(query);
-      return old;
+      firstResponse ??= tsa.answer(query);
+      return firstResponse;
     });
-    assert.ok((await withServers({}).ask()).token);
-    assert.match(failureReason(await withServers({}).ask()), /does not match this signature/);
+    assert.ok((await withServers({}).requestStamp()).token);
+    assert.match(failureReason(await withServers({}).requestStamp()), /does not match this signature/);
     server.answerWith(() => Buffer.from('<html>Sign in</html>'));
-    assert.match(failureReason(await withServers({}).ask()), /not a time stamp response/);
+    assert.match(failureReason(await withServers({}).requestStamp()), /not a time stamp response/);
     server.answerWith(null);
     const early = withServers({});
-    early.passes(-HOUR);
-    assert.match(failureReason(await early.ask()), /its clock says .*, ours /);
+    early.advanceClock(-HOUR_MS);
+    assert.match(failureReason(await early.requestStamp()), /its clock says .*, ours /);
   });
 });
 
 describe('a failing server', () => {
   it('is skipped for a while, then tried again', async () => {
     server.answerWith(() => null);
-    const { ask, passes } = withServers({});
-    const before = server.requests.length;
-    assert.match(failureReason(await ask()), /HTTP status 503/);
-    assert.match(failureReason(await ask()), /HTTP status 503/);
-    assert.equal(server.requests.length, before + 1);
+    const { requestStamp, advanceClock } = withServers({});
+    const requestsBefore = server.requests.length;
+    assert.match(failureReason(await requestStamp()), /HTTP status 503/);
+    assert.match(failureReason(await requestStamp()), /HTTP status 503/);
+    assert.equal(server.requests.length, requestsBefore + 1);
     server.answerWith(null);
-    passes(5_000);
-    assert.ok((await ask()).token);
+    advanceClock(5_000);
+    assert.ok((await requestStamp()).token);
   });
   it('delays a message for an hour at most', async () => {
-    const { ask, passes } = withServers();
+    const { requestStamp, advanceClock } = withServers();
     const receivedAtMs = Date.now();
     assert.deepEqual(
-      { ...(await ask(receivedAtMs)), reason: '' },
+      { ...(await requestStamp(receivedAtMs)), reason: '' },
       { token: null, reason: '', isLate: false },
     );
-    passes(HOUR + 1000);
-    assert.deepEqual({ ...(await ask(receivedAtMs)), reason: '' }, { token: null, reason: '', isLate: true });
+    advanceClock(HOUR_MS + 1000);
+    assert.deepEqual(
+      { ...(await requestStamp(receivedAtMs)), reason: '' },
+      { token: null, reason: '', isLate: true },
+    );
   });
 });

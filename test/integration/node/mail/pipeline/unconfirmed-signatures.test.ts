@@ -42,7 +42,7 @@ after(() => {
   authority?.remove();
 });
 
-function smime(...args: readonly string[]): string {
+function signWithSmime(...args: readonly string[]): string {
   const signer = ['-signer', 'bob.pem', '-inkey', 'bob.key', '-certfile', 'issuing.pem'];
   return clearSigned(
     TEXT,
@@ -50,7 +50,7 @@ function smime(...args: readonly string[]): string {
   );
 }
 
-const openPgp = (by: string, part = TEXT): string =>
+const signWithOpenPgp = (by: string, part = TEXT): string =>
   multipart(
     'multipart/signed; protocol="application/pgp-signature"',
     part,
@@ -62,16 +62,16 @@ const NOT_VALID = '[signature NOT valid] plans';
 
 describe('an S/MIME signature from an unknown CA', () => {
   it('has its own tag and report, and keeps the released status', async () => {
-    const { subject, report, statusLine } = await stage.read(buildMessage(smime()));
+    const { subject, report, statusLine } = await stage.read(buildMessage(signWithSmime()));
     assert.equal(subject, '[signed, issuer unknown] plans');
     assert.match(report, /^The message is signed, but the sender's identity is not confirmed: the issuer/);
     assert.match(statusLine, /status=not-verified;.*problem=not-trusted;\s+unconfirmed=issuer-unknown;/s);
   });
 
   it('is NOT valid if it is modified, by someone else or weak', async () => {
-    assert.equal(await readSubject(buildMessage(smime().replace('pay 100', 'pay 900'))), NOT_VALID);
-    assert.equal(await readSubject(buildMessage(smime(), `From: ${dora}`)), NOT_VALID);
-    assert.equal(await readSubject(buildMessage(smime('-md', 'sha1'))), NOT_VALID);
+    assert.equal(await readSubject(buildMessage(signWithSmime().replace('pay 100', 'pay 900'))), NOT_VALID);
+    assert.equal(await readSubject(buildMessage(signWithSmime(), `From: ${dora}`)), NOT_VALID);
+    assert.equal(await readSubject(buildMessage(signWithSmime('-md', 'sha1'))), NOT_VALID);
   });
 
   for (const name of ['bob', 'issuing', 'root']) {
@@ -85,31 +85,34 @@ describe('an S/MIME signature from an unknown CA', () => {
         { certificate, event: { type: 'CertificateDistrusted', at } },
       );
       for (const event of history) models.apply(event);
-      assert.equal(await readSubject(buildMessage(smime())), NOT_VALID);
+      assert.equal(await readSubject(buildMessage(signWithSmime())), NOT_VALID);
     });
   }
 });
 
 describe('an OpenPGP signature', () => {
-  it('by a key that is unknown or not verified says so', async () => {
-    assert.equal(await readSubject(buildMessage(openPgp(dora))), '[signed, key unknown] plans');
+  it('is tagged as unconfirmed if its key is unknown or not verified', async () => {
+    assert.equal(await readSubject(buildMessage(signWithOpenPgp(dora))), '[signed, key unknown] plans');
     stage.standing.set(bob, { trusted: false });
-    assert.equal(await readSubject(buildMessage(openPgp(bob))), '[signed, key not verified] plans');
-    assert.equal(await readSubject(buildMessage(openPgp(bob).replace('pay 100', 'pay 900'))), NOT_VALID);
+    assert.equal(await readSubject(buildMessage(signWithOpenPgp(bob))), '[signed, key not verified] plans');
+    assert.equal(
+      await readSubject(buildMessage(signWithOpenPgp(bob).replace('pay 100', 'pay 900'))),
+      NOT_VALID,
+    );
   });
 
-  it('by a revoked or distrusted key is NOT valid', async () => {
+  it('is NOT valid if its key is revoked or distrusted', async () => {
     for (const blocked of ['revoked', 'not-trusted'] as const) {
       stage.standing.set(bob, { trusted: false, blocked });
-      const { subject, version } = await stage.read(buildMessage(openPgp(bob)));
+      const { subject, version } = await stage.read(buildMessage(signWithOpenPgp(bob)));
       assert.equal(subject, NOT_VALID);
       assert.equal(version.verdict.problem, blocked);
     }
   });
 
-  it('by an unknown key does not hide a modification', async () => {
-    const modified = smime().replace('pay 100', 'pay 900');
-    const { subject, version } = await stage.read(buildMessage(openPgp(dora, modified)));
+  it('does not hide a modification if its key is unknown', async () => {
+    const modified = signWithSmime().replace('pay 100', 'pay 900');
+    const { subject, version } = await stage.read(buildMessage(signWithOpenPgp(dora, modified)));
     assert.equal(subject, NOT_VALID);
     assert.equal(version.verdict.problem, 'bytes-altered');
   });
@@ -117,7 +120,7 @@ describe('an OpenPGP signature', () => {
 
 it('removes the tags from replies and from incoming mail, in every language', async () => {
   stage.standing.set(bob, { trusted: false });
-  for (const entity of [smime(), openPgp(bob), openPgp(dora)]) {
+  for (const entity of [signWithSmime(), signWithOpenPgp(bob), signWithOpenPgp(dora)]) {
     for (const language of LANGUAGES) {
       const { subject } = await stage.read(buildMessage(entity), language);
       assert.match(subject, /^\[.+, .+\] plans$/);

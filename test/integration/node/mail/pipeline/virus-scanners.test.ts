@@ -106,7 +106,7 @@ async function connectTo(t: TestContext, ...rows: object[]) {
 }
 
 /** A server that gives every connection this reply once the request has ended, and hangs up. */
-async function standIn(t: TestContext, reply: string, version = ''): Promise<string> {
+async function startStandIn(t: TestContext, reply: string, version = ''): Promise<string> {
   const server = createServer((socket) => {
     socket.on('error', () => {});
     socket.on('data', (data) => data.includes('zVERSION') && socket.end(version));
@@ -122,7 +122,7 @@ async function standIn(t: TestContext, reply: string, version = ''): Promise<str
 
 for (const [name, scanner] of Object.entries(SCANNERS))
   describe(name, () => {
-    it('tells clean messages from infected ones, small and large', async (t) => {
+    it('distinguishes clean messages from infected ones, small and large', async (t) => {
       const { scan, client } = await connectTo(t, scanner());
       assert.deepEqual(await scan(multipartMixed(file('letter.txt', 'Dear colleague'))), {});
       assert.deepEqual(await scan(multipartMixed(file('letter.exe', VIRUS))), { virus: VIRUS_NAME });
@@ -140,7 +140,7 @@ for (const [name, scanner] of Object.entries(SCANNERS))
       assert.equal(tested?.passesEncryptedOffice, true);
     });
 
-    it('does not call an archive with a password clean', async (t) => {
+    it('reports an archive with a password as unscannable', async (t) => {
       const { scan } = await connectTo(t, scanner());
       writeFileSync(`${bob.folder}/letter.exe`, VIRUS);
       execFileSync('zip', ['-q', '-P', 'secret', 'letter.zip', 'letter.exe'], { cwd: bob.folder });
@@ -177,8 +177,8 @@ describe('content that a scanner cannot read', () => {
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
     const encrypted = cms(file('a.exe', VIRUS), '-encrypt', '-aes256', 'cert.pem').toString('latin1');
     assert.deepEqual(await scan(encrypted), { unscannable: 'encrypted' });
-    const both = multipartMixed(`${encrypted}\r\n--b\r\n${file('a.exe', VIRUS)}`);
-    assert.deepEqual(await scan(both), { unscannable: 'encrypted', virus: VIRUS_NAME });
+    const combined = multipartMixed(`${encrypted}\r\n--b\r\n${file('a.exe', VIRUS)}`);
+    assert.deepEqual(await scan(combined), { unscannable: 'encrypted', virus: VIRUS_NAME });
   });
 
   it('does not include the header of an encrypted message that a bounce quotes', async (t) => {
@@ -276,9 +276,9 @@ describe('a file that ClamAV calls clean', () => {
     );
     return readFileSync(output);
   }
-  const pack = (content: Buffer | string, ...options: string[]): Buffer =>
+  const packWith7z = (content: Buffer | string, ...options: string[]): Buffer =>
     convert(content, '7z', 'a', ...options, 'OUT', 'in');
-  const zip = (content: Buffer | string): Buffer => pack(content, '-tzip');
+  const zip = (content: Buffer | string): Buffer => packWith7z(content, '-tzip');
   const locked = fixture('locked.doc');
   const armour = '-----BEGIN PGP MESSAGE-----\r\n\r\njA0ECQMCAAAAAAAAAAD/\r\n-----END PGP MESSAGE-----\r\n';
   const thread = '> an earlier line of a long thread\r\n'.repeat(6000);
@@ -288,9 +288,9 @@ describe('a file that ClamAV calls clean', () => {
       'a Word file': () => asAttachment(locked),
       'an Excel file': () => asAttachment(fixture('locked.xls')),
       'an OpenDocument file': () => asAttachment(fixture('locked.odt')),
-      'a document in nested archives': () => asAttachment(gzipSync(pack(zip(locked), '-ttar'))),
-      'a document in a 7z file': () => asAttachment(pack(locked, '-t7z')),
-      'a document in an xz file': () => asAttachment(pack(locked, '-txz')),
+      'a document in nested archives': () => asAttachment(gzipSync(packWith7z(zip(locked), '-ttar'))),
+      'a document in a 7z file': () => asAttachment(packWith7z(locked, '-t7z')),
+      'a document in an xz file': () => asAttachment(packWith7z(locked, '-txz')),
       'a document in winmail.dat': () =>
         asAttachment(writeTnef({ files: [{ title: 'a.doc', content: locked }] })),
       'a document in an archived message': () => asAttachment(zip(asAttachment(locked))),
@@ -317,9 +317,9 @@ describe('a file that ClamAV calls clean', () => {
     },
     unsupported: {
       'a ZIP file with a rare compression method': () =>
-        asAttachment(pack(VIRUS.repeat(9), '-tzip', '-mm=PPMd')),
+        asAttachment(packWith7z(VIRUS.repeat(9), '-tzip', '-mm=PPMd')),
       'a 7z file with a rare compression method': () =>
-        asAttachment(pack(VIRUS.repeat(9), '-t7z', '-m0=BZip2')),
+        asAttachment(packWith7z(VIRUS.repeat(9), '-t7z', '-m0=BZip2')),
       'a Zstandard file': () => asAttachment(zstdCompressSync(thread)),
       'a truncated archive': () => asAttachment(zip(thread).subarray(0, 200)),
       'an unknown transfer encoding': () => asAttachment('text').replace('base64', 'x-gzip64'),
@@ -348,7 +348,7 @@ describe('a file that ClamAV calls clean', () => {
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
     const long = createHash('shake256', { outputLength: 50_000 }).update('seed').digest();
     const infectedZip = convert(VIRUS.repeat(9), 'zip', '-q', '-fz', 'OUT', 'in');
-    const lockedZip = pack(long, '-tzip', '-psecret');
+    const lockedZip = packWith7z(long, '-tzip', '-psecret');
     const scanWithPrefix = (leading: string, bytes: Buffer) =>
       scan(asAttachment(Buffer.concat([Buffer.from(leading), bytes])));
     for (const leading of ['\n', '\ufeff', '<br />\n<b>Warning</b>: no such key\n', '\0\x01\x02']) {
@@ -370,9 +370,9 @@ describe('a file that ClamAV calls clean', () => {
     const files = {
       ...Object.fromEntries(names.map((name) => [name, fixture(name)])),
       'a program in an archive': zip(readFileSync('/bin/true')),
-      'a 7z file': pack(thread, '-t7z'),
+      'a 7z file': packWith7z(thread, '-t7z'),
       'a ZIP64 archive': convert(thread, 'zip', '-q', '-fz', 'OUT', 'in'),
-      'a bzip2 file': pack(thread, '-tbzip2'),
+      'a bzip2 file': packWith7z(thread, '-tbzip2'),
       'a padded document': Buffer.concat([fixture('letter.docx'), Buffer.from('\r\n')]),
       'a flawed PDF': fixture('letter.pdf').subarray(0, -100),
       'a PDF that forbids changes': convert(
@@ -394,16 +394,16 @@ describe('a file that ClamAV calls clean', () => {
 });
 
 describe('a scanner that responds', () => {
-  it('is not believed if it calls unreadable files clean', async (t) => {
+  it('is not trusted if it reports unreadable files as clean', async (t) => {
     const silent = await runClamd('no');
     t.after(() => silent.remove());
     const row = { type: 'clamd', server: `127.0.0.1:${silent.port}` };
     const { scan, client } = await connectTo(t, row);
     assert.deepEqual((await client.test())[0]?.weaknesses, ['encrypted', 'limits']);
     assert.deepEqual(await scan(multipartMixed(file('a.txt', 'text'))), { isUnsure: true });
-    const both = await connectTo(t, row, SCANNERS['c-icap']());
-    await both.client.test();
-    assert.deepEqual(await both.scan(multipartMixed(file('a.txt', 'text'))), {});
+    const combined = await connectTo(t, row, SCANNERS['c-icap']());
+    await combined.client.test();
+    assert.deepEqual(await combined.scan(multipartMixed(file('a.txt', 'text'))), {});
   });
 
   // Only the official signatures have a date, so this needs a stand-in.
@@ -412,7 +412,7 @@ describe('a scanner that responds', () => {
     [new Date().toString().replace(/(\d{4}) (\S+).*/, '$2 $1'), false],
   ] as const)
     it(`is ${isOutdated ? '' : 'not '}outdated with signatures of ${isOutdated ? 2022 : 'today'}`, async (t) => {
-      const server = await standIn(t, 'stream: OK\0', `ClamAV 1.4.3/26687/${date}\0`);
+      const server = await startStandIn(t, 'stream: OK\0', `ClamAV 1.4.3/26687/${date}\0`);
       const [tested] = await (await connectTo(t, { type: 'clamd', server })).client.test();
       assert.equal(tested?.weaknesses.includes('outdated'), isOutdated);
     });
@@ -509,11 +509,11 @@ describe('rspamd in particular', () => {
     alone.check();
     assert.deepEqual(await alone.scan(harmless), { isUnsure: true });
     assert.ok((await alone.alerts()).includes('amber scanner-misses-test-file'));
-    const both = await connectTo(t, row, SCANNERS['clamd by TCP']());
-    await both.client.test();
-    assert.deepEqual(await both.scan(harmless), {});
-    assert.deepEqual(await both.scan(infected), { virus: VIRUS_NAME });
-    assert.deepEqual(await both.alerts(), []);
+    const combined = await connectTo(t, row, SCANNERS['clamd by TCP']());
+    await combined.client.test();
+    assert.deepEqual(await combined.scan(harmless), {});
+    assert.deepEqual(await combined.scan(infected), { virus: VIRUS_NAME });
+    assert.deepEqual(await combined.alerts(), []);
     const strict = await connectTo(t, { ...row, virusSymbols: ['CLAM_VIRUS'] });
     strict.check();
     assert.deepEqual(await strict.scan(harmless), { unscannable: 'skipped' });
@@ -533,7 +533,7 @@ describe('rspamd in particular', () => {
   });
 });
 
-describe('a scanner that fails', () => {
+describe('a failing scanner', () => {
   const harmless = multipartMixed(file('a.txt', 'text'));
 
   it('is replaced by the next of its type, but not by one of another type', async (t) => {
@@ -545,7 +545,7 @@ describe('a scanner that fails', () => {
     assert.deepEqual(await scan(multipartMixed(file('a.exe', VIRUS))), { virus: VIRUS_NAME });
   });
 
-  it('by not responding gets no more mail until it responds again', async (t) => {
+  it('gets no more mail after a timeout until it responds again', async (t) => {
     const { scan, client, check } = await connectTo(t, { ...SCANNERS['clamd by TCP'](), timeoutMs: 1000 });
     clamd.signal('SIGSTOP');
     try {
@@ -565,21 +565,26 @@ describe('a scanner that fails', () => {
 
   const http = (body: string): string => `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
   const replaced = 'ICAP/1.0 200 OK\r\nEncapsulated: res-hdr=0, res-body=19\r\n\r\nHTTP/1.1 200 OK\r\n\r\n';
-  for (const [type, scheme, reply] of [
-    ['clamd', '', ''],
-    ['clamd', '', "stream: Can't allocate memory ERROR\0"],
-    ['icap', 'icap://', 'ICAP/1.0 500 Server error\r\n\r\n'],
-    ['icap', 'icap://', `${replaced}5\r\nab`],
-    ['rspamd', 'http://', http('{}')],
-    ['rspamd', 'http://', http('{"action":"no action","symbols":{"CLAM_VIRUS_FAIL":{}}}')],
+  for (const [what, type, scheme, reply] of [
+    ['closes without a response', 'clamd', '', ''],
+    ['reports an error', 'clamd', '', "stream: Can't allocate memory ERROR\0"],
+    ['responds with status 500', 'icap', 'icap://', 'ICAP/1.0 500 Server error\r\n\r\n'],
+    ['truncates its response', 'icap', 'icap://', `${replaced}5\r\nab`],
+    ['returns no action', 'rspamd', 'http://', http('{}')],
+    [
+      'reports a failed virus check',
+      'rspamd',
+      'http://',
+      http('{"action":"no action","symbols":{"CLAM_VIRUS_FAIL":{}}}'),
+    ],
   ] as const)
-    it(`never passes a message: ${type} ${JSON.stringify(reply.slice(-40))}`, async (t) => {
-      const { scan } = await connectTo(t, { type, server: scheme + (await standIn(t, reply)) });
+    it(`never passes a message: ${type} ${what}`, async (t) => {
+      const { scan } = await connectTo(t, { type, server: scheme + (await startStandIn(t, reply)) });
       await assert.rejects(scan(harmless), { code: 'unavailable' });
     });
 
-  it('to name a virus still blocks the message that it replaces', async (t) => {
-    const server = `icap://${await standIn(t, `${replaced}2\r\nab\r\n0\r\n\r\n`)}`;
+  it('still blocks a message that it replaces without naming a virus', async (t) => {
+    const server = `icap://${await startStandIn(t, `${replaced}2\r\nab\r\n0\r\n\r\n`)}`;
     const { scan } = await connectTo(t, { type: 'icap', server });
     assert.deepEqual(await scan(harmless), { virus: 'blocked by the ICAP server' });
   });

@@ -20,7 +20,7 @@ import { alice, type SendingStage, type SendResult, sendingStage } from './sendi
 const bob = 'bob@partner.example';
 const FILE = { title: 'LIST~1.PDF', longName: 'The list.pdf', content: Buffer.from('%PDF the list') };
 const WINMAIL = simpleTnef('See the list.', [FILE]);
-const rules = (...actions: object[]) => ({
+const createRuleSet = (...actions: object[]) => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
 const buildMessage = (from: string, to: string, file: Buffer, ...fields: string[]): string =>
@@ -55,27 +55,30 @@ describe('winmail.dat in an outgoing message', () => {
   const getNote = ({ mail }: SendResult): string => formatReason(mail.outgoing[0]?.note ?? '');
 
   it('is unpacked before the message is signed', async () => {
-    await stage.publish(rules({ do: 'sign' }));
+    await stage.publish(createRuleSet({ do: 'sign' }));
     const result = await stage.send(buildMessage(alice, bob, WINMAIL), [bob]);
     assert.deepEqual(getFiles(result), ['The list.pdf']);
     assert.match(getNote(result), /winmail\.dat was unpacked/);
   });
 
   it('is kept if unpacking would only break its DKIM signature, and always for internal recipients', async () => {
-    await stage.publish(rules({ do: 'addHeader', name: 'X-A', value: 'b' }));
+    await stage.publish(createRuleSet({ do: 'addHeader', name: 'X-A', value: 'b' }));
     const signed = buildMessage(alice, bob, WINMAIL, 'DKIM-Signature: v=1; d=example.org; b=x');
     const result = await stage.send(signed, [bob]);
     assert.deepEqual(getFiles(result), ['winmail.dat']);
     assert.match(getNote(result), /unpacking would break the DKIM signature/);
     assert.deepEqual(getFiles(await stage.send(buildMessage(alice, bob, WINMAIL), [bob])), ['The list.pdf']);
-    await stage.publish({ ...rules({ do: 'addHeader', name: 'X-A', value: 'b' }), unpackWinmail: 'always' });
+    await stage.publish({
+      ...createRuleSet({ do: 'addHeader', name: 'X-A', value: 'b' }),
+      unpackWinmail: 'always',
+    });
     assert.deepEqual(getFiles(await stage.send(signed, [bob])), ['The list.pdf']);
-    await stage.publish({ ...rules({ do: 'sign' }), unpackWinmail: 'never' });
+    await stage.publish({ ...createRuleSet({ do: 'sign' }), unpackWinmail: 'never' });
     assert.deepEqual(getFiles(await stage.send(signed, [bob])), ['winmail.dat']);
   });
 
   it('is kept alongside its parts if only Outlook can show something, and the recipient is told', async () => {
-    await stage.publish(rules({ do: 'sign' }));
+    await stage.publish(createRuleSet({ do: 'sign' }));
     const cases = [
       [{ properties: [votingButtons(['Yes', 'Нет'])] }, 'Voting options: "Yes", "Нет".'],
       [{ properties: [commonText(0x8524, 'Yes')] }, 'Vote: "Yes".'],
@@ -103,41 +106,41 @@ describe('winmail.dat in an outgoing message', () => {
   });
 
   it('is not unpacked a second time by the next gateway, whose rules still see into it', async () => {
-    const header = rules({ do: 'addHeader', name: 'X-A', value: 'b' });
+    const header = createRuleSet({ do: 'addHeader', name: 'X-A', value: 'b' });
     await stage.publish(header);
     const file = writeTnef({ properties: [votingButtons(['Yes'])], files: [FILE] });
-    const once = (
+    const firstPass = (
       await stage.send(buildMessage(alice, bob, file), [bob])
     ).mails[0]!.bytes.toString().replaceAll('\r', '');
-    const twice = await stage.send(once, [bob]);
-    assert.deepEqual(getFiles(twice), ['The list.pdf', 'winmail.dat']);
-    assert.equal(twice.mails[0]!.bytes.toString().match(/This message uses/g)?.length, 1);
-    const back = {
+    const secondPass = await stage.send(firstPass, [bob]);
+    assert.deepEqual(getFiles(secondPass), ['The list.pdf', 'winmail.dat']);
+    assert.equal(secondPass.mails[0]!.bytes.toString().match(/This message uses/g)?.length, 1);
+    const bounce = {
       name: 'no lists',
       when: { attachment: { name: '*.pdf' } },
       passes: [{ actions: [{ do: 'backToSender' }] }],
     };
-    await stage.publish({ rules: [back, ...header.rules] });
-    const disguised = once.replaceAll('The list.pdf', 'other.txt');
+    await stage.publish({ rules: [bounce, ...header.rules] });
+    const disguised = firstPass.replaceAll('The list.pdf', 'other.txt');
     assert.equal((await stage.send(disguised, [bob])).mail.bounced.length, 1);
   });
 
   it('passes byte for byte if the message needs no processing', async () => {
-    await stage.publish(rules({ do: 'nothing' }));
+    await stage.publish(createRuleSet({ do: 'nothing' }));
     const mail = buildMessage(alice, bob, WINMAIL);
     const [copy] = (await stage.send(mail, [bob])).mails;
     assert.deepEqual(copy?.bytes, Buffer.from(mail.replaceAll('\n', '\r\n')));
   });
 
   it('hides no file from the rules', async () => {
-    const back = [{ actions: [{ do: 'backToSender' }] }];
+    const bounce = [{ actions: [{ do: 'backToSender' }] }];
     for (const [attachment, isSeen] of [
       [{ name: '*.pdf', countOver: 0 }, true],
       [{ name: 'winmail.dat' }, true],
       [{ countOver: 1 }, false],
     ] as const) {
-      const rest = rules({ do: 'nothing' }).rules;
-      await stage.publish({ rules: [{ name: 'no lists', when: { attachment }, passes: back }, ...rest] });
+      const rest = createRuleSet({ do: 'nothing' }).rules;
+      await stage.publish({ rules: [{ name: 'no lists', when: { attachment }, passes: bounce }, ...rest] });
       const { mail } = await stage.send(buildMessage(alice, bob, WINMAIL), [bob]);
       assert.equal(mail.bounced.length, isSeen ? 1 : 0, JSON.stringify(attachment));
     }
@@ -177,7 +180,7 @@ describe('winmail.dat in an incoming message', () => {
     assert.deepEqual(read.version.notes, ['winmail.dat was unpacked']);
   });
 
-  it('that is kept is not shown by Outlook if its HTML had to be disarmed', async () => {
+  it('is renamed so that Outlook does not show it if its HTML had to be disarmed', async () => {
     const file = writeTnef({
       html: Buffer.from('<img src="https://evil.example/?">'),
       properties: [votingButtons(['Yes'])],
@@ -191,7 +194,7 @@ describe('winmail.dat in an incoming message', () => {
     assert.deepEqual(version.outlookOnly?.votingOptions, ['Yes']);
   });
 
-  it('that cannot be read is not shown by Outlook when the message may have been altered', async () => {
+  it('is renamed if it cannot be read and the message may have been altered', async () => {
     const file = writeTnef({ html: Buffer.from('<img src="https://evil.example/?">') }).subarray(0, -10);
     const namesAfter = async (cipher: string): Promise<string[]> => {
       const { version } = await stage.read(
@@ -206,7 +209,7 @@ describe('winmail.dat in an incoming message', () => {
     assert.deepEqual(await namesAfter('-aes-256-gcm'), ['winmail.dat']);
   });
 
-  it('that is kept for a task is unpacked once, whatever else happens to the message', async () => {
+  it('is unpacked only once if it is kept for a task', async () => {
     const file = writeTnef({ messageClass: 'IPM.TaskRequest', text: Buffer.from('Do it'), files: [FILE] });
     const { version } = await stage.read(buildEnveloped(stage.cmsEncrypt(buildMessage(bob, alice, file))));
     const copy = { untouched: false, protection: { sign: 'smime', encrypt: null } } as unknown as Copy;

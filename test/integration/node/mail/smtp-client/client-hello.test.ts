@@ -21,19 +21,19 @@ const OPTIONS = {
 
 for (const [name, options] of Object.entries(OPTIONS)) {
   it(`${name}: the ClientHello fits one segment`, async () => {
-    const [near, far] = duplexPair();
-    const client = connect({ ...options, socket: near, servername: 'mx.example' });
-    const [hello] = await once(far, 'data');
+    const [clientSide, serverSide] = duplexPair();
+    const client = connect({ ...options, socket: clientSide, servername: 'mx.example' });
+    const [hello] = await once(serverSide, 'data');
     client.destroy();
     assert.ok(hello.length < SEGMENT_BYTES, `${hello.length} bytes`);
   });
 
   it(`${name}: a server can choose the post-quantum group or a classic one`, async () => {
     for (const ecdhCurve of ['X25519MLKEM768', 'P-384']) {
-      const [near, far] = duplexPair();
+      const [clientSide, serverSide] = duplexPair();
       const secureContext = ca.server('DNS:mx.example', { ecdhCurve });
-      const server = new TLSSocket(far, { isServer: true, secureContext });
-      const client = connect({ ...options, socket: near, servername: 'mx.example' });
+      const server = new TLSSocket(serverSide, { isServer: true, secureContext });
+      const client = connect({ ...options, socket: clientSide, servername: 'mx.example' });
       await once(client, 'secureConnect');
       assert.equal(client.getProtocol(), 'TLSv1.3');
       client.destroy();

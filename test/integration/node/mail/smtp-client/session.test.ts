@@ -1,4 +1,6 @@
 /**
+ * The SMTP client's session against a scripted server, with and without pipelining.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -61,8 +63,8 @@ function sendMessage(
   return transact(session, transmission, content, content.length, timeouts);
 }
 
-const formatResults = ({ results: answers }: TransactionResult): string[] =>
-  answers.map(({ outcome, text }) => `${outcome}: ${text}`);
+const formatResults = ({ results }: TransactionResult): string[] =>
+  results.map(({ outcome, text }) => `${outcome}: ${text}`);
 
 for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
   describe(`a session ${ehlo.includes('DSN') ? 'with' : 'without'} pipelining`, () => {
@@ -238,20 +240,20 @@ describe('a server that does not support EHLO', () => {
 });
 
 describe('a reply', () => {
-  const cases: [string, boolean, string, string][] = [
-    ['250 2.0.0 Ok', false, 'accepted', '2.0.0'],
-    ['250 Ok', false, 'accepted', '2.0.0'],
-    ['550 5.1.1 unknown', true, 'refused', '5.1.1'],
-    ['550 4.1.1 odd', true, 'refused', '5.0.0'],
-    ['450-4.2.1 first\n450 4.2.1 second', true, 'deferred', '4.2.1'],
-    ['552 too many recipients', true, 'deferred', '4.5.3'],
-    ['552 5.2.2 mailbox full', true, 'refused', '5.2.2'],
-    ['354 what', false, 'deferred', '4.5.0'],
-    ['', false, 'deferred', '4.5.0'],
+  const cases: [what: string, reply: string, isToRcpt: boolean, outcome: string, status: string][] = [
+    ['with an enhanced code', '250 2.0.0 Ok', false, 'accepted', '2.0.0'],
+    ['without an enhanced code', '250 Ok', false, 'accepted', '2.0.0'],
+    ['about an unknown user', '550 5.1.1 unknown', true, 'refused', '5.1.1'],
+    ['whose enhanced code contradicts its code', '550 4.1.1 odd', true, 'refused', '5.0.0'],
+    ['of several lines', '450-4.2.1 first\n450 4.2.1 second', true, 'deferred', '4.2.1'],
+    ['of 552 about too many recipients', '552 too many recipients', true, 'deferred', '4.5.3'],
+    ['of 552 about a full mailbox', '552 5.2.2 mailbox full', true, 'refused', '5.2.2'],
+    ['with an intermediate code', '354 what', false, 'deferred', '4.5.0'],
+    ['without any text', '', false, 'deferred', '4.5.0'],
   ];
-  for (const [reply, toRcpt, outcome, status] of cases) {
-    it(`"${reply.slice(0, 24)}" is ${outcome}, ${status}`, () => {
-      const result = parseReplyResult(reply, toRcpt);
+  for (const [what, reply, isToRcpt, outcome, status] of cases) {
+    it(`${what} counts as ${outcome}, ${status}`, () => {
+      const result = parseReplyResult(reply, isToRcpt);
       assert.equal(result.outcome, outcome);
       assert.equal(result.status, status);
       assert.doesNotMatch(result.text, /[\r\n]/);

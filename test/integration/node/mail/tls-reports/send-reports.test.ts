@@ -21,7 +21,7 @@ import {
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
-const HERE = '127.0.0.1';
+const LOOPBACK = '127.0.0.1';
 const HOUR_MS = 3_600_000;
 const MIDNIGHT_MS = Date.UTC(2026, 11, 21);
 
@@ -32,12 +32,12 @@ let posted: { url: string; body: Uint8Array }[] = [];
 
 const policy: StsPolicy = { mode: 'enforce', maxAgeS: 86_400, mx: ['mx.o.example'] };
 
-async function start(script: HopScript): Promise<void> {
+async function startHopAndSend(script: HopScript): Promise<void> {
   hop = await nextHop(script);
   const dial = createDial({
     resolveRecords: async (name, type) => {
       if (type === 'MX') return [{ exchange: `mx.${name}`, priority: 1 }];
-      if (type === 'A') return [HERE];
+      if (type === 'A') return [LOOPBACK];
       throw Object.assign(new Error('none'), { code: 'ENODATA' });
     },
     blockLocalAddresses: false,
@@ -62,9 +62,9 @@ async function reportTo(rua: string, { acceptsPosts = true } = {}): Promise<void
   const nowMs = (): number => send.clock.nowMs;
   const fetch: Pick<FetchPort, 'lookUpDns' | 'post'> = {
     lookUpDns: async ({ name }) => {
-      const isAsked = name === '_smtp._tls.o.example';
+      const isPolicyName = name === '_smtp._tls.o.example';
       const text = Buffer.from(`v=TLSRPTv1; rua=${rua}`);
-      return { kind: 'ok', validated: false, records: isAsked ? [text] : [] };
+      return { kind: 'ok', validated: false, records: isPolicyName ? [text] : [] };
     },
     post: async ({ url, body }) => {
       posted.push({ url, body });
@@ -91,22 +91,22 @@ const unpackReport = (bytes: Uint8Array): Report => JSON.parse(gunzipSync(bytes)
 
 describe('the reporting policy of a domain', () => {
   it('is a single record with addresses', () => {
-    const both = parseReportUris([
+    const uris = parseReportUris([
       'v=TLSRPTv1; rua=mailto:tls%2Bx@o.example?subject=x, https://o.example/r ;x=y',
       'other',
     ]);
-    assert.deepEqual(both, [
+    assert.deepEqual(uris, [
       { kind: 'mail', address: 'tls+x@o.example' },
       { kind: 'https', url: 'https://o.example/r' },
     ]);
     const record = 'v=TLSRPTv1;rua=mailto:a@o.example';
-    for (const wrong of [
+    for (const records of [
       [],
       [record, record],
       ['v=TLSRPTv2;rua=mailto:a@o.example'],
       ['v=TLSRPTv1;rua=http://o.example'],
     ]) {
-      assert.deepEqual(parseReportUris(wrong), [], wrong.join());
+      assert.deepEqual(parseReportUris(records), [], records.join());
     }
   });
 });
@@ -124,7 +124,7 @@ describe('a TLS report', () => {
   });
 
   it('is sent by email even if the TLS that it reports on fails, and is not counted in any report', async () => {
-    await start({ tls: ca.server('DNS:other.example') });
+    await startHopAndSend({ tls: ca.server('DNS:other.example') });
     await send.queue({ recipients: ['bob@o.example'] });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
@@ -144,7 +144,7 @@ describe('a TLS report', () => {
     assert.match(text, /^Content-Type: multipart\/report; report-type="tlsrpt"; boundary=/m);
     const [, packed = ''] = /application\/tlsrpt\+gzip[\s\S]*?\r\n\r\n([\s\S]*?)\r\n--/.exec(text) ?? [];
     const report = unpackReport(Buffer.from(packed, 'base64'));
-    const [{ 'failure-details': faults = [], ...rest } = { policy: {}, summary: {} }, ...others] =
+    const [{ 'failure-details': failureDetails = [], ...rest } = { policy: {}, summary: {} }, ...others] =
       report.policies;
     assert.equal(others.length, 0);
     assert.deepEqual(rest, {
@@ -156,12 +156,12 @@ describe('a TLS report', () => {
       },
       summary: { 'total-successful-session-count': 0, 'total-failure-session-count': 1 },
     });
-    assert.deepEqual(faults, [
+    assert.deepEqual(failureDetails, [
       {
         'result-type': 'certificate-host-mismatch',
-        'sending-mta-ip': HERE,
+        'sending-mta-ip': LOOPBACK,
         'receiving-mx-hostname': 'mx.o.example',
-        'receiving-ip': HERE,
+        'receiving-ip': LOOPBACK,
         'failed-session-count': 1,
         'failure-reason-code': 'ERR_TLS_CERT_ALTNAME_INVALID',
       },
@@ -169,7 +169,7 @@ describe('a TLS report', () => {
   });
 
   it('is sent over HTTPS, once, and then not by email', async () => {
-    await start({ tls: ca.server('DNS:mx.o.example') });
+    await startHopAndSend({ tls: ca.server('DNS:mx.o.example') });
     await send.queue({ recipients: ['bob@o.example'] });
     await empty(send);
     await send.stop();
@@ -189,7 +189,7 @@ describe('a TLS report', () => {
   });
 
   it('is sent by email, once, if the HTTPS request fails', async () => {
-    await start({ tls: ca.server('DNS:mx.o.example') });
+    await startHopAndSend({ tls: ca.server('DNS:mx.o.example') });
     await send.queue({ recipients: ['bob@o.example'] });
     await empty(send);
     await send.stop();

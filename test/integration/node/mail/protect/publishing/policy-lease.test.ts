@@ -20,11 +20,12 @@ const path = join(folder, 'until');
 const layout = { policyLeaseFile: path, policyLeaseSocket: join(folder, 'until.sock') };
 after(() => rmSync(folder, { recursive: true }));
 
-const MEMBER: LogStatus = {
+const HEAD = 7n;
+const VOTER_STATUS: LogStatus = {
   mode: 'voter',
   generation: 1,
-  localHead: 7n,
-  quorumHead: 7n,
+  localHead: HEAD,
+  quorumHead: HEAD,
   writable: true,
   reason: '',
   writeBlocker: null,
@@ -57,20 +58,23 @@ async function grantsLease(status: LogStatus, position: bigint): Promise<boolean
 
 describe('a gateway in a cluster', () => {
   it('may reject permanently while it has all the events of the quorum', async () => {
-    assert.equal(await grantsLease(MEMBER, 7n), true);
+    assert.equal(await grantsLease(VOTER_STATUS, HEAD), true);
     assert.equal(await readValue(layout.policyLeaseSocket), null, 'an expired lease is not served');
   });
 
   it('may not reject permanently while it lacks events, or cannot find out whether it does', async () => {
     rmSync(path); // As after a join or an upgrade: `receive` would take that for a standalone gateway.
-    assert.equal(await grantsLease(MEMBER, 6n), false);
+    assert.equal(await grantsLease(VOTER_STATUS, HEAD - 1n), false);
     assert.equal(readFileSync(path, 'utf8'), '0');
-    assert.equal(await grantsLease({ ...MEMBER, quorumHead: null }, 7n), false);
-    assert.equal(await grantsLease({ ...MEMBER, writable: false, writeBlocker: 'no-quorum' }, 7n), false);
+    assert.equal(await grantsLease({ ...VOTER_STATUS, quorumHead: null }, HEAD), false);
+    assert.equal(
+      await grantsLease({ ...VOTER_STATUS, writable: false, writeBlocker: 'no-quorum' }, HEAD),
+      false,
+    );
   });
 
   it('leaves no lease on a standalone gateway', async () => {
-    await grantsLease({ ...MEMBER, mode: 'single', quorumHead: null }, 7n);
+    await grantsLease({ ...VOTER_STATUS, mode: 'single', quorumHead: null }, HEAD);
     assert.equal(existsSync(path), false);
   });
 });

@@ -83,7 +83,7 @@ function buildHeader({
   };
 }
 
-function defer(options = {}): string {
+function deferMessage(options = {}): string {
   const header = buildHeader(options);
   const sealed = new Sealer(publicKey).sealAll(header, [MESSAGE]);
   writeFileSync(spoolFilePath(layout, header.spoolId), Buffer.concat(sealed));
@@ -106,7 +106,7 @@ async function poll(times = 2): Promise<{ header: QueueHeader; text: string }[]>
 }
 
 it('notifies once after the delay, also across a restart, and forgets the message when it has left', async () => {
-  const spoolId = defer({ ageMs: 3 * HOUR_MS });
+  const spoolId = deferMessage({ ageMs: 3 * HOUR_MS });
   assert.deepEqual(await poll(), []);
   nowMs += HOUR_MS;
   const [{ header, text }, ...others] = await poll();
@@ -128,31 +128,36 @@ it('notifies once after the delay, also across a restart, and forgets the messag
 });
 
 it('names only the recipients whose NOTIFY allows it', async () => {
-  const notify = (name: string, ...values: string[]) => ({
+  const recipientWith = (name: string, ...values: string[]) => ({
     address: `${name}@partner.example`,
     notify: values,
   });
-  defer({
-    recipients: [notify('never', 'NEVER'), notify('failure', 'FAILURE'), notify('delay', 'DELAY'), BOB],
+  deferMessage({
+    recipients: [
+      recipientWith('never', 'NEVER'),
+      recipientWith('failure', 'FAILURE'),
+      recipientWith('delay', 'DELAY'),
+      BOB,
+    ],
   });
-  defer({ recipients: [notify('alone', 'SUCCESS', 'FAILURE')] });
+  deferMessage({ recipients: [recipientWith('alone', 'SUCCESS', 'FAILURE')] });
   const named = (await poll()).flatMap(({ text }) => text.match(/(?<=Final-Recipient: rfc822; )\w+/g));
   assert.deepEqual(named, ['delay', 'bob']);
 });
 
 it('sends nothing to the null sender, or to one that may be forged', async () => {
-  defer({ sender: null });
-  defer({ zone: 'outside' });
-  defer({ sender: 'eve@outside.example' });
-  defer({ sender: 'SRS0=x=y=outside.example=eve@example.org' });
+  deferMessage({ sender: null });
+  deferMessage({ zone: 'outside' });
+  deferMessage({ sender: 'eve@outside.example' });
+  deferMessage({ sender: 'SRS0=x=y=outside.example=eve@example.org' });
   assert.deepEqual(await poll(), []);
 });
 
 it('ignores a brief deferral of an old message, and the time before a release', async () => {
-  const spoolId = defer();
+  const spoolId = deferMessage();
   await poll(1);
   reasons.delete(spoolId);
-  defer({ firstDecisions: [] });
+  deferMessage({ firstDecisions: [] });
   assert.deepEqual(await poll(), []);
   nowMs += 5 * HOUR_MS;
   assert.equal((await poll()).length, 1);
@@ -160,10 +165,10 @@ it('ignores a brief deferral of an old message, and the time before a release', 
 
 it("does not repeat the previous gateway's notification, and leaves out the recipients that it has served", async () => {
   for (const suffix of ['d', '0.0123456789ab.d']) {
-    const spoolId = defer();
+    const spoolId = deferMessage();
     writePriorProgress(layout, { spoolId, recipients: [], left: [`${spoolId}.${suffix}`] });
   }
-  const spoolId = defer({ recipients: [BOB, { address: 'served@partner.example' }] });
+  const spoolId = deferMessage({ recipients: [BOB, { address: 'served@partner.example' }] });
   writePriorProgress(layout, { spoolId, recipients: ['served@partner.example'], left: [] });
   const queued = await poll();
   assert.deepEqual(
@@ -173,10 +178,10 @@ it("does not repeat the previous gateway's notification, and leaves out the reci
   assert.doesNotMatch(queued[0].text, /served@/);
 });
 
-it('covers a message that is quarantined for want of a service, but not by a decision', async () => {
-  const quarantine = async (reason: string, more = {}): Promise<string> => {
+it('also notifies about a message that is quarantined because a service is unavailable, but not by a rule or an operator', async () => {
+  const quarantine = async (reason: string, overrides = {}): Promise<string> => {
     const header = buildHeader();
-    await writeToQuarantine(layout, header, toOctets(MESSAGE), [BOB], { reason, waitsFor: [], ...more });
+    await writeToQuarantine(layout, header, toOctets(MESSAGE), [BOB], { reason, waitsFor: [], ...overrides });
     return header.spoolId;
   };
   const expected = [

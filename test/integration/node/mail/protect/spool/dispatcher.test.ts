@@ -29,7 +29,11 @@ after(async () => {
 
 const MISBEHAVING_WORKER = new URL('../../workers/rough-worker.ts', import.meta.url);
 
-function pool(timeoutMs = 20_000, entry = MISBEHAVING_WORKER, isSmall = (_: SpooledJob) => false) {
+function createPool({
+  timeoutMs = 20_000,
+  entry = MISBEHAVING_WORKER,
+  isSmall = (_: SpooledJob): boolean => false,
+} = {}) {
   const workerPool = createWorkerPool<SpooledJob, string>({
     entry,
     workers: 2,
@@ -39,7 +43,7 @@ function pool(timeoutMs = 20_000, entry = MISBEHAVING_WORKER, isSmall = (_: Spoo
     timeoutMs,
     workerData: null,
     onRequest: async (request) => {
-      if (request !== 'facts') throw new Error('?');
+      if (request !== 'facts') throw new Error(`unexpected request ${request}`);
       return 'answered';
     },
   });
@@ -49,21 +53,22 @@ function pool(timeoutMs = 20_000, entry = MISBEHAVING_WORKER, isSmall = (_: Spoo
 
 let isWaiting = false;
 
-function gateway(
-  timeoutMs?: number,
-  suspects: ReadonlySet<string> = new Set(),
-  isInLocalSpool = () => true,
-  { entry = MISBEHAVING_WORKER, onWait = () => {} }: { entry?: URL; onWait?: () => void } = {},
-) {
+function setUpDispatcher({
+  timeoutMs = 20_000,
+  suspects = new Set<string>(),
+  isInLocalSpool = (): boolean => true,
+  entry = MISBEHAVING_WORKER,
+  onWait = (): void => {},
+} = {}) {
   const settled: string[] = [];
-  const held: string[] = [];
+  const quarantined: string[] = [];
   const reasons: string[] = [];
   const dispatch = createDispatcher<string>(
     {
-      pool: pool(timeoutMs, entry),
+      pool: createPool({ timeoutMs, entry }),
       settle: async (job, report) => void settled.push(`${job.spoolId}: ${report}`),
       async quarantine(job, reason) {
-        held.push(job.spoolId);
+        quarantined.push(job.spoolId);
         reasons.push(reason);
       },
       isInLocalSpool,
@@ -76,11 +81,11 @@ function gateway(
     markerFolder,
     suspects,
   );
-  return { settled, held, reasons, dispatch };
+  return { settled, quarantined, reasons, dispatch };
 }
 
 /** The clock advances only while a message waits, so that no job ever times out. */
-async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void> {
+async function submitSkippingWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void> {
   mock.timers.enable({ apis: ['setTimeout'] });
   dispatch.submit(job);
   while (dispatch.inProgress > 0) {
@@ -93,7 +98,7 @@ async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void
 
 describe('the worker pool', () => {
   it('runs jobs concurrently and answers their calls', async () => {
-    const workers = pool();
+    const workers = createPool();
     const outcomes = await Promise.all(
       ['a', 'ask', 'slow', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((path) =>
         workers.run({ spoolId: path, path }, 'shared'),
@@ -110,7 +115,7 @@ describe('the worker pool', () => {
     ['small', 'large', 20e3, 20e6],
   ] as const)
     it(`completes ${passing} messages while ${blocking} ones block their workers and more are waiting`, async () => {
-      const workers = pool(undefined, undefined, isSmallMessage);
+      const workers = createPool({ isSmall: isSmallMessage });
       let ended = 0;
       for (let n = 0; n < 12; n++)
         void workers
@@ -125,7 +130,7 @@ describe('the worker pool', () => {
     });
 
   it('does not give a waiting message to a worker that is being terminated', async () => {
-    const workers = pool();
+    const workers = createPool();
     mock.timers.enable({ apis: ['setTimeout'] });
     const hanging = Array.from({ length: 8 }, () => workers.run({ spoolId: 'x', path: 'hang' }, 'shared'));
     const waiting = workers.run({ spoolId: 'a', path: 'a' }, 'shared');
@@ -139,10 +144,10 @@ describe('the worker pool', () => {
 
 describe('a message that needs something that is unavailable', () => {
   it('waits and is retried, without using up an attempt', async () => {
-    const { settled, held, dispatch } = gateway();
+    const { settled, quarantined, dispatch } = setUpDispatcher();
     dispatch.submit({ spoolId: 'l', path: 'later' });
     await dispatch.idle();
-    assert.deepEqual(held, []);
+    assert.deepEqual(quarantined, []);
     assert.equal(settled.length, 1);
   });
 });
@@ -153,36 +158,37 @@ describe('a message that arrives while an upgrade replaces the program', () => {
     const onWait = (): void => {
       if (!existsSync(file)) symlinkSync(fileURLToPath(MISBEHAVING_WORKER), file);
     };
-    const more = { entry: pathToFileURL(file), onWait };
-    const { settled, held, dispatch } = gateway(undefined, new Set(), () => true, more);
+
+    const { settled, quarantined, dispatch } = setUpDispatcher({ entry: pathToFileURL(file), onWait });
     dispatch.submit({ spoolId: 'u', path: 'a' });
     await dispatch.idle();
     assert.deepEqual(settled, ['u: did a']);
-    assert.deepEqual(held, []);
+    assert.deepEqual(quarantined, []);
   });
 });
 
 describe('a message that another gateway took over', () => {
   it('is not waited for, and nothing is settled or quarantined', async () => {
-    const { settled, held, dispatch } = gateway(undefined, new Set(), () => false);
+    const { settled, quarantined, dispatch } = setUpDispatcher({ isInLocalSpool: () => false });
     dispatch.submit({ spoolId: 't', path: 'later' });
     await dispatch.idle();
     assert.deepEqual(settled, []);
-    assert.deepEqual(held, []);
+    assert.deepEqual(quarantined, []);
   });
 });
 
 describe('the messages that were in progress at an unclean exit', () => {
   it('run one after the other in the same worker, until one of them crashes it', async () => {
     const paths = { u1: 'thread', u2: 'thread', u3: 'die', u4: 'thread', u5: 'thread' };
-    const { settled, held, dispatch } = gateway(undefined, new Set(Object.keys(paths)));
+    const { settled, quarantined, dispatch } = setUpDispatcher({ suspects: new Set(Object.keys(paths)) });
     for (const [spoolId, path] of Object.entries(paths)) dispatch.submit({ spoolId, path });
     await dispatch.idle();
     const threads = settled.map((line) => line.split(': ')[1]);
-    assert.deepEqual(held, ['u3']);
+    assert.deepEqual(quarantined, ['u3']);
     assert.deepEqual(
       threads.map((thread) => threads.indexOf(thread)),
       [0, 0, 2, 2],
+      'u1 and u2 share a thread, and so do u4 and u5',
     );
   });
 });
@@ -191,31 +197,31 @@ describe('a suspect message that has to wait', () => {
   it('has not used up an attempt', async () => {
     const marker = join(markerFolder, 's.attempt');
     const deferred = Promise.withResolvers<void>();
-    const { held, dispatch } = gateway(undefined, new Set(['s']), () => true, { onWait: deferred.resolve });
+    const { quarantined, dispatch } = setUpDispatcher({ suspects: new Set(['s']), onWait: deferred.resolve });
     dispatch.submit({ spoolId: 's', path: 'later' });
     await setImmediate();
     assert.ok(existsSync(marker));
     await deferred.promise;
     dispatch.stop();
     await dispatch.idle();
-    assert.deepEqual(held, []);
+    assert.deepEqual(quarantined, []);
     assert.equal(existsSync(marker), false);
   });
 });
 
 describe('a message on which another process always fails', () => {
   it('does not wait forever', async () => {
-    const { settled, held, dispatch } = gateway();
-    await withoutWaits(dispatch, { spoolId: 'i', path: 'doubtful' });
+    const { settled, quarantined, dispatch } = setUpDispatcher();
+    await submitSkippingWaits(dispatch, { spoolId: 'i', path: 'doubtful' });
     assert.deepEqual(settled, []);
-    assert.deepEqual(held, ['i']);
+    assert.deepEqual(quarantined, ['i']);
   });
 
   it('is quarantined with the reason after waiting ten minutes for something that may be lost', async () => {
     let waits = 0;
     const onWait = (): void => void waits++;
-    const { reasons, dispatch } = gateway(undefined, undefined, undefined, { onWait });
-    await withoutWaits(dispatch, { spoolId: 'j', path: 'lost' });
+    const { reasons, dispatch } = setUpDispatcher({ onWait });
+    await submitSkippingWaits(dispatch, { spoolId: 'j', path: 'lost' });
     assert.deepEqual(reasons, ['key lost']);
     assert.ok(waits > 20 && waits < 30, `${waits} waits`);
   });
@@ -223,7 +229,7 @@ describe('a message on which another process always fails', () => {
 
 describe('a shutdown', () => {
   it('settles finished messages, so that they are not sent again, and starts no new ones', async () => {
-    const { settled, held, dispatch } = gateway();
+    const { settled, quarantined, dispatch } = setUpDispatcher();
     for (let i = 0; i < 8; i++) dispatch.submit({ spoolId: `s${i}`, path: 'slow' });
     for (let i = 0; i < 50; i++) dispatch.submit({ spoolId: `w${i}`, path: 'slow' });
     await setImmediate();
@@ -233,37 +239,37 @@ describe('a shutdown', () => {
       settled.sort(),
       Array.from({ length: 8 }, (_, i) => `s${i}: slow done`),
     );
-    assert.deepEqual(held, []);
+    assert.deepEqual(quarantined, []);
   });
 });
 
 describe('a message that crashes its worker', () => {
-  for (const path of ['die', 'throw', 'eat']) {
-    it(`is tried twice and then quarantined, and other messages complete (${path})`, async () => {
-      const { settled, held, dispatch } = gateway();
+  for (const [path, how] of Object.entries({ die: 'exits', throw: 'throws', eat: 'runs out of memory' })) {
+    it(`is tried twice and then quarantined if the worker ${how}, and other messages complete`, async () => {
+      const { settled, quarantined, dispatch } = setUpDispatcher();
       for (const id of ['n1', path, 'n2']) dispatch.submit({ spoolId: id, path: id });
       await dispatch.idle();
-      assert.deepEqual(held, [path]);
+      assert.deepEqual(quarantined, [path]);
       assert.deepEqual(settled.sort(), ['n1: did n1', 'n2: did n2']);
       assert.equal(existsSync(join(markerFolder, `${path}.attempt`)), false);
     });
   }
 
   it('is stopped when it takes too long', async () => {
-    const { settled, held, dispatch } = gateway(2_000); // On a busy machine, another message needs part of this time to start.
+    const { settled, quarantined, dispatch } = setUpDispatcher({ timeoutMs: 2_000 }); // On a busy machine, another message needs part of this time to start.
     for (const id of ['hang', 'n']) dispatch.submit({ spoolId: id, path: id });
     await dispatch.idle();
-    assert.deepEqual(held, ['hang']);
+    assert.deepEqual(quarantined, ['hang']);
     assert.deepEqual(settled, ['n: did n']);
   });
 
   it('is recognised by its marker after it has crashed the whole process twice', async () => {
     writeFileSync(join(markerFolder, 'bad.attempt'), '2');
-    const { settled, held, dispatch } = gateway(undefined, new Set(['bad']));
+    const { settled, quarantined, dispatch } = setUpDispatcher({ suspects: new Set(['bad']) });
     dispatch.submit({ spoolId: 'bad', path: 'x' });
     dispatch.submit({ spoolId: 'good', path: 'y' });
     await dispatch.idle();
-    assert.deepEqual(held, ['bad']);
+    assert.deepEqual(quarantined, ['bad']);
     assert.deepEqual(settled, ['good: did y']);
   });
 });
@@ -274,9 +280,9 @@ describe('the set of messages in progress at a crash', () => {
   it('is suspect, and no other message is', () => {
     const first = openInFlight(path);
     assert.deepEqual([...first.suspects], []);
-    const leave = first.begin('a');
+    const finish = first.begin('a');
     first.begin('b');
-    leave();
+    finish();
     first.begin('c');
     assert.deepEqual([...openInFlight(path).suspects].sort(), ['b', 'c']);
   });

@@ -44,7 +44,7 @@ const raiseFormat = () =>
     stage.asActor(),
   );
 
-async function offer(): Promise<void> {
+async function enableAddIn(): Promise<void> {
   await setPortalUrl();
   await raiseFormat();
 }
@@ -64,7 +64,7 @@ it('offers nothing until every gateway knows the header field, and no preview un
 });
 
 it('serves every file that the manifest names, and nothing outside its folders', async () => {
-  await offer();
+  await enableAddIn();
   const { body } = await get('outlook.xml');
   assert.doesNotMatch(body, /\{\{|a&b/);
   const paths = [...body.matchAll(/"https:\/\/secure\.example\.org\/a&amp;b&#39;s\/add-in\/(.*?)"/g)];
@@ -75,7 +75,7 @@ it('serves every file that the manifest names, and nothing outside its folders',
 });
 
 it('gives classic Outlook one script that needs no other', async () => {
-  await offer();
+  await enableAddIn();
   assert.deepEqual((await get(WELL_KNOWN)).json(), { allowed: [`${BASE}outlook/events.js`] });
   const handlers: string[] = [];
   const Office = { onReady: () => {}, actions: { associate: (name: string) => handlers.push(name) } };
@@ -87,14 +87,14 @@ it('gives classic Outlook one script that needs no other', async () => {
 });
 
 it("lets only Outlook and the organisation's own sites frame the pane", async () => {
-  await offer();
+  await enableAddIn();
   const policy = String((await get('outlook/pane.html')).headers['content-security-policy']);
   assert.match(policy, /script-src 'self' https:\/\/appsforoffice\.microsoft\.com/);
   assert.match(policy, /frame-ancestors https:\/\/\*\.office\.com .* https:\/\/\*\.example\.org$/);
 });
 
 it('packs the extension with the core, its texts and its update URL', async () => {
-  await offer();
+  await enableAddIn();
   const files = new Map<string, string>();
   const zip = await fromBufferPromise((await get('sealgate.xpi')).rawPayload);
   for await (const entry of zip.eachEntry())
@@ -138,7 +138,7 @@ it("shows the organisation's name on the download page, whatever the portal's ho
 const publishChoices = (choices: object) =>
   stage.publish(ruleSetFromChoices(ruleChoicesSchema.parse(choices)));
 
-function inspect(settings: object) {
+function readAddInStatus(settings: object) {
   const deps = { ...stage.parts, settings: settingsSchema.parse(settings) };
   const hasAlert = publishedFindings(deps).some(({ code }) => code === 'add-in-unavailable');
   return { ...addInService(deps).status(), hasAlert };
@@ -146,7 +146,7 @@ function inspect(settings: object) {
 
 it('names all that is missing, and raises an alert while the preview is on but cannot work', async () => {
   function check(portal?: object): { problems: string; hasAlert: boolean } {
-    const { problems, hasAlert } = inspect({ portal });
+    const { problems, hasAlert } = readAddInStatus({ portal });
     return { problems: problems.filter((problem) => problem !== 'noRule').join(' '), hasAlert };
   }
   const behindProxy = { behindTls: true };
@@ -160,16 +160,16 @@ it('names all that is missing, and raises an alert while the preview is on but c
   assert.deepEqual(check(), { problems: 'off noCertificate', hasAlert: true });
   assert.deepEqual(check({ address: '0.0.0.0' }), { problems: 'noCertificate', hasAlert: true });
   assert.deepEqual(check(behindProxy), { problems: '', hasAlert: false });
-  assert.equal(inspect({ portal: behindProxy }).downloads?.page, BASE);
+  assert.equal(readAddInStatus({ portal: behindProxy }).downloads?.page, BASE);
 });
 
-it('asks for nothing but a port in demo mode', async () => {
+it('requires only a port in demo mode', async () => {
   await publishChoices({});
   await raiseFormat();
-  const { problems, suggestion } = inspect({ tryOut: true });
+  const { problems, suggestion } = readAddInStatus({ tryOut: true });
   assert.deepEqual(problems, ['off']);
   assert.equal(suggestion.portal, '{port: 8443}');
-  assert.deepEqual(inspect({ tryOut: true, portal: { port: 8443 } }).problems, []);
+  assert.deepEqual(readAddInStatus({ tryOut: true, portal: { port: 8443 } }).problems, []);
 });
 
 it('notices a URL that leads to webmail, unless a proxy may route it', async () => {
@@ -178,10 +178,12 @@ it('notices a URL that leads to webmail, unless a proxy may route it', async () 
   const url = 'https://secure.example.org/';
   await recordSetting(stage.parts, webmailPolicySetting, webmailPolicySchema.parse({ url }), stage.asActor());
   const webmail = { builtIn: true, address: '0.0.0.0', port: 443 };
-  const check = (portal: object = {}) => inspect({ webmail, portal: { address: '0.0.0.0', ...portal } });
+  const check = (portal: object = {}) =>
+    readAddInStatus({ webmail, portal: { address: '0.0.0.0', ...portal } });
 
   await setPortalUrl('https://secure.example.org');
-  assert.deepEqual([check().problems, check().downloads], [['webmailUrl', 'noCertificate'], null]);
+  assert.deepEqual(check().problems, ['webmailUrl', 'noCertificate']);
+  assert.equal(check().downloads, null);
   assert.deepEqual(check({ behindTls: true }).problems, []);
   assert.equal(check().suggestion.url, 'https://secure.example.org:8443');
   await setPortalUrl(check().suggestion.url);
@@ -190,13 +192,13 @@ it('notices a URL that leads to webmail, unless a proxy may route it', async () 
   await setPortalUrl('https://portal.example.org');
   assert.deepEqual(check().problems, ['noCertificate', 'otherPort']);
   assert.deepEqual(check({ proxyProtocol: ['192.0.2.1'] }).problems, ['noCertificate']);
-  assert.deepEqual(inspect({ portal: { address: '0.0.0.0' } }).problems, ['noCertificate']);
-  const withPortTaken = inspect({ webmail: { ...webmail, port: 8443 } });
+  assert.deepEqual(readAddInStatus({ portal: { address: '0.0.0.0' } }).problems, ['noCertificate']);
+  const withPortTaken = readAddInStatus({ webmail: { ...webmail, port: 8443 } });
   assert.equal(withPortTaken.suggestion.portal, '{address: 0.0.0.0, port: 8444}');
 });
 
 it('notices rules that would make the button bounce messages', async () => {
-  const lacksRule = () => inspect({}).problems.includes('noRule');
+  const lacksRule = () => readAddInStatus({}).problems.includes('noRule');
   for (const [choices, expected] of [
     [{}, false],
     [{ withoutKey: 'bounce' }, false],

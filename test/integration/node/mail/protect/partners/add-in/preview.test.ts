@@ -49,7 +49,7 @@ const preview = (draft: Partial<Draft>) =>
   stage.preview(token, { from: alice, to: [keyHolder, stranger], ...draft });
 
 /** By default for the key holder and the stranger. */
-const results = async (draft: Partial<Draft> = {}): Promise<string> =>
+const previewResults = async (draft: Partial<Draft> = {}): Promise<string> =>
   (await preview(draft)).recipients.map(({ result }) => result).join(' ');
 
 const publishChoices = (choices: object) =>
@@ -86,7 +86,7 @@ it('lets other work run between the scenarios of a preview', async () => {
 it('shows a lock for a subject that contains a hidden one', async () => {
   await publishChoices({});
   const draft = { to: [stranger], subject: 'About Jane Wombat HIV clinic' };
-  assert.equal(await results(draft), 'unencrypted');
+  assert.equal(await previewResults(draft), 'unencrypted');
   const original = {
     spoolId: 'original',
     organisation: FIRST_ORGANISATION,
@@ -100,18 +100,18 @@ it('shows a lock for a subject that contains a hidden one', async () => {
     isRepeated: false,
   } as const;
   await recordHiddenSubject(stage.ports.conversations, hidden, Date.now());
-  assert.equal(await results(draft), 'pdf');
+  assert.equal(await previewResults(draft), 'pdf');
 });
 
 describe("under the wizard's rules", () => {
   it('encrypts on request only, by default', async () => {
     await publishChoices({});
-    assert.equal(await results(), 'unencrypted unencrypted');
+    assert.equal(await previewResults(), 'unencrypted unencrypted');
     assert.equal((await preview({})).header, null);
-    assert.equal(await results({ encrypt: true }), 'smime pdf');
+    assert.equal(await previewResults({ encrypt: true }), 'smime pdf');
     assert.equal((await preview({ encrypt: true })).header, 'yes');
-    assert.equal(await results({ subject: '[secure] Grüße' }), 'smime pdf');
-    assert.equal(await results({ subject: '[secrue] Hello' }), 'bounce bounce');
+    assert.equal(await previewResults({ subject: '[secure] Grüße' }), 'smime pdf');
+    assert.equal(await previewResults({ subject: '[secrue] Hello' }), 'bounce bounce');
   });
 
   it('lists the visible recipients without a lock as exceptions, and encrypts for Bcc', async () => {
@@ -134,29 +134,29 @@ describe("under the wizard's rules", () => {
   it('does not call a reply unencrypted, because its conversation may be protected', async () => {
     await publishChoices({ otherMail: 'encrypt-if-possible' });
     for (const draft of [{ subject: 'AW: Hello' }, { reply: true }])
-      assert.equal(await results(draft), 'smime undecided');
+      assert.equal(await previewResults(draft), 'smime undecided');
   });
 
   it('does not call a message unencrypted that its content may protect', async () => {
     await publishChoices({ otherMail: 'encrypt-if-possible', content: ['health', 'finance'] });
-    assert.equal(await results(), 'smime undecided');
-    assert.equal(await results({ encrypt: true }), 'smime pdf');
+    assert.equal(await previewResults(), 'smime undecided');
+    assert.equal(await previewResults({ encrypt: true }), 'smime pdf');
   });
 
   it('leaves open what a key lookup may change', async () => {
     stage.world.keySources = ['wkd'];
     await publishChoices({ otherMail: 'encrypt-if-possible', withoutKey: 'bounce' });
-    assert.equal(await results(), 'smime undecided');
-    assert.equal(await results({ encrypt: true }), 'smime undecided');
+    assert.equal(await previewResults(), 'smime undecided');
+    assert.equal(await previewResults({ encrypt: true }), 'smime undecided');
     await publishChoices({});
-    assert.equal(await results(), 'unencrypted unencrypted');
-    assert.equal(await results({ encrypt: true }), 'smime encrypted');
+    assert.equal(await previewResults(), 'unencrypted unencrypted');
+    assert.equal(await previewResults({ encrypt: true }), 'smime encrypted');
   });
 
   it('records nothing, and sends nothing', async () => {
     await publishChoices({ always: true });
     const head = await stage.parts.ledger.head();
-    assert.equal(await results(), 'smime pdf');
+    assert.equal(await previewResults(), 'smime pdf');
     assert.deepEqual(await stage.parts.ledger.head(), head);
     assert.equal(stage.delivered.length, 1);
   });
@@ -165,10 +165,10 @@ describe("under the wizard's rules", () => {
 describe('under custom rules', () => {
   it('says that the button bounces a message that no rule can encrypt', async () => {
     await publishRules([OUTGOING, encrypt(['smime'], 'clear')]);
-    assert.equal(await results({ encrypt: true }), 'smime bounce');
+    assert.equal(await previewResults({ encrypt: true }), 'smime bounce');
   });
 
-  it('leaves open whatever depends on the rest of the message, but only for the recipients concerned', async () => {
+  it('reports as undecided whatever depends on the rest of the message, but only for the recipients concerned', async () => {
     const conditions = [
       { sizeOver: 1_000_000 },
       { not: { sizeOver: 1_000_000 } },
@@ -182,39 +182,39 @@ describe('under custom rules', () => {
         [{ all: [{ recipient: stranger }, condition] }, encrypt(['pdf'])],
         [OUTGOING, PLAIN],
       );
-      assert.equal(await results(), 'unencrypted undecided', JSON.stringify(condition));
+      assert.equal(await previewResults(), 'unencrypted undecided', JSON.stringify(condition));
     }
   });
 
-  it('keeps the lock if only the method is open, but not if the message may leave unencrypted', async () => {
+  it('keeps the lock if only the method is undecided, but not if the message may leave unencrypted', async () => {
     const isLarge = { sizeOver: 1_000_000 };
     await publishRules([isLarge, encrypt(['pdf'])], [OUTGOING, encrypt(['smime', 'pdf'])]);
-    assert.equal(await results(), 'encrypted pdf');
+    assert.equal(await previewResults(), 'encrypted pdf');
     await publishRules([isLarge, PLAIN], [OUTGOING, encrypt(['smime', 'pdf'])]);
-    assert.equal(await results(), 'undecided undecided');
+    assert.equal(await previewResults(), 'undecided undecided');
   });
 
   it('reports only a lock or "undecided" if very many rules depend on the rest of the message', async () => {
-    const open = Array.from({ length: 31 }, (_, i): [object, object[]] => [
+    const sizeRules = Array.from({ length: 31 }, (_, i): [object, object[]] => [
       { sizeOver: i + 1 },
       encrypt(['smime'], 'clear'),
     ]);
-    await publishRules(...open, [OUTGOING, encrypt(['smime'], 'clear')]);
-    assert.equal(await results(), 'encrypted undecided');
+    await publishRules(...sizeRules, [OUTGOING, encrypt(['smime'], 'clear')]);
+    assert.equal(await previewResults(), 'encrypted undecided');
   });
 
   it('does not reveal a quarantine or a deletion', async () => {
     await publishRules([{ recipient: keyHolder }, [{ do: 'hold' }]], [OUTGOING, [{ do: 'delete' }]]);
-    assert.equal(await results(), 'undecided undecided');
+    assert.equal(await previewResults(), 'undecided undecided');
   });
 
   it('shows verified TLS, and does not wait for a slow lookup', async () => {
     await publishRules([OUTGOING, encrypt(['smime', 'tls'], 'clear')]);
-    assert.equal(await results(), 'smime unencrypted');
+    assert.equal(await previewResults(), 'smime unencrypted');
     stage.world.lookUpTls = async () => ({ level: 'mta-sts', cause: '' });
-    assert.equal(await results(), 'smime tls');
+    assert.equal(await previewResults(), 'smime tls');
     stage.world.lookUpTls = () => new Promise(() => {});
-    assert.equal(await results(), 'smime undecided');
+    assert.equal(await previewResults(), 'smime undecided');
   });
 });
 
@@ -235,15 +235,15 @@ it("reveals neither another organisation's correspondents nor its users", async 
   await trustCertificate(known);
   stage.world.correspondents.add(known);
   const to = [keyHolder, stranger, 'olga@other.example', known];
-  assert.equal(await results({ to }), 'undecided undecided undecided smime');
-  assert.equal(await results({ to, encrypt: true }), 'encrypted encrypted encrypted smime');
+  assert.equal(await previewResults({ to }), 'undecided undecided undecided smime');
+  assert.equal(await previewResults({ to, encrypt: true }), 'encrypted encrypted encrypted smime');
 });
 
-it('takes 100 recipients and any subject, and refuses what is not a draft', async () => {
+it('accepts 100 recipients and any subject, and rejects anything that is not a draft', async () => {
   const to = Array.from({ length: 100 }, (_, i) => `recipient-${i}@stranger.example`);
   await publishChoices({});
   const subject = `ü\r\nX-Sealgate-Encrypt: yes\r\n\r\n\ud800${'x'.repeat(3000)}`;
-  assert.deepEqual(new Set((await results({ to, subject })).split(' ')), new Set(['unencrypted']));
+  assert.deepEqual(new Set((await previewResults({ to, subject })).split(' ')), new Set(['unencrypted']));
   const getError = async (draft: unknown) => (await stage.post('preview', draft, token)).json();
   assert.deepEqual(await getError({ ...EMPTY_DRAFT, from: alice, to, bcc: [keyHolder] }), {
     error: 'too-many-recipients',

@@ -45,7 +45,7 @@ const enrol = (link?: { directory: string; id: string }) =>
     ...(link && { link }),
     at: 1,
   });
-const remove = () => changeUser({ type: 'RemoveUser', at: 1 });
+const removeUser = () => changeUser({ type: 'RemoveUser', at: 1 });
 
 const entry = (name: string, id: string, ...aliases: string[]): ListEntry => ({
   name,
@@ -91,7 +91,7 @@ describe('a code', () => {
 
   it('is not sent to another domain, through a source route, or to a user who has left', async () => {
     await enrol();
-    await remove();
+    await removeUser();
     assert.equal(await post('code', { address: 'sam@stranger.example' }), '404 disabled');
     assert.equal(await post('code', { address: 'sam%stranger.example@example.org' }), '400 invalid');
     assert.equal(await post('code', { address: alice }), '202');
@@ -103,18 +103,18 @@ describe('a code', () => {
     );
   });
 
-  it('is limited for each mailbox and each network, and a refusal records nothing', async () => {
+  it('is limited for each mailbox and each network, and a rejected request records nothing', async () => {
     for (let i = 0; i < 5; i++)
       assert.equal(await post('code', { address: `alice+${i}@example.org` }), '202');
-    const refused = await stage.post('code', { address: alice });
-    assert.equal(refused.status, 429);
-    assert.ok(Number(refused.headers.get('retry-after')) > 3000);
+    const limited = await stage.post('code', { address: alice });
+    assert.equal(limited.status, 429);
+    assert.ok(Number(limited.headers.get('retry-after')) > 3000);
     for (let i = 5; i < 100; i++)
       assert.equal(await post('code', { address: `user${i}@example.org` }), '202');
-    const before = await stage.parts.ledger.head();
+    const headBefore = await stage.parts.ledger.head();
     assert.equal(await post('code', { address: 'bob@example.org' }), '429 rate-limited');
     assert.equal(await post('token', { address: 'bob@example.org', code: '1' }), '400 wrong-code');
-    assert.deepEqual(await stage.parts.ledger.head(), before);
+    assert.deepEqual(await stage.parts.ledger.head(), headBefore);
   });
 });
 
@@ -163,8 +163,8 @@ describe('a token', () => {
   });
 });
 
-describe('a token ends, even if the address is used again,', () => {
-  async function assertEnds(
+describe('a token stays invalid, even if the address is used again,', () => {
+  async function assertTokenExpires(
     leave: () => Promise<unknown>,
     comeBack: () => Promise<unknown>,
     address = alice,
@@ -180,20 +180,20 @@ describe('a token ends, even if the address is used again,', () => {
 
   it('when an operator removes the user, also for an address with a tag', async () => {
     await enrol();
-    await assertEnds(remove, enrol, 'alice+tag@example.org');
+    await assertTokenExpires(removeUser, enrol, 'alice+tag@example.org');
   });
 
   it('when an operator removes a user who has no seat', async () => {
     const { withdraw } = usersService(stage.parts);
     await assert.rejects(withdraw({ address: alice }, stage.asActor()), /no user with this address/);
     await assert.rejects(withdraw({ address: 'sam@stranger.example', withoutSeat: true }, stage.asActor()));
-    await assertEnds(() => withdraw({ address: alice, withoutSeat: true }, stage.asActor()), enrol);
+    await assertTokenExpires(() => withdraw({ address: alice, withoutSeat: true }, stage.asActor()), enrol);
   });
 
   it('when a directory takes the seat away', async () => {
     const link = { directory: 'ad', id: '1' };
     await enrol(link);
-    await assertEnds(
+    await assertTokenExpires(
       () => changeUser({ type: 'RetireUser', directory: 'ad', now: null, at: 1 }),
       () => enrol(link),
     );
@@ -201,7 +201,7 @@ describe('a token ends, even if the address is used again,', () => {
 
   it('when the user disappears from a directory', async () => {
     await synchronise([entry(alice, '1')]);
-    await assertEnds(
+    await assertTokenExpires(
       () => synchronise([], [alice]),
       () => synchronise([entry(alice, '2')]),
     );
@@ -210,7 +210,7 @@ describe('a token ends, even if the address is used again,', () => {
   it('when the address is erased', async () => {
     const pseudonym = { pseudonym: 'erased-1@example.org', salt: '', digests: [] } as never;
     const begin = { type: 'BeginErasure', address: alice, goes: {}, remains: [], pseudonym } as const;
-    await assertEnds(
+    await assertTokenExpires(
       () => perform(stage.parts, erasureDecider, erasureStream(alice), begin, stage.asActor()),
       enrol,
     );
@@ -218,14 +218,14 @@ describe('a token ends, even if the address is used again,', () => {
 
   it('when the mail domain is removed', async () => {
     const stream = mailDomainStream('example.org');
-    await assertEnds(
+    await assertTokenExpires(
       () => perform(stage.parts, mailDomainDecider, stream, { type: 'RemoveMailDomain' }, stage.asActor()),
       () => usersService(stage.parts).addDomain({ domain: 'example.org' }, stage.asActor()),
     );
   });
 
   it('when the preview is turned off', () =>
-    assertEnds(
+    assertTokenExpires(
       () => stage.setPreview(false),
       () => stage.setPreview(true),
     ));

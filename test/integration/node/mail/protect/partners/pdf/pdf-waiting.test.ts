@@ -39,7 +39,7 @@ import { ReadModels } from '#projections/read-models.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { AT, meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 const alice = 'alice@example.org';
 
 let gateway: ScratchGateway;
@@ -47,7 +47,7 @@ let pdfKeys: ReturnType<typeof createPdfKeysClient>;
 let queueKey: KeyObject;
 const models = new ReadModels();
 let nowMs = AT;
-let cutOff = false;
+let isCutOff = false;
 let appliedPosition = 0n;
 let outbox: Outbox;
 let pendingFactCount = 0;
@@ -59,7 +59,7 @@ let messengerUrl = '';
 let messengerStatus = 200;
 const orders: { headers: IncomingHttpHeaders; body: Buffer }[] = [];
 
-async function feed(): Promise<void> {
+async function updateModels(): Promise<void> {
   const all = await gateway.events();
   for (const event of all.slice(Number(appliedPosition))) {
     models.apply(event);
@@ -87,11 +87,11 @@ before(async () => {
   const allowedRanges = parseAllowedRanges(['127.0.0.0/8']);
   ports = {
     models,
-    feed: { waitForPosition: feed },
+    feed: { waitForPosition: updateModels },
     ledger: {
       readStream: ledger.readStream,
       append: async (...args) => {
-        if (cutOff) throw new LogError('no-quorum', 'cut off');
+        if (isCutOff) throw new LogError('no-quorum', 'cut off');
         return ledger.append(...args);
       },
       head: async () => ({ position: appliedPosition, hash: new Uint8Array(32), generation: 1 }),
@@ -111,13 +111,13 @@ before(async () => {
   mkdirSync(dirname(gateway.layout.spoolOutbox), { recursive: true });
   outbox = openOutbox({
     layout: gateway.layout,
-    ledger: { ...ports.ledger, status: async () => ({ writable: !cutOff }) as LogStatus },
+    ledger: { ...ports.ledger, status: async () => ({ writable: !isCutOff }) as LogStatus },
     onSizeChange: (count) => {
       pendingFactCount = count;
     },
     log: ports.log,
   });
-  await feed();
+  await updateModels();
 });
 after(async () => {
   await outbox.stop();
@@ -136,13 +136,13 @@ async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
     command,
     meta({ atMs: nowMs }),
   );
-  await feed();
+  await updateModels();
 }
 
-let mails = 0;
+let messageCount = 0;
 function buildRequest(recipient: string): PdfPasswordRequest {
-  mails += 1;
-  const spoolId = `gateway-1.1.MAIL${mails}`;
+  messageCount += 1;
+  const spoolId = `gateway-1.1.MAIL${messageCount}`;
   const base = {
     sender: alice,
     recipient,
@@ -158,16 +158,16 @@ function buildRequest(recipient: string): PdfPasswordRequest {
 
 /** The queued messages, each with its header and text. */
 async function listQueued(): Promise<{ header: QueueHeader; text: string }[]> {
-  const found: { header: QueueHeader; text: string }[] = [];
+  const queued: { header: QueueHeader; text: string }[] = [];
   for (const name of readdirSync(gateway.layout.queueReady).sort()) {
     const file = await openSealedFile<QueueHeader>(join(gateway.layout.queueReady, name), async (box) =>
       openWithPrivateKey(queueKey, box),
     );
     const text = Buffer.concat([...file.octets.chunks()].map((c) => Buffer.from(c))).toString('latin1');
-    found.push({ header: file.header, text });
+    queued.push({ header: file.header, text });
     file.close();
   }
-  return found;
+  return queued;
 }
 
 describe('an open invitation', () => {
@@ -179,12 +179,12 @@ describe('an open invitation', () => {
     assert.match(result.invitationLink ?? '', /^https:\/\/portal\.example\.org\/register\//);
     const second = await createPdfPasswordHandler(ports)(buildRequest(bob));
     assert.ok(second.kind === 'deferred' && second.invitationLink === null, 'one invitation for all');
-    const other = createPdfReminderSender({ ...ports, node: 'gateway-2' });
+    const sendRemindersElsewhere = createPdfReminderSender({ ...ports, node: 'gateway-2' });
     const sendReminders = createPdfReminderSender(ports);
     mkdirSync(gateway.layout.queueReady, { recursive: true });
     for (const day of [1, 3.1, 4, 10.1, 11]) {
-      nowMs = AT + day * DAY;
-      await Promise.all([sendReminders(), other()]);
+      nowMs = AT + day * DAY_MS;
+      await Promise.all([sendReminders(), sendRemindersElsewhere()]);
     }
     const reminders = await listQueued();
     assert.equal(reminders.length, 2);
@@ -195,7 +195,7 @@ describe('an open invitation', () => {
     }
   });
   it('expires on time', async () => {
-    nowMs = AT + 14.1 * DAY;
+    nowMs = AT + 14.1 * DAY_MS;
     await createPdfReminderSender(ports)();
     assert.equal(models.pdf.getInvitation(alice, bob).status, 'expired');
     await setPolicy({});
@@ -245,7 +245,7 @@ describe('a password that is delivered by the messenger', () => {
 describe('a password that the messenger accepts while there is no quorum', () => {
   it('lets its PDF go out, is requested once, and the handover is recorded later', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl });
-    const before = orders.length;
+    const ordersBefore = orders.length;
     messengerStatus = 503;
     const request = buildRequest('greta@partner.example');
     const first = await createPdfPasswordHandler(ports)(request);
@@ -253,7 +253,7 @@ describe('a password that the messenger accepts while there is no quorum', () =>
       first.kind === 'deferred' && first.reason === 'messenger',
       'created, but not yet accepted by the messenger',
     );
-    cutOff = true;
+    isCutOff = true;
     messengerStatus = 204;
     const second = await createPdfPasswordHandler(ports)(request);
     assert.equal(second.kind, 'ready');
@@ -261,15 +261,15 @@ describe('a password that the messenger accepts while there is no quorum', () =>
       (await createPdfPasswordHandler(ports)(buildRequest('greta@partner.example'))).kind,
       'ready',
     );
-    assert.equal(orders.length, before + 2, 'one rejected order and one accepted order');
+    assert.equal(orders.length, ordersBefore + 2, 'one rejected order and one accepted order');
     assert.equal(pendingFactCount, 1);
     const arePasswordsHandedOver = (): boolean =>
       models.pdf.getPair(alice, 'greta@partner.example').passwords.every((p) => p.handedOver);
     assert.equal(arePasswordsHandedOver(), false);
-    cutOff = false;
+    isCutOff = false;
     await until(
       async () => {
-        await feed();
+        await updateModels();
         return arePasswordsHandedOver() && pendingFactCount === 0;
       },
       60_000,
@@ -285,19 +285,19 @@ describe('without a quorum', () => {
   it('the first PDF waits, and a known pair continues', async () => {
     const known = await createPdfPasswordHandler(ports)(buildRequest('dora@partner.example'));
     assert.equal(known.kind, 'ready');
-    cutOff = true;
+    isCutOff = true;
     const again = await createPdfPasswordHandler(ports)(buildRequest('dora@partner.example'));
     assert.ok(again.kind === 'ready' && !again.isNew);
     const fresh = await createPdfPasswordHandler(ports)(buildRequest('erik@partner.example'));
     assert.ok(fresh.kind === 'deferred' && fresh.reason === 'quorum');
-    cutOff = false;
+    isCutOff = false;
     const later = await createPdfPasswordHandler(ports)(buildRequest('erik@partner.example'));
     assert.ok(later.kind === 'ready' && later.isNew);
   });
 });
 
-describe('two gateways', () => {
-  it('that send to the same new recipient at the same time create one password', async () => {
+describe('several gateways', () => {
+  it('create one password if they send to the same new recipient at the same time', async () => {
     const responses = await Promise.all(
       [1, 2, 3].map((n) =>
         createPdfPasswordHandler({ ...ports, node: `gateway-${n}` })(buildRequest('fritz@partner.example')),

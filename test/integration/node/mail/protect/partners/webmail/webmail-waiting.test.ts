@@ -39,20 +39,20 @@ import { ReadModels } from '#projections/read-models.ts';
 import { getCurrentAccountForSender } from '#projections/webmail-owners.ts';
 import { AT, meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 const alice = 'alice@example.org';
 let gateway: ScratchGateway;
 let pdfKeys: ReturnType<typeof createPdfKeysClient>;
 let queueKey: KeyObject;
 const models = new ReadModels();
 let nowMs = AT;
-let cutOff = false;
+let isCutOff = false;
 let appliedPosition = 0n;
 let messengerAccepts = true;
 const orders: string[] = [];
 let ports: ChangePorts & Parameters<typeof createMailboxHandler>[0];
 
-async function feed(): Promise<void> {
+async function updateModels(): Promise<void> {
   for (const event of (await gateway.events()).slice(Number(appliedPosition))) {
     models.apply(event);
     appliedPosition = event.position;
@@ -68,7 +68,7 @@ async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
     command,
     meta({ atMs: nowMs }),
   );
-  await feed();
+  await updateModels();
 }
 
 before(async () => {
@@ -94,16 +94,16 @@ before(async () => {
     log: pino({ level: 'silent' }),
     layout: gateway.layout,
     hostname: 'gateway.example.org',
-    feed: { waitForPosition: feed },
+    feed: { waitForPosition: updateModels },
     fetch: { post },
     ledger: {
       readStream: ledger.readStream,
       append: async (...args) => {
-        if (cutOff) throw new LogError('no-quorum', 'cut off');
+        if (isCutOff) throw new LogError('no-quorum', 'cut off');
         return ledger.append(...args);
       },
       head: async () => ({ position: appliedPosition, hash: new Uint8Array(32), generation: 1 }),
-      status: async () => ({ writable: !cutOff }) as LogStatus,
+      status: async () => ({ writable: !isCutOff }) as LogStatus,
       offline: { status: async () => ({ active: false, untilMs: null, changes: 0 }) },
     },
     outbox: {
@@ -124,23 +124,28 @@ before(async () => {
   const policy = { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' };
   const set = { value: policy, at: AT };
   await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, set, meta());
-  await feed();
+  await updateModels();
 });
 after(async () => {
   pdfKeys.close();
   await gateway.stop();
 });
 
-let mails = 0;
+let messageCount = 0;
 const requestMailbox = (recipient: string, reset = false, sender = alice) => {
-  mails += 1;
-  return createMailboxHandler(ports)({ spoolId: `gateway-1.1.MAIL${mails}`, sender, recipient, reset });
+  messageCount += 1;
+  return createMailboxHandler(ports)({
+    spoolId: `gateway-1.1.MAIL${messageCount}`,
+    sender,
+    recipient,
+    reset,
+  });
 };
 
 /** What was queued for a mailbox since the last call, each with its follow-up message. */
 async function publishedNotices(): Promise<{ isClosed: boolean; mail: string }[]> {
   await publishAccountChanges(ports);
-  const found: { isClosed: boolean; mail: string }[] = [];
+  const notices: { isClosed: boolean; mail: string }[] = [];
   const folder = gateway.layout.queueReady;
   for (const name of readdirSync(folder)) {
     const file = await openSealedFile<QueueHeader>(join(folder, name), async (box) =>
@@ -150,32 +155,33 @@ async function publishedNotices(): Promise<{ isClosed: boolean; mail: string }[]
     rmSync(join(folder, name));
     const { webmail, then = [], expiresAtMs = 0 } = file.header;
     assert.ok(
-      webmail && expiresAtMs >= nowMs + 90 * DAY,
+      webmail && expiresAtMs >= nowMs + 90 * DAY_MS,
       'it lasts long enough to reach a server that was down for weeks',
     );
     const { record } = webmail.delivery as { record: { isClosed: boolean } };
     const mail = then.map((notice) => Buffer.from(notice.mail, 'base64').toString('latin1')).join('');
-    found.push({ isClosed: record.isClosed, mail });
+    notices.push({ isClosed: record.isClosed, mail });
   }
-  return found;
+  return notices;
 }
 
-describe('an external user who is to choose a password', () => {
+describe('an external user who must choose a password', () => {
   it('is invited once, is reminded, and the invitation expires', async () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
     const mia = 'mia@client.example';
     const first = await requestMailbox(mia);
     assert.ok(
-      first.kind === 'deferred' && first.reason === 'registration' && first.untilMs === nowMs + 14 * DAY,
+      first.kind === 'deferred' && first.reason === 'registration' && first.untilMs === nowMs + 14 * DAY_MS,
     );
     assert.equal((await requestMailbox(mia)).kind, 'deferred');
-    const [invitation, ...more] = await publishedNotices();
-    assert.ok(invitation?.mail.includes('/welcome/') && more.length === 0);
+    const [invitation, ...others] = await publishedNotices();
+    assert.match(invitation?.mail ?? '', /\/welcome\//);
+    assert.deepEqual(others, []);
     assert.deepEqual(await publishedNotices(), []);
-    nowMs += 3 * DAY;
+    nowMs += 3 * DAY_MS;
     assert.match((await publishedNotices())[0]?.mail ?? '', /Subject: Reminder/);
     assert.deepEqual(await publishedNotices(), []);
-    nowMs += 11 * DAY;
+    nowMs += 11 * DAY_MS;
     await publishedNotices();
     assert.equal(currentAccount(models.webmail.listAccounts(mia)).closed?.by, 'gateway');
     // The servers are notified, but the external user gets no email about it.
@@ -225,9 +231,9 @@ describe('the messenger', () => {
     messengerAccepts = true;
     const next = await requestMailbox('noah@client.example');
     assert.ok(next.kind === 'ready' && next.sharedBy === null);
-    const before = orders.length;
+    const ordersBefore = orders.length;
     assert.equal((await requestMailbox('noah@client.example')).kind, 'ready');
-    assert.equal(orders.length, before);
+    assert.equal(orders.length, ordersBefore);
     assert.match(orders[0] ?? '', /^webmail-account\/noah@client\.example#1 .*"password":"\d{25}"/);
   });
 });
@@ -236,10 +242,10 @@ describe('while the log is read-only', () => {
   it('messages to known recipients continue, and messages to new ones wait', async () => {
     await setPolicy({});
     await requestMailbox('known@client.example');
-    cutOff = true;
+    isCutOff = true;
     const known = await requestMailbox('known@client.example');
     const unknown = await requestMailbox('new@client.example');
-    cutOff = false;
+    isCutOff = false;
     assert.equal(known.kind, 'ready');
     assert.ok(unknown.kind === 'deferred' && unknown.reason === 'quorum');
     assert.equal((await requestMailbox('new@client.example')).kind, 'ready');
@@ -252,7 +258,7 @@ describe('an external user to whom two organisations write', () => {
     getCurrentAccountForSender(models, recipient, sender);
   const changeDomain = async (domain: string, command: MailDomainCommand): Promise<void> => {
     await execute(gateway.ports.ledger, mailDomainDecider, mailDomainStream(domain), command, meta());
-    await feed();
+    await updateModels();
   };
   before(async () => {
     await setPolicy({});
@@ -270,7 +276,7 @@ describe('an external user to whom two organisations write', () => {
     assert.ok(first.kind === 'ready' && second.kind === 'ready' && first.isNew && second.isNew);
     assert.notEqual(first.record.publicKey, second.record.publicKey);
     await publishedNotices();
-    await feed();
+    await updateModels();
     assert.deepEqual(
       listAccounts(models, models.webmail.listAccounts(ida)).map(({ isSuperseded }) => isSuperseded),
       [false, false],
@@ -278,7 +284,7 @@ describe('an external user to whom two organisations write', () => {
     assert.ok(models.webmail.listAccounts(ida).every(({ isSuperseded }) => !isSuperseded));
   });
 
-  it("keeps one's password when the other resets its own, and one's closed account when the other writes", async () => {
+  it('keeps the password and the closed account of one organisation when the other resets or writes', async () => {
     const eva = 'eva.both@client.example';
     const tom = 'tom.both@client.example';
     for (const recipient of [eva, tom]) await requestMailbox(recipient);
@@ -289,14 +295,14 @@ describe('an external user to whom two organisations write', () => {
       [1, 2],
     );
     await closeAccount(ports, tom, meta());
-    await feed();
+    await updateModels();
     const closed = getAccount(tom, alice);
     await requestMailbox(tom, false, clerk);
     assert.equal(closed.status, 'closed');
     assert.deepEqual(getAccount(tom, alice), closed);
   });
 
-  it("does not get other messages in a removed domain's account", async () => {
+  it("does not get other senders' messages in the account of a removed domain", async () => {
     const una = 'una.both@client.example';
     await requestMailbox(una, false, clerk);
     await changeDomain('town.example', { type: 'RemoveMailDomain', at: nowMs });

@@ -32,7 +32,11 @@ before(async () => {
 after(() => stage?.stop());
 
 /** Requests a proof for each of `delivered`, about a message to `recipients`. */
-async function request(recipients: string[], timeStamp?: string, delivered = recipients): Promise<void> {
+async function requestProofs(
+  recipients: string[],
+  timeStamp?: string,
+  delivered = recipients,
+): Promise<void> {
   const actions = [{ do: 'nothing' }, { do: 'proof', timeStamp }];
   await stage.publish({ rules: [{ name: 'proof', when: { always: true }, passes: [{ actions }] }] });
   const { mail } = await stage.send(`From: ${alice}\nSubject: Offer\n\ntext\n`, recipients);
@@ -85,7 +89,7 @@ const listRecipients = (email: string): string[] =>
 
 it('puts 20 proofs into an email, and repeats none when the next email fails', async () => {
   const recipients = Array.from({ length: 21 }, (_, index) => `client-${index}@partner.example`);
-  await request(recipients);
+  await requestProofs(recipients);
   const { emails, runAfter } = startJob({}, 2);
   await runAfter(0);
   assert.equal(listProofRequests(stage.gateway.layout).length, 1);
@@ -95,7 +99,7 @@ it('puts 20 proofs into an email, and repeats none when the next email fails', a
 });
 
 it('sends the proof without a required timestamp after an hour, and says so', async () => {
-  await request([bob], 'required');
+  await requestProofs([bob], 'required');
   const { emails, runAfter } = startJob();
   await runAfter(HOUR_MS - MINUTE_MS);
   assert.equal(emails.length, 0);
@@ -104,15 +108,15 @@ it('sends the proof without a required timestamp after an hour, and says so', as
 });
 
 it('claims no real delivery in demo mode', async () => {
-  await request([bob]);
+  await requestProofs([bob]);
   const { emails, runAfter } = startJob({ tryOut: true });
   await runAfter(0);
   assert.equal(extractProofs(emails[0]!)[0]?.statement.isDemo, true);
   assert.match(readText(emails[0]), /demo mode/);
 });
 
-it('certifies no other recipient than the pipeline saw, and discards a damaged request', async () => {
-  await request([bob], undefined, ['mallory@partner.example', bob]);
+it('certifies only recipients that the pipeline saw, and discards a damaged request', async () => {
+  await requestProofs([bob], undefined, ['mallory@partner.example', bob]);
   await storeProofRequest(stage.gateway.layout, 'damaged', 'AAAA');
   const { emails, traces, runAfter } = startJob();
   await runAfter(0);
@@ -122,7 +126,7 @@ it('certifies no other recipient than the pipeline saw, and discards a damaged r
 });
 
 it('names no address that has been erased since', async (t) => {
-  await request([bob, 'carol@partner.example']);
+  await requestProofs([bob, 'carol@partner.example']);
   t.mock.method(stage.models.erasures, 'containsErasedAddress', (value: unknown) =>
     JSON.stringify(value).includes(bob),
   );
@@ -132,8 +136,8 @@ it('names no address that has been erased since', async (t) => {
   assert.deepEqual(emails.map(listRecipients), [['carol@partner.example']]);
 });
 
-it('sends an email whose forward gets no proof', async () => {
-  await request([bob]);
+it('issues no proof for a forwarded proof', async () => {
+  await requestProofs([bob]);
   const { emails, runAfter } = startJob();
   await runAfter(0);
   const [, messageId] = /^Message-ID:\s+(<.+>)/m.exec(emails[0]!) ?? assert.fail(emails[0]);
@@ -145,7 +149,7 @@ it('sends an email whose forward gets no proof', async () => {
 });
 
 it('issues a proof that was requested before the cluster key was rotated', async () => {
-  await request([bob]);
+  await requestProofs([bob]);
   const { keys } = stage.gateway.ports;
   const holders = [{ node: 'gateway-1', nodeKey: await keys.nodeKey({}) }];
   await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders });
