@@ -26,7 +26,7 @@ import {
 const ENTITY = 'Content-Type: text/plain; charset=utf-8\r\n\r\nsecret plans, Grüße\r\n';
 const FOOTER = 'Content-Type: text/plain\r\n\r\n-- \r\nlist of the partners\r\n';
 const HTML = 'Content-Type: text/html\r\n\r\n<img src="http://evil.example/\r\n';
-const EMPTY = 'Content-Type: text/plain; charset=us-ascii\r\n\r\n\r\n';
+const EMPTY_PART = 'Content-Type: text/plain; charset=us-ascii\r\n\r\n\r\n';
 
 let stage: OpeningStage;
 before(async () => {
@@ -34,40 +34,40 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-const crlf = (bytes: Buffer): string => bytes.toString('latin1').replace(/\r?\n/g, '\r\n');
+const toCrlf = (bytes: Buffer): string => bytes.toString('latin1').replace(/\r?\n/g, '\r\n');
 const armour = (text: string | Buffer, ...args: string[]): string =>
-  crlf(stage.gpg(['--armor', ...args, '--encrypt'], text));
+  toCrlf(stage.gpg(['--armor', ...args, '--encrypt'], text));
 const text = (content: string, type = 'text/plain'): string => `Content-Type: ${type}\r\n\r\n${content}`;
 const buildEnveloped = (entity = ENTITY, type?: string): string =>
   pkcs7(stage.cmsEncrypt(entity, ['-aes-256-gcm']), type);
-const file = (name: string, content: Buffer): string =>
+const filePart = (name: string, content: Buffer): string =>
   `Content-Type: application/octet-stream; name="${name}"\r\nContent-Disposition: attachment; filename="${name}"\r\nContent-Transfer-Encoding: base64\r\n\r\n${content.toString('base64').replace(/.{76}/g, '$&\r\n')}`;
 const afterExchange = (...others: string[]): string =>
   multipart(
     'multipart/mixed',
-    EMPTY,
+    EMPTY_PART,
     `Content-Type: application/pgp-encrypted; name="PGPMIME version identification"\r\nContent-Transfer-Encoding: base64\r\n\r\n${Buffer.from('Version: 1\r\n').toString('base64')}`,
-    file('encrypted.asc', Buffer.from(armour(ENTITY))),
+    filePart('encrypted.asc', Buffer.from(armour(ENTITY))),
     ...others,
   );
 const clearSignedText = (): string =>
-  crlf(stage.gpg(['--local-user', dora, '--clearsign'], 'The price is 100.\n'));
+  toCrlf(stage.gpg(['--local-user', dora, '--clearsign'], 'The price is 100.\n'));
 const asHtml = (plain: string): string =>
   text(`<html><body><p>${plain.replace(/\r\n/g, '<br>\r\n')}</p></body></html>`, 'text/html; charset=utf-8');
 
 describe('a message that was restructured in transit is decrypted', () => {
-  const whole: Readonly<Record<string, () => string>> = {
+  const intactForms: Readonly<Record<string, () => string>> = {
     'PGP/MIME after Exchange': () => afterExchange(),
     'S/MIME as application/octet-stream': () =>
       buildEnveloped(ENTITY, 'application/octet-stream; name=smime.p7m'),
-    'S/MIME behind an empty text': () => multipart('multipart/mixed', EMPTY, buildEnveloped()),
+    'S/MIME behind an empty text': () => multipart('multipart/mixed', EMPTY_PART, buildEnveloped()),
     'inline PGP with the same in HTML': () => {
       const block = armour('secret plans, Grüße\n');
       return multipart('multipart/alternative', text(block), asHtml(block));
     },
     'inline PGP as application/pgp': () => text(armour('secret plans, Grüße\n'), 'application/pgp'),
   };
-  for (const [name, entity] of Object.entries(whole)) {
+  for (const [name, entity] of Object.entries(intactForms)) {
     it(`as if it were intact: ${name}`, async () => {
       const read = await stage.read(buildMessage(entity()));
       assert.deepEqual(
@@ -89,7 +89,7 @@ describe('a message that was restructured in transit is decrypted', () => {
       multipart(
         'multipart/mixed',
         text(armour('secret plans, Grüße\n')),
-        file('list of the partners.txt', Buffer.from('x')),
+        filePart('list of the partners.txt', Buffer.from('x')),
       ),
   };
   for (const [name, entity] of Object.entries(parts)) {
@@ -103,7 +103,7 @@ describe('a message that was restructured in transit is decrypted', () => {
   }
 
   it('encrypted files become files with their own names, even next to HTML', async () => {
-    const offer = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
+    const offer = filePart('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
     const texts = {
       clear: text('The offer is in the file.'),
       HTML: text('<p>see the file</p>', 'text/html'),
@@ -120,7 +120,7 @@ describe('a message that was restructured in transit is decrypted', () => {
     }
   });
 
-  it('signed next to a footer, it names the signer of the part', async () => {
+  it('names the signer of a signed part next to a footer', async () => {
     const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
     const read = await stage.read(buildMessage(multipart('multipart/mixed', signed, FOOTER)));
     assert.match(read.report, new RegExp(`^Only part of the message is signed, by ${bob}`));
@@ -143,7 +143,9 @@ describe('an OpenPGP file', () => {
       ['offer.zip.gpg', 'tmp4711.dat', 'offer.zip', /^application\/zip$/],
     ] as const;
     const read = await readWithFiles(
-      ...names.map(([outer, inner]) => file(outer, stage.gpg(['--set-filename', inner, '--encrypt'], outer))),
+      ...names.map(([outer, inner]) =>
+        filePart(outer, stage.gpg(['--set-filename', inner, '--encrypt'], outer)),
+      ),
     );
     for (const [i, [outer, , name, type]] of names.entries()) {
       assert.equal(read.parts[i + 1]?.name, name);
@@ -153,14 +155,17 @@ describe('an OpenPGP file', () => {
   });
 
   it('proves nothing about the CBC message around it', async () => {
-    const entity = multipart('multipart/mixed', HTML, file('a.txt.pgp', stage.gpg(['--encrypt'], 'a')));
+    const entity = multipart('multipart/mixed', HTML, filePart('a.txt.pgp', stage.gpg(['--encrypt'], 'a')));
     assert.equal((await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(entity))))).version.disarmed, true);
   });
 
   it('stays beside its decrypted copy when a detached signature covers it', async () => {
     const encrypted = stage.gpg(['--encrypt'], 'a;b\n');
     const signature = stage.gpg(['--local-user', bob, '--detach-sign'], encrypted);
-    const read = await readWithFiles(file('data.csv.gpg', encrypted), file('data.csv.gpg.sig', signature));
+    const read = await readWithFiles(
+      filePart('data.csv.gpg', encrypted),
+      filePart('data.csv.gpg.sig', signature),
+    );
     assert.deepEqual(read.files, {
       'data.csv.gpg': encrypted,
       'data.csv': Buffer.from('a;b\n'),
@@ -178,7 +183,7 @@ describe('an OpenPGP file', () => {
       ['chat.txt', 'text/plain', Buffer.from(`Bob wrote:\n${armour('hello')}`), 'not-opened'],
     ] as const;
     for (const [name, type, content, status] of documents) {
-      const part = file(name, content).replace('application/octet-stream', type);
+      const part = filePart(name, content).replace('application/octet-stream', type);
       for (const read of [await readWithFiles(part), await stage.read(buildMessage(part))]) {
         assert.deepEqual(read.files, { [name]: content });
         assert.equal(read.status, status);
@@ -314,13 +319,13 @@ describe('parts that are each signed', () => {
     stage.gpg(['--sign', '--encrypt', '--local-user', bob, ...args], word);
 
   it('by the sender are reported as such, without a warning, and never as one signed message', async () => {
-    const signedText = text(crlf(signAndEncrypt('see the file', '--armor')));
-    const offer = file('offer.pdf.pgp', signAndEncrypt('%PDF offer'));
+    const signedText = text(toCrlf(signAndEncrypt('see the file', '--armor')));
+    const offer = filePart('offer.pdf.pgp', signAndEncrypt('%PDF offer'));
     const read = await stage.read(buildMessage(multipart('multipart/mixed', signedText, offer)));
     assert.match(read.report, new RegExp(`Each part of the message is signed by ${bob}`));
     assert.equal(read.status, 'decrypted-not-verified');
     assert.equal(read.subject, 'plans');
-    const plain = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
+    const plain = filePart('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
     const half = await stage.read(buildMessage(multipart('multipart/mixed', signedText, plain)));
     assert.match(half.report, /Only part of the message is signed/);
   });
@@ -350,7 +355,7 @@ describe('what stays encrypted or unverified is reported, with the reason', () =
     [
       'armour in an HTML file',
       () =>
-        file('page.html', Buffer.from(`<pre>${armour('secret plans')}</pre>`)).replace(
+        filePart('page.html', Buffer.from(`<pre>${armour('secret plans')}</pre>`)).replace(
           'application/octet-stream',
           'text/html',
         ),
@@ -397,7 +402,7 @@ describe('what stays encrypted or unverified is reported, with the reason', () =
         multipart(
           'multipart/mixed',
           text(`I agree.\r\n${clearSignedText()}`),
-          file('x.txt', Buffer.from('x')),
+          filePart('x.txt', Buffer.from('x')),
         ),
       'not-checked',
       /in quoted text/,
@@ -423,7 +428,7 @@ describe('what stays encrypted or unverified is reported, with the reason', () =
     });
   }
 
-  it('in every language', () => {
+  it('has a distinct text for each reason in every language', () => {
     for (const { left, whyLeft } of [en, de, nl, fr].map(({ report }) => report)) {
       assert.equal(new Set([...Object.values(left), ...Object.values(whyLeft)]).size, 7);
     }
@@ -431,7 +436,7 @@ describe('what stays encrypted or unverified is reported, with the reason', () =
 
   it('an ordinary message gets no status', async () => {
     const quoted = text('> -----BEGIN PGP MESSAGE-----\r\n> abc\r\n');
-    const key = file('key.asc', Buffer.from('-----BEGIN PGP PUBLIC KEY BLOCK-----\r\n\r\nabc\r\n'));
+    const key = filePart('key.asc', Buffer.from('-----BEGIN PGP PUBLIC KEY BLOCK-----\r\n\r\nabc\r\n'));
     for (const entity of [text('hello'), multipart('multipart/mixed', quoted, HTML, key)]) {
       assert.equal((await stage.read(buildMessage(entity))).report, '');
     }
@@ -457,8 +462,8 @@ describe('whatever an incoming protected message contains', () => {
   const leaf = (word: string): Record<string, () => string> => ({
     text: () => text(`${word}\r\n`),
     html: () => text(`<p>${word}</p>\r\n`, 'text/html'),
-    attachment: () => file(`${word}.txt`, Buffer.from(word)),
-    'encrypted file': () => file(`${word}.txt.gpg`, stage.gpg(['--encrypt'], word)),
+    attachment: () => filePart(`${word}.txt`, Buffer.from(word)),
+    'encrypted file': () => filePart(`${word}.txt.gpg`, stage.gpg(['--encrypt'], word)),
     'inline PGP': () => text(armour(`${word}\n`)),
     'S/MIME': () => buildEnveloped(text(`${word}\r\n`)),
     'S/MIME without a header': () => buildEnveloped(`${word}\r\n\r\nand more\r\n`),
@@ -525,7 +530,7 @@ describe('a binary file encrypted with OpenPGP', () => {
     for (const marker of ['\xa8\x03PGP', '\xca\x03PGP']) {
       const encrypted = Buffer.concat([Buffer.from(marker, 'latin1'), stage.gpg(['--encrypt'], content)]);
       const read = await stage.read(
-        buildMessage(multipart('multipart/mixed', FOOTER, file('a.gz.pgp', encrypted))),
+        buildMessage(multipart('multipart/mixed', FOOTER, filePart('a.gz.pgp', encrypted))),
       );
       assert.deepEqual(read.files, { 'a.gz': content });
     }
@@ -539,7 +544,7 @@ describe('a binary file encrypted with OpenPGP', () => {
   });
 
   it('is taken from a MIME entity in inline armour, unless its header would be lost', async () => {
-    const entity = multipart('multipart/mixed', HTML, file('a.gz', content));
+    const entity = multipart('multipart/mixed', HTML, filePart('a.gz', content));
     assert.deepEqual((await stage.read(buildMessage(text(armour(entity))))).files, { 'a.gz': content });
     const { parts } = await stage.read(buildMessage(text(armour(`Subject: spam sample\r\n${entity}`))));
     assert.deepEqual(new Set(parts.map(({ type }) => type)), new Set(['text/plain']));
@@ -548,7 +553,7 @@ describe('a binary file encrypted with OpenPGP', () => {
 
 describe('the payload of PGP/MIME in inline armour', () => {
   const content = Buffer.from('\x1f\x8b\0', 'latin1');
-  const entity = multipart('multipart/mixed', ENTITY, file('a.gz', content));
+  const entity = multipart('multipart/mixed', ENTITY, filePart('a.gz', content));
   const generated =
     'Date: Tue, 16 Jul 2024 06:46:00 +0000\r\nMessage-Id: <1@localhost>\r\nMIME-Version: 1.0\r\n';
   const withProtectedHeader = `From: ${bob}\r\nSubject: the real one\r\n${entity.replace('multipart/mixed;', '$& protected-headers="v1";')}`;

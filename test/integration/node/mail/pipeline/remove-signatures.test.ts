@@ -30,9 +30,9 @@ print(json.dumps([part.get_filename() or (part.get_content().strip() if part.get
 const listParts = (input: Uint8Array): string[] =>
   JSON.parse(execFileSync('python3', ['-c', LIST_PARTS], { input }).toString()) as string[];
 
-const text = (content: string): string => `Content-Type: text/plain\r\n\r\n${content}\r\n`;
+const textPart = (content: string): string => `Content-Type: text/plain\r\n\r\n${content}\r\n`;
 const TEXT = 'Error 4711.';
-const ENTITY = text(TEXT);
+const ENTITY = textPart(TEXT);
 const MIXED = 'multipart/mixed';
 const ORIGINAL = 'signed-original.eml.bin';
 const tamperWith = (entity: string): string => entity.replace('Error 4711', 'Error 9711');
@@ -48,16 +48,16 @@ describe('removing signatures', () => {
     const { octets, verdict } = withoutSignatures((await stage.read(buildMessage(entity))).version);
     return { parts: listParts(concatChunks(octets.chunks())), signature: verdict.signature };
   }
-  const smime = (entity: string): string => clearSigned(entity, stage.cmsSign(entity, []));
-  const pgpMime = (entity: string): string =>
+  const signWithSmime = (entity: string): string => clearSigned(entity, stage.cmsSign(entity, []));
+  const signWithPgpMime = (entity: string): string =>
     multipart(
       'multipart/signed; protocol="application/pgp-signature"',
       entity,
       `Content-Type: application/pgp-signature\r\n\r\n${stage.gpg(['-u', bob, '-ba'], entity)}`,
     );
-  const withFooter = (entity: string): string => multipart(MIXED, entity, text('Footer'));
+  const withFooter = (entity: string): string => multipart(MIXED, entity, textPart('Footer'));
 
-  for (const [technology, sign] of Object.entries({ 'S/MIME': smime, 'PGP/MIME': pgpMime })) {
+  for (const [technology, sign] of Object.entries({ 'S/MIME': signWithSmime, 'PGP/MIME': signWithPgpMime })) {
     it(`leaves the text and the files of a valid message: ${technology}`, async () => {
       const file = 'Content-Type: application/pdf; name=log.pdf\r\n\r\n%PDF';
       assert.deepEqual(await deliver(sign(ENTITY)), { parts: [TEXT], signature: 'valid' });
@@ -76,31 +76,35 @@ describe('removing signatures', () => {
     it(`delivers the text and the original if the signature is invalid: ${technology}`, async () => {
       const parts = [MIXED, 'Error 9711.', ORIGINAL];
       assert.deepEqual(await deliver(tamperWith(sign(ENTITY))), { parts, signature: 'not-verified' });
-      const beforeIntact = multipart(MIXED, tamperWith(sign(ENTITY)), sign(text('Intact')));
+      const beforeIntact = multipart(MIXED, tamperWith(sign(ENTITY)), sign(textPart('Intact')));
       assert.equal((await deliver(beforeIntact)).parts.at(-1), ORIGINAL);
     });
   }
 
   it('leaves only the text of an opaque, inline or encrypted signature', async () => {
-    const inline = text(stage.gpg(['-u', bob, '--clearsign'], `${TEXT}\n`).toString());
-    for (const entity of [pkcs7(stage.cmsSign(ENTITY)), inline, pkcs7(stage.cmsEncrypt(smime(ENTITY)))])
+    const inline = textPart(stage.gpg(['-u', bob, '--clearsign'], `${TEXT}\n`).toString());
+    for (const entity of [
+      pkcs7(stage.cmsSign(ENTITY)),
+      inline,
+      pkcs7(stage.cmsEncrypt(signWithSmime(ENTITY))),
+    ])
       assert.deepEqual(await deliver(entity), { parts: [TEXT], signature: 'valid' });
   });
 
   it('delivers only the text if the key is not confirmed', async (t) => {
     stage.standing.set(bob, { trusted: false });
     t.after(() => stage.standing.clear());
-    assert.deepEqual(await deliver(pgpMime(ENTITY)), { parts: [TEXT], signature: 'not-verified' });
+    assert.deepEqual(await deliver(signWithPgpMime(ENTITY)), { parts: [TEXT], signature: 'not-verified' });
   });
 
   it('keeps unsigned additions in the original, and never shows them as signed', async () => {
-    const thirdPart = multipart('multipart/signed', ENTITY, text('No signature'), text('Disclaimer'));
-    for (const entity of [`${smime(ENTITY)}Disclaimer\r\n`, thirdPart])
+    const thirdPart = multipart('multipart/signed', ENTITY, textPart('No signature'), textPart('Disclaimer'));
+    for (const entity of [`${signWithSmime(ENTITY)}Disclaimer\r\n`, thirdPart])
       assert.deepEqual((await deliver(entity)).parts, [MIXED, TEXT, ORIGINAL]);
   });
 
   it('attaches the original if the signature was too deep to be checked', async () => {
-    const { parts, signature } = await deliver(withFooter(withFooter(smime(ENTITY))));
+    const { parts, signature } = await deliver(withFooter(withFooter(signWithSmime(ENTITY))));
     assert.deepEqual(
       parts.filter((part) => part !== MIXED),
       [TEXT, 'Footer', 'Footer', ORIGINAL],
@@ -109,8 +113,8 @@ describe('removing signatures', () => {
   });
 
   it('does not touch an attached message', async () => {
-    const attached = `Content-Type: message/rfc822\r\n\r\n${buildMessage(smime(text('Earlier')))}`;
-    const { parts } = await deliver(smime(multipart(MIXED, ENTITY, attached)));
+    const attached = `Content-Type: message/rfc822\r\n\r\n${buildMessage(signWithSmime(textPart('Earlier')))}`;
+    const { parts } = await deliver(signWithSmime(multipart(MIXED, ENTITY, attached)));
     assert.deepEqual(parts.slice(0, 5), [MIXED, TEXT, 'message/rfc822', 'multipart/signed', 'Earlier']);
   });
 });
@@ -138,10 +142,10 @@ it('removes the signature only for the recipients of the rule, and only from inc
     (mails.find(({ to }) => to.includes(address)) ?? assert.fail(address)).bytes;
   assert.deepEqual(listParts(mailFor(helpdesk)), [TEXT]);
   assert.equal(listParts(mailFor(alice))[0], 'multipart/signed');
-  const status = (address: string): string =>
+  const signatureStatusFor = (address: string): string =>
     /\bsignature=[\w-]+/.exec(mailFor(address).toString())?.[0] ?? '';
-  assert.equal(status(helpdesk), 'signature=not-verified');
-  assert.equal(status(alice), 'signature=not-verified');
+  assert.equal(signatureStatusFor(helpdesk), 'signature=not-verified');
+  assert.equal(signatureStatusFor(alice), 'signature=not-verified');
 
   const outgoing = await stage.send(buildMessage(signed, `From: ${alice}`), [bob]);
   assert.equal(listParts(outgoing.mails[0]!.bytes)[0], 'multipart/signed');

@@ -18,8 +18,8 @@ import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 const bob = 'bob@partner.example';
 const internalSoc = 'soc@example.org';
 const externalSoc = 'soc@partner.example';
-const rules = (...actions: object[]) => ({
-  rules: [{ name: 'told', when: { always: true }, passes: [{ actions }] }],
+const createRuleSet = (...actions: object[]) => ({
+  rules: [{ name: 'notify', when: { always: true }, passes: [{ actions }] }],
 });
 const buildMessage = (fields = '', from = alice): string =>
   `From: ${from}\nTo: ${bob}\nSubject: merger with Acme\n${fields}Message-ID: <1@x.example>\nMIME-Version: 1.0\n\nthe secret text\n`;
@@ -49,7 +49,7 @@ async function collectNotices(
 
 describe('an acknowledgement', () => {
   it('tells the sender the result for each recipient, in one notice', async () => {
-    await stage.publish(rules({ do: 'sign' }, { do: 'acknowledge' }));
+    await stage.publish(createRuleSet({ do: 'sign' }, { do: 'acknowledge' }));
     const [notice, ...others] = await collectNotices(buildMessage(), [bob, 'carol@partner.example']);
     assert.deepEqual(others, []);
     assert.equal(notice?.to, alice);
@@ -63,14 +63,14 @@ describe('an acknowledgement', () => {
 
   it('does not name a subject that the rule hides', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers: 'hidden' };
-    await stage.publish(rules(encrypt, { do: 'acknowledge' }));
+    await stage.publish(createRuleSet(encrypt, { do: 'acknowledge' }));
     const [notice] = await collectNotices(buildMessage());
     assert.match(notice?.shown.texts.join() ?? '', /Not sent yet/);
     assert.ok(!notice?.bytes.includes('Acme'));
   });
 
   it('is never sent to a program, a list, a bounce or an external sender (RFC 3834 §2)', async () => {
-    await stage.publish(rules({ do: 'nothing' }, { do: 'acknowledge' }));
+    await stage.publish(createRuleSet({ do: 'nothing' }, { do: 'acknowledge' }));
     assert.equal((await collectNotices(buildMessage())).length, 1);
     for (const fields of [
       'Auto-Submitted: auto-replied\n',
@@ -86,7 +86,7 @@ describe('an acknowledgement', () => {
 
 describe('an alert', () => {
   it('names the rule, addresses, time and trace ID, and none of the content', async () => {
-    await stage.publish(rules({ do: 'delete' }, { do: 'alert', to: [internalSoc, externalSoc] }));
+    await stage.publish(createRuleSet({ do: 'delete' }, { do: 'alert', to: [internalSoc, externalSoc] }));
     const alerts = await collectNotices(buildMessage());
     assert.deepEqual(
       alerts.map(({ to }) => to),
@@ -94,7 +94,7 @@ describe('an alert', () => {
     );
     for (const { bytes, shown } of alerts) {
       const text = shown.texts.join();
-      for (const part of [alice, bob, 'rule: told', /\d \w+ \d{4} at \d\d:\d\d \w+/, /mail-\d+/])
+      for (const part of [alice, bob, 'rule: notify', /\d \w+ \d{4} at \d\d:\d\d \w+/, /mail-\d+/])
         assert.match(text, typeof part === 'string' ? new RegExp(part.replaceAll('.', '\\.')) : part);
       assert.doesNotMatch(bytes.toString(), /\bAcme\b/);
       assert.ok(!bytes.includes('secret'));
@@ -102,7 +102,7 @@ describe('an alert', () => {
   });
 
   it('about an automatic message goes only to our own users, so that two gateways do not alert each other', async () => {
-    await stage.publish(rules({ do: 'nothing' }, { do: 'alert', to: [internalSoc, externalSoc] }));
+    await stage.publish(createRuleSet({ do: 'nothing' }, { do: 'alert', to: [internalSoc, externalSoc] }));
     for (const [fields, from] of [
       ['Auto-Submitted: auto-generated\n', alice],
       ['', null],

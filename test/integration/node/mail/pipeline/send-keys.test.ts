@@ -17,8 +17,8 @@ import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
-const ENCRYPTS = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' } as const;
-const rules = (...actions: object[]) => ({
+const ENCRYPT = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' } as const;
+const createRuleSet = (...actions: object[]) => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
 const buildMessage = (subject: string, rest = 'Content-Type: text/plain\n\nhello bob\n'): string =>
@@ -46,15 +46,19 @@ const listFileNames = ({ files }: ShownMail): string[] =>
 const getFile = ({ files }: ShownMail, name: string): Buffer =>
   Buffer.from(files.find((file) => file.name === name)?.content ?? assert.fail(name), 'base64');
 
-const COMPANY = 'OpenPGP_company.asc';
+const COMPANY_KEY_FILE = 'OpenPGP_company.asc';
 
 describe('{send_keys}', () => {
   it('attaches keys that OpenSSL, GnuPG and NSS import, and is removed from the subject', async () => {
-    await stage.publish(rules({ do: 'sign' }));
+    await stage.publish(createRuleSet({ do: 'sign' }));
     const received = await sendAndRead(buildMessage('{send_keys} our plans'));
     assert.deepEqual(received.fields.Subject, ['our plans']);
     assert.match(received.texts.join(), /hello bob/);
-    assert.deepEqual(listFileNames(received), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+    assert.deepEqual(listFileNames(received), [
+      `SMIME_${alice}.p7b`,
+      `OpenPGP_${alice}.asc`,
+      COMPANY_KEY_FILE,
+    ]);
     assert.deepEqual(
       received.files.filter(({ name }) => name !== 'smime.p7s').map(({ type }) => type),
       ['application/x-pkcs7-certificates', 'application/pgp-keys', 'application/pgp-keys'],
@@ -79,7 +83,7 @@ describe('{send_keys}', () => {
 
     const gpg = new Gnupg('gpg');
     try {
-      gpg.mustRun(['--import'], getFile(received, COMPANY));
+      gpg.mustRun(['--import'], getFile(received, COMPANY_KEY_FILE));
       gpg.mustRun(['--import'], getFile(received, `OpenPGP_${alice}.asc`));
       assert.match(gpg.mustRun(['--check-sigs', alice]).toString(), /sig!.* \(certifies keys\)/);
       const encrypted = gpg.mustRun(['--encrypt', '--recipient', alice], 'secret');
@@ -115,7 +119,7 @@ describe('{send_keys}', () => {
 
   for (const [command, names] of [
     ['send_keys_smime', [`SMIME_${alice}.p7b`]],
-    ['send_keys_pgp', [`OpenPGP_${alice}.asc`, COMPANY]],
+    ['send_keys_pgp', [`OpenPGP_${alice}.asc`, COMPANY_KEY_FILE]],
   ] as const) {
     it(`sends only one kind: ${command}`, async () => {
       assert.deepEqual(listFileNames(await sendAndRead(buildMessage(`hello {${command}}`))), names);
@@ -147,14 +151,18 @@ describe('{send_keys}', () => {
         'Subkey-Curve: cv25519',
       ]);
       await stage.trust(publicKey);
-      await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
+      await stage.publish(createRuleSet({ do: 'sign' }, ENCRYPT));
       const { mails } = await stage.send(buildMessage('{send_keys} plans'), [bob]);
       assert.equal(mails.length, 1);
       const { bytes } = mails[0]!;
       assert.doesNotMatch(bytes.toString(), /send_keys|pgp-keys/);
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(bytes.toString())?.[0] ?? '';
       const [shown] = readByPython([gpg.run(['--decrypt'], armour).stdout]);
-      assert.deepEqual(listFileNames(shown!), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+      assert.deepEqual(listFileNames(shown!), [
+        `SMIME_${alice}.p7b`,
+        `OpenPGP_${alice}.asc`,
+        COMPANY_KEY_FILE,
+      ]);
       gpg.mustRun(['--import'], getFile(shown!, `OpenPGP_${alice}.asc`));
       assert.match(gpg.run(['--status-fd', '2', '--decrypt'], armour).stderr, /GOODSIG/);
     } finally {
@@ -176,12 +184,12 @@ describe('keys that cannot be attached to the message', () => {
   };
 
   it('are sent alone if the message cannot be encrypted, and its text is not sent', async () => {
-    await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
+    await stage.publish(createRuleSet({ do: 'sign' }, ENCRYPT));
     const { copies, keys } = await sendForKeyMessage(buildMessage('{send_keys} secret plans'));
     assert.deepEqual(copies, []);
     assert.deepEqual(keys.fields.Subject, [`Keys for sending encrypted email to ${alice}`]);
     assert.doesNotMatch(JSON.stringify(keys), /secret|hello bob/);
-    assert.deepEqual(listFileNames(keys), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+    assert.deepEqual(listFileNames(keys), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY_KEY_FILE]);
     assert.ok(
       keys.files.some(({ name }) => name === 'smime.p7s'),
       'signed',
@@ -194,10 +202,10 @@ describe('keys that cannot be attached to the message', () => {
   });
 
   it('are sent separately from a message that its author signed, or that a rule leaves unchanged', async () => {
-    await stage.publish(rules({ do: 'nothing' }));
+    await stage.publish(createRuleSet({ do: 'nothing' }));
     const plain = await sendForKeyMessage(buildMessage('{send_keys} plans'));
     assert.deepEqual(plain.copies, [buildMessage('plans').replace(/\n/g, '\r\n')]);
-    await stage.publish({ ...rules({ do: 'sign' }), autocrypt: false });
+    await stage.publish({ ...createRuleSet({ do: 'sign' }), autocrypt: false });
     const signed = `Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\n\n--b\n\nhello bob\n--b\nContent-Type: application/pgp-signature\n\nx\n--b--\n`;
     const { copies } = await sendForKeyMessage(buildMessage('{send_keys} plans', signed));
     assert.deepEqual(copies, [buildMessage('plans', signed).replace(/\n/g, '\r\n')]);
@@ -206,7 +214,7 @@ describe('keys that cannot be attached to the message', () => {
 
 describe('the sender of the command', () => {
   it('cannot be external, and nobody sees the command either', async () => {
-    await stage.publish(rules({ do: 'verify' }));
+    await stage.publish(createRuleSet({ do: 'verify' }));
     const { mails } = await stage.send(
       buildMessage('{send_keys} plans').replace(alice, bob),
       [alice],
@@ -219,7 +227,7 @@ describe('the sender of the command', () => {
   });
 
   it('cannot be someone whose mail is only relayed', async () => {
-    await stage.publish(rules({ do: 'sign' }));
+    await stage.publish(createRuleSet({ do: 'sign' }));
     const received = 'Received: from x by gw.example.org (from outside); Mon, 23 Nov 2026 10:00:00 +0000\n';
     const { mails } = await stage.send(`${received}${buildMessage('{send_keys} plans')}`, [bob]);
     const [shown] = readByPython(mails.map(({ bytes }) => bytes));
@@ -228,27 +236,33 @@ describe('the sender of the command', () => {
   });
 
   it('uses the keyword from the rule set, and the old keyword is then plain text', async () => {
-    await stage.publish({ ...rules({ do: 'sign' }), commands: { send_keys: 'Schlüssel' } });
+    await stage.publish({ ...createRuleSet({ do: 'sign' }), commands: { send_keys: 'Schlüssel' } });
     const renamed = await sendAndRead(buildMessage('=?utf-8?q?=7Bschl=C3=BCssel=7D_plans?='));
-    assert.deepEqual([renamed.fields.Subject, listFileNames(renamed).length], [['plans'], 3]);
+    assert.deepEqual(renamed.fields.Subject, ['plans']);
+    assert.equal(listFileNames(renamed).length, 3);
     const old = await sendAndRead(buildMessage('{send_keys} plans'));
-    assert.deepEqual([old.fields.Subject, listFileNames(old)], [['{send_keys} plans'], []]);
+    assert.deepEqual(old.fields.Subject, ['{send_keys} plans']);
+    assert.deepEqual(listFileNames(old), []);
   });
 
   it('also sends the domain keys, once there are any', async () => {
-    await stage.publish(rules({ do: 'sign' }));
+    await stage.publish(createRuleSet({ do: 'sign' }));
     const { ports } = stage.gateway;
     const request = { address: domainKeysAddress('example.org'), name: 'example.org' };
     const done = await provisionOpenPgpKey(ports, { ...request, language: 'en' }, meta({ atMs: Date.now() }));
     assert.ok(done.kind === 'done');
     await stage.refresh();
     const received = await sendAndRead(buildMessage('{send_keys_pgp} plans'));
-    assert.deepEqual(listFileNames(received), [`OpenPGP_${alice}.asc`, 'OpenPGP_example.org.asc', COMPANY]);
+    assert.deepEqual(listFileNames(received), [
+      `OpenPGP_${alice}.asc`,
+      'OpenPGP_example.org.asc',
+      COMPANY_KEY_FILE,
+    ]);
     await stage.withdraw(request.address);
   });
 
   it('is notified if there are no keys', async () => {
-    await stage.publish(rules({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
+    await stage.publish(createRuleSet({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
     await stage.withdraw('eve@example.org');
     const mail = buildMessage('{send_keys} plans').replace(alice, 'eve@example.org');
     const { mails, mail: done } = await stage.send(mail, [bob], 'eve@example.org');
@@ -262,10 +276,10 @@ describe('the sender of the command', () => {
 
 describe('a rule with attachKeys', () => {
   it('sends keys without a command', async () => {
-    await stage.publish(rules({ do: 'sign' }, { do: 'attachKeys', kinds: ['openpgp'] }));
+    await stage.publish(createRuleSet({ do: 'sign' }, { do: 'attachKeys', kinds: ['openpgp'] }));
     assert.deepEqual(listFileNames(await sendAndRead(buildMessage('plans'))), [
       `OpenPGP_${alice}.asc`,
-      COMPANY,
+      COMPANY_KEY_FILE,
     ]);
   });
 });

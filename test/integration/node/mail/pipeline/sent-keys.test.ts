@@ -9,7 +9,7 @@ import { mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { bob, buildMessage, dora, multipart, type OpeningStage, openingStage } from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
-const crlf = (text: Buffer): string => text.toString().replace(/\r?\n/g, '\r\n');
+const toCrlf = (text: Buffer): string => text.toString().replace(/\r?\n/g, '\r\n');
 
 let stage: OpeningStage;
 before(async () => {
@@ -18,14 +18,14 @@ before(async () => {
 after(() => stage?.remove());
 beforeEach(() => stage.sentKeys.splice(0));
 
-const armouredKey = (who: string): string => crlf(stage.gpg(['--armor', '--export', who]));
+const armouredKey = (who: string): string => toCrlf(stage.gpg(['--armor', '--export', who]));
 const withKey = (who: string): string =>
   multipart('multipart/mixed', PART, `Content-Type: application/pgp-keys\r\n\r\n${armouredKey(who)}`);
 
 function buildSigned(entity: string, who = bob): string {
   const content = entity.replace(/\r\n$/, '');
   const signature = stage.gpg(['--local-user', who, '--armor', '--detach-sign'], content);
-  const part = `Content-Type: application/pgp-signature\r\n\r\n${crlf(signature)}`;
+  const part = `Content-Type: application/pgp-signature\r\n\r\n${toCrlf(signature)}`;
   return multipart('multipart/signed; protocol="application/pgp-signature"', content, part);
 }
 
@@ -36,22 +36,22 @@ describe('a key in an unsigned message', () => {
     stage.openPgpKeys.delete(dora);
   });
   after(() => stage.openPgpKeys.set(dora, known));
-  const fields = (): string => {
+  const autocryptFields = (): string => {
     const encoded = mustRun(
       'sq',
       ['autocrypt', 'encode-sender', '--email', dora],
       stage.gpg(['--export', dora]),
     );
-    return `From: ${dora}\r\n${crlf(encoded).trimEnd()}`;
+    return `From: ${dora}\r\n${toCrlf(encoded).trimEnd()}`;
   };
 
   it('is stored for review, from the header or from an attachment', async () => {
-    await stage.read(buildMessage(PART, fields()));
+    await stage.read(buildMessage(PART, autocryptFields()));
     await stage.read(buildMessage(withKey(dora), `From: ${dora}`));
-    const reported = stage.sentKeys.map(({ address, origin, signed: by }) => [address, origin, by]);
+    const reported = stage.sentKeys.map(({ address, origin, signed }) => ({ address, origin, signed }));
     assert.deepEqual(reported, [
-      [dora, 'autocrypt', false],
-      [dora, 'mail', false],
+      { address: dora, origin: 'autocrypt', signed: false },
+      { address: dora, origin: 'mail', signed: false },
     ]);
   });
 
@@ -65,10 +65,10 @@ describe('a key in an unsigned message', () => {
   });
 
   it('is ignored if it belongs to someone else, or the message is an automatic reply', async () => {
-    await stage.read(buildMessage(PART, fields().replace(`From: ${dora}`, `From: ${bob}`)));
+    await stage.read(buildMessage(PART, autocryptFields().replace(`From: ${dora}`, `From: ${bob}`)));
     await stage.read(buildMessage(withKey(dora), `From: ${bob}`));
-    await stage.read(buildMessage(PART, `${fields()}\r\nAuto-Submitted: auto-replied`));
-    await stage.read(buildMessage(PART, fields().replace('Autocrypt:', 'Autocrypt-Gossip:')));
+    await stage.read(buildMessage(PART, `${autocryptFields()}\r\nAuto-Submitted: auto-replied`));
+    await stage.read(buildMessage(PART, autocryptFields().replace('Autocrypt:', 'Autocrypt-Gossip:')));
     assert.deepEqual(stage.sentKeys, []);
   });
 });

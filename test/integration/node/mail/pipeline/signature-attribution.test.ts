@@ -14,7 +14,7 @@ import {
 } from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
-const lf = (text: string): string => text.replace(/\r\n/g, '\n');
+const toLf = (text: string): string => text.replace(/\r\n/g, '\n');
 
 let stage: OpeningStage;
 before(async () => {
@@ -31,15 +31,15 @@ function pgpSigned(entity: string, who = bob, protocol = '; protocol="applicatio
   const part = `Content-Type: application/pgp-signature\r\n\r\n${signature.toString().replace(/\r?\n/g, '\r\n')}`;
   return multipart(`multipart/signed; micalg=pgp-sha512${protocol}`, content, part);
 }
-const pgp = (entity: string): string => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], entity));
+const encryptWithPgp = (entity: string): string => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], entity));
 
 describe('a signature around an encryption', () => {
   const encryptedPart = (): string => pkcs7(stage.cmsEncrypt(PART, ['-aes-256-gcm']));
   const variants: Readonly<Record<string, () => string>> = {
     'S/MIME, opaque': () => pkcs7(stage.cmsSign(encryptedPart())),
     'S/MIME, clear': () => signedBy(bob, encryptedPart()),
-    'S/MIME around OpenPGP': () => signedBy(bob, pgp(PART)),
-    'OpenPGP around OpenPGP': () => pgpSigned(pgp(PART)),
+    'S/MIME around OpenPGP': () => signedBy(bob, encryptWithPgp(PART)),
+    'OpenPGP around OpenPGP': () => pgpSigned(encryptWithPgp(PART)),
     'between two encryptions': () => pkcs7(stage.cmsEncrypt(signedBy(bob, encryptedPart()))),
   };
   for (const [name, entity] of Object.entries(variants)) {
@@ -152,21 +152,24 @@ describe('a signer with several addresses', () => {
 
 describe('line endings inside an encryption', () => {
   it('may be LF where CRLF was signed', async () => {
-    for (const entity of [pkcs7(stage.cmsEncrypt(lf(signedBy(bob)))), pgp(lf(pgpSigned(PART)))]) {
+    for (const entity of [
+      pkcs7(stage.cmsEncrypt(toLf(signedBy(bob)))),
+      encryptWithPgp(toLf(pgpSigned(PART))),
+    ]) {
       const read = await stage.read(buildMessage(entity));
       assert.equal(read.status, 'decrypted-verified', read.report);
     }
   });
 
   it('may be LF where LF was signed', async () => {
-    const bare = lf(PART);
-    const entity = lf(clearSigned(bare, stage.cmsSign(bare.replace(/\n$/, '\n'), [])));
+    const bare = toLf(PART);
+    const entity = toLf(clearSigned(bare, stage.cmsSign(bare, [])));
     const read = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(entity))));
     assert.equal(read.status, 'decrypted-verified', read.report);
   });
 
   it('excuse no other change', async () => {
-    const changed = lf(signedBy(bob)).replace('hello alice', 'hello carol');
+    const changed = toLf(signedBy(bob)).replace('hello alice', 'hello carol');
     const read = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(changed))));
     assert.equal(read.status, 'decrypted-not-verified');
     assert.equal(read.version.verdict.problem, 'bytes-altered');

@@ -33,10 +33,9 @@ const failingProvision =
   (error: Error): ProvisionKeys =>
   () =>
     Promise.reject(error);
+const noQuorum = failingProvision(new LogError('no-quorum', 'cut off'));
 
 describe('a certificate that is due for renewal', () => {
-  const noQuorum = failingProvision(new LogError('no-quorum', 'cut off'));
-
   for (const [problem, provision] of [
     ['no changes can be made', noQuorum],
     ['its renewal fails', failingProvision(new Error('a fault'))],
@@ -52,12 +51,12 @@ describe('a certificate that is due for renewal', () => {
       );
     });
   }
+});
 
-  it('that was never issued makes the message wait', async () => {
-    const nowMs = (): number => expiresAtMs - 10 * DAY_MS;
-    const pending = ensureSigningKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
-    await assert.rejects(pending, { code: 'no-quorum' });
-  });
+it('a message waits for a quorum if its sender has no certificate yet', async () => {
+  const nowMs = (): number => expiresAtMs - 10 * DAY_MS;
+  const pending = ensureSigningKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
+  await assert.rejects(pending, { code: 'no-quorum' });
 });
 
 describe('keys that a rule requests because of an incoming message', () => {

@@ -14,7 +14,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-past-state-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 /** How many of the changes, given in minutes since acceptance, are applied an hour later. Null if that is unknown. */
-async function changesApplied(
+async function countAppliedChanges(
   minutes: number[],
   slackMinutes = 0,
   { logHead = undefined, quorumHead = null, isAdopted = true } = {},
@@ -49,56 +49,59 @@ async function changesApplied(
 }
 
 it('applies the changes before acceptance', async () => {
-  assert.equal(await changesApplied([-30, -1]), 2);
-  assert.equal(await changesApplied([-30, -1, 1, 30]), 2);
-  assert.equal(await changesApplied([-1, -30, 30, 1]), 2);
+  assert.equal(await countAppliedChanges([-30, -1]), 2);
+  assert.equal(await countAppliedChanges([-30, -1, 1, 30]), 2);
+  assert.equal(await countAppliedChanges([-1, -30, 30, 1]), 2);
 });
 
 it('tolerates clocks that differ by less than the distance to the nearest change', async () => {
-  assert.equal(await changesApplied([-30, 30], 10), 1);
+  assert.equal(await countAppliedChanges([-30, 30], 10), 1);
 });
 
 it('gives up if the clocks differ by more than the distance to the nearest change', async () => {
-  assert.equal(await changesApplied([-30, -5], 10), null);
-  assert.equal(await changesApplied([-30, 5], 10), null);
+  assert.equal(await countAppliedChanges([-30, -5], 10), null);
+  assert.equal(await countAppliedChanges([-30, 5], 10), null);
 });
 
 it('allows for an error in the measured difference', async () => {
-  assert.equal(await changesApplied([-30, -10.05], 10), null);
-  assert.equal(await changesApplied([-30, 10.05], 10), null);
+  assert.equal(await countAppliedChanges([-30, -10.05], 10), null);
+  assert.equal(await countAppliedChanges([-30, 10.05], 10), null);
 });
 
 it('gives up on a change that a wrong clock has dated', async () => {
-  assert.equal(await changesApplied([-30, 20, -1]), null);
-  assert.equal(await changesApplied([-30, 240]), null);
+  assert.equal(await countAppliedChanges([-30, 20, -1]), null);
+  assert.equal(await countAppliedChanges([-30, 240]), null);
 });
 
 const headAt = (position: number) => ({ position: String(position), hash: `0${position}`.repeat(8) });
 
 it('goes by the recorded head, whatever the clocks say', async () => {
-  assert.equal(await changesApplied([-30, -0.5], 0, { logHead: headAt(1) }), 1);
-  assert.equal(await changesApplied([-30, -5], 10, { logHead: headAt(1) }), 1);
-  assert.equal(await changesApplied([-30, 0.2, 0.5], 0, { logHead: headAt(2) }), 2);
-  assert.equal(await changesApplied([-30, 240], 0, { logHead: headAt(2) }), 2);
+  assert.equal(await countAppliedChanges([-30, -0.5], 0, { logHead: headAt(1) }), 1);
+  assert.equal(await countAppliedChanges([-30, -5], 10, { logHead: headAt(1) }), 1);
+  assert.equal(await countAppliedChanges([-30, 0.2, 0.5], 0, { logHead: headAt(2) }), 2);
+  assert.equal(await countAppliedChanges([-30, 240], 0, { logHead: headAt(2) }), 2);
 });
 
 it('gives up if the accepting gateway may have caught up with a state that has since changed', async () => {
-  assert.equal(await changesApplied([-30, -1, 5], 0, { logHead: headAt(1) }), null);
+  assert.equal(await countAppliedChanges([-30, -1, 5], 0, { logHead: headAt(1) }), null);
 });
 
 it('gives up if the accepting gateway had events that are not in this log', async () => {
-  assert.equal(await changesApplied([-30], 0, { logHead: headAt(2) }), null);
-  assert.equal(await changesApplied([-30], 0, { logHead: headAt(2), quorumHead: 1n }), null);
-  assert.equal(await changesApplied([-30, -1], 0, { logHead: { ...headAt(2), hash: 'f'.repeat(16) } }), null);
+  assert.equal(await countAppliedChanges([-30], 0, { logHead: headAt(2) }), null);
+  assert.equal(await countAppliedChanges([-30], 0, { logHead: headAt(2), quorumHead: 1n }), null);
+  assert.equal(
+    await countAppliedChanges([-30, -1], 0, { logHead: { ...headAt(2), hash: 'f'.repeat(16) } }),
+    null,
+  );
 });
 
 it('waits for events that the majority may have', async () => {
   for (const quorumHead of [2n, new Error('timeout')])
-    await assert.rejects(changesApplied([-30], 0, { logHead: headAt(2), quorumHead }), {
+    await assert.rejects(countAppliedChanges([-30], 0, { logHead: headAt(2), quorumHead }), {
       code: 'unavailable',
     });
 });
 
 it('goes by time for its own message if a backup has a shorter log', async () => {
-  assert.equal(await changesApplied([-30, 5], 0, { logHead: headAt(3), isAdopted: false }), 1);
+  assert.equal(await countAppliedChanges([-30, 5], 0, { logHead: headAt(3), isAdopted: false }), 1);
 });

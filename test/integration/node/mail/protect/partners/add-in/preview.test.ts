@@ -143,7 +143,7 @@ describe("under the wizard's rules", () => {
     assert.equal(await previewResults({ encrypt: true }), 'smime pdf');
   });
 
-  it('leaves open what a key lookup may change', async () => {
+  it('reports as undecided what a key lookup may change', async () => {
     stage.world.keySources = ['wkd'];
     await publishChoices({ otherMail: 'encrypt-if-possible', withoutKey: 'bounce' });
     assert.equal(await previewResults(), 'smime undecided');

@@ -303,9 +303,9 @@ describe('several gateways', () => {
         createPdfPasswordHandler({ ...ports, node: `gateway-${n}` })(buildRequest('fritz@partner.example')),
       ),
     );
-    const ready = responses.filter((a) => a.kind === 'ready');
+    const ready = responses.filter((response) => response.kind === 'ready');
     assert.equal(ready.length, 3);
-    assert.deepEqual(new Set(ready.map((a) => a.version)), new Set([1]));
-    assert.equal(ready.filter((a) => a.isNew).length, 1, 'only one sender is notified');
+    assert.deepEqual(new Set(ready.map((response) => response.version)), new Set([1]));
+    assert.equal(ready.filter((response) => response.isNew).length, 1, 'only one sender is notified');
   });
 });
