@@ -51,12 +51,12 @@ describe('a long result', () => {
       { entries: [], isMore: true },
       { entries: [userEntry('b')] },
     ];
-    assert.equal(getNames(await searchScripted(pages)), ['a', 'b']);
+    assert.deepEqual(getNames(await searchScripted(pages)), ['a', 'b']);
   });
 
   it('is truncated if the server ignores the size limit, as Samba does', async () => {
     const pages = [{ entries: ['a', 'b', 'c'].map((name) => userEntry(name)) }];
-    assert.equal(getNames(await searchScripted(pages, { entriesMax: 2, usePaging: false })), ['a', 'b']);
+    assert.deepEqual(getNames(await searchScripted(pages, { entriesMax: 2, usePaging: false })), ['a', 'b']);
     assert.equal((await searchScripted(pages, { entriesMax: 2 })).kind, 'too-large');
   });
 
