@@ -33,6 +33,7 @@ import {
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { toOnlineCopies } from '#node/history/traces/lookups/sent-messages.ts';
+import type { RecipientTrace } from '#node/history/traces/model/trace-model.ts';
 import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
 import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
@@ -53,6 +54,7 @@ import { readWebmailState, type WebmailServerState } from '#node/storage/queue/w
 import { currentAccounts } from '#projections/webmail-owners.ts';
 import { isResponding, requireOtherCopy } from './only-copy.ts';
 import { createServerCredentials } from './server-credentials.ts';
+import { loadWebmailStatistics } from './webmail-statistics.ts';
 
 export interface WebmailServerRow {
   readonly name: string;
@@ -65,62 +67,9 @@ export interface WebmailServerRow {
   readonly health: Omit<WebmailServerState, 'name'> | null;
 }
 
-export interface WebmailStatistics extends MessageStatistics {
-  readonly byState: Readonly<Record<WebmailAccountState, number>>;
-  /** Number of messages in the mailboxes; null if no server has reported yet. */
-  readonly items: number | null;
-  readonly itemsBytes: number | null;
-  /** Messages written by external users that the pipeline could not accept. */
-  readonly refusedPosts: number;
-}
-
-const STATISTICS_DAYS = 30;
-const PAGE_SIZE = 100;
-const PAGES_MAX = 10; // A thousand messages are a sufficient sample and take about a second to read.
-
-export interface MessageStatistics {
-  /** Number of webmail messages, counted once per recipient. */
-  readonly letters: number;
-  readonly readWithinDay: number;
-  /** Number of messages that got a reply. */
-  readonly answered: number;
-}
-
-/** How quickly recent webmail messages were read, and how many got a reply, according to their traces. */
-export async function loadMessageStatistics(
-  traces: Pick<ClusterTraces, 'search'>,
-  nowMs: number,
-): Promise<MessageStatistics> {
-  const statistics = { letters: 0, readWithinDay: 0, answered: 0 };
-  const request = {
-    search: '',
-    state: null,
-    left: 'webmail', // The delivery method.
-
-    sinceMs: nowMs - STATISTICS_DAYS * DAY_MS,
-    limit: PAGE_SIZE,
-  } as const;
-  let before: string | null = null;
-  for (let page = 0; page < PAGES_MAX; page++) {
-    const { rows, next } = await traces.search({ ...request, before });
-    for (const { atMs, mailboxes = [] } of rows) {
-      for (const mailboxEvents of mailboxes) {
-        // A reply implies that the message was read, even if no server reported that.
-        const readEvent = mailboxEvents.find(({ act }) => act === 'read' || act === 'answered');
-        statistics.letters += 1;
-        if (readEvent && readEvent.atMs - atMs <= DAY_MS) statistics.readWithinDay += 1;
-        if (mailboxEvents.some(({ act }) => act === 'answered')) statistics.answered += 1;
-      }
-    }
-    if (next === null) break;
-    before = next;
-  }
-  return statistics;
-}
-
 type MessageCopyRef = { spoolId: string; recipient: string };
 
-const REFUSALS: Readonly<Record<Exclude<AccessResult, 'expiry-set'> | 'none', PlainTextCode>> = {
+const ACCESS_REFUSALS: Readonly<Record<Exclude<AccessResult, 'expiry-set'> | 'none', PlainTextCode>> = {
   none: 'webmail.noMessage',
   'taken-back': 'webmail.alreadyRecalled',
   'was-read': 'webmail.alreadyRead',
@@ -133,15 +82,36 @@ type PolicyInput = Omit<WebmailPolicy, OptionalSetting> & {
   readonly [name in OptionalSetting]?: boolean | undefined;
 };
 
+type WebmailDeps = OfflineViewDeps & { readonly traces: ClusterTraces };
+
 export type WebmailService = ReturnType<typeof webmailService>;
 
-export function webmailService(deps: OfflineViewDeps & { readonly traces: ClusterTraces }) {
-  const { models, layout, traces, settings } = deps;
-  const { webmail } = models;
-  const isGatewayName = (server: string): boolean =>
-    [settings.node, ...models.gateways.members.map(({ name }) => name)].some(
-      (gateway) => builtInServerName(gateway) === server,
-    );
+export function webmailService(deps: WebmailDeps) {
+  const { webmail } = deps.models;
+  return {
+    ...createAccountOperations(deps),
+    ...createServerOperations(deps),
+    /** Recalls an unread message. Its sender is notified of the result once the servers have responded. */
+    recall: (copy: MessageCopyRef, actor: Actor) =>
+      changeMessageAccess(deps, copy, { action: 'recall' }, actor),
+    withdraw: (copy: MessageCopyRef, actor: Actor) =>
+      changeMessageAccess(deps, copy, { action: 'withdraw' }, actor),
+    setExpiry: ({ days, ...copy }: MessageCopyRef & { days: number }, actor: Actor) =>
+      changeMessageAccess(deps, copy, { action: 'expire', untilMs: actor.atMs + days * DAY_MS }, actor),
+    statistics: () => loadWebmailStatistics(deps),
+    policy: async (): Promise<WebmailPolicy> => webmail.policy,
+    async setPolicy(input: { policy: PolicyInput }, actor: Actor) {
+      const { senderControl = webmail.policy.senderControl, shortPasswords = webmail.policy.shortPasswords } =
+        input.policy;
+      const policy = { ...input.policy, senderControl, shortPasswords };
+      await recordSetting(deps, webmailPolicySetting, policy, actor);
+    },
+  };
+}
+
+function createAccountOperations(deps: OfflineViewDeps) {
+  const { models } = deps;
+
   /** Resets or reopens an account, and returns its new password. */
   async function issueNewPassword(
     operation: typeof resetAccount,
@@ -161,6 +131,7 @@ export function webmailService(deps: OfflineViewDeps & { readonly traces: Cluste
     await awaitReadModels(deps);
     return { password: result.password };
   }
+
   /** Resets the account of this sender's organisation, and emails the password to the sender. */
   async function resetAndNotifySender(sender: string, address: string, actor: Actor): Promise<void> {
     const { password } = await issueNewPassword(resetAccount, address, actor, sender);
@@ -173,45 +144,13 @@ export function webmailService(deps: OfflineViewDeps & { readonly traces: Cluste
       },
     );
   }
+
   async function changeAccount(change: typeof closeAccount, address: string, actor: Actor): Promise<void> {
     const result = await change(deps, parseAddressInput(address), actor).catch(throwRefusal);
     if (result.kind === 'refused') throw refusal(result.refusal);
     await awaitReadModels(deps);
   }
-  async function changeMessageAccess(
-    { spoolId, recipient }: MessageCopyRef,
-    requested: AccessChange,
-    actor: Actor,
-  ): Promise<void> {
-    const recipientKey = addressKey(parseAddressInput(recipient));
-    const { mail } = await traces.get(spoolId);
-    const isRecipient = (address: string): boolean => addressKey(address) === recipientKey;
-    const onlineCopies = toOnlineCopies(
-      (mail?.decision?.recipients ?? []).flatMap((entry) =>
-        isRecipient(entry.recipient)
-          ? entry.copies
-          : entry.copies.filter((copy) => isRecipient(copy.deliverTo)),
-      ),
-    );
-    const addressedCopies = onlineCopies.filter(({ address }) => isRecipient(address));
-    const copies =
-      addressedCopies.length > 0
-        ? addressedCopies
-        : onlineCopies.filter(({ address }) => address === onlineCopies[0]?.address);
-    const sender = copies[0]?.author ?? mail?.sender;
-    if (!mail || !sender || copies.length === 0) throw new AdminRefusal('unknown', REFUSALS.none);
-    const ports = { ...deps, node: settings.node };
-    const latestMs = latestExpiry(ports, mail.atMs, copies);
-    const change =
-      requested.action === 'expire'
-        ? { ...requested, untilMs: Math.min(requested.untilMs, latestMs) }
-        : requested;
-    const result = await changeAccess(ports, copies, change, { sender, by: 'operator' }, actor).catch(
-      throwRefusal,
-    );
-    if (result !== 'asked' && result !== 'expiry-set')
-      throw new AdminRefusal('not-allowed', REFUSALS[result]);
-  }
+
   return {
     async accounts(
       request: PageRequest & { state: WebmailAccountState | null; address?: string | undefined },
@@ -251,7 +190,9 @@ export function webmailService(deps: OfflineViewDeps & { readonly traces: Cluste
       if (senders.length === 0) throw new AdminRefusal('unknown', 'webmail.noAccount');
       const internalSenders = senders.filter((sender) => models.users.findDomain(sender) !== null);
       if (internalSenders.length === 0)
-        throw new AdminRefusal('not-allowed', 'webmail.noSender', { command: webmail.policy.resetCommand });
+        throw new AdminRefusal('not-allowed', 'webmail.noSender', {
+          command: models.webmail.policy.resetCommand,
+        });
       for (const sender of internalSenders)
         await resetAndNotifySender(sender, address, { ...actor, requestId: `${actor.requestId}|${sender}` });
       return { sender: internalSenders.join(', ') };
@@ -263,42 +204,29 @@ export function webmailService(deps: OfflineViewDeps & { readonly traces: Cluste
     /** Removes the external user's 2FA. The password is unchanged. */
     removeSecondStep: ({ address }: { address: string }, actor: Actor) =>
       changeAccount(removeTwoFactor, address, actor),
-    async statistics(): Promise<WebmailStatistics> {
-      const byState = { invited: 0, told: 0, chosen: 0, closed: 0 }; // `told`: a password issued by the gateway is still valid (legacy name).
-      for (const { state } of listAccounts(models, webmail.accounts())) byState[state] += 1;
-      const { servers, refusedPosts } = readWebmailState(deps.layout);
-      // Every server holds every mailbox, so the highest count is the most accurate.
-      const counts = servers.flatMap((server) => server.counts ?? []);
-      const maxOrNull = (values: readonly number[]): number | null =>
-        values.length === 0 ? null : Math.max(...values);
-      return {
-        ...(await loadMessageStatistics(deps.traces, Date.now())),
-        byState,
-        items: maxOrNull(counts.map(({ items }) => items)),
-        itemsBytes: maxOrNull(counts.map(({ itemsBytes }) => itemsBytes)),
-        refusedPosts,
-      };
-    },
-    /** Recalls an unread message. Its sender is notified of the result once the servers have responded. */
-    recall: (copy: MessageCopyRef, actor: Actor) => changeMessageAccess(copy, { action: 'recall' }, actor),
-    withdraw: (copy: MessageCopyRef, actor: Actor) =>
-      changeMessageAccess(copy, { action: 'withdraw' }, actor),
-    setExpiry: ({ days, ...copy }: MessageCopyRef & { days: number }, actor: Actor) =>
-      changeMessageAccess(copy, { action: 'expire', untilMs: actor.atMs + days * DAY_MS }, actor),
+  };
+}
+
+function createServerOperations(deps: OfflineViewDeps) {
+  const { models, layout, settings } = deps;
+  const { webmail } = models;
+  const isGatewayName = (server: string): boolean =>
+    [settings.node, ...models.gateways.members.map(({ name }) => name)].some(
+      (gateway) => builtInServerName(gateway) === server,
+    );
+  return {
     async servers(): Promise<readonly WebmailServerRow[]> {
       const healthByName = new Map(
         readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]),
       );
-      return models.webmail.servers().map(({ name, host, port, since, isBuiltIn }) => {
-        return {
-          name,
-          host,
-          port,
-          sinceMs: since,
-          isBuiltIn,
-          health: healthByName.get(name) ?? null,
-        };
-      });
+      return webmail.servers().map(({ name, host, port, since, isBuiltIn }) => ({
+        name,
+        host,
+        port,
+        sinceMs: since,
+        isBuiltIn,
+        health: healthByName.get(name) ?? null,
+      }));
     },
     /** `token` is the pairing token that the server displayed. */
     async addServer({ name, token: text }: { name: string; token: string }, actor: Actor) {
@@ -324,12 +252,45 @@ export function webmailService(deps: OfflineViewDeps & { readonly traces: Cluste
       const command = { type: 'RemoveWebmailServer' } as const;
       await perform(deps, webmailServerDecider, webmailServerStream(name), command, actor);
     },
-    policy: async (): Promise<WebmailPolicy> => models.webmail.policy,
-    async setPolicy(input: { policy: PolicyInput }, actor: Actor) {
-      const { senderControl = webmail.policy.senderControl, shortPasswords = webmail.policy.shortPasswords } =
-        input.policy;
-      const policy = { ...input.policy, senderControl, shortPasswords };
-      await recordSetting(deps, webmailPolicySetting, policy, actor);
-    },
   };
+}
+
+async function changeMessageAccess(
+  deps: WebmailDeps,
+  { spoolId, recipient }: MessageCopyRef,
+  requested: AccessChange,
+  actor: Actor,
+): Promise<void> {
+  const recipientKey = addressKey(parseAddressInput(recipient));
+  const { mail } = await deps.traces.get(spoolId);
+  const copies = selectCopies(mail?.decision?.recipients ?? [], recipientKey);
+  const sender = copies[0]?.author ?? mail?.sender;
+  if (!mail || !sender || copies.length === 0) throw new AdminRefusal('unknown', ACCESS_REFUSALS.none);
+  const ports = { ...deps, node: deps.settings.node };
+  const latestMs = latestExpiry(ports, mail.atMs, copies);
+  const change =
+    requested.action === 'expire'
+      ? { ...requested, untilMs: Math.min(requested.untilMs, latestMs) }
+      : requested;
+  const result = await changeAccess(ports, copies, change, { sender, by: 'operator' }, actor).catch(
+    throwRefusal,
+  );
+  if (result !== 'asked' && result !== 'expiry-set')
+    throw new AdminRefusal('not-allowed', ACCESS_REFUSALS[result]);
+}
+
+/** The copies addressed to the recipient, or else those for the first address that the recipient's message went to. */
+function selectCopies(recipients: readonly RecipientTrace[], recipientKey: string) {
+  const isRecipient = (address: string): boolean => addressKey(address) === recipientKey;
+  const onlineCopies = toOnlineCopies(
+    recipients.flatMap((entry) =>
+      isRecipient(entry.recipient)
+        ? entry.copies
+        : entry.copies.filter((copy) => isRecipient(copy.deliverTo)),
+    ),
+  );
+  const addressedCopies = onlineCopies.filter(({ address }) => isRecipient(address));
+  return addressedCopies.length > 0
+    ? addressedCopies
+    : onlineCopies.filter(({ address }) => address === onlineCopies[0]?.address);
 }

@@ -1,7 +1,7 @@
 /** How soon webmail messages are read, across several pages of traces. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { loadMessageStatistics } from '#node/admin/features/partners/webmail/webmail-service.ts';
+import { loadMessageStatistics } from '#node/admin/features/partners/webmail/webmail-statistics.ts';
 import type { MailboxEvent } from '#node/history/traces/model/trace-model.ts';
 import type { MessagePage } from '#node/history/traces/queries/cluster-traces.ts';
 
