@@ -39,7 +39,6 @@ import { createMailboxService } from '#node/admin/features/mail/demo/mailbox-ser
 import { createDevicesService } from '#node/admin/features/mail/devices/devices-service.ts';
 import { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { createEdiscoveryService } from '#node/admin/features/mail/ediscovery/ediscovery-service.ts';
-import { withReleaseApproval } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { holdMessagesForKey } from '#node/admin/features/mail/queue/key-holds.ts';
 import type { OfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
 import { createPreviewService } from '#node/admin/features/mail/queue/preview-service.ts';
@@ -48,6 +47,7 @@ import {
   type DigestService,
 } from '#node/admin/features/mail/queue/quarantine-digest.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { withReleaseApproval } from '#node/admin/features/mail/queue/release-approval.ts';
 import { createScannersService, scannerAlerts } from '#node/admin/features/mail/scanners/scanners-service.ts';
 import { createTlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';

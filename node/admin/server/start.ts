@@ -7,9 +7,10 @@ import { openLocalStore } from '#node/admin/features/access/operators/local-stor
 import { createSessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { createCorrespondenceCheck } from '#node/admin/features/access/organisations/scoped-mail.ts';
 import { unrecordedCountHandler } from '#node/admin/features/audit/log-export/missing-events.ts';
-import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { createClusterQueue } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { createLocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
+import { queueHandlers } from '#node/admin/features/mail/queue/queue-handlers.ts';
 import { alertEmailHandler } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
 import { isAlertLeader } from '#node/admin/features/monitoring/alerts/alert-leader.ts';
 import { createAlertMonitor, createAlertsJob } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
@@ -22,6 +23,7 @@ import { importJournals } from '#node/admin/features/pki/imports/import-journal.
 import { unreadableRecordsError } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
+import type { ServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
 import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
 import { detectFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
@@ -68,11 +70,7 @@ export const start: StartProcess = (context) => startAdminServer(context, () => 
 /** `nowMs` is the clock of the services. `uiRoot` replaces the folder of the built admin UI. */
 export async function startAdminServer(context: ProcessContext, nowMs: () => number, uiRoot?: string) {
   const { settings, layout, log } = context;
-  try {
-    detectFileEdits(context); // Before waiting for the event log, because the file may be edited again meanwhile.
-  } catch (error) {
-    log.error({ error: (error as Error).message }, 'cannot check the settings file for edits');
-  }
+  checkSettingsFile(context); // Before waiting for the event log, because the file may be edited again meanwhile.
   await loadExtensions(settings.extensions);
   const shutdown = new ShutdownStack();
   const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
@@ -117,25 +115,23 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     }),
   );
   const { traces } = history;
-  const reportCounters = shutdown.add(
+  const tally = shutdown.add(
     await openReportTally(layout, log, { isInternal, getTimeZone, isDemo: settings.tryOut }),
   );
-  const localReports = createLocalReports(reportCounters, (address) =>
-    models.users.findOrganisation(address),
-  );
+  const localReports = createLocalReports(tally, (address) => models.users.findOrganisation(address));
   const localQueue = createLocalQueue({ ...deps, journal, quarantine: protect, traces });
   const queue = createClusterQueue(localQueue, gateways, peerProxy.adminRequest);
-  const mailDeps = { ...deps, gateways, peerProxy };
-  const sampler = shutdown.add(createSampler({ ...mailDeps, cluster }));
-  const incidents = createIncidentTracker({ ...mailDeps, takeSample: sampler.takeSample });
+  const peerDeps = { ...deps, gateways, peerProxy };
+  const sampler = shutdown.add(createSampler({ ...peerDeps, cluster }));
+  const incidents = createIncidentTracker({ ...peerDeps, takeSample: sampler.takeSample });
   const alertMonitor = createAlertMonitor({
-    ...mailDeps,
+    ...peerDeps,
     incidents,
     fetch,
     isLeader: () => isAlertLeader(cluster, peerProxy),
   });
   const backups = new BackupRunner(deps);
-  const addressMonitor = createAddressMonitor({ ...mailDeps, socket: process.env.SEALGATE_ADDRESS_SOCKET });
+  const addressMonitor = createAddressMonitor({ ...peerDeps, socket: process.env.SEALGATE_ADDRESS_SOCKET });
   const baseDeps = {
     ...deps,
     fetch,
@@ -151,12 +147,12 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...erasureRecordingPorts(deps),
     cluster,
     history,
-    tally: reportCounters,
+    tally,
     alertMonitor,
     imports: importJournals(layout),
   });
   const replication = history.replicate({
-    counts: reportCounters,
+    counts: tally,
     retention: privacy.retention,
     removalLock: privacy.removalLock,
     appliedErasures: privacy.localErasure.applied,
@@ -212,15 +208,11 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     gatewayCountsHandler(services),
     unrecordedCountHandler(deps),
     endpointsHandler(context),
-    alertEmailHandler(mailDeps),
+    alertEmailHandler(peerDeps),
     ...incidents.peerHandlers,
   ]);
   shutdown.add(await serveTraces(layout, traces, servePeerRequest, log));
-  const getPublishedCas = createPublishedCas(models, nowMs);
-  const publications: PublicationFinder = (path) => findPublication(getPublishedCas().cas, path);
-  const crlServer = await startPublicServer(context, publications, tls);
-  const lookups = { ...createPublicKeysBackend(models, nowMs), keyAuthorization: tls.keyAuthorization };
-  const publicKeyServer = settings.publish ? await servePublicKeys(layout, lookups, log) : null;
+  const { publications, crlServer, publicKeyServer } = await startPublicListeners(context, deps, tls);
   const server = await startWebServer(context, {
     signIn: serverDeps,
     services,
@@ -233,16 +225,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   });
   shutdown.add(() => Promise.all([server.stop(), crlServer?.stop(), publicKeyServer?.close()]));
   // After the listeners: a failed start, such as a port in use, must not use up the password that is shown only once.
-  const firstOperator = await waitFor(
-    log,
-    'the event log',
-    () => ensureFirstOperator(ledger, { isDemo: settings.tryOut }),
-    isLogUnavailable,
-  );
-  if (firstOperator)
-    console.log(
-      `First sign-in: name ${firstOperator.name}, password ${firstOperator.password} (shown only now)`,
-    );
+  await announceFirstOperator(context, ledger);
   clearJobFolder(layout.root);
   const alerts = createAlertsJob(context, alertMonitor, services.status, (status, atMs) => {
     traces.flow.recordQueueAge(atMs, Math.max(0, atMs - (status.queue.oldestMs ?? atMs)));
@@ -260,4 +243,44 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
   return { url: server.url, deps: serverDeps, services, reload: server.reload, stop: () => shutdown.stop() };
+}
+
+function checkSettingsFile(context: ProcessContext): void {
+  try {
+    detectFileEdits(context);
+  } catch (error) {
+    context.log.error({ error: (error as Error).message }, 'cannot check the settings file for edits');
+  }
+}
+
+/** Creates the first operator if there is none, and prints its password. */
+async function announceFirstOperator(
+  { settings, log }: ProcessContext,
+  ledger: ServiceDeps['ledger'],
+): Promise<void> {
+  const firstOperator = await waitFor(
+    log,
+    'the event log',
+    () => ensureFirstOperator(ledger, { isDemo: settings.tryOut }),
+    isLogUnavailable,
+  );
+  if (firstOperator)
+    console.log(
+      `First sign-in: name ${firstOperator.name}, password ${firstOperator.password} (shown only now)`,
+    );
+}
+
+/** Serves what anyone may fetch: CA certificates, CRLs and public keys. */
+async function startPublicListeners(
+  context: ProcessContext,
+  { models, nowMs }: ServiceDeps,
+  tls: ServerCertificates,
+) {
+  const { settings, layout, log } = context;
+  const getPublishedCas = createPublishedCas(models, nowMs);
+  const publications: PublicationFinder = (path) => findPublication(getPublishedCas().cas, path);
+  const crlServer = await startPublicServer(context, publications, tls);
+  const lookups = { ...createPublicKeysBackend(models, nowMs), keyAuthorization: tls.keyAuthorization };
+  const publicKeyServer = settings.publish ? await servePublicKeys(layout, lookups, log) : null;
+  return { publications, crlServer, publicKeyServer };
 }

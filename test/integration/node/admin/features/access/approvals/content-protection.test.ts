@@ -16,13 +16,11 @@ import {
 } from '#node/admin/features/access/approvals/guard-service.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
-import {
-  createClusterQueue,
-  queueHandlers,
-  withReleaseApproval,
-} from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { createClusterQueue } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
+import { queueHandlers } from '#node/admin/features/mail/queue/queue-handlers.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { withReleaseApproval } from '#node/admin/features/mail/queue/release-approval.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';

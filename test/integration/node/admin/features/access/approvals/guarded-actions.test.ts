@@ -10,8 +10,8 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { withReleaseApproval } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { withReleaseApproval } from '#node/admin/features/mail/queue/release-approval.ts';
 import {
   type PolicyService,
   policyService,

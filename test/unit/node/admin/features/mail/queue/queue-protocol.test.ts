@@ -1,8 +1,9 @@
 /** Actions travel between gateways in the form of version 1.0.0, whose schemas reject any other field. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { createClusterQueue } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
+import { queueHandlers } from '#node/admin/features/mail/queue/queue-handlers.ts';
 import type { ActionRequest, DomainActionRequest } from '#node/admin/features/mail/queue/queue-types.ts';
 import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
