@@ -3,7 +3,6 @@
  * `engine` is etcd. A generation is the life of one etcd cluster; recovering from a lost majority starts a new one.
  */
 
-import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { hasMultipleSites } from '#domain/cluster/cut-off-site.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
@@ -12,27 +11,19 @@ import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { whileGatewayWorks } from '#node/admin/server/api/while-gateway-works.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import type { FoundingSettings } from '#node/cluster/administration/port.ts';
-import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
-import {
-  describeExternalEtcd,
-  type ExternalSettings,
-} from '#node/cluster/membership/etcd/external-settings.ts';
-import { urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
-import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { resolveShadowMode } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import { describeHistory, type HistoryStatus } from '#node/history/replication/history-status.ts';
 import type { HistorySurvey } from '#node/history/replication/history-survey.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import { buildMemberRows, evaluateClusterCondition } from './cluster-members.ts';
 import type { ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
 import { createDrainService } from './departures.ts';
+import { loopbackWarnings, planInit } from './init-plan.ts';
 import { createReplacementService } from './replacements.ts';
 import { createSwitchoverService } from './switchovers.ts';
 import {
@@ -45,9 +36,6 @@ import {
 /** The event log is reopened when the voters change. A token request at that moment waits instead of failing. */
 const TOKEN_TIMEOUT_MS = 15_000;
 const TRANSIENT_CODES: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable', 'disconnected']);
-
-/** Loopback and wildcard addresses. */
-const LOCAL_ONLY = /^(localhost|127(\.\d+){3}|0\.0\.0\.0|::1?)$/i;
 
 /** Maps ClusterError codes to the admin server's refusal codes. */
 const REFUSAL_CODES: Readonly<Record<string, RefusalCode>> = {
@@ -68,68 +56,31 @@ function toClusterRefusal(error: Error & { code?: string }): Error {
   return code ? new AdminRefusal(code, quotedText(error)) : toRefusal(error);
 }
 
+const mapErrors = <T>(operation: Promise<T>): Promise<T> =>
+  operation.catch((error: Error) => {
+    throw toClusterRefusal(error);
+  });
+
 /** A gateway that is only busy must not count as having lost its copies. */
 const HISTORY_TIMEOUT_MS = 8000;
 
-export function clusterService(
-  deps: ServiceDeps & {
-    readonly cluster: ClusterClient;
-    readonly surveyHistory: (timeoutMs: number) => Promise<HistorySurvey>;
-    readonly peerProxy: Pick<PeerProxyClient, 'getDrainState' | 'listUncopied' | 'probes'>;
-  },
-) {
-  const { cluster, peerProxy, settings, layout, ledger, models } = deps;
+interface ClusterServiceDeps extends ServiceDeps {
+  readonly cluster: ClusterClient;
+  readonly surveyHistory: (timeoutMs: number) => Promise<HistorySurvey>;
+  readonly peerProxy: Pick<PeerProxyClient, 'getDrainState' | 'listUncopied' | 'probes'>;
+}
 
-  const mapErrors = <T>(operation: Promise<T>): Promise<T> =>
-    operation.catch((error: Error) => {
-      throw toClusterRefusal(error);
-    });
-
+export function clusterService(deps: ClusterServiceDeps) {
+  const { cluster, peerProxy, settings, layout, ledger } = deps;
   const { findDeparture, ...drainService } = createDrainService(deps, cluster, peerProxy);
   const switchoverService = createSwitchoverService(deps, cluster);
-
-  const loadBaseStatus = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
-    const [view, details, log] = await mapErrors(
-      Promise.all([cluster.view(), cluster.details(), ledger.status()]),
-    );
-    const facts = { view, log, etcdMembers: details.etcdMembers };
-    const members = buildMemberRows(facts, view.mode === 'single' ? null : await peerProxy.probes());
-    const isCutOffChoiceOpen = settings.spool.shadow === 'auto';
-    return {
-      mode: view.mode,
-      clusterId: view.clusterId,
-      generation: view.generation,
-      self: view.self,
-      condition: evaluateClusterCondition(facts, members, settings, readCounts(layout.shadowCounts)),
-      writable: view.quorum,
-      reason: view.reason,
-      external: details.external,
-      members,
-      warnings: [
-        ...duplicateHostWarnings(members),
-        ...details.warnings,
-        ...(log.notice === '' ? [] : [log.notice]),
-      ],
-      isCutOffChoiceOpen,
-      advice: [
-        ...details.advice,
-        ...(isCutOffChoiceOpen && hasMultipleSites(members) ? [cutOffChoiceAdvice(members)] : []),
-      ],
-      room: details.storage,
-      progress: details.progress,
-      settling: details.settling,
-      departure: await mapErrors(findDeparture(view)),
-      switchover: await mapErrors(switchoverService.findSwitchover(view, details.hasFormerVoter)),
-      divergences: models.gateways.divergences.map((divergence) => ({ ...divergence })),
-      mayCallOff: details.canCancelRecovery,
-    };
-  };
-  const { findReplacement, ...replacementService } = createReplacementService(deps, loadBaseStatus);
+  const loadStatus = () => loadBaseStatus(deps, findDeparture, switchoverService);
+  const { findReplacement, ...replacementService } = createReplacementService(deps, loadStatus);
 
   return {
     async status(): Promise<ClusterStatus> {
       const [status, uncopied] = await Promise.all([
-        loadBaseStatus(),
+        loadStatus(),
         mapErrors(cluster.view()).then((view) => listUncopiedMessages(view, peerProxy)),
       ]);
       const formatWarning =
@@ -145,28 +96,13 @@ export function clusterService(
     /** The steps that `init` would take, one sentence each. Rejects if the cluster cannot be created, or exists. */
     async plan(): Promise<readonly string[]> {
       return [
-        ...(await mapErrors(planInit())),
+        ...(await mapErrors(planInit(cluster, settings))),
         ...loopbackWarnings(settings),
         ...queuedMessageWarnings(layout),
       ];
     },
     /** Turns a standalone gateway into a cluster with one voter. */
-    async init(founding: FoundingSettings, actor: Actor): Promise<void> {
-      // A ledger that has restarted has completed or undone the request, so it can be repeated.
-      const form = (): Promise<void> => cluster.formCluster(founding, actor);
-      await whileGatewayWorks(layout, form, { isTransient: ({ code }) => code === 'disconnected' }).catch(
-        (error: Error) => {
-          const messageKey =
-            isLogUnavailable(error) || error instanceof AdminRefusal
-              ? 'cluster.creationUnknown'
-              : 'cluster.notCreated';
-          const cause = toClusterRefusal(error);
-          throw new AdminRefusal(cause instanceof AdminRefusal ? cause.code : 'unavailable', messageKey, {
-            cause,
-          });
-        },
-      );
-    },
+    init: (founding: FoundingSettings, actor: Actor) => initCluster(deps, founding, actor),
     /** `member` is a node ID or name. A running gateway must have handed over its messages, unless `force` is set. */
     remove: (request: { member: string; toPair: boolean; force: boolean }, actor: Actor) =>
       mapErrors(cluster.remove(request, actor)),
@@ -190,75 +126,96 @@ export function clusterService(
     recover: (request: { dead: readonly string[]; cancel: boolean }, actor: Actor) =>
       mapErrors(cluster.recover(request, actor)),
     /** A join token, valid once and for one hour. */
-    async token(
-      { role }: { role: GatewayRole | 'auto' },
-      actor: Actor,
-    ): Promise<{ token: string; expiresAtMs: number; address: string }> {
-      // A joining gateway receives every private key. A user of the local command line has access to them already.
-      if (role !== 'witness' && actor.actor !== 'cli' && models.approvals.isRequiredFor('export-private-key'))
-        await withApproval(
-          deps,
-          { kind: 'export-private-key', about: { joins: role } },
-          actor,
-          async () => {},
-        );
-      const issue = () => cluster.createToken(role, actor);
-      const { text, expiresAtMs } = await mapErrors(
-        retryFor(issue, TOKEN_TIMEOUT_MS, ({ code }) => TRANSIENT_CODES.has(code)),
-      );
-      return { token: text, expiresAtMs, address: await joinAddress() };
-    },
+    token: ({ role }: { role: GatewayRole | 'auto' }, actor: Actor) => issueJoinToken(deps, role, actor),
   };
-
-  /** Only voters admit new members; with an external etcd, any gateway does. */
-  async function joinAddress(): Promise<string> {
-    const ownAddress = ownAddresses(settings).peerAddress;
-    if (settings.cluster.external) return ownAddress;
-    const { members, self } = await cluster.view();
-    const voters = members.filter(({ role }) => role === 'voter');
-    if (voters.length === 0 || voters.some(({ node }) => node === self)) return ownAddress;
-    return (voters.find(({ alive }) => alive) ?? voters[0]!).peerAddress;
-  }
-
-  async function planInit(): Promise<string[]> {
-    if ((await cluster.view()).mode !== 'single') {
-      throw new ClusterError('already-member', 'This gateway is already a member of a cluster.');
-    }
-    if (settings.cluster.external) return externalPlan(settings.cluster.external);
-    const { version, warning } = await checkEtcdBinary(settings.cluster.etcd.binary);
-    const { peerAddress, etcdClient, etcdPeer } = ownAddresses(settings);
-    return [
-      `etcd ${formatEtcdVersion(version)} is started on ${etcdClient} and ${etcdPeer}, detached from the gateway`,
-      `other gateways reach this one on ${peerAddress}`,
-      'three cluster CAs are created; their keys are stored in the vault',
-      "the event log is kept and becomes the cluster's event log",
-      ...(warning === '' ? [] : [`warning: ${warning}`]),
-    ];
-  }
-
-  function externalPlan(external: ExternalSettings): string[] {
-    return [
-      `${describeExternalEtcd(external)} orders the changes; nothing but this prefix is read or written there`,
-      `other gateways reach this one on ${ownAddresses(settings).peerAddress}`,
-      'three cluster CAs are created; their keys are stored in the vault',
-      "the event log is kept and becomes the cluster's event log; no gateway votes",
-    ];
-  }
 }
 
-/** A member can change its peer address later, but not that of its etcd. */
-function loopbackWarnings(settings: Settings): string[] {
-  const { peerAddress, etcdPeer } = ownAddresses(settings);
-  const isLocal = (address: string): boolean => LOCAL_ONLY.test(splitAddress(address)[0]);
-  const etcd = urlToEndpoint(etcdPeer);
-  const warnings = [
-    isLocal(peerAddress) &&
-      `other machines cannot reach ${peerAddress}: set cluster.peer.address and cluster.peer.advertise in sealgate.yaml`,
-    !settings.cluster.external &&
-      isLocal(etcd) &&
-      `other machines cannot reach etcd on ${etcd}, and a member cannot change that address: set cluster.etcd.address and cluster.etcd.advertiseHost in sealgate.yaml before you create the cluster`,
-  ];
-  return warnings.flatMap((warning) => (warning ? `warning: ${warning}` : []));
+async function loadBaseStatus(
+  { cluster, peerProxy, settings, layout, ledger, models }: ClusterServiceDeps,
+  findDeparture: ReturnType<typeof createDrainService>['findDeparture'],
+  switchoverService: ReturnType<typeof createSwitchoverService>,
+): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> {
+  const [view, details, log] = await mapErrors(
+    Promise.all([cluster.view(), cluster.details(), ledger.status()]),
+  );
+  const facts = { view, log, etcdMembers: details.etcdMembers };
+  const members = buildMemberRows(facts, view.mode === 'single' ? null : await peerProxy.probes());
+  const isCutOffChoiceOpen = settings.spool.shadow === 'auto';
+  return {
+    mode: view.mode,
+    clusterId: view.clusterId,
+    generation: view.generation,
+    self: view.self,
+    condition: evaluateClusterCondition(facts, members, settings, readCounts(layout.shadowCounts)),
+    writable: view.quorum,
+    reason: view.reason,
+    external: details.external,
+    members,
+    warnings: [
+      ...duplicateHostWarnings(members),
+      ...details.warnings,
+      ...(log.notice === '' ? [] : [log.notice]),
+    ],
+    isCutOffChoiceOpen,
+    advice: [
+      ...details.advice,
+      ...(isCutOffChoiceOpen && hasMultipleSites(members) ? [cutOffChoiceAdvice(members)] : []),
+    ],
+    room: details.storage,
+    progress: details.progress,
+    settling: details.settling,
+    departure: await mapErrors(findDeparture(view)),
+    switchover: await mapErrors(switchoverService.findSwitchover(view, details.hasFormerVoter)),
+    divergences: models.gateways.divergences.map((divergence) => ({ ...divergence })),
+    mayCallOff: details.canCancelRecovery,
+  };
+}
+
+async function initCluster(
+  { cluster, layout }: ClusterServiceDeps,
+  founding: FoundingSettings,
+  actor: Actor,
+): Promise<void> {
+  // A ledger that has restarted has completed or undone the request, so it can be repeated.
+  const form = (): Promise<void> => cluster.formCluster(founding, actor);
+  await whileGatewayWorks(layout, form, { isTransient: ({ code }) => code === 'disconnected' }).catch(
+    (error: Error) => {
+      const messageKey =
+        isLogUnavailable(error) || error instanceof AdminRefusal
+          ? 'cluster.creationUnknown'
+          : 'cluster.notCreated';
+      const cause = toClusterRefusal(error);
+      throw new AdminRefusal(cause instanceof AdminRefusal ? cause.code : 'unavailable', messageKey, {
+        cause,
+      });
+    },
+  );
+}
+
+async function issueJoinToken(
+  deps: ClusterServiceDeps,
+  role: GatewayRole | 'auto',
+  actor: Actor,
+): Promise<{ token: string; expiresAtMs: number; address: string }> {
+  const { cluster, models } = deps;
+  // A joining gateway receives every private key. A user of the local command line has access to them already.
+  if (role !== 'witness' && actor.actor !== 'cli' && models.approvals.isRequiredFor('export-private-key'))
+    await withApproval(deps, { kind: 'export-private-key', about: { joins: role } }, actor, async () => {});
+  const issue = () => cluster.createToken(role, actor);
+  const { text, expiresAtMs } = await mapErrors(
+    retryFor(issue, TOKEN_TIMEOUT_MS, ({ code }) => TRANSIENT_CODES.has(code)),
+  );
+  return { token: text, expiresAtMs, address: await findJoinAddress(deps) };
+}
+
+/** Only voters admit new members; with an external etcd, any gateway does. */
+async function findJoinAddress({ cluster, settings }: ClusterServiceDeps): Promise<string> {
+  const ownAddress = ownAddresses(settings).peerAddress;
+  if (settings.cluster.external) return ownAddress;
+  const { members, self } = await cluster.view();
+  const voters = members.filter(({ role }) => role === 'voter');
+  if (voters.length === 0 || voters.some(({ node }) => node === self)) return ownAddress;
+  return (voters.find(({ alive }) => alive) ?? voters[0]!).peerAddress;
 }
 
 function cutOffChoiceAdvice(members: readonly ClusterMemberRow[]): string {
