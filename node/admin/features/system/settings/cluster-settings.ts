@@ -23,7 +23,7 @@ import {
   toGatewaySettings,
 } from './compare-gateways.ts';
 import { failoverAlerts, loadUnrecordedDefaults } from './failover-settings.ts';
-import { createSharedFollower } from './follow-shared.ts';
+import { SharedFollower } from './follow-shared.ts';
 import { isMember } from './plan-change.ts';
 import type { GatewayDifference, SettingsComparison } from './settings-types.ts';
 
@@ -73,7 +73,7 @@ export function createClusterSettings(deps: ClusterSettingsDeps, applier: Settin
     );
   }
 
-  const follower = createSharedFollower({
+  const follower = new SharedFollower({
     ...deps,
     applier,
     supervisor: createSupervisorClient(layout),
@@ -121,7 +121,7 @@ export function createClusterSettings(deps: ClusterSettingsDeps, applier: Settin
 
   const jobOptions = { runAtStart: true, detached: true };
   const jobs: Job[] = [
-    { name: 'apply shared settings', intervalMs: SECOND_MS / 2, ...jobOptions, run: follower.poll },
+    { name: 'apply shared settings', intervalMs: SECOND_MS / 2, ...jobOptions, run: () => follower.poll() },
     {
       name: 'compare settings between gateways',
       intervalMs: 10 * SECOND_MS,

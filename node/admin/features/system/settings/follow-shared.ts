@@ -54,169 +54,196 @@ export interface SharedFollowerDeps extends Pick<ServiceDeps, 'settings' | 'layo
 export const isApplied = (file: SharedFile, { revision, values }: SharedSettings): boolean =>
   file.revision === revision && isDeepStrictEqual(file.values, values);
 
-export function createSharedFollower(deps: SharedFollowerDeps) {
-  const { settings, layout, log, ledger, models, applier, supervisor } = deps;
-  let cached: { position: bigint; shared: SharedSettings } | null = null;
-  let failure: { revision: number; problem: string } | null = null;
-  let waitingSinceMs: number | null = null;
-  let hasAttemptedRestart = false;
+export class SharedFollower {
+  readonly #deps: SharedFollowerDeps;
+  #cached: { position: bigint; shared: SharedSettings } | null = null;
+  #failure: { revision: number; problem: string } | null = null;
+  #waitingSinceMs: number | null = null;
+  #hasAttemptedRestart = false;
   /** Set if the settings are written but not in effect, for example because there is no supervisor. */
-  let restartAdvice = '';
+  #restartAdvice = '';
 
-  const save = (file: SharedFile): void => writeDurable(layout.sharedSettings, formatSharedFile(file));
+  constructor(deps: SharedFollowerDeps) {
+    this.#deps = deps;
+  }
 
-  async function current(): Promise<SharedSettings> {
+  async current(): Promise<SharedSettings> {
+    const { models, ledger } = this.#deps;
     const { position } = models;
-    if (cached?.position !== position)
-      cached = { position, shared: await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM) };
-    return cached.shared;
+    if (this.#cached?.position !== position)
+      this.#cached = {
+        position,
+        shared: await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM),
+      };
+    return this.#cached.shared;
   }
 
-  /** Throws if this gateway cannot run with these shared settings. */
-  function resolveSettings({ values }: SharedSettings): { next: Settings; version: string } {
-    const [sharingProblem] = values.flatMap((value) => findSharingProblem(value) ?? []);
-    if (sharingProblem) throw new Error(sharingProblem);
-    const file = settingsFilePath(settings);
-    const text = loadSettingsText(settings);
-    const next = parseSettingsText({ text, findEncodingLoss: () => null }, file, file, settings.data, values);
-    return { next, version: hashVersion(text + JSON.stringify(values)) };
+  save(file: SharedFile): void {
+    writeDurable(this.#deps.layout.sharedSettings, formatSharedFile(file));
   }
 
-  async function handleFailure(shared: SharedSettings, file: SharedFile, problem: string): Promise<void> {
+  /** Why this gateway does not run with the current shared settings. Empty if it does, or is about to. */
+  problem(): string {
+    return this.#failure?.problem ?? this.#restartAdvice;
+  }
+
+  async poll(): Promise<void> {
+    const { settings, applier } = this.#deps;
+    if (!isMember(settings)) return;
+    const shared = await this.current();
+    const file = readSharedFile(settings.data);
+    if (file.needsReload)
+      return applier.isBusy() ? undefined : applier.runExclusive(() => this.#resumeReload());
+    if (isApplied(file, shared)) {
+      this.#failure = null;
+      this.#waitingSinceMs = null;
+      return;
+    }
+    // Right after `cluster init`, the ledger must first reopen as a member.
+    if ((await this.#deps.cluster.view()).mode === 'single') return;
+    if (shared.revision < file.revision && (await this.#isCatchingUp())) return;
+    if (!applier.isBusy() && shared.revision === (await this.current()).revision)
+      await this.#apply(shared, file);
+  }
+
+  async progress(): Promise<Progress> {
+    const { settings, applier } = this.#deps;
+    const shared = await this.current();
+    const withState = (state: ApplyState, problem = ''): Progress => ({
+      revision: shared.revision,
+      state,
+      problem,
+    });
+    const file = readSharedFile(settings.data);
+    if (applier.isBusy() || file.needsReload) return withState('restarting');
+    if (isApplied(file, shared))
+      return this.#restartAdvice === ''
+        ? withState('applied')
+        : withState('restart-needed', this.#restartAdvice);
+    return this.#failure?.revision === shared.revision
+      ? withState('failed', this.#failure.problem)
+      : withState('waiting');
+  }
+
+  async #handleFailure(shared: SharedSettings, file: SharedFile, problem: string): Promise<void> {
+    const { settings, ledger, log } = this.#deps;
     const { revision, last } = shared;
     const isOwnChange = last?.gateway === settings.node && last.problem === null;
     // If this gateway was already behind, the cause may be an earlier change.
     if (isOwnChange && file.revision === revision - 1 && !onlyRecordsFailoverDefaults(last.entries)) {
-      const at = Date.now();
-      const meta = {
-        requestId: randomUUID(),
-        actor: 'system',
-        reason: 'the settings change failed',
-        atMs: at,
-      };
-      const command = { type: 'RollBackSharedSettings', revision, problem, at } as const;
-      await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, meta);
+      await rollBack(ledger, revision, problem);
       return;
     }
-    if (failure?.problem !== problem) log.error({ problem }, 'cannot apply the shared settings');
-    failure = { revision, problem };
+    if (this.#failure?.problem !== problem) log.error({ problem }, 'cannot apply the shared settings');
+    this.#failure = { revision, problem };
   }
 
-  async function isOwnTurn({ revision, last }: SharedSettings): Promise<boolean> {
+  async #isOwnTurn({ revision, last }: SharedSettings): Promise<boolean> {
+    const { settings } = this.#deps;
     const sortKey = (name: string): string => (name === last?.gateway ? '' : name);
-    const peers = await deps.queryPeers();
+    const peers = await this.#deps.queryPeers();
     const precedingPeers = peers.filter(({ name }) => sortKey(name) < sortKey(settings.node));
     if (peers.some(({ progress }) => progress?.state === 'restarting')) {
-      waitingSinceMs = null;
+      this.#waitingSinceMs = null;
       return false;
     }
     const mustWait =
       peers.some(({ progress }) => progress === null) ||
       precedingPeers.some(({ progress }) => progress?.revision !== revision || progress.state === 'waiting');
-    waitingSinceMs ??= performance.now();
-    return !mustWait || performance.now() - waitingSinceMs > TURN_TIMEOUT_MS * (precedingPeers.length + 1);
+    this.#waitingSinceMs ??= performance.now();
+    return (
+      !mustWait || performance.now() - this.#waitingSinceMs > TURN_TIMEOUT_MS * (precedingPeers.length + 1)
+    );
   }
 
-  async function restartWith(next: SharedFile, previous: SharedFile, version: string): Promise<void> {
-    hasAttemptedRestart = true;
-    failure = null;
+  async #restartWith(next: SharedFile, previous: SharedFile, version: string): Promise<void> {
+    const { layout, supervisor } = this.#deps;
+    this.#hasAttemptedRestart = true;
+    this.#failure = null;
     // The marker tells this process's successor not to try the same settings again.
     const markFailed = (problem: string): SharedFile => ({ ...previous, failed: { version, problem } });
-    save({ ...next, needsReload: true });
+    this.save({ ...next, needsReload: true });
     const result = await supervisor.reload({
       path: layout.sharedSettings,
       text: formatSharedFile(markFailed('')),
     });
-    restartAdvice = result.kind === 'unsupervised' ? result.problem : '';
-    if (result.kind === 'refused') save(markFailed(result.problem));
-    markReloaded();
+    this.#restartAdvice = result.kind === 'unsupervised' ? result.problem : '';
+    if (result.kind === 'refused') this.save(markFailed(result.problem));
+    this.#markReloaded();
   }
 
   /** Rereads the file, because the supervisor may have rolled it back. */
-  function markReloaded(): void {
-    const { needsReload, ...file } = readSharedFile(settings.data);
-    if (needsReload) save(file);
+  #markReloaded(): void {
+    const { needsReload, ...file } = readSharedFile(this.#deps.settings.data);
+    if (needsReload) this.save(file);
   }
 
   /** This process's predecessor was killed, possibly between saving the file and asking for the restart. */
-  async function resumeReload(): Promise<void> {
-    const result = await supervisor.reload();
-    restartAdvice = result.kind === 'done' ? formatRestartProblem(result) : result.problem;
-    markReloaded();
+  async #resumeReload(): Promise<void> {
+    const result = await this.#deps.supervisor.reload();
+    this.#restartAdvice = result.kind === 'done' ? formatRestartProblem(result) : result.problem;
+    this.#markReloaded();
   }
 
   /** The problem of an earlier attempt with this version. A restart of the whole gateway allows another attempt. */
-  async function findEarlierProblem(file: SharedFile, version: string): Promise<string | null> {
+  async #findEarlierProblem(file: SharedFile, version: string): Promise<string | null> {
     if (file.failed?.version !== version) return null;
-    const report = await supervisor.lastRestart();
-    if (report === null && !hasAttemptedRestart) return null;
+    const report = await this.#deps.supervisor.lastRestart();
+    if (report === null && !this.#hasAttemptedRestart) return null;
     if (file.failed.problem !== '') return file.failed.problem;
     const problem = (report && formatRestartProblem(report)) || UNKNOWN_PROBLEM;
-    save({ ...file, failed: { version, problem } });
+    this.save({ ...file, failed: { version, problem } });
     return problem;
   }
 
   /** After a join or a restore, the file can be ahead of the local log for a moment. */
-  async function isCatchingUp(): Promise<boolean> {
+  async #isCatchingUp(): Promise<boolean> {
+    const { ledger, models } = this.#deps;
     const { quorumHead } = await ledger.status();
     return quorumHead === null || models.position < quorumHead;
   }
 
-  async function apply(shared: SharedSettings, file: SharedFile): Promise<void> {
-    let resolved: ReturnType<typeof resolveSettings>;
+  async #apply(shared: SharedSettings, file: SharedFile): Promise<void> {
+    const { settings, applier } = this.#deps;
+    let resolved: ResolvedSettings;
     try {
-      resolved = resolveSettings(shared);
+      resolved = resolveSettings(settings, shared);
     } catch (error) {
-      return handleFailure(shared, file, withoutPasswords((error as Error).message));
+      return this.#handleFailure(shared, file, withoutPasswords((error as Error).message));
     }
     const { next, version } = resolved;
     const nextFile = { revision: shared.revision, values: shared.values };
     const changed = ENTRY_NAMES.filter(
       (name) => !isDeepStrictEqual(effectiveValue(settings, name), effectiveValue(next, name)),
     );
-    if (!changed.some(isShareable)) return save(nextFile);
-    const problem = await findEarlierProblem(file, version);
-    if (problem !== null) return handleFailure(shared, file, problem);
-    const mayBegin = changed.every(isLiveSetting) || (await isOwnTurn(shared));
+    if (!changed.some(isShareable)) return this.save(nextFile);
+    const problem = await this.#findEarlierProblem(file, version);
+    if (problem !== null) return this.#handleFailure(shared, file, problem);
+    const mayBegin = changed.every(isLiveSetting) || (await this.#isOwnTurn(shared));
     if (!mayBegin || applier.isBusy()) return;
-    waitingSinceMs = null;
-    await applier.runExclusive(() => restartWith(nextFile, file, version));
+    this.#waitingSinceMs = null;
+    await applier.runExclusive(() => this.#restartWith(nextFile, file, version));
   }
+}
 
-  return {
-    current,
-    save,
-    /** Why this gateway does not run with the current shared settings. Empty if it does, or is about to. */
-    problem: (): string => failure?.problem ?? restartAdvice,
-    async poll(): Promise<void> {
-      if (!isMember(settings)) return;
-      const shared = await current();
-      const file = readSharedFile(settings.data);
-      if (file.needsReload) return applier.isBusy() ? undefined : applier.runExclusive(resumeReload);
-      if (isApplied(file, shared)) {
-        failure = null;
-        waitingSinceMs = null;
-        return;
-      }
-      // Right after `cluster init`, the ledger must first reopen as a member.
-      if ((await deps.cluster.view()).mode === 'single') return;
-      if (shared.revision < file.revision && (await isCatchingUp())) return;
-      if (!applier.isBusy() && shared.revision === (await current()).revision) await apply(shared, file);
-    },
-    async progress(): Promise<Progress> {
-      const shared = await current();
-      const withState = (state: ApplyState, problem = ''): Progress => ({
-        revision: shared.revision,
-        state,
-        problem,
-      });
-      const file = readSharedFile(settings.data);
-      if (applier.isBusy() || file.needsReload) return withState('restarting');
-      if (isApplied(file, shared))
-        return restartAdvice === '' ? withState('applied') : withState('restart-needed', restartAdvice);
-      return failure?.revision === shared.revision
-        ? withState('failed', failure.problem)
-        : withState('waiting');
-    },
-  };
+interface ResolvedSettings {
+  readonly next: Settings;
+  readonly version: string;
+}
+
+/** Throws if this gateway cannot run with these shared settings. */
+function resolveSettings(settings: Settings, { values }: SharedSettings): ResolvedSettings {
+  const [sharingProblem] = values.flatMap((value) => findSharingProblem(value) ?? []);
+  if (sharingProblem) throw new Error(sharingProblem);
+  const file = settingsFilePath(settings);
+  const text = loadSettingsText(settings);
+  const next = parseSettingsText({ text, findEncodingLoss: () => null }, file, file, settings.data, values);
+  return { next, version: hashVersion(text + JSON.stringify(values)) };
+}
+
+async function rollBack(ledger: ServiceDeps['ledger'], revision: number, problem: string): Promise<void> {
+  const at = Date.now();
+  const meta = { requestId: randomUUID(), actor: 'system', reason: 'the settings change failed', atMs: at };
+  const command = { type: 'RollBackSharedSettings', revision, problem, at } as const;
+  await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, meta);
 }

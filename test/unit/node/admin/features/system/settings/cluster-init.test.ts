@@ -15,7 +15,7 @@ import {
   failoverAlerts,
   loadUnrecordedDefaults,
 } from '#node/admin/features/system/settings/failover-settings.ts';
-import { createSharedFollower } from '#node/admin/features/system/settings/follow-shared.ts';
+import { SharedFollower } from '#node/admin/features/system/settings/follow-shared.ts';
 import { createClusterInit } from '#node/admin/features/system/settings/init-cluster.ts';
 import { createSettingsSharing } from '#node/admin/features/system/settings/share-settings.ts';
 import type { FoundingSettings } from '#node/cluster/administration/port.ts';
@@ -83,7 +83,7 @@ function createGateway(text = ROUTES) {
         : { kind: 'done', failed: [] };
     },
   };
-  const follower = createSharedFollower({
+  const follower = new SharedFollower({
     ...deps,
     applier,
     supervisor,
