@@ -12,10 +12,10 @@ import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { createFlowQuery, type FlowRange } from '#node/history/traces/flow/flow-steps.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import type { Period } from './count-rows.ts';
+import { addCounts, emptyCounts } from './count-rows.ts';
 import { addRow, type LocalReport, type LocalReports, MONTH_REPORT, STEPS_REPORT } from './local-reports.ts';
 import { type ReportDirection, sumCounts } from './report-methods.ts';
 import { addMonths, monthStartMs, toMonth, utcOffsetMinutes } from './report-month.ts';
-import { addCounts, emptyCounts } from './report-tally.ts';
 import type { MonthlyReport, MonthlyReportRequest, ProtectionSummary, ReportGap } from './reports-types.ts';
 
 const TOP_DOMAINS = 8;

@@ -15,6 +15,15 @@ export const COPIED_COUNT_PREFIXES = [DEMO_PREFIX, 'hour!', 'month!', 'progress'
 
 export type Counts = Record<string, number>;
 
+/** Without a prototype, because the keys may be domains. */
+export const emptyCounts = (): Counts => Object.create(null);
+
+/** Adds to `counts` in place. */
+export function addCounts(counts: Counts, delta: Readonly<Counts> = {}): Counts {
+  for (const [name, count] of Object.entries(delta)) counts[name] = (counts[name] ?? 0) + count;
+  return counts;
+}
+
 export interface Period {
   readonly fromMs: number;
   readonly untilMs: number;

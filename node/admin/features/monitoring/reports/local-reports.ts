@@ -6,8 +6,9 @@ import { definePeerRequest, type PeerHandler, peerHandler } from '#node/cluster/
 import { flowQuerySchema } from '#node/history/traces/flow/flow-steps.ts';
 import { ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
 import type { CountReader, Counts } from './count-rows.ts';
+import { addCounts, emptyCounts } from './count-rows.ts';
 import { REPORT_DIRECTIONS, type ReportDirection, sumCounts } from './report-methods.ts';
-import { addCounts, emptyCounts, type ReportTally } from './report-tally.ts';
+import type { ReportTally } from './report-tally.ts';
 
 /** Spam comes from an unbounded number of domains. The smallest rows beyond this are combined. */
 const ROWS_MAX = 10_000;
