@@ -18,7 +18,7 @@ import {
   replayDecision,
   type TracedDecision,
 } from './replay-decision.ts';
-import { createDraftEvaluator, type DraftTestRequest, type DraftTestResult } from './try-draft.ts';
+import { DraftEvaluator, type DraftTestRequest, type DraftTestResult } from './try-draft.ts';
 
 /** A record is written shortly after its decision, and a busy disk may delay both. */
 const TIME_TOLERANCE_MS = 300_000;
@@ -121,7 +121,7 @@ async function testDraft(
   request: DraftTestRequest,
   readLines: ReadLines,
 ): Promise<DraftTestResult> {
-  const evaluator = createDraftEvaluator(request);
+  const evaluator = new DraftEvaluator(request);
   for (const file of files.toReversed()) {
     const lines = await readLines(file);
     if (!lines.reverse().every((line) => evaluator.add(line))) break;

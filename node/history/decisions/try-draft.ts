@@ -1,7 +1,6 @@
 /**
  * Tests draft rules against recorded decisions, newest first. For each recipient, the published rules and the draft are
- * evaluated on the same facts, so any difference is due to the draft. Pure. A record's `words` is the version of the
- * rule vocabulary when it was written; `past` names rules that a release from quarantine skips.
+ * evaluated on the same facts, so any difference is due to the draft. Pure.
  */
 
 import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
@@ -78,107 +77,130 @@ const prepareRuleSet = (ruleSet: RuleSet): PreparedRuleSet => ({
   commands: effectiveCommands(ruleSet.commands),
 });
 
-export function createDraftEvaluator({
-  published,
-  draft,
-  excludedOrganisations,
-  organisation,
-  mailsMax,
-  sinceMs,
-}: DraftTestRequest) {
-  const current = prepareRuleSet(published);
-  const preparedDraft = prepareRuleSet(draft);
-  const draftVocabularyVersion = vocabularySchemaVersion({ ...draft, rules: draft.rules.filter(isEnabled) });
-  const mails = new Map<string, [atMs: number, recipients: number]>();
-  const changes = new Map<string, { readonly index: number; readonly change: Change }>();
+export class DraftEvaluator {
+  readonly #request: DraftTestRequest;
+  readonly #published: PreparedRuleSet;
+  readonly #draft: PreparedRuleSet;
+  readonly #draftVocabularyVersion: number;
+  readonly #messages = new Map<string, [atMs: number, recipients: number]>();
+  readonly #changes = new Map<string, { readonly index: number; readonly change: Change }>();
   /** Keyed by message and recipient. For a message released from quarantine, the first decision counts. */
-  const changed = new Map<string, ChangedRecipient>();
-  const unknown = new Map<string, UnknownRecipient>();
-  let recipients = 0;
+  readonly #changedRecipients = new Map<string, ChangedRecipient>();
+  readonly #unknownRecipients = new Map<string, UnknownRecipient>();
+  #recipientsRead = 0;
 
-  const internChange = (change: Change): number => {
-    const key = JSON.stringify(change);
-    const existing = changes.get(key) ?? { index: changes.size, change };
-    changes.set(key, existing);
-    return existing.index;
-  };
+  constructor(request: DraftTestRequest) {
+    const { published, draft } = request;
+    this.#request = request;
+    this.#published = prepareRuleSet(published);
+    this.#draft = prepareRuleSet(draft);
+    this.#draftVocabularyVersion = vocabularySchemaVersion({
+      ...draft,
+      rules: draft.rules.filter(isEnabled),
+    });
+  }
 
-  const appliesTo = (owner = ''): boolean =>
-    organisation === undefined ? !excludedOrganisations.includes(owner) : owner === organisation;
+  /** Processes one record. Returns false once a limit is reached. */
+  add(line: string): boolean {
+    const { sinceMs, mailsMax: messagesMax } = this.#request;
+    const record = parseDecision(line);
+    if (record.atMs < sinceMs) return false;
+    const existing = this.#messages.get(record.spoolId);
+    if (!existing && (this.#messages.size >= messagesMax || this.#recipientsRead >= RECIPIENTS_MAX))
+      return false;
+    this.#recipientsRead += record.view.recipients.length;
+    const recipients = record.view.recipients.filter((_, i) =>
+      this.#appliesTo(record.ruleBooks[i]?.organisation),
+    );
+    if (recipients.length === 0) return true;
+    // A quarantined part is decided again for its own recipients only.
+    this.#messages.set(record.spoolId, [record.atMs, Math.max(recipients.length, existing?.[1] ?? 0)]);
+    if (record.view.isPortalCopy) return true;
+    for (const recipient of recipients) this.#addRecipient(record, withDraftContent(recipient));
+    return true;
+  }
 
-  function compare(record: DecisionRecord): void {
-    const { spoolId, atMs, view, ruleBooks } = record;
-    for (const [index, recipient] of view.recipients.map(withDraftContent).entries()) {
-      if (!appliesTo(ruleBooks[index]?.organisation)) continue;
-      const recipientRef = { atMs, spoolId, recipient: recipient.address };
-      const key = `${spoolId} ${recipient.address}`;
-      changed.delete(key);
-      unknown.delete(key);
-      const recipientView = singleRecipientView(view, recipient);
-      try {
-        if (record.words < draftVocabularyVersion) throw new NotRecordedError('*');
-        const before = decidePlan(current, applyCommands(current, recipientView));
-        const view = applyCommands(preparedDraft, recipientView);
-        const forwardTargets = referencedAddresses(preparedDraft.compiled, view.mail, recipient, view.past, [
-          'forward',
-        ]);
-        const unrecorded = forwardTargets.find(
-          (address) => !recipientView.others?.some((other) => other.address === address),
-        );
-        if (unrecorded !== undefined) throw new NotRecordedError(unrecorded);
-        const after = decidePlan(preparedDraft, view);
-        const change = compareDecisions(before, after, view.mail, recipient, recipientView.others);
-        if (!change) continue;
-        const looksForKey =
-          recipient.keySearch === undefined &&
-          requiredKeys(preparedDraft.compiled, view.mail, recipient, view.past).length > 0;
-        changed.set(key, { ...recipientRef, change: internChange(change), looksForKey });
-      } catch (error) {
-        if (!(error instanceof NotRecordedError)) throw error;
-        unknown.set(key, { ...recipientRef, asked: error.factName });
-      }
+  result(): DraftTestResult {
+    return {
+      mails: [...this.#messages].map(([spoolId, counts]) => [...counts, spoolId]),
+      changes: [...this.#changes.values()].map(({ change }) => change),
+      changed: [...this.#changedRecipients.values()],
+      unknown: [...this.#unknownRecipients.values()],
+    };
+  }
+
+  #appliesTo(owner = ''): boolean {
+    const { organisation, excludedOrganisations } = this.#request;
+    return organisation === undefined ? !excludedOrganisations.includes(owner) : owner === organisation;
+  }
+
+  #addRecipient(
+    { spoolId, atMs, view, words: vocabularyVersion }: DecisionRecord,
+    recipient: RecipientFacts,
+  ): void {
+    const recipientRef = { atMs, spoolId, recipient: recipient.address };
+    const key = `${spoolId} ${recipient.address}`;
+    this.#changedRecipients.delete(key);
+    this.#unknownRecipients.delete(key);
+    const recordedView = singleRecipientView(view, recipient);
+    try {
+      if (vocabularyVersion < this.#draftVocabularyVersion) throw new NotRecordedError('*');
+      const difference = findDifference(this.#published, this.#draft, recordedView, recipient);
+      if (!difference) return;
+      const { change, looksForKey } = difference;
+      this.#changedRecipients.set(key, { ...recipientRef, change: this.#internChange(change), looksForKey });
+    } catch (error) {
+      if (!(error instanceof NotRecordedError)) throw error;
+      this.#unknownRecipients.set(key, { ...recipientRef, asked: error.factName });
     }
   }
 
-  return {
-    /** Processes one record. Returns false once a limit is reached. */
-    add(line: string): boolean {
-      const record = parseDecision(line);
-      if (record.atMs < sinceMs) return false;
-      const existing = mails.get(record.spoolId);
-      if (!existing && (mails.size >= mailsMax || recipients >= RECIPIENTS_MAX)) return false;
-      recipients += record.view.recipients.length;
-      const count = record.view.recipients.filter((_, i) =>
-        appliesTo(record.ruleBooks[i]?.organisation),
-      ).length;
-      if (count === 0) return true;
-      // A quarantined part is decided again for its own recipients only.
-      mails.set(record.spoolId, [record.atMs, Math.max(count, existing?.[1] ?? 0)]);
-      if (!record.view.isPortalCopy) compare(record);
-      return true;
-    },
-    result: (): DraftTestResult => ({
-      mails: [...mails].map(([spoolId, counts]) => [...counts, spoolId]),
-      changes: [...changes.values()].map(({ change }) => change),
-      changed: [...changed.values()],
-      unknown: [...unknown.values()],
-    }),
-  };
+  /** Returns the change's index. Equal changes share one. */
+  #internChange(change: Change): number {
+    const key = JSON.stringify(change);
+    const existing = this.#changes.get(key) ?? { index: this.#changes.size, change };
+    this.#changes.set(key, existing);
+    return existing.index;
+  }
+}
+
+/** Null if both rule sets treat the recipient alike. Throws NotRecordedError if either needs a fact that the view lacks. */
+function findDifference(
+  published: PreparedRuleSet,
+  draft: PreparedRuleSet,
+  recordedView: DecisionView,
+  recipient: RecipientFacts,
+): { readonly change: Change; readonly looksForKey: boolean } | null {
+  const before = decidePlan(published, applyCommands(published, recordedView));
+  const draftView = applyCommands(draft, recordedView);
+  const { mail, past: skippedRules } = draftView;
+  const unrecordedTarget = referencedAddresses(draft.compiled, mail, recipient, skippedRules, [
+    'forward',
+  ]).find((address) => !recordedView.others?.some((other) => other.address === address));
+  if (unrecordedTarget !== undefined) throw new NotRecordedError(unrecordedTarget);
+  const after = decidePlan(draft, draftView);
+  const change = compareDecisions(before, after, mail, recipient, recordedView.others);
+  if (!change) return null;
+  const looksForKey =
+    recipient.keySearch === undefined &&
+    requiredKeys(draft.compiled, mail, recipient, skippedRules).length > 0;
+  return { change, looksForKey };
 }
 
 /** Decides for the view's only recipient. Throws if the pipeline would have looked up a directory or searched the content first. */
 function decidePlan({ compiled }: PreparedRuleSet, view: DecisionView): RecipientPlan {
-  const [plan] = decide(() => compiled, view);
-  const [recipient] = view.recipients;
-  if (plan!.inDoubt && requiredDirectoryLookups(compiled, view.mail, recipient!, view.past).length > 0)
+  const plan = decide(() => compiled, view)[0]!;
+  const recipient = view.recipients[0]!;
+  const { mail, past: skippedRules } = view;
+  if (plan.inDoubt && requiredDirectoryLookups(compiled, mail, recipient, skippedRules).length > 0)
     throw new NotRecordedError('*people');
-  if (requiredSearches(compiled, view.mail, recipient!, view.past).length > 0)
+  if (requiredSearches(compiled, mail, recipient, skippedRules).length > 0)
     throw new NotRecordedError('*content');
-  if (needsDecryptedTypes(compiled.source, view.mail, recipient!)) throw new NotRecordedError('*content');
-  if (!view.mail.detectedFiles && needsDetectedTypes(compiled.source, view.mail, recipient!))
+  if (needsDecryptedTypes(compiled.source, mail, recipient)) throw new NotRecordedError('*content');
+  if (!mail.detectedFiles && needsDetectedTypes(compiled.source, mail, recipient))
     throw new NotRecordedError('*content');
-  if (plan!.reasons.some((step) => isTlsCause(step, 'notLookedUp'))) throw new NotRecordedError('*tls');
-  return plan!;
+  if (plan.reasons.some((step) => isTlsCause(step, 'notLookedUp'))) throw new NotRecordedError('*tls');
+  return plan;
 }
 
 const withDraftContent = ({ draftContent, ...facts }: RecipientFacts): RecipientFacts =>

@@ -14,7 +14,7 @@ import { RULE_SET_SCHEMA } from '#domain/policy/rules/rule-set-record.ts';
 import { getLosses } from '#node/history/decisions/changed-decision.ts';
 import { replayDecision } from '#node/history/decisions/replay-decision.ts';
 import {
-  createDraftEvaluator,
+  DraftEvaluator,
   type DraftTestRequest,
   type DraftTestResult,
 } from '#node/history/decisions/try-draft.ts';
@@ -67,7 +67,7 @@ function trialResult(
     ruleBooks: ruleSets,
     ...decideAndRecord(() => compiled, view, []),
   });
-  const evaluator = createDraftEvaluator({
+  const evaluator = new DraftEvaluator({
     published,
     draft,
     excludedOrganisations: [],
@@ -156,7 +156,7 @@ it('has facts about a forwarding target who is also a recipient, as the replay d
   const traced = [{ recipient: bob, rule: 'All', reasons: [] }];
   const [replayed] = replayDecision(parseDecision(line), new Map([['1', ruleSet]]), traced);
   assert.deepEqual(replayed?.differences, []);
-  const evaluator = createDraftEvaluator({
+  const evaluator = new DraftEvaluator({
     published: createRuleSet(encrypt),
     draft: ruleSet,
     excludedOrganisations: [],
