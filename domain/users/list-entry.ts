@@ -85,7 +85,7 @@ export interface PackedEntries {
   readonly entries: readonly PackedEntry[];
 }
 
-interface PackedEntry {
+export interface PackedEntry {
   readonly name: string;
   /** Aliases. */
   readonly also?: readonly string[];

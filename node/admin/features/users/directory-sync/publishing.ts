@@ -46,7 +46,8 @@ export function planPublishing(
       ? { ...entry, attributes: { ...entry.attributes, ...certificateAttributes } }
       : entry;
   });
-  return { ...planCertificates(models, entries, settings.publishes === 'outlook', atMs), settings, server };
+  const options = { alsoSmime: settings.publishes === 'outlook', atMs };
+  return { ...planCertificates(models, entries, options), settings, server };
 }
 
 /** Never rejects, because users and seats are already up to date whatever happens here. */

@@ -34,73 +34,84 @@ export interface CertificatesPlan {
   readonly hidden: readonly string[];
 }
 
-/** With `alsoSmime`, ours are also written to `userSMIMECertificate`. */
+interface PlanOptions {
+  /** Whether our certificates are also written to `userSMIMECertificate`. */
+  readonly alsoSmime: boolean;
+  readonly atMs: number;
+}
+
 export function planCertificates(
   models: ReadModels,
   directoryEntries: readonly DirectoryEntry[],
-  alsoSmime: boolean,
-  atMs: number,
+  options: PlanOptions,
 ): CertificatesPlan {
+  const { atMs } = options;
   const entries: PlannedEntry[] = [];
   const hidden: string[] = [];
   const matched = new Set<string>();
   for (const entry of directoryEntries) {
     const users = entryAddresses(entry).flatMap((address) => models.users.findEnrolled(address) ?? []);
     for (const { address } of users) matched.add(address.toLowerCase());
-    const current = users.flatMap(({ address }) => encryptionCertificate(models, address, atMs) ?? []);
-    const entryPlan = planEntry(models, entry, current, alsoSmime, atMs);
+    const current = users.flatMap(({ address }) => findEncryptionCertificate(models, address, atMs) ?? []);
+    const entryPlan = planEntry(models, entry, current, options);
     const name = users[0]?.address ?? entry.dn;
     if (entryPlan) entries.push({ name, ...entryPlan });
     const foreignBundles = (entry.attributes.usersmimecertificate ?? []).filter(
-      (file) => !isGatewayCertificate(models, leafFingerprint(file), null),
+      (file) => findGatewayCertificate(models, leafFingerprint(file)) === null,
     );
     if (current.length > 0 && foreignBundles.length > 0) hidden.push(name);
   }
   const absent = [...models.users.listEnrolledUsers()].flatMap(({ address }) =>
-    !matched.has(address.toLowerCase()) && encryptionCertificate(models, address, atMs) ? [address] : [],
+    !matched.has(address.toLowerCase()) && findEncryptionCertificate(models, address, atMs) ? [address] : [],
   );
   return { entries, absent, hidden };
 }
 
+/** Null if the entry is up to date. */
 function planEntry(
   models: ReadModels,
   { dn, attributes }: DirectoryEntry,
   current: readonly KnownCertificate[],
-  alsoSmime: boolean,
-  atMs: number,
+  { alsoSmime, atMs }: PlanOptions,
 ): Omit<PlannedEntry, 'name'> | null {
-  const publishedCertificates = attributes.usercertificate ?? [];
   const currentByHash = new Map(current.map(({ facts }) => [facts.sha256, fromBase64Url(facts.der)]));
+  const isObsolete = (id: string): boolean =>
+    isRetiredGatewayCertificate(models, id, atMs) && !currentByHash.has(id);
+
+  const publishedCertificates = attributes.usercertificate ?? [];
   const publishedHashes = new Set(publishedCertificates.map(sha256));
-  const added = [...currentByHash].filter(([id]) => !publishedHashes.has(id));
-  const removed = publishedCertificates.filter(
-    (der) => isGatewayCertificate(models, sha256(der), atMs) && !currentByHash.has(sha256(der)),
-  );
+  const newCertificates = new Map([...currentByHash].filter(([id]) => !publishedHashes.has(id)));
+  const obsoleteCertificates = publishedCertificates.filter((der) => isObsolete(sha256(der)));
+
   const publishedBundles = attributes.usersmimecertificate ?? [];
   const leafHashes = new Set(publishedBundles.map(leafFingerprint));
-  const newBundles = alsoSmime ? current.filter(({ facts }) => !leafHashes.has(facts.sha256)) : [];
-  const obsoleteBundles = publishedBundles.filter(
-    (file) =>
-      isGatewayCertificate(models, leafFingerprint(file), atMs) && !currentByHash.has(leafFingerprint(file)),
-  );
-  if (added.length + removed.length + newBundles.length + obsoleteBundles.length === 0) return null;
+  const newLeaves = alsoSmime ? current.filter(({ facts }) => !leafHashes.has(facts.sha256)) : [];
+  const obsoleteBundles = publishedBundles.filter((file) => isObsolete(leafFingerprint(file)));
+
   // Active Directory stores it as an octet string. Other servers use the certificate syntax, which requires `;binary`
   // (RFC 4523 §2.1).
   const attribute = attributes.objectsid ? 'userCertificate' : 'userCertificate;binary';
-  const toBundle = (stored: KnownCertificate): Uint8Array => {
-    const { certificate, chain } = toOwnCertificate(models, stored, '');
-    return encodeCertificatesOnly([certificate, ...chain]);
-  };
   const values = [
-    { attribute, add: added.map(([, der]) => der), remove: removed },
+    { attribute, add: [...newCertificates.values()], remove: obsoleteCertificates },
     // An octet string on all servers; OpenLDAP rejects `;binary` here.
-    { attribute: 'userSMIMECertificate', add: newBundles.map(toBundle), remove: obsoleteBundles },
+    {
+      attribute: 'userSMIMECertificate',
+      add: newLeaves.map((leaf) => toBundle(models, leaf)),
+      remove: obsoleteBundles,
+    },
   ].filter(({ add, remove }) => add.length + remove.length > 0);
+  if (values.length === 0) return null;
   return {
     change: { dn, values },
-    added: [...new Set([...added.map(([id]) => id), ...newBundles.map(({ facts }) => facts.sha256)])],
-    removed: [...new Set([...removed.map(sha256), ...obsoleteBundles.map(leafFingerprint)])],
+    added: [...new Set([...newCertificates.keys(), ...newLeaves.map(({ facts }) => facts.sha256)])],
+    removed: [...new Set([...obsoleteCertificates.map(sha256), ...obsoleteBundles.map(leafFingerprint)])],
   };
+}
+
+/** A P7B with the certificate and its chain. */
+function toBundle(models: ReadModels, leaf: KnownCertificate): Uint8Array {
+  const { certificate, chain } = toOwnCertificate(models, leaf, '');
+  return encodeCertificatesOnly([certificate, ...chain]);
 }
 
 const sha256 = (der: Uint8Array): string => createHash('sha256').update(der).digest('hex');
@@ -122,15 +133,24 @@ const entryAddresses = ({ attributes }: DirectoryEntry): readonly string[] => {
   ).addresses;
 };
 
-function encryptionCertificate(models: ReadModels, address: string, atMs: number): KnownCertificate | null {
+function findEncryptionCertificate(
+  models: ReadModels,
+  address: string,
+  atMs: number,
+): KnownCertificate | null {
   const keys = selectCurrentSmimeKeys(models, address, atMs, 0);
   return keys && models.certificates.get(keys.encryption.certificate);
 }
 
-/** With `obsoleteAtMs`, matches only certificates that are revoked or expired at that time. */
-function isGatewayCertificate(models: ReadModels, id: string, obsoleteAtMs: number | null): boolean {
+/** Null unless the gateway has the certificate's private key. */
+function findGatewayCertificate(models: ReadModels, id: string): KnownCertificate | null {
   const stored = models.certificates.get(id);
-  if (stored === null || (stored.facts.keyId === null && findOwnKey(models, stored.facts) === null))
-    return false;
-  return obsoleteAtMs === null || stored.status === 'revoked' || stored.facts.notAfter <= obsoleteAtMs;
+  if (stored === null) return null;
+  return stored.facts.keyId !== null || findOwnKey(models, stored.facts) !== null ? stored : null;
+}
+
+/** Retired means revoked or expired. */
+function isRetiredGatewayCertificate(models: ReadModels, id: string, atMs: number): boolean {
+  const stored = findGatewayCertificate(models, id);
+  return stored !== null && (stored.status === 'revoked' || stored.facts.notAfter <= atMs);
 }

@@ -62,7 +62,7 @@ async function loadPlan(deps: Deps, request: CertificatesRequest, atMs: number):
   const searchRequest = { ...request, what: 'people', columns: [], follow: [] } as const;
   const result = await searchServer(deps.fetch, searchRequest, CERTIFICATE_ATTRIBUTES);
   if (result.kind !== 'ok') throw directoryRefusal(result);
-  return planCertificates(deps.models, result.entries, request.alsoSmime, atMs);
+  return planCertificates(deps.models, result.entries, { alsoSmime: request.alsoSmime, atMs });
 }
 
 export function toPublishingPreview(
