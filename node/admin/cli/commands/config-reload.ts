@@ -4,7 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed, noGatewayError } from '#node/admin/client/admin-client.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
-import { createSupervisorClient, type RestartReport } from '#node/host/supervisor/supervisor-client.ts';
+import {
+  createSupervisorClient,
+  type RestartReport,
+  type SupervisorClient,
+} from '#node/host/supervisor/supervisor-client.ts';
 import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -15,7 +19,7 @@ import type { Lines } from '../core/output.ts';
 const POLL_MS = 250;
 
 /** In the Debian package, only root and the server itself may read its key. */
-function isCertificateHidden(settings: Settings, section: (typeof TLS_SECTIONS)[number]): boolean {
+function isCertificateAccessDenied(settings: Settings, section: (typeof TLS_SECTIONS)[number]): boolean {
   const { tlsCertificate, tlsKey } = settings[section] ?? {};
   try {
     for (const path of [tlsCertificate, tlsKey]) if (path) accessSync(path, constants.R_OK);
@@ -30,12 +34,24 @@ export async function reloadSettings(settings: Settings, layout: Layout): Promis
   const supervisor = createSupervisorClient(layout);
   if (!supervisor.isAvailable() && !PROCESS_NAMES.some((name) => isLocked(layout.root, name)))
     throw noGatewayError(layout);
-  // A server may have to restart before it can read new files, which would end its sessions for nothing.
-  for (const section of TLS_SECTIONS.filter((name) => !isCertificateHidden(settings, name)))
-    await failOn([SettingsError], () => loadConfiguredCertificate(settings, section));
+  await checkCertificates(settings);
   const response = await supervisor.reload();
   if (response.kind !== 'done') throw new CommandFailed(response.problem);
-  let report: RestartReport | null = response;
+  return awaitWebRestart(supervisor, response);
+}
+
+/** A server may have to restart before it can read new files, which would end its sessions for nothing if they are invalid. */
+async function checkCertificates(settings: Settings): Promise<void> {
+  for (const section of TLS_SECTIONS.filter((name) => !isCertificateAccessDenied(settings, name)))
+    await failOn([SettingsError], () => loadConfiguredCertificate(settings, section));
+}
+
+/** The supervisor responds before it restarts `web`, so the final report must be polled for. */
+async function awaitWebRestart(
+  supervisor: SupervisorClient,
+  firstReport: RestartReport,
+): Promise<RestartReport> {
+  let report: RestartReport | null = firstReport;
   while (report?.webFollows) {
     await sleep(POLL_MS);
     report = await supervisor.lastRestart();
@@ -44,11 +60,11 @@ export async function reloadSettings(settings: Settings, layout: Layout): Promis
   return report;
 }
 
-export function describeReload({ restarted, stopped, failed, undone }: RestartReport): Lines {
+export function describeReload({ restarted, stopped, failed, undone: isRolledBack }: RestartReport): Lines {
   if (failed.length > 0)
     return [
       failed.map(({ name, problem }) => `${name}: ${problem}`),
-      undone
+      isRolledBack
         ? 'The gateway keeps its previous settings. Correct the file now, because a process that restarts will read it.'
         : 'These processes are not running. Correct the problem, and reload the file again.',
     ];

@@ -24,14 +24,8 @@ import { failOn } from '../core/errors.ts';
 import { runAsFolderOwner } from '../core/guard-root.ts';
 import { confirm, promptSecret } from '../core/prompt.ts';
 import { reloadSettings } from './config-reload.ts';
-import {
-  asTokenOwner,
-  awaitMemberTokens,
-  findToken,
-  type HsmSettings,
-  readMemberTokens,
-  withHsm,
-} from './hsm-access.ts';
+import { asTokenOwner, findToken, type HsmSettings, withHsm } from './hsm-access.ts';
+import { awaitMemberTokens, readMemberTokens } from './hsm-member-tokens.ts';
 import { describeMissingMechanisms, formatHsmStatus, formatWrappingKey } from './hsm-output.ts';
 
 const PIN_FILE = 'hsm-pin';

@@ -10,13 +10,8 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { type CommandContext, command, optionalArg, UsageError, variadicArg } from '../core/command.ts';
 import { align, type Lines, render } from '../core/output.ts';
 import { promptSecret } from '../core/prompt.ts';
-import {
-  asTokenOwner,
-  awaitMemberTokens,
-  findToken,
-  getHsmSettings,
-  type MemberToken,
-} from './hsm-access.ts';
+import { asTokenOwner, findToken, requireHsmSettings } from './hsm-access.ts';
+import { awaitMemberTokens, type MemberToken } from './hsm-member-tokens.ts';
 
 const OFFICER_PIN_NOTE = "Prompts for the security officer's PIN.";
 
@@ -32,7 +27,7 @@ export const distrustCommand = command({
   details: OFFICER_PIN_NOTE,
   args: { parts: variadicArg('FINGERPRINT') },
   async run({ settings, print }, { parts }) {
-    getHsmSettings(settings);
+    requireHsmSettings(settings);
     const sha256 = parseFingerprint(parts.join('')) ?? keyFingerprint(readPublicKey(parts.join(' ')));
     const wasTrusted = await asSecurityOfficer(
       settings,
@@ -49,7 +44,7 @@ export const distrustCommand = command({
 });
 
 async function trustOneKey({ settings, print }: CommandContext, source: string): Promise<boolean> {
-  getHsmSettings(settings);
+  requireHsmSettings(settings);
   const key = readPublicKey(source);
   const { isNew, wrappingLimit } = await asSecurityOfficer(
     settings,
@@ -98,7 +93,7 @@ const wrappingKeyOf = ({ token }: Candidate): Uint8Array => fromBase64Url(token.
 
 async function trustMembers(context: CommandContext): Promise<boolean> {
   const { settings, print } = context;
-  getHsmSettings(settings);
+  requireHsmSettings(settings);
   // A gateway that has just joined is about to publish its token.
   const members = await awaitMemberTokens(context, (all) =>
     all.every(({ token, isBeingReplaced }) => token !== undefined || isBeingReplaced),
@@ -166,7 +161,7 @@ async function asSecurityOfficer<Result>(
     pin: string,
   ) => Result,
 ): Promise<Result> {
-  const { module, token: name } = getHsmSettings(settings);
+  const { module, token: name } = requireHsmSettings(settings);
   const token = await findToken(settings, module, name);
   const officer = await loadOfficerOperations();
   console.error(render(keys));

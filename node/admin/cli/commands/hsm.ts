@@ -13,7 +13,7 @@ import { failOn } from '../core/errors.ts';
 import { table } from '../core/output.ts';
 import { promptSecret } from '../core/prompt.ts';
 import { out } from '../core/values.ts';
-import { getHsmSettings, withHsm } from './hsm-access.ts';
+import { requireHsmSettings, withHsm } from './hsm-access.ts';
 import { eraseCopiesCommand, importCommand } from './hsm-import.ts';
 import { acceptCommand, findKeysCommand, keysCommand } from './hsm-keys.ts';
 import { newKeysCommand } from './hsm-new-keys.ts';
@@ -49,7 +49,7 @@ export const commands: Commands = {
       const sha256 = wrappingKey && keyFingerprint(wrappingKey);
       context.print(
         { ...status, sha256 },
-        formatHsmStatus(status, getHsmSettings(context.settings)),
+        formatHsmStatus(status, requireHsmSettings(context.settings)),
         sha256 !== null && formatWrappingKey(sha256),
       );
       return status.state === 'ready';
@@ -80,7 +80,7 @@ export const commands: Commands = {
   'hsm unlock': command({
     summary: "Enter the token's PIN; the gateway keeps it in memory until it stops",
     async run(context) {
-      const { token } = getHsmSettings(context.settings);
+      const { token } = requireHsmSettings(context.settings);
       const pin = await promptSecret('PIN of the token');
       const status = await withHsm(context, (hsm) => hsm.unlock({ pin }));
       context.print(

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { GatewayToken } from '#domain/cluster/master-key-store.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import type { MemberToken } from '#node/admin/cli/commands/hsm-access.ts';
+import type { MemberToken } from '#node/admin/cli/commands/hsm-member-tokens.ts';
 import { planTrust } from '#node/admin/cli/commands/hsm-trust.ts';
 
 const member = (name: string, facts: Partial<GatewayToken> = {}): MemberToken => ({
