@@ -8,7 +8,14 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 
 /** All spellings of an address share one stream. */
@@ -138,26 +145,8 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
   },
 
   decide(command, user) {
-    if (command.type === 'EnrolPerson') {
-      const { address, name, language, link, at } = command;
-      if (user.status === 'enrolled') return accept();
-      if (user.status === 'removed' && (command.isOnDemand || (link && !user.retired)))
-        return refuse('withdrawn');
-      // Callers use the strict address parser. This check only keeps unparsed input out of the log.
-      if (!/^[^\s@]+@[^\s@]+$/.test(address)) return refuse('malformed-address');
-      if (!isValidDisplayName(name)) return refuse('malformed-name');
-      return accept({ type: 'PersonEnrolled', address, name, language, ...(link && { link }), at });
-    }
-    if (user.status !== 'enrolled') {
-      const { type } = command;
-      const isAlreadyRemoved = user.status === 'removed' && (type === 'RetireUser' || type === 'RemoveUser');
-      if (type === 'RemoveUser' && user.status === 'absent' && command.withoutSeat)
-        return accept({ type: 'PersonRemoved', at: command.at });
-      // Removal by an operator overrides retirement, so the directory can no longer restore the user.
-      if (type === 'RemoveUser' && isAlreadyRemoved && user.retired)
-        return accept({ type: 'PersonRemoved', at: command.at });
-      return isAlreadyRemoved ? accept() : refuse('not-enrolled');
-    }
+    if (command.type === 'EnrolPerson') return enrol(command, user);
+    if (user.status !== 'enrolled') return decideWithoutSeat(command, user);
     switch (command.type) {
       case 'UpdateUser': {
         const { name, language, at } = command;
@@ -210,6 +199,32 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
     }
   },
 };
+
+function enrol(
+  command: Extract<UserCommand, { type: 'EnrolPerson' }>,
+  user: User,
+): Decision<UserEvent, UserRefusal> {
+  const { address, name, language, link, at } = command;
+  if (user.status === 'enrolled') return accept();
+  if (user.status === 'removed' && (command.isOnDemand || (link && !user.retired)))
+    return refuse('withdrawn');
+  // Callers use the strict address parser. This check only keeps unparsed input out of the log.
+  if (!/^[^\s@]+@[^\s@]+$/.test(address)) return refuse('malformed-address');
+  if (!isValidDisplayName(name)) return refuse('malformed-name');
+  return accept({ type: 'PersonEnrolled', address, name, language, ...(link && { link }), at });
+}
+
+function decideWithoutSeat(
+  command: UserCommand,
+  user: Exclude<User, { status: 'enrolled' }>,
+): Decision<UserEvent, UserRefusal> {
+  if (command.type === 'RetireUser' && user.status === 'removed') return accept();
+  if (command.type !== 'RemoveUser') return refuse('not-enrolled');
+  const removal = { type: 'PersonRemoved', at: command.at } as const;
+  if (user.status === 'absent') return command.withoutSeat ? accept(removal) : refuse('not-enrolled');
+  // Removal by an operator overrides retirement, so the directory can no longer restore the user.
+  return user.retired ? accept(removal) : accept();
+}
 
 /** Rejects control characters and overlong names. An empty name is allowed. */
 function isValidDisplayName(name: string): boolean {

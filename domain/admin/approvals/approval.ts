@@ -9,7 +9,14 @@
  */
 
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { canApprove, type GuardedAction, isAccessAction } from './approval-policy.ts';
 
@@ -116,23 +123,7 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
         ? accept({ type: 'ApprovalUseUndone', by, at })
         : refuse('not-approved');
     if (!isOpen(approval, at)) return refuse('request-ended');
-    switch (command.type) {
-      case 'Approve':
-        // The CLI user could be anyone, including the requester.
-        if (!by.startsWith('operator/')) return refuse('not-a-person');
-        if (by === accountableActor(details.by)) return refuse('own-request');
-        if (!canApprove(details, command.permittedActions)) return refuse('wrong-role');
-        return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
-      case 'Decline':
-        // An approval can be withdrawn until it is used.
-        if (by !== accountableActor(details.by) && !canApprove(details, command.permittedActions))
-          return refuse('wrong-role');
-        return accept({ type: 'ApprovalDeclined', by, at });
-      case 'UseApproval':
-        if (status !== 'approved' || by !== details.by) return refuse('not-approved');
-        if (command.digest !== details.digest) return refuse('approved-something-else');
-        return accept({ type: 'ApprovalUsed', by, at });
-    }
+    return decideOpenRequest(command, approval);
   },
 
   evolve(approval, event) {
@@ -160,6 +151,30 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
     }
   },
 };
+
+function decideOpenRequest(
+  command: Extract<ApprovalCommand, { type: 'Approve' | 'Decline' | 'UseApproval' }>,
+  { status, details }: Exclude<Approval, { status: 'absent' }>,
+): Decision<ApprovalEvent, ApprovalRefusal> {
+  const { by, at } = command;
+  switch (command.type) {
+    case 'Approve':
+      // The CLI user could be anyone, including the requester.
+      if (!by.startsWith('operator/')) return refuse('not-a-person');
+      if (by === accountableActor(details.by)) return refuse('own-request');
+      if (!canApprove(details, command.permittedActions)) return refuse('wrong-role');
+      return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
+    case 'Decline':
+      // An approval can be withdrawn until it is used.
+      if (by !== accountableActor(details.by) && !canApprove(details, command.permittedActions))
+        return refuse('wrong-role');
+      return accept({ type: 'ApprovalDeclined', by, at });
+    case 'UseApproval':
+      if (status !== 'approved' || by !== details.by) return refuse('not-approved');
+      if (command.digest !== details.digest) return refuse('approved-something-else');
+      return accept({ type: 'ApprovalUsed', by, at });
+  }
+}
 
 /** Whether the request can still be approved or used. An erasure that changes a request empties its digest. */
 export function isOpen(approval: Approval, at: Instant): boolean {

@@ -76,6 +76,14 @@ type Refusal = 'already-exists' | 'unknown' | 'too-many' | 'used';
 export const hasFactor = ({ app, passkeys }: Pick<Credentials, 'app' | 'passkeys'>): boolean =>
   app !== null || passkeys.length > 0;
 
+const hasPasskey = ({ passkeys }: Credentials, id: string): boolean =>
+  passkeys.some((passkey) => passkey.id === id);
+
+function hasNamedFactor(credentials: Credentials, factor: string): boolean {
+  if (factor === 'all') return hasFactor(credentials);
+  return factor === 'app' ? credentials.app !== null : hasPasskey(credentials, factor);
+}
+
 export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, Credentials, Refusal> = {
   initialState: {
     app: null,
@@ -99,7 +107,6 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
 
   decide(command, credentials) {
     const { at } = command;
-    const hasPasskey = (id: string): boolean => credentials.passkeys.some((passkey) => passkey.id === id);
     const initialRecoveryCodeEvents = ({ digests }: FirstFactor): CredentialsEvent[] =>
       hasFactor(credentials) ? [] : [{ type: 'OperatorRecoveryCodesMade', digests, at }];
     switch (command.type) {
@@ -113,7 +120,7 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
       }
       case 'AddPasskey': {
         const { id, publicKey, name, origin } = command.passkey;
-        if (hasPasskey(id)) return refuse('already-exists');
+        if (hasPasskey(credentials, id)) return refuse('already-exists');
         if (credentials.passkeys.length >= PASSKEYS_MAX) return refuse('too-many');
         const passkey = { id, publicKey, name, origin };
         const { keeps } = command;
@@ -127,9 +134,8 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
         return accept({ type: 'OperatorRecoveryCodesMade', digests: command.digests, at });
       case 'RemoveFactor': {
         const { factor, keeps } = command;
-        const hasNamedFactor = factor === 'app' ? credentials.app !== null : hasPasskey(factor);
-        const exists = factor === 'all' ? hasFactor(credentials) : hasNamedFactor;
-        return exists ? accept({ type: 'OperatorFactorRemoved', factor, keeps, at }) : refuse('unknown');
+        if (!hasNamedFactor(credentials, factor)) return refuse('unknown');
+        return accept({ type: 'OperatorFactorRemoved', factor, keeps, at });
       }
       case 'UseAppCode':
         if (credentials.app?.secret !== command.secret) return refuse('unknown');
@@ -139,7 +145,7 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
         if (!credentials.recoveryCodeDigests.includes(command.digest)) return refuse('used');
         return accept({ type: 'OperatorRecoveryCodeUsed', digest: command.digest, at });
       case 'UsePasskey':
-        if (!hasPasskey(command.id)) return refuse('unknown');
+        if (!hasPasskey(credentials, command.id)) return refuse('unknown');
         if (credentials.challenges.includes(command.challenge)) return refuse('used');
         return accept({ type: 'OperatorPasskeyUsed', id: command.id, challenge: command.challenge, at });
       case 'Bind': {

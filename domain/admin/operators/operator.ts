@@ -87,23 +87,7 @@ export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, 
   },
 
   decide(command, operator) {
-    if (command.type === 'AddOperator') {
-      const { operatorId, name, passwordHash, mustChange, at } = command;
-      if (operator.status !== 'absent') return refuse('already-exists');
-      if (!SIGN_IN_NAME.test(operatorId) || /[\x00-\x1f\x7f]/.test(name)) return refuse('malformed-name');
-      if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
-      const roles = sortedRoles(command.roles);
-      const ownRoles = sortedNames(command.ownRoles ?? []);
-      if (roles.length + ownRoles.length === 0) return refuse('no-role');
-      const events: OperatorEvent[] = [
-        { type: 'OperatorAdded', operatorId, name, passwordHash, mustChange, roles, at },
-      ];
-      if (ownRoles.length > 0) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
-      // Set atomically, so that the operator is never briefly unrestricted.
-      const { organisation } = command;
-      if (organisation !== undefined) events.push({ type: 'OperatorScopeChosen', organisation, at });
-      return accept(...events);
-    }
+    if (command.type === 'AddOperator') return addOperator(command, operator);
     if (operator.status === 'absent') return refuse('unknown');
     switch (command.type) {
       case 'SetScope': {
@@ -152,6 +136,27 @@ export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, 
     }
   },
 };
+
+function addOperator(
+  command: Extract<OperatorCommand, { type: 'AddOperator' }>,
+  operator: Operator,
+): Decision<OperatorEvent, OperatorRefusal> {
+  const { operatorId, name, passwordHash, mustChange, at } = command;
+  if (operator.status !== 'absent') return refuse('already-exists');
+  if (!SIGN_IN_NAME.test(operatorId) || /[\x00-\x1f\x7f]/.test(name)) return refuse('malformed-name');
+  if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
+  const roles = sortedRoles(command.roles);
+  const ownRoles = sortedNames(command.ownRoles ?? []);
+  if (roles.length + ownRoles.length === 0) return refuse('no-role');
+  const events: OperatorEvent[] = [
+    { type: 'OperatorAdded', operatorId, name, passwordHash, mustChange, roles, at },
+  ];
+  if (ownRoles.length > 0) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
+  // Set atomically, so that the operator is never briefly unrestricted.
+  const { organisation } = command;
+  if (organisation !== undefined) events.push({ type: 'OperatorScopeChosen', organisation, at });
+  return accept(...events);
+}
 
 function changeRoles(
   command: Extract<OperatorCommand, { type: 'ChangeRoles' }>,
