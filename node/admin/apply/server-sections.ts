@@ -139,6 +139,28 @@ function readTrustedFile(file: string): { base64: string; fingerprints: string[]
   return { base64: bytes.toString('base64'), fingerprints };
 }
 
+type TimeStampServerRow = Awaited<ReturnType<typeof fetchTimeStampServers>>[number];
+
+const toComparableServer = (server: TimeStampServerRow | undefined) => ({
+  user: server?.user ?? null,
+  policy: server?.policy ?? null,
+  trusted: server?.trusted.map(({ fingerprint }) => fingerprint) ?? [],
+});
+
+/** Why the gateway would reject the server, or null. */
+function findTimeStampProblem(
+  server: { url: string; policy: string | null; trusted: readonly string[] },
+  knownUrls: readonly string[],
+): string | null {
+  const servers = knownUrls.map((url) => ({ url, user: null, policy: null, trusted: [] }));
+  const command = { type: 'SetTimeStampServer', ...server, user: null, at: 0 } as const;
+  const decision = timeStampDecider.decide(command, { servers, version: 0 });
+  if (decision.kind !== 'refused') return null;
+  return decision.refusal === 'too-many'
+    ? refusal('too-many').message
+    : 'policy must be an OID, and trustedFile may contain at most ten certificates';
+}
+
 export const timeStampServersSection: Section = {
   name: TIME_STAMP_SECTION,
   fetchCurrent: async (api) =>
@@ -151,16 +173,11 @@ export const timeStampServersSection: Section = {
     const parseName = (rawName: string, path: Path) => parseUrl(context, rawName, path);
     const entries = parseEntries(context, TIME_STAMP_SECTION, input, parseName, timeStampServerSchema);
     const steps: Step[] = [];
-    const defaults = { user: null, policy: null, trusted: [] };
-    const servers = existing.map(({ url }) => ({ url, ...defaults }));
+    const knownUrls = existing.map(({ url }) => url);
     for (const [url, { path, desired }] of entries) {
       if (!desired) continue;
       const existingServer = existing.find((server) => server.url === url);
-      const current = {
-        user: existingServer?.user ?? null,
-        policy: existingServer?.policy ?? null,
-        trusted: existingServer?.trusted.map((certificate) => certificate.fingerprint) ?? [],
-      };
+      const current = toComparableServer(existingServer);
       const { user = current.user, policy = current.policy, trustedFile } = desired;
       const file =
         typeof trustedFile === 'string'
@@ -173,24 +190,15 @@ export const timeStampServersSection: Section = {
       };
       const lines = diff(current, after);
       if (existingServer && lines.length === 0) continue;
-      const decision = timeStampDecider.decide(
-        { type: 'SetTimeStampServer', url, ...after, user: null, at: 0 },
-        { servers, version: 0 },
-      );
-      if (decision.kind === 'refused')
-        context.reportProblem(
-          path,
-          decision.refusal === 'too-many'
-            ? refusal('too-many').message
-            : 'policy must be an OID, and trustedFile may contain at most ten certificates',
-        );
-      if (!existingServer) servers.push({ url, ...defaults });
+      const problem = findTimeStampProblem({ url, ...after }, knownUrls);
+      if (problem !== null) context.reportProblem(path, problem);
+      if (!existingServer) knownUrls.push(url);
       const password =
         user === null || user === current.user
           ? undefined
           : readPassword(context, path, desired.passwordFile);
-      const input = { url, user, password, policy, trusted: file && { base64: file.base64 } };
-      const run = (reason: string) => api.timeStamps.set.mutate({ ...input, reason });
+      const request = { url, user, password, policy, trusted: file && { base64: file.base64 } };
+      const run = (reason: string) => api.timeStamps.set.mutate({ ...request, reason });
       steps.push({ sign: existingServer ? '~' : '+', path, lines, run });
     }
     const urls = existing.map(({ url }) => url);

@@ -46,14 +46,12 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     const at = pointInTime && formatPointInTime(pointInTime);
     const operator = readCredentials(globals);
     input = readInput();
-    const client = createAdminClient(
-      layout,
-      operator,
+    const client = createAdminClient(layout, operator, {
       at,
       confirmNewFormat,
-      describeSystemUser(),
-      createUnconfirmedWarner(),
-    );
+      systemUser: describeSystemUser(),
+      onUnconfirmed: createUnconfirmedWarner(),
+    });
     const api = createApi(waitingForRestarts(client, () => loadProgress(layout)));
     if (!command.ignoresSettings)
       stopShowingProgress = followProgress(() => loadProgress(layout), console.error);

@@ -107,33 +107,53 @@ export interface OperatorPassword {
   readonly code?: string | undefined;
 }
 
-/**
- * `at`: the point in time that every call refers to. `confirmNewFormat` is called with a warning before a change that rules
- * out a downgrade, and rejects to prevent it. `user` is the system user to name in the audit log. `onUnconfirmed` is called
- * after a change that some gateways lack.
- */
+interface AdminClientOptions {
+  /** The point in time that every call refers to. */
+  readonly at?: string | null;
+  /** The system user to name in the audit log. */
+  readonly systemUser?: string | null;
+  /** Called with a warning before a change that rules out a downgrade. Rejects to prevent the change. */
+  readonly confirmNewFormat?: ((warning: string) => Promise<void>) | undefined;
+  /** Called after a change that some gateways lack. */
+  readonly onUnconfirmed?: (change: UnconfirmedChange) => void;
+}
+
+/** The header fields that all requests of one client share. */
+function buildClientHeaders(
+  operator: OperatorPassword | null,
+  { at = null, systemUser = null }: AdminClientOptions,
+): Record<string, string> {
+  const credentials =
+    operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
+  const code = operator?.code && `${randomUUID()} ${operator.code.replace(/[^\w-]/g, '')}`;
+  return {
+    [REQUEST_HEADER]: 'cli',
+    ...(systemUser === null ? {} : { [SYSTEM_USER_HEADER]: systemUser.replace(/[^ -~]/g, '?') }),
+    ...(at === null ? {} : { [AT_HEADER]: at }),
+    ...(credentials === null ? {} : { authorization: `Basic ${credentials}` }),
+    ...(code ? { [CODE_HEADER]: code } : {}),
+  };
+}
+
 export function createAdminClient(
   layout: Layout,
   operator: OperatorPassword | null = null,
-  at: string | null = null,
-  confirmNewFormat?: (warning: string) => Promise<void>,
-  user: string | null = null,
-  onUnconfirmed?: (change: UnconfirmedChange) => void,
+  options: AdminClientOptions = {},
 ): AdminClient {
-  const basicCredentials =
-    operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
-  const code = operator?.code && `${randomUUID()} ${operator.code.replace(/[^\w-]/g, '')}`;
-  const call = <T>(method: 'GET' | 'POST', path: string, input: unknown, keepsFormat = false): Promise<T> =>
+  const { confirmNewFormat, onUnconfirmed } = options;
+  const clientHeaders = buildClientHeaders(operator, options);
+  const call = <T>(
+    method: 'GET' | 'POST',
+    path: string,
+    input: unknown,
+    { keepsFormat = false } = {},
+  ): Promise<T> =>
     new Promise((resolve, reject) => {
       const body = method === 'POST' ? JSON.stringify(input) : null;
       // The gateway would close the connection mid-request, which looks as if it were not running.
       if (Buffer.byteLength(body ?? '') > BODY_BYTES_MAX) return reject(new CommandFailed(REQUEST_TOO_LARGE));
       const headers = {
-        [REQUEST_HEADER]: 'cli',
-        ...(user === null ? {} : { [SYSTEM_USER_HEADER]: user.replace(/[^ -~]/g, '?') }),
-        ...(at === null ? {} : { [AT_HEADER]: at }),
-        ...(basicCredentials === null ? {} : { authorization: `Basic ${basicCredentials}` }),
-        ...(code ? { [CODE_HEADER]: code } : {}),
+        ...clientHeaders,
         ...(keepsFormat ? { [KEEP_FORMAT_HEADER]: '1' } : {}),
         ...(body === null ? {} : { 'content-type': 'application/json' }),
       };
@@ -147,8 +167,7 @@ export function createAdminClient(
         response.on('error', onError);
         response.on('end', () => {
           try {
-            if (response.statusCode === 401 && basicCredentials !== null)
-              throw new CommandFailed(BAD_CREDENTIALS);
+            if (response.statusCode === 401 && operator !== null) throw new CommandFailed(BAD_CREDENTIALS);
             resolve(unwrapResponse<T>(JSON.parse(Buffer.concat(chunks).toString('utf8')), input));
           } catch (error) {
             const invalid = `Invalid response on ${layout.webSocket}. Check that this program and the gateway are the same version.`;
@@ -167,7 +186,7 @@ export function createAdminClient(
     async mutate<T>(procedure: string, input: unknown): Promise<T> {
       const path = `/trpc/${procedure}`;
       try {
-        return await call<T>('POST', path, input, confirmNewFormat !== undefined);
+        return await call<T>('POST', path, input, { keepsFormat: confirmNewFormat !== undefined });
       } catch (error) {
         if (!(error instanceof CommandFailed) || error.refusal !== 'ends-downgrade') throw error;
         await confirmNewFormat?.(error.message);

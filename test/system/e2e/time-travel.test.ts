@@ -46,7 +46,7 @@ describe('a past moment, by API and command line', () => {
   it('returns every response as it was at that time, before and after the changes', async () => {
     const { layout, fixtures, then, later } = stage;
     for (const { at, answers } of [then, later]) {
-      const again = await readAnswers(createAdminClient(layout, null, at), fixtures);
+      const again = await readAnswers(createAdminClient(layout, null, { at }), fixtures);
       for (const name of PAST_PROCEDURES)
         assert.deepEqual({ [name]: again[name] }, { [name]: answers[name] });
     }
@@ -55,14 +55,14 @@ describe('a past moment, by API and command line', () => {
 
   it('rejects changes, queries for state outside the log, and moments that the log does not cover', async () => {
     const { layout, then } = stage;
-    const past = createAdminClient(layout, null, then.position);
+    const past = createAdminClient(layout, null, { at: then.position });
     await assert.rejects(past.mutate('people.addDomain', { domain: 'late.example' }), {
       refusal: 'only-now',
     });
     await assert.rejects(past.query('status.overview'), { refusal: 'only-now' });
     for (const at of ['999999', '0', '1999-01-01', '2999-01-01', 'March'])
       await assert.rejects(
-        createAdminClient(layout, null, at).query('people.domains'),
+        createAdminClient(layout, null, { at }).query('people.domains'),
         { refusal: 'no-such-moment' },
         at,
       );

@@ -163,7 +163,7 @@ it('stops trusting a distrusted root, and shows the earlier state as it was', as
   assert.match((await run('certs', 'trust', id, '--reason', 'test')).err, /distrusted as a public root/);
   assert.equal((await findStandInRoot())?.state, 'distrusted');
   assert.equal(
-    (await findStandInRoot(createAdminClient(gateway.layout, null, rows[0]!.position)))?.state,
+    (await findStandInRoot(createAdminClient(gateway.layout, null, { at: rows[0]!.position })))?.state,
     'trusted',
   );
 });

@@ -133,11 +133,7 @@ async function decryptAll(
     let results: EntryResult[] = [];
     for (const entry of batch) {
       if ('problem' in entry) {
-        addResult(entry, {
-          outcome: entry.isSkipped ? 'skipped' : 'unreadable',
-          notes: [entry.problem],
-          base64: null,
-        });
+        addResult(entry, toProblemResult(entry));
         continue;
       }
       try {
@@ -150,13 +146,18 @@ async function decryptAll(
       addResult(entry, results.shift() ?? { outcome: 'not-processed', notes: [], base64: null });
     }
   }
-  return (
-    failure ??
-    (missing.size > 0
-      ? `${plural(missing.size, 'message')} disappeared from the input during the job.`
-      : null)
-  );
+  if (failure !== null || missing.size === 0) return failure;
+  return `${plural(missing.size, 'message')} disappeared from the input during the job.`;
 }
+
+const toProblemResult = ({
+  isSkipped,
+  problem,
+}: Extract<ArchiveEntry, { problem: string }>): EntryResult => ({
+  outcome: isSkipped ? 'skipped' : 'unreadable',
+  notes: [problem],
+  base64: null,
+});
 
 /** A message that is larger than a request has a batch of its own. */
 function* toBatches(entries: Iterable<ArchiveEntry>): Generator<ArchiveEntry[]> {
