@@ -3,7 +3,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inflateRawSync } from 'node:zlib';
 import { BATCH_BYTES_MAX, BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
-import { NAME_CHARACTERS_MAX, type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
+import {
+  NAME_CHARACTERS_MAX,
+  type User,
+  type UserCommand,
+  userDecider,
+  userStream,
+} from '#domain/users/user.ts';
 import { userListStream } from '#domain/users/user-list.ts';
 import {
   describeRowProblem,
@@ -133,12 +139,12 @@ function createSeatAssigner(
     const user = users.getState(address);
     if (kind !== 'user' && user.status !== 'enrolled') return { seat: kind };
     if (isErased(models, address)) return { seat: 'refused', note: ERASED_NOTE };
-    const atMs = actor?.atMs ?? 0;
-    const isRename =
-      user.status === 'enrolled' && !user.link && isGarbledName(user.name) && isUsableName(name);
-    const command: UserCommand = isRename
-      ? { type: 'UpdateUser', name, language: user.language, at: atMs }
-      : { type: 'EnrolPerson', address, name, language: domain.settings.language, at: atMs };
+    const command = toSeatCommand(user, {
+      address,
+      name,
+      language: domain.settings.language,
+      at: actor?.atMs ?? 0,
+    });
     const predicted = userDecider.decide(command, user);
     if (predicted.kind !== 'refused') seen.add(address);
     const result =
@@ -146,10 +152,25 @@ function createSeatAssigner(
         ? await execute(ledger, userDecider, userStream(address), command, metaForStep(actor, address))
         : predicted;
     if (result.kind === 'refused') return { seat: 'refused', note: refusal(result.refusal).message };
-    if (result.events.length === 0) return { seat: 'present' };
-    if (isRename) return { seat: 'renamed' };
-    return { seat: user.status === 'removed' ? 'restored' : 'added' };
+    return { seat: result.events.length === 0 ? 'present' : describeSeatChange(user, command) };
   };
+}
+
+/** Enrols the user, or repairs the name of one who has a seat that no directory manages. */
+function toSeatCommand(
+  user: User,
+  enrolment: Omit<Extract<UserCommand, { type: 'EnrolPerson' }>, 'type'>,
+): UserCommand {
+  const { name, at } = enrolment;
+  const isRename = user.status === 'enrolled' && !user.link && isGarbledName(user.name) && isUsableName(name);
+  return isRename
+    ? { type: 'UpdateUser', name, language: user.language, at }
+    : { type: 'EnrolPerson', ...enrolment };
+}
+
+function describeSeatChange(before: User, command: UserCommand): SeatResult['seat'] {
+  if (command.type === 'UpdateUser') return 'renamed';
+  return before.status === 'removed' ? 'restored' : 'added';
 }
 
 /** Question marks are left by an earlier export in ASCII. */

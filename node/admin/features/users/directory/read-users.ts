@@ -80,24 +80,9 @@ export function* readUsers(
     return Object.fromEntries(attributes);
   }
 
-  yield (row) => {
-    if (!shouldInclude(row)) return;
+  /** Several rows may describe one user, such as one row for each group. */
+  function mergeEntry(row: Row, address: string, otherAddresses: readonly string[]): void {
     const { line } = row;
-    const { addresses, invalid, signInColumn } = readAddresses(row, warn);
-    for (const text of invalid) problems.push({ line, message: `${text} is not an email address` });
-    const [address, ...otherAddresses] = addresses;
-    const name = fullName(row);
-    if (address === undefined) {
-      if (invalid.length === 0) withoutAddress += 1;
-      rows.push({
-        line,
-        kind: invalid.length > 0 ? 'unreadable' : 'no-address',
-        address: invalid[0] ?? '',
-        name,
-      });
-      return;
-    }
-    if (signInColumn) warn('signInName', { line, column: signInColumn });
     const existing = entriesByAddress.get(address);
     if (existing && !hasRole(layout, 'group')) warn('repeated', { line, address });
     if (!existing && entriesByAddress.size === ROWS_MAX)
@@ -116,9 +101,27 @@ export function* readUsers(
         ),
       }),
     );
+  }
+
+  yield (row) => {
+    if (!shouldInclude(row)) return;
+    const { line } = row;
+    const { addresses, invalid, signInColumn } = readAddresses(row, warn);
+    for (const text of invalid) problems.push({ line, message: `${text} is not an email address` });
+    const [address, ...otherAddresses] = addresses;
+    const name = fullName(row);
+    if (address === undefined) {
+      if (invalid.length === 0) withoutAddress += 1;
+      const kind = invalid.length > 0 ? 'unreadable' : 'no-address';
+      rows.push({ line, kind, address: invalid[0] ?? '', name });
+      return;
+    }
+    if (signInColumn) warn('signInName', { line, column: signInColumn });
+    const isRepeated = entriesByAddress.has(address);
+    mergeEntry(row, address, otherAddresses);
     const activeKind = signInColumn && hasAddresses ? 'sign-in-name' : 'user';
     const kind = isDisabled(row, warn) ? 'disabled' : activeKind;
-    if (!existing || rows.length < ROWS_MAX) rows.push({ line, kind, address, name });
+    if (!isRepeated || rows.length < ROWS_MAX) rows.push({ line, kind, address, name });
   };
   for (const { line, address } of rows) {
     const alias = entriesByAddress

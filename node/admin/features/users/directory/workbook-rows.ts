@@ -173,24 +173,33 @@ async function* readSheetRows(
     if (name === 'f') isFormula = true;
     if (name === 'mergeCell' && new Set(ref.match(/\d+/g)).size > 1) warn('mergedCells', { range: ref });
   }
+  function closeCell(): void {
+    const value = text.take();
+    // Scripts write formulas without results, or with 0 as a placeholder. An empty result has the type `str`.
+    const lacksResult = value === '' && type !== 'str';
+    const isPlaceholder = isStale && type === 'n' && value === '0';
+    const isUncalculated = isFormula && (lacksResult || isPlaceholder);
+    if (isUncalculated) warn('uncalculated', { line });
+    if (isUncalculated || value === '') return;
+    if (!(column >= 0 && column < COLUMNS_MAX))
+      throw unreadableError(refusalText('tables.workbook.tooManyColumns', { max: COLUMNS_MAX }));
+    cells[column] = decodeCell(type, value, getSharedString);
+  }
+  function closeRow(): void {
+    if (isHidden) warn('hiddenRows', { line });
+    rows.push({ line, cells: Array.from(cells, (cell = '') => cell) });
+  }
   function close(name: string, content: string): void {
-    if (name === 'c') {
-      const value = text.take();
-      // Scripts write formulas without results, or with 0 as a placeholder. An empty result has the type `str`.
-      const lacksResult = value === '' && type !== 'str';
-      const isPlaceholder = isStale && type === 'n' && value === '0';
-      const isUncalculated = isFormula && (lacksResult || isPlaceholder);
-      if (isUncalculated) warn('uncalculated', { line });
-      if (isUncalculated || value === '') return;
-      if (!(column >= 0 && column < COLUMNS_MAX))
-        throw unreadableError(refusalText('tables.workbook.tooManyColumns', { max: COLUMNS_MAX }));
-      if (type === 'b') cells[column] = value === '1' ? 'TRUE' : 'FALSE';
-      else if (type === 'n') cells[column] = normalizeCellNumber(value);
-      else cells[column] = type === 's' ? getSharedString(Number(value)) : value;
-    } else if (name === 'row' && cells.length > 0) {
-      if (isHidden) warn('hiddenRows', { line });
-      rows.push({ line, cells: Array.from(cells, (cell = '') => cell) });
-    } else text.close(name, content);
+    if (name === 'c') closeCell();
+    else if (name === 'row' && cells.length > 0) closeRow();
+    else text.close(name, content);
   }
   for await (const _ of parsePart(path, { open, close })) yield rows.splice(0);
+}
+
+/** `type` is the cell's `t` attribute. */
+function decodeCell(type: string, value: string, getSharedString: SharedStrings): string {
+  if (type === 'b') return value === '1' ? 'TRUE' : 'FALSE';
+  if (type === 'n') return normalizeCellNumber(value);
+  return type === 's' ? getSharedString(Number(value)) : value;
 }

@@ -67,41 +67,50 @@ function* holderAddresses(
     for (const { key } of keys) if (target.includes('@') && key.startsWith(`${source}/`)) yield target;
 }
 
+/** One row for each address that any of the sources knows. */
+function buildRows(
+  models: ReadModels,
+  view: AccountModels,
+  sources: readonly ExternalSource[],
+): ExternalUserRow[] {
+  const initialCount = (source: ExternalSource): number | null => (sources.includes(source) ? 0 : null);
+  const emptyCounts = {
+    smime: initialCount('smime'),
+    openpgp: initialCount('openpgp'),
+    pdf: initialCount('pdf'),
+    webmail: null,
+  };
+  const rows = new Map<string, { -readonly [Field in keyof ExternalUserRow]: ExternalUserRow[Field] }>();
+  const getOrCreateRow = (text: string) => {
+    const address = addressKey(text);
+    return memoised(rows, address, () => ({ address, ...emptyCounts }));
+  };
+  for (const source of sources) {
+    if (source === 'webmail') {
+      for (const { address, state, isSuperseded } of listAccounts(view, view.webmail.accounts()))
+        if (!isSuperseded) getOrCreateRow(address).webmail = state;
+    } else {
+      for (const address of holderAddresses(models, view, source)) getOrCreateRow(address)[source]! += 1;
+    }
+  }
+  const languageSources = [
+    ...(sources.includes('pdf') ? view.pdf.pairs() : []),
+    ...(sources.includes('webmail') ? view.webmail.accounts() : []),
+  ];
+  for (const holder of languageSources) {
+    const row = rows.get(addressKey('recipient' in holder ? holder.recipient : holder.address));
+    if (row && holder.language) row.language = holder.language;
+  }
+  return [...rows.values()];
+}
+
 export function externalUsersService(deps: ServiceDeps) {
   const { models } = deps;
   return {
     /** Sorted by address unless the request says otherwise. */
     async list({ sources, having, ...request }: ExternalUsersRequest): Promise<Page<ExternalUserRow>> {
       const view = await withOfflineChanges(deps);
-      const initialCount = (source: ExternalSource): number | null => (sources.includes(source) ? 0 : null);
-      const emptyCounts = {
-        smime: initialCount('smime'),
-        openpgp: initialCount('openpgp'),
-        pdf: initialCount('pdf'),
-        webmail: null,
-      };
-      const rows = new Map<string, { -readonly [Field in keyof ExternalUserRow]: ExternalUserRow[Field] }>();
-      const getOrCreateRow = (text: string) => {
-        const address = addressKey(text);
-        return memoised(rows, address, () => ({ address, ...emptyCounts }));
-      };
-      for (const source of sources) {
-        if (source === 'webmail') {
-          for (const { address, state, isSuperseded } of listAccounts(view, view.webmail.accounts()))
-            if (!isSuperseded) getOrCreateRow(address).webmail = state;
-        } else {
-          for (const address of holderAddresses(models, view, source)) getOrCreateRow(address)[source]! += 1;
-        }
-      }
-      const languageSources = [
-        ...(sources.includes('pdf') ? view.pdf.pairs() : []),
-        ...(sources.includes('webmail') ? view.webmail.accounts() : []),
-      ];
-      for (const holder of languageSources) {
-        const row = rows.get(addressKey('recipient' in holder ? holder.recipient : holder.address));
-        if (row && holder.language) row.language = holder.language;
-      }
-      const matchingRows = [...rows.values()]
+      const matchingRows = buildRows(models, view, sources)
         .filter((row) => matchesSearch(request.search, row.address) && (having === null || row[having]))
         .filter(({ address }) => !models.users.findOrganisation(address) && !parseDomainKeysAddress(address))
         .sort((a, b) => (a.address < b.address ? -1 : 1));

@@ -101,22 +101,26 @@ export function createCloudApi(
 
   type Request = Pick<ExchangeRequest, 'method' | 'headers' | 'body'>;
 
+  /** One attempt, after any pause that the provider has asked for. */
+  async function exchange(url: string, buildRequest: () => Promise<Request>) {
+    await backoffDone;
+    if (isClosed) throw new CloudFailure('other', 'the read has ended');
+    if (nowMs() > deadlineMs) throw new CloudFailure('other', 'reading took more than an hour: set a filter');
+    return fetch.exchange({
+      url,
+      redirects: 'none',
+      timeoutMs: REQUEST_TIMEOUT_MS,
+      bytesMax: RESPONSE_BYTES_MAX,
+      ...(authority !== null && { trust: authority }),
+      ...(await buildRequest()),
+    });
+  }
+
   /** `buildRequest` is called for each attempt, because a token or an assertion may expire during a pause. */
   async function send(url: string, buildRequest: () => Promise<Request>): Promise<ApiResponse> {
     let failedConnections = 0;
     for (let attempt = 1; ; attempt += 1) {
-      await backoffDone;
-      if (isClosed) throw new CloudFailure('other', 'the read has ended');
-      if (nowMs() > deadlineMs)
-        throw new CloudFailure('other', 'reading took more than an hour: set a filter');
-      const result = await fetch.exchange({
-        url,
-        redirects: 'none',
-        timeoutMs: REQUEST_TIMEOUT_MS,
-        bytesMax: RESPONSE_BYTES_MAX,
-        ...(authority !== null && { trust: authority }),
-        ...(await buildRequest()),
-      });
+      const result = await exchange(url, buildRequest);
       if (result.kind !== 'ok') {
         const isTransient = result.kind === 'timeout' || result.kind === 'failed';
         failedConnections += 1;
