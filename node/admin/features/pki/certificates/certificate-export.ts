@@ -11,6 +11,7 @@ import { createZip, type NamedFile } from '#node/formats/zip/zip-file.ts';
 import { hasRevokedIssuer } from '#node/pki/ca/own-issuer.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import { certificateKind } from './certificate-rows.ts';
 import type { ExportedFile, ExportFormat } from './certificates-types.ts';
 import { findCertificate, fingerprintFromId } from './known-certificates.ts';
@@ -36,32 +37,20 @@ export async function exportMany(
   const searchText = search.toLowerCase().replace(/^@/, '');
   const isSelected = (addresses: readonly string[]): boolean =>
     addresses.some((address) => address.toLowerCase().includes(searchText));
-  const certificates: Uint8Array[] = [];
-  for (const stored of models.certificates.all()) {
-    const { facts, status, trust } = stored;
-    if (
-      certificateKind(stored) !== kind ||
-      status === 'revoked' ||
-      hasRevokedIssuer(models, stored) ||
-      trust === 'distrusted' ||
-      facts.notAfter < nowMs
+  const certificates = [...models.certificates.all()]
+    .filter(
+      (stored) =>
+        certificateKind(stored) === kind &&
+        isExportable(models, stored, nowMs) &&
+        isSelected(stored.facts.addresses),
     )
-      continue;
-    if (isSelected(facts.addresses) && !isOnlyInDirectory(stored))
-      certificates.push(fromBase64Url(facts.der));
-  }
-  const keys = new Map<string, Uint8Array>();
-  const isUnexpired = (expiresAt: number | null): boolean => expiresAt === null || expiresAt > nowMs;
-  if (kind === 'partner') {
-    for (const { facts, status, fingerprint } of models.partnerKeys.all())
-      if (status === 'trusted' && isUnexpired(facts.expiresAt) && isSelected(facts.addresses))
-        keys.set(fingerprint, fromBase64Url(facts.publicKey));
-  } else {
-    for (const { facts, status } of models.ownKeys.all()) {
-      if (status !== 'active' || facts.fingerprint === undefined || facts.owner.kind !== 'person') continue;
-      if (isSelected([facts.owner.address])) keys.set(facts.fingerprint, fromBase64Url(facts.publicKey));
-    }
-  }
+    .map(({ facts }) => fromBase64Url(facts.der));
+  const openPgpKeys = kind === 'partner' ? listPartnerKeys(models, nowMs) : listUserKeys(models);
+  const keys = new Map(
+    openPgpKeys
+      .filter(({ addresses }) => isSelected(addresses))
+      .map(({ fingerprint, publicKey }) => [fingerprint, fromBase64Url(publicKey)]),
+  );
   const count = certificates.length + keys.size;
   if (count === 0) throw new AdminRefusal('unknown', 'certificates.noMatch');
   if (count > KEYS_MAX)
@@ -72,6 +61,38 @@ export async function exportMany(
   if (keys.size > 0) files.push({ name: 'openpgp-keys.asc', bytes: armourKeys([...keys.values()]) });
   return { fileName: 'keys.zip', mediaType: 'application/zip', bytes: await createZip(files) };
 }
+
+const isExportable = (models: ReadModels, stored: KnownCertificate, nowMs: number): boolean =>
+  stored.status !== 'revoked' &&
+  !hasRevokedIssuer(models, stored) &&
+  stored.trust !== 'distrusted' &&
+  stored.facts.notAfter >= nowMs &&
+  !isOnlyInDirectory(stored);
+
+interface OpenPgpExport {
+  readonly fingerprint: string;
+  readonly addresses: readonly string[];
+  /** Base64url. */
+  readonly publicKey: string;
+}
+
+const listPartnerKeys = ({ partnerKeys }: ReadModels, nowMs: number): OpenPgpExport[] =>
+  [...partnerKeys.all()]
+    .filter(
+      ({ status, facts }) => status === 'trusted' && (facts.expiresAt === null || facts.expiresAt > nowMs),
+    )
+    .map(({ fingerprint, facts }) => ({
+      fingerprint,
+      addresses: facts.addresses,
+      publicKey: facts.publicKey,
+    }));
+
+const listUserKeys = ({ ownKeys }: ReadModels): OpenPgpExport[] =>
+  [...ownKeys.all()].flatMap(({ status, facts: { fingerprint, owner, publicKey } }) =>
+    status === 'active' && fingerprint !== undefined && owner.kind === 'person'
+      ? [{ fingerprint, addresses: [owner.address], publicKey }]
+      : [],
+  );
 
 export async function exportFile(
   { models }: ServiceDeps,

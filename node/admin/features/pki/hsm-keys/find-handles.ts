@@ -124,6 +124,32 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
     return result.kind === 'verified' ? result.uri !== newest.resident[gateway] : result.kind === 'missing';
   }
 
+  /** A skipped key counts as lacking. Rejects once several keys in a row have failed. */
+  async function reconcileAll(
+    hsmKeys: readonly HsmKey[],
+    gateway: string,
+    isSkipped: (key: HsmKey) => boolean,
+  ) {
+    const counts = { added: 0, lacking: 0, withdrawn: 0 };
+    const failures: unknown[] = [];
+    let consecutiveFailures = 0;
+    for (const key of hsmKeys) {
+      if (isSkipped(key)) {
+        counts.lacking += 1;
+        continue;
+      }
+      try {
+        const outcome = await reconcile(key, gateway);
+        if (outcome !== 'unchanged') counts[outcome] += 1;
+        consecutiveFailures = 0;
+      } catch (error) {
+        failures.push(error);
+        if (++consecutiveFailures === FAILURES_MAX) throw error;
+      }
+    }
+    return { counts, failures };
+  }
+
   return {
     /**
      * Checks the keys that are `due`, those that this gateway has a handle for (`own`), or `all` HSM keys. Rejects with
@@ -131,37 +157,27 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
      */
     async check(scope: 'due' | 'own' | 'all'): Promise<HandleCheckResult> {
       const { node } = await ledger.identity();
-      const hsmKeys: HsmKey[] = [];
-      for (const { facts } of models.ownKeys.all())
-        if (facts.resident)
-          hsmKeys.push({ keyId: facts.keyId, resident: facts.resident, isCopyable: hasSealedCopy(facts) });
+      const hsmKeys = listHsmKeys(models);
       const hasLocalHandle = ({ resident }: HsmKey): boolean => Object.hasOwn(resident, node);
       const shouldCheckOwn =
         scope !== 'due' || (await needsFullCheck(hsmKeys.findLast(hasLocalHandle), node));
-      const counts = { added: 0, lacking: 0, withdrawn: 0 };
-      const failures: unknown[] = [];
-      let consecutiveFailures = 0;
-      for (const key of hsmKeys) {
-        if (hasLocalHandle(key) && !shouldCheckOwn) continue;
-        if (!hasLocalHandle(key) && (scope === 'own' || (scope === 'due' && !isDue(key)))) {
-          counts.lacking += 1;
-          continue;
-        }
-        try {
-          const outcome = await reconcile(key, node);
-          if (outcome !== 'unchanged') counts[outcome] += 1;
-          consecutiveFailures = 0;
-        } catch (error) {
-          failures.push(error);
-          if (++consecutiveFailures === FAILURES_MAX) throw error;
-        }
-      }
+      const isSkipped = (key: HsmKey): boolean =>
+        !hasLocalHandle(key) && (scope === 'own' || (scope === 'due' && !isDue(key)));
+      const candidates = shouldCheckOwn ? hsmKeys : hsmKeys.filter((key) => !hasLocalHandle(key));
+      const { counts, failures } = await reconcileAll(candidates, node, isSkipped);
       if (shouldCheckOwn) allCheckedAtMs = nowMs();
       if (failures.length > 0) throw failures[0];
       return counts;
     },
   };
 }
+
+const listHsmKeys = ({ ownKeys }: HandleDeps['models']): HsmKey[] =>
+  [...ownKeys.all()].flatMap(({ facts }) =>
+    facts.resident
+      ? [{ keyId: facts.keyId, resident: facts.resident, isCopyable: hasSealedCopy(facts) }]
+      : [],
+  );
 
 /** Keeps the recorded key handles in line with the HSM. Without an HSM, one successful run withdraws all of this gateway's handles. */
 export function createHsmHandlesJob(deps: HandleDeps & Pick<ServiceDeps, 'settings' | 'log'>): Job {

@@ -38,6 +38,28 @@ export function createKeyReplicator(
     backoffs.set(name, { untilMs: nowMs() + waitMs, waitMs });
   }
 
+  /** Logs a gateway's problem once, not for every key. */
+  function reportProblem(gateway: string, keyId: string, problem: string): void {
+    if (lastProblemByGateway.get(gateway) !== problem)
+      log.warn({ gateway, keyId, problem }, 'an HSM key could not be copied to another gateway');
+    lastProblemByGateway.set(gateway, problem);
+  }
+
+  async function recordCopy(
+    self: string,
+    keyId: string,
+    handle: { gateway: string; uri: string },
+  ): Promise<void> {
+    const at = nowMs();
+    const meta = {
+      requestId: randomUUID(),
+      actor: `node/${self}`,
+      reason: 'copied to a trusted token',
+      atMs: at,
+    };
+    await execute(ledger, keyRecordDecider, keyStream(keyId), { type: 'AddKeyHandle', ...handle, at }, meta);
+  }
+
   async function sendMissingKeys(
     self: string,
     gateway: string,
@@ -55,29 +77,11 @@ export function createKeyReplicator(
       if (uri instanceof Error) {
         const isPermanent = errorCode(uri) !== 'unavailable';
         backOff(name, isPermanent);
-        if (wrappable && lastProblemByGateway.get(gateway) !== uri.message)
-          log.warn(
-            { gateway, keyId, problem: uri.message },
-            'an HSM key could not be copied to another gateway',
-          );
-        if (wrappable) lastProblemByGateway.set(gateway, uri.message);
+        if (wrappable) reportProblem(gateway, keyId, uri.message);
         if (!isPermanent && ++failures === FAILURES_MAX) break;
         continue;
       }
-      const at = nowMs();
-      const meta = {
-        requestId: randomUUID(),
-        actor: `node/${self}`,
-        reason: 'copied to a trusted token',
-        atMs: at,
-      };
-      await execute(
-        ledger,
-        keyRecordDecider,
-        keyStream(keyId),
-        { type: 'AddKeyHandle', gateway, uri, at },
-        meta,
-      );
+      await recordCopy(self, keyId, { gateway, uri });
       backoffs.delete(name);
       lastProblemByGateway.delete(gateway);
       failures = 0;

@@ -59,26 +59,38 @@ function parseObjects(text: string): NssObject[] {
   const objects: NssObject[] = [];
   let multiline: { readonly name: string; readonly line: number; readonly bytes: number[] } | null = null;
   for (const [index, untrimmed] of text.split(/\r\n?|\n/).entries()) {
+    const line = index + 1;
     const content = untrimmed.trim();
     if (content === '' || content.startsWith('#')) continue;
     if (multiline && content === 'END') {
       objects.at(-1)?.attributes.set(multiline.name, Buffer.from(multiline.bytes));
       multiline = null;
     } else if (multiline) {
-      if (content.replace(/\\[0-3][0-7]{2}/g, '') !== '')
-        throw malformedAt(index + 1, refusalText('roots.octalExpected'));
-      for (const octal of content.split('\\').slice(1)) multiline.bytes.push(Number.parseInt(octal, 8));
+      for (const byte of parseOctalLine(content, line)) multiline.bytes.push(byte);
     } else if (!/^(BEGINDATA$|CVS_ID\s)/.test(content)) {
-      const [name = '', type, ...value] = content.split(/\s+/);
-      if (!name.startsWith('CKA_') || !type)
-        throw malformedAt(index + 1, refusalText('roots.attributeExpected'));
-      if (name === 'CKA_CLASS') objects.push({ line: index + 1, attributes: new Map() });
-      if (type === 'MULTILINE_OCTAL') multiline = { name, line: index + 1, bytes: [] };
-      else objects.at(-1)?.attributes.set(name, value.join(' '));
+      const { name, type, value } = parseAttributeLine(content, line);
+      if (name === 'CKA_CLASS') objects.push({ line, attributes: new Map() });
+      if (type === 'MULTILINE_OCTAL') multiline = { name, line, bytes: [] };
+      else objects.at(-1)?.attributes.set(name, value);
     }
   }
   if (multiline) throw malformedAt(multiline.line, refusalText('roots.truncated'));
   return objects;
+}
+
+function parseOctalLine(content: string, line: number): number[] {
+  if (content.replace(/\\[0-3][0-7]{2}/g, '') !== '')
+    throw malformedAt(line, refusalText('roots.octalExpected'));
+  return content
+    .split('\\')
+    .slice(1)
+    .map((octal) => Number.parseInt(octal, 8));
+}
+
+function parseAttributeLine(content: string, line: number): { name: string; type: string; value: string } {
+  const [name = '', type, ...words] = content.split(/\s+/);
+  if (!name.startsWith('CKA_') || !type) throw malformedAt(line, refusalText('roots.attributeExpected'));
+  return { name, type, value: words.join(' ') };
 }
 
 /** The content of an ASN.1 UTCTime. */
