@@ -74,6 +74,66 @@ function eventIdsForRequest(search: string): Set<string> {
   return new Set(Array.from({ length }, (_, index) => eventId(search, index)));
 }
 
+interface EventsRequest {
+  readonly before: string | null;
+  readonly limit: number;
+  readonly search: string;
+  readonly orKinds?: readonly string[];
+  readonly kind?: string;
+  readonly category?: EventCategory | undefined;
+  readonly actor: string;
+  readonly fromMs: number | null;
+  readonly toMs: number | null;
+}
+
+function createEventFilter(
+  request: EventsRequest,
+  displayName: (event: StoredEvent) => string,
+): (event: StoredEvent) => boolean {
+  const search = request.search.toLowerCase();
+  const actor = request.actor.toLowerCase();
+  const requestEventIds = eventIdsForRequest(search);
+  const isInPeriod = ({ atMs }: StoredEvent): boolean =>
+    (request.fromMs === null || atMs >= request.fromMs) && (request.toMs === null || atMs <= request.toMs);
+  const matchesFilters = (event: StoredEvent): boolean =>
+    event.actor.toLowerCase().includes(actor) &&
+    (!request.kind || event.kind === request.kind) &&
+    (!request.category || categorizeEvent(event) === request.category);
+  const matchesText = (event: StoredEvent): boolean =>
+    search === '' ||
+    request.orKinds?.includes(event.kind) ||
+    `#${event.position}` === search ||
+    requestEventIds.has(event.id) ||
+    `${event.stream} ${displayName(event)} ${event.kind} ${event.actor} ${event.reason}`
+      .toLowerCase()
+      .includes(search);
+  return (event) => isInPeriod(event) && matchesFilters(event) && matchesText(event);
+}
+
+/** Reads at most SCAN_EVENTS_MAX events, so it may find fewer than `limit` although there are more. */
+async function scanBackwards(
+  ledger: Pick<LedgerPort, 'head' | 'read'>,
+  request: Pick<EventsRequest, 'before' | 'limit'>,
+  matches: (event: StoredEvent) => boolean,
+): Promise<{ events: StoredEvent[]; next: string | null }> {
+  const head = await ledger.head();
+  let before = request.before === null ? head.position + 1n : BigInt(request.before);
+  if (before > head.position + 1n) before = head.position + 1n;
+  const stopAt = before > SCAN_EVENTS_MAX ? before - SCAN_EVENTS_MAX : 1n;
+  const events: StoredEvent[] = [];
+  while (before > stopAt && events.length < request.limit) {
+    const from = before - CHUNK_EVENTS > stopAt ? before - CHUNK_EVENTS : stopAt;
+    const chunk = await ledger.read(from, Number(before - from));
+    for (const event of chunk.toReversed()) {
+      before = event.position;
+      if (matches(event)) events.push(event);
+      if (events.length >= request.limit) break;
+    }
+    if (chunk.length === 0) before = from;
+  }
+  return { events, next: before > 1n ? String(before) : null };
+}
+
 export function createAuditService(
   ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
   models: ReadModels,
@@ -101,53 +161,14 @@ export function createAuditService(
      * kind, actor and reason; events of one of `orKinds` match too. A non-empty `kind` restricts the kind, and `fromMs`
      * and `toMs` the time. `next` is the cursor to continue with, or null at the start of the log.
      */
-    async events(request: {
-      before: string | null;
-      limit: number;
-      search: string;
-      orKinds?: readonly string[];
-      kind?: string;
-      category?: EventCategory | undefined;
-      actor: string;
-      fromMs: number | null;
-      toMs: number | null;
-    }): Promise<{ rows: readonly AuditRow[]; next: string | null }> {
-      const search = request.search.toLowerCase();
-      const actor = request.actor.toLowerCase();
-      const requestEventIds = eventIdsForRequest(search);
-      const isInPeriod = ({ atMs }: StoredEvent): boolean =>
-        (request.fromMs === null || atMs >= request.fromMs) &&
-        (request.toMs === null || atMs <= request.toMs);
-      const matchesFilters = (event: StoredEvent): boolean =>
-        event.actor.toLowerCase().includes(actor) &&
-        (!request.kind || event.kind === request.kind) &&
-        (!request.category || categorizeEvent(event) === request.category);
-      const matchesText = (event: StoredEvent): boolean =>
-        search === '' ||
-        request.orKinds?.includes(event.kind) ||
-        `#${event.position}` === search ||
-        requestEventIds.has(event.id) ||
-        `${event.stream} ${displayName(event)} ${event.kind} ${event.actor} ${event.reason}`
-          .toLowerCase()
-          .includes(search);
-      const matches = (event: StoredEvent): boolean =>
-        isVisible(event) && isInPeriod(event) && matchesFilters(event) && matchesText(event);
-      const head = await ledger.head();
-      let before = request.before === null ? head.position + 1n : BigInt(request.before);
-      if (before > head.position + 1n) before = head.position + 1n;
-      const stopAt = before > SCAN_EVENTS_MAX ? before - SCAN_EVENTS_MAX : 1n;
-      const rows: AuditRow[] = [];
-      while (before > stopAt && rows.length < request.limit) {
-        const from = before - CHUNK_EVENTS > stopAt ? before - CHUNK_EVENTS : stopAt;
-        const chunk = await ledger.read(from, Number(before - from));
-        for (const event of [...chunk].reverse()) {
-          before = event.position;
-          if (matches(event)) rows.push(toAuditRow(event, displayName(event)));
-          if (rows.length >= request.limit) break;
-        }
-        if (chunk.length === 0) before = from;
-      }
-      return { rows, next: before > 1n ? String(before) : null };
+    async events(request: EventsRequest): Promise<{ rows: readonly AuditRow[]; next: string | null }> {
+      const matchesRequest = createEventFilter(request, displayName);
+      const { events, next } = await scanBackwards(
+        ledger,
+        request,
+        (event) => isVisible(event) && matchesRequest(event),
+      );
+      return { rows: events.map((event) => toAuditRow(event, displayName(event))), next };
     },
   };
 }

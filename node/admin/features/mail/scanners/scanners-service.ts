@@ -47,28 +47,33 @@ export const scannerAlerts =
     if (!state) return [];
     const { scanners, isUsed } = state;
     if (isUsed && scanners.length === 0) return [createAlert('red', 'scanner-missing')];
-    return scanners.flatMap(({ name, type, state, problem, weaknesses, isSpamFilter }) => {
-      if (state !== 'down') {
-        // Every message also goes to a scanner of each other type, which may report what this one cannot read.
-        const isCovered = scanners.some(
-          (other) => other.type !== type && other.state === 'up' && other.weaknesses.length === 0,
-        );
-        const isBesideVirusScanner = isSpamFilter && scanners.some((other) => other.type !== type);
-        const missesVirus = weaknesses.includes('eicar') && !isBesideVirusScanner;
-        const passesUnscannable =
-          !isCovered && (weaknesses.includes('encrypted') || weaknesses.includes('limits'));
-        return [
-          ...(isUsed && missesVirus
-            ? [createAlert(isSpamFilter ? 'amber' : 'red', 'scanner-misses-test-file', { name })]
-            : []),
-          ...(isUsed && passesUnscannable ? [createAlert('amber', 'scanner-passes-unread', { name })] : []),
-          ...(isUsed && weaknesses.includes('outdated')
-            ? [createAlert('amber', 'scanner-outdated', { name })]
-            : []),
-        ];
-      }
-      const stopsMail = isUsed && scanners.every((other) => other.type !== type || other.state === 'down');
-      const facts = { name, why: problem, ...(stopsMail && { context: 'waiting' }) };
-      return [createAlert(stopsMail ? 'red' : 'amber', 'scanner-down', facts)];
+    return scanners.flatMap((scanner) => {
+      if (scanner.state === 'down') return [downAlert(scanner, state)];
+      return isUsed ? weaknessAlerts(scanner, scanners) : [];
     });
   };
+
+function downAlert({ name, type, problem }: ScannerStatus, { scanners, isUsed }: ScannersState) {
+  const stopsMail = isUsed && scanners.every((other) => other.type !== type || other.state === 'down');
+  const facts = { name, why: problem, ...(stopsMail && { context: 'waiting' }) };
+  return createAlert(stopsMail ? 'red' : 'amber', 'scanner-down', facts);
+}
+
+function weaknessAlerts(
+  { name, type, weaknesses, isSpamFilter }: ScannerStatus,
+  scanners: readonly ScannerStatus[],
+) {
+  // Every message also goes to a scanner of each other type, which may report what this one cannot read.
+  const otherTypes = scanners.filter((other) => other.type !== type);
+  const isCovered = otherTypes.some((other) => other.state === 'up' && other.weaknesses.length === 0);
+  const isBesideVirusScanner = isSpamFilter && otherTypes.length > 0;
+  const missesVirus = weaknesses.includes('eicar') && !isBesideVirusScanner;
+  const passesUnscannable = !isCovered && (weaknesses.includes('encrypted') || weaknesses.includes('limits'));
+  return [
+    ...(missesVirus
+      ? [createAlert(isSpamFilter ? 'amber' : 'red', 'scanner-misses-test-file', { name })]
+      : []),
+    ...(passesUnscannable ? [createAlert('amber', 'scanner-passes-unread', { name })] : []),
+    ...(weaknesses.includes('outdated') ? [createAlert('amber', 'scanner-outdated', { name })] : []),
+  ];
+}

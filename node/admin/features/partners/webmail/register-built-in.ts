@@ -68,8 +68,7 @@ export function createBuiltInWebmailJob(deps: Deps): Job {
   const isEnabled = settings.webmail?.builtIn === true || settings.hasDemoWebmail === true;
 
   async function run(): Promise<void> {
-    const isUsed = isEnabled || models.webmail.servers().some(({ isBuiltIn }) => isBuiltIn);
-    if (!isUsed && readSavedState(deps).demoUrl === undefined) return;
+    if (!isEnabled && !hasLeftovers(deps)) return;
     if (!(await ledger.status()).writable) return;
     await awaitReadModels(deps);
     const { members, self } = await cluster.view();
@@ -84,21 +83,42 @@ export function createBuiltInWebmailJob(deps: Deps): Job {
       if (isEnabled) throw new Error(`another webmail server has the name ${name}`);
       return;
     }
-    if (!isEnabled && registered) await removeServer(deps, name, 'built-in webmail is off on this gateway');
-    // A demo gateway that has joined a cluster must not receive that cluster's messages.
-    const mayRegister = settings.webmail?.builtIn || !isMember || registered !== undefined;
-    if (isEnabled && offer && mayRegister) {
-      const host = member?.peerAddress
-        ? splitAddress(member.peerAddress)[0]
-        : withoutWildcard(settings.cluster.peer.address);
-      await registerServer(deps, { name, host, offer }, registered);
-      if (settings.tryOut) await setDemoUrl(deps, offer);
-    }
+    if (isEnabled)
+      await registerIfAllowed(deps, { name, peerAddress: member?.peerAddress, isMember, offer }, registered);
+    else if (registered) await removeServer(deps, name, 'built-in webmail is off on this gateway');
     const current = new Set([name, ...members.map((gateway) => builtInServerName(gateway.name))]);
     await removeObsoleteServers(deps, name, current);
   }
 
   return { name: 'register built-in webmail', intervalMs: SECOND_MS, runAtStart: true, detached: true, run };
+}
+
+/** Whether a built-in server or the URL of demo mode is still recorded. */
+const hasLeftovers = (deps: Deps): boolean =>
+  deps.models.webmail.servers().some(({ isBuiltIn }) => isBuiltIn) ||
+  readSavedState(deps).demoUrl !== undefined;
+
+interface OwnServer {
+  readonly name: string;
+  /** Whether its gateway is a member of a cluster. */
+  readonly isMember: boolean;
+  readonly peerAddress: string | undefined;
+  /** Null until the server has started. */
+  readonly offer: BuiltInOffer | null;
+}
+
+async function registerIfAllowed(
+  deps: Deps,
+  { name, isMember, peerAddress, offer }: OwnServer,
+  registered: NamedWebmailServer | undefined,
+): Promise<void> {
+  const { settings } = deps;
+  // A demo gateway that has joined a cluster must not receive that cluster's messages.
+  const mayRegister = settings.webmail?.builtIn || !isMember || registered !== undefined;
+  if (!offer || !mayRegister) return;
+  const host = peerAddress ? splitAddress(peerAddress)[0] : withoutWildcard(settings.cluster.peer.address);
+  await registerServer(deps, { name, host, offer }, registered);
+  if (settings.tryOut) await setDemoUrl(deps, offer);
 }
 
 async function registerServer(

@@ -53,16 +53,7 @@ export function createSwitchoverService(
     const names = { node: to.node, name: to.name, from: from.name };
     if (running && running.node !== to.node) throw clusterRefusalError('switchover-running');
     if (running || to.role === 'voter') return { ...names, state: running ? 'running' : 'done' };
-    if (!view.quorum) {
-      throw new AdminRefusal('not-writable', 'cluster.switchoverNeedsBoth', {
-        detail: view.reason,
-        gateway: from.name,
-      });
-    }
-    const absent = members.find(({ alive }) => !alive);
-    if (absent) throw new AdminRefusal('not-allowed', 'cluster.startFirst', { gateway: absent.name });
-    if (to.version !== from.version || to.maxLogFormat !== from.maxLogFormat)
-      throw new AdminRefusal('not-allowed', 'cluster.mixedReleases');
+    requireReadyPair(view, from, to);
     const state = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
     const decision = clusterDecider.decide({ type: 'BeginSwitchover', to: to.node, at: 0 }, state);
     if (decision.kind === 'refused') throw clusterRefusalError(decision.refusal);
@@ -81,4 +72,20 @@ export function createSwitchoverService(
       return { ...switchoverPlan, state: 'running' };
     },
   };
+}
+
+type Member = ClusterView['members'][number];
+
+/** Both gateways must be running, with the same release. */
+function requireReadyPair(view: ClusterView, from: Member, to: Member): void {
+  if (!view.quorum) {
+    throw new AdminRefusal('not-writable', 'cluster.switchoverNeedsBoth', {
+      detail: view.reason,
+      gateway: from.name,
+    });
+  }
+  const absent = view.members.find(({ alive }) => !alive);
+  if (absent) throw new AdminRefusal('not-allowed', 'cluster.startFirst', { gateway: absent.name });
+  if (to.version !== from.version || to.maxLogFormat !== from.maxLogFormat)
+    throw new AdminRefusal('not-allowed', 'cluster.mixedReleases');
 }

@@ -41,7 +41,7 @@ export function findSharingProblem({ name, value }: Omit<SharedValue, 'scope'>):
   return `${file.keyPath.join('.')}: a shared setting cannot name a file. ${advice}`;
 }
 
-interface SplitEntry {
+export interface SplitEntry {
   readonly shared: unknown;
   /** The changes to `sealgate.yaml` that leave only the host's parts there. */
   readonly changes: readonly EntryChange[];

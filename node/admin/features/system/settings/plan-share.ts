@@ -13,7 +13,7 @@ import { draftSettings, type SettingsDraft } from '#node/platform/config/edit-se
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { effectiveValue, findSharingProblem, splitEntry } from './host-parts.ts';
+import { effectiveValue, findSharingProblem, type SplitEntry, splitEntry } from './host-parts.ts';
 import { createValueLookup, formatValue, parseWrittenSettings, toYaml } from './settings-entries.ts';
 import type { ShareRow, ShareTarget } from './settings-types.ts';
 
@@ -79,8 +79,8 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
       because: null,
     };
     if (typeof split === 'string') return { ...row, action: 'kept', because: split };
-    const value = toYaml(split.shared);
-    if (findSharingProblem({ name, value }) !== null) return { ...row, action: 'kept', because: 'password' };
+    if (findSharingProblem({ name, value: toYaml(split.shared) }) !== null)
+      return { ...row, action: 'kept', because: 'password' };
     const isUnchanged = split.changes.every((change) =>
       isDeepStrictEqual(valueAt(rawSettings, change.path), change.value),
     );
@@ -97,13 +97,23 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
     if (!isCopy && !isMissing && tryStep(name, split.changes, []))
       return isUnchanged ? null : { ...row, action: 'dropped' };
     const target = source === 'default' && options.isFirstToShare ? 'cluster' : options.differing;
+    return planSharedValue(row, split, target);
+  }
+
+  /** Plans an entry whose value the cluster does not have. Without a `target`, it stays in the file. */
+  function planSharedValue(
+    row: Omit<ShareRow, 'action'>,
+    split: SplitEntry,
+    target: ShareTarget | undefined,
+  ): ShareRow {
+    const { name } = row;
     const sharedRow = { ...row, value: formatValue(split.shared) };
     if (target === undefined)
       return { ...sharedRow, action: 'differs', clusterValue: formatValue(lookupInherited(name).value) };
     const scope = scopes[target];
     const added = [
       { scope: ownScope, name, value: '' },
-      { scope, name, value },
+      { scope, name, value: toYaml(split.shared) },
     ];
     return tryStep(name, split.changes, added)
       ? { ...sharedRow, action: 'shared', scope }

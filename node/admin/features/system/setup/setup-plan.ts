@@ -118,6 +118,38 @@ export interface PreparedSetup {
   readonly accounts: readonly WebmailAccount[];
 }
 
+/** The setup only adds domains, except that the demo domain goes when demo mode ends. */
+function planDomains(
+  current: readonly string[],
+  desired: readonly string[],
+  { leavesDemo }: { readonly leavesDemo: boolean },
+) {
+  const removedDomains = current.filter(
+    (domain) => leavesDemo && domain === DEMO_DOMAIN && !desired.includes(domain),
+  );
+  const addedDomains = desired.filter((domain) => !current.includes(domain));
+  const domains = [...current, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
+  return { domains, addedDomains, removedDomains };
+}
+
+const END_DEMO_MODE = { path: ['tryOut'], value: false };
+
+const withoutDemoMode = (settingsText: string): string =>
+  applyYamlChanges(settingsText, [END_DEMO_MODE]) ?? settingsText;
+
+const NO_SAMPLES = { accounts: [], users: [], partners: [] };
+
+/** The sample data that goes when demo mode ends. The sample users stay if their domain does. */
+const findSamples = (
+  models: CaUseDeps['models'],
+  domains: readonly string[],
+  removedDomains: readonly string[],
+) => ({
+  accounts: findSampleAccounts(models, removedDomains),
+  users: domains.includes(DEMO_DOMAIN) ? [] : findSampleUsers(models),
+  partners: findSamplePartners(models),
+});
+
 export async function planSetup(
   deps: CaUseDeps,
   firstRun: FirstRun,
@@ -129,13 +161,11 @@ export async function planSetup(
   const staysInDemo = settings.tryOut && !leaveDemo;
   const ports = await defaultPorts(savedAnswers);
   const answers = withDefaults(savedAnswers, settings, ports);
-  const currentDomains = listMailDomains(deps);
-  const desiredDomains = answers.domains ?? [];
-  const removedDomains = currentDomains.filter(
-    (domain) => leavesDemo && domain === DEMO_DOMAIN && !desiredDomains.includes(domain),
+  const { domains, addedDomains, removedDomains } = planDomains(
+    listMailDomains(deps),
+    answers.domains ?? [],
+    { leavesDemo },
   );
-  const addedDomains = desiredDomains.filter((domain) => !currentDomains.includes(domain));
-  const domains = [...currentDomains, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
   // A production gateway's other domains may have other servers, names and languages.
   const answeredDomains = answers.domains ?? domains;
 
@@ -146,14 +176,10 @@ export async function planSetup(
   const shared = await loadState(deps.ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM).catch(
     throwRefusal,
   );
-  // Demo mode ignores the cluster's listeners, which apply once it ends.
-  const effectiveText = leavesDemo
-    ? (applyYamlChanges(text, [{ path: ['tryOut'], value: false }]) ?? text)
-    : text;
   const lookup = createValueLookup(text, shared.values);
   const editedRoutes = await planKeptRoutes(deps, firstRun, answeredDomains, lookup('send.routes').value);
   const changes = settingsFromAnswers(answers, {
-    text: effectiveText,
+    text: leavesDemo ? withoutDemoMode(text) : text, // Demo mode ignores the cluster's listeners, which apply once it ends.
     shared: shared.values,
     domains: answeredDomains,
     editedRoutes,
@@ -163,7 +189,7 @@ export async function planSetup(
     httpPort: ports.http,
     webmail: webmail.listener,
   });
-  if (leavesDemo) changes.push({ path: ['tryOut'], value: false });
+  if (leavesDemo) changes.push(END_DEMO_MODE);
   const change = planChange(settings, shared, scopeToSource(changes, lookup, shared, settings));
   const next = change.draft.settings;
 
@@ -171,7 +197,8 @@ export async function planSetup(
   const { ruleSet } = rules;
   const company = answers.organisation?.name ?? null;
   const brandings = company === null ? [] : findUnnamedBrandings(models, company, answeredDomains);
-  const accounts = leavesDemo ? findSampleAccounts(models, removedDomains) : [];
+  const samples = leavesDemo ? findSamples(models, domains, removedDomains) : NO_SAMPLES;
+  const { accounts } = samples;
   const opensPorts = leavesDemo || webmail.listener !== null || (ca.updatesSettings && !staysInDemo);
   const findings = [
     ...(opensPorts ? await findBlockedPorts(settings, next) : []),
@@ -196,8 +223,8 @@ export async function planSetup(
     settings: change.difference,
     addedDomains,
     removedDomains,
-    removedUsers: leavesDemo && !domains.includes(DEMO_DOMAIN) ? findSampleUsers(models) : [],
-    removedPartners: leavesDemo ? findSamplePartners(models) : [],
+    removedUsers: samples.users,
+    removedPartners: samples.partners,
     removedAccounts: [...new Set(accounts.map(({ address }) => address))],
     removesDemoRules: rules.removesDemoRules,
     removedServers: webmail.removedServers,
