@@ -5,7 +5,7 @@
  * quorum is etcd, and the floor is the last event trimmed from it.
  */
 import { encodeRecord } from '../event-codec.ts';
-import type { Position, StoredEvent } from '../event-log.ts';
+import { LogError, type Position, type StoredEvent } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
 import { decodeEventValue } from './event-value.ts';
 import { BlobWriter, buildGroupPuts } from './group-puts.ts';
@@ -60,12 +60,12 @@ export class TamperMonitor {
 
   /** Looks for events missing between the floor and the local head. */
   sweep(): void {
-    void this.#ignoringQuorumErrors(() => this.#findMissing());
+    void this.#ignoringExpectedErrors(() => this.#findMissing());
   }
 
   /** Checks all flagged positions. */
   check(): Promise<void> {
-    this.#running ??= this.#ignoringQuorumErrors(() => this.#checkAll()).finally(() => {
+    this.#running ??= this.#ignoringExpectedErrors(() => this.#checkAll()).finally(() => {
       this.#running = null;
     });
     return this.#running;
@@ -77,11 +77,12 @@ export class TamperMonitor {
     await this.#running;
   }
 
-  async #ignoringQuorumErrors(run: () => Promise<void>): Promise<void> {
+  async #ignoringExpectedErrors(run: () => Promise<void>): Promise<void> {
     try {
       await run();
     } catch (error) {
-      if (!(error instanceof QuorumError)) throw error; // If the quorum does not respond, the next poll retries.
+      // The next poll retries if the quorum does not respond or the local log is damaged. The store reports its own damage.
+      if (!(error instanceof QuorumError) && !(error instanceof LogError)) throw error;
     }
   }
 
