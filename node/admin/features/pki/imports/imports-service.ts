@@ -7,7 +7,7 @@
 import { hash } from 'node:crypto';
 import { Lock } from '#domain/kernel/lock.ts';
 import { CSV_BOM, csvLine } from '#domain/kernel/text/csv.ts';
-import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
@@ -18,6 +18,16 @@ const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // Enough for 15,000 PKCS#12 files.
 const JOBS_MAX = 4; // Keeps the latest reports. One job runs at a time and the others wait.
 const ENTRIES_PER_BATCH = 500;
 const IDLE_MS = 10 * MINUTE_MS; // An upload idle for this long is abandoned and must not leave private keys in memory.
+/**
+ * A frozen upload outlives its job, or another file could take its ID between the approval and the start of the import.
+ * No request lasts this long.
+ */
+const FROZEN_RETENTION_MS = DAY_MS;
+
+interface FrozenFile {
+  readonly bytes: number;
+  readonly sha256: string;
+}
 
 interface Job {
   state: 'receiving' | 'running' | 'done';
@@ -35,7 +45,7 @@ export type ImportsService = ReturnType<typeof importsService>;
 export function importsService(deps: ServiceDeps) {
   const jobs = new Map<string, Job>();
   const importer = new Importer(deps);
-  const frozenUploads = new Map<string, { readonly bytes: number; readonly sha256: string }>();
+  const frozenUploads = new Map<string, { readonly file: FrozenFile; readonly frozenAtMs: number }>();
   const importLock = new Lock();
 
   /** First drops the jobs that finished before an erasure, since their reports may name the erased user. */
@@ -59,6 +69,11 @@ export function importsService(deps: ServiceDeps) {
       if (state !== 'running') jobs.delete(id);
     }
     if (jobs.size >= JOBS_MAX) throw new AdminRefusal('conflict', 'imports.othersRunning');
+  }
+
+  function expireFrozenUploads(): void {
+    for (const [id, { frozenAtMs }] of frozenUploads)
+      if (!jobs.has(id) && deps.nowMs() - frozenAtMs > FROZEN_RETENTION_MS) frozenUploads.delete(id);
   }
 
   return {
@@ -93,14 +108,15 @@ export function importsService(deps: ServiceDeps) {
       return { receivedBytes: job.receivedBytes };
     },
     /** Finalises an upload, so that the file that is imported is the one that was approved. */
-    freeze({ id }: { id: string }, actor: Actor): { readonly bytes: number; readonly sha256: string } {
+    freeze({ id }: { id: string }, actor: Actor): FrozenFile {
       const { owner, chunks, receivedBytes } = requireJob(id);
       if (owner !== actor.actor) throw new AdminRefusal('conflict', 'imports.otherOperator');
-      const file = frozenUploads.get(id) ?? {
+      const file = frozenUploads.get(id)?.file ?? {
         bytes: receivedBytes,
         sha256: hash('sha256', Buffer.concat(chunks)),
       };
-      frozenUploads.set(id, file);
+      frozenUploads.set(id, { file, frozenAtMs: deps.nowMs() });
+      expireFrozenUploads();
       return file;
     },
     async start(request: StartRequest, actor: Actor) {

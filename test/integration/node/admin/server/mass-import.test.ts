@@ -127,6 +127,29 @@ describe('a bulk import', () => {
       assert.match((await run(bytes, '', service)).entries[0]?.note ?? '', /was interrupted/);
   });
 
+  it('keeps an approved upload from being replaced after its job is evicted, and forgets it a day later', async () => {
+    let nowMs = Date.now();
+    const service = importsService({ ...stage.parts, nowMs: () => nowMs });
+    const actor = stage.asActor('anna');
+    const upload = (id: string) => service.upload({ id, offset: 0, bytes: Buffer.from('file') }, actor);
+    const uploadAndFreeze = async (): Promise<string> => {
+      const id = randomUUID();
+      await upload(id);
+      service.freeze({ id }, actor);
+      return id;
+    };
+    const evicted = await uploadAndFreeze();
+    for (let count = 0; count < 4; count++) await uploadAndFreeze();
+    assert.equal((await service.state({ id: evicted, from: 0 })).state, 'gone');
+    await assert.rejects(upload(evicted), { code: 'conflict' });
+
+    const kept = await uploadAndFreeze();
+    nowMs += DAY + 1;
+    await uploadAndFreeze();
+    await assert.rejects(upload(kept), { code: 'conflict' });
+    assert.deepEqual(await upload(evicted), { receivedBytes: 4 });
+  });
+
   it('decrypts each private key with its own password from the table', async () => {
     const certificates = certificatesService(stage.parts);
     const files: Record<string, Uint8Array> = {};
