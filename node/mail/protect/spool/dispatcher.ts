@@ -7,12 +7,11 @@
  * A message leaves the spool only when it is settled, quarantined or withdrawn.
  */
 
-import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Lock } from '#domain/kernel/lock.ts';
 import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
 import { mayBePermanent } from '#node/mail/workers/fault.ts';
 import type { JobResult, WorkerPool } from '#node/mail/workers/worker-pool.ts';
-import { FILE_MODE } from '#node/platform/files/modes.ts';
 import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
@@ -48,24 +47,6 @@ export interface DispatchPorts<R> {
   readonly log: Log;
 }
 
-export interface Dispatcher {
-  /** Starts processing a message, unless it is already in progress. */
-  submit(job: SpooledJob): void;
-  has(spoolId: string): boolean;
-  /** Ends the message's pause between two attempts. */
-  retry(spoolId: string): void;
-  /**
-   * Runs `remove`, which takes the message out of the spool, in place of its next attempt. Returns false when a running attempt
-   * finishes the message or outlasts `timeoutMs`; `remove` never runs then.
-   */
-  withdraw(job: SpooledJob, timeoutMs: number, remove: () => Promise<void>): Promise<boolean>;
-  /** Resolves when no message is in progress. */
-  idle(): Promise<void>;
-  /** Stops accepting messages and ends all pauses. Messages in progress may still be settled. */
-  stop(): void;
-  readonly inProgress: number;
-}
-
 type FailedAttempt = Exclude<JobResult<unknown>, { kind: 'done' }>;
 
 /** What follows a failed attempt. `forget`: another gateway has taken the message over. */
@@ -96,240 +77,231 @@ class RetryBudget {
   }
 }
 
-/** `counterFolder` holds the attempt counters. `suspects` were in progress at the last unclean exit. */
-export function createDispatcher<R>(
-  ports: DispatchPorts<R>,
-  counterFolder: string,
-  suspects: ReadonlySet<string>,
-): Dispatcher {
-  const inFlight = new Map<string, Promise<void>>();
-  const isolatedRuns = new Lock();
-  let stopped = false;
-  const backoffWakeups = new Map<string, () => void>();
-  const withdrawals = new Map<string, () => Promise<void>>();
-  const counterPath = (job: SpooledJob): string => `${counterFolder}/${job.spoolId}.attempt`;
-  const removeCounter = (job: SpooledJob): void => rmSync(counterPath(job), { force: true });
-  const mustRunAlone = (job: SpooledJob, crashes: number): boolean =>
-    crashes !== 0 || suspects.has(job.spoolId);
+/** The number of attempts that each message has had alone in a worker. On disk, because an attempt may end the process. */
+class AttemptCounters {
+  readonly #folder: string;
 
-  async function runToCompletion(job: SpooledJob): Promise<void> {
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** A damaged counter counts as exhausted. */
+  read(job: SpooledJob): number {
+    const path = this.#path(job);
+    return existsSync(path) ? Number(readFileSync(path, 'utf8')) || ATTEMPTS_MAX : 0;
+  }
+
+  write(job: SpooledJob, attempts: number): void {
+    if (attempts === 0) this.remove(job);
+    else writeFileSync(this.#path(job), String(attempts));
+  }
+
+  remove(job: SpooledJob): void {
+    rmSync(this.#path(job), { force: true });
+  }
+
+  #path({ spoolId }: SpooledJob): string {
+    return `${this.#folder}/${spoolId}.attempt`;
+  }
+}
+
+export class Dispatcher<R = unknown> {
+  readonly #ports: DispatchPorts<R>;
+  readonly #counters: AttemptCounters;
+  readonly #suspects: ReadonlySet<string>;
+  /** The messages in progress, by spool id. */
+  readonly #runs = new Map<string, Promise<void>>();
+  readonly #isolatedRuns = new Lock();
+  readonly #backoffWakeups = new Map<string, () => void>();
+  readonly #withdrawals = new Map<string, () => Promise<void>>();
+  #isStopped = false;
+
+  /** `counterFolder` holds the attempt counters. `suspects` were in progress at the last unclean exit. */
+  constructor(ports: DispatchPorts<R>, counterFolder: string, suspects: ReadonlySet<string>) {
+    this.#ports = ports;
+    this.#counters = new AttemptCounters(counterFolder);
+    this.#suspects = suspects;
+  }
+
+  get inProgress(): number {
+    return this.#runs.size;
+  }
+
+  has(spoolId: string): boolean {
+    return this.#runs.has(spoolId);
+  }
+
+  /** Starts processing a message, unless it is already in progress. */
+  submit(job: SpooledJob): void {
+    if (this.#isStopped || this.#runs.has(job.spoolId)) return;
+    const run = this.#runToCompletion(job)
+      .catch((error: Error) =>
+        this.#ports.log.error({ spoolId: job.spoolId, error: error.message }, 'message left in the spool'),
+      )
+      .finally(() => {
+        this.#runs.delete(job.spoolId);
+        this.#ports.onWait(job.spoolId, null);
+      });
+    this.#runs.set(job.spoolId, run);
+  }
+
+  /** Ends the message's pause between two attempts. */
+  retry(spoolId: string): void {
+    this.#backoffWakeups.get(spoolId)?.();
+  }
+
+  /**
+   * Runs `remove`, which takes the message out of the spool, in place of its next attempt. Returns false when a running attempt
+   * finishes the message or outlasts `timeoutMs`; `remove` never runs then.
+   */
+  async withdraw(job: SpooledJob, timeoutMs: number, remove: () => Promise<void>): Promise<boolean> {
+    const { spoolId } = job;
+    if (this.#isStopped || this.#withdrawals.has(spoolId)) return false;
+    let withdrawing: Promise<void> | undefined;
+    this.#withdrawals.set(spoolId, () => {
+      withdrawing = remove();
+      return withdrawing;
+    });
+    this.submit(job);
+    this.retry(spoolId);
+    this.#ports.pool.dequeue((other) => 'spoolId' in other && other.spoolId === spoolId);
+    await withTimeout(this.#runs.get(spoolId) ?? Promise.resolve(), timeoutMs);
+    this.#withdrawals.delete(spoolId);
+    await withdrawing;
+    return withdrawing !== undefined;
+  }
+
+  /** Resolves when no message is in progress. */
+  async idle(): Promise<void> {
+    while (this.#runs.size > 0) await Promise.all(this.#runs.values());
+  }
+
+  /** Stops accepting messages and ends all pauses. Messages in progress may still be settled. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#ports.pool.drain();
+    for (const wake of [...this.#backoffWakeups.values()]) wake();
+  }
+
+  async #runToCompletion(job: SpooledJob): Promise<void> {
     const { spoolId } = job;
     const budget = new RetryBudget();
-    let crashes = readAttemptCount(counterPath(job));
+    let crashes = this.#counters.read(job);
     let isRetry = false;
     while (crashes < ATTEMPTS_MAX) {
-      const withdrawal = withdrawals.get(spoolId);
+      const withdrawal = this.#withdrawals.get(spoolId);
       if (withdrawal) {
         await withdrawal();
-        removeCounter(job);
+        this.#counters.remove(job);
         return;
       }
-      const result = await runAttempt(job, crashes, isRetry);
+      const result = await this.#runAttempt(job, crashes, isRetry);
       isRetry = true;
       // Settle even while stopping: the copies are queued, and the next start would queue them again.
-      if (result.kind === 'done') return await settle(job, result.report, crashes);
-      if (result.kind === 'deferred') restoreAttemptCount(job, crashes);
-      if (stopped) return;
-      switch (chooseNextStep(job, result, budget)) {
+      if (result.kind === 'done') return await this.#settle(job, result.report, crashes);
+      if (result.kind === 'deferred') this.#counters.write(job, crashes); // This attempt does not count.
+      if (this.#isStopped) return;
+      switch (this.#chooseNextStep(job, result, budget)) {
         case 'forget':
-          ports.log.info({ spoolId }, 'message is no longer in the spool');
-          removeCounter(job);
+          this.#ports.log.info({ spoolId }, 'message is no longer in the spool');
+          this.#counters.remove(job);
           return;
         case 'withdraw':
           continue;
         case 'give-up':
-          return await quarantine(job, result.reason);
+          return await this.#quarantine(job, result.reason);
         case 'crash':
-          ports.log.warn({ spoolId, reason: result.reason }, 'worker failed while processing a message');
+          this.#ports.log.warn(
+            { spoolId, reason: result.reason },
+            'worker failed while processing a message',
+          );
           crashes += 1;
           continue;
         case 'retry':
-          await defer(spoolId, result, budget.nextWaitMs());
-          if (stopped) return;
+          await this.#defer(spoolId, result, budget.nextWaitMs());
+          if (this.#isStopped) return;
       }
     }
-    await quarantine(job, 'processing failed twice');
+    await this.#quarantine(job, 'processing failed twice');
   }
 
-  function runAttempt(job: SpooledJob, crashes: number, isRetry: boolean): Promise<JobResult<R>> {
+  #runAttempt(job: SpooledJob, crashes: number, isRetry: boolean): Promise<JobResult<R>> {
     const attemptJob: SpooledJob = {
       ...job,
       isRetry: isRetry || job.isRetry,
-      delayNotified: ports.isDelayNotified?.(job.spoolId) || job.delayNotified,
+      delayNotified: this.#ports.isDelayNotified?.(job.spoolId) || job.delayNotified,
     };
-    return mustRunAlone(job, crashes)
-      ? runIsolated(attemptJob, crashes + 1)
-      : ports.pool.run(attemptJob, 'shared');
+    return this.#mustRunAlone(job, crashes)
+      ? this.#runIsolated(attemptJob, crashes + 1)
+      : this.#ports.pool.run(attemptJob, 'shared');
   }
 
-  function chooseNextStep(job: SpooledJob, attempt: FailedAttempt, budget: RetryBudget): NextStep {
+  #chooseNextStep(job: SpooledJob, attempt: FailedAttempt, budget: RetryBudget): NextStep {
     if (attempt.kind === 'deferred') {
-      if (!ports.isInLocalSpool(job)) return 'forget';
-      if (withdrawals.has(job.spoolId)) return 'withdraw';
+      if (!this.#ports.isInLocalSpool(job)) return 'forget';
+      if (this.#withdrawals.has(job.spoolId)) return 'withdraw';
     }
     return budget.count(attempt);
   }
 
-  async function settle(job: SpooledJob, report: R, crashes: number): Promise<void> {
-    await ports.settle(job, report);
-    if (mustRunAlone(job, crashes)) removeCounter(job); // A shared worker's job has no counter.
+  async #settle(job: SpooledJob, report: R, crashes: number): Promise<void> {
+    await this.#ports.settle(job, report);
+    if (this.#mustRunAlone(job, crashes)) this.#counters.remove(job); // A shared worker's job has no counter.
   }
 
-  async function quarantine(job: SpooledJob, reason: string): Promise<void> {
-    await ports.quarantine(job, reason);
-    removeCounter(job);
+  async #quarantine(job: SpooledJob, reason: string): Promise<void> {
+    await this.#ports.quarantine(job, reason);
+    this.#counters.remove(job);
   }
 
   /** Resolves when the next attempt is due. */
-  function defer(
+  #defer(
     spoolId: string,
     { reason, subcode }: { readonly reason: string; readonly subcode?: ErrorSubcode },
     backoffMs: number,
   ): Promise<void> {
-    ports.onWait(spoolId, reason, subcode);
-    const againInMs = scheduleRetry(spoolId, backoffMs);
-    ports.log.warn({ spoolId, reason, againInMs }, 'message deferred');
-    return wait(spoolId, againInMs);
+    this.#ports.onWait(spoolId, reason, subcode);
+    const againInMs = this.#scheduleRetry(spoolId, backoffMs);
+    this.#ports.log.warn({ spoolId, reason, againInMs }, 'message deferred');
+    return this.#wait(spoolId, againInMs);
   }
 
   /**
    * Returns the length of the pause, and ends it early when the awaited message leaves. In a mailing, each message may
    * wait for the one before it. If all of them were retried with the usual backoff, they would starve the first.
    */
-  function scheduleRetry(spoolId: string, backoffMs: number): number {
-    const awaitedId = ports.findAwaited?.(spoolId);
+  #scheduleRetry(spoolId: string, backoffMs: number): number {
+    const awaitedId = this.#ports.findAwaited?.(spoolId);
     if (awaitedId === undefined) return backoffMs;
-    const awaited = inFlight.get(awaitedId);
+    const awaited = this.#runs.get(awaitedId);
     if (awaited === undefined) return 0;
-    void awaited.then(() => backoffWakeups.get(spoolId)?.());
-    return ports.findAwaited?.(awaitedId) === undefined ? backoffMs : CHAINED_RETRY_MS;
-  }
-
-  /** Restores the counter, because this attempt does not count. */
-  function restoreAttemptCount(job: SpooledJob, crashes: number): void {
-    if (crashes === 0) removeCounter(job);
-    else writeFileSync(counterPath(job), String(crashes));
+    void awaited.then(() => this.retry(spoolId));
+    return this.#ports.findAwaited?.(awaitedId) === undefined ? backoffMs : CHAINED_RETRY_MS;
   }
 
   /** Runs one message at a time, so that a crash identifies the culprit. The last attempt gets a new worker. */
-  function runIsolated(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
-    return isolatedRuns.run(async (): Promise<JobResult<R>> => {
-      if (stopped) return { kind: 'deferred', reason: 'stopping', isUncertain: false };
-      writeFileSync(counterPath(job), String(attempt));
-      return ports.pool.run(job, attempt < ATTEMPTS_MAX ? 'exclusive' : 'dedicated');
+  #runIsolated(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
+    return this.#isolatedRuns.run(async (): Promise<JobResult<R>> => {
+      if (this.#isStopped) return { kind: 'deferred', reason: 'stopping', isUncertain: false };
+      this.#counters.write(job, attempt);
+      return this.#ports.pool.run(job, attempt < ATTEMPTS_MAX ? 'exclusive' : 'dedicated');
     });
   }
 
   /** Ends early on shutdown, leaving the message in the spool. */
-  function wait(spoolId: string, ms: number): Promise<void> {
+  #wait(spoolId: string, ms: number): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
-        backoffWakeups.delete(spoolId);
+        this.#backoffWakeups.delete(spoolId);
         resolve();
       };
       const timer = setTimeout(wake, ms);
-      backoffWakeups.set(spoolId, wake);
+      this.#backoffWakeups.set(spoolId, wake);
     });
   }
 
-  function submit(job: SpooledJob): void {
-    if (stopped || inFlight.has(job.spoolId)) return;
-    const run = runToCompletion(job)
-      .catch((error: Error) =>
-        ports.log.error({ spoolId: job.spoolId, error: error.message }, 'message left in the spool'),
-      )
-      .finally(() => {
-        inFlight.delete(job.spoolId);
-        ports.onWait(job.spoolId, null);
-      });
-    inFlight.set(job.spoolId, run);
+  #mustRunAlone(job: SpooledJob, crashes: number): boolean {
+    return crashes !== 0 || this.#suspects.has(job.spoolId);
   }
-
-  async function withdraw(job: SpooledJob, timeoutMs: number, remove: () => Promise<void>): Promise<boolean> {
-    const { spoolId } = job;
-    if (stopped || withdrawals.has(spoolId)) return false;
-    let withdrawing: Promise<void> | undefined;
-    withdrawals.set(spoolId, () => {
-      withdrawing = remove();
-      return withdrawing;
-    });
-    submit(job);
-    backoffWakeups.get(spoolId)?.();
-    ports.pool.dequeue((other) => 'spoolId' in other && other.spoolId === spoolId);
-    await withTimeout(inFlight.get(spoolId) ?? Promise.resolve(), timeoutMs);
-    withdrawals.delete(spoolId);
-    await withdrawing;
-    return withdrawing !== undefined;
-  }
-
-  return {
-    submit,
-    withdraw,
-    retry: (spoolId) => backoffWakeups.get(spoolId)?.(),
-    has: (spoolId) => inFlight.has(spoolId),
-    async idle() {
-      while (inFlight.size > 0) await Promise.all(inFlight.values());
-    },
-    stop() {
-      stopped = true;
-      ports.pool.drain();
-      for (const wake of [...backoffWakeups.values()]) wake();
-    },
-    get inProgress() {
-      return inFlight.size;
-    },
-  };
-}
-
-function readAttemptCount(counterFile: string): number {
-  return existsSync(counterFile) ? Number(readFileSync(counterFile, 'utf8')) || ATTEMPTS_MAX : 0;
-}
-
-const LINE_BYTES = 128; // A spool id is a node name of up to 80 bytes, plus 43.
-
-export interface InFlight {
-  /** The messages that were in progress at the last unclean exit. */
-  readonly suspects: ReadonlySet<string>;
-  /** Records a message. The returned function removes it. */
-  begin(spoolId: string): () => void;
-  /** Marks a clean exit, so that nothing is suspected at the next start. */
-  close(): void;
-}
-
-/**
- * Records which messages are currently in a worker, so that only these are suspected after an unclean exit.
- *
- * Each slot is one line, overwritten in the page cache (a few microseconds) and never synced. The file must survive a
- * process crash, not a power failure: after one, nothing is suspected, but the dispatcher's attempt counters still
- * apply.
- */
-export function openInFlight(path: string): InFlight {
-  const lines = existsSync(path) ? readFileSync(path, 'latin1').split('\n') : [];
-  const suspects = new Set(lines.map((line) => line.trim()).filter((line) => line !== ''));
-  const fd = openSync(path, 'w', FILE_MODE);
-  const freeSlots: number[] = [];
-  let slotCount = 0;
-  const write = (slot: number, text: string): void => {
-    try {
-      writeSync(fd, `${text.padEnd(LINE_BYTES - 1)}\n`, slot * LINE_BYTES, 'latin1');
-    } catch {
-      // The disk is full. This file is only a hint, and the spool and the queue report the problem.
-    }
-  };
-  return {
-    suspects,
-    begin(spoolId) {
-      const slot = freeSlots.pop() ?? slotCount++;
-      write(slot, spoolId);
-      return () => {
-        write(slot, '');
-        freeSlots.push(slot);
-      };
-    },
-    close() {
-      closeSync(fd);
-      rmSync(path, { force: true });
-    },
-  };
 }

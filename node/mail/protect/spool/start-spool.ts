@@ -29,9 +29,9 @@ import { createSpoolReader } from '#node/storage/spool/spool-reader.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { createArchiveCalls } from './archive-calls.ts';
 import { createDelayNotices } from './delay-notices.ts';
-import type { InFlight } from './dispatcher.ts';
-import { createDispatcher, isSmallMessage, openInFlight } from './dispatcher.ts';
+import { Dispatcher, isSmallMessage } from './dispatcher.ts';
 import { createMessageFinisher } from './finish-message.ts';
+import { type InFlight, openInFlight } from './in-flight.ts';
 import type { ProtectPool } from './protect-pool.ts';
 import { createProtectPool } from './protect-pool.ts';
 import { quarantineMessage } from './quarantine-message.ts';
@@ -81,7 +81,7 @@ export function startSpool(ports: Ports): Spool {
   const delayNotices = createDelayNotices({ ...ports, finisher, reasons, afterMs });
   const recordPorts = { ...ports, decisionRecords };
   let splitCount = 0n;
-  const dispatcher = createDispatcher<PipelineResult>(
+  const dispatcher = new Dispatcher<PipelineResult>(
     {
       pool,
       log,
@@ -105,7 +105,7 @@ export function startSpool(ports: Ports): Spool {
     layout.spoolQuarantine,
     inFlight.suspects,
   );
-  shutdown.add(dispatcher.idle);
+  shutdown.add(() => dispatcher.idle());
   const runLevel = watchRunLevel(layout, log);
   const isPaused = (): boolean => runLevel() === 'stopped';
 
@@ -118,7 +118,7 @@ export function startSpool(ports: Ports): Spool {
         importUpdate: async (job) => (await pool.run(job, 'shared')).kind === 'done',
         isLeader: () => ports.cluster.isLeader('partner-news'),
       }),
-      keyServices.certificateWaits.releaseJob(dispatcher.retry),
+      keyServices.certificateWaits.releaseJob((spoolId) => dispatcher.retry(spoolId)),
       delayNotices.job,
       tlsFallbackJob(ports),
     ]);
@@ -126,7 +126,7 @@ export function startSpool(ports: Ports): Spool {
       replyOrder.enqueue(job.spoolId);
       dispatcher.submit({ ...job, isReplicated: finisher.isReplicated() });
     };
-    const reader = createSpoolReader(layout, submit, isPaused, dispatcher.has);
+    const reader = createSpoolReader(layout, submit, isPaused, (spoolId) => dispatcher.has(spoolId));
     return {
       stop() {
         reader.stop();

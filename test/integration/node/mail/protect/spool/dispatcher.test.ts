@@ -9,12 +9,8 @@ import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
 import { ReplyOrder } from '#node/mail/pipeline/requests/reply-order.ts';
-import {
-  createDispatcher,
-  type Dispatcher,
-  isSmallMessage,
-  openInFlight,
-} from '#node/mail/protect/spool/dispatcher.ts';
+import { Dispatcher, isSmallMessage } from '#node/mail/protect/spool/dispatcher.ts';
+import { openInFlight } from '#node/mail/protect/spool/in-flight.ts';
 import { createWorkerPool } from '#node/mail/workers/worker-pool.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -63,7 +59,7 @@ function setUpDispatcher({
   const settled: string[] = [];
   const quarantined: string[] = [];
   const reasons: string[] = [];
-  const dispatch = createDispatcher<string>(
+  const dispatch = new Dispatcher<string>(
     {
       pool: createPool({ timeoutMs, entry }),
       settle: async (job, report) => void settled.push(`${job.spoolId}: ${report}`),
@@ -325,7 +321,7 @@ it('retries each message of a chain when the one before it leaves, and only the 
     await first.promise;
     return { kind: 'done', report: '' } as const;
   }
-  const dispatcher = createDispatcher<string>(
+  const dispatcher = new Dispatcher<string>(
     {
       pool: { run, drain() {}, dequeue() {} },
       settle: async ({ spoolId }) => void settled.push(spoolId),
@@ -361,7 +357,7 @@ it('retries a message of a chain on a timer if it was deferred for another reaso
     const wait = outage === null ? (orderWait ?? { reason: 'a key is lost' }) : { reason: outage };
     return { kind: 'deferred', ...wait, isUncertain: false } as const;
   }
-  const dispatcher = createDispatcher<string>(
+  const dispatcher = new Dispatcher<string>(
     {
       pool: { run, drain() {}, dequeue() {} },
       settle: async () => assert.fail(),
