@@ -82,199 +82,241 @@ export type ToWorker =
       error?: { code?: string | undefined; subcode?: ErrorSubcode; text: string };
     };
 
-interface Slot extends WorkerLoad {
-  readonly worker: Worker;
-  readonly post: (message: ToWorker) => void;
-  readonly jobs: Map<number, (result: JobResult<never>) => void>;
-  readonly isDedicated: boolean;
-  isKilled: boolean;
-}
-
 type SizeClass = 'small' | 'large';
 
 interface Queued<J> {
   readonly job: J;
-  enter(slot: Slot | null): void;
+  enter(thread: PoolThread | null): void;
 }
 
-/** The type arguments must be those of `serveJobs` in the entry module. `Port` has the calls that workers can make. */
-export function createWorkerPool<J, R, Port = unknown>(
-  options: PoolOptions<J, NoInfer<Port>>,
-): WorkerPool<J, R> {
-  let nextJobId = 1;
-  let runningJobs = 0;
-  let stopped = false;
-  let draining = false;
-  const sharedSlots: (Slot | null)[] = new Array(options.workers + 1).fill(null);
-  const slots = new Set<Slot>();
-  /** The idle worker of the last `exclusive` job. */
-  let idleWorker: { readonly slot: Slot; readonly timer: NodeJS.Timeout } | null = null;
-  const waiting: Record<SizeClass, Queued<J>[]> = { small: [], large: [] };
+interface ThreadEvents {
+  /** Handles a call from the worker. */
+  onCall(method: string, params: unknown): Promise<unknown>;
+  /** The worker must get no more jobs, although it exits later. */
+  onKill(): void;
+  /** Called before the worker's remaining jobs end. */
+  onExit(): void;
+}
 
-  function spawn(isDedicated: boolean): Slot {
-    const worker = new Worker(options.entry, {
+type ThreadOptions = Pick<
+  PoolOptions<unknown, unknown>,
+  'entry' | 'workerData' | 'memoryMb' | 'youngMb' | 'timeoutMs'
+>;
+
+/** One worker, and the jobs that are running in it. */
+class PoolThread implements WorkerLoad {
+  small = 0;
+  large = 0;
+  lastFastJobAtMs = NEVER_MS;
+  readonly #options: ThreadOptions;
+  readonly #events: ThreadEvents;
+  readonly #worker: Worker;
+  readonly #post: (message: ToWorker) => void;
+  /** The function that ends each job, by job id. */
+  readonly #jobs = new Map<number, (result: JobResult<unknown>) => void>();
+  #isKilled = false;
+
+  constructor(options: ThreadOptions, events: ThreadEvents) {
+    this.#options = options;
+    this.#events = events;
+    this.#worker = new Worker(options.entry, {
       workerData: options.workerData,
       resourceLimits: {
         maxOldGenerationSizeMb: options.memoryMb,
         maxYoungGenerationSizeMb: options.youngMb || undefined,
       },
     });
-    const post = batchPerTick<ToWorker>((messages) => worker.postMessage(messages));
-    const slot: Slot = {
-      worker,
-      post,
-      jobs: new Map(),
-      isDedicated,
-      small: 0,
-      large: 0,
-      lastFastJobAtMs: NEVER_MS,
-      isKilled: false,
-    };
-    slots.add(slot);
-    let result: JobResult<never> = { kind: 'crashed', reason: 'worker ended' };
-    worker.on('message', (messages: FromWorker[]) => {
-      for (const message of messages) receive(slot, message);
+    this.#post = batchPerTick<ToWorker>((messages) => this.#worker.postMessage(messages));
+    let resultOnExit: JobResult<never> = { kind: 'crashed', reason: 'worker ended' };
+    this.#worker.on('message', (messages: FromWorker[]) => {
+      for (const message of messages) this.#receive(message);
     });
-    worker.on('error', (error) => {
+    this.#worker.on('error', (error) => {
       const reason = error.message;
-      result = isModuleMissing(error)
+      resultOnExit = isModuleMissing(error)
         ? { kind: 'deferred', reason, isUncertain: false }
         : { kind: 'crashed', reason };
     });
-    worker.on('exit', () => {
-      slots.delete(slot);
-      retire(slot);
-      for (const finish of [...slot.jobs.values()]) finish(result);
-    });
-    return slot;
-  }
-
-  function receive(slot: Slot, message: FromWorker): void {
-    if ('call' in message) {
-      const { post } = slot;
-      options.onRequest(message.method as Method<Port>, message.params as never).then(
-        (value) => post({ response: message.call, value }),
-        ({ code, subcode, message: text }: Error & { code?: string; subcode?: ErrorSubcode }) =>
-          post({ response: message.call, error: { code, subcode, text } }),
-      );
-    } else if ('deferred' in message) {
-      const { deferred, reason, isUncertain, subcode } = message;
-      slot.jobs.get(deferred)?.({ kind: 'deferred', reason, isUncertain, subcode });
-    } else if ('failed' in message) {
-      slot.jobs.get(message.failed)?.({ kind: 'crashed', reason: message.reason });
-    } else {
-      slot.jobs.get(message.done)?.({ kind: 'done', report: message.report as never });
-    }
-  }
-
-  function findFreeSlot(isSmall: boolean): Slot | null {
-    const { perWorkerMax } = options;
-    const index = chooseWorker(sharedSlots, { isSmall, perWorkerMax, nowMs: performance.now() });
-    if (index === null) return null;
-    const slot = sharedSlots[index] ?? spawn(false);
-    sharedSlots[index] = slot;
-    return slot;
-  }
-
-  /** Assigns the queued jobs of one size class to workers, in order. */
-  function admit(size: SizeClass): void {
-    while (waiting[size].length > 0) {
-      const slot = findFreeSlot(size === 'small');
-      if (slot === null) return;
-      slot[size] += 1;
-      waiting[size].shift()?.enter(slot);
-    }
-  }
-
-  /** Resolves to null if the pool is draining or the job is dequeued. */
-  async function acquireSlot(job: J, mode: RunMode, size: SizeClass): Promise<Slot | null> {
-    if (draining) return null;
-    if (mode === 'dedicated') return spawn(true);
-    if (mode === 'exclusive') return takeIdleWorker() ?? spawn(true);
-    return new Promise((enter) => {
-      waiting[size].push({ job, enter });
-      admit(size);
+    this.#worker.on('exit', () => {
+      events.onExit();
+      for (const finish of [...this.#jobs.values()]) finish(resultOnExit);
     });
   }
 
-  function takeIdleWorker(): Slot | null {
-    const slot = idleWorker?.slot ?? null;
-    clearTimeout(idleWorker?.timer);
-    idleWorker = null;
-    return slot;
-  }
-
-  /** The worker gets no more jobs from now on, although it exits later. */
-  function kill(slot: Slot): void {
-    if (slot.isKilled) return;
-    slot.isKilled = true;
-    retire(slot);
-    void slot.worker.terminate();
-  }
-
-  function retire(slot: Slot): void {
-    const index = sharedSlots.indexOf(slot);
-    if (index >= 0) sharedSlots[index] = null;
-    if (idleWorker?.slot === slot) takeIdleWorker();
-  }
-
-  function runInSlot(slot: Slot, job: J): Promise<JobResult<R>> {
-    const id = nextJobId++;
+  /** A job that times out kills the worker. */
+  run<R>(id: number, job: unknown): Promise<JobResult<R>> {
+    const { timeoutMs } = this.#options;
     const enteredMs = performance.now();
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
-        resolve({ kind: 'crashed', reason: `took longer than ${options.timeoutMs} ms` });
-        slot.jobs.delete(id);
-        kill(slot);
-      }, options.timeoutMs);
-      slot.jobs.set(id, (result) => {
+        resolve({ kind: 'crashed', reason: `took longer than ${timeoutMs} ms` });
+        this.#jobs.delete(id);
+        this.kill();
+      }, timeoutMs);
+      this.#jobs.set(id, (result) => {
         clearTimeout(timer);
-        slot.jobs.delete(id);
+        this.#jobs.delete(id);
         const nowMs = performance.now();
-        slot.lastFastJobAtMs =
+        this.lastFastJobAtMs =
           result.kind === 'done' && nowMs - enteredMs <= FAST_JOB_MS_MAX ? nowMs : NEVER_MS;
         resolve(result as JobResult<R>);
       });
-      slot.post({ job: id, input: job });
+      this.#post({ job: id, input: job });
     });
   }
 
-  async function run(job: J, mode: RunMode): Promise<JobResult<R>> {
-    const size = options.isSmall?.(job) ? 'small' : 'large';
-    const slot = await acquireSlot(job, mode, size);
-    if (!slot || stopped) return { kind: 'deferred', reason: 'stopping', isUncertain: false };
-    runningJobs += 1;
-    const leave = options.onEnter?.(job);
-    const result = await runInSlot(slot, job);
-    runningJobs -= 1;
+  /** Takes the worker out of a pool that keeps running. */
+  kill(): void {
+    if (this.#isKilled) return;
+    this.#isKilled = true;
+    this.#events.onKill();
+    void this.terminate();
+  }
+
+  /** Resolves when the worker has exited. */
+  terminate(): Promise<unknown> {
+    return this.#worker.terminate();
+  }
+
+  #receive(message: FromWorker): void {
+    if ('call' in message) {
+      this.#events.onCall(message.method, message.params).then(
+        (value) => this.#post({ response: message.call, value }),
+        ({ code, subcode, message: text }: Error & { code?: string; subcode?: ErrorSubcode }) =>
+          this.#post({ response: message.call, error: { code, subcode, text } }),
+      );
+    } else if ('deferred' in message) {
+      const { deferred, reason, isUncertain, subcode } = message;
+      this.#jobs.get(deferred)?.({ kind: 'deferred', reason, isUncertain, subcode });
+    } else if ('failed' in message) {
+      this.#jobs.get(message.failed)?.({ kind: 'crashed', reason: message.reason });
+    } else {
+      this.#jobs.get(message.done)?.({ kind: 'done', report: message.report });
+    }
+  }
+}
+
+class ThreadPool<J, R, Port> implements WorkerPool<J, R> {
+  readonly #options: PoolOptions<J, Port>;
+  /** Every worker that has not exited yet. */
+  readonly #threads = new Set<PoolThread>();
+  /** The workers for `shared` jobs. Null where none is running. */
+  readonly #shared: (PoolThread | null)[];
+  /** The idle worker of the last `exclusive` job. */
+  #idle: { readonly thread: PoolThread; readonly timer: NodeJS.Timeout } | null = null;
+  readonly #waiting: Record<SizeClass, Queued<J>[]> = { small: [], large: [] };
+  #nextJobId = 1;
+  #runningJobs = 0;
+  #isDraining = false;
+  #isStopped = false;
+
+  constructor(options: PoolOptions<J, Port>) {
+    this.#options = options;
+    this.#shared = new Array(options.workers + 1).fill(null);
+  }
+
+  get runningJobs(): number {
+    return this.#runningJobs;
+  }
+
+  async run(job: J, mode: RunMode): Promise<JobResult<R>> {
+    const size = this.#options.isSmall?.(job) ? 'small' : 'large';
+    const thread = await this.#acquire(job, mode, size);
+    if (!thread || this.#isStopped) return { kind: 'deferred', reason: 'stopping', isUncertain: false };
+    this.#runningJobs += 1;
+    const leave = this.#options.onEnter?.(job);
+    const result = await thread.run<R>(this.#nextJobId++, job);
+    this.#runningJobs -= 1;
     leave?.();
-    if (mode === 'exclusive' && result.kind === 'done' && !idleWorker)
-      idleWorker = { slot, timer: setTimeout(kill, IDLE_WORKER_TTL_MS, slot).unref() };
-    else if (slot.isDedicated) kill(slot);
-    else slot[size] -= 1;
-    admit('small');
-    admit('large');
+    if (mode === 'shared') thread[size] -= 1;
+    else if (mode === 'exclusive' && result.kind === 'done' && !this.#idle)
+      this.#idle = { thread, timer: setTimeout(() => thread.kill(), IDLE_WORKER_TTL_MS).unref() };
+    else thread.kill();
+    this.#admit('small');
+    this.#admit('large');
     return result;
   }
 
-  return {
-    run,
-    get runningJobs() {
-      return runningJobs;
-    },
-    drain() {
-      draining = true;
-      for (const { enter } of [...waiting.small.splice(0), ...waiting.large.splice(0)]) enter(null);
-    },
-    dequeue(matches) {
-      for (const queue of [waiting.small, waiting.large]) {
-        const index = queue.findIndex(({ job }) => matches(job));
-        if (index >= 0) queue.splice(index, 1)[0]?.enter(null);
-      }
-    },
-    async stop() {
-      stopped = true;
-      await Promise.all([...slots].map((slot) => slot.worker.terminate()));
-    },
-  };
+  drain(): void {
+    this.#isDraining = true;
+    const { small, large } = this.#waiting;
+    for (const { enter } of [...small.splice(0), ...large.splice(0)]) enter(null);
+  }
+
+  dequeue(matches: (job: J) => boolean): void {
+    for (const queue of [this.#waiting.small, this.#waiting.large]) {
+      const index = queue.findIndex(({ job }) => matches(job));
+      if (index >= 0) queue.splice(index, 1)[0]?.enter(null);
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all([...this.#threads].map((thread) => thread.terminate()));
+  }
+
+  /** Resolves to null if the pool is draining or the job is dequeued. */
+  async #acquire(job: J, mode: RunMode, size: SizeClass): Promise<PoolThread | null> {
+    if (this.#isDraining) return null;
+    if (mode === 'dedicated') return this.#spawn();
+    if (mode === 'exclusive') return this.#takeIdle() ?? this.#spawn();
+    return new Promise((enter) => {
+      this.#waiting[size].push({ job, enter });
+      this.#admit(size);
+    });
+  }
+
+  /** Assigns the queued jobs of one size class to workers, in order. */
+  #admit(size: SizeClass): void {
+    while (this.#waiting[size].length > 0) {
+      const thread = this.#chooseShared(size);
+      if (thread === null) return;
+      thread[size] += 1;
+      this.#waiting[size].shift()?.enter(thread);
+    }
+  }
+
+  /** Starts the chosen worker if necessary. Returns null if none has room. */
+  #chooseShared(size: SizeClass): PoolThread | null {
+    const { perWorkerMax } = this.#options;
+    const isSmall = size === 'small';
+    const index = chooseWorker(this.#shared, { isSmall, perWorkerMax, nowMs: performance.now() });
+    if (index === null) return null;
+    const thread = this.#shared[index] ?? this.#spawn();
+    this.#shared[index] = thread;
+    return thread;
+  }
+
+  #takeIdle(): PoolThread | null {
+    const thread = this.#idle?.thread ?? null;
+    clearTimeout(this.#idle?.timer);
+    this.#idle = null;
+    return thread;
+  }
+
+  #spawn(): PoolThread {
+    const thread: PoolThread = new PoolThread(this.#options, {
+      onCall: (method, params) => this.#options.onRequest(method as Method<Port>, params as never),
+      onKill: () => this.#retire(thread),
+      onExit: () => {
+        this.#threads.delete(thread);
+        this.#retire(thread);
+      },
+    });
+    this.#threads.add(thread);
+    return thread;
+  }
+
+  #retire(thread: PoolThread): void {
+    const index = this.#shared.indexOf(thread);
+    if (index >= 0) this.#shared[index] = null;
+    if (this.#idle?.thread === thread) this.#takeIdle();
+  }
+}
+
+/** The type arguments must be those of `serveJobs` in the entry module. `Port` has the calls that workers can make. */
+export function createWorkerPool<J, R, Port = unknown>(
+  options: PoolOptions<J, NoInfer<Port>>,
+): WorkerPool<J, R> {
+  return new ThreadPool<J, R, Port>(options);
 }
