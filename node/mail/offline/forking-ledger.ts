@@ -10,7 +10,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type AppendResult,
   type ExpectedVersion,
+  type Head,
   LogError,
+  type LogStatus,
   type NewEvent,
   type StoredEvent,
 } from '#consensus/event-log.ts';
@@ -44,95 +46,123 @@ export interface ForkPorts extends MergePorts {
   readonly log: Pick<Log, 'info' | 'warn'>;
 }
 
-interface Fork {
-  readonly models: ModelsFork;
-  readonly streams: Map<string, StoredEvent[]>;
-  readonly ids: Set<string>;
+/** The event log up to `base`, followed by the changes that were made offline. */
+class Fork {
+  readonly #ledger: LedgerPort;
+  readonly #models: ModelsFork;
+  readonly #streams = new Map<string, StoredEvent[]>();
+  readonly #eventIds = new Set<string>();
+  #bytes = 0;
+
+  constructor({ ledger, feed }: ForkPorts) {
+    this.#ledger = ledger;
+    this.#models = feed.fork();
+  }
+
+  get base(): bigint {
+    return this.#models.base;
+  }
+
   /** The size of its events in the journal. */
-  bytes: number;
-}
+  get bytes(): number {
+    return this.#bytes;
+  }
 
-/** `journal` is the one found at start-up. `mergeJob` must run for the fork to end. */
-export async function createForkingLedger(
-  ports: ForkPorts,
-  journal: OfflineJournal | null,
-): Promise<{ ledger: LedgerPort; mergeJob: Job }> {
-  const { ledger, feed, rules, log, nowMs } = ports;
-  const { offline } = ledger;
-  /** Orders offline appends and the end of the fork. */
-  const forkLock = new Lock();
-  let fork: Fork | null = null;
-  /** Already merged: changes by the id of their first event, and data keys by subject. */
-  const merged = new Set<string>();
-  /** Since when the fork's merge has been failing although there is a majority. */
-  let failingSinceMs: number | null = null;
-  /** Only this process sets journals aside, so it need not keep asking for them. */
-  let mayHaveArchived = true;
+  hasEvent(id: string): boolean {
+    return this.#eventIds.has(id);
+  }
 
-  const openFork = (): Fork => ({ models: feed.fork(), streams: new Map(), ids: new Set(), bytes: 0 });
-
-  async function readFork({ models, streams }: Fork, stream: string): Promise<StoredEvent[]> {
-    const recorded = (await ledger.readStream(stream)).filter(({ position }) => position <= models.base);
-    return [...recorded, ...(streams.get(stream) ?? [])];
+  async readStream(stream: string): Promise<StoredEvent[]> {
+    const recorded = (await this.#ledger.readStream(stream)).filter(({ position }) => position <= this.base);
+    return [...recorded, ...(this.#streams.get(stream) ?? [])];
   }
 
   /** Numbers a batch's events. Nothing changes until the returned function is called. */
-  async function prepare(target: Fork, batch: readonly NewEvent[]): Promise<() => void> {
+  async prepare(batch: readonly NewEvent[]): Promise<() => void> {
     const versions = new Map<string, number>();
     const events: StoredEvent[] = [];
     for (const event of batch) {
-      const version = (versions.get(event.stream) ?? (await readFork(target, event.stream)).length) + 1;
+      const version = (versions.get(event.stream) ?? (await this.readStream(event.stream)).length) + 1;
       versions.set(event.stream, version);
-      events.push(
-        asStoredEvent(event, target.models.base + BigInt(target.ids.size + events.length + 1), version),
-      );
+      events.push(asStoredEvent(event, this.base + BigInt(this.#eventIds.size + events.length + 1), version));
     }
     return () => {
       for (const event of events) {
-        target.streams.set(event.stream, [...(target.streams.get(event.stream) ?? []), event]);
-        target.ids.add(event.id);
-        target.bytes += estimateJournalBytes(event);
+        this.#streams.set(event.stream, [...(this.#streams.get(event.stream) ?? []), event]);
+        this.#eventIds.add(event.id);
+        this.#bytes += estimateJournalBytes(event);
       }
-      target.models.apply(events);
+      this.#models.apply(events);
     };
   }
 
-  /** Returns null if the gateway is not offline after all. */
-  async function appendOffline(change: Change, expected: ExpectedVersion): Promise<AppendResult | null> {
-    if (!fork) {
-      if (!(await offline.status()).active) return null;
-      await feed.waitForPosition((await ledger.head()).position);
-      fork = openFork();
-      log.warn(
-        { position: String(fork.models.base) },
-        'no majority: recording changes in the offline journal',
-      );
-    }
-    const { base } = fork.models;
-    if (fork.ids.has(change[0].id)) return { first: base, last: base, repeated: true };
-    if (
-      expected !== 'any' &&
-      ('head' in expected || expected.version !== (await readFork(fork, expected.stream)).length)
-    )
-      throw new LogError('version-conflict', 'the stream has changed');
-    const commit = await prepare(fork, change);
-    await offline.addChange(change, base);
-    commit();
-    return { first: base, last: base, repeated: false };
+  end(onEnded: () => void): Promise<void> {
+    return this.#models.end(onEnded);
+  }
+}
+
+/** The calls to the ledger that a fork affects, and the merge that ends it. */
+class ForkingLedger {
+  readonly #ports: ForkPorts;
+  readonly #ledger: LedgerPort;
+  readonly #offline: LedgerPort['offline'];
+  /** Orders offline appends and the end of the fork. */
+  readonly #forkLock = new Lock();
+  #fork: Fork | null;
+  /** Already merged: changes by the id of their first event, and data keys by subject. */
+  readonly #merged = new Set<string>();
+  /** Since when the fork's merge has been failing although there is a majority. */
+  #failingSinceMs: number | null = null;
+  /** Only this process sets journals aside, so it need not keep asking for them. */
+  #mayHaveArchived = true;
+
+  constructor(ports: ForkPorts, fork: Fork | null) {
+    this.#ports = ports;
+    this.#ledger = ports.ledger;
+    this.#offline = ports.ledger.offline;
+    this.#fork = fork;
   }
 
-  const append: LedgerPort['append'] = async (batch, expected) => {
+  async readStream(stream: string): Promise<readonly StoredEvent[]> {
+    return (this.#fork ?? this.#ledger).readStream(stream);
+  }
+
+  async head(level?: 'quorum'): Promise<Head> {
+    const head = await this.#ledger.head(level);
+    return this.#fork && level === undefined ? { ...head, position: this.#fork.base } : head;
+  }
+
+  async status(): Promise<LogStatus> {
+    const status = await this.#ledger.status();
+    if (!this.#fork || !status.writable) return status;
+    return {
+      ...status,
+      writable: false,
+      writeBlocker: 'no-quorum',
+      reason: 'changes made offline are being merged',
+    };
+  }
+
+  async offlineStatus(): Promise<OfflineStatus> {
+    const status = await this.#offline.status();
+    return this.#fork && !status.active
+      ? { ...status, active: (await this.#ledger.status()).writable }
+      : status;
+  }
+
+  async append(batch: readonly NewEvent[], expected: ExpectedVersion): Promise<AppendResult> {
     const change = batch as Change;
-    const rule = batch.length > 0 ? rules.find((candidate) => candidate.accepts(change)) : undefined;
+    const rule =
+      batch.length > 0 ? this.#ports.rules.find((candidate) => candidate.accepts(change)) : undefined;
     const share = rule?.journalShare?.(change) ?? Number.POSITIVE_INFINITY;
-    const isMergeable = rule !== undefined && (fork?.bytes ?? 0) < share * JOURNAL_BYTES_MAX;
+    const isMergeable = rule !== undefined && (this.#fork?.bytes ?? 0) < share * JOURNAL_BYTES_MAX;
     const tryOffline = async (): Promise<AppendResult | null> => {
-      if (!fork && !(await offline.status()).active) return null;
+      if (!this.#fork && !(await this.#offline.status()).active) return null;
       if (!isMergeable) throw new LogError('no-quorum', 'this change needs a majority');
-      return forkLock.run(() => appendOffline(change, expected));
+      return this.#forkLock.run(() => this.#appendOffline(change, expected));
     };
     try {
-      return (await tryOffline()) ?? (await ledger.append(batch, expected));
+      return (await tryOffline()) ?? (await this.#ledger.append(batch, expected));
     } catch (error) {
       // The majority was lost during the append. If it was recorded after all, the merge finds its ids.
       const hasLostQuorum = ['no-quorum', 'unresolved'].includes(errorCode(error) ?? '');
@@ -140,111 +170,126 @@ export async function createForkingLedger(
       if (!result) throw error;
       return result;
     }
-  };
+  }
 
-  async function merge(signal: AbortSignal): Promise<void> {
+  /** Returns null if the gateway is not offline after all. */
+  async #appendOffline(change: Change, expected: ExpectedVersion): Promise<AppendResult | null> {
+    if (!this.#fork) {
+      if (!(await this.#offline.status()).active) return null;
+      await this.#ports.feed.waitForPosition((await this.#ledger.head()).position);
+      this.#fork = new Fork(this.#ports);
+      this.#ports.log.warn(
+        { position: String(this.#fork.base) },
+        'no majority: recording changes in the offline journal',
+      );
+    }
+    const { base } = this.#fork;
+    if (this.#fork.hasEvent(change[0].id)) return { first: base, last: base, repeated: true };
+    if (
+      expected !== 'any' &&
+      ('head' in expected || expected.version !== (await this.#fork.readStream(expected.stream)).length)
+    )
+      throw new LogError('version-conflict', 'the stream has changed');
+    const commit = await this.#fork.prepare(change);
+    await this.#offline.addChange(change, base);
+    commit();
+    return { first: base, last: base, repeated: false };
+  }
+
+  async merge(signal: AbortSignal): Promise<void> {
     // `keys` adds data keys without a fork, even just after the majority has returned.
-    if (!fork && !mayHaveArchived && !(await offline.read())) return merged.clear();
-    if (!(await ledger.status()).writable) {
-      failingSinceMs = null;
+    if (!this.#fork && !this.#mayHaveArchived && !(await this.#offline.read())) return this.#merged.clear();
+    if (!(await this.#ledger.status()).writable) {
+      this.#failingSinceMs = null;
       return;
     }
-    const archived = await offline.readArchived();
-    const snapshot = await offline.read();
-    mayHaveArchived = archived.length > 0;
-    if (!mayHaveArchived && !snapshot && !fork) return merged.clear();
-    const { position } = await ledger.head('quorum');
-    while ((await ledger.head()).position < position) await sleep(CATCH_UP_POLL_MS, undefined, { signal });
+    const archived = await this.#offline.readArchived();
+    const snapshot = await this.#offline.read();
+    this.#mayHaveArchived = archived.length > 0;
+    if (!this.#mayHaveArchived && !snapshot && !this.#fork) return this.#merged.clear();
+    const { position } = await this.#ledger.head('quorum');
+    while ((await this.#ledger.head()).position < position)
+      await sleep(CATCH_UP_POLL_MS, undefined, { signal });
     await runAll([
-      ...archived.map((entry) => () => mergeArchived(entry, signal)),
+      ...archived.map((entry) => () => this.#mergeArchived(entry, signal)),
       async () => {
-        if (snapshot || fork) await mergeFork(snapshot, signal);
+        if (snapshot || this.#fork) await this.#mergeFork(snapshot, signal);
       },
     ]);
   }
 
-  async function mergeArchived(archived: OfflineJournal, signal: AbortSignal): Promise<void> {
-    await mergeChanges(ports, archived, merged, signal);
-    await recordMerge(ports, archived);
-    await offline.deleteArchived(journalId(archived));
-    log.info({ changes: archived.changes.length }, MERGED_LOG_MESSAGE);
+  async #mergeArchived(archived: OfflineJournal, signal: AbortSignal): Promise<void> {
+    await mergeChanges(this.#ports, archived, this.#merged, signal);
+    await recordMerge(this.#ports, archived);
+    await this.#offline.deleteArchived(journalId(archived));
+    this.#ports.log.info({ changes: archived.changes.length }, MERGED_LOG_MESSAGE);
   }
 
-  async function mergeFork(snapshot: OfflineJournal | null, signal: AbortSignal): Promise<void> {
+  async #mergeFork(snapshot: OfflineJournal | null, signal: AbortSignal): Promise<void> {
     try {
       // Most of the work is done while new changes are still accepted.
-      if (snapshot) await mergeChanges(ports, snapshot, merged, signal);
-      await forkLock.run(async () => {
-        const finalJournal = await offline.read();
+      if (snapshot) await mergeChanges(this.#ports, snapshot, this.#merged, signal);
+      await this.#forkLock.run(async () => {
+        const finalJournal = await this.#offline.read();
         if (finalJournal) {
-          await mergeChanges(ports, finalJournal, merged, signal);
-          await recordMerge(ports, finalJournal);
+          await mergeChanges(this.#ports, finalJournal, this.#merged, signal);
+          await recordMerge(this.#ports, finalJournal);
           // `keys` may have added a data key since.
-          if (await offline.clear(finalJournal.changes.length + finalJournal.dataKeys.length))
-            log.info({ changes: finalJournal.changes.length }, MERGED_LOG_MESSAGE);
+          if (await this.#offline.clear(finalJournal.changes.length + finalJournal.dataKeys.length))
+            this.#ports.log.info({ changes: finalJournal.changes.length }, MERGED_LOG_MESSAGE);
         }
-        await endFork();
+        await this.#endFork();
       });
     } catch (error) {
-      failingSinceMs ??= nowMs();
-      if (signal.aborted || Math.abs(nowMs() - failingSinceMs) < MERGE_RETRY_TIMEOUT_MS) throw error;
-      await forkLock.run(endFork);
+      const { nowMs, log } = this.#ports;
+      this.#failingSinceMs ??= nowMs();
+      if (signal.aborted || Math.abs(nowMs() - this.#failingSinceMs) < MERGE_RETRY_TIMEOUT_MS) throw error;
+      await this.#forkLock.run(() => this.#endFork());
       log.warn({ error: (error as Error).message }, 'cannot merge the offline journal: set aside to retry');
     }
   }
 
   /** What is left of the journal is set aside first, so that neither a restart nor the next fork returns to its base. */
-  async function endFork(): Promise<void> {
-    mayHaveArchived = true;
-    await offline.archive();
-    await fork?.models.end(() => {
-      fork = null;
+  async #endFork(): Promise<void> {
+    this.#mayHaveArchived = true;
+    await this.#offline.archive();
+    await this.#fork?.end(() => {
+      this.#fork = null;
     });
-    failingSinceMs = null;
+    this.#failingSinceMs = null;
   }
+}
 
-  async function offlineStatus(): Promise<OfflineStatus> {
-    const status = await offline.status();
-    return fork && !status.active ? { ...status, active: (await ledger.status()).writable } : status;
+async function restoreFork(ports: ForkPorts, journal: OfflineJournal): Promise<Fork> {
+  const fork = new Fork(ports);
+  for (const change of journal.changes) {
+    const commit = await fork.prepare(change);
+    commit();
   }
+  return fork;
+}
 
-  if (journal) {
-    fork = openFork();
-    for (const change of journal.changes) {
-      const commit = await prepare(fork, change);
-      commit();
-    }
-  }
-
+/** `journal` is the one found at start-up. `mergeJob` must run for the fork to end. */
+export async function createForkingLedger(
+  ports: ForkPorts,
+  journal: OfflineJournal | null,
+): Promise<{ ledger: LedgerPort; mergeJob: Job }> {
+  const { ledger } = ports;
+  const forking = new ForkingLedger(ports, journal ? await restoreFork(ports, journal) : null);
   return {
     ledger: {
       ...ledger,
-      append,
-      async readStream(stream) {
-        const currentFork = fork;
-        return currentFork ? readFork(currentFork, stream) : ledger.readStream(stream);
-      },
-      async head(level) {
-        const head = await ledger.head(level);
-        return fork && level === undefined ? { ...head, position: fork.models.base } : head;
-      },
-      async status() {
-        const status = await ledger.status();
-        if (!fork || !status.writable) return status;
-        return {
-          ...status,
-          writable: false,
-          writeBlocker: 'no-quorum',
-          reason: 'changes made offline are being merged',
-        };
-      },
-      offline: { ...offline, status: offlineStatus },
+      append: (batch, expected) => forking.append(batch, expected),
+      readStream: (stream) => forking.readStream(stream),
+      head: (level) => forking.head(level),
+      status: () => forking.status(),
+      offline: { ...ledger.offline, status: () => forking.offlineStatus() },
     },
     mergeJob: {
       name: 'merge the offline journal',
       intervalMs: POLL_MS,
       run: (signal) =>
-        merge(signal).catch((error: unknown) => {
+        forking.merge(signal).catch((error: unknown) => {
           if (!isLogUnavailable(error) && !signal.aborted) throw error;
         }),
     },
