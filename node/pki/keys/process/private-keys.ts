@@ -90,9 +90,34 @@ export interface KeysDeps {
 }
 
 export function createKeysService(deps: KeysDeps): KeysPort {
-  const { keys, hsmKeys, cluster, statusKey, vault, vaultKeys, clusterKey, keyRotator, passwords, webmail } =
-    deps;
+  return {
+    ...createSoftwareKeyOperations(deps),
+    ...createHsmKeyOperations(deps),
+    ...createExportOperations(deps),
+    ...createCryptoOperations(deps),
+    ...createDataKeyOperations(deps),
+    ...createClusterOperations(deps),
+    ...createPasswordOperations(deps),
+    ...createNodeCaOperations(deps.vaultKeys),
+    ...createPhoneNumberOperations(deps.vaultKeys),
+    ...createTokenOperations(deps.vaultKeys),
+  };
+}
 
+/** Generates and imports keys that are not stored in an HSM. */
+function createSoftwareKeyOperations({
+  keys,
+}: KeysDeps): Pick<
+  KeysPort,
+  | 'generate'
+  | 'generateOpenPgp'
+  | 'importPrivateKey'
+  | 'importOpenPgp'
+  | 'extendOpenPgp'
+  | 'listPkcs12'
+  | 'importPkcs12'
+  | 'loadTemporaryKey'
+> {
   async function sealKey(
     created: { pkcs8: Buffer; publicKey: Uint8Array },
     { subject, eventRef }: Destination,
@@ -111,6 +136,54 @@ export function createKeysService(deps: KeysDeps): KeysPort {
 
   return {
     generate: async (request) => sealKey(await generatePkcs8Key(request.algorithm), request),
+    generateOpenPgp: async (request) => sealOpenPgp(await generateOpenPgpKeyPair(request), request),
+    importPrivateKey: async (request) =>
+      sealKey(parseAndValidateKey(request.pkcs8, request.password), request),
+    importOpenPgp: async (request) =>
+      sealOpenPgp(await importOpenPgpKey(request.secretKey, request.passphrase), request),
+    async extendOpenPgp({ keyId, destinations }) {
+      const { secretKey, subkey } = await addOpenPgpSubkey(requireOpenPgpKey(await keys.get(keyId)));
+      const secrets = [];
+      for (const { subject, eventRef } of destinations)
+        secrets.push(await keys.seal('openpgp', Uint8Array.from(secretKey), subject, eventRef));
+      secretKey.fill(0);
+      return { subkey, secrets };
+    },
+    listPkcs12: async ({ p12, password }) => listPkcs12(p12, password),
+    importPkcs12: async ({ p12, password, keyIndex = 0, ...destination }) => {
+      const { certificates, keyCount, ...created } = keyFromPkcs12(p12, password, keyIndex);
+      return { ...(await sealKey(created, destination)), certificates, keyCount };
+    },
+    async loadTemporaryKey({ keyId, p12, password, durationMs }) {
+      const requested = await keys.readPublicKey(keyId);
+      for (let index = 0, count = 1; index < count; index++) {
+        const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
+        count = keyCount;
+        const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
+        pkcs8.fill(0);
+        if (Buffer.compare(publicKey, requested) === 0) return keys.cacheTemporarily(keyId, key, durationMs);
+      }
+      throw new KeysError('malformed', 'the file contains a different key');
+    },
+  };
+}
+
+function createHsmKeyOperations({
+  keys,
+  hsmKeys,
+  vaultKeys,
+}: KeysDeps): Pick<
+  KeysPort,
+  | 'generateInHsm'
+  | 'testHsmKey'
+  | 'copyToHsm'
+  | 'findReplicationLimit'
+  | 'replicateHsmKey'
+  | 'generateOpenPgpInHsm'
+  | 'extendOpenPgpInHsm'
+  | 'hsmKeyUsage'
+> {
+  return {
     async generateInHsm({ algorithm, eventRef }) {
       const keyId = keyIdFromEventRef(eventRef);
       await keys.assertUnused(keyId);
@@ -150,24 +223,11 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       return extendOpenPgpInHsm(hsmKeys, key, keyIdFromEventRef(eventRef));
     },
     hsmKeyUsage: async () => hsmKeys.usage(),
-    generateOpenPgp: async (request) => sealOpenPgp(await generateOpenPgpKeyPair(request), request),
-    importPrivateKey: async (request) =>
-      sealKey(parseAndValidateKey(request.pkcs8, request.password), request),
-    importOpenPgp: async (request) =>
-      sealOpenPgp(await importOpenPgpKey(request.secretKey, request.passphrase), request),
-    async extendOpenPgp({ keyId, destinations }) {
-      const { secretKey, subkey } = await addOpenPgpSubkey(requireOpenPgpKey(await keys.get(keyId)));
-      const secrets = [];
-      for (const { subject, eventRef } of destinations)
-        secrets.push(await keys.seal('openpgp', Uint8Array.from(secretKey), subject, eventRef));
-      secretKey.fill(0);
-      return { subkey, secrets };
-    },
-    listPkcs12: async ({ p12, password }) => listPkcs12(p12, password),
-    importPkcs12: async ({ p12, password, keyIndex = 0, ...destination }) => {
-      const { certificates, keyCount, ...created } = keyFromPkcs12(p12, password, keyIndex);
-      return { ...(await sealKey(created, destination)), certificates, keyCount };
-    },
+  };
+}
+
+function createExportOperations({ keys }: KeysDeps): Pick<KeysPort, 'exportPkcs12' | 'exportOpenPgp'> {
+  return {
     async exportPkcs12({ keys: requested, ...request }) {
       const loadedKeys = [];
       for (const { keyId, ...entry } of requested)
@@ -176,27 +236,18 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     },
     exportOpenPgp: async ({ keyId, publicKey, passphrase }) =>
       exportLockedOpenPgpKey(requireOpenPgpKey(await keys.get(keyId)), publicKey, passphrase),
-    async loadTemporaryKey({ keyId, p12, password, durationMs }) {
-      const requested = await keys.readPublicKey(keyId);
-      for (let index = 0, count = 1; index < count; index++) {
-        const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
-        count = keyCount;
-        const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
-        pkcs8.fill(0);
-        if (Buffer.compare(publicKey, requested) === 0) return keys.cacheTemporarily(keyId, key, durationMs);
-      }
-      throw new KeysError('malformed', 'the file contains a different key');
-    },
-    async eraseCaKeys({ authorityId, keyId }) {
-      await vault.delete(`data-key/authority/${authorityId}`);
-      keys.evict(keyId);
-    },
-    replicateDataKey: ({ subject }) => vaultKeys.replicate(subject),
-    resealDivergedSecret: (request) => resealDivergedSecret(deps, request),
-    async eraseDataKey({ subject, keyIds }) {
-      await vault.delete(`data-key/${subject}`);
-      for (const keyId of keyIds) keys.evict(keyId);
-    },
+  };
+}
+
+/** Signs and decrypts with a key, wherever it is stored. */
+function createCryptoOperations({
+  keys,
+  hsmKeys,
+}: KeysDeps): Pick<
+  KeysPort,
+  'sign' | 'unwrapRsa' | 'deriveSharedSecret' | 'decapsulate' | 'openPgpSessionKey' | 'openPgpSign'
+> {
+  return {
     async sign({ keyId, scheme, tbs }) {
       const key = await keys.get(keyId);
       if (key.form !== 'hsm') return signWith(requireSoftwareKey(key), scheme, tbs);
@@ -232,6 +283,46 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       if (!signer) throw new KeysError('no-such-key', 'the key has no signing key with this fingerprint');
       return computeSignatureValue(packet.algorithm, signer, request);
     },
+  };
+}
+
+function createDataKeyOperations(
+  deps: KeysDeps,
+): Pick<KeysPort, 'eraseCaKeys' | 'replicateDataKey' | 'resealDivergedSecret' | 'eraseDataKey'> {
+  const { keys, vault, vaultKeys } = deps;
+  return {
+    async eraseCaKeys({ authorityId, keyId }) {
+      await vault.delete(`data-key/authority/${authorityId}`);
+      keys.evict(keyId);
+    },
+    replicateDataKey: ({ subject }) => vaultKeys.replicate(subject),
+    resealDivergedSecret: (request) => resealDivergedSecret(deps, request),
+    async eraseDataKey({ subject, keyIds }) {
+      await vault.delete(`data-key/${subject}`);
+      for (const keyId of keyIds) keys.evict(keyId);
+    },
+  };
+}
+
+/** Uses, distributes and rotates the keys of the gateway and its cluster. */
+function createClusterOperations(
+  deps: KeysDeps,
+): Pick<
+  KeysPort,
+  | 'openSealedKey'
+  | 'sealedKeySecret'
+  | 'mac'
+  | 'nodeKey'
+  | 'distributeClusterKey'
+  | 'rotateClusterKey'
+  | 'refreshSecrets'
+  | 'masterKeyProblem'
+  | 'lacksClusterKey'
+  | 'listPeersWithoutTransportKey'
+  | 'rotationProgress'
+> {
+  const { cluster, statusKey, clusterKey, keyRotator } = deps;
+  return {
     openSealedKey: ({ box }) => cluster.spool.openBox(box),
     sealedKeySecret: ({ box }) => cluster.spool.deriveBoxSecret(box),
     mac: async ({ data }) => (statusKey ? macWithKey(statusKey, data) : cluster.statusMac(data)),
@@ -240,14 +331,31 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       await clusterKey.refresh();
       await clusterKey.distribute([holder], clusterKey.keys);
     },
-    ...createNodeCaOperations(vaultKeys),
-    ...createPhoneNumberOperations(vaultKeys),
     rotateClusterKey: async (request) => ({ wrapped: await keyRotator.run({ ...request, moveTo: null }) }),
     refreshSecrets: ({ keyVersion }) => deps.loadSecrets(keyVersion),
     masterKeyProblem: async () => deps.masterKeyProblem(),
     lacksClusterKey: async () => deps.lacksClusterKey(),
     listPeersWithoutTransportKey: async () => deps.listPeersWithoutTransportKey(),
     rotationProgress: async () => keyRotator.progress,
+  };
+}
+
+function createPasswordOperations({
+  passwords,
+  webmail,
+}: KeysDeps): Pick<
+  KeysPort,
+  | 'generatePdfPassword'
+  | 'sealPdfPassword'
+  | 'checkPdfPassword'
+  | 'movePdfPassword'
+  | 'pdfMailboxName'
+  | 'showPdfPassword'
+  | 'createWebmailAccount'
+  | 'resetWebmailPassword'
+  | 'showWebmailPassword'
+> {
+  return {
     generatePdfPassword: ({ form, bits, subject, eventRef }) =>
       passwords.generate(form, bits, subject, eventRef),
     sealPdfPassword: ({ password, subject, eventRef }) => passwords.seal(password, subject, eventRef),
@@ -259,7 +367,6 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     createWebmailAccount: (request) => webmail.createAccount(request),
     resetWebmailPassword: (request) => webmail.reset(request),
     showWebmailPassword: ({ stream, version }) => webmail.reveal(stream, version),
-    ...createTokenOperations(vaultKeys),
   };
 }
 
