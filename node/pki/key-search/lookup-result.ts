@@ -1,4 +1,6 @@
 /** The raw result of a key lookup. The caller parses and validates the keys. */
+import { createHash } from 'node:crypto';
+import { addressKey } from '#domain/formats/address/address.ts';
 import type { FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 
 export interface FoundKeys {
@@ -45,6 +47,14 @@ export const openPgpResult = (bytes: Uint8Array): LookupResult => ({
   found: { certificates: [], openPgp: [bytes] },
 });
 
+/** Tells whether two results have the same keys. Empty for a failure. */
+export function digestKeys(result: LookupResult): string {
+  if (result.kind !== 'success') return '';
+  const hash = createHash('sha256');
+  for (const file of [...result.found.certificates, ...result.found.openPgp]) hash.update(file);
+  return hash.digest('base64');
+}
+
 export function toFailedLookup({ kind, detail }: FetchFailure): LookupResult {
   return { kind: kind === 'refused' || kind === 'too-large' ? 'refused' : 'unavailable', reason: detail };
 }
@@ -72,6 +82,9 @@ export function looksLikeOpenPgp(bytes: Uint8Array): boolean {
   const body = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   return FIRST_BYTES.includes(body[0] ?? 0) || body.includes('-----BEGIN PGP PUBLIC KEY BLOCK');
 }
+
+/** Identifies the lookups of one address at one source. */
+export const lookupKey = (source: string, address: string): string => `${source}\n${addressKey(address)}`;
 
 export function splitAddress(address: string): { readonly local: string; readonly domain: string } {
   const at = address.lastIndexOf('@');
