@@ -21,7 +21,7 @@ import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { resolveCertificateForOrganisation } from '#projections/upload-trust.ts';
-import { findRecord, isDistrustedOrRevoked, KnownCas } from './known-cas.ts';
+import { CaPools, findRecord, isDistrustedOrRevoked } from './ca-pools.ts';
 import { buildIssuerChain, fetchMissingIssuers } from './missing-issuers.ts';
 import { createNoStatusCache, type NoStatusCache } from './no-status-cache.ts';
 import { evaluatePaths, isRevokedAsOf, noPathVerdict, type PathVerdict } from './path-verdict.ts';
@@ -60,7 +60,7 @@ export class CertificateEvaluator {
   readonly #validate: Omit<ValidateClient, 'close'>;
   readonly #nowMs: () => number;
   readonly #onUntrusted: UntrustedListener;
-  readonly #cas: KnownCas;
+  readonly #cas: CaPools;
   readonly #noStatusCache: NoStatusCache;
   readonly #verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
   #cachedRevision = '';
@@ -75,7 +75,7 @@ export class CertificateEvaluator {
     this.#validate = validate;
     this.#nowMs = nowMs;
     this.#onUntrusted = onUntrusted;
-    this.#cas = new KnownCas(models);
+    this.#cas = new CaPools(models);
     this.#noStatusCache = createNoStatusCache(nowMs);
   }
 

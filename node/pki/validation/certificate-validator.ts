@@ -9,6 +9,7 @@ import { findOwnIssuer } from '#node/pki/ca/own-issuer.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { findRecord } from './ca-pools.ts';
 import {
   CertificateEvaluator,
   parseIfReadable,
@@ -17,7 +18,6 @@ import {
   type ValidationResult,
 } from './certificate-evaluator.ts';
 import { findGatewayDomains } from './gateway-domains.ts';
-import { findRecord } from './known-cas.ts';
 import { noPathVerdict } from './path-verdict.ts';
 import {
   type CertificateValidator,

@@ -16,9 +16,9 @@ import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { SpareFiles } from '#node/storage/spool/spare-files.ts';
-import { writeSynced } from '#node/storage/spool/synced-file.ts';
 import { writeChunksSync } from '#node/storage/spool/write-chunks.ts';
-import { writeDurably } from './durable-file.ts';
+import { writeWithDsync } from '#node/storage/spool/write-with-dsync.ts';
+import { createAndSync } from './create-and-sync.ts';
 import { type QueueHeader, queueFileName } from './queue-header.ts';
 
 const WRITE_BYTES = 256 * 1024; // Messages up to this size are sealed and written in one go; larger ones in writes of this size.
@@ -71,8 +71,8 @@ export function createQueueWriter(layout: Layout): QueueWriter {
     const chunks = copy.chunks[Symbol.iterator]();
     const start = readLeadingChunks(chunks);
     if (start.isComplete)
-      await writeSynced(path, Buffer.concat(sealer.sealAll(copy.header, start.buffered)), spares);
-    else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, start.buffered, chunks));
+      await writeWithDsync(path, Buffer.concat(sealer.sealAll(copy.header, start.buffered)), spares);
+    else await createAndSync(path, (fd) => writeLarge(fd, sealer, copy.header, start.buffered, chunks));
     return { path, target };
   }
 

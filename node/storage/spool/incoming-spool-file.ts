@@ -20,8 +20,8 @@ import { Sealer } from './sealed-file.ts';
 import type { SpareFiles } from './spare-files.ts';
 import { SPOOL_FILE_SUFFIX } from './spool-id.ts';
 import type { SpoolPublicKey } from './spool-public-key.ts';
-import { writeSynced } from './synced-file.ts';
 import { writeChunks } from './write-chunks.ts';
+import { writeWithDsync } from './write-with-dsync.ts';
 
 /**
  * Runs concurrently with the write, and must also succeed before the rename. It gets the sealed bytes, or null for a
@@ -117,7 +117,7 @@ export class IncomingSpoolFile {
     this.#buffered = [];
     await endOfTick();
     const sealedBytes = Buffer.concat(this.#sealer.sealAll(header, buffered));
-    const writing = writeSynced(this.#path, sealedBytes, this.#folders.spares);
+    const writing = writeWithDsync(this.#path, sealedBytes, this.#folders.spares);
     await (hook === null ? writing : awaitBoth(writing, hook(sealedBytes.length, sealedBytes)));
   }
 

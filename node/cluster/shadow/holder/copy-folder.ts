@@ -20,7 +20,7 @@ import { promisify } from 'node:util';
 import { writeStreamed } from '#node/platform/files/write-streamed.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
-import { writeSynced } from '#node/storage/spool/synced-file.ts';
+import { writeWithDsync } from '#node/storage/spool/write-with-dsync.ts';
 
 /** Covers most messages. RECYCLED_FILES_MAX of them take at most 128 MB, typically about 16 MB. */
 const RECYCLED_BYTES_MAX = 128 * 1024;
@@ -63,7 +63,7 @@ export class CopyFolder {
     const [recycled] = index === -1 ? [] : this.#recycled.splice(index, 1);
     if (recycled && (await overwriteRecycled(recycled.path, bytes))) return recycled.path;
     const path = this.#newTempPath();
-    await writeSynced(path, bytes);
+    await writeWithDsync(path, bytes);
     return path;
   }
 

@@ -1,7 +1,7 @@
 /**
  * Serves the outline (domain/mail/quarantine/message-outline.ts) and the preview of a quarantined message to the admin API.
  * Messages are parsed one at a time in a dedicated worker, because they may have been quarantined for crashing workers. Content
- * leaves this process only through preview-gate.ts. The same socket serves the calls in spool-commands.ts, archive-calls.ts,
+ * leaves this process only through preview-gate.ts. The same socket serves the calls in spool-commands.ts, archive-decryptor.ts,
  * action-calls.ts and ocr-state.ts.
  *
  * Errors: `unknown` if the message is not quarantined, `unreadable` if its file or structure cannot be read, `not-allowed` if a

@@ -27,7 +27,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { createFileRecycler } from '#node/storage/spool/spare-files.ts';
 import { createSpoolReader } from '#node/storage/spool/spool-reader.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import { createArchiveCalls } from './archive-calls.ts';
+import { createArchiveCalls } from './archive-decryptor.ts';
 import { createDelayNotices } from './delay-notices.ts';
 import { Dispatcher, isSmallMessage } from './dispatcher.ts';
 import { createMessageFinisher } from './finish-message.ts';

@@ -19,7 +19,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { createFileRecycler, type FileRecycler, SpareFiles } from '#node/storage/spool/spare-files.ts';
-import { writeSynced } from '#node/storage/spool/synced-file.ts';
+import { writeWithDsync } from '#node/storage/spool/write-with-dsync.ts';
 
 let root: string;
 let ready: string;
@@ -55,7 +55,7 @@ async function recycleFile(name: string, sizeBytes: number): Promise<number> {
 
 async function writeReadyFile(name: string, bytes: Buffer): Promise<number> {
   const path = join(ready, name);
-  await writeSynced(path, bytes, spares);
+  await writeWithDsync(path, bytes, spares);
   assert.ok(readFileSync(path).equals(bytes), name);
   return statSync(path).ino;
 }

@@ -8,7 +8,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { findOtherEncodings } from './other-encodings.ts';
 import { createPublicTrust, type PublicTrust } from './public-trust.ts';
 
-export class KnownCas {
+export class CaPools {
   readonly #models: ReadModels;
   #anchors = new CertificatePool();
   /** Without the public roots, which are trusted only for mail. */

@@ -12,7 +12,7 @@ import type { SpareFiles } from './spare-files.ts';
 const CREATE_DSYNC_FLAGS = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_DSYNC;
 
 /** `path` must not exist, and its folder entry is not synced. Without `spares`, always creates a new file. */
-export async function writeSynced(path: string, bytes: Buffer, spares?: SpareFiles): Promise<void> {
+export async function writeWithDsync(path: string, bytes: Buffer, spares?: SpareFiles): Promise<void> {
   const fd = spares?.take(path, bytes.length) ?? openSync(path, CREATE_DSYNC_FLAGS, FILE_MODE);
   try {
     await writeWhole(fd, bytes);

@@ -9,7 +9,7 @@ import { syncOpenFile } from '#node/platform/files/delegated-sync.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 
 /** `write` gets the descriptor and must not keep it. */
-export async function writeDurably(path: string, write: (fd: number) => void): Promise<void> {
+export async function createAndSync(path: string, write: (fd: number) => void): Promise<void> {
   try {
     const fd = openSync(path, 'wx', FILE_MODE);
     try {
