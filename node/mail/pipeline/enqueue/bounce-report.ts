@@ -12,7 +12,8 @@ import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
-import { buildQueueHeader, withReportedAddress } from './build-queue-header.ts';
+import { buildQueueHeader } from './build-queue-header.ts';
+import { withReportedAddress } from './queued-recipient.ts';
 
 export interface BouncedMail
   extends Pick<

@@ -1,14 +1,12 @@
 /** Builds the queue header for a copy, notice or report. */
 
-import { addressKey } from '#domain/formats/address/address.ts';
-import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
 import { reportLanguages } from '#domain/mail/notices/report-texts.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { getRunIdParts, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import { getRunIdParts } from '#node/mail/pipeline/contracts/ports.ts';
 import { buildQueueId, type QueueHeader, type ReportTexts } from '#node/storage/queue/queue-header.ts';
 
 /** A TLS-bound copy and each later run get their own ids, because `send` drops a file whose id it has finished. */
@@ -70,32 +68,4 @@ function findReportDomain({
   return sender !== null && owner !== null && owner !== FIRST_ORGANISATION
     ? reportDomain(sender, '', owner)
     : undefined;
-}
-
-/**
- * Sets the address under which reports name a recipient. An external sender whose message a user forwards must not
- * learn the forwarding address from a report.
- */
-export function withReportedAddress(
-  recipient: EnvelopeRecipient,
-  message: Pick<ProtectedMail, 'externalSender' | 'visibleRecipients'>,
-  ports: Pick<PipelinePorts, 'settings'>,
-): EnvelopeRecipient {
-  if (!message.externalSender || message.visibleRecipients.has(addressKey(recipient.address)))
-    return recipient;
-  const { hostname } = ports.settings;
-  return { ...recipient, knownAs: message.externalSender.wroteTo ?? `undisclosed-recipient@${hostname}` };
-}
-
-/** A message from one organisation to another re-enters the gateway, where the recipient organisation's rules apply. */
-export function withReentry(
-  recipient: EnvelopeRecipient,
-  message: Pick<ProtectedMail, 'domainOwners' | 'recipientFacts'>,
-  decidedFor = '',
-): EnvelopeRecipient {
-  const { domainOwners, recipientFacts } = message;
-  const { address } = recipient;
-  const owner = findOwningOrganisation(address, domainOwners);
-  const isOtherOrganisation = owner !== null && owner !== recipientFacts.get(decidedFor)?.organisation;
-  return isOtherOrganisation ? { ...recipient, comesBack: true } : recipient;
 }

@@ -9,8 +9,9 @@ import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { bindToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { buildQueueHeader, deriveEntryId, withReentry, withReportedAddress } from './build-queue-header.ts';
+import { buildQueueHeader, deriveEntryId } from './build-queue-header.ts';
 import { buildNoticeEntry } from './notice-entry.ts';
+import { withReentry, withReportedAddress } from './queued-recipient.ts';
 import { ignoresTlsPolicy, requiresVerifiedRoute } from './tls-policy.ts';
 
 /** The returned function builds one entry, or one per server for a copy that goes to webmail. */

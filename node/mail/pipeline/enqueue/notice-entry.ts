@@ -5,7 +5,8 @@ import { encodeReportedFields } from '#domain/mail/reported-original.ts';
 import type { AddressedMail, OutgoingNotice } from '#domain/mail/stages.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import { buildQueueHeader, deriveEntryId, withReentry } from './build-queue-header.ts';
+import { buildQueueHeader, deriveEntryId } from './build-queue-header.ts';
+import { withReentry } from './queued-recipient.ts';
 import { ignoresTlsPolicy, requiresVerifiedRoute } from './tls-policy.ts';
 
 /** Its queue id also covers the notice's key, so it cannot collide with that of a copy. */
