@@ -13,13 +13,21 @@ import type {
 
 export const CHUNK_BYTES = 16 * 1024 * 1024;
 
+export interface DecryptRequest extends Omit<ArchiveJob, 'archived'> {
+  /** The total size of the chunks that were sent. */
+  readonly sizeBytes: number;
+}
+
+export interface DecryptResponse {
+  readonly facts: ArchivedMessageFacts;
+  /** Null if nothing was decrypted. */
+  readonly sizeBytes: number | null;
+}
+
 export interface ArchiveClient {
   /** `at` is the chunk's offset; 0 begins a new message. */
   putArchived(request: { at: number; chunk: Uint8Array }): Promise<null>;
-  /** `sizeBytes` is null if nothing was decrypted. */
-  decryptArchived(
-    request: Omit<ArchiveJob, 'archived'> & { sizeBytes: number },
-  ): Promise<{ facts: ArchivedMessageFacts; sizeBytes: number | null }>;
+  decryptArchived(request: DecryptRequest): Promise<DecryptResponse>;
   getDecrypted(request: { at: number }): Promise<Uint8Array>;
 }
 

@@ -1,12 +1,15 @@
 /**
- * The calls that `web` uses to decrypt archived messages, one at a time. They run in a worker of their own, so a message that
- * crashes it does not affect mail in transit. A message may be larger than an IPC frame, so it is sent in chunks.
- *
- * Errors: `unavailable` if a process that decryption needs is down, or if chunks were lost in a restart.
+ * Decrypts archived messages for `web` (port/archive-calls.ts). That happens in a worker of its own, so a message that crashes
+ * it does not affect mail in transit.
  */
 
 import type { ArchiveJob, ArchiveResult } from '#node/mail/pipeline/contracts/archive-job.ts';
-import { type ArchiveClient, CHUNK_BYTES } from '#node/mail/protect/port/archive-calls.ts';
+import {
+  type ArchiveClient,
+  CHUNK_BYTES,
+  type DecryptRequest,
+  type DecryptResponse,
+} from '#node/mail/protect/port/archive-calls.ts';
 import type { WorkerPool } from '#node/mail/workers/worker-pool.ts';
 import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 
@@ -16,48 +19,59 @@ const IDLE_TIMEOUT_MS = 60_000;
 const unavailableError = (message: string, subcode?: ErrorSubcode): Error =>
   Object.assign(new Error(message), { code: 'unavailable', subcode });
 
-export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, ArchiveResult>): {
-  readonly calls: ArchiveClient;
-  stop(): Promise<void>;
-} {
-  let pool: WorkerPool<ArchiveJob, ArchiveResult> | null = null;
-  let chunks: Uint8Array[] = [];
-  let decrypted: Uint8Array | null = null;
-  async function stop(): Promise<void> {
-    const stopping = pool?.stop();
-    pool = null;
-    chunks = [];
-    decrypted = null;
-    await stopping;
-  }
-  const idleTimer = setTimeout(() => {
-    if (pool?.runningJobs) idleTimer.refresh();
-    else void stop();
-  }, IDLE_TIMEOUT_MS).unref();
-  const calls: ArchiveClient = {
-    async putArchived({ at, chunk }) {
-      idleTimer.refresh();
-      chunks = [...(at === 0 ? [] : chunks), Buffer.from(chunk)];
+type ArchivePool = WorkerPool<ArchiveJob, ArchiveResult>;
+
+export class ArchiveDecryptor {
+  readonly #createPool: () => ArchivePool;
+  readonly #idleTimer: NodeJS.Timeout;
+  #pool: ArchivePool | null = null;
+  /** What has arrived of the next message. */
+  #chunks: Uint8Array[] = [];
+  /** The last result, which the caller fetches in chunks. */
+  #decrypted: Uint8Array | null = null;
+
+  readonly calls: ArchiveClient = {
+    putArchived: async ({ at: offset, chunk }) => {
+      this.#idleTimer.refresh();
+      this.#chunks = [...(offset === 0 ? [] : this.#chunks), Buffer.from(chunk)];
       return null;
     },
-    async decryptArchived({ sizeBytes, ...job }) {
-      const archived = Buffer.concat(chunks.splice(0));
-      decrypted = null;
-      if (archived.length !== sizeBytes) throw unavailableError('a piece of the message is missing');
-      pool ??= createPool();
-      const result = await pool.run({ ...job, archived }, 'shared');
-      idleTimer.refresh();
-      if (result.kind === 'deferred' && !result.isUncertain)
-        throw unavailableError(result.reason, result.subcode);
-      if (result.kind !== 'done')
-        return { facts: { outcome: 'failed', notes: [result.reason] }, sizeBytes: null };
-      decrypted = result.report.decrypted;
-      return { facts: result.report.facts, sizeBytes: decrypted?.length ?? null };
-    },
-    async getDecrypted({ at }) {
-      if (decrypted === null) throw unavailableError('the decrypted message is gone');
-      return decrypted.subarray(at, at + CHUNK_BYTES);
+    decryptArchived: (request) => this.#decrypt(request),
+    getDecrypted: async ({ at: offset }) => {
+      if (this.#decrypted === null) throw unavailableError('the decrypted message is gone');
+      return this.#decrypted.subarray(offset, offset + CHUNK_BYTES);
     },
   };
-  return { calls, stop };
+
+  constructor(createPool: () => ArchivePool) {
+    this.#createPool = createPool;
+    this.#idleTimer = setTimeout(() => {
+      if (this.#pool?.runningJobs) this.#idleTimer.refresh();
+      else void this.stop();
+    }, IDLE_TIMEOUT_MS).unref();
+  }
+
+  /** Ends the worker and drops the message. The next message starts a new worker. */
+  async stop(): Promise<void> {
+    const stopping = this.#pool?.stop();
+    this.#pool = null;
+    this.#chunks = [];
+    this.#decrypted = null;
+    await stopping;
+  }
+
+  async #decrypt({ sizeBytes, ...job }: DecryptRequest): Promise<DecryptResponse> {
+    const archived = Buffer.concat(this.#chunks.splice(0));
+    this.#decrypted = null;
+    if (archived.length !== sizeBytes) throw unavailableError('a piece of the message is missing');
+    this.#pool ??= this.#createPool();
+    const result = await this.#pool.run({ ...job, archived }, 'shared');
+    this.#idleTimer.refresh();
+    if (result.kind === 'deferred' && !result.isUncertain)
+      throw unavailableError(result.reason, result.subcode);
+    if (result.kind !== 'done')
+      return { facts: { outcome: 'failed', notes: [result.reason] }, sizeBytes: null };
+    this.#decrypted = result.report.decrypted;
+    return { facts: result.report.facts, sizeBytes: this.#decrypted?.length ?? null };
+  }
 }

@@ -27,7 +27,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { createFileRecycler } from '#node/storage/spool/spare-files.ts';
 import { createSpoolReader } from '#node/storage/spool/spool-reader.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import { createArchiveCalls } from './archive-decryptor.ts';
+import { ArchiveDecryptor } from './archive-decryptor.ts';
 import { createDelayNotices } from './delay-notices.ts';
 import { Dispatcher, isSmallMessage } from './dispatcher.ts';
 import { createMessageFinisher } from './finish-message.ts';
@@ -180,7 +180,7 @@ function startWorkers(ports: Ports, inFlight: InFlight, recordsDecisions: boolea
       };
     },
   });
-  const archive = createArchiveCalls(() => createProtectPool({ ...options, workers: 1, perWorkerMax: 1 }));
+  const archive = new ArchiveDecryptor(() => createProtectPool({ ...options, workers: 1, perWorkerMax: 1 }));
   const shutdown = new ShutdownStack();
   shutdown.add(archive);
   shutdown.add(pool);
