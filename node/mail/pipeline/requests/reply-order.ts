@@ -1,15 +1,23 @@
 /** Keeps a reply from being decided before the gateway can know whether its conversation is protected. */
 
-import { listPhrases, toMailingPattern, withoutNumbers } from '#domain/mail/subject-phrases.ts';
 import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
-import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
+import {
+  getAcceptanceTime,
+  type Identity,
+  mayRepeat,
+  type Original,
+  OriginalIndex,
+} from './original-index.ts';
 
 /** Other gateways offer their marks every two seconds (node/cluster/peer/conversation-replication.ts). */
 const CATCH_UP_MS = 5000;
 /** Counts from when a message enters a worker. After that, replies are deferred instead of waiting in their workers. */
 const PARSE_WAIT_MS = 5000;
+
+/** A word and a colon, as in `Re:` or `AW :`. */
+const SUBJECT_PREFIX = /\p{L} ?[:\uff1a]/u;
 
 /** Why a reply is deferred. */
 export interface ReplyWait {
@@ -31,47 +39,72 @@ interface Unparsed {
   readonly parsed: PromiseWithResolvers<void>;
 }
 
-interface Subject {
-  readonly text: string;
-  readonly sender: string | null;
-  readonly organisation?: string;
-  /** Only the external recipients. */
-  readonly recipients: readonly string[];
-}
+/** The messages whose conversation is not known yet, because no worker has parsed them. */
+class UnreadMessages {
+  readonly #nowMs: () => number;
+  /** Those that have not yet been in a worker, oldest first. */
+  readonly #queued: string[] = [];
+  /** Those in a worker, by spool id. */
+  readonly #unparsed = new Map<string, Unparsed>();
 
-interface Identity {
-  readonly messageId: string | undefined;
-  /** The thread keys under which it will be marked if it is protected. */
-  readonly keys: readonly string[];
-  /** Absent if the message stays inside. */
-  readonly subject?: Subject;
-}
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
 
-interface Original extends Identity {
-  readonly spoolId: string;
-  readonly acceptedAtMs: number;
-  /** Those phrases of its subject that apply to any sender and recipient. */
-  readonly distinctivePhrases: readonly string[];
-  readonly mailingPattern: string;
+  enqueue(spoolId: string): void {
+    const index = this.#queued.findLastIndex((otherId) => !isOlder(spoolId, otherId));
+    this.#queued.splice(index + 1, 0, spoolId);
+  }
+
+  dequeue(spoolId: string): void {
+    const index = this.#queued.indexOf(spoolId);
+    if (index >= 0) this.#queued.splice(index, 1);
+  }
+
+  startParsing(spoolId: string): void {
+    this.dequeue(spoolId);
+    this.#unparsed.set(spoolId, {
+      deadlineMs: this.#nowMs() + PARSE_WAIT_MS,
+      parsed: Promise.withResolvers(),
+    });
+  }
+
+  /** Returns false if the message was not being parsed. */
+  finishParsing(spoolId: string): boolean {
+    this.#unparsed.get(spoolId)?.parsed.resolve();
+    return this.#unparsed.delete(spoolId);
+  }
+
+  hasQueuedPredecessor(spoolId: string): boolean {
+    const [oldest] = this.#queued;
+    return oldest !== undefined && isOlder(oldest, spoolId);
+  }
+
+  /** Returns whether the older messages that are in a worker have been parsed in time. */
+  async awaitParsing(spoolId: string): Promise<boolean> {
+    for (const [otherId, { deadlineMs, parsed }] of [...this.#unparsed]) {
+      if (!isOlder(otherId, spoolId)) continue;
+      const waitMs = deadlineMs - this.#nowMs();
+      if (waitMs > 0) await withTimeout(parsed.promise, waitMs);
+      if (this.#unparsed.get(otherId)?.parsed === parsed) return false;
+    }
+    return true;
+  }
 }
 
 export class ReplyOrder {
   readonly #nowMs: () => number;
-  #caughtUpAtMs = -Infinity;
-  /** Whether each other gateway was present in the latest view. */
-  #presence = new Map<string, boolean>();
-  /** The messages that have not yet been in a worker, oldest first. */
-  readonly #queued: string[] = [];
-  /** By spool id. */
-  readonly #unparsed = new Map<string, Unparsed>();
-  readonly #identities = new Map<string, Original>();
-  /** By thread key and by the phrases of their subjects, oldest first. */
-  readonly #originals = new Map<string, Original[]>();
+  readonly #unread: UnreadMessages;
+  readonly #originals = new OriginalIndex();
   /** The original that each reply found in the spool at its latest attempt. */
   readonly #awaited = new Map<string, string>();
+  /** Whether each other gateway was present in the latest view. */
+  #presence = new Map<string, boolean>();
+  #caughtUpAtMs = -Infinity;
 
   constructor(nowMs = (): number => performance.now()) {
     this.#nowMs = nowMs;
+    this.#unread = new UnreadMessages(nowMs);
   }
 
   /** A gateway that is seen for the first time, or again, may have marks that this one lacks. */
@@ -90,59 +123,25 @@ export class ReplyOrder {
 
   /** The message waits for a worker, where a smaller one may overtake it. */
   enqueue(spoolId: string): void {
-    const index = this.#queued.findLastIndex((otherId) => !isOlder(spoolId, otherId));
-    this.#queued.splice(index + 1, 0, spoolId);
+    this.#unread.enqueue(spoolId);
   }
 
   /** The message enters a worker. */
   enter(spoolId: string): void {
     this.#awaited.delete(spoolId);
-    if (this.#identities.has(spoolId)) return;
-    this.#dequeue(spoolId);
-    this.#unparsed.set(spoolId, {
-      deadlineMs: this.#nowMs() + PARSE_WAIT_MS,
-      parsed: Promise.withResolvers(),
-    });
+    if (this.#originals.get(spoolId) === undefined) this.#unread.startParsing(spoolId);
   }
 
   /** Without `identity`, no reply waits for the message. */
   identify(spoolId: string, identity?: Identity): void {
-    this.#unparsed.get(spoolId)?.parsed.resolve();
-    if (!this.#unparsed.delete(spoolId) || identity === undefined) return;
-    const subject = identity.subject?.text ?? '';
-    const phrases = listPhrases(subject);
-    const keys = [...new Set([...identity.keys, ...phrases.map(({ text }) => text)])];
-    const original = {
-      ...identity,
-      keys,
-      spoolId,
-      acceptedAtMs: getAcceptanceTime(spoolId),
-      distinctivePhrases: phrases.flatMap(({ text, isDistinctive }) => (isDistinctive ? text : [])),
-      mailingPattern: toMailingPattern(subject),
-    };
-    this.#identities.set(spoolId, original);
-    for (const key of keys) {
-      const originals = this.#originals.get(key) ?? [];
-      const index = originals.findLastIndex(({ acceptedAtMs }) => acceptedAtMs <= original.acceptedAtMs);
-      originals.splice(index + 1, 0, original);
-      this.#originals.set(key, originals);
-    }
+    const wasUnread = this.#unread.finishParsing(spoolId);
+    if (wasUnread && identity !== undefined) this.#originals.add(spoolId, identity);
   }
 
   /** The message has left the spool. */
   remove(spoolId: string): void {
     this.#awaited.delete(spoolId);
-    const original = this.#identities.get(spoolId);
-    if (original === undefined) {
-      this.#dequeue(spoolId);
-      return;
-    }
-    this.#identities.delete(spoolId);
-    for (const key of original.keys) {
-      const originals = this.#originals.get(key)!;
-      originals.splice(originals.indexOf(original), 1);
-      if (originals.length === 0) this.#originals.delete(key);
-    }
+    if (!this.#originals.delete(spoolId)) this.#unread.dequeue(spoolId);
   }
 
   /** Records why the message is deferred. A reply that is deferred for another reason does not wait for its original yet. */
@@ -157,13 +156,14 @@ export class ReplyOrder {
 
   /** Why marks may still be added to these keys, or null. Only older messages count, so no two wait for each other. */
   async reasonToWait(spoolId: string, referenced: readonly string[]): Promise<ReplyWait | null> {
-    const messageId = this.#identities.get(spoolId)?.messageId;
+    const messageId = this.#originals.get(spoolId)?.messageId;
     // Some ticket systems make a message refer to itself.
     const keys = referenced.filter((key) => key !== messageId);
     if (keys.length === 0) return null;
     if (this.#nowMs() < this.#caughtUpAtMs) return CATCHING_UP;
-    if (this.#hasQueuedPredecessor(spoolId) || !(await this.#awaitParsing(spoolId))) return UNREAD;
-    return this.#awaitOriginal(spoolId, keys, () => true);
+    if (this.#unread.hasQueuedPredecessor(spoolId) || !(await this.#unread.awaitParsing(spoolId)))
+      return UNREAD;
+    return this.#recordAwaited(spoolId, this.#originals.findEarlier(spoolId, keys));
   }
 
   /**
@@ -171,74 +171,23 @@ export class ReplyOrder {
    * a prefix is deferred for a message that cannot be read soon.
    */
   async reasonToWaitForSubject(spoolId: string, phrases: readonly string[]): Promise<ReplyWait | null> {
-    const message = this.#identities.get(spoolId);
+    const message = this.#originals.get(spoolId);
     if (message?.subject === undefined || phrases.length === 0) return null;
-    const isUnread = !(await this.#awaitParsing(spoolId)) || this.#hasQueuedPredecessor(spoolId);
-    if (isUnread && /\p{L} ?[:\uff1a]/u.test(message.subject.text)) return UNREAD;
-    return this.#awaitOriginal(spoolId, phrases, (original, phrase) => mayRepeat(message, original, phrase));
+    const isUnread =
+      !(await this.#unread.awaitParsing(spoolId)) || this.#unread.hasQueuedPredecessor(spoolId);
+    if (isUnread && SUBJECT_PREFIX.test(message.subject.text)) return UNREAD;
+    const original = this.#originals.findEarlier(spoolId, phrases, (other, phrase) =>
+      mayRepeat(message, other, phrase),
+    );
+    return this.#recordAwaited(spoolId, original);
   }
 
-  #awaitOriginal(
-    spoolId: string,
-    keys: readonly string[],
-    applies: (original: Original, key: string) => boolean,
-  ): ReplyWait | null {
-    const messageId = this.#identities.get(spoolId)?.messageId;
-    const acceptedAtMs = getAcceptanceTime(spoolId);
-    // A mail server may submit one message in several parts.
-    const isOriginal = (other: Original): boolean =>
-      other.acceptedAtMs < acceptedAtMs && (messageId === undefined || other.messageId !== messageId);
-    for (const key of keys) {
-      // The latest one, because it usually leaves last.
-      const original = this.#originals
-        .get(key)
-        ?.findLast((other) => isOriginal(other) && applies(other, key));
-      if (original === undefined) continue;
-      this.#awaited.set(spoolId, original.spoolId);
-      return ORIGINAL_WAITING;
-    }
-    return null;
-  }
-
-  #hasQueuedPredecessor(spoolId: string): boolean {
-    const [oldest] = this.#queued;
-    return oldest !== undefined && isOlder(oldest, spoolId);
-  }
-
-  /** Returns whether the older messages that are in a worker have been parsed in time. */
-  async #awaitParsing(spoolId: string): Promise<boolean> {
-    for (const [otherId, { deadlineMs, parsed }] of [...this.#unparsed]) {
-      if (!isOlder(otherId, spoolId)) continue;
-      const waitMs = deadlineMs - this.#nowMs();
-      if (waitMs > 0) await withTimeout(parsed.promise, waitMs);
-      if (this.#unparsed.get(otherId)?.parsed === parsed) return false;
-    }
-    return true;
-  }
-
-  #dequeue(spoolId: string): void {
-    const index = this.#queued.indexOf(spoolId);
-    if (index >= 0) this.#queued.splice(index, 1);
+  #recordAwaited(spoolId: string, original: Original | undefined): ReplyWait | null {
+    if (original === undefined) return null;
+    this.#awaited.set(spoolId, original.spoolId);
+    return ORIGINAL_WAITING;
   }
 }
-
-/** The messages of a mailing do not wait for each other: one that is deferred would hold up all the rest. */
-function mayRepeat({ subject, mailingPattern }: Original, original: Original, phrase: string): boolean {
-  const earlier = original.subject;
-  if (!subject || !earlier) return false;
-  // A receipt has no sender, and so no organisation yet.
-  if (subject.organisation && earlier.organisation && subject.organisation !== earlier.organisation)
-    return false;
-  const isSameSender = subject.sender === earlier.sender;
-  const recipients = new Set(earlier.recipients);
-  const sharesRecipient = subject.recipients.some((address) => recipients.has(address));
-  if (isSameSender && mailingPattern === original.mailingPattern)
-    return sharesRecipient && withoutNumbers(subject.text).length > withoutNumbers(earlier.text).length;
-  if (original.distinctivePhrases.includes(phrase)) return true;
-  return mailingPattern !== phrase && (isSameSender || sharesRecipient);
-}
-
-const getAcceptanceTime = (spoolId: string): number => parseSpoolIdTime(spoolId) ?? 0;
 
 const isOlder = (spoolId: string, otherId: string): boolean =>
   getAcceptanceTime(spoolId) < getAcceptanceTime(otherId);
