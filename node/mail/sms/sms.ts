@@ -18,50 +18,70 @@ import { readSmsUsage, type SmsUsage, usageAt, writeSmsUsage } from './usage.ts'
 
 const NUMBERS_MAX = 10_000; // Beyond this, the oldest counts are forgotten. The daily limit still applies.
 
+type SmsResult = ProviderResult | { readonly kind: 'limited' };
+
+type SmsPorts = NumberPorts & ProviderPorts & NoticeTracePorts & Pick<MailContext, 'layout' | 'log'>;
+
 export interface Sms {
   /** In international form. Null if there is no provider, no number for this sender, or one in a country that is not allowed. */
   findPhoneNumber(address: string, sender: string): Promise<string | null>;
   /** Never rejects. With `limited`, nothing was sent. */
-  sendSms(message: SmsMessage): Promise<ProviderResult | { readonly kind: 'limited' }>;
+  sendSms(message: SmsMessage): Promise<SmsResult>;
 }
 
 /** Enough for a sign-in code, which the user can request again. A password needs `sent`. */
-export const mayHaveBeenSent = (result: Awaited<ReturnType<Sms['sendSms']>>): boolean =>
+export const mayHaveBeenSent = (result: SmsResult): boolean =>
   result.kind === 'sent' || (result.kind === 'failed' && result.isUncertain === true);
 
-export function createSmsSender(
-  ports: NumberPorts & ProviderPorts & NoticeTracePorts & Pick<MailContext, 'layout' | 'log'>,
-): Sms {
-  const { models, layout, log, nowMs } = ports;
+/** Counts messages against the daily limit and the hourly limit for each number. */
+class SmsQuota {
+  readonly #ports: SmsPorts;
   /** The times of the recent attempts for each number. */
-  const attempts = boundedCache<number[]>(NUMBERS_MAX);
+  readonly #attempts = boundedCache<number[]>(NUMBERS_MAX);
   /** The last state that could not be saved. Otherwise the file is used, because `web` also sends (test messages). */
-  let unsaved: SmsUsage | null = null;
-  const currentUsage = (): SmsUsage => usageAt(unsaved ?? readSmsUsage(layout), nowMs());
+  #unsaved: SmsUsage | null = null;
 
-  function updateUsage(change: Partial<SmsUsage>): void {
-    unsaved = { ...currentUsage(), ...change };
+  constructor(ports: SmsPorts) {
+    this.#ports = ports;
+  }
+
+  /** Counts one message, or names the limit that it would exceed. */
+  take(number: string, atMs: number): { readonly exceededLimit: string | null } {
+    const { perDay, perNumberPerHour } = this.#ports.models.sms.configuration.settings;
+    const { sent } = this.#readUsage();
+    const recent = (this.#attempts.get(number) ?? []).filter((ms) => Math.abs(atMs - ms) < HOUR_MS);
+    if (sent >= perDay) return { exceededLimit: 'daily SMS limit' };
+    if (recent.length >= perNumberPerHour) return { exceededLimit: 'hourly SMS limit for this number' };
+    this.#attempts.set(number, [...recent, atMs]);
+    this.#updateUsage({ sent: sent + 1 });
+    return { exceededLimit: null };
+  }
+
+  /** The usage file also has the last failure, until a message succeeds. */
+  recordResult(result: ProviderResult, atMs: number): void {
+    this.#updateUsage({ failure: result.kind === 'failed' ? { atMs, detail: result.detail } : null });
+  }
+
+  #readUsage(): SmsUsage {
+    const { layout, nowMs } = this.#ports;
+    return usageAt(this.#unsaved ?? readSmsUsage(layout), nowMs());
+  }
+
+  #updateUsage(change: Partial<SmsUsage>): void {
+    const { layout, log } = this.#ports;
+    this.#unsaved = { ...this.#readUsage(), ...change };
     try {
-      writeSmsUsage(layout, unsaved);
-      unsaved = null;
+      writeSmsUsage(layout, this.#unsaved);
+      this.#unsaved = null;
     } catch (error) {
       log.warn({ error: (error as Error).message }, 'cannot save the SMS count');
     }
   }
+}
 
-  function trace(
-    { traceFields }: SmsMessage,
-    atMs: number,
-    event: NoticeResult['event'],
-    reply: string,
-  ): void {
-    if (!traceFields) return;
-    const { provider } = models.sms.configuration.settings;
-    const nextHop = provider?.kind === 'http' ? (URL.parse(provider.url)?.hostname ?? '') : '';
-    const result = { event, nextHop, reply };
-    traceNotice(ports, noticeTraceId(randomUUID()), { ...traceFields, atMs, channel: 'sms', result });
-  }
-
+export function createSmsSender(ports: SmsPorts): Sms {
+  const { models, log, nowMs } = ports;
+  const quota = new SmsQuota(ports);
   return {
     async findPhoneNumber(address, sender) {
       const { settings } = models.sms.configuration;
@@ -72,26 +92,35 @@ export function createSmsSender(
     },
 
     async sendSms(message) {
-      const { provider, perDay, perNumberPerHour } = models.sms.configuration.settings;
+      const { provider } = models.sms.configuration.settings;
       const atMs = nowMs();
-      const usage = currentUsage();
-      const recent = (attempts.get(message.to) ?? []).filter((ms) => Math.abs(atMs - ms) < HOUR_MS);
-      if (usage.sent >= perDay || recent.length >= perNumberPerHour) {
-        const limit = usage.sent >= perDay ? 'daily SMS limit' : 'hourly SMS limit for this number';
-        trace(message, atMs, 'bounced', `not sent: the ${limit} has been reached`);
+      const trace = (event: NoticeResult['event'], reply: string): void =>
+        traceSms(ports, message, { atMs, event, reply });
+      // Counted first and whatever the result: requests run concurrently, and one that times out may still be charged.
+      const { exceededLimit } = quota.take(message.to, atMs);
+      if (exceededLimit !== null) {
+        trace('bounced', `not sent: the ${exceededLimit} has been reached`);
         return { kind: 'limited' };
       }
-      // Counted first and whatever the result: requests run concurrently, and one that times out may still be charged.
-      attempts.set(message.to, [...recent, atMs]);
-      updateUsage({ sent: usage.sent + 1 });
       const result = await sendToProvider(ports, message);
       if (result.kind === 'failed') log.warn({ detail: result.detail }, 'cannot send an SMS');
-      updateUsage({ failure: result.kind === 'failed' ? { atMs, detail: result.detail } : null });
-      if (result.kind === 'failed')
-        trace(message, atMs, result.isUncertain ? 'deferred' : 'bounced', result.detail);
+      quota.recordResult(result, atMs);
+      if (result.kind === 'failed') trace(result.isUncertain ? 'deferred' : 'bounced', result.detail);
       // An email to the provider is traced by the queue.
-      else if (provider?.kind === 'http') trace(message, atMs, 'delivered', 'accepted by the SMS provider');
+      else if (provider?.kind === 'http') trace('delivered', 'accepted by the SMS provider');
       return result;
     },
   };
+}
+
+function traceSms(
+  ports: SmsPorts,
+  { traceFields }: SmsMessage,
+  { atMs, event, reply }: { atMs: number; event: NoticeResult['event']; reply: string },
+): void {
+  if (!traceFields) return;
+  const { provider } = ports.models.sms.configuration.settings;
+  const nextHop = provider?.kind === 'http' ? (URL.parse(provider.url)?.hostname ?? '') : '';
+  const result = { event, nextHop, reply };
+  traceNotice(ports, noticeTraceId(randomUUID()), { ...traceFields, atMs, channel: 'sms', result });
 }
