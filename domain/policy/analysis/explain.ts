@@ -14,7 +14,7 @@ import { describeContentFinding, getContentTest } from '../conditions/content-co
 import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import type { Reason } from '../reasons.ts';
-import { isSkipped } from '../rules/compile.ts';
+import { isSkipped } from '../rules/choose-rule.ts';
 import { isEnabled } from '../rules/rule.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 

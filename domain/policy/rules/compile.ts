@@ -6,11 +6,9 @@ import { type ContentSearch, getContentTest } from '../conditions/content-condit
 import { compileEvidence, type FindEvidence } from '../conditions/content-evidence.ts';
 import { compileOperand } from '../conditions/named-lists.ts';
 import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
-import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { confidentialConditions, requestConditions } from './protection-requests.ts';
 import { isEnabled, type Rule } from './rule.ts';
 import { type ActionByName, findActions } from './rule-actions.ts';
-import { createRuleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
 
 export interface CompiledRule {
@@ -50,17 +48,9 @@ export interface CompiledRuleSet {
 /** The rule set must have passed `parseRuleSet`. */
 export function compileRuleSet(source: RuleSet): CompiledRuleSet {
   const definitions = compileDefinitions(source);
-  const enabled = source.rules.filter(isEnabled).map((rule, position) => ({
-    rule,
-    position,
-    matches: compileCondition(rule.when, definitions),
-    isConfidential: confidentialTest(rule, definitions),
-    searches: flattenConditions(rule.when).flatMap((condition) =>
-      'content' in condition ? [getContentTest(condition.content, definitions).search] : [],
-    ),
-    findEvidence: compileEvidence(rule.when, definitions),
-    requests: requestConditions(rule, source).map((request) => compileCondition(request, definitions)),
-  }));
+  const enabled = source.rules
+    .filter(isEnabled)
+    .map((rule, position) => compileRule(rule, position, source, definitions));
   const rules = enabled.filter(({ rule }) => !rule.monitor);
   const monitors = enabled.filter(({ rule }) => rule.monitor);
   const isConversationException = compileOperand(
@@ -80,36 +70,27 @@ export function compileRuleSet(source: RuleSet): CompiledRuleSet {
   };
 }
 
+function compileRule(rule: Rule, position: number, source: RuleSet, definitions: Definitions): CompiledRule {
+  return {
+    rule,
+    position,
+    matches: compileCondition(rule.when, definitions),
+    isConfidential: compileConfidentialTest(rule, definitions),
+    searches: flattenConditions(rule.when).flatMap((condition) =>
+      'content' in condition ? [getContentTest(condition.content, definitions).search] : [],
+    ),
+    findEvidence: compileEvidence(rule.when, definitions),
+    requests: requestConditions(rule, source).map((request) => compileCondition(request, definitions)),
+  };
+}
+
 export const testsConversation = ({ when }: Rule): boolean =>
   flattenConditions(when).some((single) => 'protectedConversation' in single);
 
-function confidentialTest(rule: Rule, definitions: Definitions): Test | null {
+function compileConfidentialTest(rule: Rule, definitions: Definitions): Test | null {
   // A reply inherits the marks of its conversation, and does not start one.
   const conditions = confidentialConditions(rule).filter(
     (condition) => !('protectedConversation' in condition),
   );
   return conditions.length === 0 ? null : compileCondition({ any: conditions }, definitions);
 }
-
-const filterRules = createRuleFilter<CompiledRule>();
-
-/**
- * The first rule that matches for this recipient, or null. A rule listed in `overriddenRules` is skipped as long as it has a
- * `hold` action.
- */
-export function chooseRule(
-  compiled: CompiledRuleSet,
-  mail: MailFacts,
-  recipient: RecipientFacts,
-  overriddenRules: readonly string[],
-): CompiledRule | null {
-  return filterRules(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
-    if (!matches(mail, facts)) return 'never';
-    return isSkipped(rule, overriddenRules) ? 'continue' : 'stop';
-  });
-}
-
-/** Whether an operator has released the message from this rule's quarantine. */
-export const isSkipped = ({ name, passes }: Rule, overriddenRules: readonly string[]): boolean =>
-  overriddenRules.includes(name) &&
-  passes.some(({ actions }) => actions.some(({ do: action }) => action === 'hold'));

@@ -2,7 +2,8 @@
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
-import { type CompiledRuleSet, chooseRule } from '../rules/compile.ts';
+import { chooseRule } from '../rules/choose-rule.ts';
+import type { CompiledRuleSet } from '../rules/compile.ts';
 import { isEnabled, type Rule } from '../rules/rule.ts';
 import { deliversToRecipient } from '../rules/rule-actions.ts';
 import type { RuleSet } from '../rules/rule-set.ts';

@@ -5,7 +5,8 @@ import { type EvaluatedCondition, explainRules } from '#domain/policy/analysis/e
 import { CONDITION_KINDS } from '#domain/policy/conditions/condition.ts';
 import { compileDefinitions } from '#domain/policy/conditions/rule-set-definitions.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { chooseRule, compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { chooseRule } from '#domain/policy/rules/choose-rule.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 
 const mail = {
