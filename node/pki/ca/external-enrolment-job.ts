@@ -52,21 +52,38 @@ export async function enrolDueUsers(
   options: ExternalCertificatesOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { ports, isActive, hasWaitingMessage = () => false } = options;
-  const { models, nowMs } = ports;
+  const { ports, isActive } = options;
   const shouldContinue = async (): Promise<boolean> => !signal.aborted && (await isActive());
-  if (models.externalIssuing.issuers.length === 0 || !(await shouldContinue())) return;
+  if (ports.models.externalIssuing.issuers.length === 0 || !(await shouldContinue())) return;
+  if ((await continuePendingRequests(options, shouldContinue)) === 'interrupted') return;
+  await placeOrders(options, shouldContinue);
+}
 
-  const failing = findUnavailableIssuers(models, nowMs(), nowMs());
+async function continuePendingRequests(
+  options: ExternalCertificatesOptions,
+  shouldContinue: () => Promise<boolean>,
+): Promise<'finished' | 'interrupted'> {
+  const { ports } = options;
+  const { models, nowMs } = ports;
+  const unavailable = findUnavailableIssuers(models, nowMs(), { ignoreDueBy: nowMs() });
   for (const [address, request] of models.externalIssuing.requests) {
     if (request.status !== 'waiting' || nowMs() < request.askAt || isBeingSent(request, nowMs())) continue;
     const issuer = findPendingIssuer(models, address);
-    if (!issuer || failing.has(issuerId(issuer)) || !shouldContinueOrder(models, address)) continue;
-    if (!(await shouldContinue())) return;
+    if (!issuer || unavailable.has(issuerId(issuer)) || !shouldContinueOrder(models, address)) continue;
+    if (!(await shouldContinue())) return 'interrupted';
     await prefetchDirectoryData(ports, [address]);
-    if (!(await submit(options, issuer, address))) failing.add(issuerId(issuer));
+    if (!(await submit(options, issuer, address))) unavailable.add(issuerId(issuer));
   }
+  return 'finished';
+}
 
+/** Users whose mail is waiting come first. */
+async function placeOrders(
+  options: ExternalCertificatesOptions,
+  shouldContinue: () => Promise<boolean>,
+): Promise<void> {
+  const { ports, hasWaitingMessage = () => false } = options;
+  const { models, nowMs } = ports;
   const due = [...models.users.listEnrolledUsers()]
     .filter((user) => needsOrder(models, user, nowMs()))
     .map(({ address }) => address)

@@ -48,7 +48,7 @@ import { findUpdatedSmimeKeys } from './certified-keys.ts';
 import { type EnrolmentPorts, type IssuerResponse, toShortLine } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
 import { addImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
-import { findPerson, isAtLimit, type OrderDeps } from './external-orders.ts';
+import { findNameForCertificate, isAtLimit, type OrderDeps } from './external-orders.ts';
 import { createUserCsr } from './user-csr.ts';
 
 export interface IssuerPorts extends EnrolmentPorts, CaPorts, OrderDeps {
@@ -125,11 +125,20 @@ export async function requestFromIssuer(
         );
   if (pending === null) return sentByOtherGateway;
   if ('refusal' in pending) return { kind: 'not-possible', refusal: pending.refusal };
+  const response = await sendRequest(ports, issuer, address, pending);
+  return recordResponse(ports, address, pending, response, meta);
+}
 
+async function sendRequest(
+  ports: IssuerPorts,
+  issuer: ExternalIssuer,
+  address: string,
+  pending: PendingRequest,
+): Promise<IssuerResponse> {
   const { request, renews, resume } = pending;
   const enrolment = CONNECTORS[issuer.protocol].enrol(ports, issuer, {
     address,
-    person: findPerson(ports, address),
+    person: findNameForCertificate(ports, address),
     requestedAtMs: pending.since,
     csr: fromBase64Url(request),
     keyId: pending.keyId,
@@ -137,10 +146,21 @@ export async function requestFromIssuer(
     resume,
   });
   // The CA may have issued, so an unexpected error must also delay the next attempt.
-  const response = await enrolment.catch((error: Error): IssuerResponse => {
+  return enrolment.catch((error: Error): IssuerResponse => {
     if (isUnavailable(error)) throw error;
     return { kind: 'failed', reason: error.message };
   });
+}
+
+async function recordResponse(
+  ports: IssuerPorts,
+  address: string,
+  pending: PendingRequest,
+  response: IssuerResponse,
+  meta: CommandMeta,
+): Promise<EnrolmentResult> {
+  const { request, resume } = pending;
+  const stream = externalRequestStream(address);
   const at = ports.nowMs();
   const submit = (command: ExternalRequestCommand) =>
     execute(ports.ledger, externalRequestDecider, stream, command, metaForStep(meta, 'answer'));

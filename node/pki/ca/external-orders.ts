@@ -80,39 +80,55 @@ export function needsOrder(
   at: Instant,
   issuers = models.externalIssuing.issuers,
 ): boolean {
-  const { externalIssuing, certificates, ownKeys } = models;
   const address = addressKey(user.address);
   const applicableIssuers = listIssuersForAddress(issuers, address);
   if (!applicableIssuers.some((issuer) => isEligibleForOrder(issuer, user))) return false;
-  const mayBeCharged = !applicableIssuers.every(isUnmetered);
-  // A request to a CA that is still connected counts even after the user's groups change, which may happen repeatedly.
+  const candidate = { address, issuers, at, mayBeCharged: !applicableIssuers.every(isUnmetered) };
+  if (hasBlockingRequest(models, candidate) || hasCurrentOrderedCertificate(models, candidate)) return false;
+  return !(candidate.mayBeCharged && hasCurrentImportedCertificate(models, candidate));
+}
+
+interface OrderCandidate {
+  readonly address: string;
+  readonly issuers: ExternalIssuers;
+  readonly at: Instant;
+  /** Whether one of the CAs for this address may charge for a certificate. */
+  readonly mayBeCharged: boolean;
+}
+
+/** A request to a CA that is still connected counts even after the user's groups change, which may happen repeatedly. */
+function hasBlockingRequest(
+  { externalIssuing }: ReadModels,
+  { address, issuers, at, mayBeCharged }: OrderCandidate,
+): boolean {
   const request = externalIssuing.getRequest(address);
-  if (request.status !== 'none' && findIssuerForRequest(issuers, address, request)) {
-    if (request.status === 'waiting') return false;
-    if (
-      request.status === 'refused' &&
-      ((mayBeCharged && isUnusable(request)) || at < request.at + RETRY_REJECTED_MS)
-    )
-      return false;
-  }
+  if (request.status === 'none' || !findIssuerForRequest(issuers, address, request)) return false;
+  if (request.status === 'refused')
+    return (mayBeCharged && isUnusable(request)) || at < request.at + RETRY_REJECTED_MS;
+  return request.status === 'waiting';
+}
+
+/** Whether the latest certificate from a CA that is still connected is usable, and not due for renewal. */
+function hasCurrentOrderedCertificate(
+  { externalIssuing, certificates, ownKeys }: ReadModels,
+  { address, issuers, at }: OrderCandidate,
+): boolean {
   const latest = externalIssuing.findLatestCertificate(address);
-  const latestCertificate = latest && certificates.get(latest.sha256);
-  if (
-    latest &&
-    latestCertificate?.status === 'known' &&
-    ownKeys.get(latestCertificate.facts.keyId ?? '')?.status === 'active'
-  ) {
-    const issuer = findIssuerForRequest(issuers, address, latest);
-    if (issuer && at <= computeRenewalTime(latest, issuer)) return false;
-  }
-  if (!mayBeCharged) return true;
+  if (!latest) return false;
+  const certificate = certificates.get(latest.sha256);
+  if (certificate?.status !== 'known' || ownKeys.get(certificate.facts.keyId ?? '')?.status !== 'active')
+    return false;
+  const issuer = findIssuerForRequest(issuers, address, latest);
+  return issuer !== null && at <= computeRenewalTime(latest, issuer);
+}
+
+/** Whether the user signs with an imported certificate that is not due for renewal. */
+function hasCurrentImportedCertificate(models: ReadModels, { address, at }: OrderCandidate): boolean {
   const signing = selectCurrentSmimeKeys(models, address, at, 0)?.signature.certificate;
-  const signingCertificate = signing === undefined ? null : certificates.get(signing);
-  const isImported =
-    signingCertificate &&
-    signingCertificate.origin !== 'own-ca' &&
-    !externalIssuing.listByHolder(address).some(({ sha256 }) => sha256 === signing);
-  return !isImported || at > signingCertificate.facts.notAfter - RENEW_BEFORE_MS;
+  const certificate = signing === undefined ? null : models.certificates.get(signing);
+  if (!certificate || certificate.origin === 'own-ca') return false;
+  if (models.externalIssuing.listByHolder(address).some(({ sha256 }) => sha256 === signing)) return false;
+  return at <= certificate.facts.notAfter - RENEW_BEFORE_MS;
 }
 
 /** A user has S/MIME keys from the first signed message on. */
@@ -154,12 +170,16 @@ export function findPendingIssuer(
 
 /**
  * The IDs of the connections with a failed request, which get no new orders until it goes through. Connections to one
- * server may have different accounts. `retryAfter` leaves out the requests that are due again by then.
+ * server may have different accounts. Requests that are due again by `ignoreDueBy` are left out.
  */
-export function findUnavailableIssuers(models: ReadModels, at: Instant, retryAfter = 0): Set<string> {
+export function findUnavailableIssuers(
+  models: ReadModels,
+  at: Instant,
+  { ignoreDueBy = 0 } = {},
+): Set<string> {
   const ids = new Set<string>();
   for (const [address, request] of models.externalIssuing.requests) {
-    if (request.status !== 'waiting' || !hasFailed(request) || request.askAt <= retryAfter) continue;
+    if (request.status !== 'waiting' || !hasFailed(request) || request.askAt <= ignoreDueBy) continue;
     const issuer = findPendingIssuer(models, address);
     if (issuer && at < request.since + BLOCKING_MS_MAX && shouldContinueOrder(models, address))
       ids.add(issuerId(issuer));
@@ -176,7 +196,7 @@ export function shouldContinueOrder(models: ReadModels, address: string): boolea
 }
 
 /** The user's personal name, or null. `unknown` if the user is from a directory that has not supplied any surnames yet. */
-export function findPerson(
+export function findNameForCertificate(
   { models, directory }: OrderDeps,
   address: string,
 ): PersonalName | 'unknown' | null {
