@@ -99,7 +99,15 @@ export function createOcspClient(
       return response === 'try later' ? postpone(problem) : { kind: 'none', detail: `${url}: ${problem}` };
     }
     const verdict = validateOcspResponse(response, { id, issuer, nonce, atMs: nowMs() });
-    const key = cacheKey(certificate, issuer);
+    return acceptVerdict(cacheKey(certificate, issuer), verdict, { url, bytes: result.bytes });
+  }
+
+  /** Caches a definite verdict, and stores the response if the certificate is or was revoked. */
+  function acceptVerdict(
+    key: string,
+    verdict: OcspVerdict,
+    { url, bytes }: { url: string; bytes: Uint8Array },
+  ): OcspResult {
     const previous = cache.get(key);
     if (verdict.kind === 'none') {
       if (previous?.kind === 'good') cache.delete(key);
@@ -107,7 +115,7 @@ export function createOcspClient(
     }
     // A cache in front of the responder may still have a response from before the revocation.
     if (previous?.kind === 'revoked' && verdict.thisUpdateMs < previous.thisUpdateMs) return previous;
-    if (verdict.kind === 'revoked' || previous?.kind === 'revoked') void store?.write(key, result.bytes);
+    if (verdict.kind === 'revoked' || previous?.kind === 'revoked') void store?.write(key, bytes);
     return cacheVerdict(key, verdict, nowMs());
   }
 
