@@ -9,6 +9,7 @@ import {
   LineCounter,
   parseDocument,
   type Range,
+  type Scalar,
   visit,
   type YAMLParseError,
 } from 'yaml';
@@ -67,19 +68,7 @@ export function readYaml(text: string, options: ReadOptions = {}): YamlResult {
   const lines = new LineCounter();
   const document = parseDocument(source, { lineCounter: lines, uniqueKeys: true });
   const lineAt = (offset: number): number => lines.linePos(offset).line;
-  if (document.errors.length > 0) {
-    // The parser reports a tab as other mistakes, on the lines before and after it.
-    const tabLines = findTabIndents(source, document).map(lineAt);
-    if (tabLines.length > 0) return { problems: tabLines.map((line) => ({ line, message: TAB_INDENT })) };
-    const found = document.errors.map((error) => {
-      const line = lineAt(error.pos[0]);
-      return { line, message: describeError(error, source.split('\n')[line - 1] ?? '') };
-    });
-    // One mistake often causes several errors on its line. The first is the most accurate.
-    return {
-      problems: found.filter((problem, i) => found.findIndex((first) => first.line === problem.line) === i),
-    };
-  }
+  if (document.errors.length > 0) return { problems: describeSyntaxErrors(source, document, lineAt) };
   const unresolvedAliases = findUnresolvedAliases(document).map((alias) => ({
     line: lineAt(alias.range?.[0] ?? 0),
     message: quotingAdvice(`*${alias.source}`),
@@ -96,37 +85,67 @@ export function readYaml(text: string, options: ReadOptions = {}): YamlResult {
   }
 }
 
+function describeSyntaxErrors(
+  source: string,
+  document: Document,
+  lineAt: (offset: number) => number,
+): YamlProblem[] {
+  // The parser reports a tab as other mistakes, on the lines before and after it.
+  const tabLines = findTabIndents(source, document).map(lineAt);
+  if (tabLines.length > 0) return tabLines.map((line) => ({ line, message: TAB_INDENT }));
+  const found = document.errors.map((error) => {
+    const line = lineAt(error.pos[0]);
+    return { line, message: describeError(error, source.split('\n')[line - 1] ?? '') };
+  });
+  // One mistake often causes several errors on its line. The first is the most accurate.
+  return found.filter((problem, i) => found.findIndex((first) => first.line === problem.line) === i);
+}
+
+/** Why a value was probably meant differently. */
+interface Doubt {
+  readonly kind: 'ambiguous' | 'implausible';
+  readonly message: string;
+}
+
 /** Replaces sizes and durations with their numbers, and finds numbers that are likely to be misread. */
 function readNumbers(
   document: Document,
   lineAt: (offset: number) => number,
   { keepUnits }: ReadOptions,
-): Record<'ambiguous' | 'implausible', YamlWarning[]> {
-  const found = { ambiguous: [] as YamlWarning[], implausible: [] as YamlWarning[] };
+): Record<Doubt['kind'], YamlWarning[]> {
+  const found: Record<Doubt['kind'], YamlWarning[]> = { ambiguous: [], implausible: [] };
   visit(document, {
     Scalar(role, node, path) {
       if (role === 'key') return;
       const key = String(path.findLast(isPair)?.key ?? '');
       const line = lineAt(node.range?.[0] ?? 0);
-      // In `accent: #0b4f8a`, the value is a comment.
-      if (node.source === '' && /^[\da-f]{6}\s*$/i.test(node.comment ?? ''))
-        found.ambiguous.push({ line, key, message: quotingAdvice(`#${node.comment?.trim()}`) });
+      const asWritten = [checkUnquotedColour(node), checkNumber(key, node)];
       if (typeof node.value === 'string' && !keepUnits)
         node.value = parseQuantity(key, node.value.replace(/\s+/g, ' ')) ?? node.value;
-      else if (typeof node.value === 'number') {
-        const ambiguity = checkAmbiguousNumber(node.source ?? '');
-        const message = ambiguity ?? checkImplausibleNumber(key, node.value);
-        if (message !== null) found[ambiguity ? 'ambiguous' : 'implausible'].push({ line, key, message });
-      }
-      if (TIMER_KEY.test(key) && typeof node.value === 'number' && node.value > TIMER_MS_MAX)
-        found.implausible.push({
-          line,
-          key,
-          message: 'too long for a timer, which may expire at once: use 12d at most',
-        });
+      for (const doubt of [...asWritten, checkTimer(key, node)])
+        if (doubt) found[doubt.kind].push({ line, key, message: doubt.message });
     },
   });
   return found;
+}
+
+/** In `accent: #0b4f8a`, the value is a comment. */
+function checkUnquotedColour({ source, comment }: Scalar): Doubt | null {
+  if (source !== '' || !/^[\da-f]{6}\s*$/i.test(comment ?? '')) return null;
+  return { kind: 'ambiguous', message: quotingAdvice(`#${comment?.trim()}`) };
+}
+
+function checkNumber(key: string, { value, source }: Scalar): Doubt | null {
+  if (typeof value !== 'number') return null;
+  const ambiguity = checkAmbiguousNumber(source ?? '');
+  const message = ambiguity ?? checkImplausibleNumber(key, value);
+  return message === null ? null : { kind: ambiguity ? 'ambiguous' : 'implausible', message };
+}
+
+function checkTimer(key: string, { value }: Scalar): Doubt | null {
+  const isTooLong = TIMER_KEY.test(key) && typeof value === 'number' && value > TIMER_MS_MAX;
+  if (!isTooLong) return null;
+  return { kind: 'implausible', message: 'too long for a timer, which may expire at once: use 12d at most' };
 }
 
 const TAB_INDENT = 'a tab cannot indent a line: use spaces';
