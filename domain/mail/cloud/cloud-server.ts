@@ -5,7 +5,14 @@
  * Stream `cloud-server/<name>`. Returning mail can be enabled only after a test with a null sender has succeeded. The
  * cloud accepts such messages on the certificate alone, so a wrong certificate would lose every bounce.
  */
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import { type CLOUD_KINDS, type CloudSettings, cloudSettingsSchema, routeKey } from './cloud-settings.ts';
 
 export const cloudServerStream = (name: string): string => `cloud-server/${name}`;
@@ -118,34 +125,12 @@ export const cloudServerDecider: Decider<
 
   decide(command, state) {
     const { at } = command;
-    if (command.type === 'AddCloudServer') {
-      if (state.status === 'active') return refuse('already-there');
-      const settings = cloudSettingsSchema.safeParse(command.settings);
-      if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
-      const tokenEvents = TOKEN_USES.map(
-        (use): CloudServerEvent => ({
-          type: 'CloudWordSet',
-          use,
-          word: pickTokenFields(command.words[use]),
-          at,
-        }),
-      );
-      return accept<CloudServerEvent>(
-        { type: 'CloudServerSet', settings: settings.data, at },
-        ...tokenEvents,
-      );
-    }
+    if (command.type === 'AddCloudServer')
+      return state.status === 'active' ? refuse('already-there') : decideAdd(command);
     if (state.status !== 'active') return refuse('unknown');
     switch (command.type) {
-      case 'ChangeCloudServer': {
-        const parsed = cloudSettingsSchema.safeParse(command.settings);
-        if (!parsed.success || parsed.data.kind !== state.settings.kind) return refuse('malformed');
-        const settings = parsed.data;
-        if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
-        if (state.returns && routeKey(settings) !== routeKey(state.settings)) return refuse('in-use');
-        const problem = state.returns ? findReturnBlocker({ ...state, settings }) : null;
-        return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
-      }
+      case 'ChangeCloudServer':
+        return decideChange(command, state);
       case 'RotateCloudToken': {
         const { use } = command;
         // A third token would invalidate one that the cloud rules may still use.
@@ -156,18 +141,8 @@ export const cloudServerDecider: Decider<
         return state.words[command.use]?.before
           ? accept({ type: 'OldCloudWordDropped', use: command.use, at })
           : accept();
-      case 'SetCloudCertificate': {
-        const { certificate, key, names, notAfterMs } = command.certificate;
-        if (state.certificate?.certificate === certificate) return accept();
-        const { replaces } = command;
-        if (replaces !== undefined && replaces !== (state.certificate?.certificate ?? null)) return accept();
-        if (!mayUseCertificateNames(state, names)) return refuse('in-use');
-        return accept({
-          type: 'CloudCertificateSet',
-          certificate: { certificate, key, names, notAfterMs },
-          at,
-        });
-      }
+      case 'SetCloudCertificate':
+        return decideCertificate(command, state);
       case 'PassCloudTest':
         return accept({ type: 'CloudTestPassed', test: command.test, at });
       case 'SetCloudReturnEnabled': {
@@ -215,6 +190,53 @@ export const cloudServerDecider: Decider<
     }
   },
 };
+
+function decideAdd(
+  command: CloudServerCommand & { type: 'AddCloudServer' },
+): Decision<CloudServerEvent, CloudServerRefusal> {
+  const { at } = command;
+  const settings = cloudSettingsSchema.safeParse(command.settings);
+  if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
+  const tokenEvents = TOKEN_USES.map(
+    (use): CloudServerEvent => ({
+      type: 'CloudWordSet',
+      use,
+      word: pickTokenFields(command.words[use]),
+      at,
+    }),
+  );
+  return accept<CloudServerEvent>({ type: 'CloudServerSet', settings: settings.data, at }, ...tokenEvents);
+}
+
+function decideChange(
+  command: CloudServerCommand & { type: 'ChangeCloudServer' },
+  state: KnownCloudServer,
+): Decision<CloudServerEvent, CloudServerRefusal> {
+  const { at } = command;
+  const parsed = cloudSettingsSchema.safeParse(command.settings);
+  if (!parsed.success || parsed.data.kind !== state.settings.kind) return refuse('malformed');
+  const settings = parsed.data;
+  if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
+  if (state.returns && routeKey(settings) !== routeKey(state.settings)) return refuse('in-use');
+  const problem = state.returns ? findReturnBlocker({ ...state, settings }) : null;
+  return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
+}
+
+function decideCertificate(
+  command: CloudServerCommand & { type: 'SetCloudCertificate' },
+  state: KnownCloudServer,
+): Decision<CloudServerEvent, CloudServerRefusal> {
+  const { certificate, key, names, notAfterMs } = command.certificate;
+  if (state.certificate?.certificate === certificate) return accept();
+  const { replaces, at } = command;
+  if (replaces !== undefined && replaces !== (state.certificate?.certificate ?? null)) return accept();
+  if (!mayUseCertificateNames(state, names)) return refuse('in-use');
+  return accept({
+    type: 'CloudCertificateSet',
+    certificate: { certificate, key, names, notAfterMs },
+    at,
+  });
+}
 
 /** While mail is returned, a new certificate must keep the current names, or the cloud could not attribute mail to the tenant. */
 export const mayUseCertificateNames = (

@@ -112,24 +112,12 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
     switch (command.type) {
       case 'ChangeDevice':
         return decideSettings(command.settings, device.settings, at);
-      case 'SetDevicePassword': {
-        const { verifier, oldUntilMs } = command;
-        if (!VERIFIER.test(verifier)) return refuse('malformed');
-        if (device.passwords[0]?.verifier === verifier) return accept();
-        if (oldUntilMs !== null && (oldUntilMs <= at || oldUntilMs > at + OVERLAP_MS_MAX))
-          return refuse('no-such-time');
-        return accept({ type: 'DevicePasswordSet', verifier, oldUntilMs, at });
-      }
+      case 'SetDevicePassword':
+        return decidePassword(command, device);
       case 'DropDevicePasswords':
         return device.passwords.length === 0 ? accept() : accept({ type: 'DevicePasswordsDropped', at });
-      case 'TrustDeviceCertificate': {
-        const certificate = normalizeCertificate(command.certificate);
-        if (certificate === null) return refuse('malformed');
-        if (certificate.by === 'name' && SHARED_NAME.test(certificate.name)) return refuse('shared-name');
-        if (hasCertificate(device, certificate)) return accept();
-        if (device.certificates.length >= CERTIFICATES_MAX) return refuse('too-many');
-        return accept({ type: 'DeviceCertificateTrusted', certificate, at });
-      }
+      case 'TrustDeviceCertificate':
+        return decideTrust(command, device);
       case 'DistrustDeviceCertificate': {
         const certificate = normalizeCertificate(command.certificate);
         if (certificate === null || !hasCertificate(device, certificate)) return refuse('unknown');
@@ -171,6 +159,31 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
     }
   },
 };
+
+function decidePassword(
+  command: DeviceCommand & { type: 'SetDevicePassword' },
+  device: KnownDevice,
+): Decision<DeviceEvent, DeviceRefusal> {
+  const { verifier, oldUntilMs, at } = command;
+  if (!VERIFIER.test(verifier)) return refuse('malformed');
+  if (device.passwords[0]?.verifier === verifier) return accept();
+  if (oldUntilMs !== null && (oldUntilMs <= at || oldUntilMs > at + OVERLAP_MS_MAX))
+    return refuse('no-such-time');
+  return accept({ type: 'DevicePasswordSet', verifier, oldUntilMs, at });
+}
+
+function decideTrust(
+  command: DeviceCommand & { type: 'TrustDeviceCertificate' },
+  device: KnownDevice,
+): Decision<DeviceEvent, DeviceRefusal> {
+  const { at } = command;
+  const certificate = normalizeCertificate(command.certificate);
+  if (certificate === null) return refuse('malformed');
+  if (certificate.by === 'name' && SHARED_NAME.test(certificate.name)) return refuse('shared-name');
+  if (hasCertificate(device, certificate)) return accept();
+  if (device.certificates.length >= CERTIFICATES_MAX) return refuse('too-many');
+  return accept({ type: 'DeviceCertificateTrusted', certificate, at });
+}
 
 function decideSettings(
   requested: DeviceSettings,
