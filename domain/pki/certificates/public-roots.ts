@@ -5,7 +5,14 @@
  * Each purpose has a stream. An update is recorded as its difference from the previous list.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export const ROOT_PURPOSES = ['smime', 'tls'] as const;
@@ -133,34 +140,15 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
   schemas: { PublicRootsConfigured: 1, PublicRootsUpdated: 1, PublicRootTrusted: 1, PublicRootDistrusted: 1 },
 
   decide(command, store) {
-    const { at } = command;
-    if (command.type === 'ConfigurePublicRoots') {
-      const current = store.settings;
-      const { enabled = current.enabled, additions = current.additions, url = current.url } = command;
-      if (url !== null && !/^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url)) return refuse('malformed');
-      if (enabled === current.enabled && additions === current.additions && url === current.url)
-        return accept();
-      return accept({ type: 'PublicRootsConfigured', enabled, additions, url, at });
+    switch (command.type) {
+      case 'ConfigurePublicRoots':
+        return decideConfigure(command, store);
+      case 'UpdatePublicRoots':
+        return decideUpdate(command, store);
+      case 'TrustPublicRoot':
+      case 'DistrustPublicRoot':
+        return decideTrust(command, store);
     }
-    if (command.type === 'UpdatePublicRoots') {
-      const { origin, roots, force } = command;
-      if (roots.length === 0) return refuse('malformed');
-      const changes = diffRootList(store, command);
-      if (!hasChanges(changes)) {
-        const newerByMs = origin.asOf - (store.origin?.asOf ?? 0);
-        if (newerByMs <= (origin.kind === 'download' ? CONFIRM_MS : 0)) return accept();
-      } else if (!force && findListConcerns(store, command).length > 0) return refuse('doubtful-root-list');
-      return accept({ type: 'PublicRootsUpdated', origin, ...changes, at });
-    }
-    const root = managedRoots(store).find(({ sha256 }) => sha256 === command.sha256);
-    if (!root) return refuse('unknown');
-    const { sha256, subject, publicKeySha256 } = root;
-    const isDistrusted = store.distrustedKeys.includes(publicKeySha256);
-    const isTrustCommand = command.type === 'TrustPublicRoot';
-    const isTrusted = !isDistrusted && !root.needsApproval;
-    if (isTrustCommand ? isTrusted : isDistrusted) return accept();
-    const type = isTrustCommand ? 'PublicRootTrusted' : 'PublicRootDistrusted';
-    return accept({ type, sha256, subject, publicKeySha256, at });
   },
 
   evolve(state, event) {
@@ -199,6 +187,46 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
     }
   },
 };
+
+function decideConfigure(
+  command: PublicRootsCommand & { type: 'ConfigurePublicRoots' },
+  store: PublicRoots,
+): Decision<PublicRootsEvent, Refusal> {
+  const current = store.settings;
+  const { enabled = current.enabled, additions = current.additions, url = current.url, at } = command;
+  if (url !== null && !/^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url)) return refuse('malformed');
+  if (enabled === current.enabled && additions === current.additions && url === current.url) return accept();
+  return accept({ type: 'PublicRootsConfigured', enabled, additions, url, at });
+}
+
+function decideUpdate(
+  command: PublicRootsCommand & { type: 'UpdatePublicRoots' },
+  store: PublicRoots,
+): Decision<PublicRootsEvent, Refusal> {
+  const { origin, roots, force, at } = command;
+  if (roots.length === 0) return refuse('malformed');
+  const changes = diffRootList(store, command);
+  if (!hasChanges(changes)) {
+    const newerByMs = origin.asOf - (store.origin?.asOf ?? 0);
+    if (newerByMs <= (origin.kind === 'download' ? CONFIRM_MS : 0)) return accept();
+  } else if (!force && findListConcerns(store, command).length > 0) return refuse('doubtful-root-list');
+  return accept({ type: 'PublicRootsUpdated', origin, ...changes, at });
+}
+
+function decideTrust(
+  command: PublicRootsCommand & { type: 'TrustPublicRoot' | 'DistrustPublicRoot' },
+  store: PublicRoots,
+): Decision<PublicRootsEvent, Refusal> {
+  const root = managedRoots(store).find(({ sha256 }) => sha256 === command.sha256);
+  if (!root) return refuse('unknown');
+  const { sha256, subject, publicKeySha256 } = root;
+  const isDistrusted = store.distrustedKeys.includes(publicKeySha256);
+  const isTrustCommand = command.type === 'TrustPublicRoot';
+  const isTrusted = !isDistrusted && !root.needsApproval;
+  if (isTrustCommand ? isTrusted : isDistrusted) return accept();
+  const type = isTrustCommand ? 'PublicRootTrusted' : 'PublicRootDistrusted';
+  return accept({ type, sha256, subject, publicKeySha256, at: command.at });
+}
 
 /** Whether the list has a root with this key, and an operator has distrusted it. */
 export const isDistrustedRoot = ({ distrustedKeys, roots }: PublicRoots, key: string): boolean =>

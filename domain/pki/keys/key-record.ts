@@ -6,7 +6,14 @@
  * revoked key is kept to decrypt old mail.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import type { RecordedSecret } from './sealed-secret.ts';
 
 export const keyStream = (keyId: string): string => `key/${keyId}`;
@@ -159,23 +166,11 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     if (key.status === 'absent') return command.type === 'EraseKey' ? accept() : refuse('unknown');
     const { at } = command;
     switch (command.type) {
-      case 'MoveKeyToHsm': {
-        const { gateway, uri } = command;
-        if (key.facts.resident) return accept();
-        return accept({ type: 'KeyMovedToHsm', gateway, uri, ...pickHsmDetails(command), at });
-      }
+      case 'MoveKeyToHsm':
       case 'RecordSecretErasure':
-        return hasSealedCopy(key.facts) ? accept({ type: 'KeySecretErased', at }) : accept();
-      case 'AddKeyHandle': {
-        const { gateway, uri } = command;
-        if (key.facts.resident?.[gateway] === uri) return accept();
-        return accept({ type: 'KeyHandleAdded', gateway, uri, at });
-      }
-      case 'WithdrawKeyHandle': {
-        const { gateway } = command;
-        if (!Object.hasOwn(key.facts.resident ?? {}, gateway)) return accept();
-        return accept({ type: 'KeyHandleWithdrawn', gateway, at });
-      }
+      case 'AddKeyHandle':
+      case 'WithdrawKeyHandle':
+        return decideStorage(command, key.facts);
       case 'EraseKey':
         return accept({ type: 'KeyErased', at });
       case 'RetireKey':
@@ -228,6 +223,35 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     }
   },
 };
+
+/** The commands that change where a key is stored. */
+function decideStorage(
+  command: KeyCommand & {
+    type: 'MoveKeyToHsm' | 'RecordSecretErasure' | 'AddKeyHandle' | 'WithdrawKeyHandle';
+  },
+  details: KeyDetails,
+): Decision<KeyEvent, KeyRefusal> {
+  const { at } = command;
+  switch (command.type) {
+    case 'MoveKeyToHsm': {
+      const { gateway, uri } = command;
+      if (details.resident) return accept();
+      return accept({ type: 'KeyMovedToHsm', gateway, uri, ...pickHsmDetails(command), at });
+    }
+    case 'RecordSecretErasure':
+      return hasSealedCopy(details) ? accept({ type: 'KeySecretErased', at }) : accept();
+    case 'AddKeyHandle': {
+      const { gateway, uri } = command;
+      if (details.resident?.[gateway] === uri) return accept();
+      return accept({ type: 'KeyHandleAdded', gateway, uri, at });
+    }
+    case 'WithdrawKeyHandle': {
+      const { gateway } = command;
+      if (!Object.hasOwn(details.resident ?? {}, gateway)) return accept();
+      return accept({ type: 'KeyHandleWithdrawn', gateway, at });
+    }
+  }
+}
 
 function pickKeyDetails(source: KeyDetails): KeyDetails {
   const { keyId, technology, usage, owner, publicKey, fingerprint, secret, resident, imported } = source;

@@ -170,22 +170,11 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
         : refuse('already-known');
     }
     if (command.capabilities.length > CAPABILITIES_MAX) return refuse('malformed');
-    const { address, capabilities, at } = command;
     switch (command.type) {
       case 'LearnCapabilities':
         return decideLearnCapabilities(command, partner);
-      case 'ChooseProfile': {
-        const { profile } = command;
-        const { signForm, headers } = command.form ?? partner.form ?? {};
-        const isSameForm = signForm === partner.form?.signForm && headers === partner.form?.headers;
-        if (isSameForm && (partner.profile?.name ?? 'automatic') === profile) {
-          if (isSameCapabilityList(partner.profile?.capabilities ?? [], capabilities)) return accept();
-        }
-        const form = { ...(signForm && { signForm }), ...(headers && { headers }) };
-        const isUnset = !signForm && !headers;
-        const event = { type: 'PartnerProfileChosen', address, profile, capabilities, at } as const;
-        return accept(isUnset ? event : { ...event, form });
-      }
+      case 'ChooseProfile':
+        return decideChooseProfile(command, partner);
     }
   },
 
@@ -212,6 +201,23 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
     }
   },
 };
+
+function decideChooseProfile(
+  command: PartnerCommand & { type: 'ChooseProfile' },
+  partner: Partner,
+): Decision<PartnerEvent, PartnerRefusal> {
+  const { address, profile, capabilities, at } = command;
+  const { signForm, headers } = command.form ?? partner.form ?? {};
+  const isSameForm = signForm === partner.form?.signForm && headers === partner.form?.headers;
+  const isSameProfile =
+    (partner.profile?.name ?? 'automatic') === profile &&
+    isSameCapabilityList(partner.profile?.capabilities ?? [], capabilities);
+  if (isSameForm && isSameProfile) return accept();
+  const form = { ...(signForm && { signForm }), ...(headers && { headers }) };
+  const isUnset = !signForm && !headers;
+  const event = { type: 'PartnerProfileChosen', address, profile, capabilities, at } as const;
+  return accept(isUnset ? event : { ...event, form });
+}
 
 function decideLearnCapabilities(
   command: PartnerCommand & { type: 'LearnCapabilities' },
