@@ -9,7 +9,14 @@
  */
 
 import { normalizeCommand } from '#domain/formats/mime/subject.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import { type Action, getSignInMethods } from '../actions.ts';
 import { SMS_WORD, typoTarget } from '../commands/subject-commands.ts';
 import { CONDITION_KINDS, conditionSchemaVersion } from '../conditions/condition.ts';
@@ -169,7 +176,7 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
   decide(command, record) {
     const { draft } = record;
     const { at } = command;
-    const from = draft?.from ?? null;
+    const from = getScheduledTime(record);
     if (draft && 'expectedSavedAt' in command && (command.expectedSavedAt ?? draft.at) !== draft.at)
       return refuse('draft-changed');
     switch (command.type) {
@@ -177,30 +184,21 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
         if (from !== null) return refuse('draft-is-scheduled');
         const parsed = parseRuleSet(command.book);
         if ('problems' in parsed) return refuse('malformed');
-        return accept({ type: 'RuleBookDraftSaved', book: parsed.ruleSet, at: command.at });
+        return accept({ type: 'RuleBookDraftSaved', book: parsed.ruleSet, at });
       }
       case 'DiscardRuleSetDraft':
-        return record.draft === null ? accept() : accept({ type: 'RuleBookDraftDiscarded', at: command.at });
+        return draft === null ? accept() : accept({ type: 'RuleBookDraftDiscarded', at });
       case 'PublishRuleSetDraft':
-        if (record.draft === null) return refuse('no-draft');
-        return accept({ type: 'RuleBookPublished', book: record.draft.book, at: command.at });
-      case 'ScheduleRuleSetDraft':
         if (draft === null) return refuse('no-draft');
-        if (command.from === from) return accept();
-        if (command.from !== null && command.from <= at) return refuse('time-is-past');
-        return accept({ type: 'RuleBookDraftScheduled', from: command.from, at });
+        return accept({ type: 'RuleBookPublished', book: draft.book, at });
+      case 'ScheduleRuleSetDraft':
+        return decideSchedule(command, record);
       case 'PublishRuleSetWhenDue':
         return draft && from !== null && from <= at
           ? accept({ type: 'RuleBookPublished', book: draft.book, at })
           : accept();
-      case 'UndoRuleSet': {
-        if (!record.previous) return refuse('nothing-before');
-        if (from !== null) return refuse('draft-is-scheduled');
-        const draftEvents: RuleSetEvent[] = draft
-          ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }]
-          : [];
-        return accept({ type: 'RuleBookPublished', book: record.previous, at }, ...draftEvents);
-      }
+      case 'UndoRuleSet':
+        return decideUndo(record, at);
     }
   },
 
@@ -221,3 +219,24 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
     }
   },
 };
+
+const getScheduledTime = ({ draft }: RuleSetRecord): Instant | null => draft?.from ?? null;
+
+function decideSchedule(
+  { from, at }: RuleSetCommand & { type: 'ScheduleRuleSetDraft' },
+  record: RuleSetRecord,
+): Decision<RuleSetEvent, RuleSetRefusal> {
+  if (record.draft === null) return refuse('no-draft');
+  if (from === getScheduledTime(record)) return accept();
+  if (from !== null && from <= at) return refuse('time-is-past');
+  return accept({ type: 'RuleBookDraftScheduled', from, at });
+}
+
+/** Publishing discards the draft, so it is saved again. */
+function decideUndo(record: RuleSetRecord, at: Instant): Decision<RuleSetEvent, RuleSetRefusal> {
+  const { previous, draft } = record;
+  if (!previous) return refuse('nothing-before');
+  if (getScheduledTime(record) !== null) return refuse('draft-is-scheduled');
+  const draftEvents: RuleSetEvent[] = draft ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }] : [];
+  return accept({ type: 'RuleBookPublished', book: previous, at }, ...draftEvents);
+}
