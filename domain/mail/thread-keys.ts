@@ -180,12 +180,14 @@ const isAutomaticReply = (header: Header): boolean =>
 const isGenerated = (header: Header): boolean => /^auto-/i.test(firstValue(header, 'auto-submitted') ?? '');
 
 const readTicketNumbers = (header: Header): string[] =>
-  findTicketNumbers(readSubject(header), isGenerated(header));
+  findTicketNumbers(readSubject(header), { isGenerated: isGenerated(header) });
 
 const hasTicketNumber = (header: Header): boolean => readTicketNumbers(header).length > 0;
 
 const readTaggedNumbers = (header: Header): string[] =>
-  (readSubject(header).match(TAGS) ?? []).flatMap((tag) => findTicketNumbers(tag, false)).slice(0, NOTES_MAX);
+  (readSubject(header).match(TAGS) ?? [])
+    .flatMap((tag) => findTicketNumbers(tag, { isGenerated: false }))
+    .slice(0, NOTES_MAX);
 
 /** A ticket system uses one subject for many tickets, which the topic alone would tie together. */
 const ticketKey = (number: string, topic: string): string => `ticket:${toTicketDigits(number)} ${topic}`;

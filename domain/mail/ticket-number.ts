@@ -21,7 +21,7 @@ const IN_ANY_MESSAGE = combine(FORMS);
 const IN_GENERATED_MESSAGE = combine([...FORMS, BARE_KEY]);
 
 /** `isGenerated`: a program wrote the message. */
-export const findTicketNumbers = (subject: string, isGenerated: boolean): string[] =>
+export const findTicketNumbers = (subject: string, { isGenerated }: { isGenerated: boolean }): string[] =>
   (subject.match(isGenerated ? IN_GENERATED_MESSAGE : IN_ANY_MESSAGE) ?? []).slice(0, NUMBERS_MAX);
 
 /** The part that stays the same however a number is written, as in `[Support #2041]` and `Ticket 2041`. */

@@ -55,7 +55,7 @@ export function removeObject(object: Pick<ExchangeObject, 'kind' | 'name'>): str
   ];
 }
 
-export function toggleObject(object: ExchangeObject, isEnabled: boolean): string[] {
+export function toggleObject(object: ExchangeObject, { isEnabled }: { isEnabled: boolean }): string[] {
   const { kind } = object;
   const verb = isEnabled ? 'Enable' : 'Disable';
   const command =

@@ -111,11 +111,11 @@ function switchCommands(initiallyDisabled: readonly ExchangeObject[]): string[] 
       ...block('if ($enabled.Count -eq 0)', [
         "throw 'Routing was not enabled: the connector from the gateway is disabled, so mail would be lost.'",
       ]),
-      ...initiallyDisabled.flatMap((object) => toggleObject(object, true)),
+      ...initiallyDisabled.flatMap((object) => toggleObject(object, { isEnabled: true })),
     ]),
     ...block(
       'if ($SwitchOff)',
-      initiallyDisabled.toReversed().flatMap((object) => toggleObject(object, false)),
+      initiallyDisabled.toReversed().flatMap((object) => toggleObject(object, { isEnabled: false })),
     ),
   ];
 }

@@ -52,7 +52,7 @@ export function addLegacyDisplay(octets: Octets, root: MimeEntity, boundary: str
   const line = `Subject: ${subject}`;
   const parts = findOpeningTexts(octets, root);
   const replacements = parts.flatMap((part): Replacement[] => {
-    const text = readText(octets, part, !isHtml(part) && !isAscii(line));
+    const text = readText(octets, part, { needsUtf8: !isHtml(part) && !isAscii(line) });
     if (text === null) return [];
     const bytes = isHtml(part) ? insertIntoHtml(text.bytes, line) : insertIntoText(text.bytes, line);
     return [writeText(part, { ...text, bytes }, true)];
@@ -66,7 +66,10 @@ export function addLegacyDisplay(octets: Octets, root: MimeEntity, boundary: str
 export function removeLegacyDisplay(octets: Octets, root: MimeEntity): Octets | null {
   const replacements: Replacement[] = [];
   for (const part of findOpeningTexts(octets, root)) {
-    const text = part.contentType.parameters.get(PARAMETER) === '1' ? readText(octets, part, false) : null;
+    const text =
+      part.contentType.parameters.get(PARAMETER) === '1'
+        ? readText(octets, part, { needsUtf8: false })
+        : null;
     if (text === null) continue;
     const bytes = isHtml(part) ? removeFromHtml(text.bytes) : removeFromText(text.bytes);
     const [first, content, ...others] = root.children;
@@ -78,7 +81,7 @@ export function removeLegacyDisplay(octets: Octets, root: MimeEntity): Octets | 
 }
 
 /** Converts the text to UTF-8 only if necessary. Returns null if it cannot be edited without loss. */
-function readText(octets: Octets, part: MimeEntity, needsUtf8: boolean): RawText | null {
+function readText(octets: Octets, part: MimeEntity, { needsUtf8 }: { needsUtf8: boolean }): RawText | null {
   if (part.end - part.bodyStart > TEXT_BYTES_MAX) return null;
   if (!/^(?:7bit|8bit|binary|quoted-printable|base64)$/.test(part.encoding)) return null;
   // Probably mislabelled plain text.

@@ -59,12 +59,12 @@ export function findSubjectMarkers(outer: Header, inner: Header, isSigned: boole
   // If the subject as sent is unknown, a label may be the sender's own placeholder.
   const start = sent === undefined ? 0 : received.indexOf(sent);
   const end = sent === undefined ? received.length : start + sent.length;
-  const read = (text: string): string[] => readMarkers(text, !isSigned);
+  const read = (text: string): string[] => readMarkers(text, { allowsLabels: !isSigned });
   // The sender chooses HP-Outer, and must not be able to suppress a warning by claiming it.
   const claimed = sent !== undefined && subject.includes(sent) ? '' : received.slice(start, end);
   const before = [
     ...read(received.slice(0, Math.min(start, SEARCH_CHARACTERS))),
-    ...readMarkers(claimed.slice(0, SEARCH_CHARACTERS), false),
+    ...readMarkers(claimed.slice(0, SEARCH_CHARACTERS), { allowsLabels: false }),
   ];
   const after = read(received.slice(end).slice(-SEARCH_CHARACTERS));
   if (before.length + after.length === 0) return null;
@@ -83,7 +83,7 @@ function readSentSubject(inner: Header): string[] {
   return [sanitizeLine(decodeEncodedWords(value, decodeLeniently))];
 }
 
-function readMarkers(text: string, allowsLabels: boolean): string[] {
+function readMarkers(text: string, { allowsLabels }: { allowsLabels: boolean }): string[] {
   return [...text.matchAll(CANDIDATE)].flatMap(([candidate]) =>
     allowsLabels && LABEL.test(candidate) ? [candidate] : toWarning(candidate),
   );

@@ -65,18 +65,18 @@ export function getAssumedRules(ruleSet: CompiledRuleSet): AssumedRules {
 }
 
 function assumeRules({ source, rules }: CompiledRuleSet): AssumedRules {
-  const compile = (favoursMatch: boolean): CompiledRuleSet =>
+  const compile = ({ favoursMatch }: { favoursMatch: boolean }): CompiledRuleSet =>
     compileRuleSet({
       ...source,
       rules: rules.map(({ rule }) => ({ ...rule, when: assume(rule.when, favoursMatch) })),
     });
-  const openRules = compile(true).rules.flatMap((assumed, index) => {
+  const openRules = compile({ favoursMatch: true }).rules.flatMap((assumed, index) => {
     const { rule } = rules[index]!;
     if (!flattenConditions(rule.when).some(isUnknown)) return [];
     // A label, for example, still asks for protection, so its rule is combined with the next one.
     return requestConditions(rule, source).some(isUnknown) ? { ...assumed, requests: [() => true] } : assumed;
   });
-  return { ordinary: compile(false), openRules, lists: compileDefinitions(source).lists };
+  return { ordinary: compile({ favoursMatch: false }), openRules, lists: compileDefinitions(source).lists };
 }
 
 /** The open rules that may apply to one of these external addresses. */

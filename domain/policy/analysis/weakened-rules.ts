@@ -52,7 +52,7 @@ function encryptionLosses(earlier: Rule, later: Rule): Loss[] {
   const required = recipientAction(later, 'encrypt');
   if (!required || requiresFact(earlier, 'isEncrypted')) return [];
   if (!current || (current.otherwise === 'clear' && required.otherwise !== 'clear')) return ['encryption'];
-  const stricter = stricterEncrypt(current, required, true);
+  const stricter = stricterEncrypt(current, required, { isBinding: true });
   const losses: Loss[] = [];
   if (current.methods.some((method) => !stricter.methods.includes(method))) losses.push('methods');
   if (stricter.signIn !== current.signIn) losses.push('signIn');

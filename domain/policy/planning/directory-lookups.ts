@@ -24,12 +24,15 @@ export function requiredDirectoryLookups(
   // A command that would remove protection is ignored, so the rules are also evaluated without commands.
   const variants = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
   const candidates = variants.map((variant) =>
-    findCandidateRules(ruleSet, variant, recipient, overriddenRules, true),
+    findCandidateRules(ruleSet, variant, recipient, overriddenRules, { isBeforeAuthentication: true }),
   );
   const parties = new Set(candidates.flatMap((candidate) => [...candidate.unknownParties]));
-  for (const monitor of ruleSet.monitors)
-    for (const party of evaluateRule(ruleSet, monitor, mail, recipient, true).unknownParties)
-      parties.add(party);
+  for (const monitor of ruleSet.monitors) {
+    const { unknownParties } = evaluateRule(ruleSet, monitor, mail, recipient, {
+      isBeforeAuthentication: true,
+    });
+    for (const party of unknownParties) parties.add(party);
+  }
   const actions: Action[] = candidates
     .flatMap(({ rules }) => rules)
     .flatMap(({ rule }) => rule.passes.flatMap((pass) => pass.actions));

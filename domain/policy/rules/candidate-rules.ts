@@ -72,7 +72,7 @@ export function findCandidateRules(
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
-  isBeforeAuthentication = false,
+  { isBeforeAuthentication = false } = {},
 ): CandidateRules {
   const unknownParties = new Set<Party>();
   const rules: CompiledRule[] = [];
@@ -133,7 +133,7 @@ export function evaluateRule(
   rule: CompiledRule,
   mail: MailFacts,
   recipient: RecipientFacts,
-  isBeforeAuthentication = false,
+  { isBeforeAuthentication = false } = {},
 ): Pick<CandidateRules, 'unknownParties' | 'undecidedSearches'> & { readonly match: PartialMatch } {
   const unknownParties = new Set<Party>();
   const undecidedSearches: ContentSearch[] = [];

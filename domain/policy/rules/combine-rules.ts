@@ -77,7 +77,7 @@ function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[
 
 function tighten(action: Action, later: Rule, isBinding: boolean): Action[] {
   const encrypt = recipientAction(later, 'encrypt');
-  if (action.do === 'encrypt' && encrypt) return [stricterEncrypt(action, encrypt, isBinding)];
+  if (action.do === 'encrypt' && encrypt) return [stricterEncrypt(action, encrypt, { isBinding })];
   if (action.do === 'sign' && isBinding && action.timeStamp !== 'required')
     return [{ ...action, timeStamp: recipientAction(later, 'sign')?.timeStamp ?? action.timeStamp }];
   if (action.do !== 'linkFiles' || !encrypt) return [action];

@@ -50,11 +50,11 @@ function findDowngrade(
   const mayMatch = (known: KnownFacts): boolean => partialMatch(rule.when, known) !== 'never';
   if (isProtective(rule)) {
     const isTurnedOff = !mayMatch(withCommand) && mayMatch(withoutCommand);
-    const weak = isTurnedOff ? findNextRule(rules, index, withCommand, false, rule) : null;
+    const weak = isTurnedOff ? findNextRule(rules, index, withCommand, rule, { isProtecting: false }) : null;
     return weak && { strong: rule, weak };
   }
   const isTurnedOn = !mayMatch(withoutCommand) && mayMatch(withCommand);
-  const strong = isTurnedOn ? findNextRule(rules, index, withoutCommand, true, rule) : null;
+  const strong = isTurnedOn ? findNextRule(rules, index, withoutCommand, rule, { isProtecting: true }) : null;
   return strong && { strong, weak: rule };
 }
 
@@ -63,8 +63,8 @@ function findNextRule(
   rules: readonly Rule[],
   index: number,
   known: KnownFacts,
-  isProtecting: boolean,
   sourceRule: Rule,
+  { isProtecting }: { isProtecting: boolean },
 ): Rule | null {
   for (const rule of rules.slice(index + 1)) {
     const match = partialMatch(rule.when, known);

@@ -15,7 +15,11 @@ type WithSignIn = Pick<Encrypt, 'signIn'>;
 export const usesSignIn = (methods: readonly Method[]): boolean =>
   methods.includes('pdf') || methods.includes('webmail');
 
-export function stricterEncrypt(current: Encrypt, later: Encrypt, isBinding: boolean): Encrypt {
+export function stricterEncrypt(
+  current: Encrypt,
+  later: Encrypt,
+  { isBinding }: { isBinding: boolean },
+): Encrypt {
   const result = { ...current, methods: [...new Set(stricterMethods(current, later, isBinding))] };
   if (current.otherwise === 'clear') result.otherwise = later.otherwise;
   if (later.headers === 'hidden') result.headers = 'hidden';

@@ -60,7 +60,7 @@ export function chooseEncryption(
   const toClient = isInbound && (action.to === 'client' || hasClientKey(action, recipient));
   return toClient
     ? encryptToClient(pass, action, recipient, reasons)
-    : chooseMethod(pass, action, recipient, false, reasons);
+    : chooseMethod(pass, action, recipient, reasons, { toClient: false });
 }
 
 const hasClientKey = ({ methods }: EncryptAction, { client }: RecipientFacts): boolean =>
@@ -97,7 +97,7 @@ function encryptToClient(
     impossibleBecause: { ...impossibleBecause, ...clientKeys.impossibleBecause },
   };
   reasons.push(reason('step.toClient'));
-  return chooseMethod(pass, action, clientFacts, true, reasons);
+  return chooseMethod(pass, action, clientFacts, reasons, { toClient: true });
 }
 
 const encryptedWith = (method: Method): Reason =>
@@ -120,8 +120,8 @@ function chooseMethod(
   pass: Pass,
   action: EncryptAction,
   recipient: RecipientFacts,
-  toClient: boolean,
   reasons: Reason[],
+  { toClient }: { toClient: boolean },
 ): EncryptionChoice {
   const { methods, signIn } = action;
   // PDF and webmail are for recipients without a gateway. This gateway decrypts the other methods for its own users.

@@ -5,9 +5,16 @@ import type { ListenerSettings } from './server.ts';
 export function buildDeviceListeners({ receive: { submission } }: Settings): ListenerSettings[] {
   if (!submission) return [];
   const { address, peers, proxyProtocol, port, tlsPort } = submission;
-  const toListeners = (name: string, listenPort: number | 'none', isTls: boolean): ListenerSettings[] =>
+  const toListeners = (
+    name: string,
+    listenPort: number | 'none',
+    { isTls }: { isTls: boolean },
+  ): ListenerSettings[] =>
     listenPort === 'none'
       ? []
       : [{ name, address, port: listenPort, peers, proxyProtocol, zone: 'outside', forDevices: true, isTls }];
-  return [...toListeners('submission', port, false), ...toListeners('submission-tls', tlsPort, true)];
+  return [
+    ...toListeners('submission', port, { isTls: false }),
+    ...toListeners('submission-tls', tlsPort, { isTls: true }),
+  ];
 }

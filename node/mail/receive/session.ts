@@ -406,7 +406,7 @@ export class ReceiveSession extends SMTPConnection {
 
   override handler_DATA(command: Buffer, callback: Done): void {
     const rejection =
-      this.#checkSequence(command.length === 'DATA'.length) ??
+      this.#checkSequence({ syntaxOk: command.length === 'DATA'.length }) ??
       (this.#transaction?.isBinary ? REPLIES.binaryRequiresBdat : null);
     if (rejection !== null) this.#reply(rejection);
     else if (this.#transfer.isChunked) this.#reply(REPLIES.transferInProgress);
@@ -422,7 +422,9 @@ export class ReceiveSession extends SMTPConnection {
   /** RFC 3030 §2. smtp-server finds handlers by name. */
   handler_BDAT(command: Buffer, callback: Done): void {
     const rejection =
-      this.hostNameAppearsAs && this.#helo !== '' ? this.#checkSequence(true) : REPLIES.heloFirst;
+      this.hostNameAppearsAs && this.#helo !== ''
+        ? this.#checkSequence({ syntaxOk: true })
+        : REPLIES.heloFirst;
     this.#transfer.receiveChunk(command, this.#transaction, rejection, callback);
   }
 
@@ -436,7 +438,7 @@ export class ReceiveSession extends SMTPConnection {
     void pendingReply.then((reply) => this.#reply(reply)).then(callback);
   }
 
-  #checkSequence(syntaxOk: boolean): Reply | null {
+  #checkSequence({ syntaxOk }: { syntaxOk: boolean }): Reply | null {
     if (!syntaxOk) return REPLIES.syntax;
     if (!this.#transaction) return REPLIES.mailFirst;
     // The client may have connected while the gateway was still ready.

@@ -163,7 +163,7 @@ export class Transaction {
   }
 
   /** Rejecting a recipient now avoids a later bounce to a possibly forged sender. */
-  async #checkIncomingRecipient(address: string, isReloaded = false): Promise<Reply | null> {
+  async #checkIncomingRecipient(address: string, { isReloaded = false } = {}): Promise<Reply | null> {
     const { recipients, verifier } = this.#context;
     if (this.#isDecryptAddress(address)) {
       if (this.#cloud === null) return REPLIES.noSuchRecipient;
@@ -180,7 +180,7 @@ export class Transaction {
     // Check again after the reload, which may have added the recipient.
     if (classification === 'unknown' && !isReloaded)
       return (await recipients.isUpToDate())
-        ? this.#checkIncomingRecipient(address, true)
+        ? this.#checkIncomingRecipient(address, { isReloaded: true })
         : REPLIES.notUpToDate;
     if (!isLocalDomain) return REPLIES.relayDenied;
     if (classification === 'unknown') return REPLIES.noSuchRecipient;

@@ -55,7 +55,7 @@ export async function ensureCrl(
   ports: CaPorts,
   authorityId: string,
   meta: CommandMeta,
-  isGoingOffline?: true,
+  { isGoingOffline = false } = {},
 ): Promise<boolean> {
   for (let attempt = 0; ; attempt++) {
     const ca = await readCa(ports, authorityId);

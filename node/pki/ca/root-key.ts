@@ -71,7 +71,7 @@ export async function removeRootKey(
         await createIssuingCa(ports, settings, purpose, metaForStep(meta, purpose));
     }
     await ensureCrls(ports, meta);
-    await ensureCrl(ports, ROOT_CA_ID, metaForStep(meta, 'long'), true);
+    await ensureCrl(ports, ROOT_CA_ID, metaForStep(meta, 'long'), { isGoingOffline: true });
     const command = { type: 'RemoveAuthorityKey', at: meta.atMs } as const;
     await execute(ports.ledger, caDecider, caStream(ROOT_CA_ID), command, meta);
   }

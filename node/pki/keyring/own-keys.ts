@@ -37,7 +37,7 @@ export interface OwnOpenPgpKey {
 export function listDecryptionCertificates(
   models: ReadModels,
   address: string,
-  withDomain = true,
+  { withDomain = true } = {},
 ): OwnCertificate[] {
   const assigned = listAssignedFingerprints(models, address, 'smime', withDomain).flatMap((sha256) =>
     findAssignedKeys(models, sha256, getDomain(address)),
@@ -82,7 +82,7 @@ export function toOwnCertificate(
 export function listDecryptionOpenPgpKeys(
   models: ReadModels,
   address: string,
-  withDomain = true,
+  { withDomain = true } = {},
 ): OwnOpenPgpKey[] {
   const assigned = listAssignedFingerprints(models, address, 'openpgp', withDomain).flatMap(
     (fingerprint) => models.ownKeys.findByFingerprint(fingerprint) ?? [],

@@ -39,7 +39,7 @@ export function createSpoolReader(
   let timer: NodeJS.Timeout | null = null;
 
   /** A listing or an event may be stale, so files that no longer exist are skipped. */
-  function emit(name: string, isRetry: boolean): void {
+  function emit(name: string, { isRetry }: { isRetry: boolean }): void {
     const spoolId = parseSpoolFileName(name);
     if (spoolId === null || stopped || isInProgress(spoolId)) return;
     const path = `${folder}/${name}`;
@@ -51,12 +51,12 @@ export function createSpoolReader(
     const names: string[] = [];
     for await (const entry of await opendir(folder)) names.push(entry.name);
     const halted = isHalted();
-    if (!halted) for (const name of names.sort()) emit(name, isFirstScan); // Oldest first: the ids begin with the time.
+    if (!halted) for (const name of names.sort()) emit(name, { isRetry: isFirstScan }); // Oldest first: the ids begin with the time.
     if (!stopped) timer = setTimeout(() => void scan(isFirstScan && halted), SCAN_INTERVAL_MS);
   }
 
   const watcher = watch(folder, (_event, name) => {
-    if (name !== null && !isHalted()) emit(name, false);
+    if (name !== null && !isHalted()) emit(name, { isRetry: false });
   });
 
   void scan(true);

@@ -29,7 +29,7 @@ const cache = new WeakMap<MimeEntity, UnpackResult>();
 
 /** Returns the message unchanged if it has no `winmail.dat`. */
 export function unpackWinmailCached(mail: MailContent): UnpackResult {
-  const result = cache.get(mail.entity) ?? unpack(mail, false);
+  const result = cache.get(mail.entity) ?? unpack(mail, { insideSignatures: false });
   cache.set(mail.entity, result);
   return result;
 }
@@ -49,10 +49,13 @@ export function unpackForPdf(version: MailContent & Pick<MessageVersion, 'isWinm
   const { octets, entity } = version;
   return version.isWinmailUnpacked || isAlreadyUnpacked(entity)
     ? { octets, entity }
-    : unpack(version, true).mail;
+    : unpack(version, { insideSignatures: true }).mail;
 }
 
-function unpack({ octets, entity }: MailContent, insideSignatures: boolean): UnpackResult {
+function unpack(
+  { octets, entity }: MailContent,
+  { insideSignatures }: { insideSignatures: boolean },
+): UnpackResult {
   const mail = { octets, entity };
   const lookupMediaType = (name: string): string => lookup(name) ?? '';
   const result = unpackWinmail(octets, entity, {
@@ -78,7 +81,7 @@ export function unwrapWinmail<M extends MailContent>(mail: M): M {
 /** Lists both the files and their containers, because rules can match either. */
 export function listFilesAndContainers(packed: MailContent): MailFacts['attachments'] {
   const { mail, hasUnreadable } = unpackWinmailCached(packed).hasUnreadable
-    ? unpack(packed, true)
+    ? unpack(packed, { insideSignatures: true })
     : unpackWinmailCached(packed);
   const findContainers = ({ entity }: MailContent): MimeEntity[] =>
     [...walkEntities(entity)].filter(isWinmail);

@@ -245,7 +245,9 @@ function withVerdictOnly(
   const innerFrom = readClearSignedHeader(message.entity, layerVerdict)?.fromMismatch?.inner ?? null;
   // A next hop without BINARYMIME could not accept a signed binary part.
   const isBinary = message.header.envelope.body === 'BINARYMIME';
-  const encoded = isBinary ? normaliseLineEndings(message, scratchFolder, false) : null;
+  const encoded = isBinary
+    ? normaliseLineEndings(message, scratchFolder, { hasUntrustedParts: false })
+    : null;
   const verdict = withFromMismatch(layerVerdict, innerFrom, getSignerAddresses(layerVerdict));
   if (encoded?.signatureRemoved) return { ...asReceived, ...encoded, isUnwrapped: true, verdict };
   return { ...asReceived, verdict };
@@ -268,7 +270,7 @@ function makeDeliverable(
 ): DeliverableContent | null {
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUntrustedParts = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
-  const normalised = normaliseLineEndings(unwrapped, scratchFolder, hasUntrustedParts);
+  const normalised = normaliseLineEndings(unwrapped, scratchFolder, { hasUntrustedParts });
   if (!normalised) return null;
   // Unpack before disarming, because `winmail.dat` may contain HTML.
   const { mail: readable, notes } = shouldUnpack
@@ -310,7 +312,7 @@ function withFromMismatch(verdict: Verdict, inner: string | null, signers: reado
 function normaliseLineEndings(
   message: MailContent,
   scratchFolder: string,
-  hasUntrustedParts: boolean,
+  { hasUntrustedParts }: { hasUntrustedParts: boolean },
 ): MailContent | null {
   const form = toTransportForm(message.octets, message.entity);
   if (form === null) return message;

@@ -43,10 +43,10 @@ export function collectDecryptKeys(
   domainKeyAddresses: readonly string[],
 ): DecryptKeys {
   const certificates = addresses.flatMap((name) =>
-    listDecryptionCertificates(models, name, domainKeyAddresses.includes(name)),
+    listDecryptionCertificates(models, name, { withDomain: domainKeyAddresses.includes(name) }),
   );
   const openPgp = addresses.flatMap((name) =>
-    listDecryptionOpenPgpKeys(models, name, domainKeyAddresses.includes(name)),
+    listDecryptionOpenPgpKeys(models, name, { withDomain: domainKeyAddresses.includes(name) }),
   );
   return {
     decryptCertificates: [

@@ -165,11 +165,11 @@ export async function gatherRecipientKeys(
     // `name+tag@` is the same user, so the keys of both names may decrypt, as may the personal keys of an alias's owner.
     decryptCertificates: [
       ...userAddresses.flatMap((name) => listDecryptionCertificates(models, name)),
-      ...aliasOwners.flatMap((owner) => listDecryptionCertificates(models, owner, false)),
+      ...aliasOwners.flatMap((owner) => listDecryptionCertificates(models, owner, { withDomain: false })),
     ],
     decryptOpenPgp: [
       ...userAddresses.flatMap((name) => listDecryptionOpenPgpKeys(models, name)),
-      ...aliasOwners.flatMap((owner) => listDecryptionOpenPgpKeys(models, owner, false)),
+      ...aliasOwners.flatMap((owner) => listDecryptionOpenPgpKeys(models, owner, { withDomain: false })),
     ],
     pdf: gatherPdfFacts(models, request, scope, address, nowMs),
     webmail: gatherWebmailFacts(models, request, scope, address),

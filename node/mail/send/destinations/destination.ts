@@ -156,7 +156,7 @@ export class Destination {
       const cached = this.#idle.pop();
       if (cached) {
         clearTimeout(cached.timer);
-        this.#track(this.#transmit(cached.server, false, false));
+        this.#track(this.#transmit(cached.server, { isNewConnection: false, hasRateToken: false }));
       } else if (
         this.#dialling < this.#waiting.length &&
         this.#limits.mayOpen(this.openConnections) &&
@@ -251,7 +251,7 @@ export class Destination {
     if (this.#stopped) return;
     if (connected instanceof DialError) return this.#onConnectFailed(connected.result);
     this.#onConnected();
-    this.#track(this.#transmit(connected, true, hasRateToken));
+    this.#track(this.#transmit(connected, { isNewConnection: true, hasRateToken }));
   }
 
   async #connect(
@@ -299,8 +299,7 @@ export class Destination {
 
   async #transmit(
     connected: ConnectedServer,
-    isNewConnection: boolean,
-    hasRateToken: boolean,
+    { isNewConnection, hasRateToken }: { isNewConnection: boolean; hasRateToken: boolean },
   ): Promise<void> {
     const { connection } = connected;
     for (let isFirst = true; ; isFirst = false) {
@@ -310,7 +309,7 @@ export class Destination {
       if (needsRateToken) this.#limits.countMessage();
       const result = await this.#runJob(
         job,
-        this.#createSlot(connected, isNewConnection && isFirst, 1),
+        this.#createSlot(connected, { isFresh: isNewConnection && isFirst, serverCount: 1 }),
         connected,
       );
       if (result === 'reconnect') this.#waiting.unshift(job);
@@ -330,7 +329,10 @@ export class Destination {
   }
 
   /** `serverCount` counts the servers tried for this message in this attempt, including this one. */
-  #createSlot({ connection, hasOtherServers }: ConnectedServer, isFresh: boolean, serverCount: number): Slot {
+  #createSlot(
+    { connection, hasOtherServers }: ConnectedServer,
+    { isFresh, serverCount }: { isFresh: boolean; serverCount: number },
+  ): Slot {
     return {
       connection,
       isFresh,
@@ -373,7 +375,11 @@ export class Destination {
         if (isStillQueued) job.onWithdrawn();
         outcome = 'done';
       } else {
-        const run = this.#runJob(job, this.#createSlot(connected, true, tried.length + 1), connected);
+        const run = this.#runJob(
+          job,
+          this.#createSlot(connected, { isFresh: true, serverCount: tried.length + 1 }),
+          connected,
+        );
         this.#track(run);
         outcome = await run;
         if (outcome === 'next-server') tried.push(connected.server);

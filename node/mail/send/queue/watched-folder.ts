@@ -23,7 +23,7 @@ export async function watchFolder(
   });
   watcher.on('error', (error) => log.error({ folder, error: error.message }, 'folder cannot be watched'));
 
-  async function scan(isPaced: boolean): Promise<void> {
+  async function scan({ isPaced }: { isPaced: boolean }): Promise<void> {
     let names = 0;
     for await (const entry of await opendir(folder, { bufferSize: NAMES_PER_BATCH })) {
       if (stopped) return;
@@ -36,13 +36,13 @@ export async function watchFolder(
   function scheduleScan(): void {
     if (stopped) return;
     timer = setTimeout(() => {
-      scan(true)
+      scan({ isPaced: true })
         .catch((error: Error) => log.error({ folder, error: error.message }, 'folder cannot be read'))
         .finally(scheduleScan);
     }, SCAN_MS);
   }
 
-  await scan(false);
+  await scan({ isPaced: false });
   scheduleScan();
   return {
     stop() {

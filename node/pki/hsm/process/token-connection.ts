@@ -115,7 +115,7 @@ export class TokenConnection {
 
   async unlock(pin: string): Promise<HsmStatus> {
     await this.#login?.catch(() => {});
-    this.#login = this.#tryPin(pin, true).finally(() => {
+    this.#login = this.#tryPin(pin, { isManual: true }).finally(() => {
       this.#login = null;
     });
     await this.#login.then(
@@ -177,7 +177,10 @@ export class TokenConnection {
     throw new ModuleFailureError(`the module failed: ${result.message}`);
   }
 
-  async #tryPin(pin: string, isManual: boolean, threadId?: number): Promise<void> {
+  async #tryPin(
+    pin: string,
+    { isManual, threadId }: { isManual: boolean; threadId?: number },
+  ): Promise<void> {
     const result = await this.#callToken('logIn', { pin, isManual }, LOGIN_MS_MAX, threadId);
     if (result === 'done') {
       this.#options.rejectedPins.clear();
@@ -197,7 +200,7 @@ export class TokenConnection {
     if (read.pin === null) throw this.#unavailable('no-pin', read.problem);
     if (this.#options.rejectedPins.has(read.pin))
       throw this.#unavailable('wrong-pin', LOGIN_PROBLEMS.refused.text);
-    await this.#tryPin(read.pin, false, threadId);
+    await this.#tryPin(read.pin, { isManual: false, threadId });
   }
 
   #awaitLogin(pending: Promise<void>, limitMs: number): Promise<void> {

@@ -71,7 +71,7 @@ export function findSealingLimit(session: TokenSession): SealingRestriction | nu
 
 /** Uses a session key if the token supports them, so that nothing is written and a crash leaves nothing behind. */
 function generateTestKey({ p11, handle }: TokenSession, attributes: Template): Handle {
-  const generate = (isStored: boolean): Handle =>
+  const generate = ({ isStored }: { isStored: boolean }): Handle =>
     p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
       { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
       { type: pkcs11.CKA_LABEL, value: 'Sealgate trial key' },
@@ -80,10 +80,10 @@ function generateTestKey({ p11, handle }: TokenSession, attributes: Template): H
       ...attributes,
     ]);
   try {
-    return generate(false);
+    return generate({ isStored: false });
   } catch (error) {
     if (pkcs11ErrorCode(error) === null) throw error;
-    return generate(true);
+    return generate({ isStored: true });
   }
 }
 

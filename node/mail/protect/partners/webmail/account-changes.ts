@@ -98,7 +98,7 @@ async function handleDue(ports: ChangePorts, account: WebmailAccount, action: Du
   if (action === 'expire' && !(await ports.gateways.mayHaveUnmergedChanges()))
     await recordCommand(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
   if (action === 'publish' && unpublished !== null) {
-    await notify(ports, account, false);
+    await notify(ports, account, { isReminder: false });
     await recordCommand(ports, account, {
       type: 'RecordWebmailChangeTold',
       change: unpublished,
@@ -106,7 +106,7 @@ async function handleDue(ports: ChangePorts, account: WebmailAccount, action: Du
     });
   }
   if (action === 'remind') {
-    await notify(ports, account, true);
+    await notify(ports, account, { isReminder: true });
     await recordCommand(ports, account, {
       type: 'RemindWebmailPartner',
       number: reminders + 1,
@@ -151,7 +151,11 @@ async function recordCommand(
 }
 
 /** The mailbox record is delivered first, so that the link in the notice works. */
-async function notify(ports: ChangePorts, account: WebmailAccount, isReminder: boolean): Promise<void> {
+async function notify(
+  ports: ChangePorts,
+  account: WebmailAccount,
+  { isReminder }: { isReminder: boolean },
+): Promise<void> {
   const { models, node } = ports;
   const language = resolvePartnerLanguage(models, account, account.sender);
   const servers = models.webmail.servers().map(({ name }) => name);
