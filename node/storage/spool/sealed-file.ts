@@ -217,13 +217,13 @@ export async function openSealedFile<H>(
   unsealKey: (sealedKey: Uint8Array) => Promise<Uint8Array>,
 ): Promise<OpenedFile<H>> {
   const { fd, sealedKey } = readSealedKey(path);
-  let reader: ChunkReader | null = null;
+  let reader: DecryptingReader | null = null;
   const close = ({ freeChunks } = { freeChunks: false }): void => {
     reader?.release(freeChunks);
     closeSync(fd);
   };
   try {
-    reader = new ChunkReader(fd, FILE_HEAD_BYTES + sealedKey.length, await unsealKey(sealedKey));
+    reader = new DecryptingReader(fd, FILE_HEAD_BYTES + sealedKey.length, await unsealKey(sealedKey));
     const headerLength = reader.range(0, LENGTH_BYTES).readUInt32BE(0);
     if (headerLength > reader.plainBytes - LENGTH_BYTES) throw new SealedFileError('header longer than file');
     const header = JSON.parse(reader.range(LENGTH_BYTES, LENGTH_BYTES + headerLength).toString('utf8')) as H;
@@ -234,7 +234,7 @@ export async function openSealedFile<H>(
   }
 }
 
-function messageOctets(reader: ChunkReader, base: number): Octets {
+function messageOctets(reader: DecryptingReader, base: number): Octets {
   const sizeBytes = reader.plainBytes - base;
   const checkRange = (start: number, end: number): void => {
     if (start < 0 || end > sizeBytes || start > end) throw new RangeError(`bytes [${start}, ${end})`);
@@ -257,7 +257,7 @@ const CACHED_FILE_BYTES_MAX = 4 * 1024 * 1024;
 /** This thread's remaining cache budget, across all open files. */
 let cacheBytesLeft = 4 * CACHED_FILE_BYTES_MAX;
 
-class ChunkReader {
+class DecryptingReader {
   readonly plainBytes: number;
   readonly #fd: number;
   readonly #start: number;

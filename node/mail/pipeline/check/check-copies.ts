@@ -16,8 +16,8 @@ import type { CheckedCopy } from '#node/mail/pipeline/contracts/checked-mail.ts'
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { createEntryBuilder } from '#node/mail/pipeline/enqueue/copy-entries.ts';
-import { ChunkReader } from './chunk-reader.ts';
 import { type InspectedProtection, inspectEntry, NOT_PROTECTED } from './inspect-entry.ts';
+import { PrefixReader } from './prefix-reader.ts';
 
 type Message = AddressedMail & Pick<RewrittenMail, 'keyFiles'>;
 
@@ -69,7 +69,7 @@ function inspect(
 ): InspectedEntry {
   const { encrypt, stripping } = copy.protection;
   if (encrypt === null && !stripping) return { entry, protection: NOT_PROTECTED };
-  const reader = new ChunkReader(entry.chunks);
+  const reader = new PrefixReader(entry.chunks);
   const protection = inspectEntry(entry, reader, {
     subject: decodeSubject(version.entity.header),
     header: entity.header,

@@ -20,7 +20,7 @@ import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { parseContent } from '#node/mail/pipeline/content/content.ts';
 import type { QueuedForWebmail, QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { hasSealedMagic } from '#node/storage/spool/sealed-file.ts';
-import { ChunkReader } from './chunk-reader.ts';
+import { PrefixReader } from './prefix-reader.ts';
 
 export type InspectedProtection = Pick<Protection, 'encrypt' | 'tlsLevel' | 'headers' | 'stripping'>;
 
@@ -37,7 +37,7 @@ export interface Original {
 interface Part {
   readonly header: Header;
   readonly type: Parameterised;
-  readonly body: ChunkReader;
+  readonly body: PrefixReader;
 }
 
 export const NOT_PROTECTED: InspectedProtection = {
@@ -58,7 +58,7 @@ const OPENPGP_SESSION_KEY_PACKET = 0xc1;
 /** `reader` must be at the start of the entry's bytes. */
 export function inspectEntry(
   entry: OutgoingCopy,
-  reader: ChunkReader,
+  reader: PrefixReader,
   original: Original,
 ): InspectedProtection {
   const { webmail } = entry.header;
@@ -89,14 +89,14 @@ const isBoundToTls = ({ tls, envelope, ignoresTlsDemands }: QueueHeader): boolea
 function inspectMailboxEntry(
   { headerBytes }: QueuedForWebmail,
   followUps: readonly OutgoingCopy[],
-  reader: ChunkReader,
+  reader: PrefixReader,
   original: Original,
 ): InspectedProtection {
   const header = parseHeader(reader.read(headerBytes), 0);
   if (!header || !hasSealedMagic(reader.read(SEALED_START_BYTES))) return NOT_PROTECTED;
   let hidesSubject = isSubjectReplaced(header, original);
   for (const { chunks } of followUps) {
-    const notification = readPart(new ChunkReader(chunks));
+    const notification = readPart(new PrefixReader(chunks));
     const content = notification && unwrapSignature(notification);
     if (!notification || !isNoticeBody(content)) return NOT_PROTECTED;
     hidesSubject &&= hasOwnSubject(notification.header, content, original);
@@ -129,7 +129,7 @@ const isNoticeBody = (part: Part | null): part is Part =>
   part.type.parameters.get('boundary') === NOTICE_BODY_BOUNDARY;
 
 function inspectStripping(
-  reader: ChunkReader,
+  reader: PrefixReader,
   { automatic, header, addedFields }: Original,
 ): Protection['stripping'] {
   if (!automatic) return undefined;
@@ -157,7 +157,7 @@ const hasRevealingField = ({ fields }: Header, { subject, addedFields }: Origina
   fields.some((field) => !addedFields.some(({ key }) => key === field.key) && revealsSubject(field, subject));
 
 /** Null if the header exceeds the limits, or if mail clients could disagree on the type. */
-function readPart(body: ChunkReader): Part | null {
+function readPart(body: PrefixReader): Part | null {
   const header = body.readHeader();
   const [type, ...otherTypes] = header ? fieldsNamed(header, 'content-type') : [];
   if (!header || otherTypes.length > 0) return null;
@@ -177,5 +177,5 @@ function unwrapSignature(part: Part): Part | null {
   return isOpaque ? readPart(part.body.decode(decodeBase64)) : part;
 }
 
-const readBase64Start = (body: ChunkReader): Buffer =>
+const readBase64Start = (body: PrefixReader): Buffer =>
   Buffer.from(body.read(BASE64_START_CHARS).toString('latin1'), 'base64');

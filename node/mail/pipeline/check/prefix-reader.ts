@@ -10,7 +10,7 @@ import { latin1Text, prependChunks } from '#domain/formats/mime/text.ts';
 const SEARCH_BYTES_MAX = 8 * HEADER_BYTES_MAX;
 
 /** Texts have one character per byte. */
-export class ChunkReader {
+export class PrefixReader {
   readonly #source: Iterator<Uint8Array>;
   readonly #pulled: Uint8Array[] = [];
   #pulledBytes = 0;
@@ -50,8 +50,8 @@ export class ChunkReader {
   }
 
   /** Continues with a reader for the decoded rest. */
-  decode(decoder: (chunks: Iterable<Uint8Array>) => Iterable<Uint8Array>): ChunkReader {
-    return new ChunkReader(decoder(this.#rest()));
+  decode(decoder: (chunks: Iterable<Uint8Array>) => Iterable<Uint8Array>): PrefixReader {
+    return new PrefixReader(decoder(this.#rest()));
   }
 
   /** The whole message from its first byte. It can be iterated once, and ends the reading. */
