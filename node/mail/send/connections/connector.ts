@@ -73,74 +73,70 @@ export interface Connector {
   readonly isIdle: boolean;
 }
 
-export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): Connector {
-  const { now, connectionSettings } = ports;
+/** What recent TLS handshakes have shown about the servers of one destination. */
+class HandshakeHistory {
+  readonly #now: () => number;
   /** Consecutive failed handshakes, by server. */
-  const failedHandshakes = new Map<string, { firstMs: number; lastMs: number }>();
+  readonly #failures = new Map<string, { firstMs: number; lastMs: number }>();
   /** The servers that could be reached only with a classic key exchange, and since when. */
-  const classicServers = new Map<string, number>();
+  readonly #classicServers = new Map<string, number>();
 
-  function pruneExpired(): void {
-    for (const [server, sinceMs] of classicServers)
-      if (now() - sinceMs > CLASSIC_TTL_MS) classicServers.delete(server);
-    for (const [server, { lastMs }] of failedHandshakes)
-      if (now() - lastMs > HANDSHAKE_TTL_MS) failedHandshakes.delete(server);
+  constructor(now: () => number) {
+    this.#now = now;
   }
 
-  /** True when its handshakes have been failing for at least one retry interval. */
-  function recordFailedHandshake(server: string): boolean {
-    pruneExpired();
-    const { firstMs = now() } = failedHandshakes.get(server) ?? {};
-    failedHandshakes.set(server, { firstMs, lastMs: now() });
-    return now() - firstMs >= ports.retryDelayMs(1);
+  get isEmpty(): boolean {
+    return this.#failures.size === 0 && this.#classicServers.size === 0;
   }
+
+  pruneExpired(): void {
+    for (const [server, sinceMs] of this.#classicServers)
+      if (this.#now() - sinceMs > CLASSIC_TTL_MS) this.#classicServers.delete(server);
+    for (const [server, { lastMs }] of this.#failures)
+      if (this.#now() - lastMs > HANDSHAKE_TTL_MS) this.#failures.delete(server);
+  }
+
+  /** Returns for how many milliseconds the server's handshakes have been failing. */
+  recordFailure(server: string): number {
+    this.pruneExpired();
+    const { firstMs = this.#now() } = this.#failures.get(server) ?? {};
+    this.#failures.set(server, { firstMs, lastMs: this.#now() });
+    return this.#now() - firstMs;
+  }
+
+  recordSuccess(server: string, keyExchange: KeyExchange): void {
+    this.#failures.delete(server);
+    if (keyExchange === 'classic' && !this.#classicServers.has(server))
+      this.#classicServers.set(server, this.#now());
+  }
+
+  needsClassic(server: string): boolean {
+    return this.#classicServers.has(server);
+  }
+
+  forgetClassic(server: string): void {
+    this.#classicServers.delete(server);
+  }
+}
+
+export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): Connector {
+  const { connectionSettings } = ports;
+  const history = new HandshakeHistory(ports.now);
 
   async function open(
     dialled: DialedConnection,
     level: TlsLevel,
     keyExchange: KeyExchange,
   ): Promise<Connection | ConnectionError> {
-    const skipsLogin = spec.skipsLoginAtMx && dialled.recipientDomain !== undefined;
-    const opening = spec.webmail
-      ? openWebmailConnection(dialled, spec.webmail, connectionSettings)
-      : openConnection(
-          dialled,
-          level,
-          skipsLogin ? { ...spec, user: null } : spec,
-          connectionSettings,
-          keyExchange,
-        );
-    const outcome = await opening.catch((error: unknown) => {
-      if (error instanceof ConnectionError) return error;
-      throw error;
-    });
+    const outcome = await tryOpen(spec, connectionSettings, { dialled, level, keyExchange });
     const code = outcome instanceof ConnectionError ? outcome.code : '';
     if (code === LOOPS_BACK) throw outcome; // The other servers would only send the message back here.
     if (code === ANCHOR_LEARNED || level === 'none' || needsClassicRetry(code, keyExchange)) return outcome;
     ports.recordSession?.(spec, dialled, outcome);
     const server = formatServer(dialled);
-    if (outcome instanceof ConnectionError) classicServers.delete(server);
-    else {
-      failedHandshakes.delete(server);
-      if (keyExchange === 'classic' && !classicServers.has(server)) classicServers.set(server, now());
-    }
+    if (outcome instanceof ConnectionError) history.forgetClassic(server);
+    else history.recordSuccess(server, keyExchange);
     return outcome;
-  }
-
-  /** Call before the handshake, so that a change during it counts. A TLS context is replaced when its CAs change. */
-  function createPolicyCheck(
-    dialled: DialedConnection,
-    level: TlsLevel,
-    keyExchange: KeyExchange,
-  ): ConnectedServer['meetsPolicy'] {
-    const getTrustedCas = (): SecureContext | undefined => {
-      if (level !== 'verified' || spec.webmail) return undefined;
-      const options =
-        spec.tenant?.tlsOptions(keyExchange) ?? connectionSettings.getTlsOptions(level, keyExchange);
-      return options.secureContext;
-    };
-    const trustedCas = getTrustedCas();
-    return async () => ((await dialled.isRequirementCurrent?.()) ?? true) && getTrustedCas() === trustedCas;
   }
 
   /** Resolves to null when no server is left, and rejects if there was none to begin with. */
@@ -165,7 +161,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
   ): Promise<ConnectedServer | { error: DialError; failed: FailedServer[] }> {
     const failed: FailedServer[] = [];
     let isClassicRetry = false;
-    pruneExpired();
+    history.pruneExpired();
     while (failed.length < FAILED_SERVERS_MAX) {
       const dialled = await dialNext(excludedServers, failed);
       if (dialled === null) break;
@@ -178,8 +174,8 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
         continue;
       }
       const sessionLevel = plainTextServers.includes(server) ? withoutOptionalTls(level) : level;
-      const keyExchange = isClassicRetry || classicServers.has(server) ? 'classic' : 'hybrid';
-      const meetsPolicy = createPolicyCheck(dialled, level, keyExchange);
+      const keyExchange = isClassicRetry || history.needsClassic(server) ? 'classic' : 'hybrid';
+      const meetsPolicy = createPolicyCheck(spec, connectionSettings, { dialled, level, keyExchange });
       const connection = await open(dialled, sessionLevel, keyExchange);
       if (!(connection instanceof ConnectionError))
         return {
@@ -204,7 +200,10 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       const first = await search(excludedServers, []);
       if ('connection' in first) return first;
       const plainTextServers = first.failed
-        .filter(({ server, mayFallBack }) => mayFallBack && (recordFailedHandshake(server) || failedBefore()))
+        .filter(
+          ({ server, mayFallBack }) =>
+            mayFallBack && (history.recordFailure(server) >= ports.retryDelayMs(1) || failedBefore()),
+        )
         .map(({ server }) => server);
       if (plainTextServers.length === 0) throw first.error;
       ports.log.warn(
@@ -219,10 +218,54 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       throw second.error;
     },
     get isIdle() {
-      pruneExpired();
-      return failedHandshakes.size === 0 && classicServers.size === 0;
+      history.pruneExpired();
+      return history.isEmpty;
     },
   };
+}
+
+interface Handshake {
+  readonly dialled: DialedConnection;
+  readonly level: TlsLevel;
+  readonly keyExchange: KeyExchange;
+}
+
+/** Opens a session. A `ConnectionError` is returned, not thrown. */
+function tryOpen(
+  spec: DestinationSpec,
+  connectionSettings: ConnectionSettings,
+  { dialled, level, keyExchange }: Handshake,
+): Promise<Connection | ConnectionError> {
+  const skipsLogin = spec.skipsLoginAtMx && dialled.recipientDomain !== undefined;
+  const opening = spec.webmail
+    ? openWebmailConnection(dialled, spec.webmail, connectionSettings)
+    : openConnection(
+        dialled,
+        level,
+        skipsLogin ? { ...spec, user: null } : spec,
+        connectionSettings,
+        keyExchange,
+      );
+  return opening.catch((error: unknown) => {
+    if (error instanceof ConnectionError) return error;
+    throw error;
+  });
+}
+
+/** Call before the handshake, so that a change during it counts. A TLS context is replaced when its CAs change. */
+function createPolicyCheck(
+  spec: DestinationSpec,
+  connectionSettings: ConnectionSettings,
+  { dialled, level, keyExchange }: Handshake,
+): ConnectedServer['meetsPolicy'] {
+  const getTrustedCas = (): SecureContext | undefined => {
+    if (level !== 'verified' || spec.webmail) return undefined;
+    const options =
+      spec.tenant?.tlsOptions(keyExchange) ?? connectionSettings.getTlsOptions(level, keyExchange);
+    return options.secureContext;
+  };
+  const trustedCas = getTrustedCas();
+  return async () => ((await dialled.isRequirementCurrent?.()) ?? true) && getTrustedCas() === trustedCas;
 }
 
 interface FailedServer {
