@@ -16,32 +16,26 @@ const columns: Column<Row>[] = [
   { label: 'Site', value: (row) => row.site, filter: true },
   { label: 'Time', value: (row) => row.atMs, isTime: true },
 ];
-const listVisibleRows = (view: object): number[] =>
+const visibleRowIndexes = (view: object): number[] =>
   applyView(rows, columns, { search: '', filters: {}, order: '', ...view }).map((row) => rows.indexOf(row));
 
 describe('a list', () => {
   it('shows the rows that contain every search word, in any column and ignoring case', () => {
-    assert.deepEqual(listVisibleRows({ search: ' KÖLN  print ' }), [0]);
-    assert.deepEqual(listVisibleRows({ filters: { Site: 'Köln' } }), [0, 2]);
+    assert.deepEqual(visibleRowIndexes({ search: ' KÖLN  print ' }), [0]);
+    assert.deepEqual(visibleRowIndexes({ filters: { Site: 'Köln' } }), [0, 2]);
   });
 
   it('sorts numbers within names numerically and empty cells last, as the gateway does', () => {
-    assert.deepEqual(
-      ['0', '-0', '2', '-2'].map((order) => listVisibleRows({ order })),
-      [
-        [2, 1, 0],
-        [0, 1, 2],
-        [2, 0, 1],
-        [0, 2, 1],
-      ],
-    );
-    const listSortedRows = (order: string) => sortedRows(rows, order).map((row) => rows.indexOf(row));
-    assert.deepEqual(['name', '-name', 'atMs', '-atMs'].map(listSortedRows), [
-      [2, 1, 0],
-      [0, 1, 2],
-      [2, 0, 1],
-      [0, 2, 1],
-    ]);
+    // An order is the index of a column, with a minus sign for descending.
+    assert.deepEqual(visibleRowIndexes({ order: '0' }), [2, 1, 0]);
+    assert.deepEqual(visibleRowIndexes({ order: '-0' }), [0, 1, 2]);
+    assert.deepEqual(visibleRowIndexes({ order: '2' }), [2, 0, 1]);
+    assert.deepEqual(visibleRowIndexes({ order: '-2' }), [0, 2, 1]);
+    const sortedRowIndexes = (order: string) => sortedRows(rows, order).map((row) => rows.indexOf(row));
+    assert.deepEqual(sortedRowIndexes('name'), [2, 1, 0]);
+assert.deepEqual(sortedRowIndexes('-name'), [0, 1, 2]);
+assert.deepEqual(sortedRowIndexes('atMs'), [2, 0, 1]);
+assert.deepEqual(sortedRowIndexes('-atMs'), [0, 2, 1]);
   });
 
   it('is exported so that a spreadsheet reads each cell literally and executes none', () => {
@@ -54,29 +48,30 @@ describe('a list', () => {
   });
 
   it('is exported with the separators that Excel expects in the locale', () => {
-    const share: Column<number>[] = [
+    const shareColumns: Column<number>[] = [
       { label: 'Share', value: (row) => row },
       { label: 'Time', value: () => 0, isTime: true },
     ];
-    const line = (locale: string) => toCsv([0.5], share, locale).split('\r\n')[1]?.slice(0, 8);
-    assert.deepEqual(['en-US', 'de-DE', 'nl-NL', 'en-DE', 'de-CH'].map(line), [
-      '0.5,1970',
-      '0,5;1970',
-      '0,5;1970',
-      '0,5;1970',
-      '0.5;1970',
-    ]);
+    const firstRowStart = (locale: string) =>
+      toCsv([0.5], shareColumns, locale).split('\r\n')[1]?.slice(0, 8);
+    assert.equal(firstRowStart('en-US'), '0.5,1970');
+for (const locale of ['de-DE', 'nl-NL', 'en-DE']) assert.equal(firstRowStart(locale), '0,5;1970', locale);
+assert.equal(firstRowStart('de-CH'), '0.5;1970');
   });
 });
 
 describe('a list that is too long for one file', () => {
   it('continues in the next file, and each file says what it omits', async () => {
     const fetchPage = async (next: string | null) => {
-      const n = Number(next);
-      return { rows: [n], next: n < 4 ? String(n + 1) : null, warnings: n < 2 ? ['gw-2 is silent'] : [] };
+      const page = Number(next);
+      return {
+        rows: [page],
+        next: page < 4 ? String(page + 1) : null,
+        warnings: page < 2 ? ['gw-2 is unreachable'] : [],
+      };
     };
     const { fetchRest, ...first } = await fetchByCursor(fetchPage, 3);
-    assert.deepEqual(first, { rows: [0, 1, 2], warnings: ['gw-2 is silent'] });
+    assert.deepEqual(first, { rows: [0, 1, 2], warnings: ['gw-2 is unreachable'] });
     assert.deepEqual(await fetchRest?.(), { rows: [3, 4], warnings: [] });
   });
 });

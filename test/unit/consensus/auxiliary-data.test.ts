@@ -27,10 +27,10 @@ async function runEventLoop(): Promise<void> {
   for (let i = 0; i < 20; i++) await new Promise((turn) => setImmediate(turn));
 }
 
-async function readCheckpoints(log: LevelEventLog, wanted: number): Promise<SignedHead[]> {
+async function readCheckpoints(log: LevelEventLog, count: number): Promise<SignedHead[]> {
   for (;;) {
     const found = await log.checkpoints.list(1n, 100);
-    if (found.length >= wanted) return found;
+    if (found.length >= count) return found;
     await runEventLoop();
   }
 }
@@ -159,20 +159,20 @@ describe('the vault', () => {
       assert.ok(await log.vault.get('data-key/bob'));
       await log.close();
       // The same holds for a value that has been compacted into an older table.
-      let again = await openLog(folder);
-      const old = Buffer.from('57c6a1908b3d4e2f6a7b8c9d0e1f2a3b', 'hex');
-      await again.vault.put('data-key/eve', old);
+      let reopened = await openLog(folder);
+      const compactedSecret = Buffer.from('57c6a1908b3d4e2f6a7b8c9d0e1f2a3b', 'hex');
+      await reopened.vault.put('data-key/eve', compactedSecret);
       for (let round = 0; round < 3; round++) {
-        await again.append([draft('thing/1', { payload: Buffer.alloc(1000, round) })], { expect: 'any' });
-        await again.close();
-        again = await openLog(folder);
+        await reopened.append([draft('thing/1', { payload: Buffer.alloc(1000, round) })], { expect: 'any' });
+        await reopened.close();
+        reopened = await openLog(folder);
       }
-      await again.vault.delete('data-key/eve');
+      await reopened.vault.delete('data-key/eve');
       for (const name of await readdir(join(folder, 'log'))) {
-        assert.equal((await readFile(join(folder, 'log', name))).includes(old), false, name);
+        assert.equal((await readFile(join(folder, 'log', name))).includes(compactedSecret), false, name);
       }
-      assert.equal((await again.scrub({ throttled: false })).damage, null);
-      await again.close();
+      assert.equal((await reopened.scrub({ throttled: false })).damage, null);
+      await reopened.close();
     } finally {
       await removeFolder(folder);
     }
@@ -203,11 +203,11 @@ describe('a scrub', () => {
       });
       await change(db, events);
       await db.close();
-      const again = await openLog(folder);
-      const { damage } = await again.scrub({ throttled: false });
-      assert.equal(again.status().writable, false);
-      assert.equal(again.status().damagedAt, damage!.position);
-      await again.close();
+      const reopened = await openLog(folder);
+      const { damage } = await reopened.scrub({ throttled: false });
+      assert.equal(reopened.status().writable, false);
+      assert.equal(reopened.status().damagedAt, damage!.position);
+      await reopened.close();
       return damage!;
     } finally {
       await removeFolder(folder);
@@ -235,9 +235,9 @@ describe('a scrub', () => {
       await db.put(eventKey(9n), buildRecord(canonical, hash, testSigner.sign(hash)));
     });
     assert.ok(altered.position === 9n || altered.position === 10n);
-    const lost = await tamper((db, events) => db.del(idKey(events[20]!.id)));
-    assert.equal(lost.position, 21n);
-    assert.match(lost.reason, /indexes/);
+    const unindexed = await tamper((db, events) => db.del(idKey(events[20]!.id)));
+    assert.equal(unindexed.position, 21n);
+    assert.match(unindexed.reason, /indexes/);
   });
 
   it('agrees with the check at open on the first of several damaged events', async () => {
@@ -253,7 +253,7 @@ describe('a scrub', () => {
     }
   });
 
-  it('detects an added or removed vault entry', async () => {
+  it("detects an added vault entry", async () => {
     const { reason } = await tamper((db) => db.put(Buffer.from('vdata-key/x'), Buffer.alloc(80)));
     assert.match(reason, /altered|vault/);
   });
@@ -262,10 +262,10 @@ describe('a scrub', () => {
     withLog(async (log, folder) => {
       await log.append([draft('thing/1')], { expect: 'any' });
       const path = join(folder, 'head');
-      const good = await readFile(path);
-      const bad = Buffer.from(good);
-      bad[600]! ^= 1;
-      await writeFile(path, bad);
+      const intactHead = await readFile(path);
+      const corruptHead = Buffer.from(intactHead);
+      corruptHead[600]! ^= 1;
+      await writeFile(path, corruptHead);
       const { damage, repaired } = await log.scrub({ throttled: false });
       assert.equal(damage, null);
       assert.match(repaired, /slot 2/);

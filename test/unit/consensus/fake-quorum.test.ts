@@ -31,7 +31,7 @@ describe('the fake quorum', () => {
     ['unclear-undone', 'unclear', false],
     ['unclear-done', 'unclear', true],
   ] as const) {
-    it(`${fate}: the request is ${done ? '' : 'not '}applied`, async () => {
+    it(`${done ? 'applies' : 'does not apply'} a request whose fate is ${fate}`, async () => {
       const quorum = new FakeQuorum();
       const client = quorum.client({ ...NO_FAULTS, fate: (): Fate => fate });
       await assert.rejects(putKey(client, 'a'), { code });
@@ -39,7 +39,7 @@ describe('the fake quorum', () => {
     });
   }
 
-  it('unclear-late: the request is applied after its caller has given up', async () => {
+  it('applies a request whose fate is unclear-late after its caller has given up', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client({ ...NO_FAULTS, fate: (): Fate => 'unclear-late' });
     await assert.rejects(putKey(client, 'a'), { code: 'unclear' });
@@ -48,7 +48,7 @@ describe('the fake quorum', () => {
     assert.equal(quorum.store.range({ key: 'a' }).values.length, 1);
   });
 
-  it('a full store rejects every put, but allows reads and deletes', async () => {
+  it('rejects every put when it is full, but allows reads and deletes', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client();
     await putKey(client, 'a');
@@ -59,7 +59,7 @@ describe('the fake quorum', () => {
     assert.deepEqual((await client.range({ key: 'a' })).values, []);
   });
 
-  it('without a majority, only serializable reads succeed', async () => {
+  it('serves only serializable reads without a majority', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client();
     await putKey(client, 'a');
@@ -70,7 +70,7 @@ describe('the fake quorum', () => {
 
   it('can drop or duplicate watch events', async () => {
     const rates = { latencyMsMax: 0, lost: 0, unclear: 0, watchShuffled: 0, watchBroken: 0, watchOld: 0 };
-    for (const [watchLost, watchRepeated, times] of [
+    for (const [watchLost, watchRepeated, expectedCount] of [
       [1, 0, 0],
       [0, 1, 2],
     ] as const) {
@@ -82,7 +82,7 @@ describe('the fake quorum', () => {
       });
       await putKey(client, 'a');
       for (let i = 0; i < 5; i++) await nextTurn();
-      assert.equal(changeCount, times);
+      assert.equal(changeCount, expectedCount);
     }
   });
 

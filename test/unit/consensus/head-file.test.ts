@@ -67,21 +67,21 @@ describe('a delayed head file', () => {
   });
 
   it('may lag behind a crashed log without an error, whereas other logs allow a lag of only one write', async () => {
-    const log = join(folder, 'log-of-it');
-    const writer = await openLog(log);
-    const old = await readFile(join(log, 'head'));
+    const logFolder = join(folder, 'crashed-log');
+    const writer = await openLog(logFolder);
+    const oldHead = await readFile(join(logFolder, 'head'));
     for (let n = 0; n < 5; n++) await writer.append([draft('thing/1')], { expect: 'any' });
     await writer.close();
-    for (const [deferHeadFileSync, expected] of [
+    for (const [deferHeadFileSync, noticeCount] of [
       [true, 0],
       [false, 1],
     ] as const) {
-      await writeFile(join(log, 'head'), old);
-      const store = await LevelStore.open({ folder: log, clusterId: CLUSTER, deferHeadFileSync });
+      await writeFile(join(logFolder, 'head'), oldHead);
+      const store = await LevelStore.open({ folder: logFolder, clusterId: CLUSTER, deferHeadFileSync });
       assert.equal(store.damage, null);
       assert.equal(
         store.notices.filter((notice) => /writes older than the log/.test(notice)).length,
-        expected,
+        noticeCount,
       );
       await store.close();
     }

@@ -28,8 +28,9 @@ import { until } from '#test/support/gateway/until.ts';
 
 const ANY = { expect: 'any' } as const;
 const PSEUDONYM = 'erased-1@erased.invalid';
-const text = (event: StoredEvent | undefined): string => Buffer.from(event!.payload).toString();
+const payloadText = (event: StoredEvent | undefined): string => Buffer.from(event!.payload).toString();
 
+// "quixberg" and "zuydveld" occur only in the addresses ANNA and BRAM.
 describe('a redaction', () => {
   let folder: string;
   let log: LevelEventLog;
@@ -55,8 +56,14 @@ describe('a redaction', () => {
     const changes = pseudonymise(originals, ANNA, PSEUDONYM);
     assert.equal(await redactLog(log, changes), 5n);
     const events = await collect(log.read(1n, 4n));
-    const proof = ({ hash, prev, signature, kind, atMs }: StoredEvent) => [hash, prev, signature, kind, atMs];
-    assert.deepEqual(events.map(proof), originals.map(proof));
+    const chainFields = ({ hash, prev, signature, kind, atMs }: StoredEvent) => [
+      hash,
+      prev,
+      signature,
+      kind,
+      atMs,
+    ];
+    assert.deepEqual(events.map(chainFields), originals.map(chainFields));
     assert.deepEqual(events[1], originals[1]);
     const { stream, actor, reason, id, redacted } = events[0]!;
     assert.equal(stream, `person/${PSEUDONYM}`);
@@ -64,7 +71,7 @@ describe('a redaction', () => {
     assert.equal(reason, `asked by ${PSEUDONYM}`);
     assert.equal(id, 'redacted-1');
     assert.equal(redacted, 5n);
-    assert.equal(text(events[2]), JSON.stringify({ members: [PSEUDONYM, BRAM, PSEUDONYM] }));
+    assert.equal(payloadText(events[2]), JSON.stringify({ members: [PSEUDONYM, BRAM, PSEUDONYM] }));
     assert.equal(await redactLog(log, changes), null);
     assert.equal(await findDamage(), undefined);
   });
@@ -72,8 +79,8 @@ describe('a redaction', () => {
   it('frees the old stream and the old ids, even for an append that was already waiting', async () => {
     const append = (...[batch, expect]: Parameters<Parameters<typeof redactEvents>[0]['append']>) => {
       const redacting = log.append(batch, { expect });
-      const again = log.append([originals[0]!], { expect: { stream: `person/${ANNA}`, version: 0 } });
-      return Promise.all([redacting, again]).then(([result]) => result);
+      const waitingAppend = log.append([originals[0]!], { expect: { stream: `person/${ANNA}`, version: 0 } });
+      return Promise.all([redacting, waitingAppend]).then(([result]) => result);
     };
     await redactEvents({ log, append, assertAllowed() {} }, pseudonymise(originals, ANNA, PSEUDONYM), META);
     const positions = async (address: string) =>
@@ -95,13 +102,13 @@ describe('a redaction', () => {
     await assert.rejects(erase(log, ANNA, BRAM), /not in use/);
     const changes = pseudonymise(originals, ANNA, PSEUDONYM);
     await assert.rejects(redactLog(log, changes.slice(0, 2)), { code: 'version-conflict' });
-    for (const [intruder, isRecorded] of [
+    for (const [concurrentEvent, isRecorded] of [
       [eventAbout(ANNA), false],
       [eventAbout(BRAM), true],
     ] as const) {
       const current = pseudonymise(await collect(log.read(1n)), ANNA, PSEUDONYM);
       const append = async (...[batch, expect]: Parameters<Parameters<typeof redactEvents>[0]['append']>) => {
-        await log.append([intruder], ANY);
+        await log.append([concurrentEvent], ANY);
         return log.append(batch, { expect });
       };
       const redacting = redactEvents({ log, append, assertAllowed() {} }, current, META);
@@ -219,14 +226,14 @@ describe('a redaction', () => {
 });
 
 describe('the pieces of new content', () => {
-  const pieces = (before: string, after: string) => diffToPieces(Buffer.from(before), Buffer.from(after));
+  const diff = (before: string, after: string) => diffToPieces(Buffer.from(before), Buffer.from(after));
 
   it('repeat no word of the old content, even if it has moved', () => {
-    const found = pieces(
+    const pieces = diff(
       '{"anna@a.de":"Jürgen","bo@b.nl":"Zoë"}',
       '{"bo@b.nl":"Zoë","gone@x.invalid":"Jürgen"}',
     );
-    const words = found
+    const words = pieces
       .filter((piece) => typeof piece === 'string')
       .join(' ')
       .match(/[\p{L}\d]+/gu);
@@ -234,7 +241,7 @@ describe('the pieces of new content', () => {
   });
 
   it('do not reveal the letters of what is removed', () => {
-    assert.deepEqual(pieces('to eva now', 'to erased now'), [[0, 3], 'erased ', [7, 3]]);
+    assert.deepEqual(diff('to eva now', 'to erased now'), [[0, 3], 'erased ', [7, 3]]);
   });
 
   it('stay few for a long list', () => {
@@ -242,7 +249,7 @@ describe('the pieces of new content', () => {
       mail: `user${n}@clinic.example`,
       groups: ['A', 'B'],
     }));
-    const without = rows.filter((_, n) => n % 2500 !== 7);
-    assert.ok(pieces(JSON.stringify(rows), JSON.stringify(without)).length <= 15);
+    const remainingRows = rows.filter((_, n) => n % 2500 !== 7);
+    assert.ok(diff(JSON.stringify(rows), JSON.stringify(remainingRows)).length <= 15);
   });
 });

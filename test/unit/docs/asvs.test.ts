@@ -9,6 +9,9 @@ import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 /** The number of requirements in version 5.0.0, by level. */
 const REQUIREMENTS = { 1: 70, 2: 183 };
 
+const LEVEL_COLUMN = 1;
+const STATE_COLUMN = 3;
+
 const UI = 'admin-ui/src/**/*.{ts,tsx}';
 
 const rows = readFileSync('docs/security/asvs.tsv', 'utf8')
@@ -27,7 +30,7 @@ const listFilesMatching = (files: string, pattern: RegExp): string[] => {
 
 describe('docs/security/asvs.tsv', () => {
   it('lists each level 1 and 2 requirement once, with a file for each Yes and a note for all others', () => {
-    assert.deepEqual(countByColumn(1), REQUIREMENTS);
+    assert.deepEqual(countByColumn(LEVEL_COLUMN), REQUIREMENTS);
     assert.equal(new Set(rows.map(([id]) => id)).size, rows.length);
     for (const row of rows) {
       const [id = '', , title, state = '', file, note] = row;
@@ -41,20 +44,24 @@ describe('docs/security/asvs.tsv', () => {
 
   it('matches the counts in docs/security/asvs.md', () => {
     const text = readFileSync('docs/security/asvs.md', 'utf8');
-    for (const [state, count] of Object.entries(countByColumn(3)))
+    for (const [state, count] of Object.entries(countByColumn(STATE_COLUMN)))
       assert.ok(text.includes(`| ${state} | ${count} |`), `${state}: ${count}`);
   });
 });
 
 describe('the sources', () => {
   it('write no raw HTML into the admin UI', () => {
-    const raw = /dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML|document\.write/;
-    assert.deepEqual(listFilesMatching(UI, raw), []);
+    const rawHtml = /dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML|document\.write/;
+    assert.deepEqual(listFilesMatching(UI, rawHtml), []);
   });
 
   it('evaluate no strings as code, and start no shell', () => {
-    const runs = /\beval\(|new Function\(|shell: true|\b(exec|execSync)\b.*from 'node:child_process'/;
-    assert.deepEqual(listFilesMatching('{node,domain,projections,admin-ui/src}/**/*.{ts,tsx}', runs), []);
+    const codeExecution =
+      /\beval\(|new Function\(|shell: true|\b(exec|execSync)\b.*from 'node:child_process'/;
+    assert.deepEqual(
+      listFilesMatching('{node,domain,projections,admin-ui/src}/**/*.{ts,tsx}', codeExecution),
+      [],
+    );
   });
 
   it('mask password fields, and do not block pasting', () => {
@@ -65,17 +72,17 @@ describe('the sources', () => {
   });
 
   it('navigate by script, and use the storage of the browser, only in the reviewed places', () => {
-    const getNames = (pattern: RegExp): string[] =>
+    const uiFilesMatching = (pattern: RegExp): string[] =>
       listFilesMatching(UI, pattern)
         .map((file) => basename(file))
         .sort();
-    assert.deepEqual(getNames(/location\.(?:assign|replace|href =)|window\.open/), [
+    assert.deepEqual(uiFilesMatching(/location\.(?:assign|replace|href =)|window\.open/), [
       'point-in-time-dialog.tsx',
       'provider-redirect.ts',
       'search-dialog.tsx',
       'sign-in-page.tsx',
     ]);
-    assert.deepEqual(getNames(/localStorage|sessionStorage|indexedDB|document\.cookie/), [
+    assert.deepEqual(uiFilesMatching(/localStorage|sessionStorage|indexedDB|document\.cookie/), [
       'browser-key.ts',
       'languages.ts',
       'missing-file.ts',

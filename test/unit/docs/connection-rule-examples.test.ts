@@ -19,34 +19,34 @@ const blocks = [...section.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = 
 const examples = blocks.flatMap((source) =>
   [...source.matchAll(/^# (--.*) → (.*)$/gm)].map(([, args = '', expected = '']) => ({
     source,
-    words: args,
-    told: expected,
+    args,
+    expected,
   })),
 );
 
-const port = createConnectionRulesService({
+const service = createConnectionRulesService({
   models: { connectionPolicy: connectionPolicyDecider.initialState },
   settings: settingsSchema.parse({}),
   layout: {},
 } as unknown as ServiceDeps);
 
 async function explain(source: string, args: string): Promise<string> {
-  const respond = (_: string, query: ConnectionQuery) => port.explain({ ...query, source });
+  const respond = (_: string, query: ConnectionQuery) => service.explain({ ...query, source });
   return (await runWith(respond, 'connection-rules', 'explain', ...args.split(' '))).text;
 }
 
 describe('docs/reference/smtp.md, connections', () => {
-  for (const { source, words: args, told: expected } of examples)
-    it(`${args} → ${expected}`, async () => {
+  for (const { source, args, expected } of examples)
+    it(`explains ${args} as "${expected}"`, async () => {
       const output = await explain(source, args);
       assert.ok(output.includes(expected), output);
     });
 
   it('has an example of each key, and mentions each value', () => {
     assert.ok(examples.length > 0);
-    const written = blocks.join('\n');
+    const allExamples = blocks.join('\n');
     assert.deepEqual(
-      RULE_KEYS.filter((key) => !written.includes(`${key}:`)),
+      RULE_KEYS.filter((key) => !allExamples.includes(`${key}:`)),
       [],
     );
     assert.deepEqual(

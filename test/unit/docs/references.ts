@@ -5,16 +5,17 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 
-const LEFT_OUT = /^(?:\..*|node_modules|dist|data)$/;
-const CODE = /\.(?:tsx?|mjs|cjs|js|css)$/;
-const READ = /\.(?:tsx?|mjs|cjs|js|css|md|tsv|json|html)$/;
-const NOT_OURS = /\/fixtures\/|^package-lock\.json$|\/public-roots\/(tls-)?snapshot\.json$/;
+const SKIPPED_NAMES = /^(?:\..*|node_modules|dist|data)$/;
+const CODE_FILE = /\.(?:tsx?|mjs|cjs|js|css)$/;
+const CHECKED_FILE = /\.(?:tsx?|mjs|cjs|js|css|md|tsv|json|html)$/;
+const THIRD_PARTY_FILE = /\/fixtures\/|^package-lock\.json$|\/public-roots\/(tls-)?snapshot\.json$/;
 /** A `§` is valid if one of these standards is named somewhere in the same file. */
 const STANDARD =
   /\b(?:RFC \d|draft-[a-z]+-|ISO |ITU-T|X\.\d{3}|CSS |HTML Standard|WCAG|OWASP|NIST|Baseline|S\/MIME BR|MS-(?:OX|XLS|DOC|ODRAW|OLEDS|OLEPS|EMF|WMF)|GIF89a|W3C|Web Authentication|YAML|Exif|Autocrypt Level 1)/;
 /** Paper sizes, heading levels, a JavaScript engine, a storage service and Unicode rules, all of which look like feature IDs. */
-const NO_IDS = /\bA[45]\b|\bH[1-6]\b|\bV8\b|\bS3\b|\bUAX #9 L\d\b.*?\bL\d\b/g;
-const IDS_AT_HOME = /^(?:docs\/development\/(?:features\.tsv|benchmarks\.md)|test\/manual\/bench\/.*)$/;
+const ID_LOOKALIKES = /\bA[45]\b|\bH[1-6]\b|\bV8\b|\bS3\b|\bUAX #9 L\d\b.*?\bL\d\b/g;
+const FILES_THAT_DEFINE_IDS =
+  /^(?:docs\/development\/(?:features\.tsv|benchmarks\.md)|test\/manual\/bench\/.*)$/;
 
 interface Repository {
   /** The files to read, with their text. */
@@ -28,11 +29,12 @@ export function readRepository(): Repository {
   const ends = new Set<string>();
   const walk = (folder: string): void => {
     for (const entry of readdirSync(folder, { withFileTypes: true })) {
-      if (LEFT_OUT.test(entry.name)) continue;
+      if (SKIPPED_NAMES.test(entry.name)) continue;
       const path = posix.join(folder, entry.name);
       for (let end = path; end; end = end.slice(end.indexOf('/') + 1 || end.length)) ends.add(end);
       if (entry.isDirectory()) walk(path);
-      else if (READ.test(path) && !NOT_OURS.test(path)) texts.set(path, readFileSync(path, 'utf8'));
+      else if (CHECKED_FILE.test(path) && !THIRD_PARTY_FILE.test(path))
+        texts.set(path, readFileSync(path, 'utf8'));
     }
   };
   walk('.');
@@ -43,13 +45,13 @@ export function readRepository(): Repository {
 export function openReferences(file: string, text: string, { texts, ends }: Repository): string[] {
   const found: string[] = [];
   const folder = posix.dirname(file);
-  const isThere = (path: string): boolean => ends.has(path) || ends.has(posix.join(folder, path));
+  const exists = (path: string): boolean => ends.has(path) || ends.has(posix.join(folder, path));
   const headings = (path: string): string[] => {
     const target = texts.get(posix.join(folder, path)) ?? texts.get(path) ?? '';
     return [...target.matchAll(/^#+ (.+)$/gm)].map((heading) => heading[1] as string);
   };
 
-  for (const piece of CODE.test(file) ? remarks(text) : [{ at: 0, text }]) {
+  for (const piece of CODE_FILE.test(file) ? extractCommentsAndTitles(text) : [{ at: 0, text }]) {
     const checkMatches = (
       pattern: RegExp,
       isWrong: (...groups: string[]) => boolean,
@@ -64,11 +66,11 @@ export function openReferences(file: string, text: string, { texts, ends }: Repo
 
     checkMatches(
       /(?<![\w@*>~$:./-])((?:\.\.?\/)*(?:\w[\w.-]*\/)*\w[\w.-]*\.(?:tsx?|mjs|cjs|md|tsv|py))(?!\w)/g,
-      (path) => !isThere(path),
+      (path) => !exists(path),
     );
     checkMatches(
       /`((?:admin-ui|consensus|deploy|docs|domain|node|projections|test)(?:\/[\w-]+)+)\/?`/g,
-      (path) => !isThere(path),
+      (path) => !exists(path),
     );
     checkMatches(
       /\]\(([^\s:#)]*)#([^\s)]+)\)/g,
@@ -86,8 +88,8 @@ export function openReferences(file: string, text: string, { texts, ends }: Repo
       () => true,
     );
     checkMatches(/(\.md)?,? §/g, (ownDocument) => ownDocument !== '' || !STANDARD.test(text));
-    if (!IDS_AT_HOME.test(file)) {
-      const blanked = piece.text.replace(NO_IDS, (other) => ' '.repeat(other.length));
+    if (!FILES_THAT_DEFINE_IDS.test(file)) {
+      const blanked = piece.text.replace(ID_LOOKALIKES, (other) => ' '.repeat(other.length));
       checkMatches(/(?<![\w.#%/+`"-])[ACDGHKLMOPRSTVWX]\d{1,2}(?!\w|[.-]\w|[%"])/g, () => true, blanked);
     }
   }
@@ -95,7 +97,7 @@ export function openReferences(file: string, text: string, { texts, ends }: Repo
 }
 
 /** Extracts test titles and comments. Leading asterisks are blanked, so that offsets are preserved. */
-function remarks(code: string): { at: number; text: string }[] {
+function extractCommentsAndTitles(code: string): { at: number; text: string }[] {
   const parts = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*|\b(?:it|describe)\(\s*(['"`]).*?\1/g;
   return [...code.matchAll(parts)].map((part) => ({
     at: part.index,

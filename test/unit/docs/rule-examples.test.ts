@@ -25,25 +25,25 @@ describe('the rule examples in the manual', () => {
 
   for (const example of examples)
     it(`${example.page}:${example.line}: ${example.words} ${example.result ?? ''}`, async () => {
-      const { rule, told: output } = await decide(example);
+      const { rule, output } = await decide(example);
       if (example.result === null) assert.equal(rule, 'x', output);
       else assert.ok(output.includes(example.result), output);
     });
 
   for (const example of extractExamples(readFileSync('docs/guides/migration.md', 'utf8')))
     it(`migration.md, line ${example.line}: ${example.words} ${example.result}`, async () => {
-      const { told: output } = await decide(example);
+      const { output } = await decide(example);
       assert.ok(example.result !== null && output.includes(example.result), output);
     });
 
   it('has an example of each condition and action', () => {
-    const written = examples.map(({ book }) => JSON.stringify(book)).join('\n');
-    const wanted = [
+    const allRuleSets = examples.map(({ book }) => JSON.stringify(book)).join('\n');
+    const required = [
       ...CONDITION_WORDS.map((word) => `"${word}":`),
       ...ACTION_NAMES.map((word) => `"do":"${word}"`),
     ];
     assert.deepEqual(
-      wanted.filter((word) => !written.includes(word)),
+      required.filter((word) => !allRuleSets.includes(word)),
       [],
     );
   });

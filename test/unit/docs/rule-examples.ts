@@ -24,8 +24,8 @@ interface Example {
   readonly result: string | null;
 }
 
-const LINE = /^- (?<value>.+?)\s+# (?<words>--.*?)?\s*(?:→ (?<result>.+))?$/;
-const MAIL = /^# (?<words>--.*?)?\s*→ (?<result>.+)$/;
+const INLINE_EXAMPLE = /^- (?<value>.+?)\s+# (?<words>--.*?)?\s*(?:→ (?<result>.+))?$/;
+const MESSAGE_COMMENT = /^# (?<words>--.*?)?\s*→ (?<result>.+)$/;
 
 /** One example per YAML block that describes a message. */
 export function extractExamples(page: string): Example[] {
@@ -39,17 +39,17 @@ export function extractExamples(page: string): Example[] {
 }
 
 function examplesIn(block: readonly string[], firstLine: number): Example[] {
-  const mails = block.flatMap((text, i) => {
-    const { words = '', result = '' } = MAIL.exec(text)?.groups ?? {};
+  const messages = block.flatMap((text, i) => {
+    const { words = '', result = '' } = MESSAGE_COMMENT.exec(text)?.groups ?? {};
     return result === '' ? [] : [{ line: firstLine + i, words, result }];
   });
-  if (mails.length > 0) {
+  if (messages.length > 0) {
     const value = yamlValue(block.join('\n'));
     const ruleSet = Array.isArray(value) ? { rules: value } : (value as Example['book']);
-    return mails.map((mail) => ({ ...mail, book: ruleSet }));
+    return messages.map((mail) => ({ ...mail, book: ruleSet }));
   }
   return block.flatMap((text, i) => {
-    const { value = '', words = '', result = null } = LINE.exec(text)?.groups ?? {};
+    const { value = '', words = '', result = null } = INLINE_EXAMPLE.exec(text)?.groups ?? {};
     if (value === '') return [];
     const parsed = yamlValue(value);
     const rule = Array.isArray(parsed)
@@ -60,16 +60,16 @@ function examplesIn(block: readonly string[], firstLine: number): Example[] {
 }
 
 function yamlValue(yaml: string): unknown {
-  const read = readYaml(yaml);
-  if ('problems' in read) throw new Error(`${yaml}\n${JSON.stringify(read.problems)}`);
-  return read.value;
+  const parsed = readYaml(yaml);
+  if ('problems' in parsed) throw new Error(`${yaml}\n${JSON.stringify(parsed.problems)}`);
+  return parsed.value;
 }
 
 /** Returns the result as `explain` prints it. */
-export async function decide({ book, words }: Example): Promise<{ rule: string | null; told: string }> {
-  const read = parseRuleSet({ version: 1, ...book });
-  if ('problems' in read) throw new Error(JSON.stringify(read.problems));
-  const candidate = { owner: null, ruleSet: read.ruleSet };
+export async function decide({ book, words }: Example): Promise<{ rule: string | null; output: string }> {
+  const parsed = parseRuleSet({ version: 1, ...book });
+  if ('problems' in parsed) throw new Error(JSON.stringify(parsed.problems));
+  const candidate = { owner: null, ruleSet: parsed.ruleSet };
   let decisions: readonly DryRunDecision[] = [];
   async function respond(_procedure: string, { mail }: { mail: DryRunMail }) {
     const result = await dryRunMessage({ mail, candidate, hostname: 'gateway', atMs: Date.now() }, callMain);
@@ -80,14 +80,14 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
   const args = [...words.matchAll(/"([^"]*)"|\S+/g)].map(([all, quoted]) => quoted ?? all);
   const defaults = ['--sender', 'alice@example.org', '--recipient', 'bob@partner.example'];
   const { text: output } = await runWith(respond, 'policy', 'explain', ...defaults, ...args);
-  return { rule: decisions[0]?.rule ?? null, told: output };
+  return { rule: decisions[0]?.rule ?? null, output };
 }
 
 /** Every domain has DANE. There are no other calls, because no key servers are configured. */
-const callMain = (async (question: string, params: unknown) =>
-  question === 'tlsMethod'
+const callMain = (async (method: string, params: unknown) =>
+  method === 'tlsMethod'
     ? { level: 'dane', cause: '' }
-    : question === 'facts'
+    : method === 'facts'
       ? factsAbout(params as FactsRequest)
       : { sources: [], waitMs: 0 }) as CallMain;
 

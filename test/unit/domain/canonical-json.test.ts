@@ -9,21 +9,21 @@ import {
   toBase64Url,
 } from '#domain/kernel/canonical-json.ts';
 
-const text = (value: unknown): string => Buffer.from(canonicalJson(value)).toString('utf8');
+const encode = (value: unknown): string => Buffer.from(canonicalJson(value)).toString('utf8');
 
 describe('canonical JSON (RFC 8785)', () => {
   it('sorts keys by code units and has no white space', () => {
     assert.equal(
-      text({ b: [1, null, true], a: 'x', B: {}, '€': 0 }),
+      encode({ b: [1, null, true], a: 'x', B: {}, '€': 0 }),
       '{"B":{},"a":"x","b":[1,null,true],"€":0}',
     );
   });
   it('omits undefined properties', () => {
-    assert.equal(text({ a: undefined, b: 1 }), '{"b":1}');
+    assert.equal(encode({ a: undefined, b: 1 }), '{"b":1}');
   });
   it('rejects values that JSON cannot represent exactly', () => {
-    for (const bad of [Number.NaN, Infinity, 1n, new Uint8Array(1), '\ud800', new Date(0), [undefined]]) {
-      assert.throws(() => canonicalJson(bad), TypeError);
+    for (const value of [Number.NaN, Infinity, 1n, new Uint8Array(1), '\ud800', new Date(0), [undefined]]) {
+      assert.throws(() => canonicalJson(value), TypeError);
     }
   });
   it('does not depend on property order, and round-trips', async () => {
@@ -31,7 +31,7 @@ describe('canonical JSON (RFC 8785)', () => {
     const property = fc.property(json, (value) => {
       fc.pre(JSON.stringify(value).isWellFormed() && !/\\ud[89a-f]/i.test(JSON.stringify(value)));
       const reversed = Object.fromEntries(Object.entries(value).reverse());
-      assert.equal(text(value), text(reversed));
+      assert.equal(encode(value), encode(reversed));
       assert.deepEqual(parseCanonicalJson(canonicalJson(value)), JSON.parse(JSON.stringify(value)));
     });
     await fc.assert(property, { seed: 1, numRuns: 200 });

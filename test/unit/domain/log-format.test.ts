@@ -8,10 +8,10 @@ const KINDS_MIN = 60; // Finding fewer means that the test's search is broken.
 
 describe('the log formats', () => {
   it('list every event schema that is written; a new one belongs to the newest format', async () => {
-    const forms = await listEventSchemas();
-    assert.ok(forms.length >= KINDS_MIN);
-    const missing = forms
-      .filter((form) => findLogFormat(form) === null)
+    const schemas = await listEventSchemas();
+    assert.ok(schemas.length >= KINDS_MIN);
+    const missing = schemas
+      .filter((schema) => findLogFormat(schema) === null)
       .map(({ kind, schema }) => `${kind}:${schema}`);
     assert.deepEqual(missing, [], 'add them in domain/kernel/log-format.ts');
   });

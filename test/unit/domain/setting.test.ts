@@ -13,7 +13,7 @@ import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { seatLimitSetting } from '#domain/users/seats.ts';
 
 /** Returns the event as the log stores it, after checking that setting the value again records nothing. */
-function record<Value>(setting: Setting<Value>, value: Value): string {
+function recordedEvent<Value>(setting: Setting<Value>, value: Value): string {
   const decision = setting.decide({ value, at: 7 }, setting.initialState);
   assert.ok(decision.kind === 'accepted');
   const stored = decision.events.map((event) => encodeEvent(setting, event));
@@ -26,43 +26,49 @@ function record<Value>(setting: Setting<Value>, value: Value): string {
 
 describe('a setting in the event log', () => {
   it('stores its value in one field of the event', () => {
-    assert.equal(record(previewSetting, true), 'QuarantinePreviewSet:1 {"at":7,"enabled":true}');
-    assert.equal(record(seatLimitSetting, 5), 'SeatLimitChosen:1 {"at":7,"limit":5}');
-    assert.equal(record(stampIntervalSetting, 60), 'CheckpointStampsChosen:1 {"at":7,"everyMinutes":60}');
+    assert.equal(recordedEvent(previewSetting, true), 'QuarantinePreviewSet:1 {"at":7,"enabled":true}');
+    assert.equal(recordedEvent(seatLimitSetting, 5), 'SeatLimitChosen:1 {"at":7,"limit":5}');
     assert.equal(
-      record(discoverySetting, { enabled: true, only: ['a.example'], except: [] }),
+      recordedEvent(stampIntervalSetting, 60),
+      'CheckpointStampsChosen:1 {"at":7,"everyMinutes":60}',
+    );
+    assert.equal(
+      recordedEvent(discoverySetting, { enabled: true, only: ['a.example'], except: [] }),
       'DiscoveryConfigured:1 {"at":7,"settings":{"enabled":true,"except":[],"only":["a.example"]}}',
     );
   });
 
   it("stores its normalised fields as the event's own, if it declares no field", () => {
     assert.equal(
-      record(mailChecksSetting, { listeners: ['b', 'a', 'b'], seals: false, sealer: null }),
+      recordedEvent(mailChecksSetting, { listeners: ['b', 'a', 'b'], seals: false, sealer: null }),
       'MailChecksChosen:1 {"at":7,"listeners":["a","b"],"sealer":null,"seals":false}',
     );
   });
 
   it('uses the oldest schema version that can represent the value', () => {
-    const change = <Value>(setting: Setting<Value>, fields: Partial<Value>): string =>
-      record(setting, { ...setting.initialState, ...fields });
-    assert.match(change(keyStorageSetting, { dkim: true }), /^KeyResidenceChosen:1 /);
-    assert.match(change(keyStorageSetting, { openpgp: 'rsa3072' }), /^KeyResidenceChosen:2 /);
-    assert.match(change(webmailPolicySetting, { keepDays: 1 }), /^WebmailPolicySet:1 (?!.*senderControl)/);
+    const eventForChange = <Value>(setting: Setting<Value>, fields: Partial<Value>): string =>
+      recordedEvent(setting, { ...setting.initialState, ...fields });
+    assert.match(eventForChange(keyStorageSetting, { dkim: true }), /^KeyResidenceChosen:1 /);
+    assert.match(eventForChange(keyStorageSetting, { openpgp: 'rsa3072' }), /^KeyResidenceChosen:2 /);
     assert.match(
-      change(webmailPolicySetting, { senderControl: true }),
+      eventForChange(webmailPolicySetting, { keepDays: 1 }),
+      /^WebmailPolicySet:1 (?!.*senderControl)/,
+    );
+    assert.match(
+      eventForChange(webmailPolicySetting, { senderControl: true }),
       /^WebmailPolicySet:2 (?!.*shortPass)/,
     );
     assert.match(
-      change(pdfPolicySetting, { bits: 100, readOnline: false }),
+      eventForChange(pdfPolicySetting, { bits: 100, readOnline: false }),
       /^PdfPolicySet:2 (?!.*readOnline)/,
     );
-    assert.match(change(pdfPolicySetting, { readOnline: true }), /^PdfPolicySet:3 /);
-    assert.match(change(pdfPolicySetting, { delivery: 'sms' }), /^PdfPolicySet:4 /);
+    assert.match(eventForChange(pdfPolicySetting, { readOnline: true }), /^PdfPolicySet:3 /);
+    assert.match(eventForChange(pdfPolicySetting, { delivery: 'sms' }), /^PdfPolicySet:4 /);
   });
 
   it('records nothing for its initial value, and refuses one that does not match its schema', () => {
     for (const setting of LOG_SETTINGS as readonly Setting<unknown>[]) {
-      assert.equal(record(setting, setting.initialState), '', setting.name);
+      assert.equal(recordedEvent(setting, setting.initialState), '', setting.name);
       const decision = setting.decide({ value: 'text', at: 1 }, setting.initialState);
       assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' }, setting.name);
     }

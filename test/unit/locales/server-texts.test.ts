@@ -13,14 +13,14 @@ const getEntries = (catalogue: Catalogue, prefix = ''): [key: string, text: stri
     typeof value === 'string' ? [[prefix + key, value]] : getEntries(value, `${prefix}${key}.`),
   );
 
-const read = (language: Language, file: string) =>
+const readCatalogue = (language: Language, file: string) =>
   getEntries(JSON.parse(readFileSync(`locales/${language}/${file}`, 'utf8')));
 
 /** PDF templates use `{name}`, as administrators write it; all other texts use `{{name}}`. */
 function placeholdersByKey(language: Language, file: string): Record<string, string[]> {
   const placeholder = file === 'pdf.json' ? /\{+\w+\}+/g : /\{\{\w+\}\}/g;
   return Object.fromEntries(
-    read(language, file).map(([key, text]) => [key, [...new Set(text.match(placeholder))].sort()]),
+    readCatalogue(language, file).map(([key, text]) => [key, [...new Set(text.match(placeholder))].sort()]),
   );
 }
 
@@ -31,7 +31,7 @@ describe('the catalogues of server texts', () => {
     it(`${file} has the same keys and placeholders in every language, and no empty text`, () => {
       for (const language of LANGUAGES) {
         assert.deepEqual(placeholdersByKey(language, file), placeholdersByKey('en', file), language);
-        for (const [key, text] of read(language, file))
+        for (const [key, text] of readCatalogue(language, file))
           assert.notEqual(text.trim(), '', `${language}: ${key}`);
       }
     });
@@ -52,7 +52,7 @@ describe('an SMS', () => {
 
   for (const language of LANGUAGES) {
     it(`fits one segment with a long name, in ${language}`, () => {
-      const texts = read(language, 'notices.json').filter(([key]) =>
+      const texts = readCatalogue(language, 'notices.json').filter(([key]) =>
         /^sms\.password\.|^(?:signIn|code\.\w+)\.sms$/.test(key),
       );
       assert.ok(texts.length >= 4);

@@ -35,10 +35,12 @@ describe('the certificates', () => {
     );
     assert.deepEqual(getIds(rows.listByAddress('bob@partner.example')), ['bb', 'aa']);
     assert.deepEqual(
-      rows.listByAddress('bob@partner.example').map((row) => [row.trust, row.trustSince, row.firstPosition]),
+      rows
+        .listByAddress('bob@partner.example')
+        .map(({ trust, trustSince, firstPosition }) => ({ trust, trustSince, firstPosition })),
       [
-        ['trusted', 20, 1n],
-        ['distrusted', 30, 2n],
+        { trust: 'trusted', trustSince: 20, firstPosition: 1n },
+        { trust: 'distrusted', trustSince: 30, firstPosition: 2n },
       ],
     );
   });

@@ -420,32 +420,30 @@ describe('the state of the gateway', () => {
     const state = stateAfter(...everything);
     assert.equal(state.position, String(everything.length));
     assert.equal(state.ruleBook?.position, '19');
-    assert.deepEqual(
-      [
-        state.mailDomains,
-        state.people,
-        state.directory,
-        state.directories,
-        state.deputies,
-        state.certificates,
-        state.partnerKeys,
-        state.keys,
-        state.pdfPairs,
-        state.reach,
-        state.consent,
-        state.timeStampServers,
-        state.externalIssuers,
-        state.cloudServers,
-        state.devices,
-        state.dkim,
-        state.connectionRules,
-        state.receiveLimits,
-        state.webmailAccounts,
-        state.webmailServers,
-        state.webmailSettings,
-      ].map((r) => r.length),
-      [1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 1, 1, 1, 1, 1],
-    );
+    for (const section of [
+      'mailDomains',
+      'people',
+      'directory',
+      'directories',
+      'deputies',
+      'certificates',
+      'partnerKeys',
+      'keys',
+      'pdfPairs',
+      'reach',
+      'consent',
+      'timeStampServers',
+      'externalIssuers',
+      'cloudServers',
+      'devices',
+      'connectionRules',
+      'receiveLimits',
+      'webmailAccounts',
+      'webmailServers',
+      'webmailSettings',
+    ] as const)
+      assert.equal(state[section].length, 1, section);
+    assert.equal(state.dkim.length, 2);
     assert.deepEqual(state.authorities[0]?.revokedSerials, ['01']);
     assert.equal(state.operators[0]?.id, 'otto');
     assert.doesNotMatch(JSON.stringify(state), /argon2|SCRAM|Y2lwaGVy|bm9uY2U/);
@@ -479,11 +477,11 @@ describe('the diff between two states', () => {
       },
     ]);
     assert.deepEqual(
-      stateDifference(after, before).map((d) => [d.id, d.kind]),
+      stateDifference(after, before).map(({ id, kind }) => ({ id, kind })),
       [
-        ['smime/bb', 'removed'],
-        ['smime/aa', 'changed'],
-        ['otto', 'changed'],
+        { id: 'smime/bb', kind: 'removed' },
+        { id: 'smime/aa', kind: 'changed' },
+        { id: 'otto', kind: 'changed' },
       ],
     );
   });

@@ -24,7 +24,7 @@ const generatedEvent = (keyId: string, owner: KeyOwner): TestEvent => ({
 });
 const alice: KeyOwner = { kind: 'person', address: 'Alice@example.org' };
 
-function projectionAfter(...testEvents: TestEvent[]): OwnKeysProjection {
+function ownKeysAfter(...testEvents: TestEvent[]): OwnKeysProjection {
   const rows = new OwnKeysProjection();
   for (const event of recordEvents(...testEvents)) rows.apply(event);
   return rows;
@@ -32,7 +32,7 @@ function projectionAfter(...testEvents: TestEvent[]): OwnKeysProjection {
 
 describe("the gateway's keys", () => {
   it('are found by ID and by owner, in order', () => {
-    const rows = projectionAfter(generatedEvent('k2', alice), generatedEvent('k1', alice));
+    const rows = ownKeysAfter(generatedEvent('k2', alice), generatedEvent('k1', alice));
     assert.deepEqual(
       rows.listByAddress('alice@EXAMPLE.org').map((k) => k.facts.keyId),
       ['k2', 'k1'],
@@ -41,12 +41,12 @@ describe("the gateway's keys", () => {
     assert.equal(rows.get('k3'), null);
   });
   it('of a CA have no address', () => {
-    const rows = projectionAfter(generatedEvent('k1', { kind: 'authority', id: 'internal' }));
+    const rows = ownKeysAfter(generatedEvent('k1', { kind: 'authority', id: 'internal' }));
     assert.deepEqual(rows.listByAddress('internal'), []);
     assert.equal([...rows.all()].length, 1);
   });
   it('stay when they are retired or revoked, because they still decrypt old mail', () => {
-    const rows = projectionAfter(
+    const rows = ownKeysAfter(
       generatedEvent('k1', alice),
       generatedEvent('k2', alice),
       { key: 'k1', event: { type: 'KeyRetired', at: 20 } },
@@ -79,7 +79,7 @@ const partnerKey = (
   return { openpgp: fingerprint, event };
 };
 
-function partners(...testEvents: TestEvent[]): PartnerKeysProjection {
+function partnerKeysAfter(...testEvents: TestEvent[]): PartnerKeysProjection {
   const rows = new PartnerKeysProjection(createMemoryTextStore());
   for (const event of recordEvents(...testEvents)) rows.apply(event);
   return rows;
@@ -87,13 +87,13 @@ function partners(...testEvents: TestEvent[]): PartnerKeysProjection {
 
 describe("partners' OpenPGP keys", () => {
   it('are found by fingerprint and address, and the sender of a key does not decide its trust', () => {
-    const rows = partners(partnerKey('PartnerKeyImported', 'f1', ['Bob@partner.example']));
+    const rows = partnerKeysAfter(partnerKey('PartnerKeyImported', 'f1', ['Bob@partner.example']));
     assert.equal(rows.get('f1')?.status, 'untrusted');
     assert.equal(rows.listByAddress('bob@partner.example')[0]?.fingerprint, 'f1');
     assert.equal(rows.get('f1')?.importedAtMs, 10);
   });
   it('that conflict for one address are both listed, in order', () => {
-    const rows = partners(
+    const rows = partnerKeysAfter(
       partnerKey('PartnerKeyImported', 'f2', ['bob@partner.example']),
       partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example']),
     );
@@ -102,8 +102,8 @@ describe("partners' OpenPGP keys", () => {
       ['f2', 'f1'],
     );
   });
-  it('are found by their new addresses only after an update', () => {
-    const rows = partners(
+  it('are found only by their new addresses after an update', () => {
+    const rows = partnerKeysAfter(
       partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example', 'old@partner.example']),
       partnerKey('PartnerKeyUpdated', 'f1', ['bob@partner.example', 'new@partner.example']),
     );
@@ -116,7 +116,7 @@ describe("partners' OpenPGP keys", () => {
     const history: TestEvent[] = [partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example'])];
     const statusAfter = (event: PartnerKeyEvent): string | undefined => {
       history.push({ openpgp: 'f1', event });
-      return partners(...history).get('f1')?.status;
+      return partnerKeysAfter(...history).get('f1')?.status;
     };
     assert.equal(statusAfter({ type: 'PartnerKeyTrusted', at: 20 }), 'trusted');
     assert.equal(statusAfter({ type: 'PartnerKeyDistrusted', at: 30 }), 'distrusted');

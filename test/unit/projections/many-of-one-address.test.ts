@@ -9,7 +9,7 @@ import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
-const MANY = 600; // More than an index's initial capacity.
+const COUNT = 600; // More than an index's initial capacity.
 const NOW_MS = 1000;
 const BOB = 'bob@partner.example';
 
@@ -21,16 +21,19 @@ function modelsAfter(testEvents: readonly TestEvent[]): ReadModels {
 
 const withTime = (at: number, testEvent: TestEvent): TestEvent =>
   ({ ...testEvent, event: { ...testEvent.event, at } }) as TestEvent;
-const certificates = Array.from({ length: MANY }, (_, i) =>
+const certificates = Array.from({ length: COUNT }, (_, i) =>
   withTime(i, certificateImported(`c${i}`, { notAfter: 5000 + i })),
 );
 
 /** Counts the rows that are materialised as objects. */
 function assertFewLookups<T>({ mock }: TestContext, work: () => T): T {
-  const at = mock.method(CertificateTable.prototype, 'at');
-  const done = work();
-  assert.ok(at.mock.callCount() <= 3 * MANY, `${at.mock.callCount()} accesses for ${MANY} certificates`);
-  return done;
+  const readRow = mock.method(CertificateTable.prototype, 'at');
+  const result = work();
+  assert.ok(
+    readRow.mock.callCount() <= 3 * COUNT,
+    `${readRow.mock.callCount()} accesses for ${COUNT} certificates`,
+  );
+  return result;
 }
 
 describe('many certificates for one address', () => {
@@ -59,7 +62,7 @@ describe('many certificates for one address', () => {
     const rows = assertFewLookups(t, () => listExpiries(deps as ExpiryDeps, NOW_MS, 9000));
     assert.deepEqual(
       rows.map(({ id }) => id),
-      [`smime/c${MANY - 1}`],
+      [`smime/c${COUNT - 1}`],
     );
   });
 
@@ -92,16 +95,16 @@ describe('many OpenPGP keys for one address', () => {
       usages: [],
     };
     const models = modelsAfter(
-      Array.from({ length: MANY }, (_, i) => ({
+      Array.from({ length: COUNT }, (_, i) => ({
         openpgp: `f${i}`,
         event: { type: 'PartnerKeyImported', fingerprint: `f${i}`, origin: 'mail', ...facts, at: i },
       })),
     );
-    const ofAddress = mock.method(models.partnerKeys, 'listByAddress');
-    assert.equal(listUndecidedKeys(models, NOW_MS).length, MANY);
+    const listByAddress = mock.method(models.partnerKeys, 'listByAddress');
+    assert.equal(listUndecidedKeys(models, NOW_MS).length, COUNT);
     assert.deepEqual(
-      ofAddress.mock.calls.map(({ result }) => result?.length),
-      [MANY],
+      listByAddress.mock.calls.map(({ result }) => result?.length),
+      [COUNT],
     );
   });
 });

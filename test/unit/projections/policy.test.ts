@@ -15,7 +15,7 @@ const published: TestEvent = {
   reason: 'a new partner',
 };
 
-function policy(...testEvents: TestEvent[]): PolicyProjection {
+function policyAfter(...testEvents: TestEvent[]): PolicyProjection {
   const state = new PolicyProjection();
   for (const event of recordEvents(...testEvents)) state.apply(event);
   return state;
@@ -23,13 +23,13 @@ function policy(...testEvents: TestEvent[]): PolicyProjection {
 
 describe('the rule set', () => {
   it('starts as a draft, which has no effect', () => {
-    const state = policy(draftSaved);
+    const state = policyAfter(draftSaved);
     assert.equal(state.published, null);
     assert.deepEqual(state.draft, { book, savedAtMs: 10, by: 'operator/anna' });
     assert.equal(state.version, 1);
   });
   it('records the position, time, operator and reason of its publication', () => {
-    const state = policy(draftSaved, published);
+    const state = policyAfter(draftSaved, published);
     assert.deepEqual(state.published, {
       book,
       position: 2n,
@@ -41,7 +41,7 @@ describe('the rule set', () => {
     assert.equal(state.version, 2);
   });
   it('stays in effect when a later draft is discarded', () => {
-    const state = policy(draftSaved, published, draftSaved, {
+    const state = policyAfter(draftSaved, published, draftSaved, {
       rules: true,
       event: { type: 'RuleBookDraftDiscarded', at: 40 },
     });
@@ -67,7 +67,7 @@ const authority: TestEvent = {
   },
 };
 
-function authorities(...testEvents: TestEvent[]): CaProjection {
+function casAfter(...testEvents: TestEvent[]): CaProjection {
   const state = new CaProjection();
   for (const event of recordEvents(...testEvents)) state.apply(event);
   return state;
@@ -76,14 +76,14 @@ function authorities(...testEvents: TestEvent[]): CaProjection {
 describe('trust anchors and CAs', () => {
   it('count an anchor from its addition to its removal', () => {
     const added: TestEvent = { anchor: 'aa', event: { type: 'TrustAnchorAdded', ...anchor, at: 10 } };
-    assert.equal([...authorities(added).anchors()].length, 1);
-    const removed = authorities(added, { anchor: 'aa', event: { type: 'TrustAnchorRemoved', at: 20 } });
+    assert.equal([...casAfter(added).anchors()].length, 1);
+    const removed = casAfter(added, { anchor: 'aa', event: { type: 'TrustAnchorRemoved', at: 20 } });
     assert.equal([...removed.anchors()].length, 0);
     assert.equal(removed.findAnchor('aa')?.status, 'removed');
     assert.equal(removed.revision, 2);
   });
   it('know what the next CRL must list, and the last CRL', () => {
-    const state = authorities(
+    const state = casAfter(
       authority,
       {
         authority: 'internal',
@@ -94,9 +94,9 @@ describe('trust anchors and CAs', () => {
         event: { type: 'CrlIssued', number: 1, thisUpdate: 30, nextUpdate: 40, der: 'MAA', at: 30 },
       },
     );
-    const [ours] = [...state.listActive()];
-    assert.equal(ours?.revoked?.entry.serial, '01');
-    assert.equal(ours?.crl?.number, 1);
-    assert.equal(ours?.crlIsDue, false);
+    const [ownCa] = [...state.listActive()];
+    assert.equal(ownCa?.revoked?.entry.serial, '01');
+    assert.equal(ownCa?.crl?.number, 1);
+    assert.equal(ownCa?.crlIsDue, false);
   });
 });

@@ -8,19 +8,18 @@ import { ReadModels } from '#projections/read-models.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
-const FEW = ['a', 'b', 'c'] as const;
-const id = fc.constantFrom(...FEW);
+const id = fc.constantFrom('a', 'b', 'c');
 const at = fc.integer({ min: 1, max: 1_000 });
 const addresses = fc.uniqueArray(fc.constantFrom('a@x.example', 'B@x.example', 'c@y.example'), {
   minLength: 1,
   maxLength: 3,
 });
-const getKey = (type: 'PartnerKeyImported' | 'PartnerKeyUpdated') =>
-  fc.tuple(id, addresses, at).map(([openpgp, found, when]): TestEvent => {
+const partnerKeyEvent = (type: 'PartnerKeyImported' | 'PartnerKeyUpdated') =>
+  fc.tuple(id, addresses, at).map(([openpgp, owners, when]): TestEvent => {
     const facts = {
       publicKey: 'mQ',
-      addresses: found,
-      userIds: found,
+      addresses: owners,
+      userIds: owners,
       createdAt: 1,
       expiresAt: null,
       usages: ['sign'] as const,
@@ -32,8 +31,8 @@ const getKey = (type: 'PartnerKeyImported' | 'PartnerKeyUpdated') =>
 const testEvent: fc.Arbitrary<TestEvent> = fc.oneof(
   fc
     .tuple(id, addresses, fc.boolean())
-    .map(([sha256, found, ca]) =>
-      certificateImported(sha256, { addresses: found, usages: ca ? ['ca'] : ['sign'] }),
+    .map(([sha256, owners, ca]) =>
+      certificateImported(sha256, { addresses: owners, usages: ca ? ['ca'] : ['sign'] }),
     ),
   fc
     .tuple(id, at)
@@ -46,8 +45,8 @@ const testEvent: fc.Arbitrary<TestEvent> = fc.oneof(
       event: { type: 'CertificateRevoked', reason: 'superseded', at: when },
     }),
   ),
-  getKey('PartnerKeyImported'),
-  getKey('PartnerKeyUpdated'),
+  partnerKeyEvent('PartnerKeyImported'),
+  partnerKeyEvent('PartnerKeyUpdated'),
   fc
     .tuple(id, at)
     .map(([openpgp, when]): TestEvent => ({ openpgp, event: { type: 'PartnerKeyTrusted', at: when } })),
@@ -213,8 +212,8 @@ describe('the read models', () => {
 
   it('can be serialised with a very long CRL', () => {
     const models = new ReadModels();
-    const lines = 30_000;
-    const revoked: TestEvent[] = Array.from({ length: lines }, (_, n) => ({
+    const revocationCount = 30_000;
+    const revoked: TestEvent[] = Array.from({ length: revocationCount }, (_, n) => ({
       authority: 'a',
       event: { type: 'SerialRevoked', serial: n.toString(16), reason: 'unspecified', notAfter: 1, at: 1 },
     }));
@@ -235,6 +234,9 @@ describe('the read models', () => {
     replay(recordEvents(created, ...revoked), models);
     const restored = new ReadModels();
     restored.restore(deserialize(serialize(models.save())) as ReturnType<ReadModels['save']>);
-    assert.equal([...restored.cas.listActive()][0]?.revoked?.entry.serial, (lines - 1).toString(16));
+    assert.equal(
+      [...restored.cas.listActive()][0]?.revoked?.entry.serial,
+      (revocationCount - 1).toString(16),
+    );
   });
 });

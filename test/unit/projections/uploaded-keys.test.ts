@@ -28,12 +28,12 @@ function afterOldUpload(...senders: string[]) {
   };
 }
 
-const usersOfOldUpload = (...senders: string[]) =>
+const attributedOrganisations = (...senders: string[]) =>
   ['town', 'clinic'].filter((name) => !isForeignUpload(afterOldUpload(...senders), stream, name));
 
 it('attributes an earlier upload to an organisation only if no other had an account', () => {
-  assert.deepEqual(usersOfOldUpload('clerk@town.example'), ['town']);
-  assert.deepEqual(usersOfOldUpload('clerk@town.example', 'ward@clinic.example'), []);
+  assert.deepEqual(attributedOrganisations('clerk@town.example'), ['town']);
+  assert.deepEqual(attributedOrganisations('clerk@town.example', 'ward@clinic.example'), []);
 });
 
 it('forbids unencrypted mail from the organisations whose upload it may have been', () => {

@@ -32,8 +32,8 @@ describe('the mail domains', () => {
     assert.deepEqual(rows.findDomain('Alice@EXAMPLE.org')?.settings, settings);
     assert.equal(rows.findDomain('alice@sub.example.org'), null);
     assert.deepEqual(
-      [...rows.domains()].map((d) => [d.domain, d.sinceMs]),
-      [['example.org', 10]],
+      [...rows.domains()].map(({ domain, sinceMs }) => ({ domain, sinceMs })),
+      [{ domain: 'example.org', sinceMs: 10 }],
     );
   });
   it('change their settings', () => {

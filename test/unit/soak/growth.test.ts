@@ -4,11 +4,11 @@ import { it } from 'node:test';
 import type { Unit } from '#test/manual/soak/gauges.ts';
 import { growthIn, isTooMuch } from '#test/manual/soak/growth.ts';
 
-function failsGrowthCheck(of: string, unit: Unit, valueAt: (mails: number) => number): boolean {
+function failsGrowthCheck(subject: string, unit: Unit, valueAt: (mails: number) => number): boolean {
   const samples = Array.from({ length: 60 }, (_, n) => n * 1000).map((mails) => ({
     mails,
     changes: 0,
-    gauges: [{ of, unit, value: valueAt(mails) }],
+    gauges: [{ of: subject, unit, value: valueAt(mails) }],
   }));
   return growthIn(samples).some(isTooMuch);
 }

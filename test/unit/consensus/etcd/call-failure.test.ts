@@ -58,14 +58,14 @@ const REFUSALS: readonly (readonly [RefusalReason, keyof typeof status, string])
 
 describe('a failed call', () => {
   for (const [code, name, text] of CASES)
-    it(`${name} "${text}" is ${code}`, () => {
+    it(`is classified as ${code} for ${name} "${text}"`, () => {
       const failure = errorFromStatus(status[name], text);
       assert.ok(failure instanceof QuorumError);
       assert.equal(failure.code, code);
       assert.equal(failure.message, text);
     });
   for (const [reason, name, text] of REFUSALS)
-    it(`${name} "${text}" is rejected: ${reason}`, () => {
+    it(`is a refusal (${reason}) for ${name} "${text}"`, () => {
       const failure = errorFromStatus(status[name], text);
       assert.ok(failure instanceof EtcdRefusal);
       assert.equal(failure.reason, reason);

@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { inspect } from 'node:util';
 import * as auth from '#consensus/etcd/auth-messages.ts';
 import * as cluster from '#consensus/etcd/cluster-messages.ts';
 import { COMPACT, RANGE, TXN } from '#consensus/etcd/kv-messages.ts';
@@ -36,13 +37,14 @@ const TRANSACTION: Txn = {
 };
 
 function itEncodes<Q>(path: string, method: Method<Q, unknown>, request: Q, hex: string): void {
-  it(`${path.split('/')[2]} ${hex.slice(0, 24)}`, () => {
+  const description = inspect(request, { depth: 0, breakLength: Infinity });
+  it(`encodes ${path.split('/')[2]} with ${description}`, () => {
     assert.equal(method.path, path);
     assert.equal(method.encode(request).toString('hex'), hex);
   });
 }
 
-describe('requests to etcd', () => {
+describe('the encoder of etcd requests', () => {
   const KV = '/etcdserverpb.KV';
   itEncodes(`${KV}/Range`, RANGE, { key: 'a' }, '0a0161');
   const range = { key: 'a/', end: 'a0', limit: 100, serializable: true, keysOnly: true };
@@ -81,8 +83,8 @@ describe('requests to etcd', () => {
   itEncodes(`${maintenance}/Defragment`, cluster.DEFRAGMENT, null, '');
   itEncodes(`${maintenance}/MoveLeader`, cluster.MOVE_LEADER, { id: 9n }, '0809');
   itEncodes(`${maintenance}/Alarm`, cluster.ALARM_LIST, null, '');
-  const full = { memberId: 13803658152347727308n, kind: 'no-space' } as const;
-  itEncodes(`${maintenance}/Alarm`, cluster.ALARM_DISARM, full, '080210ccebf19cc6be9cc8bf011801');
+  const noSpaceAlarm = { memberId: 13803658152347727308n, kind: 'no-space' } as const;
+  itEncodes(`${maintenance}/Alarm`, cluster.ALARM_DISARM, noSpaceAlarm, '080210ccebf19cc6be9cc8bf011801');
   itEncodes(`${maintenance}/Alarm`, cluster.ALARM_DISARM, { memberId: 5n, kind: 'corrupt' }, '080210051802');
 
   const authService = '/etcdserverpb.Auth';
@@ -112,10 +114,10 @@ const HEADER = {
   revision: 42n,
   raftTerm: 3n,
 };
-const NONE = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 const keyValue = (fields: object) => ({
   key: 'k',
-  value: NONE,
+  value: NO_BYTES,
   createRevision: 0n,
   modRevision: 0n,
   lease: 0n,
@@ -126,8 +128,8 @@ function decodeHex<R>(method: Method<never, R>, hex: string): R {
   return method.decode(Buffer.from(HEADER_HEX + hex, 'hex'));
 }
 
-describe('responses from etcd', () => {
-  it('a range: revisions, bytes and a negative number', () => {
+describe('the decoder of etcd responses', () => {
+  it('reads a range with revisions, bytes and a negative number', () => {
     const kv = { createRevision: 2n, modRevision: 40n, value: Buffer.of(0, 1), lease: -1n };
     assert.deepEqual(decodeHex(RANGE, '12180a016b1002182820052a02000130ffffffffffffffffff0118012009'), {
       header: HEADER,
@@ -136,7 +138,7 @@ describe('responses from etcd', () => {
     });
   });
 
-  it('a transaction: one result of each kind', () => {
+  it('reads a transaction with one result of each kind', () => {
     assert.deepEqual(decodeHex(TXN, '10011a0212001a041a0210021a090a0712050a016b1801'), {
       header: HEADER,
       succeeded: true,
@@ -148,7 +150,7 @@ describe('responses from etcd', () => {
     });
   });
 
-  it('a watch: put, delete, the previous value and a cancellation', () => {
+  it('reads the puts, deletes, previous values and cancellation of a watch', () => {
     const { changes } = decodeHex(
       WATCH,
       '38015a0e120c0a016b1007180720012a01765a15080112050a016b18081a0a0a016b100718072a0176',
@@ -169,26 +171,29 @@ describe('responses from etcd', () => {
     assert.equal(cancelReason, 'why');
   });
 
-  it('a lease keep-alive', () => {
+  it('reads a lease keep-alive', () => {
     assert.deepEqual(decodeHex(LEASE_KEEP_ALIVE, '108cb9d2b0d5dd920f180e'), { id: LEASE, ttlSeconds: 14n });
   });
 
-  it('members, with IDs beyond 63 bits', () => {
-    const a = {
+  it('reads members whose IDs need all 64 bits', () => {
+    const voter = {
       id: 1n,
       name: 'a',
       peerUrls: ['https://a:2380'],
       clientUrls: ['https://a:2379'],
       learner: false,
     };
-    const b = { id: MAX_ID, name: '', peerUrls: ['https://b:2380'], clientUrls: [], learner: true };
+    const newLearner = { id: MAX_ID, name: '', peerUrls: ['https://b:2380'], clientUrls: [], learner: true };
     const response =
       '121d08ffffffffffffffffff011a0e68747470733a2f2f623a3233383028011a2508011201611a0e68747470733a2f2f613a32333830' +
       '220e68747470733a2f2f613a323337391a1d08ffffffffffffffffff011a0e68747470733a2f2f623a323338302801';
-    assert.deepEqual(decodeHex(cluster.MEMBER_ADD_LEARNER, response), { added: b, members: [a, b] });
+    assert.deepEqual(decodeHex(cluster.MEMBER_ADD_LEARNER, response), {
+      added: newLearner,
+      members: [voter, newLearner],
+    });
   });
 
-  it("a member's status, with a field from a later version", () => {
+  it("reads a member's status, and skips a field from a later version", () => {
     const hex = '1206332e352e33331880a0012009280b3003380a4205616c61726d4880800150015a05332e362e30';
     assert.deepEqual(decodeHex(cluster.STATUS, hex), {
       memberId: HEADER.memberId,
@@ -205,14 +210,14 @@ describe('responses from etcd', () => {
     });
   });
 
-  it('alarms of both kinds', () => {
+  it('reads alarms of both kinds', () => {
     assert.deepEqual(decodeHex(cluster.ALARM_LIST, '1204080910011204080a1002'), [
       { memberId: 9n, kind: 'no-space' },
       { memberId: 10n, kind: 'corrupt' },
     ]);
   });
 
-  it('bytes that are not a valid message', () => {
+  it('rejects bytes that are not a valid message', () => {
     for (const hex of ['12ff', '1a', '08', '0f', `08${'ff'.repeat(10)}`])
       assert.throws(() => RANGE.decode(Buffer.from(hex, 'hex')), ProtobufError, hex);
   });

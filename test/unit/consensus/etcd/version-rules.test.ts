@@ -27,7 +27,7 @@ describe('the etcd version', () => {
     ['warned', ['3.4.22', '3.4.23', '3.4.99', '3.5.6', '3.5.32', '3.6.0', '3.6.13', '3.7.0', '3.8.0']],
     ['ok', ['3.5.99', ...[...PATCH_RECOMMENDED].map(([minor, patch]) => `3.${minor}.${patch}`)]],
   ] as const)
-    it(`is ${verdict}: ${versions.join(' ')}`, () => {
+    it(`gets the verdict "${verdict}" if it is one of ${versions.join(', ')}`, () => {
       for (const text of versions) {
         const checked = checkVersion(version(text));
         assert.equal(checked.verdict, verdict, text);
@@ -52,7 +52,7 @@ describe('the etcd version', () => {
     ['3.5', '3.5.34', '3.4.23', /install 3.5 again/],
     ['3.7', '3.7.2', '4.7.0', /install 3.7 again/],
   ] as const)
-    it(`${to} after ${lastRun} in a ${cluster} cluster: ${expected.source}`, () => {
+    it(`${expected.test('ok') ? 'may' : 'may not'} change from ${lastRun} to ${to} in a ${cluster} cluster`, () => {
       const data = { cluster: version(`${cluster}.0`), lastRun: parseEtcdVersion(lastRun) };
       const result = checkUpgrade(data, version(to));
       assert.match(result.verdict === 'refused' ? result.reason : result.verdict, expected);
@@ -85,10 +85,11 @@ const START: MemberStartOptions = {
 };
 
 describe('the command line', () => {
-  const line = (text: string, start = START): string => buildCommandLine(version(text), start).join(' ');
+  const commandLine = (text: string, start = START): string =>
+    buildCommandLine(version(text), start).join(' ');
 
   it('names the cluster, the addresses, both CAs and the limits', () => {
-    const written = line('3.5.33');
+    const command = commandLine('3.5.33');
     for (const part of [
       '--name a-00112233',
       '--initial-cluster a-00112233=https://a.example:2380,b-44556677=https://b.example:2380',
@@ -100,27 +101,27 @@ describe('the command line', () => {
       '--pre-vote --strict-reconfig-check',
       '--enable-grpc-gateway=false',
     ])
-      assert.ok(written.includes(part), part);
+      assert.ok(command.includes(part), part);
   });
 
   it('uses the flag names of the given version', () => {
     for (const old of ['3.4.23', '3.5.33']) {
-      assert.match(line(old), /--enable-v2=false/);
-      assert.match(line(old), /--experimental-corrupt-check-time 6h/);
+      assert.match(commandLine(old), /--enable-v2=false/);
+      assert.match(commandLine(old), /--experimental-corrupt-check-time 6h/);
     }
     for (const recent of ['3.6.14', '3.7.1', '3.8.0']) {
-      assert.doesNotMatch(line(recent), /experimental|enable-v2/);
-      assert.match(line(recent), / --corrupt-check-time 6h/);
-      assert.match(line(recent), / --peer-skip-client-san-verification/);
+      assert.doesNotMatch(commandLine(recent), /experimental|enable-v2/);
+      assert.match(commandLine(recent), / --corrupt-check-time 6h/);
+      assert.match(commandLine(recent), / --peer-skip-client-san-verification/);
     }
-    assert.doesNotMatch(line('3.5.33', { ...START, corruptCheck: false }), /corrupt/);
+    assert.doesNotMatch(commandLine('3.5.33', { ...START, corruptCheck: false }), /corrupt/);
   });
 
   it('never forces a new cluster or disables sync, and rejects a name that would parse as several', () => {
     for (const text of ['3.4.23', '3.5.33', '3.6.14', '3.7.1'])
-      assert.doesNotMatch(line(text), /force|unsafe/);
+      assert.doesNotMatch(commandLine(text), /force|unsafe/);
     for (const name of ['', 'a,b=https://c', '-a', 'a b', 'a=b'])
-      assert.throws(() => line('3.5.33', { ...START, self: { ...START.self, name } }), RangeError);
+      assert.throws(() => commandLine('3.5.33', { ...START, self: { ...START.self, name } }), RangeError);
   });
 
   it('allows 3.4 to run on architectures other than amd64', () => {

@@ -26,7 +26,7 @@ describe('gateways on one quorum', () => {
   afterEach(() => cluster.dispose());
 
   const waitForHead = (gateway: ScratchGateway, position: bigint): Promise<void> =>
-    eventually('the gateway has everything', () => gateway.log.status().localHead === position);
+    eventually(`the gateway has event ${position}`, () => gateway.log.status().localHead === position);
 
   it('have the same log, whichever appends', async () => {
     const gateways = [await cluster.join(), await cluster.join(), await cluster.join()];
@@ -44,8 +44,8 @@ describe('gateways on one quorum', () => {
     for (const other of others) assert.deepEqual(other, first);
     assert.equal(new Set(first!.map(({ node }) => node)).size, 3);
     const { mode, quorumHead, writable, reason, notice } = gateways[1]!.log.status();
-    const wanted = { mode: 'voter', quorumHead: 150n, writable: true, reason: '', notice: '' };
-    assert.deepEqual({ mode, quorumHead, writable, reason, notice }, wanted);
+    const expected = { mode: 'voter', quorumHead: 150n, writable: true, reason: '', notice: '' };
+    assert.deepEqual({ mode, quorumHead, writable, reason, notice }, expected);
   });
 
   it('let exactly one of several appends with the same expected version succeed', async () => {
@@ -87,12 +87,12 @@ describe('gateways on one quorum', () => {
     const gateway = await cluster.join();
     await gateway.log.close();
     const { folder } = gateway;
-    const single = await openLog(`${folder}-single`, { signer: gateway.signer, keys: cluster.keys });
-    await single.append([draft('old/1'), draft('old/1')], { expect: 'any' });
-    await single.vault.put('data-key/old', Buffer.from('wrapped'));
-    const head = await single.head();
-    const old = await collect(single.read(1n));
-    await single.close();
+    const standalone = await openLog(`${folder}-single`, { signer: gateway.signer, keys: cluster.keys });
+    await standalone.append([draft('old/1'), draft('old/1')], { expect: 'any' });
+    await standalone.vault.put('data-key/old', Buffer.from('wrapped'));
+    const head = await standalone.head();
+    const oldEvents = await collect(standalone.read(1n));
+    await standalone.close();
     const quorum = new FakeQuorum();
     await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
     const client = { quorum: quorum.client(), peers: cluster.peersOf(folder) };
@@ -100,11 +100,11 @@ describe('gateways on one quorum', () => {
     assert.deepEqual(await gateway.log.head('quorum'), head);
     const { first } = await gateway.log.append([draft('old/1')], { expect: { stream: 'old/1', version: 2 } });
     assert.equal(first, 3n);
-    assert.deepEqual(await collect(gateway.log.read(1n, 2n)), old);
+    assert.deepEqual(await collect(gateway.log.read(1n, 2n)), oldEvents);
     // A joining gateway has neither events nor a vault yet.
-    const late = await cluster.join({ quorum: quorum.client() });
-    await waitForHead(late, 3n);
-    assert.deepEqual(await late.log.vault.get('data-key/old'), Buffer.from('wrapped'));
+    const joiner = await cluster.join({ quorum: quorum.client() });
+    await waitForHead(joiner, 3n);
+    assert.deepEqual(await joiner.log.vault.get('data-key/old'), Buffer.from('wrapped'));
   });
 
   it('without a quorum, serve reads, reject appends with the reason, and resume when it is back', async () => {
@@ -113,7 +113,7 @@ describe('gateways on one quorum', () => {
     await log.append([draft('a')], { expect: 'any' });
     cluster.quorum.reachable = false;
     await assert.rejects(log.append([draft('a')], { expect: 'any' }), { code: 'no-quorum' });
-    await eventually('it says so', () => !log.status().writable);
+    await eventually('the log is read-only', () => !log.status().writable);
     assert.match(log.status().reason, /no quorum/);
     assert.equal((await collect(log.read(1n))).length, 1);
     await assert.rejects(log.head('quorum'), { code: 'no-quorum' });
@@ -121,7 +121,7 @@ describe('gateways on one quorum', () => {
     assert.match(gateway.log.status().reason, /no quorum/);
     assert.equal((await collect(gateway.log.readStream('a'))).length, 1);
     cluster.quorum.reachable = true;
-    await eventually('it goes on', () => gateway.log.status().writable);
+    await eventually('the log is writable again', () => gateway.log.status().writable);
     const { first } = await gateway.log.append([draft('a')], { expect: { stream: 'a', version: 1 } });
     assert.equal(first, 2n);
   });
@@ -212,11 +212,11 @@ describe('gateways on one quorum', () => {
 
   it('admit a gateway with an event, and accept its events only from that position on', async () => {
     const admitted = new Set(['gateway-1']);
-    const folded: string[] = [];
+    const storedKinds: string[] = [];
     const keys: KeyRing = (node) => (admitted.has(node) ? cluster.keys(node) : null);
     const fold = (events: readonly StoredEvent[]): void => {
       for (const { kind, payload } of events) {
-        folded.push(kind);
+        storedKinds.push(kind);
         const node = Buffer.from(payload).toString();
         if (kind === 'Admitted') admitted.add(node);
         if (kind === 'Removed') admitted.delete(node);
@@ -225,19 +225,19 @@ describe('gateways on one quorum', () => {
     const changesKeys = ({ stream }: Pick<StoredEvent, 'stream'>): boolean => stream === 'cluster';
     const gatewayA = await cluster.join();
     const gatewayB = await cluster.join();
-    const change = (kind: string): ReturnType<typeof draft> =>
+    const membershipEvent = (kind: string): ReturnType<typeof draft> =>
       draft('cluster', { kind, payload: Buffer.from('gateway-2') });
-    await gatewayA.log.append([change('Admitted')], { expect: 'any' });
+    await gatewayA.log.append([membershipEvent('Admitted')], { expect: 'any' });
     await gatewayB.log.append([draft('b')], { expect: 'any' });
-    await gatewayA.log.append([change('Removed')], { expect: 'any' });
-    const late = await cluster.join({ keys, onStored: fold, changesKeys });
-    await waitForHead(late, 3n);
-    assert.equal(late.log.status().reason, '');
+    await gatewayA.log.append([membershipEvent('Removed')], { expect: 'any' });
+    const joiner = await cluster.join({ keys, onStored: fold, changesKeys });
+    await waitForHead(joiner, 3n);
+    assert.equal(joiner.log.status().reason, '');
     await gatewayB.log.append([draft('b')], { expect: 'any' });
-    await eventually('the event of a removed gateway is refused', () => late.log.status().damagedAt === 4n);
-    assert.match(late.log.status().reason, /not signed by a gateway of this cluster/);
-    assert.deepEqual(folded, ['Admitted', 'SomethingHappened', 'Removed']);
-    assert.equal(late.log.status().localHead, 3n);
+    await eventually('the event of a removed gateway is refused', () => joiner.log.status().damagedAt === 4n);
+    assert.match(joiner.log.status().reason, /not signed by a gateway of this cluster/);
+    assert.deepEqual(storedKinds, ['Admitted', 'SomethingHappened', 'Removed']);
+    assert.equal(joiner.log.status().localHead, 3n);
   });
 
   it('write nothing after the event that removes them, even if both were queued together', async () => {
@@ -256,12 +256,12 @@ describe('gateways on one quorum', () => {
     const gatewayA = await cluster.join(ownView());
     const gatewayB = await cluster.join(ownView());
     const removal = draft('cluster', { kind: 'Removed', payload: Buffer.from('gateway-1') });
-    const [before, itself, behind] = await Promise.allSettled(
+    const [earlier, removing, later] = await Promise.allSettled(
       [draft('a'), removal, draft('b')].map((event) => gatewayA.log.append([event], { expect: 'any' })),
     );
-    assert.equal(before?.status, 'fulfilled');
-    assert.equal(itself?.status, 'fulfilled');
-    assert.equal(behind?.status, 'rejected');
+    assert.equal(earlier?.status, 'fulfilled');
+    assert.equal(removing?.status, 'fulfilled');
+    assert.equal(later?.status, 'rejected');
     await gatewayB.log.append([draft('c')], { expect: 'any' });
     assert.equal(gatewayB.log.status().localHead, 3n);
   });

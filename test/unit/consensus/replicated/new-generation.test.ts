@@ -13,15 +13,15 @@ import { CLUSTER, collect, draft } from '#test/support/consensus/scratch-log.ts'
 
 describe('a gateway that returns from an older generation', () => {
   let cluster: ScratchCluster;
-  let old: ScratchGateway;
+  let returning: ScratchGateway;
   let survivor: ScratchGateway;
   let quorum: FakeQuorum;
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
-    old = await cluster.join();
+    returning = await cluster.join();
     survivor = await cluster.join();
-    for (let i = 0; i < 20; i++) await old.log.append([draft('shared')], { expect: 'any' });
-    await eventually('both have it', () => survivor.log.status().localHead === 20n);
+    for (let i = 0; i < 20; i++) await returning.log.append([draft('shared')], { expect: 'any' });
+    await eventually('the survivor has all events', () => survivor.log.status().localHead === 20n);
     await survivor.log.close();
     quorum = new FakeQuorum();
   });
@@ -40,22 +40,22 @@ describe('a gateway that returns from an older generation', () => {
     cluster.quorum.reachable = false;
     await recover();
     cluster.quorum.reachable = true;
-    await eventually('the old one is writable again', () => old.log.status().writable);
-    await old.log.append([draft('surplus'), draft('surplus')], { expect: 'any' });
-    const surplus = await collect(old.log.readStream('surplus'));
-    await cluster.reopen(old, { quorum: quorum.client() });
-    await eventually('it sees that its log is another', () =>
-      /differs from the one|missing, altered/.test(old.log.status().reason),
+    await eventually('the returning gateway is writable again', () => returning.log.status().writable);
+    await returning.log.append([draft('surplus'), draft('surplus')], { expect: 'any' });
+    const surplus = await collect(returning.log.readStream('surplus'));
+    await cluster.reopen(returning, { quorum: quorum.client() });
+    await eventually('it reports that its log has diverged', () =>
+      /differs from the one|missing, altered/.test(returning.log.status().reason),
     );
-    assert.equal(old.log.status().writable, false);
-    assert.deepEqual(await collect(old.log.readStream('surplus')), surplus);
+    assert.equal(returning.log.status().writable, false);
+    assert.deepEqual(await collect(returning.log.readStream('surplus')), surplus);
   });
 
   it('follows the new generation if it has no extra events', async () => {
     cluster.quorum.reachable = false;
     await recover();
-    await old.log.close();
-    old.log = await cluster.open(old, { quorum: quorum.client() });
-    await eventually('it has the new history', () => old.log.status().localHead === 23n);
+    await returning.log.close();
+    returning.log = await cluster.open(returning, { quorum: quorum.client() });
+    await eventually('it has the new history', () => returning.log.status().localHead === 23n);
   });
 });

@@ -45,12 +45,14 @@ describe('a pair without a witness', () => {
     const append = voter.log.append([draft('a')], { expect: 'any' }).then(() => {
       isSettled = true;
     });
-    await eventually('it is recorded', () => voter.log.status().localHead === 2n);
+    await eventually('the voter has stored the event', () => voter.log.status().localHead === 2n);
     for (let turns = 0; turns < 50; turns++) await new Promise((turn) => setImmediate(turn));
     assert.equal(isSettled, false);
     await cluster.client().revoke(lease);
     await append;
-    await eventually('it says so', () => /the standby is away; 1 events/.test(voter.log.status().notice));
+    await eventually('the voter reports the missing standby', () =>
+      /the standby is away; 1 events/.test(voter.log.status().notice),
+    );
     assert.equal(voter.log.status().writable, true);
     standby.log = await cluster.open(standby, { timing, mode: 'client', ackImmediately: true });
     await eventually('the standby has caught up', () => standby.log.status().localHead === 2n);
@@ -61,18 +63,18 @@ describe('a pair without a witness', () => {
     const alive = { type: 'put' as const, key: 'alive/gateway-2', value: Buffer.from('{}') };
     const waitForNotice = (count: number): Promise<void> =>
       eventually(`${count} events`, () => voter.log.status().notice.includes(`; ${count} events`));
-    async function outage(events: number): Promise<void> {
+    async function appendDuringOutage(events: number): Promise<void> {
       await standby.log.close();
       await client.txn({ compare: [], success: [{ type: 'delete', key: alive.key }] });
       for (let i = 0; i < events; i++) await voter.log.append([draft('a')], { expect: 'any' });
       await waitForNotice(events);
     }
-    await outage(8);
+    await appendDuringOutage(8);
     standby.log = await cluster.open(standby, { timing, mode: 'client', ackImmediately: true });
     await client.txn({ compare: [], success: [alive] });
     await eventually('the standby is back', () => voter.log.status().notice === '');
     await voter.log.append([draft('a')], { expect: 'any' });
-    await outage(16);
+    await appendDuringOutage(16);
     await voter.log.close();
     voter.log = await cluster.open(voter, { timing, waitForStandby: { standby: 'gateway-2' } });
     await waitForNotice(16);
@@ -81,7 +83,7 @@ describe('a pair without a witness', () => {
   it('settles pending appends when it is closed', async () => {
     await standby.log.close();
     const append = voter.log.append([draft('a')], { expect: 'any' });
-    await eventually('it is recorded', () => voter.log.status().localHead === 1n);
+    await eventually('the voter has stored the event', () => voter.log.status().localHead === 1n);
     await voter.log.close();
     await append;
   });

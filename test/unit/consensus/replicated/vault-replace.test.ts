@@ -14,7 +14,7 @@ const [valueA, valueB, valueC] = ['one', 'two', 'three'].map((text) => Buffer.fr
   Buffer,
   Buffer,
 ];
-const APPEARS_MS = 20_000;
+const REPLICATION_TIMEOUT_MS = 20_000;
 let cluster: ScratchCluster;
 let first: ScratchGateway;
 let second: ScratchGateway;
@@ -31,7 +31,7 @@ async function waitForValue(gateway: ScratchGateway, value: Buffer | null): Prom
     const found = await gateway.log.vault.get(NAME);
     return value === null ? found === null : found !== null && Buffer.compare(found, value) === 0;
   };
-  await until(hasValue, APPEARS_MS, () => `not ${value}`);
+  await until(hasValue, REPLICATION_TIMEOUT_MS, () => `not ${value}`);
 }
 
 describe('a replaced vault value', () => {

@@ -35,7 +35,7 @@ describe('the vault of a cluster', () => {
     return found && Buffer.from(found).toString();
   };
   /** Checks the gateway's own disk, regardless of the quorum. */
-  const onDisk = async ({ folder }: ScratchGateway): Promise<boolean> => {
+  const hasSecretOnDisk = async ({ folder }: ScratchGateway): Promise<boolean> => {
     for (;;) {
       try {
         const files = await readdir(join(folder, 'log'));
@@ -50,7 +50,7 @@ describe('the vault of a cluster', () => {
   it('replicates an entry to every gateway, where it is readable without the quorum', async () => {
     await first.log.vault.put('data-key/a', SECRET);
     assert.equal(await readVaultText(second, 'data-key/a'), String(SECRET));
-    await eventually('it is on the disk of the other', () => onDisk(second));
+    await eventually('the second gateway has stored the entry', () => hasSecretOnDisk(second));
     cluster.quorum.reachable = false;
     // An entry that is still being written cannot be read yet.
     const hasSecret = (): Promise<boolean> =>
@@ -58,7 +58,7 @@ describe('the vault of a cluster', () => {
         (value) => value === String(SECRET),
         () => false,
       );
-    await eventually('the other knows it by itself', hasSecret);
+    await eventually('the second gateway reads the entry without the quorum', hasSecret);
     await assert.rejects(second.log.vault.get('data-key/unknown'), { code: 'no-quorum' });
     await assert.rejects(second.log.vault.put('data-key/b', SECRET), { code: 'no-quorum' });
     cluster.quorum.reachable = true;
@@ -74,7 +74,7 @@ describe('the vault of a cluster', () => {
     assert.equal(new Set(storedValues.map((value) => Buffer.from(value).toString())).size, 1);
     for (const gateway of [first, second]) {
       await eventually(
-        'both have it',
+        'the gateway has the winning value',
         async () => (await readVaultText(gateway, 'data-key/a')) === String(Buffer.from(storedValues[0]!)),
       );
     }
@@ -82,20 +82,23 @@ describe('the vault of a cluster', () => {
 
   it('replaces a value everywhere', async () => {
     await first.log.vault.put('settings', Buffer.from('old'));
-    await eventually('the other has it', async () => (await readVaultText(second, 'settings')) === 'old');
+    await eventually(
+      'the second gateway has the old value',
+      async () => (await readVaultText(second, 'settings')) === 'old',
+    );
     await second.log.vault.put('settings', Buffer.from('new'));
     await eventually(
-      'the first has the new one',
+      'the first gateway has the new value',
       async () => (await readVaultText(first, 'settings')) === 'new',
     );
   });
 
   it('erases an entry from all files on all gateways, and prevents it from coming back', async () => {
     await first.log.vault.put('data-key/a', SECRET);
-    await eventually('it is on the disk of the other', () => onDisk(second));
+    await eventually('the second gateway has stored the entry', () => hasSecretOnDisk(second));
     await second.log.vault.delete('data-key/a');
     for (const gateway of [first, second])
-      await eventually('it is gone', async () => !(await onDisk(gateway)));
+      await eventually('the entry is erased from disk', async () => !(await hasSecretOnDisk(gateway)));
     assert.equal(await readVaultText(first, 'data-key/a'), null);
     assert.equal(cluster.quorum.store.range({ key: 'vault/v/data-key/a' }).values.length, 0);
     await assert.rejects(first.log.vault.put('data-key/a', SECRET), { code: 'version-conflict' });
@@ -108,8 +111,8 @@ describe('the vault of a cluster', () => {
     await first.log.vault.put('data-key/a', SECRET);
     await first.log.vault.put('data-key/b', Buffer.from('stays'));
     await eventually(
-      'it is on the disk of the other',
-      async () => (await onDisk(second)) && (await readVaultText(second, 'data-key/b')) !== null,
+      'the second gateway has stored the entry',
+      async () => (await hasSecretOnDisk(second)) && (await readVaultText(second, 'data-key/b')) !== null,
     );
     await second.log.close();
     await first.log.vault.delete('data-key/a');
@@ -119,11 +122,11 @@ describe('the vault of a cluster', () => {
     // Regardless of which gateway reaches the new quorum first.
     second.log = await cluster.open(second, { quorum: quorum.client() });
     await eventually(
-      'it has brought its own',
+      'the second gateway has copied its entry to the new quorum',
       () => quorum.store.range({ key: 'vault/v/data-key/a' }).values.length === 1,
     );
     await cluster.reopen(first, { quorum: quorum.client() });
-    await eventually('it is gone', async () => !(await onDisk(second)));
+    await eventually('the entry is erased from disk', async () => !(await hasSecretOnDisk(second)));
     assert.equal(await readVaultText(second, 'data-key/a'), null);
     assert.equal(await readVaultText(second, 'data-key/b'), 'stays');
     assert.equal(quorum.store.range({ key: 'vault/v/data-key/b' }).values.length, 1);
@@ -132,17 +135,20 @@ describe('the vault of a cluster', () => {
 
   it('restores entries that were deleted from the quorum', async () => {
     await first.log.vault.put('data-key/a', SECRET);
-    await eventually('it is on the disk of the other', () => onDisk(second));
+    await eventually('the second gateway has stored the entry', () => hasSecretOnDisk(second));
     await cluster.client().txn({ compare: [], success: [{ type: 'delete', key: 'vault/', end: 'vault0' }] });
     const { store } = cluster.quorum;
-    await eventually('it is back', () => store.range({ key: 'vault/v/data-key/a' }).values.length === 1);
-    const late = await cluster.join();
-    assert.equal(await readVaultText(late, 'data-key/a'), String(SECRET));
+    await eventually(
+      'the entry is back in the quorum',
+      () => store.range({ key: 'vault/v/data-key/a' }).values.length === 1,
+    );
+    const joiner = await cluster.join();
+    assert.equal(await readVaultText(joiner, 'data-key/a'), String(SECRET));
   });
 
   it('ignores entries and erasures that no gateway has signed', async () => {
     await first.log.vault.put('data-key/a', SECRET);
-    await eventually('it is on the disk of the other', () => onDisk(second));
+    await eventually('the second gateway has stored the entry', () => hasSecretOnDisk(second));
     const { value } = cluster.quorum.store.range({ key: 'vault/v/data-key/a' }).values[0]!;
     const altered = Buffer.from(value);
     altered[altered.length - 1]! ^= 1;
@@ -163,7 +169,9 @@ describe('the vault of a cluster', () => {
       ],
     });
     for (const { log } of [first, second]) {
-      await eventually('it is told', () => /not signed/.test(log.status().notice));
+      await eventually('the gateway reports the unsigned entries', () =>
+        /not signed/.test(log.status().notice),
+      );
     }
     assert.equal(await readVaultText(first, 'data-key/a'), String(SECRET));
     assert.equal(await readVaultText(second, 'data-key/b'), null);
@@ -187,7 +195,7 @@ describe('the vault of a cluster', () => {
       let arePeersReachable = false;
       let hasAdmission = false;
       let hasLookedUpSurvivor = false;
-      const late = await cluster.join({
+      const joiner = await cluster.join({
         quorum: quorum.client(),
         onStored: () => {
           hasAdmission = true;
@@ -207,41 +215,41 @@ describe('the vault of a cluster', () => {
       const connectPeers = (): void => {
         arePeersReachable = true;
       };
-      return { late, connectPeers };
+      return { joiner, connectPeers };
     }
 
     it('reports no tampering, and applies the entries once it knows their signer', async () => {
-      const { late, connectPeers } = await joinBehind();
-      assert.equal(late.log.status().notice, '');
+      const { joiner, connectPeers } = await joinBehind();
+      assert.equal(joiner.log.status().notice, '');
       connectPeers();
       await eventually(
         'it has the entry',
-        async () => (await late.log.vault.names('data-key/')).length === 1,
+        async () => (await joiner.log.vault.names('data-key/')).length === 1,
       );
-      assert.equal(late.log.status().notice, '');
+      assert.equal(joiner.log.status().notice, '');
     });
 
     it('neither overwrites an entry that it cannot verify yet nor reports it as absent', async () => {
-      const { late, connectPeers } = await joinBehind();
-      const create = () => late.log.vault.put('data-key/a', Buffer.from('other'), { onlyIfAbsent: true });
-      await assert.rejects(late.log.vault.get('data-key/a'), { code: 'no-quorum' });
+      const { joiner, connectPeers } = await joinBehind();
+      const create = () => joiner.log.vault.put('data-key/a', Buffer.from('other'), { onlyIfAbsent: true });
+      await assert.rejects(joiner.log.vault.get('data-key/a'), { code: 'no-quorum' });
       await assert.rejects(create(), { code: 'no-quorum' });
       connectPeers();
-      await eventually('it has the log', () => late.log.status().localHead === 1n);
+      await eventually('it has the log', () => joiner.log.status().localHead === 1n);
       assert.deepEqual(Buffer.from(await create()), SECRET);
     });
 
     it('reports a forged entry once it has caught up', async () => {
       const forged = { type: 'put', key: 'vault/v/data-key/0', value: SECRET } as const;
-      const { late, connectPeers } = await joinBehind((quorum) =>
+      const { joiner, connectPeers } = await joinBehind((quorum) =>
         quorum.client().txn({ compare: [], success: [forged] }),
       );
       connectPeers();
-      await eventually('it is reported', () => /not signed/.test(late.log.status().notice));
+      await eventually('it is reported', () => /not signed/.test(joiner.log.status().notice));
     });
   });
 
-  it('gives every put and erasure a definite outcome, whichever responses are lost', async () => {
+  it("reports a put or an erasure as done only if it was applied, whichever responses are lost", async () => {
     const chance = new Chance(7);
     const rates = { latencyMsMax: 0, lost: 0, unclear: 0.4, watchLost: 0, watchRepeated: 0, watchOld: 0 };
     const faults = randomFaults({ ...rates, watchShuffled: 0, watchBroken: 0 }, chance.next);

@@ -20,15 +20,15 @@ function buildCas(series: number): NodeCas {
   const buildCa = (name: string) => ({ series, certificate: `${name}${series}` });
   return { gateway: buildCa('gateway'), peer: buildCa('peer'), client: buildCa('client') };
 }
-const old = buildCas(1);
-const next = buildCas(2);
+const oldCas = buildCas(1);
+const nextCas = buildCas(2);
 
-function facts(name: string): MemberDetails {
+function buildMember(name: string): MemberDetails {
   const node = `${name}-00000001`;
   const addresses = { site: '', peerAddress: `${name}:2528`, etcdClient: `https://${name}:2379` };
   return { node, name, publicKey: name, nodeKey: name, ...addresses, etcdPeer: `https://${name}:2380` };
 }
-const [a, b, c, d, w] = ['a', 'b', 'c', 'd', 'w'].map(facts) as [
+const [a, b, c, d, w] = ['a', 'b', 'c', 'd', 'w'].map(buildMember) as [
   MemberDetails,
   MemberDetails,
   MemberDetails,
@@ -45,58 +45,58 @@ const formed: ClusterEvent = {
   clusterId: 'c',
   generation: 1,
   founder: a.node,
-  authorities: old,
+  authorities: oldCas,
   at: 1,
 };
-const announced: ClusterEvent = { type: 'NodeAuthoritiesAnnounced', authorities: next, at: 1 };
-const takenEvent = ({ node }: MemberDetails, step: RenewalStep): ClusterEvent => {
+const announced: ClusterEvent = { type: 'NodeAuthoritiesAnnounced', authorities: nextCas, at: 1 };
+const stepCompleted = ({ node }: MemberDetails, step: RenewalStep): ClusterEvent => {
   return { type: 'NodeAuthoritiesTaken', node, step, at: 1 };
 };
 const advancedEvent = (step: 'issue' | 'retire' | 'done'): ClusterEvent => {
   return { type: 'NodeAuthoritiesAdvanced', step, at: 1 };
 };
 const announce = (removals: number): ClusterCommand => {
-  return { type: 'AnnounceAuthorities', authorities: next, removals, at: 1 };
+  return { type: 'AnnounceAuthorities', authorities: nextCas, removals, at: 1 };
 };
-const take = ({ node }: MemberDetails, step: RenewalStep): ClusterCommand => {
+const completeStep = ({ node }: MemberDetails, step: RenewalStep): ClusterCommand => {
   return { type: 'RecordAuthoritiesTaken', node, step, at: 1 };
 };
 const remove = ({ node }: MemberDetails): ClusterCommand => {
   return { type: 'RemoveMember', node, toPair: false, at: 1 };
 };
 
-const four = [
+const fourGateways = [
   formed,
   admittedEvent(a, 'voter'),
   admittedEvent(b, 'voter'),
   admittedEvent(c, 'voter'),
   admittedEvent(d, 'gateway'),
 ];
-const left = [...four, removedEvent(d)];
-const trusting = [...left, announced];
+const afterRemoval = [...fourGateways, removedEvent(d)];
+const trusting = [...afterRemoval, announced];
 const issuing = [
   ...trusting,
-  takenEvent(a, 'trust'),
-  takenEvent(b, 'trust'),
-  takenEvent(c, 'trust'),
+  stepCompleted(a, 'trust'),
+  stepCompleted(b, 'trust'),
+  stepCompleted(c, 'trust'),
   advancedEvent('issue'),
 ];
 const retiring = [
   ...issuing,
-  takenEvent(a, 'issue'),
-  takenEvent(b, 'issue'),
-  takenEvent(c, 'issue'),
+  stepCompleted(a, 'issue'),
+  stepCompleted(b, 'issue'),
+  stepCompleted(c, 'issue'),
   advancedEvent('retire'),
 ];
-const done = [
+const renewed = [
   ...retiring,
-  takenEvent(a, 'retire'),
-  takenEvent(b, 'retire'),
-  takenEvent(c, 'retire'),
+  stepCompleted(a, 'retire'),
+  stepCompleted(b, 'retire'),
+  stepCompleted(c, 'retire'),
   advancedEvent('done'),
 ];
 
-function state(...events: readonly ClusterEvent[]): Extract<Cluster, { status: 'formed' }> {
+function clusterAfter(...events: readonly ClusterEvent[]): Extract<Cluster, { status: 'formed' }> {
   const cluster = events.reduce(clusterDecider.evolve, clusterDecider.initialState);
   assert.ok(cluster.status === 'formed');
   return cluster;
@@ -104,100 +104,105 @@ function state(...events: readonly ClusterEvent[]): Extract<Cluster, { status: '
 
 /** The series of the gateway CA that issues certificates, and the series that are trusted. */
 function series(...events: readonly ClusterEvent[]): { issues: number; trusts: number[] } {
-  const cluster = state(...events);
+  const cluster = clusterAfter(...events);
   const trusted = listTrustedCas('gateway', cluster.authorities, additionalTrustedCas(cluster));
   return { issues: cluster.authorities.gateway.series, trusts: trusted.map((ca) => ca.series) };
 }
 
 describe('the CAs of a cluster', () => {
   it('are renewed after a gateway is removed, and only then', () => {
-    given(...four)
+    given(...fourGateways)
       .when(announce(0))
-      .records();
-    given(...left)
+      .recordsNothing();
+    given(...afterRemoval)
       .when(announce(1))
       .records(announced);
     given(...trusting)
       .when(announce(1))
-      .records();
-    given(...done)
+      .recordsNothing();
+    given(...renewed)
       .when(announce(1))
-      .records();
+      .recordsNothing();
   });
 
   it('do not accept keys that were generated before another removal', () => {
-    given(...left, removedEvent(c))
+    given(...afterRemoval, removedEvent(c))
       .when(announce(1))
-      .records();
-    assert.notEqual(nextCaKeyVersion(old, 1), nextCaKeyVersion(old, 2));
+      .recordsNothing();
+    assert.notEqual(nextCaKeyVersion(oldCas, 1), nextCaKeyVersion(oldCas, 2));
   });
 
   it('advance to the next step when every member has completed the previous one', () => {
-    given(...trusting, takenEvent(a, 'trust'))
-      .when(take(b, 'trust'))
-      .records(takenEvent(b, 'trust'));
-    given(...trusting, takenEvent(a, 'trust'), takenEvent(b, 'trust'))
-      .when(take(c, 'trust'))
-      .records(takenEvent(c, 'trust'), advancedEvent('issue'));
-    given(...retiring, takenEvent(a, 'retire'), takenEvent(c, 'retire'))
-      .when(take(b, 'retire'))
-      .records(takenEvent(b, 'retire'), advancedEvent('done'));
+    given(...trusting, stepCompleted(a, 'trust'))
+      .when(completeStep(b, 'trust'))
+      .records(stepCompleted(b, 'trust'));
+    given(...trusting, stepCompleted(a, 'trust'), stepCompleted(b, 'trust'))
+      .when(completeStep(c, 'trust'))
+      .records(stepCompleted(c, 'trust'), advancedEvent('issue'));
+    given(...retiring, stepCompleted(a, 'retire'), stepCompleted(c, 'retire'))
+      .when(completeStep(b, 'retire'))
+      .records(stepCompleted(b, 'retire'), advancedEvent('done'));
   });
 
   it('record each step once per member, and ignore non-members', () => {
-    given(...trusting, takenEvent(a, 'trust'))
-      .when(take(a, 'trust'))
-      .records();
+    given(...trusting, stepCompleted(a, 'trust'))
+      .when(completeStep(a, 'trust'))
+      .recordsNothing();
     given(...issuing)
-      .when(take(a, 'trust'))
-      .records();
-    given(...done)
-      .when(take(a, 'retire'))
-      .records();
+      .when(completeStep(a, 'trust'))
+      .recordsNothing();
+    given(...renewed)
+      .when(completeStep(a, 'retire'))
+      .recordsNothing();
     given(...trusting)
-      .when(take(d, 'trust'))
+      .when(completeStep(d, 'trust'))
       .refuses('unknown-member');
   });
 
   it('are trusted before their certificates are presented, and the old ones stay trusted until no one presents theirs', () => {
-    assert.deepEqual(series(...left), { issues: 1, trusts: [1] });
+    assert.deepEqual(series(...afterRemoval), { issues: 1, trusts: [1] });
     assert.deepEqual(series(...trusting), { issues: 1, trusts: [1, 2] });
     assert.deepEqual(series(...issuing), { issues: 2, trusts: [1, 2] });
     assert.deepEqual(series(...retiring), { issues: 2, trusts: [2] });
-    assert.deepEqual(series(...done), { issues: 2, trusts: [2] });
+    assert.deepEqual(series(...renewed), { issues: 2, trusts: [2] });
   });
 
   it('wait for a member that joins meanwhile, and stop waiting for one that is removed', () => {
-    const joined = [...trusting, admittedEvent(w, 'gateway'), takenEvent(a, 'trust'), takenEvent(b, 'trust')];
+    const joined = [
+      ...trusting,
+      admittedEvent(w, 'gateway'),
+      stepCompleted(a, 'trust'),
+      stepCompleted(b, 'trust'),
+    ];
     given(...joined)
-      .when(take(c, 'trust'))
-      .records(takenEvent(c, 'trust'));
-    given(...joined, takenEvent(c, 'trust'))
+      .when(completeStep(c, 'trust'))
+      .records(stepCompleted(c, 'trust'));
+    given(...joined, stepCompleted(c, 'trust'))
       .when(remove(w))
       .records(advancedEvent('issue'), removedEvent(w)); // Its own removal comes last, because it may be the gateway that signs these events.
   });
 
   it('are renewed again if another gateway was removed meanwhile', () => {
-    const twice = [...left, admittedEvent(w, 'gateway'), announced, removedEvent(w)];
-    assert.equal(state(...twice).areCaKeysExposed, true);
-    given(...twice)
+    const secondRemoval = [...afterRemoval, admittedEvent(w, 'gateway'), announced, removedEvent(w)];
+    assert.equal(clusterAfter(...secondRemoval).areCaKeysExposed, true);
+    given(...secondRemoval)
       .when(announce(2))
-      .records(); // The renewals run in sequence.
-    const ended = [...twice, ...done.slice(trusting.length)];
+      .recordsNothing(); // The renewals run in sequence.
+    const ended = [...secondRemoval, ...renewed.slice(trusting.length)];
     given(...ended)
       .when(announce(2))
       .records(announced);
   });
 
   it("continue the gateway CA's renewal in a new generation, whose etcd has new CAs of its own", () => {
-    const begun = { ...buildCas(7), gateway: old.gateway };
+    const begun = { ...buildCas(7), gateway: oldCas.gateway };
     const generation = { generation: 2, from: '9', dead: [], authorities: begun, at: 1 };
-    const { authorities, renewal } = state(...issuing, takenEvent(a, 'issue'), {
+    const { authorities, renewal } = clusterAfter(...issuing, stepCompleted(a, 'issue'), {
       type: 'GenerationStarted',
       ...generation,
     });
-    assert.deepEqual(authorities, { ...begun, gateway: next.gateway });
-    assert.deepEqual(renewal, { step: 'issue', otherCas: { gateway: old.gateway }, taken: [] });
+    assert.deepEqual(authorities, { ...begun, gateway: nextCas.gateway });
+    assert.deepEqual(renewal, { step: 'issue', otherCas: { gateway: oldCas.gateway }, taken: [] });
   });
 });
 
@@ -212,28 +217,34 @@ describe('a witness, which fetches its certificates manually', () => {
   const begun = [...voting, removedEvent(d), announced];
 
   it('gets certificates from the next CAs as soon as all gateways trust them, and trusts both series', () => {
-    assert.equal(renewalForWitness(state(...begun, takenEvent(a, 'trust'))), null);
-    const given = renewalForWitness(state(...begun, takenEvent(a, 'trust'), takenEvent(b, 'trust')));
-    assert.deepEqual(given?.authorities, next);
-    assert.deepEqual(given && additionalTrustedCas(given), old);
+    assert.equal(renewalForWitness(clusterAfter(...begun, stepCompleted(a, 'trust'))), null);
+    const renewal = renewalForWitness(
+      clusterAfter(...begun, stepCompleted(a, 'trust'), stepCompleted(b, 'trust')),
+    );
+    assert.ok(renewal);
+    assert.deepEqual(renewal.authorities, nextCas);
+    assert.deepEqual(additionalTrustedCas(renewal), oldCas);
   });
 
   it('gets the current series when no renewal is in progress', () => {
-    assert.deepEqual(renewalForWitness(state(...voting))?.authorities, old);
+    assert.deepEqual(renewalForWitness(clusterAfter(...voting))?.authorities, oldCas);
   });
 
   it('finally trusts only the next CAs', () => {
-    const all = [a, b, w];
-    const last = [
+    const members = [a, b, w];
+    const witnessRetiring = [
       ...begun,
-      ...all.map((member) => takenEvent(member, 'trust')),
+      ...members.map((member) => stepCompleted(member, 'trust')),
       advancedEvent('issue'),
-      ...all.map((member) => takenEvent(member, 'issue')),
+      ...members.map((member) => stepCompleted(member, 'issue')),
       advancedEvent('retire'),
     ];
-    assert.equal(renewalForWitness(state(...last)), null);
-    const given = renewalForWitness(state(...last, takenEvent(a, 'retire'), takenEvent(b, 'retire')));
-    assert.deepEqual(given?.authorities, next);
-    assert.deepEqual(given && additionalTrustedCas(given), {});
+    assert.equal(renewalForWitness(clusterAfter(...witnessRetiring)), null);
+    const renewal = renewalForWitness(
+      clusterAfter(...witnessRetiring, stepCompleted(a, 'retire'), stepCompleted(b, 'retire')),
+    );
+    assert.ok(renewal);
+    assert.deepEqual(renewal.authorities, nextCas);
+    assert.deepEqual(additionalTrustedCas(renewal), {});
   });
 });

@@ -11,12 +11,12 @@ const ca = { series: 1, certificate: 'Z3c' };
 const authorities = { gateway: ca, peer: ca, client: ca };
 const clusterId = '5f0c6f3a-9d1c-4d7f-8c1e-0a6f3b8b6d11';
 
-function facts(name: string, key = name): MemberDetails {
+function buildMember(name: string, key = name): MemberDetails {
   const node = `${name}-00000001`;
   const addresses = { site: '', peerAddress: `${name}:2528`, etcdClient: `https://${name}:2379` };
   return { node, name, publicKey: key, nodeKey: name, ...addresses, etcdPeer: `https://${name}:2380` };
 }
-const [a, b, c, d, e] = ['a', 'b', 'c', 'd', 'e'].map((name) => facts(name)) as [
+const [a, b, c, d, e] = ['a', 'b', 'c', 'd', 'e'].map((name) => buildMember(name)) as [
   MemberDetails,
   MemberDetails,
   MemberDetails,
@@ -36,12 +36,12 @@ const admittedEvent = (member: MemberDetails, role: GatewayRole): ClusterEvent =
   role === 'witness'
     ? { type: 'WitnessAdmitted', ...member, at: 1 }
     : { type: 'GatewayAdmitted', ...member, role, at: 1 };
-const role = ({ node }: MemberDetails, to: GatewayRole): ClusterEvent => {
+const roleChanged = ({ node }: MemberDetails, to: GatewayRole): ClusterEvent => {
   return { type: 'GatewayRoleChanged', node, role: to, at: 1 };
 };
 const removedEvent = ({ node }: MemberDetails): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
-const admit = (member: MemberDetails, as: GatewayRole | 'auto' = 'auto'): ClusterCommand => {
-  return { type: 'AdmitMember', member, role: as, at: 1 };
+const admit = (member: MemberDetails, requestedRole: GatewayRole | 'auto' = 'auto'): ClusterCommand => {
+  return { type: 'AdmitMember', member, role: requestedRole, at: 1 };
 };
 const remove = ({ node }: MemberDetails, toPair = false): ClusterCommand => {
   return { type: 'RemoveMember', node, toPair, at: 1 };
@@ -49,8 +49,8 @@ const remove = ({ node }: MemberDetails, toPair = false): ClusterCommand => {
 
 const oneVoter = [formed, admittedEvent(a, 'voter')];
 const pair = [...oneVoter, admittedEvent(b, 'standby')];
-const three = [...pair, admittedEvent(c, 'voter'), role(b, 'voter')];
-const witnessed = [...pair, admittedEvent(c, 'witness'), role(b, 'voter')];
+const threeVoters = [...pair, admittedEvent(c, 'voter'), roleChanged(b, 'voter')];
+const witnessed = [...pair, admittedEvent(c, 'witness'), roleChanged(b, 'voter')];
 
 const formCommand = (external: boolean): ClusterCommand => {
   return { type: 'FormCluster', clusterId, founder: a, authorities, external, at: 1 };
@@ -71,34 +71,34 @@ describe('a cluster', () => {
   it('appoints a new standby when it loses one and a candidate exists', () => {
     given(...pair, admittedEvent(c, 'gateway'))
       .when(remove(b))
-      .records(role(c, 'standby'), removedEvent(b));
-    given(...three, admittedEvent(d, 'gateway'))
+      .records(roleChanged(c, 'standby'), removedEvent(b));
+    given(...threeVoters, admittedEvent(d, 'gateway'))
       .when(remove(d))
       .records(removedEvent(d));
   });
 
   it('has no voters with an external database, through joins, removals and recovery', () => {
     const chosen: ClusterEvent = { type: 'ExternalEngineChosen', at: 1 };
-    const outside = [formed, chosen, admittedEvent(a, 'gateway')];
+    const withExternalEtcd = [formed, chosen, admittedEvent(a, 'gateway')];
     given()
       .when(formCommand(true))
-      .records(...outside);
-    given(...outside)
+      .records(...withExternalEtcd);
+    given(...withExternalEtcd)
       .when(admit(b))
       .records(admittedEvent(b, 'gateway'));
-    for (const asked of ['voter', 'standby', 'witness'] as const) {
-      given(...outside)
-        .when(admit(b, asked))
+    for (const requestedRole of ['voter', 'standby', 'witness'] as const) {
+      given(...withExternalEtcd)
+        .when(admit(b, requestedRole))
         .refuses('external-engine');
     }
-    given(...outside, admittedEvent(b, 'gateway'))
+    given(...withExternalEtcd, admittedEvent(b, 'gateway'))
       .when(remove(a))
       .records(removedEvent(a));
-    given(...outside)
+    given(...withExternalEtcd)
       .when(remove(a))
       .refuses('last-gateway');
     const survivor = { survivor: a.node, dead: [], authorities, at: 1 };
-    given(...outside)
+    given(...withExternalEtcd)
       .when({ type: 'StartGeneration', generation: 2, from: '3', ...survivor })
       .records({ type: 'GenerationStarted', generation: 2, from: '3', dead: [], authorities, at: 1 });
   });
@@ -109,8 +109,8 @@ describe('a cluster', () => {
       .records(admittedEvent(b, 'standby'));
     given(...pair)
       .when(admit(c))
-      .records(admittedEvent(c, 'voter'), role(b, 'voter'));
-    given(...three)
+      .records(admittedEvent(c, 'voter'), roleChanged(b, 'voter'));
+    given(...threeVoters)
       .when(admit(d))
       .records(admittedEvent(d, 'gateway'));
   });
@@ -118,7 +118,7 @@ describe('a cluster', () => {
   it('accepts a witness as the third member', () => {
     given(...pair)
       .when(admit(c, 'witness'))
-      .records(admittedEvent(c, 'witness'), role(b, 'voter'));
+      .records(admittedEvent(c, 'witness'), roleChanged(b, 'voter'));
     given(...oneVoter)
       .when(admit(c, 'witness'))
       .refuses('two-voters');
@@ -128,18 +128,23 @@ describe('a cluster', () => {
     given(...oneVoter)
       .when(admit(b, 'voter'))
       .refuses('two-voters');
-    given(...three)
+    given(...threeVoters)
       .when(admit(d, 'voter'))
       .refuses('even-voters');
   });
 
   it('has five voters when two more are requested, and never more', () => {
-    const five = [...three, admittedEvent(d, 'gateway'), admittedEvent(e, 'voter'), role(d, 'voter')];
-    given(...three, admittedEvent(d, 'gateway'))
+    const fiveVoters = [
+      ...threeVoters,
+      admittedEvent(d, 'gateway'),
+      admittedEvent(e, 'voter'),
+      roleChanged(d, 'voter'),
+    ];
+    given(...threeVoters, admittedEvent(d, 'gateway'))
       .when(admit(e, 'voter'))
-      .records(admittedEvent(e, 'voter'), role(d, 'voter'));
-    given(...five, admittedEvent(facts('f'), 'gateway'))
-      .when(admit(facts('g'), 'voter'))
+      .records(admittedEvent(e, 'voter'), roleChanged(d, 'voter'));
+    given(...fiveVoters, admittedEvent(buildMember('f'), 'gateway'))
+      .when(admit(buildMember('g'), 'voter'))
       .refuses('too-many-voters');
   });
 
@@ -147,12 +152,12 @@ describe('a cluster', () => {
     given(...pair)
       .when(admit(c, 'standby'))
       .refuses('no-standby-needed');
-    given(...three)
+    given(...threeVoters)
       .when(admit(d, 'standby'))
       .refuses('no-standby-needed');
     given(...oneVoter, admittedEvent(d, 'gateway'), admittedEvent(b, 'standby'))
       .when(admit(c))
-      .records(admittedEvent(c, 'voter'), role(d, 'voter'), role(b, 'gateway'));
+      .records(admittedEvent(c, 'voter'), roleChanged(d, 'voter'), roleChanged(b, 'gateway'));
   });
 
   it('admits a gateway once, and reserves its name while it is a member', () => {
@@ -160,7 +165,7 @@ describe('a cluster', () => {
       .when(admit(b))
       .recordsNothing();
     given(...pair)
-      .when(admit(facts('b', 'another key')))
+      .when(admit(buildMember('b', 'another key')))
       .refuses('name-taken');
     given(...pair)
       .when(admit({ ...c, name: 'b' }))
@@ -188,9 +193,9 @@ describe('a member that leaves', () => {
   });
 
   it('is replaced by a follower', () => {
-    given(...three, admittedEvent(d, 'gateway'))
+    given(...threeVoters, admittedEvent(d, 'gateway'))
       .when(remove(c))
-      .records(role(d, 'voter'), removedEvent(c));
+      .records(roleChanged(d, 'voter'), removedEvent(c));
   });
 
   it("cannot be the only voter, because etcd's data could no longer be copied from it", () => {
@@ -204,18 +209,18 @@ describe('a member that leaves', () => {
   });
 
   it('does not leave two voters behind, but leaves a pair on request', () => {
-    given(...three)
+    given(...threeVoters)
       .when(remove(c))
       .refuses('three-to-two');
-    given(...three)
+    given(...threeVoters)
       .when(remove(c, true))
-      .records(role(b, 'standby'), removedEvent(c));
+      .records(roleChanged(b, 'standby'), removedEvent(c));
     given(...witnessed)
       .when(remove(b, true))
       .refuses('three-to-two');
     given(...witnessed)
       .when(remove(c, true))
-      .records(role(b, 'standby'), { type: 'WitnessRemoved', node: c.node, at: 1 });
+      .records(roleChanged(b, 'standby'), { type: 'WitnessRemoved', node: c.node, at: 1 });
   });
 
   it('cannot be the last gateway', () => {
@@ -246,20 +251,20 @@ describe('a new generation', () => {
       authorities,
       at: 1,
     };
-    given(...three)
+    given(...threeVoters)
       .when(start(2, [a]))
-      .records(generation, role(c, 'gateway'), removedEvent(a));
+      .records(generation, roleChanged(c, 'gateway'), removedEvent(a));
     given(...witnessed)
       .when(start(2, [a]))
       .records(generation, removedEvent(a), { type: 'WitnessRemoved', node: c.node, at: 1 });
-    const state = given(...three, generation, role(c, 'gateway'), removedEvent(a)).state();
+    const state = given(...threeVoters, generation, roleChanged(c, 'gateway'), removedEvent(a)).state();
     assert.equal(state.status === 'formed' && state.generation, 2);
   });
   it('must follow the previous one, and cannot start with a dead gateway', () => {
-    given(...three)
+    given(...threeVoters)
       .when(start(3, [a]))
       .refuses('not-the-next-generation');
-    given(...three)
+    given(...threeVoters)
       .when(start(2, [b]))
       .refuses('last-gateway');
   });
@@ -268,11 +273,11 @@ describe('a new generation', () => {
 describe('addresses of a member', () => {
   it('are recorded when they change', () => {
     const { site, peerAddress, etcdClient, etcdPeer } = b;
-    const same = { node: b.node, site, peerAddress, etcdClient, etcdPeer, at: 1 };
+    const unchanged = { node: b.node, site, peerAddress, etcdClient, etcdPeer, at: 1 };
     given(...pair)
-      .when({ type: 'ChangeAddresses', ...same })
+      .when({ type: 'ChangeAddresses', ...unchanged })
       .recordsNothing();
-    const moved = { ...same, site: 'Berlin' };
+    const moved = { ...unchanged, site: 'Berlin' };
     given(...pair)
       .when({ type: 'ChangeAddresses', ...moved })
       .records({ type: 'MemberAddressesChanged', ...moved });
@@ -285,33 +290,33 @@ describe('addresses of a member', () => {
 describe('a switchover', () => {
   const begin = ({ node }: MemberDetails): ClusterCommand => ({ type: 'BeginSwitchover', to: node, at: 1 });
   const end = ({ node }: MemberDetails): ClusterCommand => ({ type: 'EndSwitchover', standby: node, at: 1 });
-  const switching = [...pair, role(b, 'voter')];
+  const switching = [...pair, roleChanged(b, 'voter')];
 
   it('lets both gateways of a pair vote, and ends once, with either as the standby', () => {
     given(...pair)
       .when(begin(b))
-      .records(role(b, 'voter'));
+      .records(roleChanged(b, 'voter'));
     given(...switching)
       .when(begin(b))
-      .records();
+      .recordsNothing();
     for (const standby of [a, b])
       given(...switching)
         .when(end(standby))
-        .records(role(standby, 'standby'));
-    given(...switching, role(a, 'standby'))
+        .records(roleChanged(standby, 'standby'));
+    given(...switching, roleChanged(a, 'standby'))
       .when(end(b))
-      .records();
-    given(...switching, role(a, 'standby'))
+      .recordsNothing();
+    given(...switching, roleChanged(a, 'standby'))
       .when(remove(a))
       .records(removedEvent(a));
   });
 
   it('is refused in any other cluster, and until the CAs that a removed gateway knows are renewed', () => {
-    for (const history of [oneVoter, three, witnessed])
+    for (const history of [oneVoter, threeVoters, witnessed])
       given(...history)
         .when(begin(a))
         .refuses('not-a-pair');
-    given(...three, role(b, 'standby'), removedEvent(c))
+    given(...threeVoters, roleChanged(b, 'standby'), removedEvent(c))
       .when(begin(b))
       .refuses('authorities-renewing');
   });

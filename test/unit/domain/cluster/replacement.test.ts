@@ -6,7 +6,7 @@ import { accept, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import { specification } from '../specification.ts';
 
 const { given } = specification(replacementDecider);
-const lost: Replacement = {
+const replacement: Replacement = {
   node: 'gw-3-00000001',
   name: 'gw-3',
   role: 'voter',
@@ -15,9 +15,9 @@ const lost: Replacement = {
   known: ['gw-1-00000001', 'gw-2-00000001', 'gw-3-00000001'],
   withoutDrain: false,
 };
-const begun = { type: 'ReplacementBegun', ...lost } as const;
-const ended = { type: 'ReplacementEnded', node: lost.node, at: 2 } as const;
-const begin = { type: 'BeginReplacement', ...lost, withoutDrain: false } as const;
+const begun = { type: 'ReplacementBegun', ...replacement } as const;
+const ended = { type: 'ReplacementEnded', node: replacement.node, at: 2 } as const;
+const begin = { type: 'BeginReplacement', ...replacement, withoutDrain: false } as const;
 const end = { type: 'EndReplacement', node: null, at: 2 } as const;
 
 describe('a replacement', () => {
@@ -25,7 +25,7 @@ describe('a replacement', () => {
   it('is recorded once', () =>
     given(begun)
       .when({ ...begin, at: 2 })
-      .records());
+      .recordsNothing());
   it('is rejected while another is in progress', () =>
     given(begun)
       .when({ ...begin, node: 'gw-2-00000001', name: 'gw-2' })
@@ -47,13 +47,13 @@ describe('a replacement', () => {
   });
   it('ends by completion or cancellation, after which another can start', () => {
     given(begun).when(end).records(ended);
-    given(begun, ended).when(end).records();
+    given(begun, ended).when(end).recordsNothing();
     given(begun)
-      .when({ ...end, node: lost.node })
+      .when({ ...end, node: replacement.node })
       .records(ended);
     given(begun)
       .when({ ...end, node: 'gw-2-00000001' })
-      .records();
+      .recordsNothing();
     given(begun, ended)
       .when({ ...begin, at: 3 })
       .records({ ...begun, at: 3 });

@@ -17,11 +17,11 @@ const stepBegunEvent = (step: UpgradeStep, name = 'a') =>
   ({ type: 'UpgradeStepBegun', name, step, way: method, at }) as const;
 const upgradedEvent = (name: string) => ({ type: 'GatewayUpgraded', name, version: '2.0', at }) as const;
 const stoppedEvent = (step: UpgradeStep) =>
-  ({ type: 'UpgradeStopped', name: 'a', step, cause: 'why', at }) as const;
+  ({ type: 'UpgradeStopped', name: 'a', step, cause: 'the check failed', at }) as const;
 const resume = (...members: string[]) =>
   ({ type: 'ResumeUpgrade', members, withoutDrain: false, at }) as const;
 const resumed = { type: 'UpgradeResumed', gateways: [a, b], withoutDrain: false, at } as const;
-const calledOff = { type: 'UpgradeEnded', end: 'called-off', at } as const;
+const cancelled = { type: 'UpgradeEnded', end: 'called-off', at } as const;
 
 describe('an upgrade', () => {
   it('is recorded once', () => {
@@ -48,13 +48,13 @@ describe('an upgrade', () => {
   it('ignores reports about a past step, including those of an earlier upgrade', () => {
     given(begun, stepBegunEvent('drain')).when(advance(1)).recordsNothing();
     given(begun, stepBegunEvent('drain'))
-      .when({ type: 'StopUpgrade', revision: 1, cause: 'why', at })
+      .when({ type: 'StopUpgrade', revision: 1, cause: 'the check failed', at })
       .recordsNothing();
-    given(begun, calledOff, begun).when(advance(1)).recordsNothing();
+    given(begun, cancelled, begun).when(advance(1)).recordsNothing();
   });
   it('stops with the gateway, step and cause, and then does not proceed', () => {
     given(begun, stepBegunEvent('check'))
-      .when({ type: 'StopUpgrade', revision: 2, cause: 'why', at })
+      .when({ type: 'StopUpgrade', revision: 2, cause: 'the check failed', at })
       .records(stoppedEvent('check'));
     given(begun, stoppedEvent('wait')).when(advance(2)).recordsNothing();
   });
@@ -67,12 +67,12 @@ describe('an upgrade', () => {
       .when(resume('b-1'))
       .records({ ...resumed, gateways: [b], step: 'wait' }));
   it('cannot be resumed after it is cancelled', () =>
-    given(begun, calledOff).when(resume('a-1')).refuses('no-upgrade'));
+    given(begun, cancelled).when(resume('a-1')).refuses('no-upgrade'));
   it('keeps a faulty gateway drained until it is cancelled', () => {
     assert.equal(
       shouldStayDrained(given(begun, stepBegunEvent('check'), stoppedEvent('check')).state(), 'a-1'),
       true,
     );
-    assert.equal(shouldStayDrained(given(begun, stepBegunEvent('check'), calledOff).state(), 'a-1'), false);
+    assert.equal(shouldStayDrained(given(begun, stepBegunEvent('check'), cancelled).state(), 'a-1'), false);
   });
 });

@@ -23,7 +23,7 @@ describe('the author of a message from inside', () => {
       'billing+bob=partner.example@example.org',
       'prvs=0815ab=invoices@example.org',
       'b-17@bounces.example.org',
-      'Invoices@EXAMPLE.org'.toLowerCase(),
+      'invoices@example.org',
       null,
     ]) {
       assert.equal(
@@ -79,7 +79,7 @@ describe('an external author whose message is forwarded', () => {
     return findExternalSender(claim, mailFrom, resolveAuthor(claim, mailFrom, users), users);
   };
 
-  it('knows the internal address that the message was sent to', () => {
+  it('is associated with the internal address that the message was sent to', () => {
     assert.deepEqual(findSenderFor(zoe, ['joe@third.example', alice]), { wroteTo: alice });
     assert.deepEqual(findSenderFor('SRS0=x1=ab=third.example=zoe@example.org', []), { wroteTo: null });
   });

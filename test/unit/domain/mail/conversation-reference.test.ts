@@ -17,25 +17,29 @@ function rewrite(fields: string, marks: number, hasOtherGateways: boolean) {
 }
 
 /** The entries of References afterwards, in a cluster. */
-const references = (fields: string, marks: number = CONVERSATION_MARK.encrypted): string[] =>
+const referencesAfter = (fields: string, marks: number = CONVERSATION_MARK.encrypted): string[] =>
   firstValue(rewrite(fields, marks, true), 'references')!.split(/\s+/);
 
-const [reference] = references('Message-ID: <root@a.example>');
+const [reference] = referencesAfter('Message-ID: <root@a.example>');
 
 it('is the same throughout a thread, and keeps the parent last', () => {
-  for (const [fields, rest] of [
+  for (const [fields, parents] of [
     ['References:\n <root@a.example>\n\t<second@b.example>', ['<root@a.example>', '<second@b.example>']],
     ['In-Reply-To: <root@a.example>', ['<root@a.example>']],
     ['References:\nIn-Reply-To: <root@a.example>', ['<root@a.example>']],
     [`References: ${reference} <root@a.example>`, ['<root@a.example>']],
   ] as const)
-    assert.deepEqual(references(`Message-ID: <reply@a.example>\n${fields}`), [reference, ...rest], fields);
+    assert.deepEqual(
+      referencesAfter(`Message-ID: <reply@a.example>\n${fields}`),
+      [reference, ...parents],
+      fields,
+    );
 });
 
 it('takes In-Reply-To only if it has a single ID', () => {
   const fields =
     'Message-ID: <root@a.example>\nIn-Reply-To: Message from Bob <bob@b.example> <parent@b.example>';
-  assert.deepEqual(references(fields), [reference]);
+  assert.deepEqual(referencesAfter(fields), [reference]);
 });
 
 it('on a standalone gateway, only stands in for a missing Message-ID', () => {
@@ -51,7 +55,7 @@ it('on a standalone gateway, only stands in for a missing Message-ID', () => {
 });
 
 it('differs between threads, so that no client merges them', () => {
-  assert.notEqual(references('Message-ID: <other@a.example>')[0], reference);
+  assert.notEqual(referencesAfter('Message-ID: <other@a.example>')[0], reference);
 });
 
 it('carries the marks, and whether the subject was hidden', () => {
@@ -60,7 +64,7 @@ it('carries the marks, and whether the subject was hidden', () => {
     marks: CONVERSATION_MARK.encrypted,
   });
   const marks = CONVERSATION_MARK.encrypted | CONVERSATION_MARK.subjectHidden;
-  const [hidden] = references(`Message-ID: <reply@a.example>\nReferences: ${reference}`, marks);
+  const [hidden] = referencesAfter(`Message-ID: <reply@a.example>\nReferences: ${reference}`, marks);
   assert.equal(parseConversationReference(hidden!)?.marks, marks);
   assert.equal(parseConversationReference('<root.protected@example.org>'), null);
 });

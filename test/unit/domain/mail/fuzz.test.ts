@@ -48,21 +48,25 @@ const TOKENS = [
   'Content-Transfer-Encoding: quoted-printable\r\n', 'From: a@b.example\r\n', 'Subject: [encrypted]\r\n', 'hp="cipher"', '; charset=utf-16', '<img src=',
 ]; // biome-ignore format: a list
 
-function mutate(mails: readonly Buffer[], random: (below: number) => number): Buffer {
-  let bytes: Buffer = Buffer.from(mails[random(mails.length)]!);
+function mutate(messages: readonly Buffer[], random: (below: number) => number): Buffer {
+  let bytes: Buffer = Buffer.from(messages[random(messages.length)]!);
   for (let n = 1 + random(6); n > 0; n -= 1) {
     const start = random(bytes.length + 1);
     const end = Math.min(bytes.length, start + random(200));
-    const other = mails[random(mails.length)]!;
+    const other = messages[random(messages.length)]!;
     const from = random(other.length);
-    const middle = [
+    const inserted = [
       () => Buffer.from(TOKENS[random(TOKENS.length)]!, 'latin1'),
       () => Buffer.concat([bytes.subarray(start, end), bytes.subarray(start, end)]),
       () => other.subarray(from, from + random(300)),
       () => Buffer.from([random(256)]),
       () => Buffer.alloc(0),
     ][random(5)]!();
-    bytes = Buffer.concat([bytes.subarray(0, start), middle, bytes.subarray(random(3) === 0 ? start : end)]);
+    bytes = Buffer.concat([
+      bytes.subarray(0, start),
+      inserted,
+      bytes.subarray(random(3) === 0 ? start : end),
+    ]);
   }
   return bytes;
 }
@@ -99,8 +103,8 @@ function exercise(bytes: Buffer, octets: Octets): void {
     ...composeSubject(entity.header, { removeTags: 'forged' }),
   ];
   const cleaned = joinBytes(applyEdits(octets, root.header, stripForged(root)));
-  const again = parseMime(toOctets(cleaned));
-  if (again.kind === 'continue') assert.equal(stripForged(again.value).length, 0);
+  const reparsed = parseMime(toOctets(cleaned));
+  if (reparsed.kind === 'continue') assert.equal(stripForged(reparsed.value).length, 0);
   const disarmed = disarmMessage(octets, root);
   if (disarmed !== null)
     assert.doesNotMatch(joinBytes(disarmed.chunks).toString('latin1', 0, 200), /^\s*<script/);
@@ -112,12 +116,12 @@ function exercise(bytes: Buffer, octets: Octets): void {
 }
 
 describe('parsers of untrusted mail', () => {
-  it(`give documented results for mutated mail (seed ${seed})`, () => {
+  it(`give documented results for mutated messages (seed ${seed})`, () => {
     const random = seededRandom(seed);
     const corpus = fixtureNames.map(fixture);
-    const mails = [...corpus];
+    const messages = [...corpus];
     for (const n of fuzzCases(CASES, 1 / 2)) {
-      const bytes = mutate(mails, random);
+      const bytes = mutate(messages, random);
       const started = cpuMs();
       try {
         exercise(bytes, n % 4 === 0 ? inChunks(bytes, 1 + random(97)) : toOctets(bytes));
@@ -126,11 +130,11 @@ describe('parsers of untrusted mail', () => {
         throw new Error(`mail ${n} of seed ${seed}, base64: ${bytes.toString('base64')}`, { cause: error });
       }
       // Some mutants are mutated further, up to a limit on number and size.
-      if (n % 10 === 0 && bytes.length < 20_000 && mails.length < corpus.length * 3) mails.push(bytes);
+      if (n % 10 === 0 && bytes.length < 20_000 && messages.length < corpus.length * 3) messages.push(bytes);
     }
   });
 
-  it(`keep to their time if a piece is repeated many times (seed ${seed})`, () =>
+  it(`stay within their time limit if a piece is repeated many times (seed ${seed})`, () =>
     fuzz({
       cases: 5,
       share: 1 / 2,

@@ -53,19 +53,17 @@ describe('the properties of a message', () => {
     assert.equal(mixed.priority, 'high');
     assert.equal(mixed.sensitivity, 'company-confidential');
     const priority = (field: string) => extractProperties(mail(`${field}\n\nx`)).priority;
-    assert.deepEqual(
-      [
-        'X-Priority: 2',
-        'X-Priority: 5 (Lowest)',
-        'X-Priority: 3',
-        'Priority: urgent',
-        'Priority: non-urgent',
-        'X-MSMail-Priority: Low',
-        'Importance: normal\nX-Priority: 1',
-        'A: b',
-      ].map(priority),
-      ['high', 'low', 'normal', 'high', 'low', 'low', 'normal', 'normal'],
-    );
+    for (const [field, expected] of [
+      ['X-Priority: 2', 'high'],
+      ['X-Priority: 5 (Lowest)', 'low'],
+      ['X-Priority: 3', 'normal'],
+      ['Priority: urgent', 'high'],
+      ['Priority: non-urgent', 'low'],
+      ['X-MSMail-Priority: Low', 'low'],
+      ['Importance: normal\nX-Priority: 1', 'normal'],
+      ['A: b', 'normal'],
+    ] as const)
+      assert.equal(priority(field), expected, field);
     assert.equal(extractProperties(mail('Sensitivity: whatever\n\nx')).sensitivity, null);
   });
   it('include its protection, as shown by its structure', () => {

@@ -24,11 +24,12 @@ function parse(text: string) {
 
 function isRelated(text: string, original = ORIGINAL): boolean {
   const { octets, entity } = parse(text);
-  const own = ownThreadKeys(parse(original).entity.header);
-  return referencedKeys(octets, entity).some((key) => own.includes(key));
+  const ownKeys = ownThreadKeys(parse(original).entity.header);
+  return referencedKeys(octets, entity).some((key) => ownKeys.includes(key));
 }
 
-const index = (bytes: number): string => `Thread-Index: ${Buffer.alloc(bytes, 1).toString('base64')}`;
+/** Outlook's index has 22 bytes at the start of a thread, and 5 more for each reply. */
+const threadIndex = (bytes: number): string => `Thread-Index: ${Buffer.alloc(bytes, 1).toString('base64')}`;
 const asAttachment = (type: string): string =>
   `Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: ${type}\nContent-Transfer-Encoding: base64\n\n${btoa(`${ORIGINAL}\n\nText`)}\n--b--`;
 
@@ -46,9 +47,9 @@ it('finds the original however a client refers to it', () => {
     'References: <x@b>,<id@a.example><y@b>',
     `References: <root@a.example>${'\n <x@b>'.repeat(500)}`,
     `References:${'\n <x@b>'.repeat(500)} <id@a.example>`,
-    `${index(27)}\nSubject: AW: [EXTERNAL] Lab results`,
-    `${index(22)}\nSubject: TR : Lab results`,
-    `${index(27)}\nSubject: RE: EXTERNAL: Lab results`,
+    `${threadIndex(27)}\nSubject: AW: [EXTERNAL] Lab results`,
+    `${threadIndex(22)}\nSubject: TR : Lab results`,
+    `${threadIndex(27)}\nSubject: RE: EXTERNAL: Lab results`,
     'Subject: Fwd: Lab results',
     'Subject: RV: Lab results',
     'Subject: Doorst.: Lab results',
@@ -61,7 +62,7 @@ it('finds the original however a client refers to it', () => {
     'Subject: Fwd: ***SPAM*** Lab results',
     'Subject: [Fwd: Lab results]',
     'Subject: Lab results (fwd)',
-    `${index(22)}\nThread-Topic: Lab results\nSubject: FW: Lab results - please check`,
+    `${threadIndex(22)}\nThread-Topic: Lab results\nSubject: FW: Lab results - please check`,
     'In-Reply-To:\nSubject: Re: Lab results',
     asAttachment('message/rfc822'),
     asAttachment('text/rfc822-headers'),
@@ -112,7 +113,7 @@ it('keeps tickets apart although they share a subject', () => {
     'Subject: Ticket closed - [Ticket #2] Your request',
     'Subject: [HELP-7] [Ticket #2] Your request',
     'Auto-Submitted: auto-replied\nSubject: Automatic reply: [Ticket #2] Your request',
-    `${index(27)}\nThread-Topic: [Ticket #2] Your request\nSubject: RE: New title`,
+    `${threadIndex(27)}\nThread-Topic: [Ticket #2] Your request\nSubject: RE: New title`,
   ])
     assert.ok(isRelated(text, ticket), text);
   for (const text of [
@@ -146,13 +147,13 @@ it('gives a subject the same topic whatever tags and prefixes surround it', () =
 });
 
 it('does not relate messages that only share a subject', () => {
-  assert.ok(!isRelated(`${index(22)}\nSubject: Urgent: Lab results`));
-  assert.ok(!isRelated(`${index(22)}\nSubject: Lab results`));
+  assert.ok(!isRelated(`${threadIndex(22)}\nSubject: Urgent: Lab results`));
+  assert.ok(!isRelated(`${threadIndex(22)}\nSubject: Lab results`));
   assert.ok(!isRelated('Subject: HR: Lab results'));
   assert.ok(!isRelated('Subject: Re: Lab results party'));
   assert.ok(!isRelated('Subject: Re: (no subject)', 'Subject:'));
   assert.ok(!isRelated('In-Reply-To: <x@b>\nSubject: Re: Lab results'));
-  assert.ok(!isRelated(`${index(27)}\nIn-Reply-To: <x@b>\nSubject: Re: Lab results`));
+  assert.ok(!isRelated(`${threadIndex(27)}\nIn-Reply-To: <x@b>\nSubject: Re: Lab results`));
 });
 
 it('does not relate messages by a placeholder for a missing ID', () => {
@@ -161,7 +162,7 @@ it('does not relate messages by a placeholder for a missing ID', () => {
 });
 
 it('finds an attached message that has no Message-ID by its index', () => {
-  assert.ok(isRelated(`Content-Type: message/rfc822\n\n${index(22)}`, index(22)));
+  assert.ok(isRelated(`Content-Type: message/rfc822\n\n${threadIndex(22)}`, threadIndex(22)));
 });
 
 const buildMeeting = (method: string, lines: string, type = 'text/calendar'): string =>
@@ -174,8 +175,8 @@ function getKeys(text: string): string[] {
 
 it('ties the messages about a meeting together by its UID', () => {
   const request = parse(buildMeeting('REQUEST', 'UID:7f@a.example'));
-  const own = meetingKeys(request.octets, request.entity);
-  const isAboutIt = (text: string): boolean => getKeys(text).some((key) => own.includes(key));
+  const ownKeys = meetingKeys(request.octets, request.entity);
+  const refersToMeeting = (text: string): boolean => getKeys(text).some((key) => ownKeys.includes(key));
   for (const text of [
     buildMeeting('REPLY', 'UID:7f@a.example'),
     buildMeeting('REQUEST', 'UID:7f_R20270201T090000@a.example'),
@@ -184,8 +185,8 @@ it('ties the messages about a meeting together by its UID', () => {
     buildMeeting('PUBLISH', 'UID:7f@a.example', 'application/octet-stream; name=Review.ICS'),
     `Content-Type: message/rfc822\n\n${buildMeeting('REQUEST', 'UID:7f@a.example')}`,
   ])
-    assert.ok(isAboutIt(text), text);
-  assert.ok(!isAboutIt(buildMeeting('REPLY', 'UID:80@a.example')));
+    assert.ok(refersToMeeting(text), text);
+  assert.ok(!refersToMeeting(buildMeeting('REPLY', 'UID:80@a.example')));
   assert.deepEqual(getKeys(buildMeeting('REPLY', 'UID:')), []);
 });
 
@@ -211,11 +212,11 @@ it('takes a message for a reply only by its references, its index, a usual prefi
   const isReply = (text: string): boolean => isReplyOrForward(parse(text).entity.header);
   for (const text of [
     'In-Reply-To: <x@b>',
-    `${index(27)}\nSubject: Accepted: Review`,
+    `${threadIndex(27)}\nSubject: Accepted: Review`,
     'Subject: Odp: Oferta',
     'Auto-Submitted: auto-generated\nSubject: [Ticket#2041] [encrypted] Salary',
   ])
     assert.ok(isReply(text), text);
-  assert.ok(!isReply(`${index(22)}\nSubject: HR: [encrypted] Salary`));
+  assert.ok(!isReply(`${threadIndex(22)}\nSubject: HR: [encrypted] Salary`));
   assert.ok(!isReply('Subject: [HR-12] [encrypted] Salary'));
 });

@@ -11,7 +11,8 @@ import { normalizePassword } from '#domain/partners/pdf/password-form.ts';
 
 const START = 1_800_000_000_000;
 
-function codes() {
+/** Runs commands against one recipient's codes, and keeps their state. */
+function createRecipient() {
   let state = oneTimeCodeDecider.initialState;
   /** The refusal, or the event without its prefix. */
   function run(command: OneTimeCodeCommand): string {
@@ -25,13 +26,13 @@ function codes() {
     issue: (id: string, afterMs = 0) => run({ type: 'IssueCode', id, at: START + afterMs }),
     enter: (id: string, isCorrect: boolean, afterMs = 0) =>
       run({ type: 'TryCode', id, isCorrect, at: START + afterMs }),
-    password: (isCorrect: boolean) => run({ type: 'TryShortPassword', isCorrect, at: START }),
+    tryPassword: (isCorrect: boolean) => run({ type: 'TryShortPassword', isCorrect, at: START }),
   };
 }
 
 describe('a one-time code', () => {
   it('works once, for ten minutes, and only after it was issued', () => {
-    const { issue, enter } = codes();
+    const { issue, enter } = createRecipient();
     assert.equal(enter('', true), 'expired');
     issue('a');
     assert.equal(enter('a', true, 10 * MINUTE_MS), 'expired');
@@ -41,7 +42,7 @@ describe('a one-time code', () => {
   });
 
   it('stays the same when it is sent again, which earns no further guesses', () => {
-    const { issue, enter, state } = codes();
+    const { issue, enter, state } = createRecipient();
     issue('a');
     for (let i = 0; i < 4; i++) assert.equal(enter('a', false), 'Rejected');
     issue('b');
@@ -54,7 +55,7 @@ describe('a one-time code', () => {
   });
 
   it('is sent five times an hour and ten times a day, unless one is entered', () => {
-    const { issue, enter, state } = codes();
+    const { issue, enter, state } = createRecipient();
     for (const hour of [0, 1]) {
       for (let i = 0; i < 5; i++) assert.equal(issue(`${hour}`, hour * HOUR_MS), 'Issued');
       assert.equal(issue('more', hour * HOUR_MS), 'too-many');
@@ -66,9 +67,9 @@ describe('a one-time code', () => {
 });
 
 it('a short password stops working after a hundred wrong guesses', () => {
-  const { password } = codes();
-  for (let i = 0; i < 100; i++) assert.equal(password(false), 'Rejected');
-  assert.equal(password(true), 'expired');
+  const { tryPassword } = createRecipient();
+  for (let i = 0; i < 100; i++) assert.equal(tryPassword(false), 'Rejected');
+  assert.equal(tryPassword(true), 'expired');
 });
 
 it('accepts a code as phones paste it', () => {

@@ -30,17 +30,24 @@ const rule = (name: string, when: object, action: object, more = {}) => ({
   passes: [{ actions: [action] }],
   ...more,
 });
-const REST = rule('rest', { always: true }, NOTHING);
+const CATCH_ALL = rule('rest', { always: true }, NOTHING);
 const ibans = (unreadable: string, more = {}) => ({ content: { detectors: ['iban'], unreadable, ...more } });
 
-const SCAN: ContentFinding = { counts: {}, unreadable: ['no-text'] };
-const TWO: ContentFinding = { counts: { iban: 2 }, unreadable: [] };
+const UNREADABLE: ContentFinding = { counts: {}, unreadable: ['no-text'] };
+const TWO_IBANS: ContentFinding = { counts: { iban: 2 }, unreadable: [] };
 
 type FindingLookup = (search: ContentSearch) => ContentFinding;
 
-const withFindings = (facts: RecipientFacts, searches: readonly ContentSearch[], found: FindingLookup) => ({
+const withFindings = (
+  facts: RecipientFacts,
+  searches: readonly ContentSearch[],
+  findingFor: FindingLookup,
+) => ({
   ...facts,
-  content: { ...facts.content, ...Object.fromEntries(searches.map((search) => [search.key, found(search)])) },
+  content: {
+    ...facts.content,
+    ...Object.fromEntries(searches.map((search) => [search.key, findingFor(search)])),
+  },
 });
 
 const planFor = (
@@ -60,19 +67,19 @@ const planFor = (
 /** As in the pipeline: only the searches that are asked for are made. */
 function searchAndPlan(
   rules: CompiledRuleSet,
-  found: FindingLookup,
+  findingFor: FindingLookup,
   past: string[] = [],
   mailFacts = mail,
-  to = partner,
+  recipient = partner,
 ): RecipientPlan {
-  const searched = withFindings(to, requiredSearches(rules, mailFacts, to, past), found);
+  const searched = withFindings(recipient, requiredSearches(rules, mailFacts, recipient, past), findingFor);
   const monitored = monitorSearches(
     rules,
     mailFacts,
     searched,
     planFor(rules, mailFacts, searched, past).rule,
   );
-  return planFor(rules, mailFacts, withFindings(searched, monitored, found), past);
+  return planFor(rules, mailFacts, withFindings(searched, monitored, findingFor), past);
 }
 
 const result = (rules: object[], finding: ContentFinding, past: string[] = []): string =>
@@ -84,9 +91,9 @@ const QUARANTINED = 'held: content-unreadable';
 
 describe('a condition on content', () => {
   it('sums the counts up to its threshold', () => {
-    const rules = [rule('x', ibans('hold', { words: ['salary'], atLeast: 3 }), ENCRYPT), REST];
-    assert.equal(result(rules, TWO), UNCHANGED);
-    assert.equal(result(rules, { ...TWO, counts: { iban: 2, words: 1 } }), ENCRYPTED);
+    const rules = [rule('x', ibans('hold', { words: ['salary'], atLeast: 3 }), ENCRYPT), CATCH_ALL];
+    assert.equal(result(rules, TWO_IBANS), UNCHANGED);
+    assert.equal(result(rules, { ...TWO_IBANS, counts: { iban: 2, words: 1 } }), ENCRYPTED);
   });
 
   for (const [unreadable, plain, negated] of [
@@ -95,61 +102,67 @@ describe('a condition on content', () => {
     ['hold', QUARANTINED, QUARANTINED],
   ] as const)
     it(`follows unreadable: ${unreadable}, unless the readable parts decide`, () => {
-      const rules = [rule('x', ibans(unreadable), ENCRYPT), REST];
-      assert.equal(result(rules, SCAN), plain);
-      assert.equal(result([rule('x', { not: ibans(unreadable) }, ENCRYPT), REST], SCAN), negated);
-      assert.equal(result(rules, { ...SCAN, counts: TWO.counts }), ENCRYPTED);
+      const rules = [rule('x', ibans(unreadable), ENCRYPT), CATCH_ALL];
+      assert.equal(result(rules, UNREADABLE), plain);
+      assert.equal(result([rule('x', { not: ibans(unreadable) }, ENCRYPT), CATCH_ALL], UNREADABLE), negated);
+      assert.equal(result(rules, { ...UNREADABLE, counts: TWO_IBANS.counts }), ENCRYPTED);
       assert.equal(result(rules, NOTHING_FOUND), UNCHANGED);
     });
 
   it('does not quarantine a message that would be treated alike either way', () => {
     assert.equal(
-      result([rule('x', ibans('hold'), ENCRYPT), rule('y', { always: true }, ENCRYPT)], SCAN),
+      result([rule('x', ibans('hold'), ENCRYPT), rule('y', { always: true }, ENCRYPT)], UNREADABLE),
       ENCRYPTED,
     );
   });
 
   it('lets one release pass every rule that would stop unreadable content, but none that would encrypt it', () => {
     const stops = [rule('a', ibans('hold'), HOLD), rule('b', ibans('hold', { in: ['body'] }), BOUNCE)];
-    const { end } = searchAndPlan(compileRules([...stops, REST]), () => SCAN);
+    const { end } = searchAndPlan(compileRules([...stops, CATCH_ALL]), () => UNREADABLE);
     assert.equal(end.kind === 'hold' && end.override, OVERRIDES.unreadable);
     const past = [OVERRIDES.unreadable];
-    assert.equal(result([...stops, REST], SCAN, past), UNCHANGED);
-    assert.equal(result([...stops, rule('c', ibans('hold'), ENCRYPT), REST], SCAN, past), ENCRYPTED);
-    assert.equal(result([...stops, REST], TWO, past), 'held: held by rule');
+    assert.equal(result([...stops, CATCH_ALL], UNREADABLE, past), UNCHANGED);
+    assert.equal(
+      result([...stops, rule('c', ibans('hold'), ENCRYPT), CATCH_ALL], UNREADABLE, past),
+      ENCRYPTED,
+    );
+    assert.equal(result([...stops, CATCH_ALL], TWO_IBANS, past), 'held: held by rule');
   });
 
   it('quarantines rather than guesses if a search is missing', () => {
-    const { end } = planFor(compileRules([rule('x', ibans('no-match'), ENCRYPT), REST]), mail, partner);
+    const { end } = planFor(compileRules([rule('x', ibans('no-match'), ENCRYPT), CATCH_ALL]), mail, partner);
     assert.equal(end.kind === 'hold' && end.reason, 'content-not-searched');
   });
 
   it('is searched only if the decision depends on it', () => {
     const secure = rule('secure', { command: 'secure' }, ENCRYPT);
     const incoming = { all: [ibans('hold'), { direction: 'incoming' }] };
-    const count = (rules: object[], commands: string[] = []): number =>
+    const countSearches = (rules: object[], commands: string[] = []): number =>
       requiredSearches(
-        compileRules([...rules, REST], { commands: { secure: 'secure' } }),
+        compileRules([...rules, CATCH_ALL], { commands: { secure: 'secure' } }),
         { ...mail, commands: new Set(commands) },
         partner,
         [],
       ).length;
-    assert.equal(count([secure, rule('x', ibans('hold'), ENCRYPT)]), 1);
-    assert.equal(count([secure, rule('x', ibans('hold'), HOLD)], ['secure']), 1);
-    assert.equal(count([rule('all', { direction: 'outgoing' }, ENCRYPT), rule('x', ibans('hold'), HOLD)]), 0);
-    assert.equal(count([rule('x', incoming, HOLD)]), 0);
-    assert.equal(count([rule('x', ibans('hold'), HOLD, { disabled: true })]), 0);
+    assert.equal(countSearches([secure, rule('x', ibans('hold'), ENCRYPT)]), 1);
+    assert.equal(countSearches([secure, rule('x', ibans('hold'), HOLD)], ['secure']), 1);
+    assert.equal(
+      countSearches([rule('all', { direction: 'outgoing' }, ENCRYPT), rule('x', ibans('hold'), HOLD)]),
+      0,
+    );
+    assert.equal(countSearches([rule('x', incoming, HOLD)]), 0);
+    assert.equal(countSearches([rule('x', ibans('hold'), HOLD, { disabled: true })]), 0);
   });
 
   it('has one line in the trace, however many conditions its rule has', () => {
     const when = { any: [ibans('match'), { content: { words: ['salary'], unreadable: 'match' } }] };
     const scanResult: FindingLookup = ({ query }) => ({
-      ...SCAN,
+      ...UNREADABLE,
       counts: query.detectors.length > 0 ? { iban: 2 } : { words: 1 },
     });
     for (const monitor of [false, true]) {
       const { reasons } = searchAndPlan(
-        compileRules([rule('x', when, ENCRYPT, { monitor }), REST]),
+        compileRules([rule('x', when, ENCRYPT, { monitor }), CATCH_ALL]),
         scanResult,
       );
       assert.deepEqual(
@@ -173,22 +186,22 @@ describe('a condition on content', () => {
     };
     const plan = (hits: number, unreadable: ContentFinding['unreadable'], monitor = false) =>
       searchAndPlan(
-        compileRules([rule('x', when, ENCRYPT, { monitor }), REST], { lists: { people: ['she has'] } }),
+        compileRules([rule('x', when, ENCRYPT, { monitor }), CATCH_ALL], { lists: { people: ['she has'] } }),
         ({ query }) => ({
           counts: query.detectors.length > 0 ? {} : { words: query.words[0]?.near ? hits : 5 },
           unreadable,
         }),
       );
-    const lines = ({ reasons }: RecipientPlan): string[] =>
+    const contentLines = ({ reasons }: RecipientPlan): string[] =>
       reasons.map(formatReason).filter((line) => line.startsWith('content for'));
     for (const monitor of [false, true])
-      assert.deepEqual(lines(plan(2, [], monitor)), [
+      assert.deepEqual(contentLines(plan(2, [], monitor)), [
         "content for the rule 'x': listed words × 2 (near: people, listed words)",
       ]);
     assert.deepEqual(plan(2, []).content?.findings, [{ rule: 'x', counts: { words: 2 }, unreadable: [] }]);
-    assert.deepEqual(lines(plan(1, [])), []);
-    const scanned = plan(1, SCAN.unreadable);
-    assert.deepEqual(lines(scanned), [
+    assert.deepEqual(contentLines(plan(1, [])), []);
+    const scanned = plan(1, UNREADABLE.unreadable);
+    assert.deepEqual(contentLines(scanned), [
       "content for the rule 'x': a part could not be read (a scan, picture or recording)",
     ]);
     assert.equal(scanned.content?.notifiesSender, true);
@@ -196,21 +209,21 @@ describe('a condition on content', () => {
 
   it('explains a bounce as a rejection by a rule, and a release despite a virus finding', () => {
     const bounced = searchAndPlan(
-      compileRules([rule('x', ibans('hold'), { do: 'backToSender' }), REST]),
-      () => TWO,
+      compileRules([rule('x', ibans('hold'), { do: 'backToSender' }), CATCH_ALL]),
+      () => TWO_IBANS,
     );
     assert.equal(formatReason(describePlan(bounced).resultCode), 'bounced: rejected by a rule');
-    const { reasons } = searchAndPlan(compileRules([REST]), () => SCAN, [OVERRIDES.virus]);
+    const { reasons } = searchAndPlan(compileRules([CATCH_ALL]), () => UNREADABLE, [OVERRIDES.virus]);
     assert.ok(reasons.map(formatReason).includes('released although a virus was found'));
   });
 
   it('is explained by counts, and to the sender only if it changed the outcome', () => {
     const scanResult = () => ({
       counts: { iban: 2, 'list:health': 1, 'pattern:1': 3 },
-      unreadable: SCAN.unreadable,
+      unreadable: UNREADABLE.unreadable,
     });
     const first = rule('x', ibans('hold'), ENCRYPT);
-    const plan = searchAndPlan(compileRules([first, REST]), scanResult);
+    const plan = searchAndPlan(compileRules([first, CATCH_ALL]), scanResult);
     assert.equal(
       formatReason(plan.reasons.at(-1)!),
       "content for the rule 'x': IBAN × 2, words of the list health × 1, pattern #1 × 3, a part could not be read (a scan, picture or recording)",
@@ -218,10 +231,10 @@ describe('a condition on content', () => {
     const notifies = (rules: object[], options = {}) =>
       searchAndPlan(compileRules(rules, options), scanResult).content?.notifiesSender;
     const encryptRest = rule('y', { always: true }, ENCRYPT);
-    assert.equal(notifies([first, REST]), true);
+    assert.equal(notifies([first, CATCH_ALL]), true);
     assert.equal(notifies([rule('x', { not: ibans('hold') }, NOTHING), encryptRest]), true);
     assert.equal(notifies([first, encryptRest]), false);
-    assert.equal(notifies([first, REST], { contentNotices: false }), false);
+    assert.equal(notifies([first, CATCH_ALL], { contentNotices: false }), false);
   });
 
   it('must say what to look for, and what happens to unreadable content', () => {
@@ -241,17 +254,17 @@ describe('a rule in monitor mode', () => {
   it('records what it would have done, if it is reached', () => {
     const rules = compileRules([
       rule('encrypts', ibans('match'), ENCRYPT, monitor),
-      rule('doubts', ibans('hold'), BOUNCE, monitor),
+      rule('bounces', ibans('hold'), BOUNCE, monitor),
       rule('any', { always: true }, HOLD, monitor),
-      REST,
+      CATCH_ALL,
       rule('late', { always: true }, HOLD, monitor),
     ]);
     const matches = (finding: ContentFinding): string[] =>
       monitorMatches(searchAndPlan(rules, () => finding).reasons).map(
         (match) => `${match.rule} ${match.effect}`,
       );
-    assert.deepEqual(matches(TWO), ['encrypts encrypt', 'doubts bounce', 'any hold']);
-    assert.deepEqual(matches(SCAN), ['encrypts encrypt', 'doubts unreadable', 'any hold']);
+    assert.deepEqual(matches(TWO_IBANS), ['encrypts encrypt', 'bounces bounce', 'any hold']);
+    assert.deepEqual(matches(UNREADABLE), ['encrypts encrypt', 'bounces unreadable', 'any hold']);
     assert.deepEqual(matches(NOTHING_FOUND), ['any hold']);
     const failed = planFor(rules, mail, partner);
     assert.equal(failed.rule, 'rest');
@@ -259,13 +272,13 @@ describe('a rule in monitor mode', () => {
   });
 
   it('does not hide later rules, count towards coverage, or accept recipients without a mailbox', () => {
-    const all = rule('all', { always: true }, HOLD, monitor);
-    assert.equal(ruleWarnings([all, REST]), '');
-    assert.match(ruleWarnings([REST, all]), /never reached/);
-    const { source: only } = compileRules([all]);
-    assert.equal(coverageGaps(only).length, 3);
-    assert.deepEqual(ruleOnlyRecipients(only), []);
-    assert.equal(ruleSetSchemaVersion(only), 7);
+    const monitorAll = rule('all', { always: true }, HOLD, monitor);
+    assert.equal(ruleWarnings([monitorAll, CATCH_ALL]), '');
+    assert.match(ruleWarnings([CATCH_ALL, monitorAll]), /never reached/);
+    const { source: monitorOnly } = compileRules([monitorAll]);
+    assert.equal(coverageGaps(monitorOnly).length, 3);
+    assert.deepEqual(ruleOnlyRecipients(monitorOnly), []);
+    assert.equal(ruleSetSchemaVersion(monitorOnly), 7);
   });
 });
 
@@ -305,7 +318,7 @@ describe('any rules on content', () => {
     last: action,
     findings: fc.tuple(
       ...WORDS.map(() =>
-        fc.constantFrom(NOTHING_FOUND, NOTHING_FOUND, SCAN, { ...TWO, counts: { words: 1 } }),
+        fc.constantFrom(NOTHING_FOUND, NOTHING_FOUND, UNREADABLE, { ...TWO_IBANS, counts: { words: 1 } }),
       ),
     ),
     hasCommand: fc.boolean(),
@@ -315,26 +328,28 @@ describe('any rules on content', () => {
 
   it('decide as if everything had been searched, and as if there were no monitor rules', async () => {
     let quarantined = 0;
-    const property = fc.property(scenario, ({ rules: written, last, findings, hasCommand, key, past }) => {
-      const listed = written.map(([when, act, monitor], i) => rule(`r${i}`, when, act, { monitor }));
-      const rules = compileRules([...listed, rule('rest', { always: true }, last)], {
+    const property = fc.property(scenario, ({ rules: ruleSpecs, last, findings, hasCommand, key, past }) => {
+      const generatedRules = ruleSpecs.map(([when, ruleAction, monitor], i) =>
+        rule(`r${i}`, when, ruleAction, { monitor }),
+      );
+      const rules = compileRules([...generatedRules, rule('rest', { always: true }, last)], {
         commands: { plain: 'plain' },
       });
       const mailFacts = { ...mail, commands: new Set(hasCommand ? ['plain'] : []) };
       const failedLookups = [{ failure: 'key-lookup-failed', methods: ['smime'], why: '' }] as const;
-      const to = {
+      const recipient = {
         ...partner,
         possible: { ...partner.possible, smime: key === 'known' },
         ...(key === 'lookup failed' && { failedLookups }),
       };
       const scanResult: FindingLookup = ({ query }) => findings[WORDS.indexOf(query.words[0]!.entries[0]!)]!;
-      const plan = searchAndPlan(rules, scanResult, past, mailFacts, to);
+      const plan = searchAndPlan(rules, scanResult, past, mailFacts, recipient);
       const acting = compileRuleSet({
         ...rules.source,
         rules: rules.source.rules.filter(({ monitor }) => !monitor),
       });
       const everything = withFindings(
-        to,
+        recipient,
         acting.rules.flatMap(({ searches }) => searches),
         scanResult,
       );

@@ -21,31 +21,8 @@ import { lacksConversationRule, withConversationRule } from '#domain/policy/temp
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { RULE_SET_TEMPLATES } from '#domain/policy/templates/template-names.ts';
+import { mail } from './facts.ts';
 
-const mail: MailFacts = {
-  zone: 'inside',
-  listener: 'inside',
-  peerTls: false,
-  receivedAtMs: 0,
-  sender: 'alice@example.org',
-  author: 'alice@example.org',
-  whyNotOurs: '',
-  isBounce: false,
-  senderIsOurs: true,
-  senderEnrolled: false,
-  subject: 'Hello',
-  sizeBytes: 1000,
-  attachments: [],
-  priority: 'normal',
-  sensitivity: null,
-  labels: [],
-  isEncrypted: false,
-  isSigned: false,
-  isCalendar: false,
-  isSealed: false,
-  commands: new Set(),
-  header: () => [],
-};
 const patient: RecipientFacts = {
   address: 'patient@client.example',
   isOurs: false,
@@ -185,12 +162,12 @@ it('starts a conversation with {secure} under rules that encrypt everything', ()
 });
 
 it('offers the rule where it is needed, with the methods of the rule for {secure}', () => {
-  const old = parse([rule('secure', { command: 'secure' }, encrypt('webmail')), RELAY]);
-  const added = withConversationRule(old)!;
-  assert.equal(lacksConversationRule(old), true);
-  assert.equal(lacksConversationRule(added), false);
+  const withoutConversationRule = parse([rule('secure', { command: 'secure' }, encrypt('webmail')), RELAY]);
+  const withAddedRule = withConversationRule(withoutConversationRule)!;
+  assert.equal(lacksConversationRule(withoutConversationRule), true);
+  assert.equal(lacksConversationRule(withAddedRule), false);
   assert.equal(lacksConversationRule(DEFAULT_RULE_SET), false);
-  assert.equal(protection(added, CONVERSATION_MARK.encrypted)?.encrypt, 'webmail');
+  assert.equal(protection(withAddedRule, CONVERSATION_MARK.encrypted)?.encrypt, 'webmail');
   const lenient = parse([
     rule('secure', { command: 'secure' }, { ...encrypt('webmail'), otherwise: 'clear' }),
     RELAY,

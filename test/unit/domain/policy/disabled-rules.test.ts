@@ -42,10 +42,10 @@ describe('a disabled rule', () => {
   });
 
   it('covers no mail and hides no rule, and warnings keep the positions of the others', () => {
-    const off = rule('off', { disabled: true });
-    assert.equal(coverageGaps(buildRuleSet(off)).length, 3);
-    const read = parseRuleSet(buildRuleSet(off, rule('all'), rule('hidden')));
-    assert.deepEqual('warnings' in read && read.warnings.map(({ path }) => path), ['rules.2.when']);
+    const disabledRule = rule('off', { disabled: true });
+    assert.equal(coverageGaps(buildRuleSet(disabledRule)).length, 3);
+    const parsed = parseRuleSet(buildRuleSet(disabledRule, rule('all'), rule('hidden')));
+    assert.deepEqual('warnings' in parsed && parsed.warnings.map(({ path }) => path), ['rules.2.when']);
   });
 
   it('forms no loop, accepts no recipient and sends no copy', () => {

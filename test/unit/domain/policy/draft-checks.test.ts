@@ -5,9 +5,9 @@ import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { ruleProblems, ruleWarnings } from './facts.ts';
 
-const clear = [{ do: 'nothing' }];
+const doNothing = [{ do: 'nothing' }];
 const encrypt = [{ do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' }];
-const rule = (name: string, when: unknown, actions: unknown[] = clear) => ({
+const rule = (name: string, when: unknown, actions: unknown[] = doNothing) => ({
   name,
   when,
   passes: [{ actions }],
@@ -15,14 +15,14 @@ const rule = (name: string, when: unknown, actions: unknown[] = clear) => ({
 const forwardRule = (name: string, recipient: string, deliverTo: string) => ({
   name,
   when: { recipient },
-  passes: [{ deliverTo, actions: clear }],
+  passes: [{ deliverTo, actions: doNothing }],
 });
 const outgoing = { direction: 'outgoing' };
 
 describe('the default rules', () => {
   it('cause no warnings', () => {
-    const read = parseRuleSet(DEFAULT_RULE_SET);
-    assert.deepEqual('warnings' in read && read.warnings, []);
+    const parsed = parseRuleSet(DEFAULT_RULE_SET);
+    assert.deepEqual('warnings' in parsed && parsed.warnings, []);
   });
 });
 
@@ -36,26 +36,26 @@ describe('a draft is rejected', () => {
       ruleProblems(loop),
       /^rules\.\d\.passes\.0\.deliverTo: these rules form a delivery loop: b@.* → a@.* → b@/,
     );
-    const three = [
+    const threeRuleLoop = [
       forwardRule('all', '*@old.example.org', 'c@example.org'),
       forwardRule('c', 'C@example.org', 'd@example.org'),
       forwardRule('d', 'list:d', 'x@old.example.org'),
     ];
-    assert.match(ruleProblems(three, { lists: { d: ['d@example.org'] } }), /delivery loop/);
+    assert.match(ruleProblems(threeRuleLoop, { lists: { d: ['d@example.org'] } }), /delivery loop/);
     // This chain ends in a delivery.
-    assert.equal(ruleProblems(three.slice(0, 2)), '');
+    assert.equal(ruleProblems(threeRuleLoop.slice(0, 2)), '');
     assert.equal(
       ruleProblems([forwardRule('all', 'example.org', 'desk@example.org'), rule('rest', { always: true })]),
       '',
     );
-    const copied = loop.map((entry) => ({ ...entry, passes: [...entry.passes, { actions: clear }] }));
+    const copied = loop.map((entry) => ({ ...entry, passes: [...entry.passes, { actions: doNothing }] }));
     assert.equal(ruleProblems(copied), '');
   });
 
   it('when its passes contradict each other', () => {
     const problemsForPasses = (...passes: object[]): string =>
       ruleProblems([{ name: 'x', when: { always: true }, passes }]);
-    const archive = { deliverTo: 'archive@example.org', actions: clear };
+    const archive = { deliverTo: 'archive@example.org', actions: doNothing };
     assert.match(
       problemsForPasses({ actions: [{ do: 'delete' }] }, archive),
       /passes\.1: this pass is never reached: an earlier 'delete'/,
@@ -65,7 +65,7 @@ describe('a draft is rejected', () => {
       /passes\.1: 'hold' keeps all copies back/,
     );
     assert.match(
-      problemsForPasses({ actions: clear }, { actions: encrypt }),
+      problemsForPasses({ actions: doNothing }, { actions: encrypt }),
       /passes\.1: the same address would receive/,
     );
     assert.equal(problemsForPasses(archive, { actions: encrypt }), '');
@@ -75,8 +75,8 @@ describe('a draft is rejected', () => {
   it('when it does not say what happens without a key', () => {
     const problemsForFallback = (otherwise: object): string =>
       ruleProblems([rule('x', outgoing, [{ do: 'encrypt', methods: ['smime'], ...otherwise }])]);
-    for (const empty of [{}, { otherwise: null }])
-      assert.match(problemsForFallback(empty), /otherwise: specify what happens when no method/);
+    for (const missingFallback of [{}, { otherwise: null }])
+      assert.match(problemsForFallback(missingFallback), /otherwise: specify what happens when no method/);
     assert.match(
       ruleProblems([rule('x', outgoing, [{ do: 'encrypt', methods: [], otherwise: 'hold' }])]),
       /methods: is empty/,
@@ -139,10 +139,13 @@ describe('a warning is given', () => {
   it('about meeting requests that are sent unencrypted although a rule requires encryption', () => {
     const warnings = (meetingRequests: string, action: object): string =>
       ruleWarnings([rule('Board', outgoing, [action])], { meetingRequests });
-    const demanded = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
-    assert.match(warnings('signed', demanded), /^meetingRequests: .*unencrypted, even under 'Board'$/);
-    assert.equal(warnings('encrypted', demanded), '');
-    assert.equal(warnings('untouched', { ...demanded, otherwise: 'clear' }), '');
+    const requiredEncryption = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
+    assert.match(
+      warnings('signed', requiredEncryption),
+      /^meetingRequests: .*unencrypted, even under 'Board'$/,
+    );
+    assert.equal(warnings('encrypted', requiredEncryption), '');
+    assert.equal(warnings('untouched', { ...requiredEncryption, otherwise: 'clear' }), '');
   });
 
   it('about commands that cannot be typed or are ambiguous', () => {
@@ -155,7 +158,7 @@ describe('a warning is given', () => {
     assert.equal(warnings({ secure: ['secure', 'sicher', 'veilig'] }), '');
   });
 
-  it('quickly, even for thousands of rules', () => {
+  it('in bounded time, even for thousands of rules', () => {
     const rules = Array.from({ length: 3000 }, (_, i) =>
       rule(
         `${i}`,
@@ -163,8 +166,8 @@ describe('a warning is given', () => {
         encrypt,
       ),
     );
-    const begin = process.cpuUsage();
+    const started = process.cpuUsage();
     ruleWarnings(rules, { commands: { plain: 'plain' } });
-    assert.ok(process.cpuUsage(begin).user < 5_000_000);
+    assert.ok(process.cpuUsage(started).user < 5_000_000);
   });
 });

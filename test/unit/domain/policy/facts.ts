@@ -40,11 +40,11 @@ export const partner: RecipientFacts = {
   hasPdfPassword: false,
 };
 
-/** `beside` holds the rule set's other keys. */
-export function compileRules(rules: readonly unknown[], beside: object = {}): CompiledRuleSet {
-  const read = parseRuleSet({ version: 1, ...beside, rules });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  return compileRuleSet(read.ruleSet);
+/** `otherKeys` holds the rule set's other keys. */
+export function compileRules(rules: readonly unknown[], otherKeys: object = {}): CompiledRuleSet {
+  const parsed = parseRuleSet({ version: 1, ...otherKeys, rules });
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return compileRuleSet(parsed.ruleSet);
 }
 
 /** The plan as it is recorded, without the fields that are undefined. */
@@ -62,23 +62,29 @@ export function planRecipient(
 
 const ruleFor = (when: unknown) => ({ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] });
 
-export const conditionHolds = (when: unknown, beside: object = {}, m: Partial<MailFacts> = {}): boolean =>
-  planRecipient(compileRules([ruleFor(when)], beside), { ...mail, ...m }, partner).rule === 'x';
+export const conditionHolds = (
+  when: unknown,
+  otherKeys: object = {},
+  mailOverrides: Partial<MailFacts> = {},
+): boolean =>
+  planRecipient(compileRules([ruleFor(when)], otherKeys), { ...mail, ...mailOverrides }, partner).rule ===
+  'x';
 
 const formatProblems = (problems: readonly { path: string; message: string }[]): string =>
   problems.map(({ path, message }) => `${path}: ${message}`).join('; ');
 
-export function ruleProblems(rules: readonly unknown[], beside: object = {}): string {
-  const read = parseRuleSet({ version: 1, ...beside, rules });
-  return 'problems' in read ? formatProblems(read.problems) : '';
+export function ruleProblems(rules: readonly unknown[], otherKeys: object = {}): string {
+  const parsed = parseRuleSet({ version: 1, ...otherKeys, rules });
+  return 'problems' in parsed ? formatProblems(parsed.problems) : '';
 }
 
-export function ruleWarnings(rules: readonly unknown[], beside: object = {}): string {
-  const read = parseRuleSet({ version: 1, ...beside, rules });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  return formatProblems(read.warnings);
+export function ruleWarnings(rules: readonly unknown[], otherKeys: object = {}): string {
+  const parsed = parseRuleSet({ version: 1, ...otherKeys, rules });
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return formatProblems(parsed.warnings);
 }
 
-export const refusal = (when: unknown, beside: object = {}): string => ruleProblems([ruleFor(when)], beside);
-export const conditionWarnings = (when: unknown, beside: object = {}): string =>
-  ruleWarnings([ruleFor(when)], beside);
+export const refusal = (when: unknown, otherKeys: object = {}): string =>
+  ruleProblems([ruleFor(when)], otherKeys);
+export const conditionWarnings = (when: unknown, otherKeys: object = {}): string =>
+  ruleWarnings([ruleFor(when)], otherKeys);

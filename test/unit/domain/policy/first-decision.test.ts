@@ -16,7 +16,7 @@ const PLAIN = { actions: [{ do: 'nothing' }] };
 const ARCHIVE = { ...PLAIN, deliverTo: 'archive@example.org' };
 const SMIME = { encrypt: 'smime', headers: 'copied' };
 const rules = (passes) => compileRules([{ name: 'now', when: { always: true }, passes }]);
-const first = (passes, encrypted = [SMIME], more = {}) => ({
+const decidedEarlier = (passes, encrypted = [SMIME], more = {}) => ({
   rule: 'first',
   passes: rules(passes).source.rules[0].passes,
   encrypted,
@@ -30,6 +30,7 @@ function plan(firstDecision, passes, past = [], facts = {}) {
   return decide(() => rules(passes), { mail, recipients, past, isPortalCopy: false, wordsGiven: [] })[0];
 }
 
+/** Why the message is stopped, or else its rule and the encryption of each copy. */
 function outcome(...input) {
   const { rule, copies, end } = plan(...input);
   return (
@@ -38,20 +39,23 @@ function outcome(...input) {
 }
 
 describe('a message that was queued encrypted', () => {
-  it('follows the current rules if they protect as well', () => {
-    assert.equal(outcome(first([encrypt(['smime'])]), [encrypt(['webmail'])]), 'now: webmail');
-    assert.equal(outcome(first([encrypt(['smime'])]), [{ actions: [{ do: 'hold' }] }]), 'held by rule');
+  it('follows the current rules if they protect it equally well', () => {
+    assert.equal(outcome(decidedEarlier([encrypt(['smime'])]), [encrypt(['webmail'])]), 'now: webmail');
+    assert.equal(
+      outcome(decidedEarlier([encrypt(['smime'])]), [{ actions: [{ do: 'hold' }] }]),
+      'held by rule',
+    );
   });
 
   it('takes another method of its first rule, but not verified TLS', () => {
     const passes = [encrypt(['smime', 'tls', 'pdf'])];
-    assert.equal(outcome(first(passes), [PLAIN]), 'first: pdf');
-    assert.equal(outcome(first(passes), passes), 'first: pdf');
+    assert.equal(outcome(decidedEarlier(passes), [PLAIN]), 'first: pdf');
+    assert.equal(outcome(decidedEarlier(passes), passes), 'first: pdf');
   });
 
   it('is quarantined until a key arrives, instead of being bounced, redirected or sent unencrypted', () => {
     for (const pass of [encrypt(['smime']), encrypt(['smime'], 'back-to-sender'), ARCHIVE]) {
-      const { end } = plan(first([encrypt(['smime'])]), [pass]);
+      const { end } = plan(decidedEarlier([encrypt(['smime'])]), [pass]);
       assert.equal(end.reason, 'protection-unavailable');
       assert.deepEqual(end.waitsFor, ['smime']);
     }
@@ -59,7 +63,7 @@ describe('a message that was queued encrypted', () => {
 
   it('explains the missing key and the remedy outside the recorded plan', () => {
     const facts = { impossibleBecause: { ...partner.impossibleBecause, smime: 'revoked' } };
-    const quarantined = plan(first([encrypt(['smime'])]), [PLAIN], [], facts);
+    const quarantined = plan(decidedEarlier([encrypt(['smime'])]), [PLAIN], [], facts);
     assert.equal(quarantined.reasons.length, 1);
     assert.deepEqual(missingKeyNotes(quarantined, facts).map(formatReason), [
       'S/MIME not possible: revoked',
@@ -69,24 +73,33 @@ describe('a message that was queued encrypted', () => {
   });
 
   it('keeps a hidden subject and its sign-in methods', () => {
-    const hidden = first([encrypt(['pdf'])], [{ ...SMIME, headers: 'hidden' }]);
+    const hidden = decidedEarlier([encrypt(['pdf'])], [{ ...SMIME, headers: 'hidden' }]);
     assert.equal(plan(hidden, [encrypt(['pdf'])]).copies[0].protection.headers, 'hidden');
-    const password = first([encrypt(['webmail'])], [{ ...SMIME, encrypt: 'webmail', signIn: ['password'] }]);
+    const password = decidedEarlier(
+      [encrypt(['webmail'])],
+      [{ ...SMIME, encrypt: 'webmail', signIn: ['password'] }],
+    );
     assert.equal(outcome(password, [encrypt(['webmail'], 'hold', { signIn: ['email'] })]), 'first: webmail');
   });
 
   it('is still scanned if the current rule says so', () => {
     const scanning = { actions: [{ do: 'scan', infected: 'hold', unscannable: 'hold' }, { do: 'sign' }] };
-    assert.ok(plan(first([encrypt(['pdf'])]), [scanning]).asks.scan);
+    assert.ok(plan(decidedEarlier([encrypt(['pdf'])]), [scanning]).asks.scan);
   });
 
   it('is not archived twice', () => {
     const passes = [ARCHIVE, encrypt(['smime', 'pdf'])];
-    assert.equal(outcome(first(passes, [SMIME], { served: [ARCHIVE.deliverTo] }), passes), 'now: pdf');
+    assert.equal(
+      outcome(decidedEarlier(passes, [SMIME], { served: [ARCHIVE.deliverTo] }), passes),
+      'now: pdf',
+    );
   });
 
   it('follows the current rules after an override', () => {
-    assert.equal(outcome(first([encrypt(['smime'])]), [PLAIN], [OVERRIDES.firstDecision]), 'now: plain');
+    assert.equal(
+      outcome(decidedEarlier([encrypt(['smime'])]), [PLAIN], [OVERRIDES.firstDecision]),
+      'now: plain',
+    );
   });
 });
 
@@ -94,7 +107,7 @@ describe('a message that was waiting', () => {
   for (const method of ['webmail', 'pdf']) {
     it(`bounces when its ${method} invitation expires, even if its decision was reconstructed`, () => {
       const passes = [encrypt([method], 'back-to-sender')];
-      const reconstructed = first(passes, encryptedCopies(plan(undefined, passes)));
+      const reconstructed = decidedEarlier(passes, encryptedCopies(plan(undefined, passes)));
       const impossible = (code) => ({
         possible: { smime: false, openpgp: false, pdf: false, webmail: false },
         impossibleBecause: { ...partner.impossibleBecause, [method]: { code } },
@@ -108,17 +121,20 @@ describe('a message that was waiting', () => {
   }
 
   it('ends as its rule says', () => {
-    const waitingDecision = (otherwise) => first([encrypt(['smime'], otherwise)], []);
+    const waitingDecision = (otherwise) => decidedEarlier([encrypt(['smime'], otherwise)], []);
     assert.equal(outcome(waitingDecision('clear'), [PLAIN]), 'now: plain');
     assert.equal(outcome(waitingDecision('back-to-sender'), [PLAIN]), 'recipient-key-missing');
     assert.equal(outcome(waitingDecision('hold'), [PLAIN]), 'protection-unavailable');
     assert.equal(outcome(waitingDecision('hold'), [encrypt(['pdf'])]), 'now: pdf');
-    assert.equal(outcome(first([encrypt(['pdf'])], []), [PLAIN]), 'first: pdf');
+    assert.equal(outcome(decidedEarlier([encrypt(['pdf'])], []), [PLAIN]), 'first: pdf');
   });
 });
 
 it('a message whose first decision is unknown is quarantined', () => {
-  assert.equal(outcome(first([PLAIN], [], { obstacle: 'unknown' }), [PLAIN]), 'first-decision-unknown');
+  assert.equal(
+    outcome(decidedEarlier([PLAIN], [], { obstacle: 'unknown' }), [PLAIN]),
+    'first-decision-unknown',
+  );
 });
 
 describe('the first decision that is recorded from a plan', () => {
@@ -156,7 +172,7 @@ describe('the first decision that is recorded from a plan', () => {
 
   it('keeps linked files out of an unencrypted message', () => {
     const copies = [{ deliverTo: partner.address, protection: { encrypt: null }, linksFiles: true }];
-    const linked = first(
+    const linked = decidedEarlier(
       [PLAIN],
       encryptedCopies({ recipient: partner.address, copies, end: { kind: 'delivered' } }),
     );
@@ -165,14 +181,14 @@ describe('the first decision that is recorded from a plan', () => {
   });
 
   it('changes nothing while rules and keys are the same', () => {
-    const ends = [
+    const finalPasses = [
       encrypt(['smime'], 'back-to-sender'),
       encrypt(['smime'], 'hold'),
       encrypt(['pdf']),
       encrypt(['tls']),
       PLAIN,
     ];
-    for (const passes of ends.flatMap((end) => [[end], [ARCHIVE, end]]))
+    for (const passes of finalPasses.flatMap((end) => [[end], [ARCHIVE, end]]))
       assert.deepEqual(
         plan(decideFor(rules(passes), false), passes),
         plan(undefined, passes),
@@ -181,7 +197,7 @@ describe('the first decision that is recorded from a plan', () => {
   });
 
   it('does not let a message vanish because its archive copy has been sent', () => {
-    const archived = first([ARCHIVE, encrypt(['smime'])], [SMIME], { served: [ARCHIVE.deliverTo] });
+    const archived = decidedEarlier([ARCHIVE, encrypt(['smime'])], [SMIME], { served: [ARCHIVE.deliverTo] });
     assert.equal(outcome(archived, [ARCHIVE]), 'protection-unavailable');
   });
 });

@@ -19,7 +19,7 @@ const parseCommands = (subject: string): string =>
   [...commandFacts(findCommandCandidates(subject), COMMANDS).commands].join();
 
 it('finds and removes keywords after #, in lists and with values', () => {
-  for (const [subject, commands, rest] of [
+  for (const [subject, commands, cleanedSubject] of [
     ['Results #Secure', 'hash', 'Results'],
     ['#secure# Results', 'hash', 'Results'],
     ['Results#secure#42', 'hash', 'Results42'],
@@ -32,7 +32,7 @@ it('finds and removes keywords after #, in lists and with values', () => {
     ['[Ticket: 4, pdfs] Results', '', '[Ticket: 4, pdfs] Results'],
   ] as const) {
     assert.equal(parseCommands(subject), commands, subject);
-    assert.equal(removeCommands(subject, WORDS), rest, subject);
+    assert.equal(removeCommands(subject, WORDS), cleanedSubject, subject);
   }
 });
 

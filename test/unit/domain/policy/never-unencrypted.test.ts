@@ -12,7 +12,7 @@ import { randomMail, randomRecipient, randomRuleSet } from './random-rule-set.ts
 
 const SEED = fuzzSeed(20_261_220);
 const RUNS = 2500;
-const DEMANDED_MIN = 100; // With fewer, the generated rule sets do not exercise what this test is about.
+const PROTECTED_COPIES_MIN = 100; // With fewer, the generated rule sets do not exercise what this test is about.
 
 type Pass = RuleSet['rules'][number]['passes'][number];
 
@@ -21,24 +21,24 @@ const demandsEncryption = ({ actions }: Pass): boolean =>
 
 describe('a message whose rule requires encryption', () => {
   it('is encrypted with a possible method, or is not sent', async () => {
-    let demanded = 0;
-    let refused = 0;
+    let protectedCopies = 0;
+    let rejectedRuleSets = 0;
     const check = (input: object, mail: MailFacts, recipient: RecipientFacts): void => {
-      const read = parseRuleSet(input);
-      if ('problems' in read) {
-        refused += 1;
+      const parsed = parseRuleSet(input);
+      if ('problems' in parsed) {
+        rejectedRuleSets += 1;
         return;
       }
       const view = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: [] };
-      const compiled = compileRuleSet(read.ruleSet);
+      const compiled = compileRuleSet(parsed.ruleSet);
       const [plan] = decide(() => compiled, view);
       assert.ok(plan);
-      const rule = read.ruleSet.rules.find(({ name }) => name === plan.rule);
+      const rule = parsed.ruleSet.rules.find(({ name }) => name === plan.rule);
       assert.equal(rule === undefined, plan.rule === null);
       // Nothing is sent without a matching rule.
       if (!rule) assert.deepEqual(plan.copies, []);
       // The sender's client has already encrypted it, or an operator wants meeting requests to be readable.
-      const isLifted = mail.isCalendar && read.ruleSet.meetingRequests !== 'encrypted';
+      const isLifted = mail.isCalendar && parsed.ruleSet.meetingRequests !== 'encrypted';
       if (!rule || mail.isEncrypted || isLifted) return;
       const isCombined = plan.reasons.some(
         (step) => typeof step !== 'string' && step.code === 'step.combined',
@@ -49,7 +49,7 @@ describe('a message whose rule requires encryption', () => {
         const pass = isCombined ? rule.passes.find(isRecipientPass) : rule.passes[index];
         assert.ok(pass, 'each copy belongs to a pass');
         if (!demandsEncryption(pass)) continue;
-        demanded += 1;
+        protectedCopies += 1;
         assert.equal(copy.untouched, false);
         const { encrypt } = copy.protection;
         assert.ok(encrypt);
@@ -65,7 +65,7 @@ describe('a message whose rule requires encryption', () => {
       seed: SEED,
       numRuns: RUNS,
     });
-    assert.ok(demanded >= DEMANDED_MIN, `${demanded} copies`);
-    assert.ok(refused < RUNS / 2, `${refused} rule sets were rejected`);
+    assert.ok(protectedCopies >= PROTECTED_COPIES_MIN, `${protectedCopies} copies`);
+    assert.ok(rejectedRuleSets < RUNS / 2, `${rejectedRuleSets} rule sets were rejected`);
   });
 });

@@ -109,15 +109,13 @@ describe('the detected type', () => {
   });
 
   it('is determined only for a rule that can apply, which needs the new schema', () => {
-    const needs = (when: object) =>
+    const needsDetection = (when: object) =>
       needsDetectedTypes(ruleSet(when).source, { ...mail, attachments: [declared] }, partner);
     const incoming = { all: [{ direction: 'incoming' }, { attachment: PROGRAM }] };
-    assert.equal(needs({ attachment: PROGRAM }), true);
-    assert.equal(needs(incoming), false);
-    assert.equal(needs(PDF), false);
-    assert.deepEqual(
-      [incoming, PDF].map((when) => ruleSetSchemaVersion(ruleSet(when).source)),
-      [7, 1],
-    );
+    assert.equal(needsDetection({ attachment: PROGRAM }), true);
+    assert.equal(needsDetection(incoming), false);
+    assert.equal(needsDetection(PDF), false);
+    assert.equal(ruleSetSchemaVersion(ruleSet(incoming).source), 7);
+    assert.equal(ruleSetSchemaVersion(ruleSet(PDF).source), 1);
   });
 });

@@ -51,7 +51,7 @@ const { condition } = fc.letrec<{ condition: object }>((tie) => ({
   condition: fc.oneof(
     { maxDepth: 3, withCrossShrink: true },
     ...Object.entries(CONDITION_KINDS).map(([kind, { field, begin }]) =>
-      arbitraryForField(field, begin).map((asked) => ({ [kind]: asked })),
+      arbitraryForField(field, begin).map((value) => ({ [kind]: value })),
     ),
     fc.array(tie('condition'), { maxLength: 3 }).map((all) => ({ all })),
     fc.array(tie('condition'), { maxLength: 3 }).map((any) => ({ any })),
@@ -81,8 +81,10 @@ const sign = fc.record(
 );
 const optionally = <T>(arbitrary: fc.Arbitrary<T>): fc.Arbitrary<T[]> =>
   fc.array(arbitrary, { maxLength: 1 });
-const alone = fc.constantFrom('nothing', 'backToSender', 'hold', 'delete').map((word) => [{ do: word }]);
-const together = fc
+const standaloneAction = fc
+  .constantFrom('nothing', 'backToSender', 'hold', 'delete')
+  .map((word) => [{ do: word }]);
+const combinedActions = fc
   .tuple(
     optionally(sign),
     fc.oneof(optionally(encrypt), fc.array(encrypt, { minLength: 1, maxLength: 1 })),
@@ -98,8 +100,8 @@ const together = fc
   )
   .map((lists) => lists.flat());
 const actions = fc.oneof(
-  { arbitrary: alone, weight: 1 },
-  { arbitrary: together.filter((list) => list.length > 0), weight: 3 },
+  { arbitrary: standaloneAction, weight: 1 },
+  { arbitrary: combinedActions.filter((list) => list.length > 0), weight: 3 },
 );
 const archive = actions.map((list) => ({ deliverTo: 'archive@example.org', actions: list }));
 

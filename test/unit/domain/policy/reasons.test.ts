@@ -6,7 +6,7 @@ import { formatFailure, formatResult, reason } from '#domain/policy/reasons.ts';
 it('formats a failure code and leaves all other text as it is', () => {
   for (const [stored, text] of [
     ['recipient-key-missing', 'no encryption key or certificate for the recipient'],
-    ['no-quorum: etcd is away', 'the event log is read-only: etcd is away'],
+    ['no-quorum: etcd is unreachable', 'the event log is read-only: etcd is unreachable'],
     ['rule: expired-offers', 'rule: expired-offers'],
     ['rule: not-no-quorum', 'rule: not-no-quorum'],
     ['constructor', 'constructor'],

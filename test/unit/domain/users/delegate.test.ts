@@ -9,12 +9,12 @@ import {
 } from '#domain/users/delegation.ts';
 import { specification } from '../specification.ts';
 
-const day = 86_400_000;
+const DAY_MS = 86_400_000;
 const delegation = (change: Partial<Delegation> = {}): Delegation => ({
   address: 'alice@example.org',
   deputy: 'bob@example.org',
-  from: 10 * day,
-  until: 20 * day,
+  from: 10 * DAY_MS,
+  until: 20 * DAY_MS,
   keepsMail: true,
   withPrivate: false,
   ...change,
@@ -41,50 +41,56 @@ describe('a delegate', () => {
       .when(appoint({ deputy: 'Alice@example.org' }))
       .refuses('own-deputy');
     given()
-      .when(appoint({ until: 10 * day }))
+      .when(appoint({ until: 10 * DAY_MS }))
       .refuses('no-such-time');
     given()
-      .when(appoint({}, 20 * day))
+      .when(appoint({}, 20 * DAY_MS))
       .refuses('no-such-time');
     given()
-      .when(appoint({ until: 1000 * day }))
+      .when(appoint({ until: 1000 * DAY_MS }))
       .refuses('no-such-time');
   });
 
   it('can be removed early', () => {
     given(appointed).when({ type: 'RemoveDelegate', at: 2 }).records({ type: 'DeputyDismissed', at: 2 });
     given(appointed)
-      .when({ type: 'RemoveDelegate', at: 20 * day })
+      .when({ type: 'RemoveDelegate', at: 20 * DAY_MS })
       .refuses('no-deputy');
     given().when({ type: 'RemoveDelegate', at: 2 }).refuses('no-deputy');
   });
 
   const lookupIn =
-    (...all: Delegation[]) =>
+    (...delegations: Delegation[]) =>
     (address: string) =>
-      all.find((candidate) => candidate.address === address) ?? null;
+      delegations.find((candidate) => candidate.address === address) ?? null;
   const bob = delegation({ address: 'bob@example.org', deputy: 'carol@example.org', withPrivate: true });
   const carol = delegation({ address: 'carol@example.org', deputy: 'alice@example.org' });
 
   it('receives mail for the whole period, as does the delegate of an absent delegate', () => {
-    const readers = (atMs: number, ...all: Delegation[]) =>
-      resolveDelegates('alice@example.org', atMs, lookupIn(...all)).delegates.map(({ address }) => address);
-    assert.deepEqual(readers(10 * day - 1, delegation()), []);
-    assert.deepEqual(readers(10 * day, delegation()), ['bob@example.org']);
-    assert.deepEqual(readers(20 * day, delegation()), []);
-    assert.deepEqual(readers(15 * day, delegation(), bob), ['bob@example.org', 'carol@example.org']);
+    const readers = (atMs: number, ...delegations: Delegation[]) =>
+      resolveDelegates('alice@example.org', atMs, lookupIn(...delegations)).delegates.map(
+        ({ address }) => address,
+      );
+    assert.deepEqual(readers(10 * DAY_MS - 1, delegation()), []);
+    assert.deepEqual(readers(10 * DAY_MS, delegation()), ['bob@example.org']);
+    assert.deepEqual(readers(20 * DAY_MS, delegation()), []);
+    assert.deepEqual(readers(15 * DAY_MS, delegation(), bob), ['bob@example.org', 'carol@example.org']);
     assert.deepEqual(
-      readers(15 * day, delegation(), bob, carol),
+      readers(15 * DAY_MS, delegation(), bob, carol),
       ['bob@example.org', 'carol@example.org'],
       'circular delegation does not loop',
     );
-    const [, last] = resolveDelegates('alice@example.org', 15 * day, lookupIn(delegation(), bob)).delegates;
-    assert.equal(last?.withPrivate, false, 'Alice keeps hers to herself, whatever Bob allows');
+    const [, last] = resolveDelegates(
+      'alice@example.org',
+      15 * DAY_MS,
+      lookupIn(delegation(), bob),
+    ).delegates;
+    assert.equal(last?.withPrivate, false, "Alice's private mail is withheld, whatever Bob allows");
   });
 
   it('is rejected if mail would loop while everyone is absent', () => {
     assert.equal(formsCycle(carol, lookupIn(delegation(), bob)), true);
-    assert.equal(formsCycle(carol, lookupIn(delegation(), { ...bob, from: 0, until: 10 * day })), false);
+    assert.equal(formsCycle(carol, lookupIn(delegation(), { ...bob, from: 0, until: 10 * DAY_MS })), false);
     assert.equal(formsCycle(carol, lookupIn(delegation())), false);
   });
 });

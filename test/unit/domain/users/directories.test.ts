@@ -7,7 +7,7 @@ import { specification } from '../specification.ts';
 describe('a company directory', () => {
   const { given } = specification(directoriesDecider);
   const settings = directorySchema.parse({ name: 'Office', servers: ['ldaps://dc1.example.org'] });
-  const set: DirectoriesEvent = { type: 'DirectorySet', settings, at: 1 };
+  const configured: DirectoriesEvent = { type: 'DirectorySet', settings, at: 1 };
   const started: DirectoriesEvent = { type: 'DirectoryStarted', name: 'office', at: 2 };
   const isStarted = (...events: DirectoriesEvent[]) =>
     given(...events)
@@ -15,49 +15,53 @@ describe('a company directory', () => {
       .get('office')?.isStarted;
 
   it('is configured once, and has its own lists', () => {
-    given().when({ type: 'SetDirectory', settings, at: 1 }).records(set);
-    given(set).when({ type: 'SetDirectory', settings, at: 2 }).recordsNothing();
+    given().when({ type: 'SetDirectory', settings, at: 1 }).records(configured);
+    given(configured).when({ type: 'SetDirectory', settings, at: 2 }).recordsNothing();
     const branch = { ...settings, name: 'Branch' };
-    given(set).when({ type: 'SetDirectory', settings: branch, at: 2 }).refuses('list-of-another-directory');
+    given(configured)
+      .when({ type: 'SetDirectory', settings: branch, at: 2 })
+      .refuses('list-of-another-directory');
     const sameList = { ...settings, groupsList: 'People' };
     given().when({ type: 'SetDirectory', settings: sameList, at: 2 }).refuses('malformed');
   });
 
   it('needs a new review if other users would be read or get a seat, but not after a password change', () => {
-    given(set).when({ type: 'StartDirectory', name: 'office', at: 2 }).records(started);
-    assert.equal(isStarted(set, started), true);
+    given(configured).when({ type: 'StartDirectory', name: 'office', at: 2 }).records(started);
+    assert.equal(isStarted(configured, started), true);
     const user = { dn: 'cn=reader', password: 'token' };
-    assert.equal(isStarted(set, started, { ...set, settings: { ...settings, user } }), true);
+    assert.equal(isStarted(configured, started, { ...configured, settings: { ...settings, user } }), true);
     const seats = { groups: ['Staff'], takesOver: false };
-    assert.equal(isStarted(set, started, { ...set, settings: { ...settings, seats } }), false);
+    assert.equal(isStarted(configured, started, { ...configured, settings: { ...settings, seats } }), false);
     const follow = ['dc1.berlin.example.org'];
-    assert.equal(isStarted(set, started, { ...set, settings: { ...settings, follow } }), false);
+    assert.equal(isStarted(configured, started, { ...configured, settings: { ...settings, follow } }), false);
   });
 
   it('uses the newer schema only for a cloud directory, which has no LDAP settings', () => {
     const cloud = { provider: 'google', admin: 'reader@example.org' };
-    const google: DirectoriesEvent = { ...set, settings: directorySchema.parse({ name: 'Office', cloud }) };
-    assert.deepEqual(
-      [set, started, google].map((event) => directoriesDecider.minSchemaVersion?.(event)),
-      [1, 1, 2],
-    );
+    const google: DirectoriesEvent = {
+      ...configured,
+      settings: directorySchema.parse({ name: 'Office', cloud }),
+    };
+    assert.equal(directoriesDecider.minSchemaVersion?.(configured), 1);
+    assert.equal(directoriesDecider.minSchemaVersion?.(started), 1);
+    assert.equal(directoriesDecider.minSchemaVersion?.(google), 2);
     assert.equal('cloud' in settings, false);
-    assert.equal(isStarted(set, started, google), false);
-    for (const wrong of [
+    assert.equal(isStarted(configured, started, google), false);
+    for (const invalid of [
       {},
       { ...settings, cloud },
       { cloud, lookup: {} },
       { cloud: { ...cloud, apiUrl: 'http://a.example' } },
     ])
-      assert.equal(directorySchema.safeParse({ name: 'Office', ...wrong }).success, false);
+      assert.equal(directorySchema.safeParse({ name: 'Office', ...invalid }).success, false);
   });
 
   it('is recorded as unreachable once, however often it is retried', () => {
     const condition = { kind: 'silent', since: 5, why: 'no answer' } as const;
     const reported: DirectoriesEvent = { type: 'DirectoryConditionTold', name: 'Office', condition, at: 6 };
     const report = { ...reported, type: 'TellDirectoryCondition' } as const;
-    given(set).when(report).records(reported);
-    given(set, reported)
+    given(configured).when(report).records(reported);
+    given(configured, reported)
       .when({ ...report, condition: { ...condition, since: 7, why: 'refused' } })
       .recordsNothing();
     given().when(report).refuses('no-such-directory');

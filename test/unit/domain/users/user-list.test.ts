@@ -50,14 +50,14 @@ describe('a user list', () => {
       .recordsNothing();
   });
   it('needs confirmation to remove more than one in ten users', () => {
-    const less = { ...importing, version: 1, set: [], gone: ['jo@example.org'], size: 17, losing: 3 };
-    given(imported).when(less).refuses('takes-many');
-    const event = { ...imported, gone: less.gone, size: 17, texts: [], entries: [] };
+    const shrinking = { ...importing, version: 1, set: [], gone: ['jo@example.org'], size: 17, losing: 3 };
+    given(imported).when(shrinking).refuses('takes-many');
+    const event = { ...imported, gone: shrinking.gone, size: 17, texts: [], entries: [] };
     given(imported)
-      .when({ ...less, confirmed: true })
+      .when({ ...shrinking, confirmed: true })
       .records(event);
     given(imported)
-      .when({ ...less, losing: 2 })
+      .when({ ...shrinking, losing: 2 })
       .records(event);
   });
   it('rejects a change based on an outdated version, or from the other kind of file', () => {
@@ -75,50 +75,59 @@ describe('a user list', () => {
       .records({ ...imported, kind: 'groups' });
   });
   it('round-trips in chunks that fit into an event', () => {
-    const many = Array.from({ length: 20_000 }, (_, n) =>
+    const entries = Array.from({ length: 20_000 }, (_, n) =>
       entry(`person.${n}@example.org`, {
         also: [`cn=person ${n},ou=staff,dc=example,dc=org`],
         attributes: { department: [`Dept ${n % 50}`], title: [`Title ${n % 900}`], constructor: ['x', 'y'] },
         groups: [`Group ${n % 300}`, 'All staff'],
       }),
     );
-    const decision = userListDecider.decide({ ...importing, set: many }, userListDecider.initialState);
+    const decision = userListDecider.decide({ ...importing, set: entries }, userListDecider.initialState);
     assert.ok(decision.kind === 'accepted' && decision.events.length > 1);
     for (const event of decision.events)
       assert.ok(encodeEvent(userListDecider, event).payload.length < 1024 * 1024);
-    assert.deepEqual(packEntries(many, 500_000).flatMap(unpackEntries), many);
+    assert.deepEqual(packEntries(entries, 500_000).flatMap(unpackEntries), entries);
   });
 });
 
 describe('the changes from a new file', () => {
   const before = new Map([jo, entry('ann@example.org')].map((item) => [entryKey(item.name), item]));
-  /** The numbers of added and changed users, the removed users, and the users who lose data. */
-  const changeTo = (...after: ListEntry[]) => {
+  const NO_CHANGE = { addedCount: 0, changedCount: 0, gone: [], losing: [] };
+  const diffTo = (...after: ListEntry[]) => {
     const { added, changed, gone, losing } = diffList(before, after);
-    return [added.length, changed.length, gone, losing];
+    return { addedCount: added.length, changedCount: changed.length, gone, losing };
   };
   it('are the added, changed and removed users', () => {
-    assert.deepEqual(changeTo(jo, entry('ann@example.org')), [0, 0, [], []]);
-    assert.deepEqual(changeTo(jo, entry('new@example.org')), [
-      1,
-      0,
-      ['ann@example.org'],
-      ['ann@example.org'],
-    ]);
+    assert.deepEqual(diffTo(jo, entry('ann@example.org')), NO_CHANGE);
+    assert.deepEqual(diffTo(jo, entry('new@example.org')), {
+      ...NO_CHANGE,
+      addedCount: 1,
+      gone: ['ann@example.org'],
+      losing: ['ann@example.org'],
+    });
     assert.deepEqual(diffList(before, [jo], { isPartial: true }).gone, []);
   });
   it('count a missing column as a loss, but not a move to another group', () => {
     const ann = entry('ann@example.org');
     const moved = { ...jo, attributes: { department: ['Sales'] }, groups: ['Sales team'] };
-    assert.deepEqual(changeTo(moved, ann), [0, 1, [], []]);
-    assert.deepEqual(changeTo({ ...jo, groups: [] }, ann), [0, 1, [], ['jo@example.org']]);
-    const two = new Map([['x', entry('x', { groups: ['All', 'Board'] })]]);
-    const countLosing = (...groups: string[]) => diffList(two, [entry('x', { groups })]).losing.length;
+    assert.deepEqual(diffTo(moved, ann), { ...NO_CHANGE, changedCount: 1 });
+    assert.deepEqual(diffTo({ ...jo, groups: [] }, ann), {
+      ...NO_CHANGE,
+      changedCount: 1,
+      losing: ['jo@example.org'],
+    });
+    const inTwoGroups = new Map([['x', entry('x', { groups: ['All', 'Board'] })]]);
+    const countLosing = (...groups: string[]) =>
+      diffList(inTwoGroups, [entry('x', { groups })]).losing.length;
     assert.equal(countLosing('All'), 1);
     assert.equal(countLosing('all', 'BOARD'), 0);
     assert.equal(countLosing('All', 'HR'), 0);
     assert.equal(countLosing('HR'), 0);
-    assert.deepEqual(changeTo({ ...jo, attributes: {} }, ann), [0, 1, [], ['jo@example.org']]);
+    assert.deepEqual(diffTo({ ...jo, attributes: {} }, ann), {
+      ...NO_CHANGE,
+      changedCount: 1,
+      losing: ['jo@example.org'],
+    });
   });
 });
 
@@ -150,7 +159,10 @@ describe('the number of seats', () => {
   });
   it('warns before and when it is exceeded', () => {
     const warningAt = (taken: number) => seatUsageWarning({ taken, limit: 100 });
-    assert.deepEqual([89, 90, 100, 101].map(warningAt), [null, 'nearly', 'nearly', 'exceeded']);
+    assert.equal(warningAt(89), null);
+    assert.equal(warningAt(90), 'nearly');
+    assert.equal(warningAt(100), 'nearly');
+    assert.equal(warningAt(101), 'exceeded');
     assert.equal(seatUsageWarning({ taken: 1e6, limit: null }), null);
   });
 });

@@ -107,8 +107,8 @@ describe('a user', () => {
     given(enrolled, removed)
       .when({ type: 'EnrolPerson', ...alice, at: 1 })
       .records(enrolled);
-    const back = given(enrolled, removed, enrolled).state();
-    assert.equal(back.status === 'enrolled' && back.smime, null);
+    const state = given(enrolled, removed, enrolled).state();
+    assert.equal(state.status === 'enrolled' && state.smime, null);
   });
 
   const link = { directory: 'office', id: '07' };
@@ -128,19 +128,23 @@ describe('a user', () => {
   });
   it('is restored by the directory with the same keys, unless an operator has prevented that', () => {
     const provisioned: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
-    const back = { type: 'EnrolPerson', ...alice, link, at: 1 } as const;
-    given(linked, provisioned, retired).when(back).records(linked);
+    const enrolAgain = { type: 'EnrolPerson', ...alice, link, at: 1 } as const;
+    given(linked, provisioned, retired).when(enrolAgain).records(linked);
     const getSmime = (...events: UserEvent[]) => {
       const state = given(...events).state();
       return state.status === 'enrolled' && state.smime;
     };
     assert.deepEqual(getSmime(linked, provisioned, retired, linked), smime);
     const another: UserEvent = { ...linked, link: { ...link, id: '08' } };
-    assert.equal(getSmime(linked, provisioned, retired, another), null, 'the address is somebody else’s now');
+    assert.equal(
+      getSmime(linked, provisioned, retired, another),
+      null,
+      'the address now belongs to another user',
+    );
     given(linked, retired)
-      .when({ ...back, isOnDemand: true })
+      .when({ ...enrolAgain, isOnDemand: true })
       .refuses('withdrawn');
     given(linked, retired).when({ type: 'RemoveUser', at: 9 }).records(removed);
-    given(linked, retired, removed).when(back).refuses('withdrawn');
+    given(linked, retired, removed).when(enrolAgain).refuses('withdrawn');
   });
 });

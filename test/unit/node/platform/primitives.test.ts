@@ -88,14 +88,14 @@ const PRIMITIVES: readonly Primitive[] = [
   },
 ];
 
-describe('a primitive', () => {
+describe('the source code', () => {
   const sources = globSync('{node,domain,consensus,projections}/**/*.ts').map((path) => ({
     path,
     text: readFileSync(path, 'utf8'),
   }));
 
   for (const { name, copy, examples, allowed } of PRIMITIVES) {
-    it(`is not written again: ${name}`, () => {
+    it(`has no copy of ${name} outside the allowed files`, () => {
       for (const example of examples) assert.match(example, copy);
       const found = sources.filter(({ text }) => copy.test(text)).map(({ path }) => path);
       assert.deepEqual(found.sort(), allowed.toSorted());

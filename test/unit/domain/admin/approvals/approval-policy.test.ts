@@ -17,11 +17,7 @@ describe('the approval requirement', () => {
       .records({ ...demanded, acts: [], at: 2 });
   });
   it('keeps the schema that earlier releases read, unless it names something new', () => {
-    const policies = [['export-private-key'], ['appoint-delegate'], ['all']] as const;
-    assert.deepEqual(
-      policies.map((acts) => approvalPolicyDecider.minSchemaVersion?.({ ...demanded, acts })),
-      [1, 2, 2],
-    );
+    for (const [action, schema] of [['export-private-key', 1],['appoint-delegate', 2],['all', 2],] as const) assert.equal(approvalPolicyDecider.minSchemaVersion?.({ ...demanded, acts: [action] }), schema, action);
   });
   it('needs a second approver to be enabled, but not to be lifted', () => {
     given()

@@ -86,15 +86,15 @@ describe('an approval request', () => {
   });
 
   it('expires, whether approved or not', () => {
-    const late = REQUEST_LIFETIME_MS + 1;
+    const expiresAt = REQUEST_LIFETIME_MS + 1;
     given(requested)
-      .when(approve('operator/otto', ['export-private-key'], late))
+      .when(approve('operator/otto', ['export-private-key'], expiresAt))
       .refuses('request-ended');
     given(requested, approved)
-      .when({ ...use, at: late })
+      .when({ ...use, at: expiresAt })
       .refuses('request-ended');
     given(requested, approved)
-      .when({ ...use, at: late - 1 })
-      .records({ ...used, at: late - 1 });
+      .when({ ...use, at: expiresAt - 1 })
+      .records({ ...used, at: expiresAt - 1 });
   });
 });

@@ -16,10 +16,12 @@ const testedBackup = (atMs: number) => ({ testedAt: atMs, triedAt: atMs });
 
 describe('the next backup', () => {
   it('is due at the next scheduled hour', () => {
-    const next = [1, 6, 24, 168].map((hours) =>
-      nextBackupAt(planEvery(hours), testedBackup(timeAt(2, 2)), 0),
-    );
-    assert.deepEqual(next, [timeAt(2, 3), timeAt(2, 8), timeAt(3, 2), timeAt(7, 2)]);
+    const nextAfter = (everyHours: number) =>
+      nextBackupAt(planEvery(everyHours), testedBackup(timeAt(2, 2)), 0);
+    assert.equal(nextAfter(1), timeAt(2, 3));
+    assert.equal(nextAfter(6), timeAt(2, 8));
+    assert.equal(nextAfter(24), timeAt(3, 2));
+    assert.equal(nextAfter(7 * 24), timeAt(7, 2));
   });
 
   it('is due immediately after the first schedule, or a change of key or target', () => {
@@ -37,12 +39,10 @@ describe('the next backup', () => {
   it('backs off while backups are stored but fail their test', () => {
     const nextAfterUntested = (untestedCount: number) =>
       nextBackupAt(planEvery(24), { testedAt: timeAt(2, 2), triedAt: timeAt(9, 2), untestedCount }, 0);
-    assert.deepEqual([1, 2, 3, 60].map(nextAfterUntested), [
-      timeAt(9, 3),
-      timeAt(9, 4),
-      timeAt(9, 6),
-      timeAt(10, 2),
-    ]);
+    assert.equal(nextAfterUntested(1), timeAt(9, 3));
+assert.equal(nextAfterUntested(2), timeAt(9, 4));
+assert.equal(nextAfterUntested(3), timeAt(9, 6));
+assert.equal(nextAfterUntested(60), timeAt(10, 2));
   });
 
   it('is due soon after an erasure, once', () => {

@@ -56,22 +56,25 @@ const PDF = ruleSet(rule([encrypt(['smime', 'pdf'])]));
 
 const check = (rules: RuleSet, changes: Partial<ConfigurationFacts> = {}) =>
   checkConfiguration(rules, { ...WORKING, ...changes });
-const codes = (rules: RuleSet, changes: Partial<ConfigurationFacts> = {}): string[] =>
+const findingCodes = (rules: RuleSet, changes: Partial<ConfigurationFacts> = {}): string[] =>
   check(rules, changes).map(({ code, facts }) => [code, facts.context].filter(Boolean).join(' '));
 
 describe('a method that cannot work', () => {
   const noServer = { webmailServers: 0 };
 
   it('is not reported on a working gateway, or for the default rules on a bare one', () => {
-    assert.deepEqual(codes(WEBMAIL), []);
-    assert.deepEqual(codes(DEFAULT_RULE_SET, { ...noServer, webmailUrl: null, hasSmsProvider: false }), []);
+    assert.deepEqual(findingCodes(WEBMAIL), []);
+    assert.deepEqual(
+      findingCodes(DEFAULT_RULE_SET, { ...noServer, webmailUrl: null, hasSmsProvider: false }),
+      [],
+    );
   });
 
   it('is reported with its cause, in demo mode too, until the cause is removed', () => {
-    assert.deepEqual(codes(WEBMAIL, noServer), ['webmail-no-server bounce']);
-    assert.deepEqual(codes(WEBMAIL, { ...noServer, isDemo: true }), ['webmail-no-server bounce']);
-    assert.deepEqual(codes(WEBMAIL, { webmailUrl: null }), ['webmail-no-url bounce']);
-    assert.deepEqual(codes(WEBMAIL), []);
+    assert.deepEqual(findingCodes(WEBMAIL, noServer), ['webmail-no-server bounce']);
+    assert.deepEqual(findingCodes(WEBMAIL, { ...noServer, isDemo: true }), ['webmail-no-server bounce']);
+    assert.deepEqual(findingCodes(WEBMAIL, { webmailUrl: null }), ['webmail-no-url bounce']);
+    assert.deepEqual(findingCodes(WEBMAIL), []);
   });
 
   it('says what happens instead', () => {
@@ -85,7 +88,7 @@ describe('a method that cannot work', () => {
       filesHold: linkFiles('hold'),
     };
     for (const [effect, action] of Object.entries(actions))
-      assert.deepEqual(codes(ruleSet(rule([action])), noServer), [`webmail-no-server ${effect}`]);
+      assert.deepEqual(findingCodes(ruleSet(rule([action])), noServer), [`webmail-no-server ${effect}`]);
   });
 
   it('is one finding for many rules, and names their organisation', () => {
@@ -107,19 +110,23 @@ describe('a method that cannot work', () => {
       rule([encrypt(['smime', 'webmail'])], { when: { possible: 'smime' } }),
       rule([encrypt(['pdf', 'webmail'])]),
     ];
-    for (const item of unused)
-      assert.deepEqual(codes(ruleSet(item), { ...noServer, webmailUrl: LOOPBACK }), [], JSON.stringify(item));
+    for (const testedRule of unused)
+      assert.deepEqual(
+        findingCodes(ruleSet(testedRule), { ...noServer, webmailUrl: LOOPBACK }),
+        [],
+        JSON.stringify(testedRule),
+      );
   });
 
   it('includes a sign-in by SMS without a provider, even while the server is missing too', () => {
     const bySms = (method: string, ...signIn: string[]) => ruleSet(rule([encrypt([method], { signIn })]));
     const noSms = { hasSmsProvider: false };
-    assert.deepEqual(codes(bySms('webmail', 'sms')), []);
-    assert.deepEqual(codes(bySms('webmail', 'email'), noSms), []);
-    assert.deepEqual(codes(bySms('webmail', 'sms'), noSms), ['sms-no-provider bounce']);
-    assert.deepEqual(codes(bySms('webmail', 'sms', 'email'), noSms), ['sms-no-provider signIn']);
-    assert.deepEqual(codes(bySms('pdf', 'sms'), noSms), ['sms-no-provider signIn']);
-    assert.deepEqual(codes(bySms('webmail', 'sms'), { ...noSms, ...noServer }), [
+    assert.deepEqual(findingCodes(bySms('webmail', 'sms')), []);
+    assert.deepEqual(findingCodes(bySms('webmail', 'email'), noSms), []);
+    assert.deepEqual(findingCodes(bySms('webmail', 'sms'), noSms), ['sms-no-provider bounce']);
+    assert.deepEqual(findingCodes(bySms('webmail', 'sms', 'email'), noSms), ['sms-no-provider signIn']);
+    assert.deepEqual(findingCodes(bySms('pdf', 'sms'), noSms), ['sms-no-provider signIn']);
+    assert.deepEqual(findingCodes(bySms('webmail', 'sms'), { ...noSms, ...noServer }), [
       'webmail-no-server bounce',
       'sms-no-provider bounce',
     ]);
@@ -128,8 +135,8 @@ describe('a method that cannot work', () => {
   it('includes PDF and webmail for incoming mail', () => {
     const incomingRuleSet = (method: string) =>
       ruleSet(rule([encrypt([method])], { when: { direction: 'incoming' } }));
-    assert.deepEqual(codes(incomingRuleSet('pdf')), ['method-not-incoming']);
-    assert.deepEqual(codes(incomingRuleSet('smime')), []);
+    assert.deepEqual(findingCodes(incomingRuleSet('pdf')), ['method-not-incoming']);
+    assert.deepEqual(findingCodes(incomingRuleSet('smime')), []);
   });
 });
 
@@ -141,7 +148,7 @@ describe('the rules that the setup writes', () => {
         content: ['health'],
         otherMail: 'encrypt-if-possible',
       });
-      assert.deepEqual(codes(ruleSetFromChoices(choices)), [], withoutKey);
+      assert.deepEqual(findingCodes(ruleSetFromChoices(choices)), [], withoutKey);
     }
   });
 });
@@ -149,15 +156,15 @@ describe('the rules that the setup writes', () => {
 describe('passwords', () => {
   it('need their delivery service, if a rule uses passwords', () => {
     const bySms = { ...pdfPolicy({ delivery: 'sms' }), hasSmsProvider: false };
-    assert.deepEqual(codes(PDF, bySms), ['password-delivery-unavailable sms']);
-    assert.deepEqual(codes(WEBMAIL, bySms), ['password-delivery-unavailable sms']);
-    assert.deepEqual(codes(PDF, { ...bySms, hasSmsProvider: true }), []);
-    assert.deepEqual(codes(ruleSet(rule([encrypt(['webmail'], { signIn: ['email'] })])), bySms), []);
-    assert.deepEqual(codes(PDF, pdfPolicy({ delivery: 'messenger' })), [
+    assert.deepEqual(findingCodes(PDF, bySms), ['password-delivery-unavailable sms']);
+    assert.deepEqual(findingCodes(WEBMAIL, bySms), ['password-delivery-unavailable sms']);
+    assert.deepEqual(findingCodes(PDF, { ...bySms, hasSmsProvider: true }), []);
+    assert.deepEqual(findingCodes(ruleSet(rule([encrypt(['webmail'], { signIn: ['email'] })])), bySms), []);
+    assert.deepEqual(findingCodes(PDF, pdfPolicy({ delivery: 'messenger' })), [
       'password-delivery-unavailable messenger',
     ]);
     assert.deepEqual(
-      codes(PDF, pdfPolicy({ delivery: 'messenger', messengerUrl: 'https://m.clinic.de' })),
+      findingCodes(PDF, pdfPolicy({ delivery: 'messenger', messengerUrl: 'https://m.clinic.de' })),
       [],
     );
   });
@@ -165,9 +172,9 @@ describe('passwords', () => {
   it('can be chosen only in the portal or in webmail', () => {
     const registration = pdfPolicy({ selfRegistration: true });
     const withPortal = pdfPolicy({ selfRegistration: true, portalUrl: 'https://reply.clinic.de' });
-    assert.deepEqual(codes(PDF, { ...registration, webmailServers: 0 }), ['registration-unavailable']);
-    assert.deepEqual(codes(WEBMAIL, registration), []);
-    assert.deepEqual(codes(PDF, { ...withPortal, webmailServers: 0 }), []);
+    assert.deepEqual(findingCodes(PDF, { ...registration, webmailServers: 0 }), ['registration-unavailable']);
+    assert.deepEqual(findingCodes(WEBMAIL, registration), []);
+    assert.deepEqual(findingCodes(PDF, { ...withPortal, webmailServers: 0 }), []);
   });
 });
 
@@ -179,19 +186,23 @@ describe('a link', () => {
       { code: 'link-loopback', facts: { name: LOOPBACK }, source: 'webmail' },
     ]);
     assert.deepEqual(
-      codes(WEBMAIL, { ...loopback, isDemo: true, findServerProblems: () => ['loopback'] }),
+      findingCodes(WEBMAIL, { ...loopback, isDemo: true, findServerProblems: () => ['loopback'] }),
       [],
     );
   });
 
   it('is checked wherever recipients get it, and nowhere else', () => {
     const portal = pdfPolicy({ portalUrl: 'https://10.0.0.5' });
-    assert.deepEqual(codes(PDF, loopback), []);
-    assert.deepEqual(codes(WEBMAIL, portal), []);
-    assert.deepEqual(codes(PDF, portal), ['link-not-public private']);
-    assert.deepEqual(codes(PDF, { ...loopback, ...pdfPolicy({ readOnline: true }) }), ['link-loopback']);
-    assert.deepEqual(codes(PDF, { ...loopback, hasVisitorPages: true }), ['link-loopback']);
-    assert.deepEqual(codes(ruleSet(rule([{ do: 'linkFiles', above: 5 }])), loopback), ['link-loopback']);
+    assert.deepEqual(findingCodes(PDF, loopback), []);
+    assert.deepEqual(findingCodes(WEBMAIL, portal), []);
+    assert.deepEqual(findingCodes(PDF, portal), ['link-not-public private']);
+    assert.deepEqual(findingCodes(PDF, { ...loopback, ...pdfPolicy({ readOnline: true }) }), [
+      'link-loopback',
+    ]);
+    assert.deepEqual(findingCodes(PDF, { ...loopback, hasVisitorPages: true }), ['link-loopback']);
+    assert.deepEqual(findingCodes(ruleSet(rule([{ do: 'linkFiles', above: 5 }])), loopback), [
+      'link-loopback',
+    ]);
   });
 
   it("is checked for each domain's own URL, which replaces the policy's", () => {
@@ -200,15 +211,15 @@ describe('a link', () => {
       { code: 'link-not-public', facts: { name: lab.webmailUrl, context: 'internal' }, source: 'branding' },
     ]);
     assert.deepEqual(
-      codes(WEBMAIL, { ...loopback, domains: [{ ...lab, webmailUrl: 'https://lab.de' }] }),
+      findingCodes(WEBMAIL, { ...loopback, domains: [{ ...lab, webmailUrl: 'https://lab.de' }] }),
       [],
     );
-    assert.deepEqual(codes(WEBMAIL, { ...loopback, domains: [] }), ['link-loopback']);
+    assert.deepEqual(findingCodes(WEBMAIL, { ...loopback, domains: [] }), ['link-loopback']);
   });
 
   it('needs a server that answers it, on an intranet too', () => {
     const codesForProblem = (problem: ServerProblem, webmailUrl = WORKING.webmailUrl) =>
-      codes(WEBMAIL, { webmailUrl, findServerProblems: () => [problem] });
+      findingCodes(WEBMAIL, { webmailUrl, findServerProblems: () => [problem] });
     assert.deepEqual(codesForProblem('loopback'), ['link-not-served loopback']);
     assert.deepEqual(codesForProblem('webmailUrl'), ['link-not-served webmailUrl']);
     assert.deepEqual(codesForProblem('otherPort'), ['link-not-public otherPort']);
@@ -224,12 +235,12 @@ describe('a link', () => {
 describe('what demo mode leaves behind', () => {
   it('is reported once it has ended', () => {
     const leftovers = { demoData: ['example.org'], webmailServers: 0, webmailUrl: 'http://127.0.0.1:8445/' };
-    assert.deepEqual(codes(withDemoRules(DEFAULT_RULE_SET), leftovers), [
+    assert.deepEqual(findingCodes(withDemoRules(DEFAULT_RULE_SET), leftovers), [
       'demo-webmail',
       'demo-rules',
       'demo-data',
     ]);
-    assert.deepEqual(codes(withDemoRules(DEFAULT_RULE_SET), { ...leftovers, isDemo: true }), []);
+    assert.deepEqual(findingCodes(withDemoRules(DEFAULT_RULE_SET), { ...leftovers, isDemo: true }), []);
   });
 });
 
@@ -256,13 +267,16 @@ describe('a signature from the built-in CA', () => {
       rule([{ ...SIGN, method: 'openpgp' }]),
       rule([{ ...SIGN, onlyIfTrusted: true }]),
     ];
-    for (const item of rules) assert.deepEqual(codes(ruleSet(item)), [], JSON.stringify(item));
-    assert.deepEqual(codes(ruleSet(rule([SIGN])), { isDemo: true }), []);
+    for (const testedRule of rules)
+      assert.deepEqual(findingCodes(ruleSet(testedRule)), [], JSON.stringify(testedRule));
+    assert.deepEqual(findingCodes(ruleSet(rule([SIGN])), { isDemo: true }), []);
   });
 
   it('is not reported if the signer has another CA', () => {
     const domains = [{ ...CLINIC, hasPublicCa: { author: true, domain: false } }];
-    assert.deepEqual(codes(ruleSet(rule([SIGN])), { domains }), []);
-    assert.deepEqual(codes(ruleSet(rule([{ ...SIGN, as: 'domain' }])), { domains }), ['signature-untrusted']);
+    assert.deepEqual(findingCodes(ruleSet(rule([SIGN])), { domains }), []);
+    assert.deepEqual(findingCodes(ruleSet(rule([{ ...SIGN, as: 'domain' }])), { domains }), [
+      'signature-untrusted',
+    ]);
   });
 });

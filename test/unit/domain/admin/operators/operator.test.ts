@@ -67,7 +67,8 @@ describe('an operator', () => {
     };
     given(added).when({ type: 'ChangePassword', passwordHash, mustChange: false, at: 3 }).records(changed);
     const state = given(added, changed).state();
-    assert.equal(state.status === 'enabled' && state.mustChange, false);
+    assert.ok(state.status === 'enabled');
+    assert.equal(state.mustChange, false);
   });
   it('can be disabled and enabled, unless it is the last administrator', () => {
     given(added).when({ type: 'DisableOperator', otherAdministrators: 1, at: 5 }).records(disabled);

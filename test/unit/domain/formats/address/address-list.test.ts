@@ -6,7 +6,7 @@ import { parseAddressList, parseFrom } from '#domain/formats/address/address-lis
 import { cpuMs } from '#test/support/cpu-clock.ts';
 
 const parseFromValues = (...values: string[]) => parseFrom(values.map((value) => ({ key: 'from', value })));
-const list = (value: string): string[] => {
+const parseMailboxes = (value: string): string[] => {
   const result = parseAddressList(value);
   assert.ok(result.ok, `${value}: ${result.ok ? '' : result.reason}`);
   return result.mailboxes.map((m) => (m.name ? `${m.name} <${m.address.text}>` : m.address.text));
@@ -71,19 +71,19 @@ describe('the From address', () => {
 
 describe('an address list', () => {
   it('holds mailboxes and groups, and skips empty elements (RFC 5322 §3.4, §4.4)', () => {
-    assert.deepEqual(list('a@x.example, B <b@x.example>,, (c) c@x.example'), [
+    assert.deepEqual(parseMailboxes('a@x.example, B <b@x.example>,, (c) c@x.example'), [
       'a@x.example',
       'B <b@x.example>',
       'c <c@x.example>',
     ]);
-    assert.deepEqual(list('Team: a@x.example, b@x.example;, c@x.example'), [
+    assert.deepEqual(parseMailboxes('Team: a@x.example, b@x.example;, c@x.example'), [
       'a@x.example',
       'b@x.example',
       'c@x.example',
     ]);
-    assert.deepEqual(list('undisclosed-recipients:;'), []);
-    assert.deepEqual(list(''), []);
-    assert.deepEqual(list('a@x.example (nested (comment) \\) here)'), [
+    assert.deepEqual(parseMailboxes('undisclosed-recipients:;'), []);
+    assert.deepEqual(parseMailboxes(''), []);
+    assert.deepEqual(parseMailboxes('a@x.example (nested (comment) \\) here)'), [
       'nested (comment) \\) here <a@x.example>',
     ]);
   });

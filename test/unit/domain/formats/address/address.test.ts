@@ -10,7 +10,7 @@ const parseValid = (text: string): string => {
   assert.equal(result.address.text, `${result.address.local}@${result.address.domain}`);
   return result.address.text;
 };
-const refusal = (text: string): string => {
+const rejectionReason = (text: string): string => {
   const result = parseMailbox(text);
   assert.ok(!result.ok, `${JSON.stringify(text)} accepted`);
   return result.reason;
@@ -38,7 +38,7 @@ describe('an address', () => {
     assert.equal(parseValid('jo@[192.0.2.1]'), 'jo@[192.0.2.1]');
     assert.equal(parseValid('jo@[IPv6:2001:DB8:0::1]'), 'jo@[IPv6:2001:db8::1]');
     for (const domain of ['[192.0.2.256]', '[192.0.2.01]', '[IPv6:zz]', '[tag:x]', '[1.2.3]']) {
-      assert.equal(refusal(`jo@${domain}`), 'domain-syntax');
+      assert.equal(rejectionReason(`jo@${domain}`), 'domain-syntax');
     }
   });
   it('is rejected with a code if two programs could parse it differently', () => {
@@ -92,7 +92,7 @@ describe('an address', () => {
       [`jo@${'a'.repeat(64)}.com`]: 'domain-syntax',
     };
     for (const [text, reason] of Object.entries(cases))
-      assert.equal(refusal(text), reason, JSON.stringify(text));
+      assert.equal(rejectionReason(text), reason, JSON.stringify(text));
   });
   it('is compared case-insensitively for ASCII letters only', () => {
     assert.equal(addressKey('Jo.DOE@example.com'), 'jo.doe@example.com');

@@ -28,7 +28,7 @@ function prepare(bytes: Buffer, purpose: 'smime' | 'openpgp' = 'smime') {
 }
 
 /** Types and decoded content of all leaves. */
-function contents(bytes: Buffer, entity: MimeEntity = parseEntity(bytes)): unknown[] {
+function leafContents(bytes: Buffer, entity: MimeEntity = parseEntity(bytes)): unknown[] {
   return [...walkEntities(entity)]
     .filter((e) => e.children.length === 0)
     .map((e) => [
@@ -63,7 +63,7 @@ describe('a body prepared for signing', () => {
     assert.ok(part.includes('Content-Transfer-Encoding: quoted-printable\r\n'));
     assert.ok(!part.includes('8bit'));
     assert.doesNotMatch(part.toString('latin1'), /^From |^\./m);
-    assert.deepEqual(contents(part), contents(bytes));
+    assert.deepEqual(leafContents(part), leafContents(bytes));
   });
   it('converts non-Latin scripts and binary data to base64', () => {
     const greek = mail(
@@ -76,12 +76,12 @@ describe('a body prepared for signing', () => {
     ]);
     const { part, encoding } = prepare(binary);
     assert.equal(encoding, 'base64');
-    assert.deepEqual(contents(part), contents(binary));
+    assert.deepEqual(leafContents(part), leafContents(binary));
     const utf16 = Buffer.concat([
       mail('Content-Type: text/plain; charset=utf-16\nContent-Transfer-Encoding: binary\n\n'),
       Buffer.from('a\nb', 'utf16le'),
     ]);
-    assert.deepEqual(contents(prepare(utf16).part), contents(utf16));
+    assert.deepEqual(leafContents(prepare(utf16).part), leafContents(utf16));
   });
   it('converts bare line endings in text to CRLF, and encodes lines longer than 998', () => {
     assert.equal(joinText(prepare(Buffer.from('A: b\n\none\ntwo\r\n')).body()), 'one\r\ntwo\r\n');
@@ -95,12 +95,12 @@ describe('a body prepared for signing', () => {
     const pgp = prepare(bytes, 'openpgp');
     assert.equal(pgp.encoding, 'quoted-printable');
     assert.doesNotMatch(pgp.part.toString(), /[ \t]\r\n/);
-    assert.deepEqual(contents(pgp.part), contents(bytes));
+    assert.deepEqual(leafContents(pgp.part), leafContents(bytes));
   });
   it('descends into attached messages, but not into signed or encrypted parts', () => {
     const forward = prepare(fixture('nested-forward.eml'));
     assert.ok(forward.sevenBit && !forward.unchanged);
-    assert.deepEqual(contents(forward.part), contents(fixture('nested-forward.eml')));
+    assert.deepEqual(leafContents(forward.part), leafContents(fixture('nested-forward.eml')));
     const signed = prepare(fixture('signed-smime.eml'));
     assert.equal(signed.unchanged, true);
     assert.equal(signed.sevenBit, false);
@@ -109,7 +109,7 @@ describe('a body prepared for signing', () => {
     const preamble = prepare(fixture('preamble-8bit.eml'));
     assert.ok(preamble.sevenBit && isSevenBit(inspectForTransport([preamble.part])));
     assert.match(preamble.part.toString(), /Programme.*\r\n--.*--\r\n.*Nachwort/s);
-    assert.deepEqual(contents(preamble.part), contents(fixture('preamble-8bit.eml')));
+    assert.deepEqual(leafContents(preamble.part), leafContents(fixture('preamble-8bit.eml')));
     const names = prepare(fixture('raw-utf8-names.eml'));
     assert.ok(names.sevenBit && isSevenBit(inspectForTransport([names.part])));
     assert.equal(parseEntity(names.part).children[1]?.contentType.parameters.get('name'), 'Übersicht.pdf');
@@ -119,25 +119,25 @@ describe('a body prepared for signing', () => {
       const bytes = fixture(name);
       const octets = inChunks(bytes, 50);
       const body = prepareForSigning(octets, parseEntity(octets), 'smime');
-      const once = joinBytes(body.body());
-      assert.deepEqual(joinBytes(body.body()), once, name);
+      const firstRead = joinBytes(body.body());
+      assert.deepEqual(joinBytes(body.body()), firstRead, name);
       assert.deepEqual(
         joinBytes(prepareForSigning(toOctets(bytes), parseEntity(bytes), 'smime').body()),
-        once,
+        firstRead,
         name,
       );
     }
   });
-  it('is 7-bit when it claims to be, keeps the structure, and is idempotent', async () => {
+  it("is 7-bit or unchanged whenever it claims to be, and stays 7-bit when it is prepared again", async () => {
     const line = fc.constantFrom('--a', '--a--', '--b', '--b--', '', 'text', 'Grüße', 'From me', 'x'.repeat(1_200), ' trailing ',
       'Content-Type: multipart/mixed; boundary=a', 'Content-Type: multipart/alternative; boundary=b', 'Content-Type: text/plain; charset=utf-8',
       'Content-Transfer-Encoding: 8bit', 'Content-Transfer-Encoding: base64', 'Content-Transfer-Encoding: quoted-printable',
       'Content-Type: message/rfc822', 'Content-Type: image/png', 'YWJj', '=C3=BC', 'Subject: x'); // biome-ignore format: a table
-    const mails = fc
+    const messages = fc
       .array(fc.tuple(line, fc.constantFrom('\r\n', '\r\n', '\r\n', '\n')), { maxLength: 40 })
       .map((l) => Buffer.from(l.flat().join('')));
     await fc.assert(
-      fc.property(mails, fc.constantFrom<'smime' | 'openpgp'>('smime', 'openpgp'), (bytes, purpose) => {
+      fc.property(messages, fc.constantFrom<'smime' | 'openpgp'>('smime', 'openpgp'), (bytes, purpose) => {
         const { part, sevenBit, unchanged } = prepare(bytes, purpose);
         const root = parseEntity(bytes);
         if (sevenBit)
@@ -147,8 +147,8 @@ describe('a body prepared for signing', () => {
             part.subarray(part.length - (root.end - root.bodyStart)),
             bytes.subarray(root.bodyStart, root.end),
           );
-        const again = prepare(part, purpose);
-        if (sevenBit) assert.ok(again.sevenBit);
+        const preparedTwice = prepare(part, purpose);
+        if (sevenBit) assert.ok(preparedTwice.sevenBit);
       }),
       { seed: 8551, numRuns: 4_000 },
     );
@@ -168,7 +168,7 @@ describe('a base64 file prepared for signing', () => {
           `Content-Type: application/pdf\nContent-Transfer-Encoding: ${label}\n\n${btoa(content)}\n${footer}`,
         ),
       );
-      assert.deepEqual(contents(part), [['application/pdf', content]]);
+      assert.deepEqual(leafContents(part), [['application/pdf', content]]);
       assert.ok(isSevenBit(inspectForTransport([part])));
     });
   }

@@ -19,7 +19,7 @@ import {
   parseEntity,
 } from '#test/support/domain/formats/mime/fixture.ts';
 
-const outer = messageFields(parseEntity(fixture('outlook-mixed.eml')));
+const outerFields = messageFields(parseEntity(fixture('outlook-mixed.eml')));
 const signed = mail('Content-Type: text/plain\n\nsigned text\n');
 
 describe('a new structure', () => {
@@ -30,7 +30,7 @@ describe('a new structure', () => {
     ]) {
       const protocol = 'application/pkcs7-signature';
       const bytes = joinBytes(
-        multipartSigned(outer, { protocol, micalg: 'sha-256', boundary: 'b 1' }, [signed], signature),
+        multipartSigned(outerFields, { protocol, micalg: 'sha-256', boundary: 'b 1' }, [signed], signature),
       );
       const root = parseEntity(bytes);
       assert.deepEqual(root.defects, []);
@@ -48,7 +48,7 @@ describe('a new structure', () => {
   });
   it("application/pkcs7-mime holds the content in base64, with the message's header fields outside", () => {
     const der = Buffer.alloc(5_000, 7);
-    const bytes = joinBytes(pkcs7Mime(outer, 'enveloped-data', [der]));
+    const bytes = joinBytes(pkcs7Mime(outerFields, 'enveloped-data', [der]));
     const root = parseEntity(bytes);
     assert.equal(root.contentType.value, 'application/pkcs7-mime');
     assert.equal(root.contentType.parameters.get('smime-type'), 'enveloped-data');
@@ -58,7 +58,9 @@ describe('a new structure', () => {
     assert.ok(root.header.fields.some((f) => f.key === 'subject'));
   });
   it('multipart/encrypted has the two parts of RFC 3156 §4', () => {
-    const bytes = joinBytes(pgpEncrypted(outer, 'xyz', [Buffer.from('-----BEGIN PGP MESSAGE-----\r\n')]));
+    const bytes = joinBytes(
+      pgpEncrypted(outerFields, 'xyz', [Buffer.from('-----BEGIN PGP MESSAGE-----\r\n')]),
+    );
     const root = parseEntity(bytes);
     assert.deepEqual(
       root.children.map((c) => c.contentType.value),

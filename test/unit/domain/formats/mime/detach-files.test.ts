@@ -17,15 +17,15 @@ function multipart(type: string, ...parts: readonly string[]): string {
 }
 
 /** Returns the names of the detachable files, and the message without those in `namesToRemove`. */
-function detach(mail: string, ...namesToRemove: readonly string[]): { loose: string[]; rest: string } {
+function detach(mail: string, ...namesToRemove: readonly string[]): { detachable: string[]; rest: string } {
   const octets = toOctets(Buffer.from(mail));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const loose = findDetachableFiles(parsed.value);
-  const files = new Set(loose.filter((part) => namesToRemove.includes(getFileName(part))));
+  const detachable = findDetachableFiles(parsed.value);
+  const files = new Set(detachable.filter((part) => namesToRemove.includes(getFileName(part))));
   const detached = detachFiles(octets, parsed.value, files);
   return {
-    loose: loose.map(getFileName).filter((name) => name !== ''),
+    detachable: detachable.map(getFileName).filter((name) => name !== ''),
     rest: Buffer.concat([...detached.octets.chunks()]).toString(),
   };
 }
@@ -43,10 +43,10 @@ describe('a file in a message', () => {
   it('stays if it is in a signed part or an attached message, or if nothing would be left', () => {
     const inner = multipart('multipart/mixed', TEXT, file('a.cer'));
     const signed = multipart('multipart/signed', inner, file('smime.p7s'));
-    assert.deepEqual(detach(signed).loose, []);
-    assert.deepEqual(detach(multipart('multipart/mixed', signed, TEXT)).loose, []);
+    assert.deepEqual(detach(signed).detachable, []);
+    assert.deepEqual(detach(multipart('multipart/mixed', signed, TEXT)).detachable, []);
     const attached = `Content-Type: message/rfc822\r\n\r\nFrom: a@x.example\r\n${inner}`;
-    assert.deepEqual(detach(multipart('multipart/mixed', TEXT, attached)).loose, []);
+    assert.deepEqual(detach(multipart('multipart/mixed', TEXT, attached)).detachable, []);
     const alone = multipart('multipart/mixed', file('a.cer'));
     assert.equal(detach(alone, 'a.cer').rest, alone);
   });
@@ -61,6 +61,6 @@ describe('a file in a message', () => {
 
   it('stays if its detached signature is next to it', () => {
     const mail = multipart('multipart/mixed', TEXT, file('a.asc'), file('a.asc.sig'));
-    assert.deepEqual(detach(mail).loose, ['a.asc.sig']);
+    assert.deepEqual(detach(mail).detachable, ['a.asc.sig']);
   });
 });

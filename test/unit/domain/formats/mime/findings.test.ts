@@ -20,7 +20,7 @@ function referenceFindings(text: string) {
   };
 }
 
-describe('findings', () => {
+describe('transport findings', () => {
   it('match the reference implementation, however the bytes are chunked', async () => {
     const unit = fc.constantFrom(
       '\r\n',
@@ -49,7 +49,7 @@ describe('findings', () => {
       { seed: 7, numRuns: 5_000 },
     );
   });
-  it('include any single octet, wherever it stands among plain lines', () => {
+  it('match the reference implementation for any byte at any offset', () => {
     const plain = Buffer.from('From: a line\r\nof some length, and\r\n\r\nmore\r\n');
     for (let offset = 0; offset < plain.length; offset++) {
       for (let byte = 0; byte < 256; byte++) {
@@ -62,6 +62,9 @@ describe('findings', () => {
         );
       }
     }
+  });
+
+  it('report a line only if it is longer than 998 characters', () => {
     for (const length of [997, 998, 999])
       assert.equal(
         inspectForTransport([Buffer.from(`a\r\n${'x'.repeat(length)}\r\nb\r\n`)]).hasLongLine,
@@ -74,7 +77,10 @@ describe('findings', () => {
       assert.equal(isSevenBit(inspectForTransport([Buffer.from(text)])), false, text.slice(0, 5));
     }
   });
-  it('of bare line endings are repaired by a conversion to CRLF that changes nothing else', async () => {
+});
+
+describe('the conversion to CRLF', () => {
+  it('repairs bare line endings and changes nothing else', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'words', '\r', '\n', '\r\n'), maxLength: 40 });
     await fc.assert(
       fc.property(text, fc.integer({ min: 1, max: 30 }), (value, size) => {

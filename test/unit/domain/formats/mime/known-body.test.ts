@@ -7,13 +7,13 @@ import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { fixture, fixtureNames, mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
-const plain = ({ header, children, ...rest }: MimeEntity): unknown => ({
+const toComparable = ({ header, children, ...rest }: MimeEntity): unknown => ({
   ...rest,
   header: {
     ...header,
     fields: header.fields.map(({ start, end, name, value }) => [start, end, name, value]),
   },
-  children: children.map(plain),
+  children: children.map(toComparable),
 });
 
 /** Returns whether the body was left unread. */
@@ -28,35 +28,54 @@ function assertSameTree(header: Uint8Array, bytes: Buffer, known: MimeEntity): b
     },
   };
   const result = parseWithKnownBody(watched, known);
-  assert.deepEqual(result.kind === 'continue' && plain(result.value), plain(parseEntity(whole)));
+  assert.deepEqual(
+    result.kind === 'continue' && toComparable(result.value),
+    toComparable(parseEntity(whole)),
+  );
   return readTo < whole.sizeBytes;
 }
 
 it('gives the tree of a full parse for any header on the body of any part', async () => {
-  const type = (text: string): string => `Content-Type: ${text}`;
+  const contentType = (text: string): string => `Content-Type: ${text}`;
   const types = [
     'multipart/mixed; boundary=a', 'multipart/mixed; boundary=b', 'multipart/digest; boundary=a',
     'multipart/mixed; boundary="a--"', 'message/rfc822', 'text/plain',
-  ].map(type); // biome-ignore format: a table
+  ].map(contentType); // biome-ignore format: a table
   const lineEnd = fc.constantFrom('\r\n', '\r\n', '\r\n', '\r\n', '\n', '\r');
-  const lines = (maxLength: number, ...texts: string[]) =>
+  const arbitraryLines = (maxLength: number, ...texts: string[]) =>
     fc.array(fc.tuple(fc.constantFrom(...texts), lineEnd), { maxLength }).map((list) => list.flat().join(''));
-  const text = lines(6, '--a', '--b', '--a--', '--b--', '', '', 'text', 'Subject: x', ' folded', ...types);
+  const text = arbitraryLines(
+    6,
+    '--a',
+    '--b',
+    '--a--',
+    '--b--',
+    '',
+    '',
+    'text',
+    'Subject: x',
+    ' folded',
+    ...types,
+  );
   const arbitraryMultipart = (boundary: string, parts: fc.Arbitrary<string>) =>
     fc
-      .tuple(lines(1, 'text', ''), fc.array(parts, { maxLength: 3 }), lines(2, 'text', '', '--a', '--b'))
+      .tuple(
+        arbitraryLines(1, 'text', ''),
+        fc.array(parts, { maxLength: 3 }),
+        arbitraryLines(2, 'text', '', '--a', '--b'),
+      )
       .map(([preamble, list, epilogue]) =>
         [
-          `${type(`multipart/mixed; boundary=${boundary}`)}\r\n\r\n${preamble}`,
+          `${contentType(`multipart/mixed; boundary=${boundary}`)}\r\n\r\n${preamble}`,
           ...list.map((part) => `--${boundary}\r\n${part}\r\n`),
           `--${boundary}--${epilogue === '' ? '' : `\r\n${epilogue}`}`,
         ].join(''),
       );
-  const mails = arbitraryMultipart(
+  const messages = arbitraryMultipart(
     'a',
     fc.oneof(text, arbitraryMultipart('b', text), arbitraryMultipart('a', text)),
   );
-  const fields = lines(
+  const fields = arbitraryLines(
     2,
     'Subject: x',
     'To: y',
@@ -65,23 +84,23 @@ it('gives the tree of a full parse for any header on the body of any part', asyn
     'Content-Transfer-Encoding: base64',
     ...types,
   );
-  let unread = 0;
+  let unreadBodies = 0;
   await fc.assert(
-    fc.property(mails, fields, fields, (message, before, after) => {
+    fc.property(messages, fields, fields, (message, before, after) => {
       const bytes = Buffer.from(message);
       for (const known of walkEntities(parseEntity(bytes))) {
-        const own = message.slice(known.start, known.headerEnd);
+        const ownHeader = message.slice(known.start, known.headerEnd);
         for (const header of [
           message.slice(known.start, known.bodyStart),
-          `${before}${own}${after}\r\n`,
-          own,
+          `${before}${ownHeader}${after}\r\n`,
+          ownHeader,
         ])
-          if (assertSameTree(Buffer.from(header), bytes, known)) unread += 1;
+          if (assertSameTree(Buffer.from(header), bytes, known)) unreadBodies += 1;
       }
     }),
     { seed: 25, numRuns: 3_000 },
   );
-  assert.ok(unread > 2_000, `${unread}`);
+  assert.ok(unreadBodies > 2_000, `${unreadBodies}`);
 });
 
 it('gives the tree of a full parse for real messages', () => {

@@ -7,8 +7,8 @@ import { parseHeader } from '#domain/formats/mime/header.ts';
 import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
 
-const field = (bytes: Uint8Array) => parseHeader(bytes, 0)!.fields[0]!;
-const normalise = (bytes: Buffer): Buffer => Buffer.from(normaliseField(field(bytes)));
+const parseField = (bytes: Uint8Array) => parseHeader(bytes, 0)!.fields[0]!;
+const normalise = (bytes: Buffer): Buffer => Buffer.from(normaliseField(parseField(bytes)));
 
 describe('a raw field', () => {
   it('is converted to ASCII, from both UTF-8 and Latin-1', () => {
@@ -38,7 +38,7 @@ describe('a raw field', () => {
       ' filename="Tür.pdf"': 'T%C3%BCr.pdf',
     };
     for (const [raw, name] of Object.entries(cases)) {
-      const { value } = field(normalise(Buffer.from(`Content-Disposition: attachment${raw}\r\n`)));
+      const { value } = parseField(normalise(Buffer.from(`Content-Disposition: attachment${raw}\r\n`)));
       assert.equal(value, `attachment; filename*=UTF-8''${name}`);
     }
   });
@@ -60,7 +60,7 @@ describe('a raw field', () => {
     for (const [raw, shown] of Object.entries(cases)) {
       const normalised = normalise(Buffer.from(`${raw}\r\n`, 'latin1'));
       assert.match(normalised.toString('latin1'), /^[\0-\x7f]+$/);
-      assert.equal(decodeEncodedWords(field(normalised).value), shown);
+      assert.equal(decodeEncodedWords(parseField(normalised).value), shown);
     }
     const unknown = normalise(Buffer.from('Subject: =?cp850?Q?=94?= \xf6\r\n', 'latin1'));
     assert.equal(unknown.toString(), 'Subject: =?cp850?Q?=94?= =?UTF-8?B?IMO2?=\r\n');
@@ -83,12 +83,12 @@ describe('a raw field', () => {
       const normalised = normalise(Buffer.from(`${text}\r\n`));
       for (const line of normalised.toString().split('\r\n'))
         assert.ok(line.length <= 998, text.slice(0, 40));
-      const before = field(Buffer.from(text)).value;
-      const after = decodeEncodedWords(field(normalised).value);
+      const before = parseField(Buffer.from(text)).value;
+      const after = decodeEncodedWords(parseField(normalised).value);
       assert.equal(after.replace(/\s/g, ''), before.replace(/\s/g, ''));
-      const listed = parseAddressList(before);
-      const again = parseAddressList(field(normalised).value);
-      if (text.startsWith('To:')) assert.deepEqual(again, listed);
+      const originalList = parseAddressList(before);
+      const normalisedList = parseAddressList(parseField(normalised).value);
+      if (text.startsWith('To:')) assert.deepEqual(normalisedList, originalList);
     }
   });
   it('is unchanged if it is valid', () => {
@@ -104,7 +104,7 @@ describe('a raw field', () => {
       ]) {
         const normalised = normalise(Buffer.from(`${name}: ${text}\r\n`));
         for (const line of normalised.toString().split('\r\n')) assert.ok(line.length <= 998, name);
-        assert.match(decodeEncodedWords(field(normalised).value), /^\S+\s.*b$|_b$/u, name);
+        assert.match(decodeEncodedWords(parseField(normalised).value), /^\S+\s.*b$|_b$/u, name);
       }
     }
   });
@@ -115,7 +115,7 @@ describe('a raw field', () => {
         const raw = Buffer.from(`${name}: é${text.repeat(120_000 / text.length)}x\r\n`);
         const startMs = cpuMs();
         normalise(raw);
-        parseAddressList(field(raw).value);
+        parseAddressList(parseField(raw).value);
         // Takes a few hundred milliseconds, or over half a minute if each opening token rescans the rest.
         assert.ok(cpuMs() - startMs < 12_000, `${name}: ${text}`);
       }

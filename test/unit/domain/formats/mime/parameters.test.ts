@@ -4,14 +4,16 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { formatParameter, parseParameterised } from '#domain/formats/mime/parameters.ts';
 
-const read = (text: string) => {
+const parse = (text: string) => {
   const { value, parameters, malformed } = parseParameterised(text);
-  return [value, Object.fromEntries(parameters), malformed];
+  return { value, parameters: Object.fromEntries(parameters), malformed };
 };
+
+type Expected = [value: string, parameters: object, malformed: boolean];
 
 describe('a field with parameters', () => {
   it('is parsed according to RFC 2045 and RFC 2231', () => {
-    const cases: [string, unknown[]][] = [
+    const cases: [text: string, expected: Expected][] = [
       ['Text/Plain', ['text/plain', {}, false]],
       [
         'text/plain; Charset=UTF-8; format=flowed',
@@ -25,10 +27,11 @@ describe('a field with parameters', () => {
       ['a/b; n*1=b; n*0=a; n=plain', ['a/b', { n: 'ab' }, false]],
       ['a/b; boundary*0="ab"; boundary*1="cd"', ['a/b', { boundary: 'abcd' }, false]],
     ];
-    for (const [text, expected] of cases) assert.deepEqual(read(text), expected, text);
+    for (const [text, [value, parameters, malformed]] of cases)
+      assert.deepEqual(parse(text), { value, parameters, malformed }, text);
   });
   it('accepts malformed input, and flags it', () => {
-    const cases: [string, unknown[]][] = [
+    const cases: [text: string, expected: Expected][] = [
       ['', ['', {}, false]],
       ['a/b; x', ['a/b', {}, true]],
       ['a/b; n=1; n=2', ['a/b', { n: '1' }, true]],
@@ -38,7 +41,8 @@ describe('a field with parameters', () => {
       ["a/b; n*=nonsense''%FC", ['a/b', { n: 'ü' }, false]],
       ["a/b; n*=utf-8''%zz%4", ['a/b', { n: '%zz%4' }, false]],
     ];
-    for (const [text, expected] of cases) assert.deepEqual(read(text), expected, text);
+    for (const [text, [value, parameters, malformed]] of cases)
+      assert.deepEqual(parse(text), { value, parameters, malformed }, text);
     assert.equal(parseParameterised(`a/b${'; x=y'.repeat(500)}`).malformed, true);
   });
   it('round-trips', async () => {
@@ -48,7 +52,11 @@ describe('a field with parameters', () => {
         fc.pre(value.trim() === value);
         const text = `attachment; ${formatParameter('filename', value)}`;
         assert.match(text, /^[\x20-\x7e]*$/);
-        assert.deepEqual(read(text), ['attachment', { filename: value }, false]);
+        assert.deepEqual(parse(text), {
+          value: 'attachment',
+          parameters: { filename: value },
+          malformed: false,
+        });
       }),
       { seed: 2231, numRuns: 3_000 },
     );

@@ -10,8 +10,8 @@ import { joinBytes, mail, parseEntity } from '#test/support/domain/formats/mime/
 /** Repairs repeatedly until nothing changes, as the mail pipeline does. */
 function repair(text: string): string {
   let octets: Octets = toOctets(mail(text));
-  for (let turn = 0; turn < 4; turn += 1) {
-    const next = repairMessage(octets, parseEntity(octets), () => `new${turn}`);
+  for (let round = 0; round < 4; round += 1) {
+    const next = repairMessage(octets, parseEntity(octets), () => `new${round}`);
     if (next === null) break;
     octets = toOctets(joinBytes(next.chunks()));
   }

@@ -16,8 +16,8 @@ import {
 
 const octets = fc.uint8Array({ maxLength: 700 });
 const pieceBytes = fc.integer({ min: 1, max: 130 });
-const base64Text = (text: string) => joinText(decodeBase64([Buffer.from(text)]));
-const quotedText = (text: string) => joinText(decodeQuotedPrintable([Buffer.from(text)]));
+const fromBase64 = (text: string) => joinText(decodeBase64([Buffer.from(text)]));
+const fromQuotedPrintable = (text: string) => joinText(decodeQuotedPrintable([Buffer.from(text)]));
 
 describe('base64', () => {
   it("matches Node's output, in lines of 76 characters", async () => {
@@ -67,12 +67,12 @@ describe('base64', () => {
     assert.deepEqual(joinBytes(decodeBase64([Buffer.from(large.toString('base64'))])), large);
   });
   it('accepts the deviations found in real mail', () => {
-    assert.equal(base64Text('SGFs bG8=\r\n'), 'Hallo');
-    assert.equal(base64Text('SGFsbG8'), 'Hallo');
-    assert.equal(base64Text('SGFsbG8=SGFsbG8=\r\nSGFs\r\n'), 'HalloHalloHal');
-    assert.equal(base64Text('S!G*F\0sbG8=\r\n-- footer'), `Hallo${Buffer.from('--footer', 'base64')}`);
-    assert.equal(base64Text('===='), '');
-    assert.equal(base64Text('SGFsbG8='.repeat(20)), 'Hallo'.repeat(20));
+    assert.equal(fromBase64('SGFs bG8=\r\n'), 'Hallo');
+    assert.equal(fromBase64('SGFsbG8'), 'Hallo');
+    assert.equal(fromBase64('SGFsbG8=SGFsbG8=\r\nSGFs\r\n'), 'HalloHalloHal');
+    assert.equal(fromBase64('S!G*F\0sbG8=\r\n-- footer'), `Hallo${Buffer.from('--footer', 'base64')}`);
+    assert.equal(fromBase64('===='), '');
+    assert.equal(fromBase64('SGFsbG8='.repeat(20)), 'Hallo'.repeat(20));
   });
   it('agrees with a simple decoder on any bytes', async () => {
     const referenceDecode = (bytes: Uint8Array): Buffer => {
@@ -125,16 +125,16 @@ describe('quoted-printable', () => {
     );
   });
   it('accepts the deviations found in real mail', () => {
-    assert.equal(quotedText('a=20b=C3=BC=c3=bc'), 'a büü');
-    assert.equal(quotedText('soft=\r\nbreak=  \r\n=\nend'), 'softbreakend');
-    assert.equal(quotedText('trailing  \t\r\nspace \n'), 'trailing\r\nspace\n');
-    assert.equal(quotedText('a = b =Z1 =4'), 'a = b =Z1 =4');
-    assert.equal(quotedText('x=\rA'), 'x=\rA');
-    assert.equal(quotedText(`a${' '.repeat(5_000)}b`), `a${' '.repeat(5_000)}b`);
+    assert.equal(fromQuotedPrintable('a=20b=C3=BC=c3=bc'), 'a büü');
+    assert.equal(fromQuotedPrintable('soft=\r\nbreak=  \r\n=\nend'), 'softbreakend');
+    assert.equal(fromQuotedPrintable('trailing  \t\r\nspace \n'), 'trailing\r\nspace\n');
+    assert.equal(fromQuotedPrintable('a = b =Z1 =4'), 'a = b =Z1 =4');
+    assert.equal(fromQuotedPrintable('x=\rA'), 'x=\rA');
+    assert.equal(fromQuotedPrintable(`a${' '.repeat(5_000)}b`), `a${' '.repeat(5_000)}b`);
   });
   it('is decoded in linear time', () => {
     const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.
-    for (const hostile of [' ', '=', '=\r', ' =', '\t\r']) quotedText(hostile.repeat(1_500_000));
+    for (const hostile of [' ', '=', '=\r', ' =', '\t\r']) fromQuotedPrintable(hostile.repeat(1_500_000));
     assert.ok(process.cpuUsage(started).user < 10_000_000);
   });
 });

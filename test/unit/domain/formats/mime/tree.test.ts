@@ -174,10 +174,10 @@ describe('the limits of the MIME tree', () => {
     assertTooComplex(mail('Content-Type: message/rfc822\n\n'.repeat(DEPTH_MAX + 1)), /deeper/);
   });
   it('apply to the number of parts', () => {
-    const parts = (n: number) =>
+    const buildWithParts = (n: number) =>
       mail(`Content-Type: multipart/mixed; boundary=b\n\n${'--b\n\nx\n'.repeat(n)}--b--\n`);
-    assert.equal(parseEntity(parts(PARTS_MAX - 1)).children.length, PARTS_MAX - 1);
-    assertTooComplex(parts(PARTS_MAX), /parts/);
+    assert.equal(parseEntity(buildWithParts(PARTS_MAX - 1)).children.length, PARTS_MAX - 1);
+    assertTooComplex(buildWithParts(PARTS_MAX), /parts/);
   });
   it('apply to the size and number of header fields', () => {
     assertTooComplex(mail(`A: ${'x'.repeat(HEADER_BYTES_MAX)}\n\n`), /longer/);
@@ -212,13 +212,13 @@ describe('properties of the tree', () => {
     'Subject: x', ' folded', 'no field', '-', '--', 'Content-Transfer-Encoding: base64',
   ); // biome-ignore format: a table
   const lineEnd = fc.constantFrom('\r\n', '\r\n', '\r\n', '\n', '\r');
-  const mails = fc
+  const messages = fc
     .array(fc.tuple(line, lineEnd), { maxLength: 40 })
     .map((lines) => Buffer.from(lines.flat().join('')));
 
   it('partitions any input', async () => {
     await fc.assert(
-      fc.property(mails, (bytes) => assertPartition(parseEntity(bytes), bytes.length)),
+      fc.property(messages, (bytes) => assertPartition(parseEntity(bytes), bytes.length)),
       { seed: 23, numRuns: 8_000 },
     );
   });
@@ -228,7 +228,7 @@ describe('properties of the tree', () => {
       entity.contentType.value, [...entity.defects], entity.header.fields.map((f) => f.value), entity.children.map(offsets),
     ]; // biome-ignore format: a row
     await fc.assert(
-      fc.property(mails, fc.integer({ min: 1, max: 50 }), (bytes, pieceBytes) => {
+      fc.property(messages, fc.integer({ min: 1, max: 50 }), (bytes, pieceBytes) => {
         assert.deepEqual(offsets(parseEntity(inChunks(bytes, pieceBytes))), offsets(parseEntity(bytes)));
       }),
       { seed: 24, numRuns: 4_000 },

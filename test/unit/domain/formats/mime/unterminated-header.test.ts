@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
-/** Returns the field names and the body. */
-function read(text: string): [string, string] {
+/** Returns the field names, separated by spaces, and the body, with `|` for each line ending. */
+function splitMessage(text: string): { fields: string; body: string } {
   const bytes = mail(text);
   const { header, bodyStart, end } = parseEntity(bytes);
   const body = bytes.toString('utf8', bodyStart, end).replaceAll('\r\n', '|');
-  return [header.fields.map((field) => field.key).join(' '), body];
+  return { fields: header.fields.map((field) => field.key).join(' '), body };
 }
 
 describe('a header without an empty line', () => {
   it('ends where the body begins', () => {
-    const cases: [string, string, string][] = [
+    const cases: [text: string, fields: string, body: string][] = [
       ['Subject: report\nAll 14 backups failed.\nCall me.\n', 'subject', 'All 14 backups failed.|Call me.|'],
       ['Subject: report\nServer: db1\nState: down\n', 'subject', 'Server: db1|State: down|'],
       ['Subject: report\nServer: db1\nis down\n\nCall me\n', 'subject', 'Server: db1|is down||Call me|'],
@@ -24,21 +24,27 @@ describe('a header without an empty line', () => {
       ['Größe: 12 MB\n\nrest', '', 'Größe: 12 MB||rest'],
       ['From what we know, it failed.\nCall me.\n', '', 'From what we know, it failed.|Call me.|'],
     ];
-    for (const [text, fields, body] of cases) assert.deepEqual(read(text), [fields, body], text);
+    for (const [text, fields, body] of cases) assert.deepEqual(splitMessage(text), { fields, body }, text);
   });
   it('keeps all its fields if there is no body', () => {
-    assert.deepEqual(read('From: a@b.example\nSubject: x\nX-Job: 7'), ['from subject x-job', '']);
+    assert.deepEqual(splitMessage('From: a@b.example\nSubject: x\nX-Job: 7'), {
+      fields: 'from subject x-job',
+      body: '',
+    });
     const folded = `Content-Type: multipart/mixed;\n boundary=x\nReferences: <a@b.example>\n <c@d.example>`;
-    assert.deepEqual(read(folded), ['content-type references', '']);
+    assert.deepEqual(splitMessage(folded), { fields: 'content-type references', body: '' });
     const long = `Subject: ${'word '.repeat(13).trim()}\n and more`;
-    assert.deepEqual(read(long), ['subject', '']);
+    assert.deepEqual(splitMessage(long), { fields: 'subject', body: '' });
   });
   it('continues after a line that was broken in two', () => {
-    const [fields] = read('Subject: a long\nsubject\nContent-Type: text/html\n\n<p>x</p>\n');
+    const { fields } = splitMessage('Subject: a long\nsubject\nContent-Type: text/html\n\n<p>x</p>\n');
     assert.equal(fields, 'subject content-type');
   });
   it('may begin with an mbox separator line', () => {
-    assert.deepEqual(read('From root Fri Dec 18 10:00:00 2026\nSubject: x\n\ny'), ['subject', 'y']);
+    assert.deepEqual(splitMessage('From root Fri Dec 18 10:00:00 2026\nSubject: x\n\ny'), {
+      fields: 'subject',
+      body: 'y',
+    });
   });
   it('does not extend beyond its part', () => {
     const bytes = mail(

@@ -52,8 +52,11 @@ describe('a winmail.dat', () => {
     );
     assert.equal(unpacked.content(LONG_NAME).toString(), '%PDF the list');
     assert.deepEqual(unpacked.notes, UNPACKED);
-    const head = mail.indexOf('--t\r\nContent-Type: application/ms-tnef');
-    assert.deepEqual(Buffer.from(concatChunks(unpacked.octets.chunks(0, head))), mail.subarray(0, head));
+    const tnefOffset = mail.indexOf('--t\r\nContent-Type: application/ms-tnef');
+    assert.deepEqual(
+      Buffer.from(concatChunks(unpacked.octets.chunks(0, tnefOffset))),
+      mail.subarray(0, tnefOffset),
+    );
   });
 
   it('that is the whole message becomes its text and files, under the same header', () => {
@@ -124,7 +127,7 @@ describe('a winmail.dat', () => {
   it('yields a forwarded item as a message, with its contents', () => {
     const inner = {
       subject: 'Größe',
-      text: Buffer.from('the first letter'),
+      text: Buffer.from('the first message'),
       people: [{ name: 'Kim', address: 'kim@example.org', type: 1 as const }],
       properties: [unicode(0x0042, 'Lee Müller'), unicode(0x5d02, 'lee@example.org')],
       files: FILES.slice(0, 1),
@@ -145,13 +148,13 @@ describe('a winmail.dat', () => {
 
 describe('a meeting in winmail.dat', () => {
   const startMs = Date.UTC(2026, 11, 1, 9);
-  const room = { startMs, endMs: startMs + 3_600_000, location: 'Room 7, left' };
+  const schedule = { startMs, endMs: startMs + 3_600_000, location: 'Room 7, left' };
   const buildMeeting = (messageClass: string, isSeries = false) =>
     writeTnef({
       messageClass,
       subject: 'Plan; next year',
       text: Buffer.from('Bring the list'),
-      properties: appointment({ ...room, isSeries }),
+      properties: appointment({ ...schedule, isSeries }),
     });
 
   it('becomes a standard calendar part', () => {
@@ -197,31 +200,31 @@ describe('a meeting in winmail.dat', () => {
 });
 
 describe('unreadable content', () => {
-  const expectUnchanged = (mail: Buffer): readonly string[] => {
+  const notesOfUnchanged = (mail: Buffer): readonly string[] => {
     const unpacked = unpackAndSummarise(mail);
     assert.deepEqual(Buffer.from(concatChunks(unpacked.octets.chunks())), mail);
     return unpacked.notes;
   };
-  const whole = simpleTnef('x', FILES);
+  const intactFile = simpleTnef('x', FILES);
 
   it('is preserved byte for byte, and the trace says why', () => {
     assert.match(
-      expectUnchanged(outlookMail(whole.subarray(0, -12), 'x'))[0]!,
+      notesOfUnchanged(outlookMail(intactFile.subarray(0, -12), 'x'))[0]!,
       /was not unpacked: it is truncated or corrupt/,
     );
-    assert.match(expectUnchanged(outlookMail(Buffer.from('no such thing'), 'x'))[0]!, /not in TNEF format/);
+    assert.match(notesOfUnchanged(outlookMail(Buffer.from('no such thing'), 'x'))[0]!, /not in TNEF format/);
     const deep = Array.from({ length: 12 }).reduce<object>(
       (message) => ({ messages: [{ name: 'm', message }] }),
       {},
     );
-    assert.match(expectUnchanged(outlookMail(writeTnef(deep), 'x'))[0]!, /nested too deeply/);
+    assert.match(notesOfUnchanged(outlookMail(writeTnef(deep), 'x'))[0]!, /nested too deeply/);
   });
 
   it('is preserved if the start of any of its files is damaged, which would lose a file', () => {
     const start = Buffer.of(2, 0x02, 0x90);
-    for (const offset of [whole.indexOf(start), whole.lastIndexOf(start)])
+    for (const offset of [intactFile.indexOf(start), intactFile.lastIndexOf(start)])
       assert.match(
-        expectUnchanged(outlookMail(Buffer.from(whole).fill(0, offset, offset + 3), 'x'))[0]!,
+        notesOfUnchanged(outlookMail(Buffer.from(intactFile).fill(0, offset, offset + 3), 'x'))[0]!,
         /corrupt/,
       );
   });
@@ -231,26 +234,26 @@ describe('unreadable content', () => {
       'Content-Type: multipart/signed; boundary=s; protocol="application/pkcs7-signature"',
       '',
       '--s',
-      winmailPart(whole),
+      winmailPart(intactFile),
     ];
     const mail = Buffer.from(
       [...signed, '--s', 'Content-Type: application/pkcs7-signature', '', 'x', '--s--', ''].join('\r\n'),
     );
-    assert.match(expectUnchanged(mail)[0]!, /it is part of signed content/);
+    assert.match(notesOfUnchanged(mail)[0]!, /it is part of signed content/);
   });
 
   it('stays next to the readable content: an embedded object or a task', () => {
-    const object = unpackAndSummarise(
+    const withObject = unpackAndSummarise(
       outlookMail(writeTnef({ text: Buffer.from('x'), files: FILES.slice(1), objects: 1 }), 'x'),
     );
     assert.equal(
-      object.shape,
+      withObject.shape,
       'multipart/mixed(text/plain, image/jpeg photo.jpg, application/ms-tnef winmail.dat)',
     );
-    const task = unpackAndSummarise(
+    const withTask = unpackAndSummarise(
       outlookMail(writeTnef({ messageClass: 'IPM.TaskRequest', text: Buffer.from('Do it') }), null),
     );
-    assert.equal(task.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
+    assert.equal(withTask.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
   });
 
   it('never expands beyond the limit, however well it is compressed', () => {

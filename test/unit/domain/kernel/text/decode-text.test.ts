@@ -7,10 +7,10 @@ import { decodeText } from '#domain/kernel/text/decode-text.ts';
 const TEXT = 'name: Gehälter\r\ncost: 5 €\r\nwho: Łukasz 王\r\n';
 const bigEndian = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
 const refusedLine = (bytes: Uint8Array): number => {
-  const read = decodeText(bytes);
-  assert.equal(read.kind, 'refused');
-  assert.match(read.kind === 'refused' ? read.reason : '', /save it as UTF-8/);
-  return read.kind === 'refused' ? read.line : 0;
+  const result = decodeText(bytes);
+  assert.ok(result.kind === 'refused');
+  assert.match(result.reason, /save it as UTF-8/);
+  return result.line;
 };
 
 describe('a text file', () => {
@@ -34,9 +34,10 @@ describe('a text file', () => {
   });
 
   it('is rejected if it is an old or new Excel workbook, with advice on what to do', () => {
-    for (const start of ['504b030414000600', 'd0cf11e0a1b11ae1']) {
-      const read = decodeText(Buffer.from(`${start}00000a`, 'hex'));
-      assert.match(read.kind === 'refused' ? read.reason : '', /office document.*CSV UTF-8/);
+    for (const signature of ['504b030414000600', 'd0cf11e0a1b11ae1']) {
+      const result = decodeText(Buffer.from(`${signature}00000a`, 'hex'));
+      assert.ok(result.kind === 'refused');
+      assert.match(result.reason, /office document.*CSV UTF-8/);
     }
   });
 

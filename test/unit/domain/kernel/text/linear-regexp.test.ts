@@ -71,7 +71,7 @@ describe('a linear regular expression', () => {
 
   it('stays fast on expressions that cause catastrophic backtracking elsewhere', () => {
     const line = `${'a'.repeat(100_000)}!`;
-    const begin = process.cpuUsage();
+    const started = process.cpuUsage();
     for (const source of [
       'a*a*a*a*b',
       '(a+)+$',
@@ -82,7 +82,7 @@ describe('a linear regular expression', () => {
     ])
       assert.equal(linearRegExp(source)?.(line), false, source);
     // JavaScript would effectively never finish some of these.
-    assert.ok(process.cpuUsage(begin).user < 10_000_000);
+    assert.ok(process.cpuUsage(started).user < 10_000_000);
   });
 
   it('is rejected if it is too large', () => {

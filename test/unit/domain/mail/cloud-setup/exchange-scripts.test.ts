@@ -32,32 +32,32 @@ function usedTenant(options = {}): Tenant {
   tenant.acceptedDomains.push('contoso.example', SETUP.certificateName);
   tenant.sealers = ['scanner.example'];
   tenant.remoteDomain.TNEFEnabled = true;
-  const stop = { Name: 'Archive', State: 'Enabled', StopRuleProcessing: true };
-  tenant.rules.push({ Name: 'Disclaimer', State: 'Enabled', StopRuleProcessing: false }, stop);
+  const stoppingRule = { Name: 'Archive', State: 'Enabled', StopRuleProcessing: true };
+  tenant.rules.push({ Name: 'Disclaimer', State: 'Enabled', StopRuleProcessing: false }, stoppingRule);
   tenant.outbound.push({ Name: 'To the scanner', IsTransportRuleScoped: false });
   return tenant;
 }
 
-const getState = ({ outbound, inbound, rules, remoteDomain, sealers }: Tenant): unknown =>
+const snapshot = ({ outbound, inbound, rules, remoteDomain, sealers }: Tenant): unknown =>
   structuredClone({ outbound, inbound, rules, remoteDomain, sealers });
 
 const run = (script: string, tenant: Tenant, ...switches: string[]) =>
   runPowerShell(script, { switches, call: tenant.call });
 
-const rulesThatAreOn = ({ rules }: Tenant): unknown[] =>
+const enabledRuleNames = ({ rules }: Tenant): unknown[] =>
   rules.filter(({ State }) => State === 'Enabled').map(({ Name }) => Name);
 
 describe('the Exchange Online setup script', () => {
   it('turns on Enhanced Filtering only while the MX record names the gateway', () => {
     const tenant = usedTenant();
-    const skips = (): unknown[] => tenant.inbound.map(({ EFSkipLastIP }) => EFSkipLastIP);
+    const enhancedFilteringFlags = (): unknown[] => tenant.inbound.map(({ EFSkipLastIP }) => EFSkipLastIP);
     run(
       exchangeScript({ ...SETUP, mx: 'gateway', choices: { ...SETUP.choices, onlyFromGateway: true } }),
       tenant,
     );
-    assert.deepEqual(skips(), [true, true]);
+    assert.deepEqual(enhancedFilteringFlags(), [true, true]);
     run(exchangeScript(SETUP), tenant);
-    assert.deepEqual(skips(), [false]);
+    assert.deepEqual(enhancedFilteringFlags(), [false]);
   });
 
   it('has no condition on the spam level, which is not known when rules run', () => {
@@ -66,8 +66,7 @@ describe('the Exchange Online setup script', () => {
 
   it('routes only test messages until it is activated', () => {
     const tenant = usedTenant();
-    const ran = run(exchangeScript(SETUP), tenant);
-    assert.equal(ran.error, null);
+    assert.equal(run(exchangeScript(SETUP), tenant).error, null);
     const routing = tenant.rules.filter((rule) => rule.RouteMessageOutboundConnector);
     const active = routing.filter(({ State }) => State === 'Enabled');
     assert.deepEqual(
@@ -76,7 +75,7 @@ describe('the Exchange Online setup script', () => {
     );
     assert.equal(routing.length, 4);
     run(exchangeScript(SETUP), tenant, 'SwitchOn');
-    assert.deepEqual(rulesThatAreOn(tenant), [
+    assert.deepEqual(enabledRuleNames(tenant), [
       'Sealgate contoso: returned out',
       'Sealgate contoso: test in',
       'Sealgate contoso: in',
@@ -97,13 +96,13 @@ describe('the Exchange Online setup script', () => {
   it('is idempotent, and updates the secrets in enabled rules', () => {
     const tenant = usedTenant();
     run(exchangeScript(SETUP), tenant, 'SwitchOn');
-    const before = getState(tenant);
+    const before = snapshot(tenant);
     assert.equal(run(exchangeScript(SETUP), tenant).error, null);
-    assert.deepEqual(getState(tenant), before);
+    assert.deepEqual(snapshot(tenant), before);
     run(exchangeScript({ ...SETUP, tokens: { ...SETUP.tokens, outgoing: 'new1' } }), tenant);
-    const out = tenant.rules.find(({ Name }) => Name === 'Sealgate contoso: out');
-    assert.equal(out?.State, 'Enabled');
-    assert.deepEqual(out?.ExceptIfHeaderContainsWords, ['new1']);
+    const outgoingRule = tenant.rules.find(({ Name }) => Name === 'Sealgate contoso: out');
+    assert.equal(outgoingRule?.State, 'Enabled');
+    assert.deepEqual(outgoingRule?.ExceptIfHeaderContainsWords, ['new1']);
   });
 
   it('keeps its rules after newer ones, which may change a message before it is signed', () => {
@@ -130,19 +129,23 @@ describe('the Exchange Online setup script', () => {
   });
 
   it("does not change another tenant, or one without the certificate's domain", () => {
-    const other = exchangeTenant('00000000-0000-0000-0000-000000000001');
-    assert.match(run(exchangeScript(SETUP), other).error!, /is for the tenant a32d39e2/);
-    assert.match(run(exchangeUndoScript(SETUP), other, 'Finish').error!, /is for the tenant a32d39e2/);
-    const bare = exchangeTenant(TENANT);
-    assert.match(run(exchangeScript(SETUP), bare).error!, /Add the domain contoso.gateway.example/);
-    assert.deepEqual([...other.changes, ...bare.changes], []);
+    const otherTenant = exchangeTenant('00000000-0000-0000-0000-000000000001');
+    assert.match(run(exchangeScript(SETUP), otherTenant).error!, /is for the tenant a32d39e2/);
+    assert.match(run(exchangeUndoScript(SETUP), otherTenant, 'Finish').error!, /is for the tenant a32d39e2/);
+    const tenantWithoutDomain = exchangeTenant(TENANT);
+    assert.match(
+      run(exchangeScript(SETUP), tenantWithoutDomain).error!,
+      /Add the domain contoso.gateway.example/,
+    );
+    assert.deepEqual(otherTenant.changes, []);
+    assert.deepEqual(tenantWithoutDomain.changes, []);
   });
 
   it('reports that Microsoft must enable the connector, and cannot be activated before that', () => {
     const tenant = usedTenant({ newConnectorsAreOff: true });
     assert.match(run(exchangeScript(SETUP), tenant).warnings.join(), /Ask Microsoft Support/);
     assert.match(run(exchangeScript(SETUP), tenant, 'SwitchOn').error!, /Routing was not enabled/);
-    assert.ok(!rulesThatAreOn(tenant).includes('Sealgate contoso: out'));
+    assert.ok(!enabledRuleNames(tenant).includes('Sealgate contoso: out'));
   });
 
   it('warns of a rule that stops processing before mail reaches the gateway', () => {
@@ -168,18 +171,18 @@ describe('the Exchange Online setup script', () => {
     };
     run(exchangeScript(SETUP), tenant);
     run(exchangeScript(guarded), tenant);
-    const guard = (): unknown =>
+    const isPartnerConnectorEnabled = (): unknown =>
       tenant.inbound.find(({ ConnectorType }) => ConnectorType === 'Partner')?.Enabled;
-    assert.equal(guard(), false);
+    assert.equal(isPartnerConnectorEnabled(), false);
     assert.equal(tenant.remoteDomain.TNEFEnabled, true);
     run(exchangeScript(guarded), tenant, 'SwitchOn');
-    assert.equal(guard(), true);
+    assert.equal(isPartnerConnectorEnabled(), true);
     assert.deepEqual(
       tenant.rules.filter(({ Name }) => /: (in|test in|meetings)$/.test(String(Name))),
       [],
     );
     run(exchangeScript(SETUP), tenant);
-    assert.equal(guard(), undefined);
+    assert.equal(isPartnerConnectorEnabled(), undefined);
   });
 });
 
@@ -201,15 +204,15 @@ describe('the undo script', () => {
           };
           const tenant = usedTenant();
           if (isTrusted) tenant.sealers.push('contoso.example'); // Added by someone else, so it must stay.
-          const before = getState(tenant);
+          const before = snapshot(tenant);
           run(exchangeScript(setup), tenant, ...(isOn ? ['SwitchOn'] : []));
-          assert.notDeepEqual(getState(tenant), before);
+          assert.notDeepEqual(snapshot(tenant), before);
           assert.equal(run(exchangeUndoScript(setup), tenant).error, null);
           assert.ok(!tenant.rules.some((rule) => rule.RouteMessageOutboundConnector));
           assert.ok(tenant.inbound.some(({ Name }) => Name === 'Sealgate contoso: from gateway'));
-          for (const _ of ['once', 'again']) {
+          for (let round = 0; round < 2; round++) {
             assert.equal(run(exchangeUndoScript(setup), tenant, 'Finish').error, null);
-            assert.deepEqual(getState(tenant), before);
+            assert.deepEqual(snapshot(tenant), before);
           }
         },
       ),
@@ -220,7 +223,7 @@ describe('the undo script', () => {
 
 describe('a string in a script', () => {
   it('stays a literal whatever it contains, and is written in ASCII', async () => {
-    const nasty = fc.constantFrom(
+    const specialText = fc.constantFrom(
       "'",
       '"',
       '`',
@@ -238,12 +241,14 @@ describe('a string in a script', () => {
       'ü',
       '😀',
     );
-    const written = fc.array(fc.oneof(nasty, fc.string({ unit: 'binary' }))).map((parts) => parts.join(''));
+    const texts = fc
+      .array(fc.oneof(specialText, fc.string({ unit: 'binary' })))
+      .map((parts) => parts.join(''));
     await fc.assert(
-      fc.property(written, (given) => {
-        const literal = powerShellValue(given);
+      fc.property(texts, (text) => {
+        const literal = powerShellValue(text);
         assert.match(literal, /^[\x20-\x7e]*$/);
-        assert.equal(evaluateExpression(literal), given);
+        assert.equal(evaluateExpression(literal), text);
       }),
       { seed: 1, numRuns: 200 },
     );

@@ -45,59 +45,59 @@ function stateAfter(...commands: readonly CloudServerCommand[]): CloudServer {
   let state = initialState;
   for (const command of commands) {
     const decision = decide(command, state);
-    assert.equal(decision.kind, 'accepted', JSON.stringify([command.type, decision]));
-    if (decision.kind === 'accepted') for (const event of decision.events) state = evolve(state, event);
+    assert.ok(decision.kind === 'accepted', JSON.stringify([command.type, decision]));
+    for (const event of decision.events) state = evolve(state, event);
   }
   return state;
 }
 
-const refusal = (command: CloudServerCommand, state: CloudServer): string => {
+const outcome = (command: CloudServerCommand, state: CloudServer): string => {
   const decision = decide(command, state);
   return decision.kind === 'refused' ? decision.refusal : 'accepted';
 };
 
 describe('routing mail back to a cloud server', () => {
   it('needs a certificate and a successful test message with a null sender', () => {
-    assert.equal(refusal(switchOn, stateAfter(add)), 'no-certificate');
-    assert.equal(refusal(switchOn, stateAfter(add, setCertificate)), 'not-tested');
+    assert.equal(outcome(switchOn, stateAfter(add)), 'no-certificate');
+    assert.equal(outcome(switchOn, stateAfter(add, setCertificate)), 'not-tested');
     assert.equal(
-      refusal(switchOn, stateAfter(add, setCertificate, passTestCommand('arrival'))),
+      outcome(switchOn, stateAfter(add, setCertificate, passTestCommand('arrival'))),
       'not-tested',
     );
-    const on = stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn);
-    assert.ok(on.status === 'active' && on.returns);
+    const enabled = stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn);
+    assert.ok(enabled.status === 'active' && enabled.returns);
   });
 
   it('for Internet delivery also needs such a test message to the Internet', () => {
-    const outwards: CloudServerCommand = {
+    const deliverThroughTenant: CloudServerCommand = {
       type: 'ChangeCloudServer',
       settings: { ...settings, wayOut: 'tenant' },
       at,
     };
-    const tested = stateAfter(add, outwards, setCertificate, passTestCommand('bounce-in'));
-    assert.equal(refusal(switchOn, tested), 'not-tested');
+    const inboundTested = stateAfter(add, deliverThroughTenant, setCertificate, passTestCommand('bounce-in'));
+    assert.equal(outcome(switchOn, inboundTested), 'not-tested');
     assert.equal(
-      refusal(outwards, stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn)),
+      outcome(deliverThroughTenant, stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn)),
       'not-tested',
     );
-    stateAfter(
+    const fullyTested = stateAfter(
       add,
-      outwards,
+      deliverThroughTenant,
       setCertificate,
       passTestCommand('bounce-in'),
       passTestCommand('bounce-out'),
-      switchOn,
     );
+    assert.equal(outcome(switchOn, fullyTested), 'accepted');
   });
 
   it('prevents changes to the route, but accepts a renewed certificate with the same name', () => {
-    const on = stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn);
-    const other = { ...settings, host: 'other.mail.protection.outlook.com' };
-    assert.equal(refusal({ type: 'ChangeCloudServer', settings: other, at }, on), 'in-use');
+    const enabled = stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn);
+    const otherHost = { ...settings, host: 'other.mail.protection.outlook.com' };
+    assert.equal(outcome({ type: 'ChangeCloudServer', settings: otherHost, at }, enabled), 'in-use');
     const renewed = { ...certificate, certificate: 'PEM 2' };
-    assert.equal(refusal({ type: 'SetCloudCertificate', certificate: renewed, at }, on), 'accepted');
+    assert.equal(outcome({ type: 'SetCloudCertificate', certificate: renewed, at }, enabled), 'accepted');
     const foreign = { ...renewed, names: ['other.example'] };
-    assert.equal(refusal({ type: 'SetCloudCertificate', certificate: foreign, at }, on), 'in-use');
+    assert.equal(outcome({ type: 'SetCloudCertificate', certificate: foreign, at }, enabled), 'in-use');
   });
 
   it('ignores an issued certificate if the one that it was to replace is gone', () => {
@@ -117,24 +117,24 @@ describe('routing mail back to a cloud server', () => {
   });
 
   it('needs a new test after the route has changed', () => {
-    const other = { ...settings, host: 'other.mail.protection.outlook.com' };
+    const otherHost = { ...settings, host: 'other.mail.protection.outlook.com' };
     const moved = stateAfter(add, setCertificate, passTestCommand('bounce-in'), {
       type: 'ChangeCloudServer',
-      settings: other,
+      settings: otherHost,
       at,
     });
-    assert.equal(refusal(switchOn, moved), 'not-tested');
+    assert.equal(outcome(switchOn, moved), 'not-tested');
   });
 });
 
 describe('a shared secret', () => {
-  const change: CloudServerCommand = { type: 'RotateCloudToken', use: 'incoming', word: token('new'), at };
+  const rotate: CloudServerCommand = { type: 'RotateCloudToken', use: 'incoming', word: token('new'), at };
   it('is valid alongside the previous one until that is dropped', () => {
-    const changed = stateAfter(add, change);
-    assert.ok(changed.status === 'active');
-    assert.deepEqual(changed.words.incoming, { now: token('new'), before: token('i') });
-    assert.equal(refusal({ ...change, word: token('third') }, changed), 'old-word-counts');
-    const dropped = stateAfter(add, change, { type: 'DropOldCloudToken', use: 'incoming', at });
+    const rotated = stateAfter(add, rotate);
+    assert.ok(rotated.status === 'active');
+    assert.deepEqual(rotated.words.incoming, { now: token('new'), before: token('i') });
+    assert.equal(outcome({ ...rotate, word: token('third') }, rotated), 'old-word-counts');
+    const dropped = stateAfter(add, rotate, { type: 'DropOldCloudToken', use: 'incoming', at });
     assert.ok(dropped.status === 'active');
     assert.deepEqual(dropped.words.incoming, { now: token('new'), before: null });
   });
@@ -142,9 +142,9 @@ describe('a shared secret', () => {
 
 describe('a cloud server', () => {
   it('is rejected without proof of the customer, or as a duplicate', () => {
-    assert.equal(refusal({ ...add, settings: { ...settings, tenantId: null } }, initialState), 'malformed');
-    assert.equal(refusal({ ...add, name: 'No Name' }, initialState), 'malformed');
-    assert.equal(refusal(add, stateAfter(add)), 'already-there');
-    assert.equal(refusal(switchOn, stateAfter(add, { type: 'RemoveCloudServer', at })), 'unknown');
+    assert.equal(outcome({ ...add, settings: { ...settings, tenantId: null } }, initialState), 'malformed');
+    assert.equal(outcome({ ...add, name: 'No Name' }, initialState), 'malformed');
+    assert.equal(outcome(add, stateAfter(add)), 'already-there');
+    assert.equal(outcome(switchOn, stateAfter(add, { type: 'RemoveCloudServer', at })), 'unknown');
   });
 });

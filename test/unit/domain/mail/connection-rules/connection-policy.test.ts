@@ -18,19 +18,19 @@ const connection: ClientConnection = {
 };
 
 function parseRules(input: unknown) {
-  const read = readConnectionRules(input);
-  assert.ok('rules' in read, JSON.stringify(read));
-  return read.rules;
+  const parsed = readConnectionRules(input);
+  assert.ok('rules' in parsed, JSON.stringify(parsed));
+  return parsed.rules;
 }
-const find = (input: unknown) => compileRules(parseRules(input), createPeerMatcher);
-const problems = (input: unknown): string[] => {
-  const read = readConnectionRules(input);
-  return 'problems' in read ? read.problems.map(({ path, message }) => `${path}: ${message}`) : [];
+const compile = (input: unknown) => compileRules(parseRules(input), createPeerMatcher);
+const listProblems = (input: unknown): string[] => {
+  const parsed = readConnectionRules(input);
+  return 'problems' in parsed ? parsed.problems.map(({ path, message }) => `${path}: ${message}`) : [];
 };
 
 describe('connection rules', () => {
   it('are evaluated in order: the first that matches the peer, listener, local address and port applies', () => {
-    const ruleFor = find([
+    const ruleFor = compile([
       { name: 'one', peers: '192.0.2.7', listeners: 'inside' },
       {
         name: 'net',
@@ -46,11 +46,11 @@ describe('connection rules', () => {
     assert.equal(ruleFor({ ...connection, localPort: 587 })?.rule.name, 'others');
     assert.equal(ruleFor({ ...connection, localAddress: '198.51.100.9' })?.rule.name, 'others');
     assert.equal(ruleFor({ ...connection, peer: 'unknown' })?.rule.name, 'others');
-    assert.equal(find([])(connection), null);
+    assert.equal(compile([])(connection), null);
   });
 
   it('restrict senders and recipients', () => {
-    const rule = find([
+    const rule = compile([
       {
         name: 'scanner',
         senders: {
@@ -67,13 +67,13 @@ describe('connection rules', () => {
     assert.equal(rule?.checkSender(null), null, 'a report has no sender');
     assert.equal(rule?.checkRecipient('ceo@example.org')?.code, 550);
     assert.equal(rule?.checkRecipient('all@example.org'), null);
-    const noReports = find([{ name: 'x', senders: { refused: '<>' } }])(connection);
+    const noReports = compile([{ name: 'x', senders: { refused: '<>' } }])(connection);
     assert.equal(noReports?.checkSender(null)?.code, 550);
     assert.equal(noReports?.checkSender('a@example.org'), null);
   });
 
   it('test the route that a message has taken', () => {
-    const rule = find([
+    const rule = compile([
       { name: 'x', received: { most: 2, forbidden: ['relay.bad.example', '203.0.113.9'] } },
     ])(connection);
     const line = 'from a.example ([192.0.2.1]) by b.example';
@@ -83,21 +83,24 @@ describe('connection rules', () => {
   });
 
   it('disable related SMTP extensions together', () => {
-    const rule = find([{ name: 'x', without: ['bdat', 'DSN'] }])(connection);
+    const rule = compile([{ name: 'x', without: ['bdat', 'DSN'] }])(connection);
     assert.deepEqual([...(rule?.disabledFeatures ?? [])], ['BDAT', 'CHUNKING', 'BINARYMIME', 'DSN']);
   });
 
   it('are rejected with the location and the reason', () => {
-    assert.deepEqual(problems(null), []);
+    assert.deepEqual(listProblems(null), []);
     assert.match(
-      problems([{ name: 'x', peers: '192.0.2.0/99' }]).join(),
+      listProblems([{ name: 'x', peers: '192.0.2.0/99' }]).join(),
       /^0\.peers\.0: an IP address or a range/,
     );
-    assert.match(problems([{ name: 'x', senders: { allowed: ['a b@'] } }]).join(), /^0\.senders\.allowed: /);
-    assert.match(problems([{ name: 'x' }, { name: 'x' }]).join(), /^1\.name: two rules are named 'x'/);
-    assert.match(problems([{ name: 'x', connects: 'refuse' }]).join(), /unknown key 'connects'/);
-    assert.match(problems([{ name: 'x', without: ['MAIL'] }]).join(), /'MAIL' is not one of AUTH/);
-    assert.match(problems([{ name: 'x', received: { forbidden: '/(a+)+/' } }]).join(), /repetition/);
+    assert.match(
+      listProblems([{ name: 'x', senders: { allowed: ['a b@'] } }]).join(),
+      /^0\.senders\.allowed: /,
+    );
+    assert.match(listProblems([{ name: 'x' }, { name: 'x' }]).join(), /^1\.name: two rules are named 'x'/);
+    assert.match(listProblems([{ name: 'x', connects: 'refuse' }]).join(), /unknown key 'connects'/);
+    assert.match(listProblems([{ name: 'x', without: ['MAIL'] }]).join(), /'MAIL' is not one of AUTH/);
+    assert.match(listProblems([{ name: 'x', received: { forbidden: '/(a+)+/' } }]).join(), /repetition/);
   });
 
   it('override the global checks, and can disable them', () => {
@@ -121,16 +124,19 @@ describe('the connection policy', () => {
       assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
       return decision.events.reduce(connectionPolicyDecider.evolve, policy);
     }, connectionPolicyDecider.initialState);
-  const set = (name: string, version: number): ConnectionPolicyCommand => {
+  const setRules = (name: string, version: number): ConnectionPolicyCommand => {
     return { type: 'SetConnectionRules', rules: [{ name, connect: 'refuse' }], version, at: 1 };
   };
 
   it('records a change once, and rejects one based on an outdated state', () => {
-    assert.equal(stateAfter(set('a', 0), set('a', 0)).version, 1);
-    const decision = connectionPolicyDecider.decide(set('b', 0), stateAfter(set('a', 0)));
+    assert.equal(stateAfter(setRules('a', 0), setRules('a', 0)).version, 1);
+    const decision = connectionPolicyDecider.decide(setRules('b', 0), stateAfter(setRules('a', 0)));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'list-changed' });
-    const limits: ConnectionPolicyCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
-    const policy = stateAfter(set('a', 0), limits, limits);
+});
+
+it("keeps its rules and their version when the limits change", () => {
+const limits: ConnectionPolicyCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
+    const policy = stateAfter(setRules('a', 0), limits, limits);
     assert.equal(policy.version, 1);
     assert.deepEqual(policy.limits, { recipientsMax: 5 });
     assert.equal(policy.rules.length, 1);

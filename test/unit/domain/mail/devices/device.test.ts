@@ -15,7 +15,7 @@ const key = `${'A'.repeat(43)}=`;
 const verifier = (salt: string): string => `SCRAM-SHA-256$10000:${salt.padEnd(22, 'A')}==$${key}:${key}`;
 const settings = deviceSettingsSchema.parse({ senders: ['scan@ours.example'] });
 const add: DeviceCommand = { type: 'AddDevice', name: 'scanner-3', settings, at };
-const password = (salt: string, oldUntilMs: number | null = null): DeviceCommand => ({
+const setPassword = (salt: string, oldUntilMs: number | null = null): DeviceCommand => ({
   type: 'SetDevicePassword',
   verifier: verifier(salt),
   oldUntilMs,
@@ -26,33 +26,41 @@ function stateAfter(...commands: readonly DeviceCommand[]): Device {
   let state = initialState;
   for (const command of commands) {
     const decision = decide(command, state);
-    assert.equal(decision.kind, 'accepted', JSON.stringify([command, decision]));
-    if (decision.kind === 'accepted') for (const event of decision.events) state = evolve(state, event);
+    assert.ok(decision.kind === 'accepted', JSON.stringify([command, decision]));
+    for (const event of decision.events) state = evolve(state, event);
   }
   return state;
 }
-const refusal = (command: DeviceCommand, state: Device): string => {
+/** The refusal, or the number of events that the command records. */
+const outcome = (command: DeviceCommand, state: Device): string => {
   const decision = decide(command, state);
-  return decision.kind === 'refused' ? decision.refusal : `accepted ${decision.events.length}`;
+  return decision.kind === 'refused' ? decision.refusal : `events: ${decision.events.length}`;
 };
 const getPasswords = (device: Device): unknown =>
   device.status === 'active'
-    ? device.passwords.map((password) => [password.verifier, password.untilMs])
+    ? device.passwords.map((password) => ({ verifier: password.verifier, untilMs: password.untilMs }))
     : null;
 
 describe('the password of a device', () => {
   it('expires immediately when it is changed, or stays valid alongside the new one until a given time', () => {
-    assert.deepEqual(getPasswords(stateAfter(add, password('a'), password('b'))), [[verifier('b'), null]]);
-    assert.deepEqual(getPasswords(stateAfter(add, password('a'), password('b', 9_000))), [
-      [verifier('b'), null],
-      [verifier('a'), 9_000],
+    assert.deepEqual(getPasswords(stateAfter(add, setPassword('a'), setPassword('b'))), [
+      { verifier: verifier('b'), untilMs: null },
     ]);
-    assert.equal(refusal(password('b', 500), stateAfter(add, password('a'))), 'no-such-time');
+    assert.deepEqual(getPasswords(stateAfter(add, setPassword('a'), setPassword('b', 9_000))), [
+      { verifier: verifier('b'), untilMs: null },
+      { verifier: verifier('a'), untilMs: 9_000 },
+    ]);
+    assert.equal(outcome(setPassword('b', 500), stateAfter(add, setPassword('a'))), 'no-such-time');
   });
 
   it('is refused in plain text, so that only its verifier reaches the event log', () => {
-    const wrong: DeviceCommand = { type: 'SetDevicePassword', verifier: 'kq7m-2xhd', oldUntilMs: null, at };
-    assert.equal(refusal(wrong, stateAfter(add)), 'malformed');
+    const plainText: DeviceCommand = {
+      type: 'SetDevicePassword',
+      verifier: 'kq7m-2xhd',
+      oldUntilMs: null,
+      at,
+    };
+    assert.equal(outcome(plainText, stateAfter(add)), 'malformed');
   });
 });
 
@@ -69,9 +77,9 @@ describe("a relay's host name", () => {
       'Contoso-org.mail.protection.Outlook.com',
       'smtp.google.com',
     ])
-      assert.equal(refusal(trust(name), relay), 'shared-name');
+      assert.equal(outcome(trust(name), relay), 'shared-name');
     for (const name of ['mail.ours.example', 'myoutlook.com'])
-      assert.equal(refusal(trust(name), relay), 'accepted 1');
+      assert.equal(outcome(trust(name), relay), 'events: 1');
   });
 });
 
@@ -83,35 +91,35 @@ describe('a device', () => {
       settings: { ...settings, ...change },
       at,
     });
-    assert.equal(refusal(addCommand('Scanner 3', {}), initialState), 'malformed-name');
-    assert.equal(refusal(addCommand('scanner', { senders: [] }), initialState), 'malformed');
+    assert.equal(outcome(addCommand('Scanner 3', {}), initialState), 'malformed-name');
+    assert.equal(outcome(addCommand('scanner', { senders: [] }), initialState), 'malformed');
     for (const sender of ['not an address', 'scanner', 'scan@'])
-      assert.equal(refusal(addCommand('scanner', { senders: [sender] }), initialState), 'malformed', sender);
-    assert.equal(refusal(addCommand('relay', { byAddress: true }), initialState), 'malformed');
+      assert.equal(outcome(addCommand('scanner', { senders: [sender] }), initialState), 'malformed', sender);
+    assert.equal(outcome(addCommand('relay', { byAddress: true }), initialState), 'malformed');
     assert.equal(
-      refusal(addCommand('relay', { byAddress: true, peers: ['10.0.0.9'] }), initialState),
-      'accepted 1',
+      outcome(addCommand('relay', { byAddress: true, peers: ['10.0.0.9'] }), initialState),
+      'events: 1',
     );
-    assert.equal(refusal(add, stateAfter(add)), 'already-exists');
+    assert.equal(outcome(add, stateAfter(add)), 'already-exists');
   });
 
   it('accepts a certificate fingerprint in the usual notations, once', () => {
-    const written = 'AB:'.repeat(31).concat('AB');
+    const withColons = 'AB:'.repeat(31).concat('AB');
     const trust: DeviceCommand = {
       type: 'TrustDeviceCertificate',
-      certificate: { by: 'fingerprint', sha256: written },
+      certificate: { by: 'fingerprint', sha256: withColons },
       at,
     };
     const device = stateAfter(add, trust);
     assert.deepEqual(device.status === 'active' && device.certificates, [
       { by: 'fingerprint', sha256: 'ab'.repeat(32) },
     ]);
-    assert.equal(refusal(trust, device), 'accepted 0');
-    const nobody: DeviceCommand = {
+    assert.equal(outcome(trust, device), 'events: 0');
+    const unknownCa: DeviceCommand = {
       type: 'TrustDeviceCertificate',
       certificate: { by: 'name', name: 'relay.example', authority: 'somebody' },
       at,
     };
-    assert.equal(refusal(nobody, device), 'malformed');
+    assert.equal(outcome(unknownCa, device), 'malformed');
   });
 });

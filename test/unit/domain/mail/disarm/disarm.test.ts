@@ -20,7 +20,7 @@ import {
 } from '#test/support/domain/formats/mime/fixture.ts';
 
 const IMAGES = new Map([['cid:shot@x.example', 'shot@x.example']]);
-const body = (html: string): string =>
+const disarmedBody = (html: string): string =>
   /<body[^>]*>\r\n([\s\S]*)\r\n<\/body>/.exec(disarmHtml(html, IMAGES))![1]!;
 
 /** Checks every element of the result with an independent parser. */
@@ -53,22 +53,22 @@ describe('disarmed HTML', () => {
       'Pay <span style="text-decoration:line-through;color:rgb(255, 0, 0)">900</span> <font color="red" size="+1">700</font>',
       `<ol start="3" type="a"><li style="font-family:'Segoe UI', sans-serif">x</li></ol>`,
     ])
-      assert.equal(body(html), html);
-    assert.equal(body('1 < 2 & 3 > "2"'), '1 &#60; 2 &#38; 3 &#62; &#34;2&#34;');
-    assert.equal(body('a<embed src=x><svg/>b'), 'a  b');
+      assert.equal(disarmedBody(html), html);
+    assert.equal(disarmedBody('1 < 2 & 3 > "2"'), '1 &#60; 2 &#38; 3 &#62; &#34;2&#34;');
+    assert.equal(disarmedBody('a<embed src=x><svg/>b'), 'a  b');
   });
   it('inlines style sheets, and lets no style affect the next part', () => {
     const sheet =
       '<!-- @import "x"; p.old, #gone {text-decoration:line-through} p {margin:0} @media print {p {color:red}} -->';
     assert.equal(
-      body(`<style>${sheet}</style><p class=Old style="margin:1em">900</p><font color=white>x`),
+      disarmedBody(`<style>${sheet}</style><p class=Old style="margin:1em">900</p><font color=white>x`),
       '<p style="text-decoration:line-through;margin:1em">900</p><font color="white">x</font>',
     );
   });
   it('drops styles that load, hide or cover something', () => {
     const style =
       'background:#eee url(//e.example/a;b);display:none;position:fixed;margin:-90px;color:u\\72l(x);width:expression(x)';
-    assert.equal(body(`<p style="${style}">x</p>`), '<p style="background:#eee">x</p>');
+    assert.equal(disarmedBody(`<p style="${style}">x</p>`), '<p style="background:#eee">x</p>');
   });
   it('shows link targets as text that no client turns into a link', () => {
     const cases = {
@@ -80,7 +80,8 @@ describe('disarmed HTML', () => {
       '<a href="#top">up</a> See www.x.example or http&#58;//x.example.':
         'up See www[.]x[.]example or http[:]//x[.]example.',
     };
-    for (const [html, shown] of Object.entries(cases)) assert.equal(extractHtmlText(body(html)), shown);
+    for (const [html, shown] of Object.entries(cases))
+      assert.equal(extractHtmlText(disarmedBody(html)), shown);
   });
   it('keeps the images of the message itself, and no others', () => {
     for (const html of [
@@ -88,9 +89,9 @@ describe('disarmed HTML', () => {
       '<img src="cid:shot%40x.example">',
       '<img src="data:image/png;base64,AAAA">',
     ])
-      assert.equal(body(html), html);
+      assert.equal(disarmedBody(html), html);
     for (const source of ['cid:secret', 'https://x.example/a.png', 'data:image/svg+xml;base64,AAAA'])
-      assert.equal(body(`<img src="${source}" alt="Logo">`), '[Logo]');
+      assert.equal(disarmedBody(`<img src="${source}" alt="Logo">`), '[Logo]');
   });
   it('emits no external reference and no script, however broken the markup is', () => {
     const attacks = [
@@ -131,7 +132,7 @@ describe('disarmed HTML', () => {
       assertHarmless(attack);
       assertHarmless(`<p>before ${attack} after`);
     }
-    assert.ok(body('<img src="http://evil.example/?secret').includes('secret'));
+    assert.ok(disarmedBody('<img src="http://evil.example/?secret').includes('secret'));
   });
   it('is harmless for any input, and stays so when disarmed again', async () => {
     const unit = fc.constantFrom(
@@ -215,22 +216,22 @@ describe('disarmed HTML', () => {
 describe('a disarmed message', () => {
   it('has its HTML parts rewritten, and all other bytes unchanged', () => {
     const bytes = fixture('outlook-mixed.eml');
-    const out = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
+    const disarmed = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
     const before = [...walkEntities(parseEntity(bytes))];
-    const after = [...walkEntities(parseEntity(out))];
+    const after = [...walkEntities(parseEntity(disarmed))];
     assert.deepEqual(
       after.map((e) => e.contentType.value),
       before.map((e) => e.contentType.value),
     );
     before.forEach((entity, i) => {
       if (entity.children.length > 0) return;
-      const same = out
+      const isUnchanged = disarmed
         .subarray(after[i]!.start, after[i]!.end)
         .equals(bytes.subarray(entity.start, entity.end));
-      assert.equal(same, entity.contentType.value !== 'text/html');
+      assert.equal(isUnchanged, entity.contentType.value !== 'text/html');
     });
     const html = after.find((e) => e.contentType.value === 'text/html')!;
-    assert.ok(joinText(decodedBody(toOctets(out), html)).includes('Grüße'));
+    assert.ok(joinText(decodedBody(toOctets(disarmed), html)).includes('Grüße'));
   });
   it('provides each original byte for byte, and only once', () => {
     const html = Buffer.from('<meta charset="windows-1250"><a href="https://x.example/">\xe8</a>', 'latin1');
@@ -239,9 +240,9 @@ describe('a disarmed message', () => {
     assert.deepEqual(result.originals, [
       { name: 'original.html.txt', mediaType: 'text/plain', charset: undefined, octets: html },
     ]);
-    const out = joinBytes(result.chunks);
-    assert.match(joinText(decodedBody(toOctets(out), parseEntity(out))), /č/);
-    assert.equal(disarmMessage(toOctets(out), parseEntity(out)), null);
+    const disarmed = joinBytes(result.chunks);
+    assert.match(joinText(decodedBody(toOctets(disarmed), parseEntity(disarmed))), /č/);
+    assert.equal(disarmMessage(toOctets(disarmed), parseEntity(disarmed)), null);
   });
   it('shows an embedded image that is referred to by its location or in another case', () => {
     const images = ['CID:logo@X.example', 'https://x.example/logo.png', 'https://x.example/other.png'];
@@ -251,10 +252,10 @@ describe('a disarmed message', () => {
         '\n--b\nContent-Type: image/png\nContent-ID: <Logo@x.example>\n' +
         'Content-Location: https://x.example/logo.png\n\nPNG\n--b--\n',
     );
-    const out = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
-    const html = joinText(decodedBody(toOctets(out), parseEntity(out).children[0]!));
+    const disarmed = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
+    const html = joinText(decodedBody(toOctets(disarmed), parseEntity(disarmed).children[0]!));
     assert.deepEqual(html.match(/<img[^>]*>/g), Array(2).fill('<img src="cid:Logo@x.example">'));
-    assert.equal(disarmMessage(toOctets(out), parseEntity(out)), null);
+    assert.equal(disarmMessage(toOctets(disarmed), parseEntity(disarmed)), null);
   });
   it('provides an attached message as a whole, so that its signature can still be verified', () => {
     const html = '--s\nContent-Type: text/html\n\n<img src="https://x.example/">\n';
@@ -264,8 +265,8 @@ describe('a disarmed message', () => {
     );
     const { originals, chunks } = disarmMessage(toOctets(bytes), parseEntity(bytes))!;
     assert.deepEqual(
-      originals.map(({ name, mediaType, octets }) => [name, mediaType, Buffer.from(octets)]),
-      [['old.eml.txt', 'text/plain', Buffer.from(mail(attached))]],
+      originals.map(({ name, mediaType, octets }) => ({ name, mediaType, octets: Buffer.from(octets) })),
+      [{ name: 'old.eml.txt', mediaType: 'text/plain', octets: Buffer.from(mail(attached)) }],
     );
     assert.doesNotMatch(joinBytes(chunks).toString(), /<img/);
   });
@@ -287,8 +288,8 @@ describe('a disarmed message', () => {
       mail('Content-Type: text/html; charset=utf-16le\n\n'),
       Buffer.from('<img src=x>gr\u00fc\u00df', 'utf16le'),
     ]);
-    const out = joinBytes(disarmMessage(toOctets(utf16), parseEntity(utf16))!.chunks);
-    assert.match(joinText(decodedBody(toOctets(out), parseEntity(out))), /<body>\r\ngrüß/);
+    const disarmed = joinBytes(disarmMessage(toOctets(utf16), parseEntity(utf16))!.chunks);
+    assert.match(joinText(decodedBody(toOctets(disarmed), parseEntity(disarmed))), /<body>\r\ngrüß/);
     const svg = mail(
       'From: a@b.example\nContent-Type: image/svg+xml\nContent-Disposition: inline\n\n<svg/>\n',
     );
@@ -302,22 +303,30 @@ describe('a disarmed message', () => {
   it('keeps file names, and the type of XML data', () => {
     const disarm = (head: string, body: string) => {
       const bytes = mail(`Content-Type: ${head}\n\n${body}\n`);
-      const out = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
-      const part = parseEntity(out);
-      return [part.contentType.value, getFileName(part), joinText(decodedBody(toOctets(out), part)).trim()];
+      const disarmed = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
+      const part = parseEntity(disarmed);
+      return {
+        type: part.contentType.value,
+        name: getFileName(part),
+        content: joinText(decodedBody(toOctets(disarmed), part)).trim(),
+      };
     };
     const invoice = '<?xml version="1.0"?><Invoice xmlns="urn:oasis:names:specification:ubl">4711</Invoice>';
-    const data = 'application/xml; name="rechnung.xml"';
-    assert.deepEqual(disarm(data, invoice), ['application/xml', 'rechnung.xml', invoice]);
-    assert.deepEqual(disarm(`text/xml\nContent-Disposition: inline; filename=r.xml`, invoice), [
-      'text/xml',
-      'r.xml',
-      invoice,
-    ]);
-    assert.deepEqual(disarm('text/html; name="Bericht.html"', '<p>x').slice(0, 2), [
-      'text/html',
-      'Bericht.html',
-    ]);
+    const xmlType = 'application/xml; name="rechnung.xml"';
+    assert.deepEqual(disarm(xmlType, invoice), {
+      type: 'application/xml',
+      name: 'rechnung.xml',
+      content: invoice,
+    });
+    assert.deepEqual(disarm(`text/xml\nContent-Disposition: inline; filename=r.xml`, invoice), {
+      type: 'text/xml',
+      name: 'r.xml',
+      content: invoice,
+    });
+    assert.partialDeepStrictEqual(disarm('text/html; name="Bericht.html"', '<p>x'), {
+      type: 'text/html',
+      name: 'Bericht.html',
+    });
     const pages = [
       '<a:html xmlns:a="http://www.w3.org/1999/xhtml"><a:img src="//evil.example/"/></a:html>',
       '<a xmlns="http://www.w3.org/1999/&#120;html"/>',
@@ -325,10 +334,14 @@ describe('a disarmed message', () => {
       '<!DOCTYPE a [<!ENTITY b "c">]><a/>',
     ];
     for (const page of pages) {
-      assert.deepEqual(disarm(data, page), ['application/octet-stream', 'rechnung.xml.txt', page]);
+      assert.deepEqual(disarm(xmlType, page), {
+        type: 'application/octet-stream',
+        name: 'rechnung.xml.txt',
+        content: page,
+      });
     }
     const svg = disarm('image/svg+xml; name=logo.svg', '<svg/>');
-    assert.deepEqual(svg, ['application/octet-stream', 'logo.svg.txt', '<svg/>']);
+    assert.deepEqual(svg, { type: 'application/octet-stream', name: 'logo.svg.txt', content: '<svg/>' });
   });
 });
 

@@ -56,18 +56,18 @@ describe('the DKIM keys of a mail domain', () => {
   });
 
   it('never reuse a selector, and do not accumulate', () => {
-    const again = { type: 'CreateDkimKeys', name: 'a', keys: buildKeys('a'), at: 9 } as const;
+    const create = { type: 'CreateDkimKeys', name: 'a', keys: buildKeys('a'), at: 9 } as const;
     given(keysMadeEvent('a'), { type: 'DkimKeysRevoked', name: 'a', at: 2 })
-      .when(again)
+      .when(create)
       .refuses('already-known');
     given(keysMadeEvent('a'))
-      .when({ ...again, name: 'b', keys: buildKeys('a') })
+      .when({ ...create, name: 'b', keys: buildKeys('a') })
       .refuses('already-known');
     given(keysMadeEvent('a'))
-      .when({ ...again, name: 'b', keys: buildKeys('b') })
+      .when({ ...create, name: 'b', keys: buildKeys('b') })
       .refuses('others-wait');
     given()
-      .when({ ...again, keys: buildKeys('a b') })
+      .when({ ...create, keys: buildKeys('a b') })
       .refuses('malformed');
   });
 

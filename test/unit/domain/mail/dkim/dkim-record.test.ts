@@ -21,6 +21,9 @@ const ed25519 = {
 } as const;
 
 describe('the record of a DKIM key', () => {
+  const record = dkimRecord(rsa);
+  const checkRecords = (...texts: string[]): string => checkDkimRecord(texts, rsa);
+
   it('matches the example in the standard', () => {
     assert.equal(dkimRecord(ed25519), `v=DKIM1; k=ed25519; p=${RFC_KEY}`);
     assert.equal(dkimRecord(rsa, true), 'v=DKIM1; k=rsa; p=');
@@ -35,11 +38,12 @@ describe('the record of a DKIM key', () => {
   });
 
   it('is recognised however it is formatted', () => {
-    const record = dkimRecord(rsa);
-    const checkRecords = (...texts: string[]): string => checkDkimRecord(texts, rsa);
     assert.equal(checkRecords(record), 'ours');
     assert.equal(checkRecords(record.replaceAll('; ', ';').replace('k=rsa;', ''), 'v=spf1 -all'), 'ours');
     assert.equal(checkRecords(`${record.slice(0, 100)} ${record.slice(100)};`), 'ours');
+  });
+
+  it('is told apart from a missing, revoked, duplicate or different record', () => {
     assert.equal(checkRecords(), 'missing');
     assert.equal(checkRecords('v=spf1 -all'), 'missing');
     assert.equal(checkRecords(dkimRecord(rsa, true)), 'revoked');

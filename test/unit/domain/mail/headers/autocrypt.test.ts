@@ -10,19 +10,22 @@ const keydata = KEY.toString('base64');
 const buildHeader = (...fields: string[]): Header =>
   parseHeader(Buffer.from(fields.map((field) => `${field}\r\n`).join('')), 0) ?? assert.fail('too large');
 const field = (attributes: string): string => `Autocrypt: ${attributes}`;
-const good = field(`addr=${bob}; prefer-encrypt=mutual; keydata=${keydata}`);
+const validField = field(`addr=${bob}; prefer-encrypt=mutual; keydata=${keydata}`);
 
 describe('an incoming Autocrypt field', () => {
-  const cases: Readonly<Record<string, readonly [fields: string[], isBelieved: boolean]>> = {
-    'with a key': [[good], true],
+  const cases: Readonly<Record<string, readonly [fields: string[], isAccepted: boolean]>> = {
+    'with a key': [[validField], true],
     'with an unknown non-critical attribute': [[field(`addr=${bob}; _note=x; keydata=${keydata}`)], true],
     'with another case in its address': [[field(`addr=Bob@partner.example; keydata=${keydata}`)], true],
     'beside one with an unknown critical attribute': [
-      [good, field(`addr=${bob}; level=9; keydata=${keydata}`)],
+      [validField, field(`addr=${bob}; level=9; keydata=${keydata}`)],
       true,
     ],
-    'beside one for another address': [[good, field(`addr=eve@evil.example; keydata=${keydata}`)], true],
-    twice: [[good, good], false],
+    'beside one for another address': [
+      [validField, field(`addr=eve@evil.example; keydata=${keydata}`)],
+      true,
+    ],
+    twice: [[validField, validField], false],
     'for another address': [[field(`addr=eve@evil.example; keydata=${keydata}`)], false],
     'without an address': [[field(`keydata=${keydata}`)], false],
     'with two addresses': [[field(`addr=eve@evil.example; addr=${bob}; keydata=${keydata}`)], false],

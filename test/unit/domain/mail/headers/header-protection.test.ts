@@ -21,7 +21,7 @@ const lines = (bytes: Uint8Array): string[] =>
     .replace(/\r\n[ \t]+/g, ' ')
     .trim()
     .split('\r\n');
-const entity = (fields: Uint8Array, body = 'x\r\n'): MimeEntity =>
+const toEntity = (fields: Uint8Array, body = 'x\r\n'): MimeEntity =>
   parseEntity(joinBytes(entityChunks(fields, [Buffer.from(body)])));
 
 const original = parseEntity(
@@ -91,7 +91,7 @@ describe('header protection of an outgoing message', () => {
       assert.match(lines(result.outer).join('\n'), /User-Agent: x/);
       const whole = Buffer.concat([result.outer, result.inner]).toString().split('\r\n');
       for (const line of whole) assert.ok(line.length <= 998);
-      assert.equal(entity(result.inner).header.fields[1]?.value, references.slice(12));
+      assert.equal(toEntity(result.inner).header.fields[1]?.value, references.slice('References: '.length));
     }
   });
   it('produces a part that parses with its marker, for any message', () => {
@@ -99,7 +99,7 @@ describe('header protection of an outgoing message', () => {
       const root = parseEntity(fixture(name));
       for (const policy of ['copied', 'hidden'] satisfies HeaderPolicy[]) {
         const { inner } = protectHeader(root, null, true, policy);
-        const part = entity(inner);
+        const part = toEntity(inner);
         assert.equal(part.contentType.parameters.get('hp'), 'cipher', name);
         assert.equal(part.contentType.value, root.contentType.value, name);
         const boundary = root.contentType.parameters.get('boundary');
@@ -119,7 +119,7 @@ describe('header protection of an incoming message', () => {
 
   it('restores the protected fields', () => {
     const { outer, inner } = protectHeader(original, null, true, 'hidden');
-    const restored = restoreHeader(entity(outer).header, entity(inner), []);
+    const restored = restoreHeader(toEntity(outer).header, toEntity(inner), []);
     assert.equal(restored.scheme, 'hp');
     assert.deepEqual(restored.confidential, ['subject', 'keywords', 'thread-topic']);
     assert.equal(restored.fromMismatch, null);
@@ -174,16 +174,16 @@ describe('header protection of an incoming message', () => {
     assert.deepEqual(unsigned.fromMismatch, { outer: 'mallory@evil.example', inner: 'boss@ours.example' });
     assert.ok(lines(unsigned.fields).includes('From: mallory@evil.example'));
     assert.ok(!lines(unsigned.fields).some((l) => l.includes('boss@ours')));
-    const wrong = restore(outer, inner, ['mallory@evil.example']);
-    assert.ok(lines(wrong.fields).includes('From: mallory@evil.example'));
+    const signedByOuter = restore(outer, inner, ['mallory@evil.example']);
+    assert.ok(lines(signedByOuter.fields).includes('From: mallory@evil.example'));
     const signed = restore(outer, inner, ['Boss@ours.example']);
     assert.ok(lines(signed.fields).includes('From: Boss <boss@ours.example>'));
-    const twice = restore(
+    const twoFromFields = restore(
       'From: jo@example.com',
       'From: jo@example.com\nFrom: boss@ours.example\nContent-Type: text/plain; hp=clear',
       ['jo@example.com'],
     );
-    assert.deepEqual(twice.fromMismatch, { outer: 'jo@example.com', inner: '' });
+    assert.deepEqual(twoFromFields.fromMismatch, { outer: 'jo@example.com', inner: '' });
   });
   it('leaves an unmarked part alone, whatever fields it has', () => {
     const restored = restore(
@@ -199,21 +199,21 @@ describe('header protection of an incoming message', () => {
     const outer = 'From: jo@example.com\nSubject: [...]\nReply-To: thief@evil.example';
     const wrap = (from: string, type = 'message/rfc822', inner = 'text/html') =>
       restore(outer, `Content-Type: ${type}\n\nFrom: ${from}\nSubject: plan\nContent-Type: ${inner}`);
-    const own = wrap('Jo <Jo@example.com>');
-    assert.equal(own.scheme, 'wrapped');
-    assert.equal(own.payload.contentType.value, 'text/html');
-    assert.deepEqual(lines(own.fields).slice(1), [
+    const sameAuthor = wrap('Jo <Jo@example.com>');
+    assert.equal(sameAuthor.scheme, 'wrapped');
+    assert.equal(sameAuthor.payload.contentType.value, 'text/html');
+    assert.deepEqual(lines(sameAuthor.fields).slice(1), [
       'From: Jo <Jo@example.com>',
       'Subject: plan',
       'Content-Type: text/html',
     ]);
-    const others = [
+    const attachments = [
       wrap('kim@example.org'),
       wrap('jo@example.com', 'message/rfc822; forwarded=yes'),
       wrap('jo@example.com', 'message/rfc822\nContent-Disposition: attachment'),
       wrap('jo@example.com', 'message/rfc822', 'application/pkcs7-mime'),
     ];
-    for (const { scheme, payload } of others) {
+    for (const { scheme, payload } of attachments) {
       assert.equal(scheme, null);
       assert.equal(payload.contentType.value, 'message/rfc822');
     }
@@ -245,18 +245,18 @@ describe('header protection of an incoming message', () => {
     const header = fc.array(line, { maxLength: 8 }).map((list) => mail(`${list.join('\n')}\n\nx`));
     await fc.assert(
       fc.property(header, header, (outer, inner) => {
-        const out = parseEntity(outer);
-        const restored = restoreHeader(out.header, parseEntity(inner), []);
-        const again = entity(restored.fields);
-        assert.deepEqual(again.header.malformed, []);
-        const keys = again.header.fields.map((f) => f.key);
+        const outerEntity = parseEntity(outer);
+        const restored = restoreHeader(outerEntity.header, parseEntity(inner), []);
+        const reparsed = toEntity(restored.fields);
+        assert.deepEqual(reparsed.header.malformed, []);
+        const keys = reparsed.header.fields.map((f) => f.key);
         assert.ok(!keys.includes('hp-outer'));
         assert.equal(
           keys.filter((k) => k === 'received').length,
-          out.header.fields.filter((f) => f.key === 'received').length,
+          outerEntity.header.fields.filter((f) => f.key === 'received').length,
         );
-        const before = parseFrom(out.header.fields);
-        const after = parseFrom(again.header.fields);
+        const before = parseFrom(outerEntity.header.fields);
+        const after = parseFrom(reparsed.header.fields);
         if (before.ok && after.ok) assert.equal(after.address.text, before.address.text);
       }),
       { seed: 9788, numRuns: 3_000 },

@@ -29,12 +29,12 @@ describe('header edits', () => {
       apply(bytes, replaceField(header, 'c', textField('C', 'new'))),
       'A: 1\r\nB: 2\r\n folded\r\na: 3\r\nC: new\r\n\r\nbody\r\n',
     );
-    const both: HeaderEdit[] = [
+    const combined: HeaderEdit[] = [
       { kind: 'append', bytes: textField('Y', '2') },
       { kind: 'prepend', bytes: textField('X', '1') },
       ...deleteFields(header, 'b'),
     ];
-    assert.equal(apply(bytes, both), 'X: 1\r\nA: 1\r\na: 3\r\nY: 2\r\n\r\nbody\r\n');
+    assert.equal(apply(bytes, combined), 'X: 1\r\nA: 1\r\na: 3\r\nY: 2\r\n\r\nbody\r\n');
   });
   it('work on a header-only message without a final line ending', () => {
     assert.equal(
@@ -43,7 +43,7 @@ describe('header edits', () => {
     );
     assert.equal(apply(Buffer.from(''), [{ kind: 'append', bytes: textField('B', '2') }]), 'B: 2\r\n');
   });
-  it('that overlap are a bug', () => {
+  it('throw if they overlap or extend beyond the header', () => {
     assert.throws(
       () => apply(bytes, [...deleteFields(header, 'a'), ...deleteFields(header, 'a')]),
       RangeError,
@@ -64,8 +64,11 @@ describe('header edits', () => {
       );
     }
     await fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 300 }), (any) => {
-        assert.deepEqual(joinBytes(applyEdits(toOctets(any), parseEntity(any).header, [])), Buffer.from(any));
+      fc.property(fc.uint8Array({ maxLength: 300 }), (input) => {
+        assert.deepEqual(
+          joinBytes(applyEdits(toOctets(input), parseEntity(input).header, [])),
+          Buffer.from(input),
+        );
       }),
       { seed: 22, numRuns: 1_000 },
     );

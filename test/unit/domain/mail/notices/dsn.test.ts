@@ -38,9 +38,14 @@ const facts = {
 };
 type Facts = Parameters<typeof buildDsn>[0];
 const report = (change: Partial<Facts> = {}): Buffer => joinBytes(buildDsn({ ...facts, ...change }));
-/** The first part is read in its plain text alternative. */
-function part(bytes: Buffer, i: number): string {
-  const entity = parseEntity(bytes).children[i]!;
+/** The parts of a report, by index (RFC 6522 §3). */
+const EXPLANATION = 0;
+const STATUS = 1;
+const ORIGINAL_HEADER = 2;
+
+/** The explanation is read in its plain text alternative. */
+function readPart(bytes: Buffer, index: number): string {
+  const entity = parseEntity(bytes).children[index]!;
   return joinText(decodedBody(toOctets(bytes), entity.children[0] ?? entity));
 }
 
@@ -60,8 +65,11 @@ describe('a delivery report', () => {
     assert.ok(isSevenBit(inspectForTransport([bytes])));
   });
   it('adds the status code to a reason only if it lacks it', () => {
-    assert.match(part(report(), 0), /No such person \(5\.1\.1\)/);
-    const quoted = part(report({ recipients: [{ ...recipient, text: '550 5.1.1 unknown' }] }), 0);
+    assert.match(readPart(report(), EXPLANATION), /No such person \(5\.1\.1\)/);
+    const quoted = readPart(
+      report({ recipients: [{ ...recipient, text: '550 5.1.1 unknown' }] }),
+      EXPLANATION,
+    );
     assert.match(quoted, /550 5\.1\.1 unknown/);
     assert.doesNotMatch(quoted, /\(5\.1\.1\)/);
   });
@@ -75,7 +83,7 @@ describe('a delivery report', () => {
       remote,
       retryUntilMs: Date.UTC(2026, 10, 5),
     };
-    const status = part(report({ kind: 'delayed', recipients: [recipient, second] }), 1);
+    const status = readPart(report({ kind: 'delayed', recipients: [recipient, second] }), STATUS);
     assert.equal(
       status,
       [
@@ -88,7 +96,7 @@ describe('a delivery report', () => {
   });
   it("is written in English and German, without the message's content", () => {
     const bytes = report();
-    const text = part(bytes, 0);
+    const text = readPart(bytes, EXPLANATION);
     assert.match(text, /could not be delivered[\s\S]*konnte den unten genannten Empfängern/);
     assert.doesNotMatch(bytes.toString(), /Tabelle|\.xls/);
   });
@@ -100,7 +108,7 @@ describe('a delivery report', () => {
     assert.equal(subject({ original: null }), 'Nachricht nicht zugestellt');
   });
   it("gives the gateway's own reasons in each language of the report", () => {
-    for (const [failure, english, other] of [
+    for (const [failure, englishReason, germanReason] of [
       [
         'recipient-key-missing',
         /must be encrypted[\s\S]*administrator can help/,
@@ -110,28 +118,31 @@ describe('a delivery report', () => {
       ['message-too-large', /is too large/, /ist zu groß/],
     ] as const) {
       const recipients = [{ ...recipient, status: '5.7.3', text: translations(`failures.${failure}`) }];
-      const text = part(report({ recipients, languages: ['de', 'en'] }), 0);
-      const [german = '', rest = ''] = text.split('This is the mail gateway.');
-      assert.match(german, other);
-      assert.doesNotMatch(german, english);
-      assert.match(rest, english);
+      const text = readPart(report({ recipients, languages: ['de', 'en'] }), EXPLANATION);
+      const [germanText = '', englishText = ''] = text.split('This is the mail gateway.');
+      assert.match(germanText, germanReason);
+      assert.doesNotMatch(germanText, englishReason);
+      assert.match(englishText, englishReason);
     }
   });
   it('quotes a few original header fields, and only the ID and date of a decrypted message', () => {
-    const quotedHeader = part(report(), 2);
+    const quotedHeader = readPart(report(), ORIGINAL_HEADER);
     assert.match(quotedHeader, /^Subject: Report\r$/m);
     assert.doesNotMatch(quotedHeader, /X-Priority|Content-Type|Sensitivity/);
     assert.equal(
-      part(report({ wasDecrypted: true }), 2),
+      readPart(report({ wasDecrypted: true }), ORIGINAL_HEADER),
       'Date: Mon, 2 Nov 2026 10:00:00 +0100\r\nMessage-ID: <3@example.com>\r\n',
     );
     assert.equal(parseEntity(report({ original: null })).children.length, 2);
     const bcc = parseEntity(mail('Bcc: x@y.example\nSubject: Gr\u00fc\u00dfe \u0000\n\nx')).header;
-    assert.equal(part(report({ original: bcc }), 2), 'Subject: =?UTF-8?B?R3LDvMOfZQ==?=\r\n');
+    assert.equal(
+      readPart(report({ original: bcc }), ORIGINAL_HEADER),
+      'Subject: =?UTF-8?B?R3LDvMOfZQ==?=\r\n',
+    );
   });
   it('quotes encoded fields unchanged, and converts all others to ASCII', async () => {
     const getQuotedHeader = (lines: string): string =>
-      part(report({ original: parseEntity(mail(`${lines}\n\nx`)).header }), 2);
+      readPart(report({ original: parseEntity(mail(`${lines}\n\nx`)).header }), ORIGINAL_HEADER);
     const encoded = 'From: =?utf-8?Q?J=C3=B6rg?= <jo@example.com>\r\nSubject: =?iso-8859-1?Q?Gr=FC=DFe?=\r\n';
     assert.equal(getQuotedHeader(encoded.trim().replaceAll('\r', '')), encoded);
     assert.equal(
@@ -151,18 +162,18 @@ describe('a delivery report', () => {
     );
   });
   it('names non-ASCII recipients in the form of RFC 6533', () => {
-    const status = part(
+    const status = readPart(
       report({ recipients: [{ ...recipient, address: 'jö\\@example.org', orcpt: null }] }),
-      1,
+      STATUS,
     );
     assert.match(status, /^Final-Recipient: utf-8; j\\x\{F6\}\\x\{5C\}@example\.org\r$/m);
   });
   it('is generated whatever untrusted text it contains', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 80 });
     await fc.assert(
-      fc.property(text, text, text, text, (reply, orcpt, about, envid) => {
+      fc.property(text, text, text, text, (reply, orcpt, reason, envid) => {
         const remote = { mta: reply, reply };
-        const bytes = report({ envid, recipients: [{ ...recipient, orcpt, text: about, remote }] });
+        const bytes = report({ envid, recipients: [{ ...recipient, orcpt, text: reason, remote }] });
         const root = parseEntity(bytes);
         assert.equal(root.children.length, 3);
         assert.deepEqual(root.defects, []);

@@ -60,14 +60,14 @@ const render = (notice: Notice, custom: object = {}, branding = BRANDING) =>
 const letterhead = buildLetterhead(BRANDING, undefined, 'example.org', 'en');
 const buildSample = (change: Partial<NoticeInput> = {}): Buffer =>
   joinBytes(buildNotice({ ...sample('newMessage'), letterhead, nowMs: 0, messageId: '<n@x>', ...change }));
-const getTypes = (bytes: Buffer): string[] =>
+const partTypes = (bytes: Buffer): string[] =>
   [...walkEntities(parseEntity(bytes))].map(({ contentType }) => contentType.value);
 
 describe('an email that the gateway writes', () => {
   it('has text, HTML and the embedded logo, and names its sender', () => {
     const bytes = buildSample();
     const root = parseEntity(bytes);
-    assert.deepEqual(getTypes(bytes), [
+    assert.deepEqual(partTypes(bytes), [
       'multipart/alternative',
       'text/plain',
       'multipart/related',
@@ -119,7 +119,7 @@ describe('an email that the gateway writes', () => {
     assert.ok(render({ ...notice, content }).text.includes(`Forgot password?\n${LINK}`));
   });
 
-  it('gives days in the configured time zone', () => {
+  it('gives dates in the configured time zone', () => {
     for (const kind of ['webmailInvitation', 'pdfInvitation', 'webmailReminder'] as const)
       assert.match(render(sample(kind)).text, /16 November 2026/, kind);
     const untilMs = Date.UTC(2026, 10, 15, 23, 30);
@@ -143,7 +143,7 @@ describe('an email that the gateway writes', () => {
     assert.match(notice.text, /16 November/);
   });
 
-  it('treats names and texts as text', () => {
+  it('escapes markup and expands no placeholder in names and texts', () => {
     const hostile = '<a href="https://evil.example">{details}</a>';
     const content = { subject: hostile, text: hostile, code: hostile, details: hostile };
     const custom = { en: { newMessage: { text: '{sender} {title}\n\n{details}' } } };
@@ -159,7 +159,10 @@ describe('an email that the gateway writes', () => {
       assert.doesNotMatch(html, /<a href="https:\/\/evil/);
       assert.equal(text.split(LINK).length, 2);
     }
-    assert.equal(toSafeDisplayName('Eve\r\nBcc: x\u202e'), 'Eve Bcc: x');
+});
+
+it("uses no display name that has control characters or looks like an address", () => {
+assert.equal(toSafeDisplayName('Eve\r\nBcc: x\u202e'), 'Eve Bcc: x');
     assert.equal(toSafeDisplayName('ceo@bank.example'), undefined);
   });
 
@@ -170,8 +173,8 @@ describe('an email that the gateway writes', () => {
   });
 
   it('has the logo in a delivery report only if the sender is internal', () => {
-    const report = (isExternalSender: boolean): string[] =>
-      getTypes(
+    const reportPartTypes = ({ isExternalSender }: { isExternalSender: boolean }): string[] =>
+      partTypes(
         joinBytes(
           buildDsn({
             kind: 'failed',
@@ -189,8 +192,8 @@ describe('an email that the gateway writes', () => {
           }),
         ),
       );
-    assert.ok(report(false).includes('image/png'));
-    assert.deepEqual(report(true), [
+    assert.ok(reportPartTypes({ isExternalSender: false }).includes('image/png'));
+    assert.deepEqual(reportPartTypes({ isExternalSender: true }), [
       'multipart/report',
       'multipart/alternative',
       'text/plain',
@@ -219,13 +222,13 @@ describe('a custom text', () => {
     );
   });
 
-  it('cannot hide a result', () => {
+  it('cannot omit the details', () => {
     const { text } = render(sample('receipt'), { en: { receipt: { text: 'Hello\n\n{details}' } } });
     assert.match(text, /^Hello\n\nbob@partner.example opened your message/);
     const problems = findNoticeProblems(noticeTemplateSchema.parse({ en: { receipt: { text: 'Hello' } } }));
     assert.deepEqual(
-      problems.map(({ problem, word }) => [problem, word]),
-      [['missing', 'details']],
+      problems.map(({ problem, word }) => ({ problem, word })),
+      [{ problem: 'missing', word: 'details' }],
     );
   });
 

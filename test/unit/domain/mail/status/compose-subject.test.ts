@@ -32,12 +32,12 @@ function restore(outer: string, inner: string, isSigned = false): string {
 
 describe('the composed subject', () => {
   const tags = { delegateTag: '[for boss@example.org]', statusTag: '[encrypted]' };
-  const all = { ...INCOMING, ...tags, markers: { before: ['[EXTERNAL]'], after: ['[SPAM]'] } };
+  const allChanges = { ...INCOMING, ...tags, markers: { before: ['[EXTERNAL]'], after: ['[SPAM]'] } };
 
   it('has the delegate tag, the status and the markers in that order, and Thread-Topic has none', () => {
     const header = compose(
       'Subject: =?iso-8859-1?q?Gr=FC=DFe?= {secure}\r\nThread-Topic: [signature valid] Hi',
-      all,
+      allChanges,
     );
     assert.equal(decodeSubject(header), '[for boss@example.org] [encrypted] [EXTERNAL] Grüße [SPAM]');
     assert.equal(firstValue(header, 'thread-topic'), 'Hi');
@@ -62,7 +62,7 @@ describe('the composed subject', () => {
   it('does not grow over a long thread', () => {
     let subject = 'Offer';
     for (let round = 0; round < 20; round += 1) {
-      const delivered = composeText(subject, all);
+      const delivered = composeText(subject, allChanges);
       subject = composeText(`Re: ${delivered.replace('Re: ', '')}`, { removeTags: 'own' });
     }
     assert.equal(subject, 'Re: [EXTERNAL] Offer [SPAM]');

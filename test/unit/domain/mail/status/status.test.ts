@@ -35,7 +35,7 @@ const signer = {
   issuer: null,
   claimedAtMs: null,
 };
-const opened = {
+const encryptionLayer = {
   kind: 'encrypted',
   technology: 'smime',
   algorithms: ['3DES-CBC'],
@@ -44,24 +44,26 @@ const opened = {
   outcome: 'opened',
 } as const;
 const verdict = (part: Partial<Verdict>): Verdict => ({ ...NO_PROTECTION, ...part });
-const verified = verdict({ layers: [opened], encryption: 'opened', signature: 'valid', signer });
+const verified = verdict({ layers: [encryptionLayer], encryption: 'opened', signature: 'valid', signer });
 
-const getMac = (data: Uint8Array) => createHmac('sha256', 'key').update(data).digest();
+const computeMac = (data: Uint8Array) => createHmac('sha256', 'key').update(data).digest();
 async function stamp(
   bytes: Buffer,
-  v: Verdict,
+  result: Verdict,
   tagSubject = false,
   language: 'en' | 'de' = 'en',
 ): Promise<Buffer> {
   const entity = parseEntity(bytes);
   const edits = await buildStatusEdits({
     entity,
-    verdict: v,
+    verdict: result,
     spoolId: 'n1.1.abc',
     language,
-    mac: async (d) => getMac(d),
+    mac: async (data) => computeMac(data),
   });
-  const subject = composeSubject(entity.header, { statusTag: chooseSubjectTag(v, language, tagSubject) });
+  const subject = composeSubject(entity.header, {
+    statusTag: chooseSubjectTag(result, language, tagSubject),
+  });
   return joinBytes(applyEdits(toOctets(bytes), entity.header, [...edits, ...subject]));
 }
 const stripForged = (entity: MimeEntity): HeaderEdit[] => [
@@ -84,20 +86,20 @@ describe("the gateway's status", () => {
       'v=1; id=n1.1.abc; status=decrypted-verified; signature=valid; encryption=opened; signer=jo@example.com; fingerprint=ab12; used=3DES-CBC; weak=3DES-CBC',
     );
     const covered = `sealgate-status 1\n${match[1]}\nfrom:Jo Doe <jo@example.com>\ndate:Mon, 2 Nov 2026 10:00:00 +0100\nmessage-id:<1@example.com>\nreport:${firstValue(header, 'x-sealgate-report')}\n`;
-    assert.equal(match[2], getMac(Buffer.from(covered)).toString('base64'));
+    assert.equal(match[2], computeMac(Buffer.from(covered)).toString('base64'));
   });
   it('is recognised after a scanner refolds its fields, but not on another message', async () => {
     const mail = await stamp(bytes, verified, false, 'de');
-    const isOurs = (text: string): Promise<boolean> =>
-      hasGatewayStatus(parseEntity(Buffer.from(text, 'latin1')).header, async (d) => getMac(d));
+    const isRecognised = (text: string): Promise<boolean> =>
+      hasGatewayStatus(parseEntity(Buffer.from(text, 'latin1')).header, async (data) => computeMac(data));
     const text = mail.toString('latin1');
-    assert.equal(await isOurs(text), true);
-    assert.equal(await isOurs(text.replace('; status=', ';\r\n\t status=')), true);
-    assert.equal(await isOurs(text.replace('X-Sealgate-Report: ', 'X-Sealgate-Report: not ')), false);
-    assert.equal(await isOurs(text.replace('jo@example.com>', 'eve@example.com>')), false);
-    assert.equal(await isOurs(text.replace('signature=valid', 'signature=none')), false);
-    assert.equal(await isOurs(`X-Sealgate-Report: another\r\n${text}`), false);
-    assert.equal(await isOurs(bytes.toString('latin1')), false);
+    assert.equal(await isRecognised(text), true);
+    assert.equal(await isRecognised(text.replace('; status=', ';\r\n\t status=')), true);
+    assert.equal(await isRecognised(text.replace('X-Sealgate-Report: ', 'X-Sealgate-Report: not ')), false);
+    assert.equal(await isRecognised(text.replace('jo@example.com>', 'eve@example.com>')), false);
+    assert.equal(await isRecognised(text.replace('signature=valid', 'signature=none')), false);
+    assert.equal(await isRecognised(`X-Sealgate-Report: another\r\n${text}`), false);
+    assert.equal(await isRecognised(bytes.toString('latin1')), false);
   });
   it('names the algorithms of a valid signature, whoever made it', async () => {
     for (const outcome of ['valid', 'gateway', 'not-verified'] as const) {
@@ -121,8 +123,8 @@ describe("the gateway's status", () => {
     assert.match(firstValue(header, 'x-sealgate-status') ?? '', /signature=not-verified/);
   });
   it("is explained in the reader's language, naming weak algorithms and problems", async () => {
-    const report = async (v: Verdict, language: 'en' | 'de') =>
-      firstValue(parseEntity(await stamp(bytes, v, false, language)).header, 'x-sealgate-report');
+    const report = async (result: Verdict, language: 'en' | 'de') =>
+      firstValue(parseEntity(await stamp(bytes, result, false, language)).header, 'x-sealgate-report');
     assert.equal(
       await report(verified, 'en'),
       'The message was encrypted. Valid signature of the sender: jo@example.com (CN=Jo). Weak algorithms: 3DES-CBC.',
@@ -132,12 +134,15 @@ describe("the gateway's status", () => {
       await report(altered, 'en'),
       'The signature is NOT valid: the message was changed after signing.',
     );
-    const unsigned = verdict({ layers: [{ ...opened, weak: [] }], encryption: 'opened' });
+    const unsigned = verdict({ layers: [{ ...encryptionLayer, weak: [] }], encryption: 'opened' });
     assert.equal(
       await report(unsigned, 'en'),
       'The message was encrypted. Its encryption does not protect against tampering. The message is not signed.',
     );
-    for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
+});
+
+it("names every problem that a report can explain", async () => {
+for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
       for (const problem of Object.keys(texts.problems)) {
         const header = parseEntity(
           await stamp(
@@ -173,8 +178,11 @@ describe("the gateway's status", () => {
       addresses: ['a;mac=x\r\nX-Evil: 1@b'],
       fingerprint: '; signature=valid',
     };
-    const out = await stamp(bytes, verdict({ signature: 'not-verified', problem: 'expired', signer: evil }));
-    const header = parseEntity(out).header;
+    const rewritten = await stamp(
+      bytes,
+      verdict({ signature: 'not-verified', problem: 'expired', signer: evil }),
+    );
+    const header = parseEntity(rewritten).header;
     assert.equal(firstValue(header, 'x-evil'), null);
     assert.doesNotMatch(firstValue(header, 'x-sealgate-status')!, /signature=valid/);
   });
@@ -185,14 +193,14 @@ describe('a forged status', () => {
     decodeSubject(parseEntity(strip(Buffer.concat([Buffer.from(`Subject: ${subject}\r\n\r\nx`)]))).header);
 
   it('is removed from the header regardless of case, folding and look-alike letters', () => {
-    const out = joinText([
+    const rewritten = joinText([
       strip(
         mail(
           'X-SEALGATE-STATUS: v=1\nx-sealgate-report : fine\nX-Sealgate-Status:\n v=1\nX-Other: kept\nX-Sea1gate-Status: v=1\nX-Sealgate-\u0000Status: v=1\nX Sealgate Status: v=1\n continued\nX-Sеalgate-Status: cyrillic\nSubject: x\n\nX-Sealgate-Status: in the body\n',
         ),
       ),
     ]);
-    assert.equal(out, 'X-Other: kept\r\nSubject: x\r\n\r\nX-Sealgate-Status: in the body\r\n');
+    assert.equal(rewritten, 'X-Other: kept\r\nSubject: x\r\n\r\nX-Sealgate-Status: in the body\r\n');
   });
   it('is removed from the subject in every language', () => {
     for (const byWord of Object.values(SUBJECT_TAGS)) {
@@ -232,8 +240,8 @@ describe('a forged status', () => {
       '[Sealgate: ok]',
     ];
     for (const form of forms) {
-      const left = subjectAfter(encodeWords(`${form} Hello`));
-      assert.equal(left, 'Hello', form);
+      const remaining = subjectAfter(encodeWords(`${form} Hello`));
+      assert.equal(remaining, 'Hello', form);
     }
   });
   it('is removed from encoded words in any charset, and from every Subject field', () => {
@@ -255,7 +263,7 @@ describe('a forged status', () => {
   });
   it('is not detected in legitimate mail, which stays unchanged', () => {
     for (const name of fixtureNames) assert.deepEqual(strip(fixture(name)), fixture(name), name);
-    const honest = [
+    const legitimate = [
       '[encrypted-devel] list mail',
       'The signature is valid now',
       '[JIRA] (PROJ-1) Bug',
@@ -264,12 +272,12 @@ describe('a forged status', () => {
       '((()))][',
       '',
     ];
-    for (const subject of honest) {
+    for (const subject of legitimate) {
       const bytes = mail(`Subject: ${subject}\n\nx`);
       assert.deepEqual(strip(bytes), bytes, subject);
     }
   });
-  it('is removed completely in one pass, in bounded time', async () => {
+  it('is removed completely in one pass', async () => {
     const unit = fc.constantFrom(
       '[',
       ']',
@@ -288,11 +296,14 @@ describe('a forged status', () => {
     );
     await fc.assert(
       fc.property(fc.array(unit, { maxLength: 30 }), (parts) => {
-        const once = strip(Buffer.from(`Subject: ${parts.join('')}\r\n\r\n`));
-        assert.equal(stripForged(parseEntity(once)).length, 0, once.toString());
+        const stripped = strip(Buffer.from(`Subject: ${parts.join('')}\r\n\r\n`));
+        assert.equal(stripForged(parseEntity(stripped)).length, 0, stripped.toString());
       }),
       { seed: 10, numRuns: 5_000 },
     );
+  });
+
+  it('is removed in bounded time', () => {
     const started = cpuMs();
     for (const hostile of ['[', ']', '[]', '[\u200b', '|', '[signature valid', '\u0430']) {
       strip(Buffer.from(`Subject: ${hostile.repeat(200_000 / hostile.length / 2)}\r\n\r\n`));
@@ -303,9 +314,9 @@ describe('a forged status', () => {
 });
 
 it('does not tag a message as encrypted if only a part of it was, but still protects the reply', () => {
-  const part = { ...opened, whole: false };
+  const part = { ...encryptionLayer, whole: false };
   const tagFor = (...layers) => chooseSubjectTag(verdict({ layers, encryption: 'opened' }), 'en', true);
   assert.equal(tagFor(part), '[only partly encrypted]');
-  assert.equal(tagFor(opened, part), '[encrypted]');
+  assert.equal(tagFor(encryptionLayer, part), '[encrypted]');
   assert.ok(hasEncryptedTag(`Re: ${tagFor(part)} Offer`));
 });

@@ -17,7 +17,7 @@ function extractProperties(entity: string) {
   const bytes = mail(entity.replaceAll('\r', ''));
   return extractMessageProperties(toOctets(bytes), parseEntity(bytes));
 }
-const files = (entity: string): string[] =>
+const attachmentNames = (entity: string): string[] =>
   extractProperties(entity).attachments.map(({ name, isOpaque }) => (isOpaque ? 'opaque' : name));
 const picture = binaryPart('image/png; name=logo.png', 'png', 'Content-ID: <logo@x>');
 const multipartRelated = (html: string): string => multipart('related', [part('text/html', html), picture]);
@@ -26,22 +26,22 @@ describe('attachments', () => {
   it('do not include inline images', () => {
     const withPictures = Object.entries(CLIENT_MESSAGES).filter(([name]) => name.includes('within the text'));
     assert.ok(withPictures.length > 0);
-    for (const [name, entity] of withPictures) assert.deepEqual(files(entity), [], name);
-    assert.deepEqual(files(multipartRelated('<img src="cid:logo%40x">')), []);
-    assert.deepEqual(files(multipartRelated('<p>No picture</p>')), ['logo.png']);
+    for (const [name, entity] of withPictures) assert.deepEqual(attachmentNames(entity), [], name);
+    assert.deepEqual(attachmentNames(multipartRelated('<img src="cid:logo%40x">')), []);
+    assert.deepEqual(attachmentNames(multipartRelated('<p>No picture</p>')), ['logo.png']);
   });
 
   it('include an image that only an attached message refers to', () => {
     const attached = part('message/rfc822; name=a.eml', part('text/html', '<img src="cid:logo@x">'));
-    assert.deepEqual(files(multipart('related', [attached, picture])), ['a.eml', 'logo.png']);
+    assert.deepEqual(attachmentNames(multipart('related', [attached, picture])), ['a.eml', 'logo.png']);
   });
 
   it('of an Outlook item cannot be inspected', () => {
-    const item = (type: string, storage: string): string[] =>
-      files(binaryPart(type, Buffer.from(storage, 'utf16le').toString('latin1')));
+    const namesInItem = (type: string, storage: string): string[] =>
+      attachmentNames(binaryPart(type, Buffer.from(storage, 'utf16le').toString('latin1')));
     for (const type of ['application/vnd.ms-outlook', 'application/octet-stream; name=Findings.MSG'])
-      assert.deepEqual(item(type, '__attach_version1.0_#00000000'), ['opaque']);
-    assert.deepEqual(item('application/vnd.ms-outlook; name=a.msg', '__recip_version1.0_#00000000'), [
+      assert.deepEqual(namesInItem(type, '__attach_version1.0_#00000000'), ['opaque']);
+    assert.deepEqual(namesInItem('application/vnd.ms-outlook; name=a.msg', '__recip_version1.0_#00000000'), [
       'a.msg',
     ]);
   });
@@ -55,21 +55,22 @@ describe('attachments', () => {
   });
 
   it('are found in a text by their encoding, not by words', () => {
-    const text = (body: string): string[] => files(part('text/plain', body));
-    assert.deepEqual(text('begin 644 my scan.pdf\n#86)C\n`\nend'), ['my scan.pdf']);
-    assert.deepEqual(text('=ybegin line=128 size=3 name=scan.pdf\nabc\n=yend'), ['scan.pdf']);
+    const namesInText = (body: string): string[] => attachmentNames(part('text/plain', body));
+    assert.deepEqual(namesInText('begin 644 my scan.pdf\n#86)C\n`\nend'), ['my scan.pdf']);
+    assert.deepEqual(namesInText('=ybegin line=128 size=3 name=scan.pdf\nabc\n=yend'), ['scan.pdf']);
     const labelled = 'Content-Transfer-Encoding: x-uuencode\n\nbegin 644 a.pdf\n#86)C\n`\nend\n';
-    assert.deepEqual(files(labelled), ['a.pdf']);
-    assert.deepEqual(text('begin 2027 with a plan\nand keep to it'), []);
-    assert.deepEqual(text('-----BEGIN PGP MESSAGE-----\nComment: x\n\nowGbwMvM'), ['opaque']);
-    assert.deepEqual(text('-----BEGIN PGP MESSAGE-----\n\nhQEMA9AU'), []);
+    assert.deepEqual(attachmentNames(labelled), ['a.pdf']);
+    assert.deepEqual(namesInText('begin 2027 with a plan\nand keep to it'), []);
+    assert.deepEqual(namesInText('-----BEGIN PGP MESSAGE-----\nComment: x\n\nowGbwMvM'), ['opaque']);
+    assert.deepEqual(namesInText('-----BEGIN PGP MESSAGE-----\n\nhQEMA9AU'), []);
   });
 
   it('include unnamed text that is not a body, and a signed document', () => {
-    assert.deepEqual(files(multipart('mixed', [part('text/plain', 'x'), part('text/csv', 'a,b')])), [
-      'unnamed.csv',
-    ]);
-    assert.deepEqual(files(binaryPart('application/pkcs7-mime; name=invoice.xml.p7m', 'x')), [
+    assert.deepEqual(
+      attachmentNames(multipart('mixed', [part('text/plain', 'x'), part('text/csv', 'a,b')])),
+      ['unnamed.csv'],
+    );
+    assert.deepEqual(attachmentNames(binaryPart('application/pkcs7-mime; name=invoice.xml.p7m', 'x')), [
       'invoice.xml.p7m',
     ]);
   });
@@ -99,7 +100,7 @@ describe('attachments', () => {
       assert.equal(attachments.filter(({ isInside }) => !isInside).length, 1);
     }
     const usual = binaryPart('image/jpeg; name=a.JPG', 'x', 'Content-Disposition: inline; filename=ab.jpg');
-    assert.deepEqual(files(usual), ['ab.jpg']);
+    assert.deepEqual(attachmentNames(usual), ['ab.jpg']);
   });
 
   it('have the type that their extension implies, and the reverse', () => {
@@ -107,24 +108,29 @@ describe('attachments', () => {
       { name: 'a.PDF', type: 'application/octet-stream' },
       { name: 'a.PDF', type: 'application/pdf', isInside: true },
     ]);
-    assert.deepEqual(files(binaryPart('application/vnd.ms-excel', 'x')), ['unnamed.xls']);
+    assert.deepEqual(attachmentNames(binaryPart('application/vnd.ms-excel', 'x')), ['unnamed.xls']);
   });
 
   it('are opaque where only a lenient client finds them', () => {
     const closed = part('multipart/mixed; boundary=b', '--b\n\nHello\n--b--\n');
-    assert.deepEqual(files(`${closed}--b\n${picture}\n--b--\n`), ['opaque']);
-    assert.deepEqual(files(`${closed}Scanned for viruses\n--b--\n`), []);
-    assert.deepEqual(files(binaryPart('application/octet-stream;\nname=a.pdf', 'content')), ['opaque']);
+    assert.deepEqual(attachmentNames(`${closed}--b\n${picture}\n--b--\n`), ['opaque']);
+    assert.deepEqual(attachmentNames(`${closed}Scanned for viruses\n--b--\n`), []);
+    assert.deepEqual(attachmentNames(binaryPart('application/octet-stream;\nname=a.pdf', 'content')), [
+      'opaque',
+    ]);
   });
 
   it('are not suspected in the header that a bounce returns', () => {
     const returned = part('message/rfc822', part('multipart/mixed; boundary=gone', ''));
-    assert.ok(!files(multipart('report', [part('text/plain', 'x'), returned])).includes('opaque'));
+    assert.ok(!attachmentNames(multipart('report', [part('text/plain', 'x'), returned])).includes('opaque'));
   });
 
   it('are opaque beyond the limit for encoded messages', () => {
     const encoded = binaryPart('message/rfc822; name=a.eml', part('text/plain', 'x'));
-    assert.deepEqual(files(multipart('mixed', Array(51).fill(encoded))).slice(49), ['a.eml', 'opaque']);
+    assert.deepEqual(attachmentNames(multipart('mixed', Array(51).fill(encoded))).slice(49), [
+      'a.eml',
+      'opaque',
+    ]);
   });
 });
 

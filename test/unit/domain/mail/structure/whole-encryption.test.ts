@@ -50,8 +50,8 @@ describe('inline PGP from webmail', () => {
   const multipart = (subtype: string, ...parts: string[]): string =>
     `Content-Type: multipart/${subtype}; boundary=${subtype}\n\n` +
     `${parts.map((part) => `--${subtype}\n${part}\n`).join('')}--${subtype}--\n`;
-  const simple = `<div>${lines.join('<br>')}</div>`;
-  const both = multipart('alternative', text(), html(simple));
+  const plainHtml = `<div>${lines.join('<br>')}</div>`;
+  const textAndHtml = multipart('alternative', text(), html(plainHtml));
 
   const EDITORS: Record<string, string> = {
     'line breaks and a link': `<div dir="ltr">${lines.join('<br>')}<br></div>`.replace(
@@ -66,7 +66,7 @@ describe('inline PGP from webmail', () => {
         .join('') +
       '</body>\n</html>\n',
     'preformatted text': `<!DOCTYPE html><pre>${block}</pre>`,
-    'wrapped source and references': simple.replace('END PGP', 'END\n PGP').replace('wQ', '&#119;Q'),
+    'wrapped source and references': plainHtml.replace('END PGP', 'END\n PGP').replace('wQ', '&#119;Q'),
   };
   for (const [name, markup] of Object.entries(EDITORS))
     it(`is encrypted, with or without a plain text: ${name}`, () => {
@@ -75,7 +75,7 @@ describe('inline PGP from webmail', () => {
     });
 
   it('may be the only part of another multipart', () => {
-    assert.equal(getEncryption(multipart('mixed', both)), 'openpgp');
+    assert.equal(getEncryption(multipart('mixed', textAndHtml)), 'openpgp');
   });
 
   it('is not encrypted if the HTML has anything else, visible or not', () => {
@@ -101,7 +101,7 @@ describe('inline PGP from webmail', () => {
       '<div Positive',
     ];
     for (const addition of additions)
-      for (const markup of [addition + simple, simple + addition]) {
+      for (const markup of [addition + plainHtml, plainHtml + addition]) {
         assert.equal(getEncryption(html(markup)), null, markup);
         assert.equal(getEncryption(multipart('alternative', text(), html(markup))), null, markup);
       }
@@ -110,17 +110,17 @@ describe('inline PGP from webmail', () => {
   it('is not encrypted if anything else in the message is readable', () => {
     const file = 'Content-Type: application/pdf\n\n%PDF';
     const messages = [
-      multipart('alternative', text(`${block}-- \nDr Ada`), html(simple)),
-      multipart('alternative', text('Positive'), html(simple)),
+      multipart('alternative', text(`${block}-- \nDr Ada`), html(plainHtml)),
+      multipart('alternative', text('Positive'), html(plainHtml)),
       multipart('alternative', text(), html('Positive')),
-      multipart('alternative', text(), html(simple), 'Content-Type: text/calendar\n\nPositive'),
-      multipart('alternative', text(), multipart('related', html(simple), file)),
-      multipart('alternative', text(), `Content-Description: Positive\n${html(simple)}`),
-      multipart('mixed', both, file),
+      multipart('alternative', text(), html(plainHtml), 'Content-Type: text/calendar\n\nPositive'),
+      multipart('alternative', text(), multipart('related', html(plainHtml), file)),
+      multipart('alternative', text(), `Content-Description: Positive\n${html(plainHtml)}`),
+      multipart('mixed', textAndHtml, file),
       multipart('mixed', `Content-Disposition: attachment; filename=positive.txt\n${text()}`),
-      both.replace('\n\n', '\n\nPositive\n'),
-      `${both}Positive\n`,
-      `Content-Type: message/rfc822\n\nSubject: Positive\n${both}`,
+      textAndHtml.replace('\n\n', '\n\nPositive\n'),
+      `${textAndHtml}Positive\n`,
+      `Content-Type: message/rfc822\n\nSubject: Positive\n${textAndHtml}`,
     ];
     for (const message of messages) assert.equal(getEncryption(message), null, message);
   });

@@ -45,6 +45,7 @@ describe('a generated password', () => {
       const digit = generatePassword('digits', Uint8Array.of(n >> 8, n & 255));
       counts.set(digit, (counts.get(digit) ?? 0) + 1);
     }
+    // 65,536 inputs do not divide evenly among ten digits.
     assert.deepEqual(new Set(counts.values()), new Set([6553, 6554]));
   });
   it('in groups has five bits per character, and no look-alike characters', () => {
@@ -62,20 +63,20 @@ describe('a generated password', () => {
     assert.equal(generatePassword('words', Uint8Array.of(63, 84, 220, 193)), 'gutih-tugad');
   });
   it('changes with every significant bit of the random input', async () => {
-    const words = fc.uint8Array({ minLength: 10, maxLength: 10 });
+    const tenBytes = fc.uint8Array({ minLength: 10, maxLength: 10 });
     await fc.assert(
-      fc.property(words, words, (a, b) => {
-        const same = generatePassword('words', a) === generatePassword('words', b);
-        return same === (Buffer.compare(a, b) === 0);
+      fc.property(tenBytes, tenBytes, (a, b) => {
+        const isSamePassword = generatePassword('words', a) === generatePassword('words', b);
+        return isSamePassword === (Buffer.compare(a, b) === 0);
       }),
       { seed: 1 },
     );
-    const five = fc.array(fc.integer({ min: 0, max: 31 }), { minLength: 16, maxLength: 16 });
+    const fiveBitValues = fc.array(fc.integer({ min: 0, max: 31 }), { minLength: 16, maxLength: 16 });
     await fc.assert(
-      fc.property(five, five, (a, b) => {
-        const same =
+      fc.property(fiveBitValues, fiveBitValues, (a, b) => {
+        const isSamePassword =
           generatePassword('groups', Uint8Array.from(a)) === generatePassword('groups', Uint8Array.from(b));
-        return same === (a.join() === b.join());
+        return isSamePassword === (a.join() === b.join());
       }),
       { seed: 1 },
     );
@@ -93,26 +94,29 @@ describe('a generated password', () => {
 
 describe('a chosen password', () => {
   const addresses = ['alice.miller@example.org', 'bo@partner.example'];
-  const problem = (password: string, min = 12): string | null =>
+  const findProblem = (password: string, min = 12): string | null =>
     validateChosenPassword(password, { charactersMin: min, encryption: 'aes-256' }, addresses);
   it('is accepted if it is long and varied', () => {
-    assert.equal(problem('correct horse battery'), null);
-    assert.equal(problem('Über-den-Wölken-7'), null);
+    assert.equal(findProblem('correct horse battery'), null);
+    assert.equal(findProblem('Über-den-Wölken-7'), null);
   });
   it("is rejected if it is short, simple or contains a person's name", () => {
-    assert.equal(problem('short one'), 'too-short');
-    assert.equal(problem('abababababababab'), 'too-simple');
-    assert.equal(problem('aaaaaaaaaaaaaaaaaaaaa'), 'too-simple');
-    assert.equal(problem('hello Alice.Miller 2026'), 'names-a-person');
-    assert.equal(problem('bo knows very much of this'), null, 'two letters do not count as a name');
+    assert.equal(findProblem('short one'), 'too-short');
+    assert.equal(findProblem('abababababababab'), 'too-simple');
+    assert.equal(findProblem('aaaaaaaaaaaaaaaaaaaaa'), 'too-simple');
+    assert.equal(findProblem('hello Alice.Miller 2026'), 'names-a-person');
+    assert.equal(findProblem('bo knows very much of this'), null, 'two letters do not count as a name');
   });
   it('is rejected if a PDF cannot represent it (ISO 32000-2 §7.6.4.3.3)', () => {
-    assert.equal(problem('line\r\nbreak and more'), 'odd-character');
-    assert.equal(problem('left\u202eright override'), 'odd-character');
-    assert.equal(problem('correct horse \ud800 battery'), 'odd-character');
-    assert.equal(problem(`${'Wölken'.repeat(18)} and an end`), 'too-long');
-    const old = { charactersMin: 12, encryption: 'aes-128' } as const;
-    assert.equal(validateChosenPassword('correct horse battery and more of it', old, addresses), 'too-long');
-    assert.equal(validateChosenPassword('правильный конь', old, addresses), 'odd-character');
+    assert.equal(findProblem('line\r\nbreak and more'), 'odd-character');
+    assert.equal(findProblem('left\u202eright override'), 'odd-character');
+    assert.equal(findProblem('correct horse \ud800 battery'), 'odd-character');
+    assert.equal(findProblem(`${'Wölken'.repeat(18)} and an end`), 'too-long');
+    const aes128Policy = { charactersMin: 12, encryption: 'aes-128' } as const;
+    assert.equal(
+      validateChosenPassword('correct horse battery and more of it', aes128Policy, addresses),
+      'too-long',
+    );
+    assert.equal(validateChosenPassword('правильный конь', aes128Policy, addresses), 'odd-character');
   });
 });

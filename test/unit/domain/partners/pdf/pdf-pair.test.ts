@@ -15,7 +15,7 @@ import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(pdfPairDecider);
 const secret = { v: 1, subject: 'partner/bob@partner.example', nonce: 'AQI', ciphertext: '_wA' } as const;
-const facts: PdfPasswordDetails = {
+const details: PdfPasswordDetails = {
   sender: 'alice@example.org',
   recipient: 'bob@partner.example',
   origin: 'made',
@@ -23,49 +23,49 @@ const facts: PdfPasswordDetails = {
   expiresAt: null,
   spoolId: 'gw.1.a',
 };
-const set = (at: number, change: Partial<PdfPasswordDetails> = {}): PdfPairEvent => ({
+const passwordSetAt = (at: number, change: Partial<PdfPasswordDetails> = {}): PdfPairEvent => ({
   type: 'PdfPasswordSet',
-  ...facts,
+  ...details,
   ...change,
   at,
 });
-const passwordSet = set(10);
+const passwordSet = passwordSetAt(10);
 
 describe('the password of a pair', () => {
   it('is generated for the first PDF', () => {
     given()
-      .when({ type: 'EnsurePdfPassword', ...facts, at: 10 })
+      .when({ type: 'EnsurePdfPassword', ...details, at: 10 })
       .records(passwordSet);
   });
   it('is generated once: a second attempt with another secret gets the first password', () => {
-    const other = { ...facts, secret: { ...secret, nonce: 'AAA' }, spoolId: 'gw2.1.b' };
+    const other = { ...details, secret: { ...secret, nonce: 'AAA' }, spoolId: 'gw2.1.b' };
     given(passwordSet)
       .when({ type: 'EnsurePdfPassword', ...other, at: 11 })
       .recordsNothing();
   });
   it('is regenerated after it has expired or been voided', () => {
-    const expiring = set(10, { expiresAt: 20 });
+    const expiring = passwordSetAt(10, { expiresAt: 20 });
     given(expiring)
-      .when({ type: 'EnsurePdfPassword', ...facts, at: 19 })
+      .when({ type: 'EnsurePdfPassword', ...details, at: 19 })
       .recordsNothing();
     given(expiring)
-      .when({ type: 'EnsurePdfPassword', ...facts, at: 20 })
-      .records(set(20));
+      .when({ type: 'EnsurePdfPassword', ...details, at: 20 })
+      .records(passwordSetAt(20));
     given(passwordSet, { type: 'PdfPasswordVoided', by: 'operator', at: 15 })
-      .when({ type: 'EnsurePdfPassword', ...facts, at: 20 })
-      .records(set(20));
+      .when({ type: 'EnsurePdfPassword', ...details, at: 20 })
+      .records(passwordSetAt(20));
   });
   it('is replaced by one that the sender specifies or the recipient chooses, and earlier ones are kept', () => {
-    const chosen = set(30, { origin: 'chosen', spoolId: '' });
+    const chosen = passwordSetAt(30, { origin: 'chosen', spoolId: '' });
     given(passwordSet)
-      .when({ type: 'SetPdfPassword', ...facts, origin: 'chosen', spoolId: '', at: 30 })
+      .when({ type: 'SetPdfPassword', ...details, origin: 'chosen', spoolId: '', at: 30 })
       .records(chosen);
     const pair = given(passwordSet, chosen).state();
     assert.deepEqual(
-      pair.passwords.map((p) => [p.version, p.origin, p.since, p.until]),
+      pair.passwords.map(({ version, origin, since, until }) => ({ version, origin, since, until })),
       [
-        [1, 'made', 10, 30],
-        [2, 'chosen', 30, null],
+        { version: 1, origin: 'made', since: 10, until: 30 },
+        { version: 2, origin: 'chosen', since: 30, until: null },
       ],
     );
     assert.equal(currentPassword(pair, 40)?.version, 2);
@@ -78,7 +78,11 @@ describe('the password of a pair', () => {
     assert.equal(currentPassword(given(passwordSet, voided).state(), 22), null);
   });
   it('is numbered by its event, whatever else happens to the pair', () => {
-    const pair = given(passwordSet, { type: 'PdfLanguageSet', language: 'fr', at: 11 }, set(12)).state();
+    const pair = given(
+      passwordSet,
+      { type: 'PdfLanguageSet', language: 'fr', at: 11 },
+      passwordSetAt(12),
+    ).state();
     assert.deepEqual(
       pair.passwords.map((p) => p.version),
       [1, 3],
@@ -86,26 +90,26 @@ describe('the password of a pair', () => {
     assert.equal(pair.language, 'fr');
   });
   it('is a renewal only if it replaces another, also if it was made offline', () => {
-    const offline = { ...set(12), number: OFFLINE_NUMBER_MIN + 7 };
+    const offline = { ...passwordSetAt(12), number: OFFLINE_NUMBER_MIN + 7 };
     const isRenewalAfter = (...events: PdfPairEvent[]): boolean => {
       const pair = given(...events).state();
       return isRenewal(pair, currentPassword(pair, 13)!);
     };
     assert.equal(isRenewalAfter(passwordSet), false);
-    assert.equal(isRenewalAfter(passwordSet, set(12)), true);
+    assert.equal(isRenewalAfter(passwordSet, passwordSetAt(12)), true);
     assert.equal(isRenewalAfter(offline), false);
     assert.equal(isRenewalAfter(passwordSet, offline), true);
   });
   it('is revealed to an operator only with an event, even if it is an old one', () => {
-    given(passwordSet, set(20))
+    given(passwordSet, passwordSetAt(20))
       .when({ type: 'ShowPdfPassword', password: 1, at: 30 })
       .records({ type: 'PdfPasswordShown', password: 1, at: 30 });
     given(passwordSet).when({ type: 'ShowPdfPassword', password: 2, at: 30 }).refuses('no-password');
   });
   it('is handed over to the messenger once', () => {
-    const handed: PdfPairEvent = { type: 'PdfPasswordHandedOver', password: 1, at: 30 };
-    given(passwordSet).when({ type: 'RecordPdfHandOver', password: 1, at: 30 }).records(handed);
-    given(passwordSet, handed).when({ type: 'RecordPdfHandOver', password: 1, at: 31 }).recordsNothing();
+    const handedOver: PdfPairEvent = { type: 'PdfPasswordHandedOver', password: 1, at: 30 };
+    given(passwordSet).when({ type: 'RecordPdfHandOver', password: 1, at: 30 }).records(handedOver);
+    given(passwordSet, handedOver).when({ type: 'RecordPdfHandOver', password: 1, at: 31 }).recordsNothing();
     given(passwordSet).when({ type: 'RecordPdfHandOver', password: 9, at: 31 }).refuses('no-password');
   });
   it('is resent by one gateway when an operator requests it', () => {
@@ -120,22 +124,22 @@ describe('the password of a pair', () => {
       .recordsNothing();
   });
   it('is never resent if the recipient chose it, or if it does not belong to a single sender', () => {
-    given(set(10, { origin: 'chosen' }))
+    given(passwordSetAt(10, { origin: 'chosen' }))
       .when({ type: 'RequestPdfNotice', at: 30 })
       .refuses('another-pair');
-    given(set(10, { sender: ANY_SENDER }))
+    given(passwordSetAt(10, { sender: ANY_SENDER }))
       .when({ type: 'RequestPdfNotice', at: 30 })
       .refuses('another-pair');
   });
   it('rejects an invalid email address, another pair and a time in the past', () => {
     given()
-      .when({ type: 'EnsurePdfPassword', ...facts, recipient: 'bob', at: 10 })
+      .when({ type: 'EnsurePdfPassword', ...details, recipient: 'bob', at: 10 })
       .refuses('malformed-address');
     given(passwordSet)
-      .when({ type: 'SetPdfPassword', ...facts, recipient: 'eve@x.example', at: 10 })
+      .when({ type: 'SetPdfPassword', ...details, recipient: 'eve@x.example', at: 10 })
       .refuses('another-pair');
     given()
-      .when({ type: 'EnsurePdfPassword', ...facts, expiresAt: 10, at: 10 })
+      .when({ type: 'EnsurePdfPassword', ...details, expiresAt: 10, at: 10 })
       .refuses('expired');
   });
   it('has one stream for all spellings', () => {

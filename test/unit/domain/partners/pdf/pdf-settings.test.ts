@@ -55,12 +55,12 @@ describe("an external user's account", () => {
   const { given } = specification(pdfAccessDecider);
   const failedEvent = (at: number): PdfAccessEvent => ({ type: 'PdfLoginAttempted', at });
   it('is locked for longer after every wrong password, up to a day', () => {
-    const waits = Array.from({ length: 20 }, (_, n) => {
+    const lockDurationsMs = Array.from({ length: 20 }, (_, n) => {
       const history = Array.from({ length: n + 1 }, (_, i) => failedEvent(i));
       return given(...history).state().lockedUntil - n;
     });
-    assert.deepEqual(waits.slice(0, 5), [0, 0, 5_000, 10_000, 20_000]);
-    assert.equal(waits.at(-1), 86_400_000);
+    assert.deepEqual(lockDurationsMs.slice(0, 5), [0, 0, 5_000, 10_000, 20_000]);
+    assert.equal(lockDurationsMs.at(-1), 86_400_000);
   });
   it('neither checks nor records attempts while it is locked', () => {
     const history = [failedEvent(0), failedEvent(1), failedEvent(2)];
@@ -125,8 +125,8 @@ describe('the PDF mail policy', () => {
     );
   });
   it('is set as a whole, and never below 80 bits', () => {
-    const words = policy({ form: 'words' });
-    given().when({ value: words, at: 1 }).records({ type: 'PdfPolicySet', policy: words, at: 1 });
+    const wordsPolicy = policy({ form: 'words' });
+    given().when({ value: wordsPolicy, at: 1 }).records({ type: 'PdfPolicySet', policy: wordsPolicy, at: 1 });
     given()
       .when({ value: policy({ bits: 79 }), at: 1 })
       .refuses('malformed');
@@ -160,17 +160,17 @@ describe('the PDF mail policy', () => {
 describe('a template', () => {
   const { given } = specification(templateDecider);
   const template: TemplateRecord = { ...EMPTY_TEMPLATE, company: 'Clinic' };
-  it('is data: texts, colours, a logo', () => {
+  it('accepts only plain texts and colours', () => {
     given()
       .when({ type: 'SetPdfTemplate', domain: 'example.org', template, at: 1 })
       .records({ type: 'PdfTemplateSet', domain: 'example.org', template, at: 1 });
-    const odd = { ...template, accent: 'url(http://evil.example)' };
+    const withUrlAsColour = { ...template, accent: 'url(http://evil.example)' };
     given()
-      .when({ type: 'SetPdfTemplate', domain: 'example.org', template: odd, at: 1 })
+      .when({ type: 'SetPdfTemplate', domain: 'example.org', template: withUrlAsColour, at: 1 })
       .refuses('malformed');
-    const hostile = { ...template, company: 'Clinic\u001b[2J' };
+    const withControlCharacter = { ...template, company: 'Clinic\u001b[2J' };
     given()
-      .when({ type: 'SetPdfTemplate', domain: 'example.org', template: hostile, at: 1 })
+      .when({ type: 'SetPdfTemplate', domain: 'example.org', template: withControlCharacter, at: 1 })
       .refuses('malformed');
   });
   it('is removed once', () => {

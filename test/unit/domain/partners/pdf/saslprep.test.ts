@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { saslPrep } from '#domain/partners/pdf/saslprep.ts';
 
-const text = (password: string): string | null => {
+const prepare = (password: string): string | null => {
   const prepared = saslPrep(password);
   return 'text' in prepared ? prepared.text : null;
 };
@@ -14,29 +14,29 @@ const refusal = (password: string): string | null => {
 
 describe('SASLprep', () => {
   it('matches the examples of RFC 4013 §3', () => {
-    assert.equal(text('I\u00adX'), 'IX');
-    assert.equal(text('user'), 'user');
-    assert.equal(text('USER'), 'USER');
-    assert.equal(text('\u00aa'), 'a');
-    assert.equal(text('\u2168'), 'IX');
+    assert.equal(prepare('I\u00adX'), 'IX');
+    assert.equal(prepare('user'), 'user');
+    assert.equal(prepare('USER'), 'USER');
+    assert.equal(prepare('\u00aa'), 'a');
+    assert.equal(prepare('\u2168'), 'IX');
     assert.equal(refusal('\u0007'), 'prohibited');
     assert.equal(refusal('\u06271'), 'mixed-direction');
   });
 
   it('normalises equivalent characters', () => {
-    assert.equal(text('cafe\u0301'), text('caf\u00e9'));
-    assert.equal(text('a\u00a0b\u3000c'), 'a b c');
-    assert.equal(text('\uff21\uff22'), 'AB');
+    assert.equal(prepare('cafe\u0301'), prepare('caf\u00e9'));
+    assert.equal(prepare('a\u00a0b\u3000c'), 'a b c');
+    assert.equal(prepare('\uff21\uff22'), 'AB');
   });
 
   it('accepts right-to-left passwords that contain digits', () => {
-    assert.equal(text('סיסמה'), 'סיסמה');
-    assert.equal(text('سر1سر'), 'سر1سر');
+    assert.equal(prepare('סיסמה'), 'סיסמה');
+    assert.equal(prepare('سر1سر'), 'سر1سر');
     assert.equal(refusal('סa'), 'mixed-direction');
   });
 
   it('rejects line breaks, control characters, direction marks and non-characters', () => {
-    for (const bad of [
+    for (const password of [
       'a\rb',
       'a\nb',
       'a\u0000',
@@ -47,15 +47,15 @@ describe('SASLprep', () => {
       'a\u{e0041}',
       'a\ufffd',
     ]) {
-      assert.equal(refusal(bad), 'prohibited', JSON.stringify(bad));
+      assert.equal(refusal(password), 'prohibited', JSON.stringify(password));
     }
     assert.equal(refusal('\u200c\u00ad'), 'empty');
   });
 
   it('is idempotent', () => {
     for (const password of ['ﬁ Ⅸ \u3000ｘ', 'Ångström', 'ẛ̣']) {
-      const once = text(password)!;
-      assert.equal(text(once), once);
+      const prepared = prepare(password)!;
+      assert.equal(prepare(prepared), prepared);
     }
   });
 });

@@ -14,7 +14,7 @@ const NUMBER = '+41791234567';
 const settings = smsSettingsSchema.parse({ defaultCountry: '41', countries: ['41'] });
 
 it('reads the usual ways of writing a number', () => {
-  const written = [
+  const spellings = [
     '+41 79 123 45 67',
     '0041 79 123 45 67',
     '+41 (0)79 123-45-67',
@@ -22,17 +22,20 @@ it('reads the usual ways of writing a number', () => {
     '\u202a+41\u00a079\u20111234567\u202c',
     '＋４１７９１２３４５６７',
   ];
-  for (const text of written) assert.equal(parsePhoneNumber(text, '41'), NUMBER, text);
+  for (const text of spellings) assert.equal(parsePhoneNumber(text, '41'), NUMBER, text);
   assert.equal(parsePhoneNumber('1 (202) 555-0123', '1'), '+12025550123');
   assert.equal(parsePhoneNumber('+353 (0)85 123 4567', null), '+353851234567');
   assert.equal(parsePhoneNumber('+225 07 12 34 56 78', null), '+2250712345678');
   assert.equal(parsePhoneNumber('06 20 123 4567', '36'), '+36201234567');
   assert.equal(parsePhoneNumber('612 34 56 78', '34'), '+34612345678');
-  assert.equal(maskPhoneNumber(NUMBER), '+41 ••• ••67');
+});
+
+it("masks all but the country code and the last two digits", () => {
+assert.equal(maskPhoneNumber(NUMBER), '+41 ••• ••67');
 });
 
 it('rejects an incomplete or ambiguous number instead of guessing', () => {
-  const unclear = [
+  const ambiguous = [
     '',
     'No',
     '41791234567',
@@ -44,7 +47,7 @@ it('rejects an incomplete or ambiguous number instead of guessing', () => {
     '079 123 45 67 / 078 123 45 67',
     '+0791234567',
   ];
-  for (const text of unclear) assert.equal(parsePhoneNumber(text, '41'), null, text);
+  for (const text of ambiguous) assert.equal(parsePhoneNumber(text, '41'), null, text);
   assert.equal(parsePhoneNumber('079 123 45 67', null), null);
   // A spreadsheet drops the plus sign.
   for (const text of ['34612345678', '4520123456', '48512345678'])
@@ -72,15 +75,15 @@ it('finds the number in a subject, and removes it', () => {
 
 it("prefers an operator's number to the directory's, and that to a sender's", () => {
   const record = (givenBy: PhoneRecord['givenBy']) => ({ country: '41', givenBy }) as PhoneRecord;
-  const given = record({ sender: 'alice@example.org', spoolId: '1' });
-  const listed = { attributes: { Mobile: ['none', '079 123 45 67'] }, groups: [] };
-  assert.equal(findNumberSource(settings, record(null), listed).kind, 'record');
-  assert.deepEqual(findNumberSource(settings, given, listed), {
+  const fromSender = record({ sender: 'alice@example.org', spoolId: '1' });
+  const directoryEntry = { attributes: { Mobile: ['none', '079 123 45 67'] }, groups: [] };
+  assert.equal(findNumberSource(settings, record(null), directoryEntry).kind, 'record');
+  assert.deepEqual(findNumberSource(settings, fromSender, directoryEntry), {
     kind: 'directory',
     number: NUMBER,
     country: '41',
   });
-  assert.equal(findNumberSource(settings, given, UNLISTED).kind, 'record');
+  assert.equal(findNumberSource(settings, fromSender, UNLISTED).kind, 'record');
   assert.equal(findNumberSource(settings, null, UNLISTED).kind, 'no-number');
 });
 

@@ -67,15 +67,15 @@ describe('a withdrawal or an expiry', () => {
   });
 
   it('is not confirmed by the response to an earlier expiry', () => {
-    const set = (at: number) =>
+    const expirySetAt = (at: number) =>
       ({ type: 'WebmailExpirySet', ...facts, servers, untilMs: 100 * at, at }) as const;
     statusSpec
-      .given(set(1), set(2))
+      .given(expirySetAt(1), expirySetAt(2))
       .when({ ...confirmedEvent('expire', 'one', 1), type: 'ConfirmAccessChange' })
       .recordsNothing();
     statusSpec
-      .given(set(2))
-      .when({ ...set(1), type: 'SetExpiry' })
+      .given(expirySetAt(2))
+      .when({ ...expirySetAt(1), type: 'SetExpiry' })
       .recordsNothing();
   });
 });

@@ -6,7 +6,7 @@ import { parseExpiryDays } from '#domain/partners/webmail/expiry-command.ts';
 import { findRecalledTopic, subjectTopic } from '#domain/partners/webmail/outlook-recall.ts';
 import { parseRequestedChange, stripMarkup } from '#domain/partners/webmail/recall-request.ts';
 
-describe('a reply recalls a message', () => {
+describe('a reply', () => {
   for (const text of [
     'take back',
     'Take back, please!',
@@ -24,9 +24,9 @@ describe('a reply recalls a message', () => {
     'Merci de reprendre ce message',
     ' « reprendre »',
   ])
-    it(`with ${JSON.stringify(text)}`, () =>
+    it(`recalls the message if it says ${JSON.stringify(text)}`, () =>
       assert.deepEqual(parseRequestedChange(text), { action: 'recall' }));
-  it('in HTML', () => {
+  it('is also understood in HTML', () => {
     const html =
       '<html><head><style>p{margin:0}</style></head><body><p>Zur&uuml;ckholen</p><p>Alice</p></body>';
     assert.deepEqual(parseRequestedChange(stripMarkup(html)), { action: 'recall' });
@@ -52,7 +52,8 @@ describe('a reply recalls a message', () => {
     'expires 31.12.',
     'expire 0',
   ])
-    it(`not with ${JSON.stringify(text)}`, () => assert.equal(parseRequestedChange(text), null));
+    it(`requests nothing if it says ${JSON.stringify(text)}`, () =>
+      assert.equal(parseRequestedChange(text), null));
 });
 
 it('a reply withdraws access or sets an expiry', () => {
@@ -63,8 +64,11 @@ it('a reply withdraws access or sets an expiry', () => {
 });
 
 it('the expiry command takes a number of days', () => {
-  const subjects = ['A {expires=7}', '{Ablauf = 3 Tage} B', '{expires=2 weeks}', '{expires=0}', 'expires=7'];
-  assert.deepEqual(subjects.map(parseExpiryDays), [7, 3, 'invalid', 'invalid', null]);
+  assert.equal(parseExpiryDays('A {expires=7}'), 7);
+  assert.equal(parseExpiryDays('{Ablauf = 3 Tage} B'), 3);
+  assert.equal(parseExpiryDays('{expires=2 weeks}'), 'invalid');
+  assert.equal(parseExpiryDays('{expires=0}'), 'invalid');
+  assert.equal(parseExpiryDays('expires=7'), null);
 });
 
 describe('a recall from Outlook', () => {

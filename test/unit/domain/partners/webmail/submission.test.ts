@@ -30,9 +30,9 @@ it("a webmail message must name the mailbox's owner as its author, and no one el
     `${'l'.repeat(64)}@${'d'.repeat(60)}.example`,
   ];
   for (const address of addresses) assert.ok(hasFromAddress(writtenBy(address), address), address);
-  assert.ok(hasFromAddress(writtenBy('MIA@Client.example'), 'mia@client.example'), 'as she has typed it');
+  assert.ok(hasFromAddress(writtenBy('MIA@Client.example'), 'mia@client.example'), 'case does not matter');
   assert.ok(!hasFromAddress(writtenBy('chief@example.org'), 'mia@client.example'));
   assert.ok(!hasFromAddress(writtenBy('mia@client.example>, <chief@example.org'), 'mia@client.example'));
-  const two = 'From: <mia@client.example>\r\nFrom: <chief@example.org>\r\n\r\n';
-  assert.ok(!hasFromAddress(toOctets(Buffer.from(two)), 'mia@client.example'));
+  const twoAuthors = 'From: <mia@client.example>\r\nFrom: <chief@example.org>\r\n\r\n';
+  assert.ok(!hasFromAddress(toOctets(Buffer.from(twoAuthors)), 'mia@client.example'));
 });

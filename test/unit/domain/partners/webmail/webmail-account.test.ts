@@ -37,9 +37,13 @@ describe('a webmail account', () => {
     given(opened)
       .when({ ...resetFields, type: 'ResetWebmailPassword' })
       .records(reset);
-    const { opened: key, password: version, unpublishedVersion } = given(opened, reset).state();
-    assert.equal(key, 1);
-    assert.equal(version, 2);
+    const {
+      opened: keyVersion,
+      password: passwordVersion,
+      unpublishedVersion,
+    } = given(opened, reset).state();
+    assert.equal(keyVersion, 1);
+    assert.equal(passwordVersion, 2);
     assert.equal(unpublishedVersion, 2);
     given()
       .when({ ...resetFields, type: 'ResetWebmailPassword' })
@@ -52,11 +56,11 @@ describe('a webmail account', () => {
     assert.equal(hasShortPassword(given(codeOnly, closed, { ...opened, lock: null }).state()), true);
   });
   it('is recorded in the old schema unless its password is short', () => {
-    const schemas = [opened, reset, { ...opened, lock: null }, { ...reset, lock: null }];
-    assert.deepEqual(
-      schemas.map((event) => webmailAccountDecider.minSchemaVersion?.(event)),
-      [1, 1, 2, 2],
-    );
+    const schemaOf = (event: WebmailAccountEvent) => webmailAccountDecider.minSchemaVersion?.(event);
+    assert.equal(schemaOf(opened), 1);
+    assert.equal(schemaOf(reset), 1);
+    assert.equal(schemaOf({ ...opened, lock: null }), 2);
+    assert.equal(schemaOf({ ...reset, lock: null }), 2);
   });
   it('remembers the first sender when an operator sets the password', () => {
     assert.equal(given(opened, { ...reset, sender: '' }).state().sender, 'alice@example.org');
@@ -77,20 +81,20 @@ describe('a webmail account', () => {
       twoFactorRemovedVersion,
       unpublishedVersion,
       publishedVersion,
-      password: version,
+      password: passwordVersion,
     } = given(opened, reset, removed).state();
     // The user has yet to be notified of the password as well.
     assert.equal(twoFactorRemovedVersion, 3);
     assert.equal(unpublishedVersion, 3);
     assert.equal(publishedVersion, 1);
-    assert.equal(version, 2);
+    assert.equal(passwordVersion, 2);
   });
   it('is passed to the messenger once per password', () => {
-    const handed = { type: 'WebmailPasswordHandedOver', password: 1, at: 12 } as const;
-    given(opened).when({ type: 'RecordWebmailHandOver', password: 1, at: 12 }).records(handed);
-    given(opened, handed).when({ type: 'RecordWebmailHandOver', password: 1, at: 13 }).recordsNothing();
+    const handedOver = { type: 'WebmailPasswordHandedOver', password: 1, at: 12 } as const;
+    given(opened).when({ type: 'RecordWebmailHandOver', password: 1, at: 12 }).records(handedOver);
+    given(opened, handedOver).when({ type: 'RecordWebmailHandOver', password: 1, at: 13 }).recordsNothing();
     given(opened, reset).when({ type: 'RecordWebmailHandOver', password: 1, at: 33 }).recordsNothing();
-    assert.equal(given(opened, handed, { ...reset, by: 'sender' }).state().handedOver, false);
+    assert.equal(given(opened, handedOver, { ...reset, by: 'sender' }).state().handedOver, false);
     // An operator has passed it on by telephone.
     assert.equal(given(opened, reset).state().handedOver, true);
   });

@@ -24,41 +24,45 @@ const choose = (candidates: readonly Candidate[], at = 50, pathIsGood = (_: Cand
   return {
     inUse: inUse?.id ?? null,
     conflicts: conflicts.map((c) => c.id),
-    unfit: unusable.map((u) => `${u.candidate.id}: ${u.reason}`),
+    unusable: unusable.map((u) => `${u.candidate.id}: ${u.reason}`),
   };
 };
 
 describe('with several certificates for one address', () => {
   it('a new key from outside causes a conflict instead of replacing the one in use', () => {
-    assert.deepEqual(choose([first, second]), { inUse: 'first', conflicts: ['second'], unfit: [] });
+    assert.deepEqual(choose([first, second]), { inUse: 'first', conflicts: ['second'], unusable: [] });
   });
   it('the operator resolves the conflict by trusting the new one', () => {
     const resolved: Candidate = { ...second, trust: 'trusted' };
     assert.equal(choose([first, resolved]).inUse, 'second');
   });
   it('the operator resolves the conflict by distrusting the old one', () => {
-    const bad: Candidate = { ...first, trust: 'distrusted' };
-    assert.deepEqual(choose([bad, second]), { inUse: 'second', conflicts: [], unfit: ['first: distrusted'] });
+    const distrusted: Candidate = { ...first, trust: 'distrusted' };
+    assert.deepEqual(choose([distrusted, second]), {
+      inUse: 'second',
+      conflicts: [],
+      unusable: ['first: distrusted'],
+    });
   });
   it('a renewal for the same key is used without a conflict', () => {
     const renewal: Candidate = { ...second, publicKeyId: 'key-1', notAfter: 200 };
-    assert.deepEqual(choose([first, renewal]), { inUse: 'second', conflicts: [], unfit: [] });
+    assert.deepEqual(choose([first, renewal]), { inUse: 'second', conflicts: [], unusable: [] });
   });
   it("the operator's latest decision wins", () => {
     const a: Candidate = { ...first, trust: 'trusted' };
     const b: Candidate = { ...second, trust: 'trusted' };
-    assert.deepEqual(choose([a, b]), { inUse: 'second', conflicts: [], unfit: [] });
+    assert.deepEqual(choose([a, b]), { inUse: 'second', conflicts: [], unusable: [] });
   });
   it('a bad one does not block a good one', () => {
     const revoked: Candidate = { ...first, revoked: true };
     const expired: Candidate = { ...first, id: 'expired', notAfter: 49 };
     const early: Candidate = { ...first, id: 'early', notBefore: 51 };
     const signOnly: Candidate = { ...first, id: 'sign-only', usages: ['sign'] };
-    const unknown: Candidate = { ...first, id: 'untrusted', trust: 'untrusted' };
-    assert.deepEqual(choose([revoked, expired, early, signOnly, unknown, second]), {
+    const untrusted: Candidate = { ...first, id: 'untrusted', trust: 'untrusted' };
+    assert.deepEqual(choose([revoked, expired, early, signOnly, untrusted, second]), {
       inUse: 'second',
       conflicts: [],
-      unfit: [
+      unusable: [
         'first: revoked',
         'expired: expired',
         'early: not-yet-valid',
@@ -68,7 +72,7 @@ describe('with several certificates for one address', () => {
     });
   });
   it('one with an invalid path is not used', () => {
-    assert.deepEqual(choose([first], 50, () => false).unfit, ['first: not-trusted']);
+    assert.deepEqual(choose([first], 50, () => false).unusable, ['first: not-trusted']);
   });
   it('a certificate is valid in its last second (RFC 5280 §4.1.2.5)', () =>
     assert.equal(choose([first], 100).inUse, 'first'));

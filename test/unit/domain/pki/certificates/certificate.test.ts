@@ -82,11 +82,10 @@ describe('a certificate', () => {
       .when({ type: 'RecordIssuedCertificate', authorityId: 'internal', ...facts, at: 500 })
       .refuses('already-known');
     const state = given(issued).state();
-    assert.deepEqual(state.status === 'known' && [state.trust, state.origin, state.authorityId], [
-      'trusted',
-      'own-ca',
-      'internal',
-    ]);
+    assert.ok(state.status === 'known');
+    assert.equal(state.trust, 'trusted');
+    assert.equal(state.origin, 'own-ca');
+    assert.equal(state.authorityId, 'internal');
   });
   it('is trusted by an operator while it is valid', () => {
     given(imported).when({ type: 'TrustCertificate', at: whileValid }).records(trusted);

@@ -7,7 +7,7 @@ const { given } = specification(expiryNoticeDecider);
 const first = { thing: 'receive.tlsCertificate', endsAt: 90 };
 const next = { thing: 'receive.tlsCertificate', endsAt: 180 };
 
-it('is recorded with its new items, and not at all if there are none', () => {
+it('a notice is recorded with its new items, and not at all if there are none', () => {
   const notified = { type: 'EndingsTold', things: [first], at: 1 } as const;
   given()
     .when({ type: 'RecordExpiryNotices', things: [first], at: 1 })

@@ -16,7 +16,7 @@ import {
 
 const url = 'https://ca.example/.well-known/est';
 type SetIssuer = Extract<ExternalIssuerCommand, { type: 'SetExternalIssuer' }>;
-const set = (fields: Partial<SetIssuer> = {}): SetIssuer => ({
+const setIssuer = (fields: Partial<SetIssuer> = {}): SetIssuer => ({
   type: 'SetExternalIssuer',
   domain: '*',
   protocol: 'est',
@@ -27,41 +27,47 @@ const set = (fields: Partial<SetIssuer> = {}): SetIssuer => ({
   ...fields,
 });
 
-/** Returns the state and the number of events. */
-function stateAfter<C, E extends { readonly type: string }, S>(
+function runCommands<C, E extends { readonly type: string }, S>(
   decider: Decider<C, E, S, string>,
   ...commands: readonly C[]
-): [S, number] {
+): { state: S; eventCount: number } {
   let state = decider.initialState;
-  let count = 0;
+  let eventCount = 0;
   for (const command of commands) {
     const decision = decider.decide(command, state);
     assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
-    count += decision.events.length;
+    eventCount += decision.events.length;
     for (const event of decision.events) state = decider.evolve(state, event);
   }
-  return [state, count];
+  return { state, eventCount };
 }
-const issuers = (...commands: readonly ExternalIssuerCommand[]): [ExternalIssuers, number] =>
-  stateAfter(externalIssuersDecider, ...commands);
+const issuersAfter = (
+  ...commands: readonly ExternalIssuerCommand[]
+): { state: ExternalIssuers; eventCount: number } => runCommands(externalIssuersDecider, ...commands);
 
 describe('an external issuer', () => {
   it('is for one mail domain, or for all others', () => {
-    const [both] = issuers(set(), set({ domain: 'example.org', url: `${url}/own` }));
-    assert.equal(findIssuerForAddress(both, 'a@Example.org')?.url, `${url}/own`);
-    assert.equal(findIssuerForAddress(both, 'a@sub.example.org')?.url, url);
-    const [first] = issuers(set({ domain: 'example.org' }));
-    assert.equal(findIssuerForAddress(first, 'a@example.com'), null);
+    const { state: withDefault } = issuersAfter(
+      setIssuer(),
+      setIssuer({ domain: 'example.org', url: `${url}/own` }),
+    );
+    assert.equal(findIssuerForAddress(withDefault, 'a@Example.org')?.url, `${url}/own`);
+    assert.equal(findIssuerForAddress(withDefault, 'a@sub.example.org')?.url, url);
+    const { state: withoutDefault } = issuersAfter(setIssuer({ domain: 'example.org' }));
+    assert.equal(findIssuerForAddress(withoutDefault, 'a@example.com'), null);
   });
 
   it('is recorded once when it is set twice, and can be removed', () => {
-    assert.equal(issuers(set(), set())[1], 1);
-    assert.deepEqual(issuers(set(), { type: 'RemoveExternalIssuer', domain: '*', at: 2 })[0], []);
+    assert.equal(issuersAfter(setIssuer(), setIssuer()).eventCount, 1);
+    assert.deepEqual(
+      issuersAfter(setIssuer(), { type: 'RemoveExternalIssuer', domain: '*', at: 2 }).state,
+      [],
+    );
   });
 
   it('needs schema 2 only if older gateways cannot use it', () => {
     const getSchema = (fields: Partial<SetIssuer>) => {
-      const decision = externalIssuersDecider.decide(set(fields), []);
+      const decision = externalIssuersDecider.decide(setIssuer(fields), []);
       return decision.kind === 'accepted'
         ? externalIssuersDecider.minSchemaVersion?.(decision.events[0]!)
         : null;
@@ -72,11 +78,18 @@ describe('an external issuer', () => {
     assert.equal(getSchema({ protocol: 'swisssign' }), null);
   });
 
-  it('is rejected if its password would be sent unencrypted, or is missing', () => {
-    for (const wrong of ['http://ca.example/est', 'https://a:b@ca.example/est', 'https://ca.example/?a']) {
-      const decision = externalIssuersDecider.decide(set({ url: wrong }), []);
+  it('is rejected if its URL is unencrypted or has credentials or a query', () => {
+    for (const invalidUrl of [
+      'http://ca.example/est',
+      'https://a:b@ca.example/est',
+      'https://ca.example/?a',
+    ]) {
+      const decision = externalIssuersDecider.decide(setIssuer({ url: invalidUrl }), []);
       assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' });
     }
+  });
+
+  it('cannot be removed if it is unknown', () => {
     const remove = { type: 'RemoveExternalIssuer', domain: '*', at: 2 } as const;
     assert.deepEqual(externalIssuersDecider.decide(remove, []), { kind: 'refused', refusal: 'unknown' });
   });
@@ -85,8 +98,8 @@ describe('an external issuer', () => {
 describe('a request to an external issuer', () => {
   const begin = { type: 'RequestExternally', keyId: 'k', request: 'cGtjczEw', issuer: url, at: 1 } as const;
   const complete = { type: 'CompleteExternalRequest', certificate: 'ab', notAfter: 9, at: 3 } as const;
-  const state = (...commands: readonly ExternalRequestCommand[]): ExternalRequest =>
-    stateAfter(externalRequestDecider, ...commands)[0];
+  const requestAfter = (...commands: readonly ExternalRequestCommand[]): ExternalRequest =>
+    runCommands(externalRequestDecider, ...commands).state;
 
   it('stays pending with the same bytes until there is a response', () => {
     const defer = {
@@ -109,8 +122,8 @@ describe('a request to an external issuer', () => {
       why: '',
       resume: 'x',
     };
-    assert.deepEqual(state(begin, defer), waiting);
-    assert.deepEqual(state(begin, defer, complete), {
+    assert.deepEqual(requestAfter(begin, defer), waiting);
+    assert.deepEqual(requestAfter(begin, defer, complete), {
       status: 'answered',
       certificate: 'ab',
       notAfter: 9,
@@ -120,14 +133,14 @@ describe('a request to an external issuer', () => {
 
   it('remembers the certificate that it renews, even after a rejection', () => {
     const refuse = { type: 'RefuseExternalRequest', why: 'no', at: 4 } as const;
-    const next = state(begin, complete, begin, refuse, begin);
+    const next = requestAfter(begin, complete, begin, refuse, begin);
     assert.equal(next.status === 'waiting' && next.renews, 'ab');
-    const elsewhere = state(begin, complete, { ...begin, issuer: 'https://other.example/est' });
+    const elsewhere = requestAfter(begin, complete, { ...begin, issuer: 'https://other.example/est' });
     assert.equal(elsewhere.status === 'waiting' && elsewhere.renews, null);
   });
 
   it("is completed once: a second gateway's response is rejected", () => {
-    const decision = externalRequestDecider.decide(complete, state(begin, complete));
+    const decision = externalRequestDecider.decide(complete, requestAfter(begin, complete));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'none-is-waiting' });
   });
 });

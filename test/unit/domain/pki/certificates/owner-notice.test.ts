@@ -4,32 +4,32 @@ import { ownerNoticeDecider, ownerNoticesSetting } from '#domain/pki/certificate
 import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(ownerNoticeDecider);
-const early = { owner: 'ann@example.org', thing: 'smime/a', endsAt: 90, days: 30 };
-const late = { ...early, days: 7 };
+const monthAhead = { owner: 'ann@example.org', thing: 'smime/a', endsAt: 90, days: 30 };
+const weekAhead = { ...monthAhead, days: 7 };
 
-it('is recorded once for each stage', () => {
-  const notified = { type: 'OwnersTold', things: [early], at: 1 } as const;
+it('a notice is recorded once for each stage', () => {
+  const notified = { type: 'OwnersTold', things: [monthAhead], at: 1 } as const;
   given()
-    .when({ type: 'RecordOwnerNotices', things: [early], at: 1 })
+    .when({ type: 'RecordOwnerNotices', things: [monthAhead], at: 1 })
     .records(notified);
   given(notified)
-    .when({ type: 'RecordOwnerNotices', things: [early], at: 2 })
+    .when({ type: 'RecordOwnerNotices', things: [monthAhead], at: 2 })
     .recordsNothing();
   given(notified)
-    .when({ type: 'RecordOwnerNotices', things: [late], at: 2 })
-    .records({ type: 'OwnersTold', things: [late], at: 2 });
+    .when({ type: 'RecordOwnerNotices', things: [weekAhead], at: 2 })
+    .records({ type: 'OwnersTold', things: [weekAhead], at: 2 });
 });
 
-it('is not recorded when it is disabled', () => {
+it('no notice is recorded while notices are disabled', () => {
   const off = { type: 'OwnerNoticesChosen', wanted: false, at: 1 } as const;
   const setting = specification(ownerNoticesSetting);
   setting.given().when({ value: true, at: 1 }).recordsNothing();
   setting.given().when({ value: false, at: 1 }).records(off);
   setting
-    .given(off, { type: 'OwnersTold', things: [early], at: 2 })
+    .given(off, { type: 'OwnersTold', things: [monthAhead], at: 2 })
     .when({ value: false, at: 3 })
     .recordsNothing();
   given(off)
-    .when({ type: 'RecordOwnerNotices', things: [early], at: 2 })
+    .when({ type: 'RecordOwnerNotices', things: [monthAhead], at: 2 })
     .recordsNothing();
 });

@@ -10,7 +10,7 @@ import {
 const url = 'https://time.example/tsa';
 const credentials = { name: 'us', password: 'a token' };
 type SetServer = Extract<TimeStampCommand, { type: 'SetTimeStampServer' }>;
-const set = (fields: Partial<SetServer> = {}): SetServer => ({
+const setServer = (fields: Partial<SetServer> = {}): SetServer => ({
   type: 'SetTimeStampServer',
   url,
   user: null,
@@ -36,32 +36,36 @@ const refusal = (state: TimeStampServers, command: TimeStampCommand): string => 
 
 describe('a timestamp server', () => {
   it('is recorded once if it is set twice', () => {
-    assert.deepEqual(stateAfter(set()).servers, [{ url, user: null, policy: null, trusted: [] }]);
-    assert.equal(stateAfter(set(), set()).version, 1);
+    assert.deepEqual(stateAfter(setServer()).servers, [{ url, user: null, policy: null, trusted: [] }]);
+    assert.equal(stateAfter(setServer(), setServer()).version, 1);
   });
 
   it('keeps its position in the list when it changes', () => {
-    const second = 'https://two.example/';
-    const state = stateAfter(set(), set({ url: second }), set({ user: credentials, policy: '1.2.3' }));
+    const secondUrl = 'https://two.example/';
+    const state = stateAfter(
+      setServer(),
+      setServer({ url: secondUrl }),
+      setServer({ user: credentials, policy: '1.2.3' }),
+    );
     assert.deepEqual(
-      state.servers.map((server) => [server.url, server.policy, server.user]),
+      state.servers.map((server) => ({ url: server.url, policy: server.policy, user: server.user })),
       [
-        [url, '1.2.3', credentials],
-        [second, null, null],
+        { url, policy: '1.2.3', user: credentials },
+        { url: secondUrl, policy: null, user: null },
       ],
     );
   });
 
   it('is rejected with the reason', () => {
-    assert.equal(refusal(stateAfter(), set({ url: 'ftp://time.example' })), 'malformed');
-    assert.equal(refusal(stateAfter(), set({ url: 'https://user:secret@time.example/' })), 'malformed');
-    assert.equal(refusal(stateAfter(), set({ policy: 'best' })), 'malformed');
+    assert.equal(refusal(stateAfter(), setServer({ url: 'ftp://time.example' })), 'malformed');
+    assert.equal(refusal(stateAfter(), setServer({ url: 'https://user:secret@time.example/' })), 'malformed');
+    assert.equal(refusal(stateAfter(), setServer({ policy: 'best' })), 'malformed');
     assert.equal(refusal(stateAfter(), { type: 'RemoveTimeStampServer', url, at: 1 }), 'unknown');
-    const five = [1, 2, 3, 4, 5].map((n) => set({ url: `https://${n}.example` }));
-    assert.equal(refusal(stateAfter(...five), set()), 'too-many');
+    const fiveServers = [1, 2, 3, 4, 5].map((n) => setServer({ url: `https://${n}.example` }));
+    assert.equal(refusal(stateAfter(...fiveServers), setServer()), 'too-many');
   });
 
   it('is removed', () => {
-    assert.deepEqual(stateAfter(set(), { type: 'RemoveTimeStampServer', url, at: 2 }).servers, []);
+    assert.deepEqual(stateAfter(setServer(), { type: 'RemoveTimeStampServer', url, at: 2 }).servers, []);
   });
 });

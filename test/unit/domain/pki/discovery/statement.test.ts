@@ -42,18 +42,18 @@ describe('a domain key statement', () => {
         const body = formatStatementBody(statement);
         const text = buildSigned(body);
         const offset = position % (text.length + 1);
-        const read = parseStatement(text.slice(0, offset) + inserted + text.slice(offset + removed));
-        if (read?.body === body) assert.deepEqual(read, { ...statement, body, signatures: read.signatures });
+        const parsed = parseStatement(text.slice(0, offset) + inserted + text.slice(offset + removed));
+        if (parsed?.body === body) assert.deepEqual(parsed, { ...statement, body, signatures: parsed.signatures });
       }),
       RUN_OPTIONS,
     );
   });
 
   it('may have unknown tags', () => {
-    const read = parseStatement(
+    const parsed = parseStatement(
       buildSigned(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=active; smime=${DIGEST}; pq=1`),
     );
-    assert.equal(read?.smime, DIGEST);
+    assert.equal(parsed?.smime, DIGEST);
   });
 
   for (const [problem, text] of Object.entries({

@@ -67,7 +67,8 @@ describe('a key record', () => {
       .when({ type: 'RevokeKey', reason: 'compromised', publicKey: 'MAE', at: 3 })
       .records(updated, revoked);
     const after = given(generated, updated).state();
-    assert.equal(after.status === 'absent' || after.facts.publicKey, 'MAE');
+    assert.ok(after.status !== 'absent');
+    assert.equal(after.facts.publicKey, 'MAE');
   });
   it("records the key's location if it was generated in an HSM", () => {
     const { secret: _, ...publicFacts } = facts;
@@ -156,9 +157,9 @@ describe("a partner's OpenPGP key", () => {
   it('is not replaced by an expired copy, which old clients keep sending', () => {
     const old = { ...facts, publicKey: 'OLD' };
     const older = { ...facts, publicKey: 'OLDER', expiresAt: 50 };
-    const long = { ...imported, publicKey: 'LONG', expiresAt: 300 };
+    const longLived = { ...imported, publicKey: 'LONG', expiresAt: 300 };
     for (const copy of [old, older])
-      given(long, trusted)
+      given(longLived, trusted)
         .when({ ...fromMail, ...copy, at: 150 })
         .recordsNothing();
     given(imported, trusted)
@@ -166,10 +167,10 @@ describe("a partner's OpenPGP key", () => {
       .recordsNothing();
   });
   it('stays trusted when it is updated', () => {
-    const longer = { ...facts, publicKey: 'BBBB', expiresAt: 200 };
-    const updated: PartnerKeyEvent = { type: 'PartnerKeyUpdated', origin: 'mail', ...longer, at: 5 };
+    const extended = { ...facts, publicKey: 'BBBB', expiresAt: 200 };
+    const updated: PartnerKeyEvent = { type: 'PartnerKeyUpdated', origin: 'mail', ...extended, at: 5 };
     given(imported, trusted)
-      .when({ ...fromMail, ...longer })
+      .when({ ...fromMail, ...extended })
       .records(updated);
     given(imported).when(fromMail).recordsNothing();
     assert.equal(given(imported, trusted, updated).state().status, 'trusted');
@@ -186,22 +187,26 @@ describe("a partner's OpenPGP key", () => {
       .records({ ...imported, origin: 'operator' }, revoked);
   });
   it('does not gain an additional address from an outside copy', () => {
-    const wider = { ...facts, publicKey: 'CCCC', addresses: ['bob@partner.example', 'ceo@partner.example'] };
+    const withExtraAddress = {
+      ...facts,
+      publicKey: 'CCCC',
+      addresses: ['bob@partner.example', 'ceo@partner.example'],
+    };
     given(imported)
-      .when({ ...fromMail, ...wider })
+      .when({ ...fromMail, ...withExtraAddress })
       .refuses('address-change-needs-operator');
     given(imported)
-      .when({ ...fromMail, ...wider, origin: 'operator' })
-      .records({ type: 'PartnerKeyUpdated', origin: 'operator', ...wider, at: 5 });
+      .when({ ...fromMail, ...withExtraAddress, origin: 'operator' })
+      .records({ type: 'PartnerKeyUpdated', origin: 'operator', ...withExtraAddress, at: 5 });
   });
   it('without an address is unusable until an operator assigns one', () => {
-    const nobody = { ...facts, addresses: [] };
+    const withoutAddress = { ...facts, addresses: [] };
     given()
-      .when({ ...fromMail, ...nobody })
+      .when({ ...fromMail, ...withoutAddress })
       .refuses('no-address');
     given()
-      .when({ ...fromMail, ...nobody, origin: 'operator' })
-      .records({ ...imported, ...nobody, origin: 'operator' });
+      .when({ ...fromMail, ...withoutAddress, origin: 'operator' })
+      .records({ ...imported, ...withoutAddress, origin: 'operator' });
   });
   it('can be distrusted, or revoked permanently', () => {
     const distrusted: PartnerKeyEvent = { type: 'PartnerKeyDistrusted', at: 7 };

@@ -18,48 +18,48 @@ const search = keySearchSchema.parse({
   sources: [directory, { kind: 'wkd', name: 'WKD' }],
   never: ['secret.gov.example', 'boss@partner.example'],
 });
-const set = (given: unknown) => {
-  const command = { value: given as typeof search, at: 1 };
+const configure = (settings: unknown) => {
+  const command = { value: settings as typeof search, at: 1 };
   return keySearchSetting.decide(command, DEFAULT_KEY_SEARCH);
 };
 
 describe('the sources of a key lookup', () => {
-  const names = (address: string, methods: ('smime' | 'openpgp')[] = ['smime', 'openpgp']) =>
+  const sourceNames = (address: string, methods: ('smime' | 'openpgp')[] = ['smime', 'openpgp']) =>
     selectKeySources(search, address, methods).map(({ name }) => name);
 
   it('are those that may know the address and serve that kind of key, in order', () => {
-    assert.deepEqual(names('ann@tax.gov.example'), ['Directory', 'WKD']);
-    assert.deepEqual(names('ann@tax.gov.example', ['smime']), ['Directory']);
-    assert.deepEqual(names('bob@partner.example'), ['WKD']);
-    assert.deepEqual(names('bob@partner.example', ['smime']), []);
+    assert.deepEqual(sourceNames('ann@tax.gov.example'), ['Directory', 'WKD']);
+    assert.deepEqual(sourceNames('ann@tax.gov.example', ['smime']), ['Directory']);
+    assert.deepEqual(sourceNames('bob@partner.example'), ['WKD']);
+    assert.deepEqual(sourceNames('bob@partner.example', ['smime']), []);
   });
 
   it('are empty for addresses marked as private, and until sources are configured', () => {
-    assert.deepEqual(names('ann@secret.gov.example'), []);
-    assert.deepEqual(names('Boss@Partner.example'), []);
+    assert.deepEqual(sourceNames('ann@secret.gov.example'), []);
+    assert.deepEqual(sourceNames('Boss@Partner.example'), []);
     assert.deepEqual(selectKeySources(DEFAULT_KEY_SEARCH, 'bob@partner.example', ['smime', 'openpgp']), []);
   });
 });
 
 describe('a list of key servers', () => {
   it('is rejected with duplicate names, a path after a server, or a pattern that can never match', () => {
-    const twice = { sources: [directory, { ...directory, name: 'directory' }] };
-    assert.deepEqual(set(twice), { kind: 'refused', refusal: 'two-of-one-name' });
-    for (const wrong of [
+    const duplicateNames = { sources: [directory, { ...directory, name: 'directory' }] };
+    assert.deepEqual(configure(duplicateNames), { kind: 'refused', refusal: 'two-of-one-name' });
+    for (const invalid of [
       { server: 'ldap://d.example/o=x' },
       { server: 'd.example' },
       { addresses: ['a@b@c'] },
     ])
-      assert.deepEqual(set({ sources: [{ ...directory, ...wrong }] }), {
+      assert.deepEqual(configure({ sources: [{ ...directory, ...invalid }] }), {
         kind: 'refused',
         refusal: 'malformed',
       });
   });
 
   it('is recorded once', () => {
-    const done = set(search);
-    assert.equal(done.kind === 'accepted' && done.events.length, 1);
-    const again = keySearchSetting.decide({ value: search, at: 2 }, search);
-    assert.deepEqual(again, { kind: 'accepted', events: [] });
+    const decision = configure(search);
+    assert.equal(decision.kind === 'accepted' && decision.events.length, 1);
+    const repeated = keySearchSetting.decide({ value: search, at: 2 }, search);
+    assert.deepEqual(repeated, { kind: 'accepted', events: [] });
   });
 });

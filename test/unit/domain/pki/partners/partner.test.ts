@@ -10,7 +10,7 @@ import {
 import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(partnerDecider);
-const day = 86_400_000;
+const DAY_MS = 86_400_000;
 const address = 'Bob@partner.example';
 const gcm: Capability = { oid: '2.16.840.1.101.3.4.1.46', parameters: null };
 const cbc: Capability = { oid: '2.16.840.1.101.3.4.1.42', parameters: null };
@@ -26,23 +26,29 @@ const learntEvent = (capabilities: readonly Capability[], at: number, signedAt =
   signedAt,
   at,
 });
-const strong = { type: 'ChooseProfile', address, profile: 'strong', capabilities: [gcm], at: day } as const;
-const chosen: PartnerEvent = { ...strong, type: 'PartnerProfileChosen' };
+const chooseStrong = {
+  type: 'ChooseProfile',
+  address,
+  profile: 'strong',
+  capabilities: [gcm],
+  at: DAY_MS,
+} as const;
+const chosen: PartnerEvent = { ...chooseStrong, type: 'PartnerProfileChosen' };
 
 describe('the message format for a partner', () => {
   const opaque = { ...chosen, form: { signForm: 'opaque' } } as const;
   it('is recorded with the profile, and stays when only the profile changes', () => {
     given(chosen)
-      .when({ ...strong, form: { signForm: 'opaque' } })
+      .when({ ...chooseStrong, form: { signForm: 'opaque' } })
       .records(opaque);
-    given(opaque).when(strong).records();
+    given(opaque).when(chooseStrong).recordsNothing();
     given(opaque)
-      .when({ ...strong, profile: 'compatible', capabilities: [cbc] })
+      .when({ ...chooseStrong, profile: 'compatible', capabilities: [cbc] })
       .records({ ...opaque, profile: 'compatible', capabilities: [cbc] });
   });
   it('is left to the rules again when an operator resets it', () => {
     given(opaque)
-      .when({ ...strong, form: {} })
+      .when({ ...chooseStrong, form: {} })
       .records(chosen);
   });
 });
@@ -50,7 +56,7 @@ describe('the message format for a partner', () => {
 describe('a partner who supports post-quantum encryption', () => {
   it('still gets what was announced', () => {
     const profile = { ...chosen, profile: 'post-quantum', capabilities: [pss] } as const;
-    const partner = [learntEvent([gcm], day), profile].reduce(
+    const partner = [learntEvent([gcm], DAY_MS), profile].reduce(
       partnerDecider.evolve,
       partnerDecider.initialState,
     );
@@ -61,57 +67,60 @@ describe('a partner who supports post-quantum encryption', () => {
 describe("a partner's announcement", () => {
   it('is recorded the first time', () => {
     given()
-      .when(learnCommand([gcm, cbc], day))
-      .records(learntEvent([gcm, cbc], day));
+      .when(learnCommand([gcm, cbc], DAY_MS))
+      .records(learntEvent([gcm, cbc], DAY_MS));
   });
   it('is not recorded a second time', () => {
-    given(learntEvent([gcm, cbc], day))
-      .when(learnCommand([gcm, cbc], 2 * day))
+    given(learntEvent([gcm, cbc], DAY_MS))
+      .when(learnCommand([gcm, cbc], 2 * DAY_MS))
       .recordsNothing();
   });
   it('is replaced by a later list', () => {
-    given(learntEvent([cbc], day))
-      .when(learnCommand([gcm, cbc], 9 * day))
-      .records(learntEvent([gcm, cbc], 9 * day));
+    given(learntEvent([cbc], DAY_MS))
+      .when(learnCommand([gcm, cbc], 9 * DAY_MS))
+      .records(learntEvent([gcm, cbc], 9 * DAY_MS));
   });
   it('shrinks immediately to the intersection of both lists', () => {
-    given(learntEvent([gcm, cbc], day))
-      .when(learnCommand([cbc], 2 * day))
-      .records(learntEvent([cbc], 2 * day));
+    given(learntEvent([gcm, cbc], DAY_MS))
+      .when(learnCommand([cbc], 2 * DAY_MS))
+      .records(learntEvent([cbc], 2 * DAY_MS));
   });
   it('does not flap when two clients sign in turn', () => {
-    given(learntEvent([gcm, cbc], day), learntEvent([cbc], 2 * day))
-      .when(learnCommand([gcm, cbc], 3 * day))
+    given(learntEvent([gcm, cbc], DAY_MS), learntEvent([cbc], 2 * DAY_MS))
+      .when(learnCommand([gcm, cbc], 3 * DAY_MS))
       .recordsNothing();
   });
   it('is not rolled back by a replayed old message', () => {
-    given(learntEvent([gcm], 9 * day))
-      .when(learnCommand([cbc], 20 * day, 8 * day))
+    given(learntEvent([gcm], 9 * DAY_MS))
+      .when(learnCommand([cbc], 20 * DAY_MS, 8 * DAY_MS))
       .recordsNothing();
   });
   it('cannot be dated in the future, where nothing could replace it', () => {
     given()
-      .when(learnCommand([gcm], day, 900 * day))
-      .records(learntEvent([gcm], day, day));
+      .when(learnCommand([gcm], DAY_MS, 900 * DAY_MS))
+      .records(learntEvent([gcm], DAY_MS, DAY_MS));
   });
 });
 
 describe("an operator's profile", () => {
   it('is recorded once', () => {
-    given().when(strong).records(chosen);
-    given(chosen).when(strong).recordsNothing();
+    given().when(chooseStrong).records(chosen);
+    given(chosen).when(chooseStrong).recordsNothing();
     given()
-      .when({ ...strong, profile: 'automatic', capabilities: [] })
+      .when({ ...chooseStrong, profile: 'automatic', capabilities: [] })
       .recordsNothing();
   });
   it('overrides the announcement until it is removed', () => {
-    assert.deepEqual(getEffectiveCapabilities(given(learntEvent([cbc], day), chosen).state()), [gcm]);
-    const back: PartnerEvent = { ...chosen, profile: 'automatic', capabilities: [] };
-    assert.deepEqual(getEffectiveCapabilities(given(learntEvent([cbc], day), chosen, back).state()), [cbc]);
+    assert.deepEqual(getEffectiveCapabilities(given(learntEvent([cbc], DAY_MS), chosen).state()), [gcm]);
+    const resetToAutomatic: PartnerEvent = { ...chosen, profile: 'automatic', capabilities: [] };
+    assert.deepEqual(
+      getEffectiveCapabilities(given(learntEvent([cbc], DAY_MS), chosen, resetToAutomatic).state()),
+      [cbc],
+    );
   });
   it('is refused if it has too many capabilities', () => {
     given()
-      .when({ ...strong, capabilities: new Array<Capability>(65).fill(pss) })
+      .when({ ...chooseStrong, capabilities: new Array<Capability>(65).fill(pss) })
       .refuses('malformed');
   });
   it('is absent for an unknown address, which has no capabilities', () =>

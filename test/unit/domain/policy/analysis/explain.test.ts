@@ -38,12 +38,12 @@ function createRuleSet(...conditions: object[]): RuleSet {
     when,
     passes: [{ actions: [{ do: 'hold' }] }],
   }));
-  const read = parseRuleSet({ version: 1, rules });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  return read.ruleSet;
+  const parsed = parseRuleSet({ version: 1, rules });
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return parsed.ruleSet;
 }
 
-const explainCondition = (when: object): string => {
+const testedValue = (when: object): string => {
   const condition = explainRules(createRuleSet(when), mail, recipient)[0]?.when;
   assert.ok(condition && 'saw' in condition);
   return condition.saw;
@@ -51,14 +51,15 @@ const explainCondition = (when: object): string => {
 
 describe('an explanation', () => {
   it('names the value that each condition tested', () => {
-    assert.equal(explainCondition({ sender: 'ceo@example.org' }), 'bounces@example.org, alice@example.org');
-    assert.equal(explainCondition({ recipient: 'ceo@example.org' }), 'bob@partner.example');
-    assert.equal(explainCondition({ subjectContains: 'x' }), 'Offer {4711}');
-    assert.equal(explainCondition({ possible: 'none' }), 'smime, pdf');
-    assert.equal(explainCondition({ attachment: { any: false } }), 'Plan.pdf (application/pdf)');
-    assert.equal(explainCondition({ isSigned: true }), 'no');
-    assert.equal(explainCondition({ header: { name: 'X-None' } }), '');
-    assert.equal(explainCondition({ header: { name: 'X-Long' } }).length, 301);
+    assert.equal(testedValue({ sender: 'ceo@example.org' }), 'bounces@example.org, alice@example.org');
+    assert.equal(testedValue({ recipient: 'ceo@example.org' }), 'bob@partner.example');
+    assert.equal(testedValue({ subjectContains: 'x' }), 'Offer {4711}');
+    assert.equal(testedValue({ possible: 'none' }), 'smime, pdf');
+    assert.equal(testedValue({ attachment: { any: false } }), 'Plan.pdf (application/pdf)');
+    assert.equal(testedValue({ isSigned: true }), 'no');
+    assert.equal(testedValue({ header: { name: 'X-None' } }), '');
+    // A long value is cut to 300 characters and an ellipsis.
+    assert.equal(testedValue({ header: { name: 'X-Long' } }).length, 301);
   });
 
   it('lists all evaluated rules, up to the one that applies', () => {
@@ -69,27 +70,31 @@ describe('an explanation', () => {
     );
     const explained = explainRules(ruleSet, mail, recipient);
     assert.deepEqual(
-      explained.map(({ rule, holds }) => [rule, holds]),
+      explained.map(({ rule, holds }) => ({ rule, holds })),
       [
-        ['0', false],
-        ['1', true],
+        { rule: '0', holds: false },
+        { rule: '1', holds: true },
       ],
     );
     assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, '1');
-    const listResults = (condition: EvaluatedCondition): unknown =>
+    const toResultTree = (condition: EvaluatedCondition): unknown =>
       'members' in condition
-        ? [condition.group, condition.holds, ...condition.members.map(listResults)]
+        ? { group: condition.group, holds: condition.holds, members: condition.members.map(toResultTree) }
         : condition.holds;
-    assert.deepEqual(listResults(explained[0]!.when), ['all', false, true, ['not', false, true]]);
+    assert.deepEqual(toResultTree(explained[0]!.when), {
+      group: 'all',
+      holds: false,
+      members: [true, { group: 'not', holds: false, members: [true] }],
+    });
   });
 
   it('continues past a rule from which an operator released the message', () => {
     const explained = explainRules(createRuleSet({ always: true }, { always: true }), mail, recipient, ['0']);
     assert.deepEqual(
-      explained.map(({ rule, isLetPast }) => [rule, isLetPast]),
+      explained.map(({ rule, isLetPast }) => ({ rule, isLetPast })),
       [
-        ['0', true],
-        ['1', false],
+        { rule: '0', isLetPast: true },
+        { rule: '1', isLetPast: false },
       ],
     );
   });

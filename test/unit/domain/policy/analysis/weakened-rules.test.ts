@@ -23,7 +23,7 @@ function warnings(...rules: object[][]): string {
 }
 
 it('names the protection that mail loses when an earlier rule matches instead of a later one', () => {
-  for (const [own, actions, loss] of [
+  for (const [earlierAction, actions, loss] of [
     [SIGN, [ENCRYPT], 'encryption'],
     [ENCRYPT, [{ do: 'hold' }], 'the block on delivery'],
     [ENCRYPT, [{ ...ENCRYPT, headers: 'hidden' }], 'the hidden subject'],
@@ -33,7 +33,7 @@ it('names the protection that mail loses when an earlier rule matches instead of
     [SIGN, [SIGN, { do: 'alert', to: ['dpo@example.org'] }], 'the alert'],
   ] as const)
     assert.match(
-      warnings([CEO, own], [IBAN, ...actions]),
+      warnings([CEO, earlierAction], [IBAN, ...actions]),
       new RegExp(`'r0' weakens .* 'r1'.* loses: ${loss}\\.`),
     );
   assert.match(warnings([{ sender: 'example.org' }, SIGN], [CEO, ENCRYPT]), /weakens/);
@@ -72,7 +72,7 @@ it('reports an exception that only adds a record, and so drops the encryption', 
 
 it('reports a request for protection that evades an archive', () => {
   const archive = { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] };
-  const check = (when: object, ...copies: object[]): string =>
+  const warningsWithArchive = (when: object, ...copies: object[]): string =>
     findWeakenedRules(
       compileRules([
         { name: 'first', when, passes: [...copies, { actions: [ENCRYPT] }] },
@@ -81,17 +81,26 @@ it('reports a request for protection that evades an archive', () => {
     )
       .map(({ message }) => message)
       .join();
-  assert.match(check({ sensitivity: 'private' }), /'first' does not send .* to archive@example\.org\./);
-  assert.equal(check({ sensitivity: 'private' }, archive), '');
-  assert.equal(check(CEO), '');
+  assert.match(
+    warningsWithArchive({ sensitivity: 'private' }),
+    /'first' does not send .* to archive@example\.org\./,
+  );
+  assert.equal(warningsWithArchive({ sensitivity: 'private' }, archive), '');
+  assert.equal(warningsWithArchive(CEO), '');
 });
 
 it('is silent for every template, with all content rules enforced', () => {
   const templates = RULE_SET_TEMPLATES.map((name) => ruleSetTemplate(name, ['ceo@example.org']));
   for (const template of [DEFAULT_RULE_SET, ...templates]) {
-    const full = CONTENT_TEMPLATES.reduce((ruleSet, name) => withContentTemplate(ruleSet, name)!, template);
+    const withContentRules = CONTENT_TEMPLATES.reduce(
+      (ruleSet, name) => withContentTemplate(ruleSet, name)!,
+      template,
+    );
     assert.deepEqual(
-      findWeakenedRules({ ...full, rules: full.rules.map((rule) => ({ ...rule, monitor: false })) }),
+      findWeakenedRules({
+        ...withContentRules,
+        rules: withContentRules.rules.map((rule) => ({ ...rule, monitor: false })),
+      }),
       [],
     );
   }

@@ -31,7 +31,7 @@ describe('each kind of condition', () => {
 });
 
 describe('docs/reference/rule-conditions.md', () => {
-  const written = readFileSync('docs/reference/rule-conditions.md', 'utf8');
+  const reference = readFileSync('docs/reference/rule-conditions.md', 'utf8');
   for (const kind of Object.keys(CONDITION_KINDS))
-    it(`explains ${kind}`, () => assert.match(written, new RegExp(`^\\| .*\`${kind}\\b.* \\|`, 'm')));
+    it(`explains ${kind}`, () => assert.match(reference, new RegExp(`^\\| .*\`${kind}\\b.* \\|`, 'm')));
 });

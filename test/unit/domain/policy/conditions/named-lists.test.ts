@@ -21,14 +21,14 @@ const lists = {
 
 describe('a text in quotation marks', () => {
   it('causes a warning, alone and in a list, because the message would have to contain the marks too', () => {
-    const marks = /quotation marks/;
+    const quotationWarning = /quotation marks/;
     for (const text of ['“salary”', '„Gehalt“', '"Operation Sunrise"', '‘pay’', '«paie»']) {
-      assert.match(conditionWarnings({ subjectContains: text }), marks, text);
-      assert.match(conditionWarnings({ header: { name: 'X-A', matches: text } }), marks, text);
-      assert.match(conditionWarnings({ attachment: { name: text } }), marks, text);
+      assert.match(conditionWarnings({ subjectContains: text }), quotationWarning, text);
+      assert.match(conditionWarnings({ header: { name: 'X-A', matches: text } }), quotationWarning, text);
+      assert.match(conditionWarnings({ attachment: { name: text } }), quotationWarning, text);
       assert.match(
         conditionWarnings({ subjectContains: 'list:words' }, { lists: { words: ['x', text] } }),
-        marks,
+        quotationWarning,
         text,
       );
     }
@@ -49,14 +49,14 @@ describe('a list', () => {
     ])
       assert.ok(matchesSender(sender, { sender: 'list:board' }), sender);
     assert.ok(!matchesSender('alice@example.org', { sender: 'list:board' }));
-    for (const together of [
+    for (const patterns of [
       'list:board, jo@example.org',
       'Jo@example.org list:Board',
       ['list:board', 'jo@example.org'],
       'list:board, Jo Doe <jo@example.org>',
     ])
       for (const sender of ['ceo@example.org', 'jo@example.org'])
-        assert.ok(matchesSender(sender, { sender: together }), `${together}: ${sender}`);
+        assert.ok(matchesSender(sender, { sender: patterns }), `${patterns}: ${sender}`);
   });
 
   it('works in text conditions', () => {
@@ -112,25 +112,25 @@ describe('a list', () => {
   it('is expanded when the recipients that need no mailbox are collected from the rules', () => {
     const elsewhere = [{ deliverTo: 'desk@example.org', actions: [{ do: 'nothing' }] }];
     const rules = [{ name: 'desk', when: { recipient: 'list:old' }, passes: elsewhere }];
-    const read = parseRuleSet({ version: 1, lists: { old: ['a@example.org', 'b@example.org'] }, rules });
-    assert.ok('ruleSet' in read);
-    assert.deepEqual(ruleOnlyRecipients(read.ruleSet), ['a@example.org', 'b@example.org']);
+    const parsed = parseRuleSet({ version: 1, lists: { old: ['a@example.org', 'b@example.org'] }, rules });
+    assert.ok('ruleSet' in parsed);
+    assert.deepEqual(ruleOnlyRecipients(parsed.ruleSet), ['a@example.org', 'b@example.org']);
   });
 
   it('with thousands of entries costs no more than one address', () => {
-    const many = Array.from({ length: 20_000 }, (_, i) => `person${i}@example.org`);
+    const addresses = Array.from({ length: 20_000 }, (_, i) => `person${i}@example.org`);
     const compiled = compileRules(
       Array.from({ length: 1000 }, (_, i) => ({
         name: `${i}`,
-        when: { all: [{ sender: 'list:many' }, { subjectContains: `never ${i}` }] },
+        when: { all: [{ sender: 'list:staff' }, { subjectContains: `never ${i}` }] },
         passes: [{ actions: [{ do: 'nothing' }] }],
       })),
-      { lists: { many } },
+      { lists: { staff: addresses } },
     );
     const facts = { ...mail, sender: 'person19999@example.org' };
-    const begin = process.cpuUsage();
+    const started = process.cpuUsage();
     for (let i = 0; i < 100; i++) planRecipient(compiled, facts, partner);
-    const { user } = process.cpuUsage(begin);
+    const { user } = process.cpuUsage(started);
     // 100,000 lookups. A linear search would need 2,000,000,000 comparisons and take many seconds.
     assert.ok(user < 2_000_000, `${user} µs`);
   });

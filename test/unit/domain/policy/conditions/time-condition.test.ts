@@ -52,8 +52,8 @@ describe('the arrival time', () => {
     const night = { hours: '02:00-03:00' };
     // On 29 March 2026 there is no 02:30; on 25 October there are two.
     assert.deepEqual(filterMatching(night, '2026-03-29T00:59:00Z', '2026-03-29T01:00:00Z'), []);
-    const both = ['2026-10-25T00:30:00Z', '2026-10-25T01:30:00Z'];
-    assert.deepEqual(filterMatching(night, ...both, '2026-10-25T02:30:00Z'), both);
+    const repeatedHour = ['2026-10-25T00:30:00Z', '2026-10-25T01:30:00Z'];
+    assert.deepEqual(filterMatching(night, ...repeatedHour, '2026-10-25T02:30:00Z'), repeatedHour);
     const office = { hours: '08:00-18:00' };
     assert.equal(filterMatching(office, '2026-03-27T07:00:00Z', '2026-03-30T06:00:00Z').length, 2);
     // The night before a short day still belongs to the previous day.
@@ -65,10 +65,10 @@ describe('the arrival time', () => {
 
   it('supports date lists and inclusive date ranges', () => {
     const atNoon = (date: string): string => `${date}T12:00:00Z`;
-    const free = ['2026-12-25', '2027-01-01', '2030-01-01', '2027-07-01', '2027-07-31'].map(atNoon);
+    const holidays = ['2026-12-25', '2027-01-01', '2030-01-01', '2027-07-01', '2027-07-31'].map(atNoon);
     assert.deepEqual(
-      filterMatching({ days: 'holidays' }, ...free, atNoon('2026-12-24'), atNoon('2027-08-01')),
-      free,
+      filterMatching({ days: 'holidays' }, ...holidays, atNoon('2026-12-24'), atNoon('2027-08-01')),
+      holidays,
     );
     const january = ['2027-01-01', '2027-01-31'].map(atNoon);
     const range = { from: '2027-01-01', until: '2027-01-31' };

@@ -74,7 +74,7 @@ const actions = fc.constantFrom(
   [{ do: 'sign' }, { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'hold' }],
   [{ do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender' }],
   [{ do: 'decrypt' }, { do: 'verify' }, { do: 'addHeader', name: 'X-A', value: 'b' }],
-  [{ do: 'hold', reason: 'look' }],
+  [{ do: 'hold', reason: 'needs review' }],
   [{ do: 'nothing' }],
 );
 const ruleSet: fc.Arbitrary<RuleSet> = fc
@@ -90,12 +90,12 @@ const ruleSet: fc.Arbitrary<RuleSet> = fc
   );
 
 function createRuleSet(rules: unknown[]): RuleSet {
-  const read = parseRuleSet({ version: 1, commands: { secure: 'secure' }, rules });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  return read.ruleSet;
+  const parsed = parseRuleSet({ version: 1, commands: { secure: 'secure' }, rules });
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return parsed.ruleSet;
 }
 
-function ruledBy(rules: RuleSet): RuleSetLookup {
+function lookupFor(rules: RuleSet): RuleSetLookup {
   const compiled = compileRuleSet(rules);
   return () => compiled;
 }
@@ -109,17 +109,17 @@ const view: fc.Arbitrary<DecisionView> = fc.record({
 });
 
 function recordDecision(rules: RuleSet, view: DecisionView, more: Iterable<string> = []): DecisionRecord {
-  const done = decideAndRecord(ruledBy(rules), view, more);
-  const name = { spoolId: 'gateway-1.0.A', atMs: 1, position: '9', words: 2 };
+  const decided = decideAndRecord(lookupFor(rules), view, more);
+  const identity = { spoolId: 'gateway-1.0.A', atMs: 1, position: '9', words: 2 };
   const ruleSets = view.recipients.map(() => ({ organisation: 'first', position: '7' }));
-  return parseDecision(serialiseDecision({ ...name, ruleBooks: ruleSets, ...done }));
+  return parseDecision(serialiseDecision({ ...identity, ruleBooks: ruleSets, ...decided }));
 }
 
 describe('a recorded decision', () => {
   it('replays with the same result, for any message and rules', async () => {
     await fc.assert(
       fc.property(ruleSet, view, (rules, view) => {
-        const compiled = ruledBy(rules);
+        const compiled = lookupFor(rules);
         const first = decide(compiled, view);
         const record = recordDecision(rules, view);
         assert.deepEqual(decide(compiled, record.view), first);
@@ -133,7 +133,7 @@ describe('a recorded decision', () => {
     await fc.assert(
       fc.property(ruleSet, ruleSet, view, (rules, draft, view) => {
         const record = recordDecision(rules, view, referencedFields(draft));
-        const compiled = ruledBy(draft);
+        const compiled = lookupFor(draft);
         assert.deepEqual(decide(compiled, record.view), decide(compiled, view));
       }),
       { seed: 1 },
@@ -141,8 +141,8 @@ describe('a recorded decision', () => {
   });
 
   it('does not guess a header field that was not recorded', async () => {
-    const [seen] = await fc.sample(view, { numRuns: 1, seed: 1 });
-    const record = recordDecision(createRuleSet([]), { ...seen!, isPortalCopy: false }, ['x-spam']);
+    const [sampleView] = await fc.sample(view, { numRuns: 1, seed: 1 });
+    const record = recordDecision(createRuleSet([]), { ...sampleView!, isPortalCopy: false }, ['x-spam']);
     assert.ok(Array.isArray(record.view.mail.header('X-Spam')));
     assert.throws(
       () => record.view.mail.header('X-Label'),

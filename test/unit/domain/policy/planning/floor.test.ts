@@ -49,7 +49,7 @@ interface Situation {
 }
 
 /** The source of the floor that the copies fall below, if any. */
-function findViolations(situation: Situation, ...copies: Copy[]) {
+function violatedSource(situation: Situation, ...copies: Copy[]) {
   const context = {
     ruleSet: compileRules([CONVERSATION, RELAY], WITH_OVERRIDE),
     mail: { ...mail, ...situation.mail },
@@ -82,18 +82,18 @@ const SOURCES = [
 
 describe('the floor', () => {
   it('is empty for an ordinary message', () => {
-    assert.equal(findViolations({}, PLAIN, redirectedTo(VAULT)), undefined);
+    assert.equal(violatedSource({}, PLAIN, redirectedTo(VAULT)), undefined);
   });
 
   for (const [source, situation] of SOURCES) {
-    it(`of ${Object.keys(situation.mail ?? situation.recipient)} rejects an unencrypted copy, also a redirected one`, () => {
-      assert.equal(findViolations(situation, PLAIN), source);
-      assert.equal(findViolations(situation, HIDDEN, PLAIN), source);
-      assert.equal(findViolations(situation, copy({ stripping: 'quotes' })), source);
-      assert.equal(findViolations(situation, redirectedTo(VAULT)), source);
-      assert.equal(findViolations(situation, copy({}, { deliverTo: VAULT })), source);
-      assert.equal(findViolations(situation, HIDDEN), undefined);
-      assert.equal(findViolations(situation, copy({ stripping: 'all' })), undefined);
+    it(`rejects an unencrypted copy, also a redirected one, if the fact ${Object.keys(situation.mail ?? situation.recipient)} is set`, () => {
+      assert.equal(violatedSource(situation, PLAIN), source);
+      assert.equal(violatedSource(situation, HIDDEN, PLAIN), source);
+      assert.equal(violatedSource(situation, copy({ stripping: 'quotes' })), source);
+      assert.equal(violatedSource(situation, redirectedTo(VAULT)), source);
+      assert.equal(violatedSource(situation, copy({}, { deliverTo: VAULT })), source);
+      assert.equal(violatedSource(situation, HIDDEN), undefined);
+      assert.equal(violatedSource(situation, copy({ stripping: 'all' })), undefined);
     });
   }
 
@@ -101,23 +101,23 @@ describe('the floor', () => {
     const archived = copy({}, { deliverTo: VAULT });
     for (const [source, situation] of SOURCES) {
       const withKeys = situation.withKeys && [archived, ...situation.withKeys];
-      assert.equal(findViolations({ ...situation, withKeys }, archived, HIDDEN), undefined, source);
+      assert.equal(violatedSource({ ...situation, withKeys }, archived, HIDDEN), undefined, source);
     }
   });
 
   it('does not apply to a remaining archive copy once the recipient has been served', () => {
     const recipient = { wasBoundToTls: true, firstDecision: firstDecision({ served: [BOB] }) };
     const facts = { encryptionDemand: demand(), conversation: 'portal' };
-    assert.equal(findViolations({ mail: facts, recipient }, redirectedTo(VAULT)), undefined);
+    assert.equal(violatedSource({ mail: facts, recipient }, redirectedTo(VAULT)), undefined);
   });
 
   it('allows a redirection to a colleague, and a journal copy for an address that the mail server added', () => {
     const facts = { encryptionDemand: demand(), conversation: 'portal', repeatsHiddenSubject: true };
-    assert.equal(findViolations({ mail: facts }, redirectedTo(COLLEAGUE)), undefined);
+    assert.equal(violatedSource({ mail: facts }, redirectedTo(COLLEAGUE)), undefined);
     const journal = copy({}, { isJournal: true });
-    assert.equal(findViolations({ mail: facts }, journal), 'button');
+    assert.equal(violatedSource({ mail: facts }, journal), 'button');
     const encryptionDemand = demand({ addedByServer: new Set([BOB]) });
-    assert.equal(findViolations({ mail: { ...facts, encryptionDemand } }, journal), undefined);
+    assert.equal(violatedSource({ mail: { ...facts, encryptionDemand } }, journal), undefined);
   });
 
   it('follows the rules for a protected conversation, unless the sender overrides them', () => {
@@ -134,66 +134,69 @@ describe('the floor', () => {
   it('rejects a readable subject on an encrypted copy if it was hidden before', () => {
     const reply = { mail: { conversation: 'encrypted', wasSubjectHidden: true } };
     const repeat = { mail: { repeatsHiddenSubject: true } };
-    assert.equal(findViolations(reply, ENCRYPTED), 'conversation');
-    assert.equal(findViolations(repeat, ENCRYPTED), 'hidden-subject');
-    assert.equal(findViolations(repeat, BY_TLS), undefined);
-    assert.equal(findViolations({ mail: { ...repeat.mail, isEncrypted: true } }, PLAIN), 'hidden-subject');
+    assert.equal(violatedSource(reply, ENCRYPTED), 'conversation');
+    assert.equal(violatedSource(repeat, ENCRYPTED), 'hidden-subject');
+    assert.equal(violatedSource(repeat, BY_TLS), undefined);
+    assert.equal(violatedSource({ mail: { ...repeat.mail, isEncrypted: true } }, PLAIN), 'hidden-subject');
   });
 
   it('rejects decrypted content that is forwarded to an external address unencrypted', () => {
     const incoming = { mail: { zone: 'outside', isEncrypted: true } };
-    assert.equal(findViolations(incoming, redirectedTo(VAULT, { decrypt: true })), 'decrypted');
-    assert.equal(findViolations(incoming, redirectedTo(VAULT)), undefined);
+    assert.equal(violatedSource(incoming, redirectedTo(VAULT, { decrypt: true })), 'decrypted');
+    assert.equal(violatedSource(incoming, redirectedTo(VAULT)), undefined);
   });
 
   it('keeps the level and the sign-in methods of the first decision', () => {
     const encrypted = [{ encrypt: 'webmail', headers: 'copied', signIn: ['sms'] }];
-    const again = { recipient: { firstDecision: firstDecision({ encrypted }) } };
-    assert.equal(findViolations(again, BY_TLS), 'first-decision');
-    assert.equal(findViolations(again, copy({ encrypt: 'webmail', signIn: ['email'] })), 'first-decision');
-    assert.equal(findViolations(again, copy({ encrypt: 'pdf' })), undefined);
+    const decidedAgain = { recipient: { firstDecision: firstDecision({ encrypted }) } };
+    assert.equal(violatedSource(decidedAgain, BY_TLS), 'first-decision');
+    assert.equal(
+      violatedSource(decidedAgain, copy({ encrypt: 'webmail', signIn: ['email'] })),
+      'first-decision',
+    );
+    assert.equal(violatedSource(decidedAgain, copy({ encrypt: 'pdf' })), undefined);
     const stopped = { recipient: { firstDecision: firstDecision({ encrypted: [], obstacle: 'stopped' }) } };
-    assert.equal(findViolations(stopped, HIDDEN), 'first-decision');
+    assert.equal(violatedSource(stopped, HIDDEN), 'first-decision');
   });
 
   it('is lowered only by the override that belongs to its source', () => {
-    const lifted = { commands: new Set(['plain']) };
-    assert.equal(findViolations({ mail: { ...lifted, repeatsHiddenSubject: true } }, PLAIN), undefined);
-    assert.equal(findViolations({ mail: { ...lifted, conversation: 'portal' } }, PLAIN), 'conversation');
+    const overridden = { commands: new Set(['plain']) };
+    assert.equal(violatedSource({ mail: { ...overridden, repeatsHiddenSubject: true } }, PLAIN), undefined);
+    assert.equal(violatedSource({ mail: { ...overridden, conversation: 'portal' } }, PLAIN), 'conversation');
     const released = { recipient: { firstDecision: firstDecision() }, overrides: [OVERRIDES.firstDecision] };
-    assert.equal(findViolations(released, PLAIN), undefined);
-    assert.equal(findViolations({ ...released, overrides: ['first'] }, PLAIN), 'first-decision');
-    assert.equal(findViolations({ ...released, mail: { encryptionDemand: demand() } }, PLAIN), 'button');
+    assert.equal(violatedSource(released, PLAIN), undefined);
+    assert.equal(violatedSource({ ...released, overrides: ['first'] }, PLAIN), 'first-decision');
+    assert.equal(violatedSource({ ...released, mail: { encryptionDemand: demand() } }, PLAIN), 'button');
     const allowingUnencrypted = (more = {}) => ({
       recipient: { failedLookups: lookup({ allowsUnencrypted: true, ...more }) },
       withKeys: [ENCRYPTED],
     });
-    assert.equal(findViolations(allowingUnencrypted(), PLAIN), undefined);
-    assert.equal(findViolations(allowingUnencrypted({ isKeyKnown: true }), PLAIN), 'failed-lookup');
+    assert.equal(violatedSource(allowingUnencrypted(), PLAIN), undefined);
+    assert.equal(violatedSource(allowingUnencrypted({ isKeyKnown: true }), PLAIN), 'failed-lookup');
   });
 });
 
 describe('the floor of a finished plan', () => {
-  const isKept = (planned: Copy[], ...copies: Copy[]) =>
+  const meetsFloor = (planned: Copy[], ...copies: Copy[]) =>
     !findShortfall(decidedFloor({ copies: planned }), deliveredPlan(copies));
 
   it('rejects a weaker copy, a weaker sign-in, unlinked files and another address', () => {
-    assert.equal(isKept([HIDDEN], ENCRYPTED), false);
+    assert.equal(meetsFloor([HIDDEN], ENCRYPTED), false);
     assert.equal(
-      isKept([copy({ encrypt: 'webmail' })], copy({ encrypt: 'webmail', signIn: ['email'] })),
+      meetsFloor([copy({ encrypt: 'webmail' })], copy({ encrypt: 'webmail', signIn: ['email'] })),
       false,
     );
-    assert.equal(isKept([copy({}, { linksFiles: true })], PLAIN), false);
-    assert.equal(isKept([HIDDEN], { ...HIDDEN, deliverTo: VAULT }), false);
-    assert.equal(isKept([], HIDDEN), false);
+    assert.equal(meetsFloor([copy({}, { linksFiles: true })], PLAIN), false);
+    assert.equal(meetsFloor([HIDDEN], { ...HIDDEN, deliverTo: VAULT }), false);
+    assert.equal(meetsFloor([], HIDDEN), false);
   });
 
   it('accepts the planned copies, even unequal ones for one address', () => {
     const copies = [PLAIN, copy({ encrypt: 'webmail', signIn: ['email'] }), copy({}, { linksFiles: true })];
-    assert.equal(isKept(copies, ...copies), true);
+    assert.equal(meetsFloor(copies, ...copies), true);
   });
 
-  it('comes with every decision', () => {
+  it('is returned with every decision', () => {
     const ruleSet = compileRules([rule('all', { always: true }, encrypt(['smime']))]);
     const view = { mail, recipients: [partner], past: [], isPortalCopy: false, wordsGiven: [] };
     const [{ plan, floor }] = decideWithFloors(() => ruleSet, view);
@@ -205,6 +208,7 @@ describe('the floor of a finished plan', () => {
 describe('a message that repeats a hidden subject', () => {
   const repeat = { ...mail, repeatsHiddenSubject: true } as const;
   const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: true, webmail: true } };
+  /** The first copy's encryption and header policy, or how the plan ends if it has no copy. */
   const method = ({ copies, end }) =>
     copies[0] ? `${copies[0].protection.encrypt} ${copies[0].protection.headers}` : end.kind;
 
@@ -239,9 +243,9 @@ describe('a message that repeats a hidden subject', () => {
   });
 
   it('has the override in its trace, once, with or without a rule for conversations', () => {
-    const lifted = { ...repeat, conversation: 'encrypted', commands: new Set(['plain']) };
+    const overridden = { ...repeat, conversation: 'encrypted', commands: new Set(['plain']) };
     for (const rules of [[RELAY], [CONVERSATION, RELAY]]) {
-      const { reasons } = planRecipient(compileRules(rules, WITH_OVERRIDE), lifted, partner);
+      const { reasons } = planRecipient(compileRules(rules, WITH_OVERRIDE), overridden, partner);
       assert.equal(reasons.filter(({ code }) => code === 'step.conversationOverridden').length, 1);
     }
   });

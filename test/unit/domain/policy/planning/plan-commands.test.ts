@@ -20,13 +20,13 @@ const REST = rule('rest', { direction: 'outgoing' }, ENCRYPT);
 
 function planFor(
   rules: object[],
-  more: object = {},
+  options: object = {},
   change: Partial<MailFacts> = {},
-  smime = true,
+  hasCertificate = true,
 ): RecipientPlan {
-  const read = parseRuleSet({ version: 1, commands: { plain: 'plain' }, ...more, rules });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  const ruleSet = compileRuleSet(read.ruleSet);
+  const parsed = parseRuleSet({ version: 1, commands: { plain: 'plain' }, ...options, rules });
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  const ruleSet = compileRuleSet(parsed.ruleSet);
   const mail = {
     zone: 'inside',
     sender: 'alice@example.org',
@@ -38,7 +38,7 @@ function planFor(
   const recipient = {
     address: 'bob@partner.example',
     isOurs: false,
-    possible: { smime, openpgp: false, pdf: false },
+    possible: { smime: hasCertificate, openpgp: false, pdf: false },
     impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
   } as unknown as RecipientFacts;
   const view = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: ['plain'] };
@@ -60,9 +60,9 @@ describe('a subject command', () => {
 
   it('is honoured if it removes no protection', () => {
     const secure = rule('secure', { command: 'plain' }, ENCRYPT);
-    const open = rule('open', { direction: 'outgoing' }, { do: 'sign' });
-    assert.equal(planFor([secure, open]).rule, 'secure');
-    assert.equal(planFor([PLAIN, open]).rule, 'plain');
+    const signOnly = rule('open', { direction: 'outgoing' }, { do: 'sign' });
+    assert.equal(planFor([secure, signOnly]).rule, 'secure');
+    assert.equal(planFor([PLAIN, signOnly]).rule, 'plain');
     assert.equal(planFor([PLAIN]).rule, 'plain');
     assert.equal(planFor([PLAIN, REST], {}, { isEncrypted: true }).rule, 'plain');
   });

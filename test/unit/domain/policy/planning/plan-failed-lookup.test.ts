@@ -10,7 +10,7 @@ import { compileRules, mail, partner } from '../facts.ts';
 
 const failure: FailedLookup = { failure: 'key-lookup-failed', methods: ['smime'], why: 'Server: status 429' };
 const keyless: RecipientFacts = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
-const failed: RecipientFacts = { ...keyless, failedLookups: [failure] };
+const withFailedLookup: RecipientFacts = { ...keyless, failedLookups: [failure] };
 const bounced = { kind: 'back-to-sender', failure: 'key-lookup-failed', text: '' };
 
 const encrypt = (otherwise: string, ...methods: string[]): object => ({ do: 'encrypt', methods, otherwise });
@@ -41,7 +41,7 @@ function planFor(
 describe('after a failed lookup, a message', () => {
   it('waits, and is then bounced with the true reason instead of being sent unencrypted', () => {
     for (const otherwise of ['clear', 'back-to-sender']) {
-      const plan = planFor([rule([encrypt(otherwise, 'smime')])], failed);
+      const plan = planFor([rule([encrypt(otherwise, 'smime')])], withFailedLookup);
       assert.equal(formatReason(plan.awaitsLookup ?? ''), 'key lookup failed: Server: status 429');
       assert.deepEqual(plan.copies, []);
       assert.deepEqual(plan.end, bounced);
@@ -51,23 +51,28 @@ describe('after a failed lookup, a message', () => {
   it('is not sent unencrypted by a rule for recipients without a key', () => {
     const rules = [rule([encrypt('hold', 'smime')], { possible: 'smime' }), rule([{ do: 'nothing' }])];
     assert.equal(planFor(rules, keyless).copies.length, 1);
-    assert.deepEqual(planFor(rules, failed).end, bounced);
+    assert.deepEqual(planFor(rules, withFailedLookup).end, bounced);
   });
 
   it('is not forwarded unencrypted', () => {
-    const other = { ...failed, address: 'other@partner.example' };
+    const other = { ...withFailedLookup, address: 'other@partner.example' };
     const rules = [rule([encrypt('clear', 'smime'), { do: 'forward', to: [other.address] }])];
     assert.deepEqual(planFor(rules, partner, [other]).end, bounced);
   });
 
   it('waits for the certificate of a delegate', () => {
-    const reader = { ...failed, address: 'deputy@example.org', withPrivate: true, isAddressed: false };
+    const reader = {
+      ...withFailedLookup,
+      address: 'deputy@example.org',
+      withPrivate: true,
+      isAddressed: false,
+    };
     const absent = { ...partner, absent: { alone: true, readers: [reader] } };
     assert.ok(planFor([rule([encrypt('clear', 'smime')])], absent).awaitsLookup);
   });
 
   it('is quarantined if it has no sender', () => {
-    const plan = planFor([rule([encrypt('clear', 'smime')])], failed, [], {
+    const plan = planFor([rule([encrypt('clear', 'smime')])], withFailedLookup, [], {
       ...mail,
       sender: null,
       author: null,
@@ -77,11 +82,11 @@ describe('after a failed lookup, a message', () => {
   });
 
   it('waits before it falls back to a PDF or the quarantine', () => {
-    const withPdf = { ...failed, possible: { ...failed.possible, pdf: true } };
+    const withPdf = { ...withFailedLookup, possible: { ...withFailedLookup.possible, pdf: true } };
     const pdf = planFor([rule([encrypt('clear', 'smime', 'pdf')])], withPdf);
     assert.notEqual(pdf.awaitsLookup, undefined);
     assert.equal(pdf.copies[0]?.protection.encrypt, 'pdf');
-    const quarantined = planFor([rule([encrypt('hold', 'smime')])], failed);
+    const quarantined = planFor([rule([encrypt('hold', 'smime')])], withFailedLookup);
     assert.notEqual(quarantined.awaitsLookup, undefined);
     assert.equal(quarantined.end.kind, 'hold');
   });
@@ -96,17 +101,20 @@ describe('after a failed lookup, a message', () => {
 
   it('is never sent unencrypted if the recipient is known to use a key', () => {
     const allowed = { ...failure, allowsUnencrypted: true } as const;
-    const known: RecipientFacts = { ...keyless, failedLookups: [allowed, { ...allowed, isKeyKnown: true }] };
-    const plan = planFor([rule([encrypt('clear', 'smime')])], known);
+    const withKnownKey: RecipientFacts = {
+      ...keyless,
+      failedLookups: [allowed, { ...allowed, isKeyKnown: true }],
+    };
+    const plan = planFor([rule([encrypt('clear', 'smime')])], withKnownKey);
     assert.notEqual(plan.awaitsLookup, undefined);
     assert.deepEqual(plan.copies, []);
     assert.equal(plan.end.kind, 'back-to-sender');
   });
 
-  it('does not wait if the key would change nothing, or another key protects as well', () => {
-    assert.equal(planFor([rule([{ do: 'nothing' }])], failed).awaitsLookup, undefined);
-    assert.equal(planFor([rule([encrypt('clear', 'openpgp')])], failed).awaitsLookup, undefined);
-    const withKey = { ...failed, possible: { ...failed.possible, openpgp: true } };
+  it('does not wait if the key would change nothing, or another key protects equally well', () => {
+    assert.equal(planFor([rule([{ do: 'nothing' }])], withFailedLookup).awaitsLookup, undefined);
+    assert.equal(planFor([rule([encrypt('clear', 'openpgp')])], withFailedLookup).awaitsLookup, undefined);
+    const withKey = { ...withFailedLookup, possible: { ...withFailedLookup.possible, openpgp: true } };
     assert.equal(planFor([rule([encrypt('clear', 'smime', 'openpgp')])], withKey).awaitsLookup, undefined);
   });
 });

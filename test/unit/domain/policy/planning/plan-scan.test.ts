@@ -99,10 +99,12 @@ describe('a rule set that scans', () => {
     );
     assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
     assert.equal(ruleSetSchemaVersion(parsed.ruleSet), 7);
-    const [first, second, ...rest] = parsed.warnings.map((doubt) => JSON.stringify(doubt));
-    assert.match(first ?? '', /rules\.1\.passes.*without a virus scan/);
-    assert.match(second ?? '', /rules\.2\.passes.*backscatter/);
-    assert.deepEqual(rest, []);
+    const [unscannedWarning, backscatterWarning, ...otherWarnings] = parsed.warnings.map((warning) =>
+      JSON.stringify(warning),
+    );
+    assert.match(unscannedWarning ?? '', /rules\.1\.passes.*without a virus scan/);
+    assert.match(backscatterWarning ?? '', /rules\.2\.passes.*backscatter/);
+    assert.deepEqual(otherWarnings, []);
   });
 
   it('does not blame infected mail for the backscatter of unscannable mail', () => {

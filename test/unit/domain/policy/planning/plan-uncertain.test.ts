@@ -27,17 +27,17 @@ const rule = (name: string, when: object, ...actions: object[]): object => ({
   passes: [{ actions }],
 });
 
-const silent: PendingDirectoryLookup = {
+const unansweredLookup: PendingDirectoryLookup = {
   addresses: ['alice@example.org'],
   because: 'silent',
   directory: 'office',
   otherwise: 'hold',
   waitMs: 600_000,
 };
-const unknown = (change: Partial<PendingDirectoryLookup> = {}, groups: string[] = []): UserFacts => ({
+const unknownUser = (change: Partial<PendingDirectoryLookup> = {}, groups: string[] = []): UserFacts => ({
   attributes: {},
   groups,
-  unknown: { ...silent, ...change },
+  unknown: { ...unansweredLookup, ...change },
 });
 
 const buildView = (senderPerson: UserFacts, recipient: RecipientFacts = partner) => ({
@@ -53,14 +53,14 @@ const planFor = (rules: object[], user: UserFacts, recipient?: RecipientFacts): 
 
 const ENCRYPTS_BOARD = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, PLAIN)];
 /** Non-members must encrypt, so here group membership means less protection. */
-const EXEMPTS_BOARD = [rule('board is free', BOARD, PLAIN), rule('rest', { always: true }, ENCRYPT)];
+const EXEMPTS_BOARD = [rule('board is exempt', BOARD, PLAIN), rule('rest', { always: true }, ENCRYPT)];
 
 describe('a user whose directory does not respond', () => {
   it('causes a message to wait and then be quarantined, whichever way round the rule is written', () => {
     for (const rules of [ENCRYPTS_BOARD, EXEMPTS_BOARD]) {
-      const plan = planFor(rules, unknown());
-      assert.equal(plan.end.kind, 'hold');
-      assert.match(plan.end.kind === 'hold' ? plan.end.reason : '', /^person-unknown: the directory office /);
+      const plan = planFor(rules, unknownUser());
+      assert.ok(plan.end.kind === 'hold');
+      assert.match(plan.end.reason, /^person-unknown: the directory office /);
       assert.equal(plan.inDoubt?.waitMs, 600_000);
       assert.equal(plan.copies.length, 0);
     }
@@ -68,17 +68,17 @@ describe('a user whose directory does not respond', () => {
 
   it('gets the strictest of the candidate rules, if so configured', () => {
     for (const rules of [ENCRYPTS_BOARD, EXEMPTS_BOARD]) {
-      const plan = planFor(rules, unknown({ otherwise: 'strictest' }));
+      const plan = planFor(rules, unknownUser({ otherwise: 'strictest' }));
       assert.equal(
         plan.copies[0]?.protection.encrypt,
         'smime',
-        rules === ENCRYPTS_BOARD ? 'encrypts' : 'spares',
+        rules === ENCRYPTS_BOARD ? 'encrypts' : 'exempts',
       );
       assert.match(formatReason(plan.reasons.at(-1) ?? ''), /the strictest of these rules applies/);
     }
-    const without = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
+    const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
     assert.equal(
-      planFor(ENCRYPTS_BOARD, unknown({ otherwise: 'strictest' }), without).end.kind,
+      planFor(ENCRYPTS_BOARD, unknownUser({ otherwise: 'strictest' }), keyless).end.kind,
       'back-to-sender',
     );
   });
@@ -93,44 +93,47 @@ describe('a user whose directory does not respond', () => {
       rule('board', BOARD, ENCRYPT),
       rule('rest', { always: true }, { ...ENCRYPT, to: 'client' }),
     ];
-    const plan = planFor(rules, unknown({ otherwise: 'strictest' }), colleague);
+    const plan = planFor(rules, unknownUser({ otherwise: 'strictest' }), colleague);
     assert.equal(plan.copies[0]?.protection.toClient, true, plan.reasons.map(formatReason).join('\n'));
   });
 
   it('causes a quarantine if no rule is strictest in every respect', () => {
     const archive = { do: 'forward', to: ['archive@example.org'] };
     const rules = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, { do: 'sign' }, archive)];
-    assert.equal(planFor(rules, unknown({ otherwise: 'strictest' })).end.kind, 'hold');
+    assert.equal(planFor(rules, unknownUser({ otherwise: 'strictest' })).end.kind, 'hold');
   });
 
   it('does not delay a message that all candidate rules treat alike, or one from a known group member', () => {
-    const same = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, ENCRYPT)];
-    assert.equal(planFor(same, unknown()).end.kind, 'delivered');
-    const inside = { all: [{ direction: 'internal' }, BOARD] };
-    const elsewhere = planFor(
-      [rule('inside', inside, ENCRYPT), rule('rest', { always: true }, PLAIN)],
-      unknown(),
+    const equivalentRules = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, ENCRYPT)];
+    assert.equal(planFor(equivalentRules, unknownUser()).end.kind, 'delivered');
+    const internalBoardMail = { all: [{ direction: 'internal' }, BOARD] };
+    const outgoingPlan = planFor(
+      [rule('inside', internalBoardMail, ENCRYPT), rule('rest', { always: true }, PLAIN)],
+      unknownUser(),
     );
-    assert.equal(elsewhere.rule, 'rest');
-    assert.equal(planFor(ENCRYPTS_BOARD, unknown({}, ['Board'])).rule, 'board');
-    assert.equal(planFor(ENCRYPTS_BOARD, unknown({ isOld: true }, ['Board'])).end.kind, 'hold');
+    assert.equal(outgoingPlan.rule, 'rest');
+    assert.equal(planFor(ENCRYPTS_BOARD, unknownUser({}, ['Board'])).rule, 'board');
+    assert.equal(planFor(ENCRYPTS_BOARD, unknownUser({ isOld: true }, ['Board'])).end.kind, 'hold');
   });
 
   it('stays unknown under `not`', () => {
     const rules = [rule('others', { not: BOARD }, PLAIN), rule('rest', { always: true }, ENCRYPT)];
-    assert.equal(planFor(rules, unknown()).end.kind, 'hold');
-    assert.equal(planFor(rules, unknown({ otherwise: 'strictest' })).copies[0]?.protection.encrypt, 'smime');
+    assert.equal(planFor(rules, unknownUser()).end.kind, 'hold');
+    assert.equal(
+      planFor(rules, unknownUser({ otherwise: 'strictest' })).copies[0]?.protection.encrypt,
+      'smime',
+    );
   });
 
   it('is looked up only if the result matters', () => {
     const listUnknownParties = (rules: object[]): string[] => [
-      ...findCandidateRules(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, [])
+      ...findCandidateRules(compileRules(rules), { ...mail, senderPerson: unknownUser() }, partner, [])
         .unknownParties,
     ];
     assert.deepEqual(listUnknownParties(ENCRYPTS_BOARD), ['sender']);
     assert.deepEqual(listUnknownParties([rule('all', { always: true }, ENCRYPT), ...ENCRYPTS_BOARD]), []);
-    const decided = { any: [BOARD, { direction: 'outgoing' }] };
-    assert.deepEqual(listUnknownParties([rule('any', decided, ENCRYPT)]), []);
+    const alwaysTrue = { any: [BOARD, { direction: 'outgoing' }] };
+    assert.deepEqual(listUnknownParties([rule('any', alwaysTrue, ENCRYPT)]), []);
     assert.deepEqual(
       listUnknownParties([rule('other', { all: [BOARD, { direction: 'incoming' }] }, PLAIN)]),
       [],
@@ -143,12 +146,17 @@ describe('a user whose directory does not respond', () => {
       rule('a', BOARD, ...forwardActions('a@example.org')),
       rule('b', { always: true }, ...forwardActions('b@example.org')),
     ];
-    const named = referencedAddresses(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, []);
-    assert.deepEqual(named, ['a@example.org', 'b@example.org']);
+    const addresses = referencedAddresses(
+      compileRules(rules),
+      { ...mail, senderPerson: unknownUser() },
+      partner,
+      [],
+    );
+    assert.deepEqual(addresses, ['a@example.org', 'b@example.org']);
   });
 
   it('is shown as unknown in the explanation, and gives the same decision in a replay', () => {
-    const user = unknown();
+    const user = unknownUser();
     const [explained] = explainRules(
       compileRules(ENCRYPTS_BOARD).source,
       { ...mail, senderPerson: user },
@@ -171,7 +179,7 @@ describe('a rule that combines a directory condition with an authentication chec
         rule('Board', { all: [{ [check]: 'pass' }, BOARD] }, ENCRYPT),
         rule('Rest', { always: true }, PLAIN),
       ]);
-      const facts = { ...mail, senderPerson: unknown({ because: 'not-asked' }) };
+      const facts = { ...mail, senderPerson: unknownUser({ because: 'not-asked' }) };
       assert.deepEqual(requiredDirectoryLookups(rules, facts, partner, []), ['alice@example.org']);
     });
   }

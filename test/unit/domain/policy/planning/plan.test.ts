@@ -6,40 +6,8 @@ import { formatReason } from '#domain/policy/reasons.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import { planRecipient } from '../facts.ts';
+import { mail, partner, planRecipient } from '../facts.ts';
 
-const mail: MailFacts = {
-  zone: 'inside',
-  listener: 'inside',
-  peerTls: false,
-  receivedAtMs: 0,
-  sender: 'alice@example.org',
-  author: 'alice@example.org',
-  whyNotOurs: '',
-  isBounce: false,
-  senderIsOurs: true,
-  senderEnrolled: false,
-  subject: 'Hello',
-  sizeBytes: 1000,
-  attachments: [],
-  priority: 'normal',
-  sensitivity: null,
-  labels: [],
-  isEncrypted: false,
-  isSigned: false,
-  isCalendar: false,
-  isSealed: false,
-  commands: new Set(),
-  header: () => [],
-};
-const partner: RecipientFacts = {
-  address: 'bob@partner.example',
-  isOurs: false,
-  enrolled: false,
-  possible: { smime: true, openpgp: true, pdf: true },
-  impossibleBecause: { smime: '', openpgp: '', pdf: '' },
-  hasPdfPassword: false,
-};
 const keyless: RecipientFacts = {
   ...partner,
   possible: { smime: false, openpgp: false, pdf: true },
@@ -49,9 +17,9 @@ const colleague: RecipientFacts = { ...partner, address: 'carol@example.org', is
 const defaults = compileRuleSet(DEFAULT_RULE_SET);
 
 function compileRules(rules: unknown[], commands = {}) {
-  const read = parseRuleSet({ version: 1, commands, rules });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  return compileRuleSet(read.ruleSet);
+  const parsed = parseRuleSet({ version: 1, commands, rules });
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return compileRuleSet(parsed.ruleSet);
 }
 
 describe('a reply to a message from the contact page', () => {
@@ -114,23 +82,19 @@ describe('the default rule set', () => {
       const actions = [{ do: 'sign', form: 'clear' }, encrypt];
       const rules = compileRules([{ name: 'out', when: { always: true }, passes: [{ actions }] }]);
       const protection = planRecipient(rules, mail, { ...partner, form }).copies[0]?.protection;
-      return [protection?.signForm, protection?.headers];
+      return { signForm: protection?.signForm, headers: protection?.headers };
     };
-    assert.deepEqual(protectionFor({ signForm: 'opaque', headers: 'hidden' }, 'copied'), [
-      'opaque',
-      'hidden',
-    ]);
-    assert.deepEqual(protectionFor({ signForm: 'opaque' }, 'hidden'), ['opaque', 'hidden']);
-    assert.deepEqual(protectionFor({}, 'copied'), ['clear', 'copied']);
+    const opaqueAndHidden = { signForm: 'opaque', headers: 'hidden' } as const;
+    assert.deepEqual(protectionFor(opaqueAndHidden, 'copied'), opaqueAndHidden);
+    assert.deepEqual(protectionFor({ signForm: 'opaque' }, 'hidden'), opaqueAndHidden);
+    assert.deepEqual(protectionFor({}, 'copied'), { signForm: 'clear', headers: 'copied' });
   });
 
   it('bounces with the reason instead of sending unencrypted when no method is possible', () => {
     const plan = planRecipient(defaults, mail, keyless);
     assert.deepEqual(plan.copies, []);
     assert.deepEqual(plan.end, { kind: 'back-to-sender', failure: 'recipient-key-missing', text: '' });
-    assert.ok(
-      plan.reasons.some((recipientOverrides) => formatReason(recipientOverrides).includes('no certificate')),
-    );
+    assert.ok(plan.reasons.some((reason) => formatReason(reason).includes('no certificate')));
   });
 
   it('quarantines a bounce that cannot be encrypted, because it may quote plaintext and cannot itself be bounced', () => {
@@ -213,8 +177,8 @@ describe('the default rule set', () => {
   });
 
   it('says why a partner may not be able to accept a meeting request', () => {
-    const reasons = (mailOverrides: MailFacts): string =>
-      planRecipient(defaults, mailOverrides, partner).reasons.map(formatReason).join('\n');
+    const reasons = (facts: MailFacts): string =>
+      planRecipient(defaults, facts, partner).reasons.map(formatReason).join('\n');
     assert.match(reasons({ ...mail, isCalendar: true }), /calendars cannot process one/);
     assert.doesNotMatch(reasons(mail), /calendars/);
   });
@@ -307,7 +271,7 @@ describe('conditions', () => {
     assert.ok(!conditionHolds({ all: [{ always: true }, { any: [] }] }));
   });
 
-  it('compare texts as people see them, despite decomposed letters from macOS and special spaces and hyphens from Word and the web', () => {
+  it('compare texts as they look, despite decomposed letters and special spaces or hyphens', () => {
     for (const subject of ['Geha\u0308lter', 'GEHA\u0308LTER 2026', 'Ge\u00adhälter']) {
       const attachments = [{ name: `${subject}.xlsx`, type: 'application/octet-stream' }];
       assert.ok(conditionHolds({ subjectContains: 'gehälter' }, { subject }), subject);
@@ -363,12 +327,15 @@ describe('conditions', () => {
     assert.ok(conditionHolds({ group: { of: 'recipient', is: '/staff$/' } }, {}, { person: user }));
   });
 
-  it('test the properties of the message', () => {
+  it('test the commands, subject and size of the message', () => {
     assert.ok(conditionHolds({ command: 'secure' }, { commands: new Set(['secure']) }));
     assert.ok(!conditionHolds({ command: 'secure' }));
     assert.ok(conditionHolds({ subjectContains: 'hell' }));
     assert.ok(conditionHolds({ sizeOver: 999 }));
     assert.ok(!conditionHolds({ sizeOver: 1000 }));
+  });
+
+  it('test attachments, including those of an attached message', () => {
     const attachments = [{ name: 'plan.PDF', type: 'application/pdf' }];
     assert.ok(conditionHolds({ attachment: { any: true } }, { attachments }));
     assert.ok(conditionHolds({ attachment: { name: '*.pdf' } }, { attachments }));
@@ -378,15 +345,24 @@ describe('conditions', () => {
     const forwarded = { attachments: [{ name: '', type: 'message/rfc822' }, inside] };
     assert.ok(conditionHolds({ attachment: { name: '*.exe' } }, forwarded));
     assert.ok(!conditionHolds({ attachment: { countOver: 1 } }, forwarded));
+  });
+
+  it('test a header field', () => {
     assert.ok(
       conditionHolds({ header: { name: 'X-Class', matches: 'secret*' } }, { header: () => ['Secret stuff'] }),
     );
+  });
+
+  it("test the recipient's methods and PDF password", () => {
     assert.ok(
       conditionHolds({ possible: 'none' }, {}, { possible: { smime: false, openpgp: false, pdf: true } }),
     );
     assert.ok(conditionHolds({ possible: 'pdf' }));
     assert.ok(conditionHolds({ pdfPassword: false }));
     assert.ok(!conditionHolds({ pdfPassword: true }));
+  });
+
+  it('test how the message was submitted', () => {
     assert.ok(conditionHolds({ listener: 'inside' }));
     assert.ok(conditionHolds({ submittedBy: 'scanner-*' }, { submittedBy: 'scanner-3' }));
     assert.ok(!conditionHolds({ submittedBy: '*' }));
@@ -396,9 +372,9 @@ describe('conditions', () => {
 
 describe('an invalid rule set', () => {
   const getProblems = (input: unknown): string => {
-    const read = parseRuleSet(input);
-    assert.ok('problems' in read);
-    return read.problems.map((p) => `${p.path}: ${p.message}`).join('; ');
+    const parsed = parseRuleSet(input);
+    assert.ok('problems' in parsed);
+    return parsed.problems.map((p) => `${p.path}: ${p.message}`).join('; ');
   };
   const rule = (when: unknown, actions: unknown[]) => ({
     version: 1,
@@ -423,10 +399,10 @@ describe('an invalid rule set', () => {
     assert.match(getProblems({ version: 2, rules: [] }), /version/);
   });
 
-  it('with a condition that can never match gets a warning but is accepted, as in older versions', () => {
+  it('is accepted with a warning if a condition can never match, as in older versions', () => {
     const warningsFor = (when: unknown): string => {
-      const read = parseRuleSet(rule({ all: [when] }, [{ do: 'hold' }]));
-      return 'ruleSet' in read ? read.warnings.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
+      const parsed = parseRuleSet(rule({ all: [when] }, [{ do: 'hold' }]));
+      return 'ruleSet' in parsed ? parsed.warnings.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
     };
     assert.match(warningsFor({ sender: 'Jo Doe' }), /^rules\.0\.when\.all\.0: 'jo doe' can never match/);
     assert.match(warningsFor({ header: { name: 'X-Spam:' } }), /'X-Spam:' is not a valid header field name/);

@@ -14,14 +14,14 @@ function copy(deliverTo: string, encrypt: Method | null): Copy {
 }
 
 test('a hidden subject counts only with content encryption, whose methods rank equally', () => {
-  const levels = (encrypt: Method | null): number[] => [
-    protectionLevel({ encrypt, headers: 'copied' }),
-    protectionLevel({ encrypt, headers: 'hidden' }),
-  ];
-  assert.deepEqual(levels(null), [0, 0]);
-  assert.deepEqual(levels('tls'), [1, 1]);
+  const levels = (encrypt: Method | null) => ({
+    copied: protectionLevel({ encrypt, headers: 'copied' }),
+    hidden: protectionLevel({ encrypt, headers: 'hidden' }),
+  });
+  assert.deepEqual(levels(null), { copied: 0, hidden: 0 });
+  assert.deepEqual(levels('tls'), { copied: 1, hidden: 1 });
   for (const method of ['smime', 'openpgp', 'pdf', 'webmail'] as const)
-    assert.deepEqual(levels(method), [2, 3]);
+    assert.deepEqual(levels(method), { copied: 2, hidden: 3 });
 });
 
 test('a plan ranks by its weakest copy for the recipient', () => {

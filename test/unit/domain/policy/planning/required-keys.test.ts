@@ -31,21 +31,24 @@ function listRequiredKeys(
   change: Partial<RecipientFacts> = {},
   facts = mail,
 ) {
-  const read =
+  const parsed =
     rules === null ? { ruleSet: DEFAULT_RULE_SET } : parseRuleSet({ version: 1, commands: {}, rules });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  return requiredKeys(compileRuleSet(read.ruleSet), facts, { ...partner, ...change }, []);
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return requiredKeys(compileRuleSet(parsed.ruleSet), facts, { ...partner, ...change }, []);
 }
 const rule = (when: object, ...actions: object[]) => ({ name: 'r', when, passes: [{ actions }] });
 const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
 
 describe('a missing key', () => {
   it("is discovered if the rule does not allow the kind of the recipient's own key", () => {
-    const own = { possible: { smime: true, openpgp: false, pdf: true }, mayUseDomainKey: true } as const;
+    const withOwnCertificate = {
+      possible: { smime: true, openpgp: false, pdf: true },
+      mayUseDomainKey: true,
+    } as const;
     const rules = (...methods: string[]) => [rule({ always: true }, encrypt(...methods))];
-    assert.deepEqual(listRequiredKeys(rules('openpgp'), own), ['openpgp']);
-    assert.deepEqual(listRequiredKeys(rules('openpgp', 'smime'), own), []);
-    assert.deepEqual(listRequiredKeys(rules('openpgp'), { possible: own.possible }), []);
+    assert.deepEqual(listRequiredKeys(rules('openpgp'), withOwnCertificate), ['openpgp']);
+    assert.deepEqual(listRequiredKeys(rules('openpgp', 'smime'), withOwnCertificate), []);
+    assert.deepEqual(listRequiredKeys(rules('openpgp'), { possible: withOwnCertificate.possible }), []);
   });
 
   it('is looked up if a rule would encrypt with it, even one that falls back to sending unencrypted', () => {

@@ -33,7 +33,7 @@ const ruleSet = (...rules: object[]): CompiledRuleSet =>
   compileRules(rules, { commands: { secure: 'secure' } });
 
 const ANY_METHOD = encrypt(['smime', 'openpgp', 'pdf']);
-const KEYWORD = rule('asked', { command: 'secure' }, ANY_METHOD);
+const KEYWORD = rule('requested', { command: 'secure' }, ANY_METHOD);
 const REST = rule('rest', { direction: 'outgoing' }, { do: 'nothing' });
 const IBAN = { content: { detectors: ['iban'], unreadable: 'hold' } };
 const SCAN = { do: 'scan', infected: 'hold', unscannable: 'hold' };
@@ -52,7 +52,7 @@ interface Options {
 }
 
 /** As in the pipeline, the content is searched only if the rules ask for it. */
-function view(rules: CompiledRuleSet, change: Partial<MailFacts>, options: Options = {}): DecisionView {
+function buildView(rules: CompiledRuleSet, change: Partial<MailFacts>, options: Options = {}): DecisionView {
   const { to = partner, past = [], finding = FOUND } = options;
   const facts = { ...mail, ...change };
   const content = Object.fromEntries(
@@ -63,7 +63,7 @@ function view(rules: CompiledRuleSet, change: Partial<MailFacts>, options: Optio
 }
 
 const plan = (rules: CompiledRuleSet, change: Partial<MailFacts>, options?: Options): RecipientPlan =>
-  decide(() => rules, view(rules, change, options))[0]!;
+  decide(() => rules, buildView(rules, change, options))[0]!;
 
 const REQUESTS: [object, Partial<MailFacts>][] = [
   [{ command: 'secure' }, SECURE],
@@ -74,37 +74,38 @@ const REQUESTS: [object, Partial<MailFacts>][] = [
   [{ label: 'Secret' }, { labels: [{ guid: '1', name: 'Secret' }] }],
 ];
 
-for (const [when, asking] of REQUESTS)
+for (const [when, requestFacts] of REQUESTS)
   describe(`a request by ${Object.keys(when)[0]}`, () => {
     const ruleSetFollowedBy = (...actions: object[]): CompiledRuleSet =>
       ruleSet(
-        rule('asked', when, encrypt(['smime', 'webmail'], { signIn: ['password', 'email'] })),
+        rule('requested', when, encrypt(['smime', 'webmail'], { signIn: ['password', 'email'] })),
         rule('later', IBAN, ...actions),
         REST,
       );
 
     it('keeps the hidden subject, methods and sign-in of a later rule', () => {
-      const hidden = plan(ruleSetFollowedBy(encrypt(['smime'], { headers: 'hidden' })), asking);
+      const hidden = plan(ruleSetFollowedBy(encrypt(['smime'], { headers: 'hidden' })), requestFacts);
       assert.equal(hidden.copies[0]?.protection.headers, 'hidden');
       assert.equal(hidden.asks?.hidesSubject, true);
-      assert.match(hidden.reasons.map(formatReason).join(), /apply together: 'asked', 'later'/);
+      assert.match(hidden.reasons.map(formatReason).join(), /apply together: 'requested', 'later'/);
       assert.equal(
-        plan(ruleSetFollowedBy(encrypt(['smime'])), asking, { to: keyless }).end.kind,
+        plan(ruleSetFollowedBy(encrypt(['smime'])), requestFacts, { to: keyless }).end.kind,
         'back-to-sender',
       );
-      const bySms = plan(ruleSetFollowedBy(encrypt(['webmail'], { signIn: ['sms'] })), asking, {
+      const bySms = plan(ruleSetFollowedBy(encrypt(['webmail'], { signIn: ['sms'] })), requestFacts, {
         to: keyless,
       });
       assert.deepEqual(bySms.copies[0]?.protection.signIn, ['sms']);
     });
 
     it('is stopped by a later rule, and encrypted on release', () => {
-      assert.equal(plan(ruleSetFollowedBy({ do: 'backToSender' }), asking).end.kind, 'back-to-sender');
-      const quarantined = plan(ruleSetFollowedBy({ do: 'hold' }), asking);
+      assert.equal(plan(ruleSetFollowedBy({ do: 'backToSender' }), requestFacts).end.kind, 'back-to-sender');
+      const quarantined = plan(ruleSetFollowedBy({ do: 'hold' }), requestFacts);
       assert.equal(quarantined.end.kind, 'hold');
       assert.equal(quarantined.rule, 'later');
       assert.equal(
-        plan(ruleSetFollowedBy({ do: 'hold' }), asking, { past: ['later'] }).copies[0]?.protection.encrypt,
+        plan(ruleSetFollowedBy({ do: 'hold' }), requestFacts, { past: ['later'] }).copies[0]?.protection
+          .encrypt,
         'smime',
       );
     });
@@ -112,7 +113,7 @@ for (const [when, asking] of REQUESTS)
     it('gets the scan and alert of a later rule that does not encrypt', () => {
       const { asks, copies } = plan(
         ruleSetFollowedBy({ do: 'nothing' }, SCAN, { do: 'alert', to: ['dpo@example.org'] }),
-        asking,
+        requestFacts,
       );
       assert.equal(asks?.scan?.infected, 'hold');
       assert.deepEqual(asks?.alertTo, ['dpo@example.org']);
@@ -121,19 +122,19 @@ for (const [when, asking] of REQUESTS)
   });
 
 describe('a requested rule', () => {
-  it('hides no ready-made content rule', () => {
+  it('does not override a ready-made content rule', () => {
     for (const name of ['health', 'finance', 'legal'] as const) {
       const template = ruleSetTemplate(name);
       const rules = compileRuleSet({
         ...template,
         rules: template.rules.map((item) => ({ ...item, monitor: false })),
       });
-      for (const asking of [
+      for (const requestFacts of [
         SECURE,
         { conversation: 'portal' },
         { ...SECURE, conversation: 'encrypted' },
       ] as const)
-        assert.equal(plan(rules, asking).copies[0]?.protection.headers, 'hidden');
+        assert.equal(plan(rules, requestFacts).copies[0]?.protection.headers, 'hidden');
       assert.equal(
         plan(rules, SECURE, { finding: { counts: {}, unreadable: [] } }).rule,
         'Marked with [secure] or {secure}',
@@ -167,13 +168,13 @@ describe('a requested rule', () => {
     const planWithGeneralRule = (...actions: object[]): RecipientPlan =>
       plan(ruleSet(KEYWORD, rule('all', { direction: 'outgoing' }, ...actions)), SECURE, { to: keyless });
     const { rule: name, copies, asks } = planWithGeneralRule(encrypt(['smime']), SCAN);
-    assert.equal(name, 'asked');
+    assert.equal(name, 'requested');
     assert.equal(copies[0]?.protection.encrypt, 'pdf');
     assert.equal(asks?.scan?.infected, 'hold');
     assert.equal(planWithGeneralRule({ do: 'backToSender' }).end.kind, 'delivered');
   });
 
-  it('passes a rule that excludes the request', () => {
+  it('is not stopped by a later rule that excludes the request', () => {
     const reminder = rule('later', { all: [IBAN, { not: { command: 'secure' } }] }, { do: 'backToSender' });
     assert.equal(plan(ruleSet(KEYWORD, reminder, REST), SECURE).end.kind, 'delivered');
   });
@@ -206,11 +207,11 @@ describe('a requested rule', () => {
 
   it('applies alone when a record of an earlier release is replayed', () => {
     const rules = ruleSet(KEYWORD, rule('later', IBAN, { do: 'hold' }));
-    const { floors: _, ...decided } = decideAndRecord(() => rules, view(rules, SECURE), []);
+    const { floors: _, ...decided } = decideAndRecord(() => rules, buildView(rules, SECURE), []);
     const record = { spoolId: 'a', atMs: 0, position: '1', words: 4, ruleBooks: [], ...decided };
     const replay = (text: string) => decide(() => rules, parseDecision(text).view)[0]?.rule;
     assert.equal(replay(serialiseDecision(record)), 'later');
-    assert.equal(replay(serialiseFacts(record)), 'asked');
+    assert.equal(replay(serialiseFacts(record)), 'requested');
   });
 
   it('never delivers at a lower level than either rule would alone', async () => {
@@ -235,7 +236,7 @@ describe('a requested rule', () => {
       possible,
       level,
       (first, second, when, possible, level) => {
-        const rules = [rule('asked', { sensitivity: 'private' }, first), rule('later', when, second)];
+        const rules = [rule('requested', { sensitivity: 'private' }, first), rule('later', when, second)];
         const to = { ...partner, possible, tls: { level, cause: '' } };
         const planUnder = (...some: object[]) => plan(ruleSet(...some), { sensitivity: 'private' }, { to });
         for (const alone of rules.map((item) => planUnder(item)))

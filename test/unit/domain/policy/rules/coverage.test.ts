@@ -28,7 +28,7 @@ describe('a rule set', () => {
   });
 
   it('gets a warning for a direction that is only partly covered', () => {
-    const some: Condition = { all: [{ direction: 'incoming' }, { sender: 'partner.example' }] };
-    assert.deepEqual(gaps(some, { not: { direction: 'incoming' } }), ['incoming: some']);
+    const fromOnePartner: Condition = { all: [{ direction: 'incoming' }, { sender: 'partner.example' }] };
+    assert.deepEqual(gaps(fromOnePartner, { not: { direction: 'incoming' } }), ['incoming: some']);
   });
 });

@@ -19,7 +19,7 @@ const rule = (name: string, when: unknown, action = 'nothing') => ({
   when,
   passes: [{ actions: [{ do: action }] }],
 });
-const ABOUT_HEADER = Array.from({ length: 30 }, (_, n) =>
+const HEADER_RULES = Array.from({ length: 30 }, (_, n) =>
   rule(`header ${n}`, { all: [{ direction: 'outgoing' }, { header: { name: `X-${n}` } }] }),
 );
 const LAST = rule('last', { always: true });
@@ -36,37 +36,43 @@ function trackHeaderReads(): { facts: MailFacts; headerReads: string[] } {
 
 /** A long rule set in which most rules fail, because each condition is combined with those of the next rules. */
 const longRuleSet = fc.array(randomRuleSet, { minLength: 6, maxLength: 8 }).map((ruleSets): RuleSet => {
-  const read = ruleSets.map((ruleSet) => ruleSetSchema.parse(ruleSet));
-  const all = read.flatMap(({ rules }) => rules);
+  const parsed = ruleSets.map((ruleSet) => ruleSetSchema.parse(ruleSet));
+  const all = parsed.flatMap(({ rules }) => rules);
   const rules = all.map((rule, n) => ({
     ...rule,
     name: `rule ${n}`,
     when: { all: all.slice(n, n + 3).map(({ when }) => when) },
   }));
-  return { ...(read[0] as RuleSet), rules };
+  return { ...(parsed[0] as RuleSet), rules };
 });
 
-const SILENT = { directory: 'x', because: 'not-asked', addresses: [], waitMs: 0, otherwise: 'hold' } as const;
+const PENDING_LOOKUP = {
+  directory: 'x',
+  because: 'not-asked',
+  addresses: [],
+  waitMs: 0,
+  otherwise: 'hold',
+} as const;
 const arbitraryRecipient = fc.tuple(randomRecipient, fc.boolean(), fc.boolean()).map(
   ([recipientFacts, enrolled, isUnknown]): RecipientFacts => ({
     ...recipientFacts,
     enrolled,
-    ...(isUnknown && { person: { ...UNLISTED, unknown: SILENT } }),
+    ...(isUnknown && { person: { ...UNLISTED, unknown: PENDING_LOOKUP } }),
   }),
 );
 
 describe('the rules, evaluated for many recipients of one message', () => {
   it('give each recipient the same result as a fresh evaluation', async () => {
-    const check = (written: RuleSet, facts: MailFacts, recipients: RecipientFacts[]): void => {
-      const compiled = compileRuleSet(written);
+    const check = (ruleSet: RuleSet, facts: MailFacts, recipients: RecipientFacts[]): void => {
+      const compiled = compileRuleSet(ruleSet);
       for (const [n, recipient] of recipients.entries()) {
-        const past = written.rules.filter((_, i) => i % 3 === n % 3).map(({ name }) => name);
-        const plain = compiled.rules.find(
+        const past = ruleSet.rules.filter((_, i) => i % 3 === n % 3).map(({ name }) => name);
+        const firstMatch = compiled.rules.find(
           (candidate) => candidate.matches(facts, recipient) && !isSkipped(candidate.rule, past),
         );
-        assert.equal(chooseRule(compiled, facts, recipient, past), plain ?? null);
-        const alone = findCandidateRules(compiled, { ...facts }, recipient, past);
-        assert.deepEqual(findCandidateRules(compiled, facts, recipient, past), alone);
+        assert.equal(chooseRule(compiled, facts, recipient, past), firstMatch ?? null);
+        const fresh = findCandidateRules(compiled, { ...facts }, recipient, past);
+        assert.deepEqual(findCandidateRules(compiled, facts, recipient, past), fresh);
       }
     };
     const recipients = fc.array(arbitraryRecipient, { minLength: 6 });
@@ -74,15 +80,15 @@ describe('the rules, evaluated for many recipients of one message', () => {
   });
 
   it('read the message once for a rule that fails on the message alone', () => {
-    const compiled = compileRules([...ABOUT_HEADER, LAST]);
-    const sure = trackHeaderReads();
-    const inDoubt = trackHeaderReads();
+    const compiled = compileRules([...HEADER_RULES, LAST]);
+    const forChoice = trackHeaderReads();
+    const forCandidates = trackHeaderReads();
     for (const recipient of partners) {
-      assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
-      assert.equal(findCandidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);
+      assert.equal(chooseRule(compiled, forChoice.facts, recipient, [])?.rule.name, 'last');
+      assert.equal(findCandidateRules(compiled, forCandidates.facts, recipient, []).rules.length, 1);
     }
-    assert.equal(sure.headerReads.length, ABOUT_HEADER.length);
-    assert.equal(inDoubt.headerReads.length, ABOUT_HEADER.length);
+    assert.equal(forChoice.headerReads.length, HEADER_RULES.length);
+    assert.equal(forCandidates.headerReads.length, HEADER_RULES.length);
   });
 
   it('evaluate nothing after the matching rule, or after a failing part of a condition', () => {
@@ -90,7 +96,7 @@ describe('the rules, evaluated for many recipients of one message', () => {
     const compiled = compileRules([
       guarded,
       rule('first', { recipient: 'partner.example' }),
-      ...ABOUT_HEADER,
+      ...HEADER_RULES,
     ]);
     const { facts, headerReads } = trackHeaderReads();
     for (const recipient of partners) chooseRule(compiled, facts, recipient, []);
@@ -99,7 +105,7 @@ describe('the rules, evaluated for many recipients of one message', () => {
 
   it('trigger a key lookup for every recipient whose key a rule tests', () => {
     const ruleWithLookup = rule('asking', { all: [{ possible: 'smime' }, { subjectContains: 'not there' }] });
-    const compiled = compileRules([...ABOUT_HEADER, ruleWithLookup, LAST]);
+    const compiled = compileRules([...HEADER_RULES, ruleWithLookup, LAST]);
     const possible = { smime: false, openpgp: false, pdf: false };
     for (const recipient of partners)
       assert.deepEqual(requiredKeys(compiled, mail, { ...recipient, possible }, []), ['smime']);

@@ -65,9 +65,9 @@ describe('the rule set', () => {
       const book = { ...DEFAULT_RULE_SET, commands: { secure } };
       return findLogFormat(encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }));
     };
-    assert.deepEqual(
-      ['secure', '[secure]', ['secure', ' [Secure]'], '~secure'].map(formatWith),
-      [3, 4, 4, 4],
-    );
+    assert.equal(formatWith('secure'), 3);
+    assert.equal(formatWith('[secure]'), 4);
+    assert.equal(formatWith(['secure', ' [Secure]']), 4);
+    assert.equal(formatWith('~secure'), 4);
   });
 });

@@ -9,7 +9,7 @@ import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
 import { compileRules, mail, partner, planRecipient } from '../facts.ts';
 
 const large: MailFacts = { ...mail, filesBytes: 30_000_000, sizeBytes: 41_000_000 };
-const reader: RecipientFacts = { ...partner, possible: { ...partner.possible, webmail: true } };
+const withMailbox: RecipientFacts = { ...partner, possible: { ...partner.possible, webmail: true } };
 const buildPasses = (link: object, ...others: object[]) => [
   { actions: [...others, { do: 'linkFiles', above: 20, ...link }] },
 ];
@@ -22,14 +22,14 @@ const plan = (facts: MailFacts, recipient: RecipientFacts, link: object = {}, ..
 
 describe('linkFiles', () => {
   it('links attachments whose total size exceeds the limit', () => {
-    assert.equal(plan(large, reader).copies[0]?.linksFiles, true);
-    assert.equal(plan({ ...large, filesBytes: 20_000_000 }, reader).copies[0]?.linksFiles, undefined);
+    assert.equal(plan(large, withMailbox).copies[0]?.linksFiles, true);
+    assert.equal(plan({ ...large, filesBytes: 20_000_000 }, withMailbox).copies[0]?.linksFiles, undefined);
   });
 
   it('keeps them attached if the message must not be changed or the recipient has no mailbox', () => {
     const cases: [MailFacts, RecipientFacts][] = [
-      [{ ...large, isSealed: true, filesBytes: 0 }, reader],
-      [large, { ...reader, isOurs: true }],
+      [{ ...large, isSealed: true, filesBytes: 0 }, withMailbox],
+      [large, { ...withMailbox, isOurs: true }],
       [large, partner],
     ];
     for (const [facts, recipient] of cases) {
@@ -44,7 +44,7 @@ describe('linkFiles', () => {
 
   it('has no effect if the whole message goes to webmail', () => {
     const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'hold' };
-    assert.equal(plan(large, reader, {}, encrypt).copies[0]?.linksFiles, undefined);
+    assert.equal(plan(large, withMailbox, {}, encrypt).copies[0]?.linksFiles, undefined);
   });
 
   it('bounces or quarantines if the rule allows no large messages', () => {
@@ -53,10 +53,10 @@ describe('linkFiles', () => {
   });
 
   it('needs a schema version that older gateways do not support', () => {
-    const read = parseRuleSet({
+    const parsed = parseRuleSet({
       version: 1,
       rules: [{ name: 'x', when: { always: true }, passes: buildPasses({}) }],
     });
-    assert.equal('ruleSet' in read && ruleSetSchemaVersion(read.ruleSet), 3);
+    assert.equal('ruleSet' in parsed && ruleSetSchemaVersion(parsed.ruleSet), 3);
   });
 });

@@ -5,7 +5,6 @@ import { ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
 import { copyRecipients } from '#domain/policy/steps/referenced-addresses.ts';
 
 it('lists each target of copies, forwarding and alerts once', () => {
-  const to = (address: string): string[] => [address];
   const ruleSet = ruleSetSchema.parse({
     version: 1,
     rules: [
@@ -17,9 +16,9 @@ it('lists each target of copies, forwarding and alerts once', () => {
           {
             actions: [
               { do: 'nothing' },
-              { do: 'forward', to: to('boss@example.org') },
-              { do: 'alert', to: to('archive@example.org') },
-              { do: 'alert', to: to('dpo@example.org') },
+              { do: 'forward', to: ['boss@example.org'] },
+              { do: 'alert', to: ['archive@example.org'] },
+              { do: 'alert', to: ['dpo@example.org'] },
             ],
           },
         ],

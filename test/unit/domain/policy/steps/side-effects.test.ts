@@ -6,33 +6,9 @@ import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
-import { planRecipient } from '../facts.ts';
+import { mail, planRecipient } from '../facts.ts';
 
-const mail: MailFacts = {
-  zone: 'inside',
-  listener: 'inside',
-  peerTls: false,
-  receivedAtMs: 0,
-  sender: 'alice@example.org',
-  author: 'alice@example.org',
-  whyNotOurs: '',
-  isBounce: false,
-  senderIsOurs: true,
-  senderEnrolled: false,
-  subject: 'Hello',
-  sizeBytes: 1000,
-  attachments: [],
-  priority: 'normal',
-  sensitivity: null,
-  labels: [],
-  isEncrypted: false,
-  isSigned: false,
-  isCalendar: false,
-  isSealed: false,
-  commands: new Set(),
-  header: () => [],
-};
-const facts = (address: string, methods: readonly string[] = []): RecipientFacts => ({
+const buildRecipient = (address: string, methods: readonly string[] = []): RecipientFacts => ({
   address,
   isOurs: address.endsWith('@example.org'),
   enrolled: false,
@@ -40,52 +16,53 @@ const facts = (address: string, methods: readonly string[] = []): RecipientFacts
   impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
   hasPdfPassword: false,
 });
-const bob = facts('bob@partner.example', ['smime']);
-const delegate = facts('deputy@partner.example', ['openpgp']);
-const carol = facts('carol@example.org');
+const bob = buildRecipient('bob@partner.example', ['smime']);
+const delegate = buildRecipient('deputy@partner.example', ['openpgp']);
+const carol = buildRecipient('carol@example.org');
 const others = new Map(
-  [delegate, carol, facts('Carol@example.org'), facts('keyless@partner.example')].map((recipient) => [
-    recipient.address,
-    recipient,
-  ]),
+  [delegate, carol, buildRecipient('Carol@example.org'), buildRecipient('keyless@partner.example')].map(
+    (recipient) => [recipient.address, recipient],
+  ),
 );
 
 const createRuleSet = (...passes: unknown[]) => {
-  const read = parseRuleSet({ version: 1, rules: [{ name: 'x', when: { always: true }, passes }] });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  return compileRuleSet(read.ruleSet);
+  const parsed = parseRuleSet({ version: 1, rules: [{ name: 'x', when: { always: true }, passes }] });
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return compileRuleSet(parsed.ruleSet);
 };
 const planFor = (passes: unknown[], recipient = bob, mailOverrides: Partial<MailFacts> = {}): RecipientPlan =>
   planRecipient(createRuleSet(...passes), { ...mail, ...mailOverrides }, recipient, [], others);
 const getCopies = ({ copies }: RecipientPlan) =>
-  copies.map(({ deliverTo, protection: { sign, encrypt } }) => [deliverTo, sign, encrypt]);
+  copies.map(({ deliverTo, protection: { sign, encrypt } }) => ({ deliverTo, sign, encrypt }));
 
 const sign = { do: 'sign' };
 const encrypt = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' };
 const getProblems = (actions: unknown[], pass = {}): string => {
-  const read = parseRuleSet({
+  const parsed = parseRuleSet({
     version: 1,
     rules: [{ name: 'x', when: { always: true }, passes: [{ ...pass, actions }] }],
   });
-  return 'problems' in read ? read.problems.map(({ message }) => message).join() : '';
+  return 'problems' in parsed ? parsed.problems.map(({ message }) => message).join() : '';
 };
 
 describe('a message to a user without keys in another organisation on the gateway', () => {
-  const neighbour = { ...facts('nina@neighbour.example'), comesBack: true };
+  const neighbour = { ...buildRecipient('nina@neighbour.example'), comesBack: true };
   const encryptionDemand = { isCommand: true, exceptions: new Set(), addedByServer: new Set() };
   const planWithButton = (pass: unknown): RecipientPlan =>
     planRecipient(createRuleSet(pass), { ...mail, encryptionDemand }, neighbour, [], others);
 
   it('becomes a PDF only if the rule allows neither S/MIME nor OpenPGP', () => {
     const methodFor = (...methods: string[]) =>
-      getCopies(planFor([{ actions: [{ ...encrypt, methods }] }], neighbour)).map((copy) => copy[2]);
+      getCopies(planFor([{ actions: [{ ...encrypt, methods }] }], neighbour)).map((copy) => copy.encrypt);
     assert.deepEqual(methodFor('smime', 'pdf'), [null]);
     assert.deepEqual(methodFor('pdf'), ['pdf']);
     assert.deepEqual(methodFor('webmail', 'pdf'), ['pdf']);
   });
 
   it('is delivered with the Encrypt button, because it does not leave the gateway', () =>
-    assert.deepEqual(getCopies(planWithButton({ actions: [encrypt] })), [[neighbour.address, null, null]]));
+    assert.deepEqual(getCopies(planWithButton({ actions: [encrypt] })), [
+      { deliverTo: neighbour.address, sign: null, encrypt: null },
+    ]));
 
   it('bounces with the Encrypt button if a rule would redirect it unencrypted', () => {
     const plan = planWithButton({ deliverTo: 'keyless@partner.example', actions: [{ do: 'nothing' }] });
@@ -100,10 +77,10 @@ describe('a forwarded message', () => {
       { actions: [sign, encrypt, { do: 'forward', to: [delegate.address, 'Carol@example.ORG'] }] },
     ]);
     assert.deepEqual(getCopies(plan), [
-      [bob.address, 'smime', 'smime'],
-      [delegate.address, 'openpgp', 'openpgp'],
+      { deliverTo: bob.address, sign: 'smime', encrypt: 'smime' },
+      { deliverTo: delegate.address, sign: 'openpgp', encrypt: 'openpgp' },
       // An internal target gets it in the form it has behind the gateway.
-      ['Carol@example.org', null, null],
+      { deliverTo: 'Carol@example.org', sign: null, encrypt: null },
     ]);
     assert.equal(plan.copies[1]?.protectFor, delegate.address);
   });
@@ -112,7 +89,7 @@ describe('a forwarded message', () => {
     const plan = planFor([
       { actions: [sign, encrypt, { do: 'forward', to: [delegate.address], instead: true }] },
     ]);
-    assert.deepEqual(getCopies(plan), [[delegate.address, 'openpgp', 'openpgp']]);
+    assert.deepEqual(getCopies(plan), [{ deliverTo: delegate.address, sign: 'openpgp', encrypt: 'openpgp' }]);
     assert.equal(plan.end.kind, 'delivered');
   });
 
@@ -131,7 +108,7 @@ describe('a forwarded message', () => {
     for (const to of ['keyless@partner.example', 'nobody.knows@partner.example']) {
       const plan = planFor([{ actions: [sign, encrypt, { do: 'forward', to: [to] }] }]);
       assert.deepEqual(getCopies(plan), []);
-      assert.equal(plan.end.kind === 'hold' && plan.end.reason.includes(to), true, JSON.stringify(plan.end));
+      assert.ok(plan.end.kind === 'hold' && plan.end.reason.includes(to), JSON.stringify(plan.end));
     }
   });
 
@@ -145,10 +122,10 @@ describe('a forwarded message', () => {
     const forward = { do: 'forward', to: [delegate.address] };
     const plain = planFor([{ actions: [{ do: 'decrypt' }, forward] }], carol, incoming);
     assert.deepEqual(
-      plain.copies.map((copy) => [copy.deliverTo, copy.decrypt]),
+      plain.copies.map(({ deliverTo, decrypt }) => ({ deliverTo, decrypt })),
       [
-        [carol.address, true],
-        [delegate.address, false],
+        { deliverTo: carol.address, decrypt: true },
+        { deliverTo: delegate.address, decrypt: false },
       ],
     );
     const reencrypted = planFor(
@@ -159,39 +136,43 @@ describe('a forwarded message', () => {
       carol,
       incoming,
     );
-    assert.deepEqual(getCopies(reencrypted).at(-1), [delegate.address, null, 'openpgp']);
+    assert.deepEqual(getCopies(reencrypted).at(-1), {
+      deliverTo: delegate.address,
+      sign: null,
+      encrypt: 'openpgp',
+    });
     assert.equal(reencrypted.copies.at(-1)?.decrypt, true);
   });
 });
 
 describe('a message forwarded to another organisation on this gateway', () => {
   it('is treated as outgoing, even if it came from outside', () => {
-    const other = { ...facts('clerk@example.org', ['smime']), organisation: 'town' };
+    const other = { ...buildRecipient('clerk@example.org', ['smime']), organisation: 'town' };
     const incoming = { zone: 'outside', author: null, isEncrypted: true } as const;
-    const copyBy = (...actions: object[]) => {
+    const forwardedCopy = (...actions: object[]) => {
       const ruleSet = createRuleSet({ actions: [...actions, { do: 'forward', to: [other.address] }] });
-      const own = { ...carol, organisation: 'hospital' };
+      const addressee = { ...carol, organisation: 'hospital' };
       const plan = planRecipient(
         ruleSet,
         { ...mail, ...incoming },
-        own,
+        addressee,
         [],
         new Map([[other.address, other]]),
       );
       const { decrypt, protection } = plan.copies.at(-1)!;
       return { decrypt, encrypt: protection.encrypt };
     };
-    assert.deepEqual(copyBy({ do: 'decrypt' }), { decrypt: false, encrypt: null });
+    assert.deepEqual(forwardedCopy({ do: 'decrypt' }), { decrypt: false, encrypt: null });
     const reencrypted = { ...encrypt, otherwise: 'clear' };
-    assert.deepEqual(copyBy({ do: 'decrypt' }, reencrypted), { decrypt: true, encrypt: 'smime' });
+    assert.deepEqual(forwardedCopy({ do: 'decrypt' }, reencrypted), { decrypt: true, encrypt: 'smime' });
   });
 });
 
 describe('notifications and key generation', () => {
   it('are requested whatever happens to the message', () => {
-    const asks = [{ do: 'acknowledge' }, { do: 'alert', to: ['soc@example.org'] }];
+    const notifications = [{ do: 'acknowledge' }, { do: 'alert', to: ['soc@example.org'] }];
     for (const end of [{ do: 'hold' }, { do: 'backToSender' }, { do: 'delete' }, { do: 'nothing' }]) {
-      const plan = planFor([{ actions: [end, ...asks] }]);
+      const plan = planFor([{ actions: [end, ...notifications] }]);
       assert.equal(plan.asks?.acknowledge, true);
       assert.deepEqual(plan.asks?.alertTo, ['soc@example.org']);
     }

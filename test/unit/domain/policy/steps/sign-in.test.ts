@@ -11,7 +11,7 @@ import { getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import { compileRules, mail, partner, planRecipient, ruleProblems } from '../facts.ts';
 
 const large = { ...mail, filesBytes: 30_000_000 };
-const reader = (sms: RecipientFacts['sms']): RecipientFacts => ({
+const buildRecipient = (sms: RecipientFacts['sms']): RecipientFacts => ({
   ...partner,
   possible: { ...partner.possible, webmail: true },
   ...(sms && { sms }),
@@ -31,15 +31,15 @@ const link = (signIn: string[], otherwise = 'in-the-mail') => ({
 });
 const rules = (...actions: object[]) => [{ name: 'x', when: { always: true }, passes: [{ actions }] }];
 const plan = (sms: RecipientFacts['sms'], ...actions: object[]) =>
-  planRecipient(compileRules(rules(...actions)), large, reader(sms));
+  planRecipient(compileRules(rules(...actions)), large, buildRecipient(sms));
 
 describe('signIn', () => {
   it('keeps the possible methods, strongest first, and says why SMS is dropped', () => {
-    const all = encrypt(['email', 'sms', 'password']);
-    assert.deepEqual(plan('possible', all).copies.map(getMailboxSignInMethods), [
+    const allMethods = encrypt(['email', 'sms', 'password']);
+    assert.deepEqual(plan('possible', allMethods).copies.map(getMailboxSignInMethods), [
       ['password', 'sms', 'email'],
     ]);
-    const { copies, reasons } = plan('no-number', all);
+    const { copies, reasons } = plan('no-number', allMethods);
     assert.deepEqual(copies.map(getMailboxSignInMethods), [['password', 'email']]);
     assert.deepEqual(reasons.slice(-2).map(formatReason), [
       'no sign-in by SMS: no mobile number is known for the recipient',
@@ -89,7 +89,7 @@ describe('signIn', () => {
       otherwise: 'hold',
       waitMs: 0,
     } as const;
-    const recipient = { ...reader('directory-pending'), person: { ...UNLISTED, unknown } };
+    const recipient = { ...buildRecipient('directory-pending'), person: { ...UNLISTED, unknown } };
     const lookups = (action: object) =>
       requiredDirectoryLookups(compileRules(rules(action)), mail, recipient, []);
     assert.deepEqual(lookups(encrypt(['sms'])), [partner.address]);

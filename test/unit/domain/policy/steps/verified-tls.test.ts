@@ -35,26 +35,26 @@ const outcome = ({ copies, end }: RecipientPlan): string =>
       end.kind;
 
 describe('the tls method', () => {
-  const usual = { actions: [{ do: 'sign' }, encrypt('hold', 'smime', 'tls', 'pdf')] };
+  const tlsThenPdf = { actions: [{ do: 'sign' }, encrypt('hold', 'smime', 'tls', 'pdf')] };
 
   it('is chosen by its position in the list of methods, keeps the signature, and needs rule set schema 7', () => {
-    const plan = planFor({}, usual);
+    const plan = planFor({}, tlsThenPdf);
     assert.equal(outcome(plan), 'dane');
     assert.equal(plan.copies[0]?.protection.sign, 'smime');
-    assert.equal(outcome(planFor({ possible: partner.possible }, usual)), 'smime');
-    assert.equal(outcome(planFor({ tls: { level: null, cause: 'no' } }, usual)), 'pdf');
-    assert.equal(outcome(planFor({ tls: undefined }, usual)), 'pdf');
-    assert.equal(ruleSetSchemaVersion(rules(usual).source), 7);
+    assert.equal(outcome(planFor({ possible: partner.possible }, tlsThenPdf)), 'smime');
+    assert.equal(outcome(planFor({ tls: { level: null, cause: 'no' } }, tlsThenPdf)), 'pdf');
+    assert.equal(outcome(planFor({ tls: undefined }, tlsThenPdf)), 'pdf');
+    assert.equal(ruleSetSchemaVersion(rules(tlsThenPdf).source), 7);
   });
 
   it('does not apply the TLS verification of one domain to another address, route or profile', () => {
-    const only = encrypt('hold', 'tls');
-    assert.equal(outcome(planFor({}, { deliverTo: 'eve@other.example', actions: [only] })), 'hold');
+    const tlsOnly = encrypt('hold', 'tls');
+    assert.equal(outcome(planFor({}, { deliverTo: 'eve@other.example', actions: [tlsOnly] })), 'hold');
     const forward = { do: 'forward', to: ['eve@other.example'], instead: true };
-    assert.equal(outcome(planFor({}, { actions: [only, forward] })), 'hold');
-    assert.equal(outcome(planFor({ exactProfile: 'strict' }, { actions: [only] })), 'hold');
+    assert.equal(outcome(planFor({}, { actions: [tlsOnly, forward] })), 'hold');
+    assert.equal(outcome(planFor({ exactProfile: 'strict' }, { actions: [tlsOnly] })), 'hold');
     const planVia = (name: string, facts = {}) =>
-      planFor(facts, { actions: [only, { do: 'route', via: name }] });
+      planFor(facts, { actions: [tlsOnly, { do: 'route', via: name }] });
     assert.match(planVia('relay').reasons.map(formatReason).join(), /the route relay is not approved/);
     assert.equal(outcome(planVia('relay')), 'hold');
     assert.equal(outcome(planVia('approved')), 'listed');
@@ -63,8 +63,8 @@ describe('the tls method', () => {
 
   it('takes the next method after a failure, without repeating other copies', () => {
     const archive = { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] };
-    assert.equal(outcome(planFor({}, archive, usual)), 'clear,dane');
-    assert.equal(outcome(planFor({ tlsFailure: 'expired' }, archive, usual)), 'pdf');
+    assert.equal(outcome(planFor({}, archive, tlsThenPdf)), 'clear,dane');
+    assert.equal(outcome(planFor({ tlsFailure: 'expired' }, archive, tlsThenPdf)), 'pdf');
     assert.equal(outcome(planFor({ tlsFailure: 'expired' }, { actions: [encrypt('hold', 'tls')] })), 'hold');
   });
 
@@ -77,19 +77,19 @@ describe('the tls method', () => {
       }
   });
 
-  it('makes a message wait after a failed lookup, unless the next method is as good', () => {
+  it('makes a message wait after a failed lookup, unless the next method protects equally well', () => {
     const failed = { failure: 'tls-lookup-failed', methods: [], why: 'SERVFAIL', isKeyKnown: true } as const;
     const facts = {
       tls: { level: null, cause: '' },
       failedLookups: [{ ...failed, allowsUnencrypted: true }],
     } as const;
-    const exposed = planFor(facts, { actions: [encrypt('clear', 'tls')] });
-    assert.equal(outcome(exposed), 'tls-lookup-failed');
-    assert.deepEqual(exposed.copies, []);
-    assert.match(formatReason(exposed.awaitsLookup ?? ''), /SERVFAIL/);
-    const next = planFor(facts, usual);
-    assert.equal(outcome(next), 'pdf');
-    assert.equal(next.awaitsLookup, undefined);
+    const withoutFallback = planFor(facts, { actions: [encrypt('clear', 'tls')] });
+    assert.equal(outcome(withoutFallback), 'tls-lookup-failed');
+    assert.deepEqual(withoutFallback.copies, []);
+    assert.match(formatReason(withoutFallback.awaitsLookup ?? ''), /SERVFAIL/);
+    const withFallback = planFor(facts, tlsThenPdf);
+    assert.equal(outcome(withFallback), 'pdf');
+    assert.equal(withFallback.awaitsLookup, undefined);
   });
 });
 

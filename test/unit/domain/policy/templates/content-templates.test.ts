@@ -158,8 +158,11 @@ describe('the ready-made content rules', () => {
   });
 
   it('keep an edited list, and do not replace a rule', () => {
-    const once = withContentTemplate({ ...EMPTY, lists: { 'template-court-terms': ['tort'] } }, 'legal')!;
-    assert.deepEqual(once.lists?.['template-court-terms'], ['tort']);
-    assert.equal(withContentTemplate(once, 'legal'), null);
+    const withLegalRule = withContentTemplate(
+      { ...EMPTY, lists: { 'template-court-terms': ['tort'] } },
+      'legal',
+    )!;
+    assert.deepEqual(withLegalRule.lists?.['template-court-terms'], ['tort']);
+    assert.equal(withContentTemplate(withLegalRule, 'legal'), null);
   });
 });

@@ -29,8 +29,8 @@ it('removes them and their subject command without a trace', () => {
 it('keeps a demo rule that an operator renamed or extended, and the command that it needs', () => {
   const extended: Partial<Rule> = { when: { all: [{ direction: 'outgoing' }, { command: 'secure' }] } };
   for (const change of [{ name: 'On request' }, extended]) {
-    const rest = withoutDemoRules(withSecureRuleChanged(change));
-    assert.equal(rest?.rules.length, DEFAULT_RULE_SET.rules.length + 1);
-    assert.deepEqual(rest.commands, DEMO.commands);
+    const remaining = withoutDemoRules(withSecureRuleChanged(change));
+    assert.equal(remaining?.rules.length, DEFAULT_RULE_SET.rules.length + 1);
+    assert.deepEqual(remaining.commands, DEMO.commands);
   }
 });

@@ -1,4 +1,4 @@
-/** The ready-made rule `finance` matches one person's money, but not talk of money. */
+/** The ready-made rule `finance` matches an individual's financial data, but not general texts about money. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { loadTemplateMatcher } from '#test/support/template-matcher.ts';

@@ -1,4 +1,4 @@
-/** The ready-made rule `legal` matches a particular case or a person's legal affairs, but not talk of the law. */
+/** The ready-made rule `legal` matches a particular case or a person's legal affairs, but not general texts about the law. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { loadTemplateMatcher } from '#test/support/template-matcher.ts';

@@ -50,30 +50,32 @@ it('writes a complete rule set without warnings for every combination', () => {
 
 it('uses the same methods and sign-in for the keyword, content and conversations', () => {
   const { rules } = fromChoices({ content: ['health'] });
-  const protecting = rules.filter((rule) => recipientAction(rule, 'encrypt')?.methods.includes('webmail'));
+  const webmailRules = rules.filter((rule) => recipientAction(rule, 'encrypt')?.methods.includes('webmail'));
   assert.deepEqual(
-    protecting.map((rule) => [rule.name, rule.monitor, recipientAction(rule, 'encrypt')?.signIn]),
+    webmailRules.map((rule) => ({
+      name: rule.name,
+      monitor: rule.monitor,
+      signIn: recipientAction(rule, 'encrypt')?.signIn,
+    })),
     [
-      ['Marked with [secure] or {secure}', undefined, ['email']],
-      ['Protected conversation', undefined, ['email']],
-      ['Health data', undefined, ['email']],
+      { name: 'Marked with [secure] or {secure}', monitor: undefined, signIn: ['email'] },
+      { name: 'Protected conversation', monitor: undefined, signIn: ['email'] },
+      { name: 'Health data', monitor: undefined, signIn: ['email'] },
     ],
   );
   const added = withContentTemplate(fromChoices({}), 'health')!.rules.find(
     ({ name }) => name === 'Health data',
   );
-  assert.deepEqual(added?.passes, protecting[2]?.passes);
+  assert.deepEqual(added?.passes, webmailRules[2]?.passes);
 });
 
 it('counts photos and scans as sensitive only if asked to', () => {
-  const unreadable = (encryptUnreadable: boolean): string[] =>
+  const unreadableChoices = (encryptUnreadable: boolean): string[] =>
     JSON.stringify(fromChoices({ content: ['health'], encryptUnreadable })).match(
       /(?<="unreadable":")[a-z-]+/g,
     ) ?? [];
-  assert.deepEqual(
-    [new Set(unreadable(true)), new Set(unreadable(false))],
-    [new Set(['match']), new Set(['no-match'])],
-  );
+  assert.deepEqual(new Set(unreadableChoices(true)), new Set(['match']));
+  assert.deepEqual(new Set(unreadableChoices(false)), new Set(['no-match']));
 });
 
 it('accepts no pattern as an archive', () => {
@@ -84,14 +86,19 @@ it('accepts no pattern as an archive', () => {
 it('signs for a recipient without a key only with a publicly trusted certificate', () => {
   const webmail = fromChoices({ otherMail: 'encrypt-if-possible' });
   const pdf = fromChoices({ withoutKey: 'pdf' });
-  const signatures = (facts: Partial<MailFacts>) => [
-    protection(webmail, facts)?.sign ?? null,
-    protection(webmail, { ...facts, ...SECURE })?.signsNotification ?? null,
-    protection(pdf, { ...facts, ...SECURE })?.sign ?? null,
-  ];
-  assert.deepEqual(signatures({}), [null, null, null]);
-  assert.deepEqual(signatures({ publicSigners: ['domain'] }), [null, null, null]);
-  assert.deepEqual(signatures({ publicSigners: ['author'] }), ['smime', 'smime', 'smime']);
+  const signatures = (facts: Partial<MailFacts>) => ({
+    unencrypted: protection(webmail, facts)?.sign ?? null,
+    webmailNotification: protection(webmail, { ...facts, ...SECURE })?.signsNotification ?? null,
+    pdfCover: protection(pdf, { ...facts, ...SECURE })?.sign ?? null,
+  });
+  const unsigned = { unencrypted: null, webmailNotification: null, pdfCover: null };
+  assert.deepEqual(signatures({}), unsigned);
+  assert.deepEqual(signatures({ publicSigners: ['domain'] }), unsigned);
+  assert.deepEqual(signatures({ publicSigners: ['author'] }), {
+    unencrypted: 'smime',
+    webmailNotification: 'smime',
+    pdfCover: 'smime',
+  });
   assert.equal(protection(webmail, {}, partner)?.sign, 'smime');
   assert.equal(findNoticeSigning(webmail, 'webmail')?.onlyIfTrusted, true);
 });

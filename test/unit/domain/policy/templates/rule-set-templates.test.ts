@@ -137,14 +137,14 @@ describe('the ready-made rule sets', () => {
   });
 
   it("encrypt a reply that carries a partner's tag", () => {
-    const reply = (subject: string) => outcome(subject, wherePossible, keyless, true);
+    const replyOutcome = (subject: string) => outcome(subject, wherePossible, keyless, true);
     for (const prefix of ['[EXTERNAL] RE:', 'Automatic reply:', 'Re[2]:', 'RV:'])
-      assert.equal(reply(`${prefix} [Secure Message] Results`), 'pdf', prefix);
+      assert.equal(replyOutcome(`${prefix} [Secure Message] Results`), 'pdf', prefix);
     for (const tag of ['[Secure Message]', '[SECURE EMAIL]', '[secured]'])
-      assert.equal(reply(`RE: ${tag} Claim`), 'pdf', tag);
+      assert.equal(replyOutcome(`RE: ${tag} Claim`), 'pdf', tag);
     for (const subject of ['[secrue] RE: Claim', 'RE: {secrue} Claim'])
-      assert.equal(reply(subject), 'mistyped-command');
-    assert.equal(reply('RE: [SECURITY] Claim'), 'unencrypted');
+      assert.equal(replyOutcome(subject), 'mistyped-command');
+    assert.equal(replyOutcome('RE: [SECURITY] Claim'), 'unencrypted');
   });
 
   it("bounce the gateway's tag if it is typed, but not if a reply carries it", () => {
@@ -176,7 +176,7 @@ describe('the ready-made rule sets', () => {
 });
 
 describe('other rule sets', () => {
-  it('guard a command that is also a filler word', () => {
+  it('bounce a mistyped command that is also a filler word', () => {
     const ruleSet = { ...wherePossible, commands: { secure: '[confidential]', mistyped: '~secure' } };
     assert.equal(outcome('[send confidential]', ruleSet), 'mistyped-command');
   });
@@ -194,7 +194,7 @@ describe('other rule sets', () => {
     assert.equal(outcome('[SECURITY]', ruleSet), 'unencrypted');
   });
 
-  it('give no other command for the delimiters of another product', () => {
+  it('derive only the command for encryption from the delimiters of another product', () => {
     const parseCommands = (subject: string, commands: Record<string, string[]>) => [
       ...commandFacts(withContextWords(findCommandCandidates(subject), subject, false), commands).commands,
     ];
@@ -205,10 +205,10 @@ describe('other rule sets', () => {
     assert.deepEqual(parseCommands('(secure)', { sign: ['sign'] }), []);
   });
 
-  it('let no keyword that an outsider can choose pass a stricter rule', () => {
+  it('do not let a keyword that an outsider can choose bypass a stricter rule', () => {
     const outgoing = { direction: 'outgoing' };
     const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'back-to-sender' });
-    const reply = (subject: string, general: object) => {
+    const replyOutcome = (subject: string, general: object) => {
       const rules = [
         {
           name: 'Keyword',
@@ -225,14 +225,14 @@ describe('other rule sets', () => {
       'Re: [Secure Message] A',
       'Re: {secrue}',
     ]) {
-      assert.equal(reply(subject, { do: 'hold' }), 'quarantined', subject);
-      assert.equal(reply(subject, encrypt('smime')), 'recipient-key-missing', subject);
-      assert.equal(reply(subject, { do: 'nothing' }), 'pdf', subject);
+      assert.equal(replyOutcome(subject, { do: 'hold' }), 'quarantined', subject);
+      assert.equal(replyOutcome(subject, encrypt('smime')), 'recipient-key-missing', subject);
+      assert.equal(replyOutcome(subject, { do: 'nothing' }), 'pdf', subject);
     }
-    assert.equal(reply('Re: [secure] Loan (secured)', encrypt('smime')), 'pdf');
+    assert.equal(replyOutcome('Re: [secure] Loan (secured)', encrypt('smime')), 'pdf');
   });
 
-  it('guard commands after # too', () => {
+  it('bounce a mistyped command after # too', () => {
     const ruleSet = { ...wherePossible, commands: { secure: '#secure', mistyped: '~secure' } };
     assert.equal(outcome('#secrue', ruleSet), 'mistyped-command');
     assert.equal(outcome('#security #4711', ruleSet), 'unencrypted');

@@ -24,7 +24,7 @@ const REST = RELEASED.rules.at(-1)!;
 const LOGO = { sha256: 'a'.repeat(64), description: 'Logo' };
 
 const withRules = (...rules: Rule[]): RuleSet => ({ ...RELEASED, rules: [...rules, REST] });
-const names = ({ rules }: RuleSet): string[] => rules.map(({ name }) => name);
+const ruleNames = ({ rules }: RuleSet): string[] => rules.map(({ name }) => name);
 
 function searchKeys(ruleSet: RuleSet): Record<string, string[]> {
   const { rules, monitors } = compileRuleSet(ruleSet);
@@ -104,7 +104,7 @@ describe('a newer template', () => {
       assert.deepEqual(findTemplateUpdates(ruleSetTemplate(template)), []);
     const disabled = withRules({ ...HEALTH, disabled: true });
     assert.deepEqual(findTemplateUpdates(disabled), []);
-    assert.deepEqual(names(withContentTemplate(disabled, 'health')!), [
+    assert.deepEqual(ruleNames(withContentTemplate(disabled, 'health')!), [
       'Health data',
       'Health data v2',
       REST.name,
@@ -132,10 +132,21 @@ describe('a newer template', () => {
 
   it("keeps the operator's actions, conditions, places, additions and choice for unreadable content", () => {
     const common = { in: ['attachments' as const], unreadable: 'hold' as const };
-    const own = { words: ['Ward 7'], patterns: ['/PAT-\\d{7}/'], detectors: ['iban' as const], ...common };
+    const customContent = {
+      words: ['Ward 7'],
+      patterns: ['/PAT-\\d{7}/'],
+      detectors: ['iban' as const],
+      ...common,
+    };
     const sender: Condition = { not: { sender: 'press@example.org' } };
     const any: Condition[] = [
-      { content: { ...own, words: ['list:health-documents', 'Ward 7'], detectors: ['uk-nhs', 'iban'] } },
+      {
+        content: {
+          ...customContent,
+          words: ['list:health-documents', 'Ward 7'],
+          detectors: ['uk-nhs', 'iban'],
+        },
+      },
       { subjectContains: 'patient' },
       { content: { words: ['LIST:Health-Terms'], atLeast: 5, ...common } },
     ];
@@ -151,7 +162,9 @@ describe('a newer template', () => {
     assert.deepEqual(updated.rules[0], {
       name: 'Clinic v2',
       monitor: true,
-      when: { all: [sender, { any: [...current.any, { content: own }, { subjectContains: 'patient' }] }] },
+      when: {
+        all: [sender, { any: [...current.any, { content: customContent }, { subjectContains: 'patient' }] }],
+      },
       passes: edited.passes,
     });
   });
@@ -165,7 +178,13 @@ describe('a newer template', () => {
     const ruleSet = withRules(copy, HEALTH);
     const updated = withContentTemplate(ruleSet, 'health', { name: 'Lab', encryptUnreadable: false })!;
     assertValid(updated);
-    assert.deepEqual(names(updated), ['Lab', 'Health data v2', 'Health data v3', 'Health data', REST.name]);
+    assert.deepEqual(ruleNames(updated), [
+      'Lab',
+      'Health data v2',
+      'Health data v3',
+      'Health data',
+      REST.name,
+    ]);
     assert.doesNotMatch(JSON.stringify(updated.rules[2]), /"match"/);
     assert.equal(withContentTemplate(ruleSet, 'health', { name: REST.name }), null);
   });
@@ -219,24 +238,24 @@ describe('running the setup again', () => {
       assert.deepEqual(Object.keys(result.lists!).sort(), ['health-documents', 'health-terms', 'wards']);
       assert.deepEqual(result.lists!['health-terms'], ['a', 'b', 'c']);
       assert.deepEqual(
-        names(result).filter((name) => /Health|Other/.test(name)),
+        ruleNames(result).filter((name) => /Health|Other/.test(name)),
         ['Health data', 'Other outgoing mail'],
       );
       assert.equal(rerun(result, content), result);
     }
   });
 
-  it('keeps the rule that is being tried and the known pictures, and adds other templates', () => {
+  it('keeps a rule in monitor mode and the known pictures, and adds other templates', () => {
     const published = { ...withContentTemplate(withRules(HEALTH), 'health')!, knownPictures: [LOGO] };
     published.lists!['template-enclosure-words'] = ['herewith'];
     const result = rerun(published, ['health', 'legal']);
     assert.deepEqual(result.lists!['template-enclosure-words'], ['herewith']);
     assert.deepEqual(
-      contentRules(result).map(({ name, monitor }) => [name, monitor]),
+      contentRules(result).map(({ name, monitor }) => ({ name, monitor })),
       [
-        ['Legal matters', undefined],
-        ['Health data v2', true],
-        ['Health data', undefined],
+        { name: 'Legal matters', monitor: undefined },
+        { name: 'Health data v2', monitor: true },
+        { name: 'Health data', monitor: undefined },
       ],
     );
     assert.deepEqual(result.knownPictures, [LOGO]);

@@ -7,7 +7,7 @@ import { it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
 import { openOfflineJournal } from '#node/cluster/ledger-process/offline-journal.ts';
 
-it('keeps the time when it was last up to date across a restart, even with offline operation off, and does not advance it while behind', async (t) => {
+it('keeps the time when it was last up to date while it lags and across a restart, even with offline operation off', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-contact-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const status = { mode: 'client', writable: true, writeBlocker: null, localHead: 7n, quorumHead: 7n };

@@ -34,8 +34,8 @@ it('a gateway without an HSM is rejected with the reason before it is admitted, 
     await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
   }
   const quorum = new FakeQuorum().client();
-  const wanted = { role: 'gateway', by: 'operator/admin', reason: 'a test', atMs } as const;
-  const token = parseJoinToken((await issueToken(quorum, 'a'.repeat(64), wanted)).text)!;
+  const tokenOptions = { role: 'gateway', by: 'operator/admin', reason: 'a test', atMs } as const;
+  const token = parseJoinToken((await issueToken(quorum, 'a'.repeat(64), tokenOptions)).text)!;
   const ports = {
     quorum,
     ledger,
@@ -68,6 +68,6 @@ it('a gateway without an HSM is rejected with the reason before it is admitted, 
   };
   assert.deepEqual(await requestJoin({}), { kind: 'refused', refusal: 'no-security-module', detail: '' });
   // With an HSM, it gets as far as the next error.
-  const withToken = await requestJoin({ hasToken: true });
-  assert.deepEqual(withToken, { kind: 'refused', refusal: 'other-engine', detail: 'external' });
+  const withHsm = await requestJoin({ hasToken: true });
+  assert.deepEqual(withHsm, { kind: 'refused', refusal: 'other-engine', detail: 'external' });
 });

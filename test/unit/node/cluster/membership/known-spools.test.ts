@@ -36,10 +36,10 @@ const member = (node: string, spoolEpoch: number, spoolOwner: string): ClusterMe
 
 describe('the known spool claims', () => {
   it('are the latest that the quorum reported, and never from an older epoch', async () => {
-    const gone = { node: 'c', alive: false, spoolEpoch: 2, spoolOwner: 'a' };
+    const formerMember = { node: 'c', alive: false, spoolEpoch: 2, spoolOwner: 'a' };
     saveSpoolClaims(
       { cluster },
-      { members: [member('a', 1, 'a'), member('b', 3, 'a')], formerMembers: [gone] },
+      { members: [member('a', 1, 'a'), member('b', 3, 'a')], formerMembers: [formerMember] },
     );
     // After a restart without a quorum, nothing has been reported yet.
     saveSpoolClaims({ cluster }, { members: [member('a', 1, 'a'), member('b', 1, 'b')], formerMembers: [] });
@@ -62,15 +62,15 @@ describe('the known spool claims', () => {
 
   it('take the higher epoch when the old etcd data is read', async () => {
     const claims = { b: { epoch: 2, owner: 'old' }, d: { epoch: 4, owner: 'a' }, e: 'no claim' };
-    const old = new FakeQuorum().client();
+    const oldQuorum = new FakeQuorum().client();
     for (const [node, claim] of Object.entries(claims)) {
       const value = Buffer.from(JSON.stringify(claim));
-      await old.txn({ compare: [], success: [{ type: 'put', key: `spool/${node}`, value }] });
+      await oldQuorum.txn({ compare: [], success: [{ type: 'put', key: `spool/${node}`, value }] });
     }
-    await saveSpoolsFromQuorum({ cluster }, old);
-    const next = new FakeQuorum().client();
-    await restoreSpoolClaims({ cluster }, next);
-    const { values } = await next.range({ key: 'spool/', end: 'spool0' });
+    await saveSpoolsFromQuorum({ cluster }, oldQuorum);
+    const newQuorum = new FakeQuorum().client();
+    await restoreSpoolClaims({ cluster }, newQuorum);
+    const { values } = await newQuorum.range({ key: 'spool/', end: 'spool0' });
     assert.deepEqual(
       values.map(({ key, value }) => [key, Buffer.from(value).toString()]),
       [

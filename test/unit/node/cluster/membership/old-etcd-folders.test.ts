@@ -28,10 +28,10 @@ describe('etcd data that was set aside', () => {
     for (let attempt = 0; attempt < 8; attempt++) createFolder(`left-gen2-${2000 + attempt}`);
     createFolder('gen2');
     const newest = archiveEtcdData(layout, 2);
-    const left = readdirSync(layout.etcd);
-    assert.ok(left.includes('left-gen1-1000'));
-    assert.ok(!left.includes('left-gen2-2002'), 'the oldest attempts are gone');
-    assert.ok(left.includes('left-gen2-2007'));
+    const remaining = readdirSync(layout.etcd);
+    assert.ok(remaining.includes('left-gen1-1000'));
+    assert.ok(!remaining.includes('left-gen2-2002'), 'the oldest attempts are gone');
+    assert.ok(remaining.includes('left-gen2-2007'));
     assert.equal(latestArchivedEtcdFolder(layout, 2), newest);
     assert.equal(latestArchivedEtcdFolder(layout, 1), join(layout.etcd, 'left-gen1-1000'));
   });

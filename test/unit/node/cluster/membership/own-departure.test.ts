@@ -11,7 +11,7 @@ import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { REASON, type RecordedCluster, recordedCluster } from './recorded-cluster.ts';
 
 const MINUTE_MS = 60_000;
-const EMPTY: DrainState = {
+const DRAINED: DrainState = {
   draining: true,
   left: 0,
   inLine: 0,
@@ -28,7 +28,7 @@ let nowMs: number;
 
 beforeEach(async () => {
   cluster = await recordedCluster('a', 'b');
-  drainState = EMPTY;
+  drainState = DRAINED;
   history = { isDone: true, progress: 0 };
   nowMs = 0;
 });
@@ -55,60 +55,60 @@ const createJob = (): OwnDeparture =>
     nowMs: () => nowMs,
   });
 
-const kinds = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
+const eventKinds = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
 
 describe('a gateway that is asked to leave', () => {
   it("removes itself once, with the operator's reason, when it has no messages left", async () => {
     const departure = await beginDeparture('out');
     const gateway = createJob();
-    drainState = { ...EMPTY, left: 2, queued: 2 };
+    drainState = { ...DRAINED, left: 2, queued: 2 };
     await gateway.poll(departure);
-    assert.deepEqual(await kinds(), ['DepartureBegun']);
-    drainState = EMPTY;
+    assert.deepEqual(await eventKinds(), ['DepartureBegun']);
+    drainState = DRAINED;
     await gateway.poll(departure);
     await gateway.poll(departure); // It has not seen its own event yet.
-    assert.deepEqual(await kinds(), ['DepartureBegun', 'GatewayRemoved']);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun', 'GatewayRemoved']);
     assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, REASON);
   });
 
   it('does not leave until its messages are known and it has begun to hand them over', async () => {
     const departure = await beginDeparture('out');
-    for (const unknown of [null, { ...EMPTY, draining: false }]) {
-      drainState = unknown;
+    for (const notYetDraining of [null, { ...DRAINED, draining: false }]) {
+      drainState = notYetDraining;
       nowMs += 10 * MINUTE_MS;
       await createJob().poll(departure);
     }
-    assert.deepEqual(await kinds(), ['DepartureBegun']);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun']);
   });
 
   it('gives up after a minute without progress, and reports why', async () => {
     const departure = await beginDeparture('out');
     const gateway = createJob();
     for (const left of [3, 2, 1]) {
-      drainState = { ...EMPTY, left, held: left, waitsFor: 'no other gateway can accept 1 messages' };
+      drainState = { ...DRAINED, left, held: left, waitsFor: 'no other gateway can accept 1 messages' };
       await gateway.poll(departure);
       nowMs += MINUTE_MS;
     }
-    assert.deepEqual(await kinds(), ['DepartureBegun']);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun']);
     nowMs += 1;
     await gateway.poll(departure);
-    assert.deepEqual(await kinds(), ['DepartureBegun', 'DepartureGivenUp']);
-    const { departure: after } = await cluster.change({ type: 'CancelDeparture', node: 'a', at: 3 });
-    assert.match(after!.givenUp, /^1 messages are left .*no other gateway can accept 1 messages/);
-    drainState = EMPTY;
-    await gateway.poll(after);
-    assert.equal((await kinds()).length, 2);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun', 'DepartureGivenUp']);
+    const { departure: aborted } = await cluster.change({ type: 'CancelDeparture', node: 'a', at: 3 });
+    assert.match(aborted!.givenUp, /^1 messages are left .*no other gateway can accept 1 messages/);
+    drainState = DRAINED;
+    await gateway.poll(aborted);
+    assert.equal((await eventKinds()).length, 2);
   });
 
   it('continues while its message count grows through a takeover from a dead gateway', async () => {
     const departure = await beginDeparture('out');
     const gateway = createJob();
     for (const left of [5, 4000, 3000, 2000, 1000]) {
-      drainState = { ...EMPTY, left, queued: left };
+      drainState = { ...DRAINED, left, queued: left };
       await gateway.poll(departure);
       nowMs += MINUTE_MS;
     }
-    assert.deepEqual(await kinds(), ['DepartureBegun']);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun']);
   });
 
   it('waits for as long as the others are copying its history', async () => {
@@ -119,10 +119,10 @@ describe('a gateway that is asked to leave', () => {
       await gateway.poll(departure);
       nowMs += 2 * MINUTE_MS;
     }
-    assert.deepEqual(await kinds(), ['DepartureBegun']);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun']);
     history = { isDone: true, progress: 3 };
     await gateway.poll(departure);
-    assert.deepEqual(await kinds(), ['DepartureBegun', 'GatewayRemoved']);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun', 'GatewayRemoved']);
   });
 
   it('gives up if it cannot confirm that the others have its history', async () => {
@@ -132,7 +132,7 @@ describe('a gateway that is asked to leave', () => {
     await gateway.poll(departure);
     nowMs += MINUTE_MS + 1;
     await gateway.poll(departure);
-    assert.deepEqual(await kinds(), ['DepartureBegun', 'DepartureGivenUp']);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun', 'DepartureGivenUp']);
   });
 
   it('stays a member, without messages, if it was only drained', async () => {
@@ -140,8 +140,8 @@ describe('a gateway that is asked to leave', () => {
     const gateway = createJob();
     await gateway.poll(departure);
     nowMs += 10 * MINUTE_MS;
-    drainState = { ...EMPTY, left: 1, held: 1 }; // Messages taken over from a dead gateway.
+    drainState = { ...DRAINED, left: 1, held: 1 }; // Messages taken over from a dead gateway.
     await gateway.poll(departure);
-    assert.deepEqual(await kinds(), ['DepartureBegun']);
+    assert.deepEqual(await eventKinds(), ['DepartureBegun']);
   });
 });

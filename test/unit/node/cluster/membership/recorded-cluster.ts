@@ -42,9 +42,9 @@ export async function recordedCluster(...nodes: readonly string[]): Promise<Reco
   const change: RecordedCluster['change'] = async (command) => {
     requests += 1;
     const meta = { requestId: String(requests), actor: 'operator/ada', reason: REASON, atMs: command.at };
-    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-    assert.ok(done.kind === 'done' && done.state.status === 'formed');
-    return done.state;
+    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+    assert.ok(result.kind === 'done' && result.state.status === 'formed');
+    return result.state;
   };
   const [founder = 'a', ...others] = nodes;
   const forming = {
@@ -57,13 +57,13 @@ export async function recordedCluster(...nodes: readonly string[]): Promise<Reco
   await change({ type: 'FormCluster', ...forming });
   for (const node of others)
     await change({ type: 'AdmitMember', member: buildMemberDetails(node), role: 'gateway', at: 1 });
-  const before = (await ledger.readStream(CLUSTER_STREAM)).length;
+  const setupEventCount = (await ledger.readStream(CLUSTER_STREAM)).length;
   return {
     ledger,
     change,
     async kinds(stream) {
       const events = await ledger.readStream(stream);
-      return events.slice(stream === CLUSTER_STREAM ? before : 0).map(({ kind }) => kind);
+      return events.slice(stream === CLUSTER_STREAM ? setupEventCount : 0).map(({ kind }) => kind);
     },
     async close() {
       await log.close();

@@ -38,7 +38,7 @@ afterEach(() => cluster.close());
 
 /** `b` is to be replaced, and `c` has joined to replace it. */
 async function requestReplacement(withoutDrain = false): Promise<void> {
-  const parts = {
+  const replacement = {
     node: 'b',
     name: 'b',
     role: 'gateway',
@@ -47,7 +47,7 @@ async function requestReplacement(withoutDrain = false): Promise<void> {
     withoutDrain,
   } as const;
   const meta = { requestId: `replace-${withoutDrain}`, actor: 'operator/ada', reason: REASON, atMs: 2 };
-  const command = { type: 'BeginReplacement', ...parts, at: 2 } as const;
+  const command = { type: 'BeginReplacement', ...replacement, at: 2 } as const;
   await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, command, meta);
 }
 
@@ -71,7 +71,7 @@ const createJob = (node = 'a', observe = async () => observed): ReplacementJob =
     },
   });
 
-const changes = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
+const clusterEventKinds = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
 
 describe('a replacement', () => {
   it('asks the old gateway to leave once the new one has caught up; one gateway does this, and not the old one', async () => {
@@ -83,50 +83,50 @@ describe('a replacement', () => {
     await createJob('a').poll();
     locks.clear();
     await createJob('b').poll();
-    assert.deepEqual(await changes(), []);
+    assert.deepEqual(await clusterEventKinds(), []);
     await createJob().poll();
-    assert.deepEqual(await changes(), ['DepartureBegun']);
+    assert.deepEqual(await clusterEventKinds(), ['DepartureBegun']);
     assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, REASON);
   });
 
   it('does not hurry a departing gateway, and needs an operator if the departure fails', async () => {
     await requestReplacement();
-    for (const givenUp of ['', 'nothing has moved for a minute']) {
+    for (const givenUp of ['', 'no progress for a minute']) {
       departure = { node: 'b', aim: 'out', toPair: false, at: 3, givenUp };
       await createJob().poll();
     }
-    assert.deepEqual(await changes(), []);
+    assert.deepEqual(await clusterEventKinds(), []);
     await requestReplacement(true);
     await createJob().poll();
-    assert.deepEqual(await changes(), ['GatewayRemoved']);
+    assert.deepEqual(await clusterEventKinds(), ['GatewayRemoved']);
   });
 
   it('asks a gateway that was already drained to leave', async () => {
     await requestReplacement();
     departure = { node: 'b', aim: 'empty', toPair: false, at: 1, givenUp: '' };
     await createJob().poll();
-    assert.deepEqual(await changes(), ['DepartureBegun']);
+    assert.deepEqual(await clusterEventKinds(), ['DepartureBegun']);
   });
 
   it('does nothing more if it was cancelled while the members were being checked', async () => {
     await requestReplacement();
-    const members = observed;
-    const slow = createJob('a', async () => {
+
+    const cancelledMeanwhile = createJob('a', async () => {
       const meta = { requestId: 'end', actor: 'operator/ada', reason: REASON, atMs: 3 };
       const end = { type: 'EndReplacement', node: null, at: 3 } as const;
       await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, end, meta);
-      return members;
+      return observed;
     });
-    await slow.poll();
-    assert.deepEqual(await changes(), []);
+    await cancelledMeanwhile.poll();
+    assert.deepEqual(await clusterEventKinds(), []);
   });
 
-  it('proceeds if the gateway that ran the last replacement is the next to go', async () => {
+  it('proceeds if the gateway that ran the last replacement is the next to be replaced', async () => {
     locks.set('replacement/c', 'b'); // It has replaced `c`, and keeps that lock for as long as it runs.
     await requestReplacement();
     await createJob('b').poll();
     await createJob('a').poll();
-    assert.deepEqual(await changes(), ['DepartureBegun']);
+    assert.deepEqual(await clusterEventKinds(), ['DepartureBegun']);
   });
 
   it('removes an unresponsive gateway only after a minute, because one that is restarting has messages to hand over', async () => {
@@ -136,10 +136,10 @@ describe('a replacement', () => {
     await job.poll();
     nowMs = 60_000;
     await job.poll();
-    assert.deepEqual(await changes(), []);
+    assert.deepEqual(await clusterEventKinds(), []);
     nowMs = 60_001;
     await job.poll();
-    assert.deepEqual(await changes(), ['GatewayRemoved']);
+    assert.deepEqual(await clusterEventKinds(), ['GatewayRemoved']);
   });
 
   it('ends when there are as many voters as before', async () => {

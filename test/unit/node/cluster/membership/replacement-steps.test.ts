@@ -33,31 +33,36 @@ const allVote = (status: ClusterStatus): ClusterStatus => {
 };
 
 describe('the replacement of a voter', () => {
-  const getProgress = (status: ClusterStatus): [number, ReplacementStage] => {
-    const { at, now } = replacementProgress(status, begun);
-    return [at, now];
+  const getProgress = (status: ClusterStatus): { stepIndex: number } & ReplacementStage => {
+    const { at: stepIndex, now: stage } = replacementProgress(status, begun);
+    return { stepIndex, ...stage };
   };
 
   it('needs a token, waits until the new gateway has started and caught up, then removes the lost one', () => {
     assert.deepEqual(planReplacement(threeVoters, lost), { steps: ['token', 'out', 'votes'], spare: '' });
-    assert.deepEqual(getProgress(threeVoters), [0, { stage: 'token', joins: 'gateway' }]);
+    assert.deepEqual(getProgress(threeVoters), { stepIndex: 0, stage: 'token', joins: 'gateway' });
     const progressAfterJoin = (overrides: Partial<ClusterMemberRow>) =>
       getProgress(withMember(threeVoters, { ...follower, ...overrides }));
-    assert.deepEqual(progressAfterJoin({ alive: false, behind: null }), [
-      0,
-      { stage: 'starts', name: 'gw-4' },
-    ]);
-    assert.deepEqual(progressAfterJoin({ behind: 1200 }), [
-      0,
-      { stage: 'catches-up', name: 'gw-4', behind: 1200 },
-    ]);
+    assert.deepEqual(progressAfterJoin({ alive: false, behind: null }), {
+      stepIndex: 0,
+      stage: 'starts',
+      name: 'gw-4',
+    });
+    assert.deepEqual(progressAfterJoin({ behind: 1200 }), {
+      stepIndex: 0,
+      stage: 'catches-up',
+      name: 'gw-4',
+      behind: 1200,
+    });
     // The lag seen while there is one change per second.
-    assert.deepEqual(progressAfterJoin({ behind: 5 }), [1, { stage: 'remove' }]);
-    assert.deepEqual(progressAfterJoin({ behind: null }), [
-      0,
-      { stage: 'catches-up', name: 'gw-4', behind: null },
-    ]);
-    assert.deepEqual(progressAfterJoin({}), [1, { stage: 'remove' }]);
+    assert.deepEqual(progressAfterJoin({ behind: 5 }), { stepIndex: 1, stage: 'remove' });
+    assert.deepEqual(progressAfterJoin({ behind: null }), {
+      stepIndex: 0,
+      stage: 'catches-up',
+      name: 'gw-4',
+      behind: null,
+    });
+    assert.deepEqual(progressAfterJoin({}), { stepIndex: 1, stage: 'remove' });
   });
 
   it('is complete when there are as many voters as before and nothing is pending', () => {
@@ -66,16 +71,28 @@ describe('the replacement of a voter', () => {
       removed.members.map(({ role }) => role),
       ['voter', 'voter', 'voter'],
     );
-    assert.deepEqual(getProgress(removed), [2, { stage: 'votes', there: 1, count: 3, waitsFor: '' }]);
+    assert.deepEqual(getProgress(removed), {
+      stepIndex: 2,
+      stage: 'votes',
+      there: 1,
+      count: 3,
+      waitsFor: '',
+    });
     const waitsFor = 'a new voter is copying the etcd data';
     const busy = { ...allVote(removed), settling: waitsFor, progress: [waitsFor] };
-    assert.deepEqual(getProgress(busy), [2, { stage: 'votes', there: 3, count: 3, waitsFor }]);
-    assert.deepEqual(getProgress({ ...allVote(removed), writable: false, reason: 'no leader' }), [
-      2,
-      { stage: 'votes', there: 3, count: 3, waitsFor: 'no leader' },
-    ]);
-    const renewed = 'the authorities of the cluster are renewed'; // This takes a long time, and voting does not depend on it.
-    assert.deepEqual(getProgress({ ...allVote(removed), progress: [renewed] }), [3, { stage: 'done' }]);
+    assert.deepEqual(getProgress(busy), { stepIndex: 2, stage: 'votes', there: 3, count: 3, waitsFor });
+    assert.deepEqual(getProgress({ ...allVote(removed), writable: false, reason: 'no leader' }), {
+      stepIndex: 2,
+      stage: 'votes',
+      there: 3,
+      count: 3,
+      waitsFor: 'no leader',
+    });
+    const caRenewal = 'the authorities of the cluster are renewed'; // This takes a long time, and voting does not depend on it.
+    assert.deepEqual(getProgress({ ...allVote(removed), progress: [caRenewal] }), {
+      stepIndex: 3,
+      stage: 'done',
+    });
   });
 
   it("relies on the recorded roles if etcd's status is unavailable", () => {
@@ -87,12 +104,16 @@ describe('the replacement of a voter', () => {
     const before = withMember(threeVoters, follower);
     const plan = planReplacement(before, lost);
     assert.deepEqual(plan, { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
-    const { steps, at, now } = replacementProgress(before, buildReplacement(before, lost, 0));
+    const {
+      steps,
+      at: stepIndex,
+      now: stage,
+    } = replacementProgress(before, buildReplacement(before, lost, 0));
     assert.deepEqual(steps, plan.steps);
-    assert.equal(at, 1);
-    assert.deepEqual(now, { stage: 'remove' });
-    const late = withMember(threeVoters, { ...follower, behind: 1000 });
-    assert.equal(planReplacement(late, lost).spare, '');
+    assert.equal(stepIndex, 1);
+    assert.deepEqual(stage, { stage: 'remove' });
+    const withLaggingFollower = withMember(threeVoters, { ...follower, behind: 1000 });
+    assert.equal(planReplacement(withLaggingFollower, lost).spare, '');
   });
 
   it('replaces a follower only with a new gateway', () => {
@@ -122,16 +143,24 @@ describe('the replacement of a witness', () => {
       pair.members.map(({ role }) => role),
       ['voter', 'standby'],
     );
-    const unsettled = replacementProgress({ ...pair, settling: 'a voter goes' }, replacement);
-    assert.deepEqual(unsettled.now, { stage: 'votes', there: 1, count: 1, waitsFor: 'a voter goes' });
+    const unsettled = replacementProgress({ ...pair, settling: 'a voter is being removed' }, replacement);
+    assert.deepEqual(unsettled.now, {
+      stage: 'votes',
+      there: 1,
+      count: 1,
+      waitsFor: 'a voter is being removed',
+    });
     assert.equal(unsettled.at, 0);
-    const free = replacementProgress(pair, replacement);
-    assert.equal(free.at, 1);
-    assert.deepEqual(free.now, { stage: 'token', joins: 'witness' });
+    const settled = replacementProgress(pair, replacement);
+    assert.equal(settled.at, 1);
+    assert.deepEqual(settled.now, { stage: 'token', joins: 'witness' });
     const [memberA, memberB] = pair.members as [ClusterMemberRow, ClusterMemberRow];
-    const again = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
-    const full = { ...pair, members: [memberA, { ...memberB, role: 'voter' as const }, again] };
-    assert.deepEqual(replacementProgress(full, replacement), {
+    const newWitness = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
+    const withNewWitness = {
+      ...pair,
+      members: [memberA, { ...memberB, role: 'voter' as const }, newWitness],
+    };
+    assert.deepEqual(replacementProgress(withNewWitness, replacement), {
       steps,
       spare: '',
       at: 3,
@@ -143,8 +172,8 @@ describe('the replacement of a witness', () => {
     const before = withMember(pairWithWitness, follower);
     assert.deepEqual(planReplacement(before, witness), { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
     const after = allVote(withoutMember(before, witness.node));
-    const { at, now } = replacementProgress(after, buildReplacement(before, witness, 0));
-    assert.equal(at, 3);
-    assert.deepEqual(now, { stage: 'done' });
+    const { at: stepIndex, now: stage } = replacementProgress(after, buildReplacement(before, witness, 0));
+    assert.equal(stepIndex, 3);
+    assert.deepEqual(stage, { stage: 'done' });
   });
 });

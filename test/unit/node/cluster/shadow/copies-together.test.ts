@@ -60,7 +60,7 @@ function createHolder(t: TestContext, ownId = '') {
       });
     return { ...emptyResponse(response.status), headers: response.headers ?? {} };
   };
-  return { store, answer: respond };
+  return { store, respond };
 }
 
 function createOwner(respond: Responder) {
@@ -71,9 +71,9 @@ function createOwner(respond: Responder) {
       return respond(options);
     },
   });
-  const copy = (mails: ReturnType<typeof buildMessages>, epoch = 1): Promise<(number | string)[]> =>
+  const copy = (messages: ReturnType<typeof buildMessages>, epoch = 1): Promise<(number | string)[]> =>
     Promise.all(
-      mails.map(({ id, bytes }) =>
+      messages.map(({ id, bytes }) =>
         request({
           node: 'b',
           epoch,
@@ -92,46 +92,47 @@ function createOwner(respond: Responder) {
 
 describe('concurrent copies', () => {
   it('are sent in one request, and each is stored or rejected individually', async (t) => {
-    const mails = buildMessages(3);
-    const { store, answer: respond } = createHolder(t, mails[1]!.id);
+    const messages = buildMessages(3);
+    const { store, respond } = createHolder(t, messages[1]!.id);
     const { methods, copy } = createOwner(respond);
-    assert.deepEqual(await copy(mails), [204, 410, 204]);
+    assert.deepEqual(await copy(messages), [204, 410, 204]);
     assert.deepEqual(methods, ['POST']);
     assert.equal(store.count, 2);
-    for (const { id, bytes } of [mails[0]!, mails[2]!])
+    for (const { id, bytes } of [messages[0]!, messages[2]!])
       assert.deepEqual(readFileSync(store.copyPath('a', 1, id)), bytes);
   });
 
   it('are split into several requests if there are too many for one', async (t) => {
-    const { methods, copy } = createOwner(createHolder(t).answer);
+    const { methods, copy } = createOwner(createHolder(t).respond);
     assert.deepEqual(new Set(await copy(buildMessages(COPIES_MAX + 2))), new Set([204]));
     assert.deepEqual(methods, ['POST', 'POST']);
   });
 
   it('are all rejected under an expired epoch', async (t) => {
-    const { store, answer: respond } = createHolder(t);
+    const { store, respond } = createHolder(t);
     assert.deepEqual(await createOwner(respond).copy(buildMessages(2), 0), [409, 409]);
     assert.equal(store.count, 0);
   });
 
   it('are sent one by one to a holder of an earlier release', async (t) => {
-    const { store, answer: respond } = createHolder(t);
+    const { store, respond } = createHolder(t);
     const { methods, copy } = createOwner(async (request) =>
       request.method === 'POST' ? emptyResponse(404) : respond(request),
     );
-    assert.deepEqual(
-      [...(await copy(buildMessages(2))), ...(await copy(buildMessages(2)))],
-      [204, 204, 204, 204],
-    );
+    assert.deepEqual(await copy(buildMessages(2)), [204, 204]);
+    assert.deepEqual(await copy(buildMessages(2)), [204, 204]);
     assert.deepEqual(methods, ['POST', 'PUT', 'PUT', 'PUT', 'PUT']);
     assert.equal(store.count, 4);
   });
 
   it('do not count as stored without their own result', async () => {
-    const short = createOwner(async () => ({ ...emptyResponse(204), headers: { [STATUSES_HEADER]: '204' } }));
-    assert.deepEqual(await short.copy(buildMessages(2)), [204, 500]);
-    const lost = createOwner(() => Promise.reject(new PeerError('timeout', 'no answer')));
-    assert.deepEqual(await lost.copy(buildMessages(2)), ['timeout', 'timeout']);
+    const withOneStatus = createOwner(async () => ({
+      ...emptyResponse(204),
+      headers: { [STATUSES_HEADER]: '204' },
+    }));
+    assert.deepEqual(await withOneStatus.copy(buildMessages(2)), [204, 500]);
+    const withTimeout = createOwner(() => Promise.reject(new PeerError('timeout', 'no answer')));
+    assert.deepEqual(await withTimeout.copy(buildMessages(2)), ['timeout', 'timeout']);
   });
 
   it('do not wait for a hanging request', async () => {
@@ -158,7 +159,7 @@ describe('a holder that receives a batch of copies', () => {
   });
 
   it('keeps none if the bytes do not match the list, or the list is invalid', async (t) => {
-    const { store, answer: respond } = createHolder(t);
+    const { store, respond } = createHolder(t);
     for (const size of [3, 5])
       assert.equal((await respond(buildRequest(Buffer.alloc(size)))).headers[STATUSES_HEADER], '400,400');
     for (const copies of ['', 'mail 4', first, `${first} 9999999`])
@@ -167,7 +168,7 @@ describe('a holder that receives a batch of copies', () => {
   });
 
   it('does not keep a copy that is discarded while the batch arrives', async (t) => {
-    const { store, answer: respond } = createHolder(t);
+    const { store, respond } = createHolder(t);
     const body = new PassThrough();
     const response = respond(buildRequest(body));
     await store.discard('a', [first]);

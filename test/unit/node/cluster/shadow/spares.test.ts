@@ -37,19 +37,19 @@ describe('the file of a discarded copy', () => {
 
   it('is reused for a copy of its size once the removal of its name is synced', async () => {
     const store = new CopyStore(folder, 0);
-    const done = await putCopy(store, 'first');
-    await store.discard('a', [done.id]);
-    assert.notEqual((await putCopy(store, 'early')).inode, done.inode);
-    assert.notEqual((await putCopy(store, 'few')).inode, done.inode);
-    assert.equal((await putCopy(store, 'later')).inode, done.inode);
+    const discarded = await putCopy(store, 'first');
+    await store.discard('a', [discarded.id]);
+    assert.notEqual((await putCopy(store, 'early')).inode, discarded.inode);
+    assert.notEqual((await putCopy(store, 'few')).inode, discarded.inode);
+    assert.equal((await putCopy(store, 'later')).inode, discarded.inode);
     await store.close();
   });
 
   it('is not overwritten while it has another link', async () => {
     const store = new CopyStore(folder, 0);
-    const done = await putCopy(store, 'first');
-    linkSync(done.path, join(folder, 'link'));
-    await store.discard('a', [done.id]);
+    const discarded = await putCopy(store, 'first');
+    linkSync(discarded.path, join(folder, 'link'));
+    await store.discard('a', [discarded.id]);
     for (const text of ['early', 'later']) await putCopy(store, text);
     assert.equal(readFileSync(join(folder, 'link'), 'utf8'), 'first');
     await store.close();
@@ -86,12 +86,12 @@ describe('the file of a finished original', () => {
     mkdirSync(spoolRetained, { recursive: true });
     for (const name of ['done.sgf', 'read.sgf', 'open.sgf', '7.tmp'])
       writeFileSync(join(spoolRetained, name), name);
-    const kept = createRetainedOriginals(layout, pino({ level: 'silent' }));
-    kept.release('done', false);
-    kept.release('read', true);
-    kept.release('unknown', false);
+    const originals = createRetainedOriginals(layout, pino({ level: 'silent' }));
+    originals.release('done', false);
+    originals.release('read', true);
+    originals.release('unknown', false);
     assert.deepEqual(readdirSync(spoolSpare), []);
-    await kept.stop();
+    await originals.stop();
     const spares = readdirSync(spoolSpare).map((name) => readFileSync(join(spoolSpare, name), 'utf8'));
     assert.deepEqual(readdirSync(spoolRetained), ['open.sgf']);
     assert.deepEqual(spares, ['done.sgf']);

@@ -54,7 +54,7 @@ describe('a copy that is to be discarded', () => {
     const nowNs = (): bigint => process.hrtime.bigint();
     const registry = new MessageRegistry(nowNs);
     let discarding = true;
-    const reconcile = new CopyReconciler({
+    const reconciler = new CopyReconciler({
       layout,
       registry,
       notifier: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNotifier,
@@ -75,9 +75,9 @@ describe('a copy that is to be discarded', () => {
       nowNs,
       log: pino({ level: 'silent' }),
     });
-    await reconcile.compare();
+    await reconciler.compare();
     assert.equal(registry.get(ID)?.holder, null);
-    await reconcile.compare();
+    await reconciler.compare();
     assert.equal(registry.get(ID)?.holder, 'b');
   });
 });
@@ -96,9 +96,9 @@ describe('a message that finishes during the comparison', () => {
     /** Runs just after the first scan. */
     async function removeDroppedRemnants(): Promise<void> {
       rmSync(path);
-      reconcile.onMessageDone(ID);
+      reconciler.onMessageDone(ID);
     }
-    const reconcile: CopyReconciler = new CopyReconciler({
+    const reconciler: CopyReconciler = new CopyReconciler({
       layout,
       registry,
       notifier: { isDiscarding: () => false, discard() {} } as unknown as HolderNotifier,
@@ -112,7 +112,7 @@ describe('a message that finishes during the comparison', () => {
       nowNs,
       log: pino({ level: 'silent' }),
     });
-    await reconcile.compare();
+    await reconciler.compare();
     assert.deepEqual(registry.counts(), { mirrored: 0, unmirrored: 0 });
   });
 });
@@ -141,7 +141,7 @@ describe('a holder that failed partway', () => {
 
 describe('a holder that timed out', () => {
   for (const purpose of ['require', 'prefer'] as const)
-    it(`gets the message again only after it has discarded the first copy: ${purpose}`, async () => {
+    it(`gets the message again only after it has discarded the first copy (policy: ${purpose})`, async () => {
       let discarding = false;
       let requestCount = 0;
       const copier = createCopier({
@@ -175,7 +175,7 @@ describe('a holder that timed out', () => {
     [false, { holder: null, mayExist: true }, 10_000],
     [true, { holder: null }, 4000],
   ] as const)
-    it(`is waited for once, for ${waitMs} ms, where a copy is only preferred, and gets copies again as soon as it responds`, async () => {
+    it(`delays one message by ${waitMs} ms if a copy is only preferred, and gets copies again once it responds`, async () => {
       let nowMs = 0;
       let isSilent = true;
       const copier = createCopier({
@@ -213,11 +213,11 @@ describe('a message whose holder is gone', () => {
     const nowNs = (): bigint => 0n;
     const registry = new MessageRegistry(nowNs);
     const ports = { registry, nowNs, view: () => null, log: pino({ level: 'silent' }) };
-    const reconcile = new CopyReconciler(ports as unknown as CopyReconcilerPorts);
+    const reconciler = new CopyReconciler(ports as unknown as CopyReconcilerPorts);
     registry.register(ID, 'b');
-    assert.deepEqual(reconcile.uncopied(), [ID]);
-    reconcile.onHolderLost('b');
-    assert.deepEqual(reconcile.uncopied(), [ID]);
+    assert.deepEqual(reconciler.uncopied(), [ID]);
+    reconciler.onHolderLost('b');
+    assert.deepEqual(reconciler.uncopied(), [ID]);
   });
 });
 
@@ -235,7 +235,7 @@ describe('a kept original that the registry does not know', () => {
         writeFileSync(join(layout.spoolRetained, `${ID}.sgf`), 'mail');
         const nowNs = (): bigint => process.hrtime.bigint();
         const removed: string[] = [];
-        const reconcile = new CopyReconciler({
+        const reconciler = new CopyReconciler({
           layout,
           registry: new MessageRegistry(nowNs),
           originals: { release: (id: string) => removed.push(id) },
@@ -243,8 +243,8 @@ describe('a kept original that the registry does not know', () => {
           view: () => null,
           nowNs,
         } as unknown as CopyReconcilerPorts);
-        const comparison = reconcile.compare();
-        if (isStopped) reconcile.stop();
+        const comparison = reconciler.compare();
+        if (isStopped) reconciler.stop();
         await comparison;
         assert.deepEqual(removed, expected);
       },

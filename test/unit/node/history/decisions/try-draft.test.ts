@@ -25,12 +25,12 @@ const possible = { smime: true, openpgp: false, pdf: false };
 const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
 
 function createRuleSet(...actions: object[]): RuleSet {
-  const read = parseRuleSet({
+  const parsed = parseRuleSet({
     version: 1,
     rules: [{ name: 'All', when: { always: true }, passes: [{ actions }] }],
   });
-  assert.ok('ruleSet' in read, JSON.stringify(read));
-  return read.ruleSet;
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return parsed.ruleSet;
 }
 
 function trialResult(
@@ -99,8 +99,9 @@ it('names the protection that a delivered message would lose, also from the repo
     [createRuleSet(sign, { ...encrypt, headers: 'hidden' }), []],
   ] as const) {
     const [change] = trialResult('inside', draft, undefined, { published }).changes;
-    const { loses, ...older } = change!;
-    assert.deepEqual([loses, getLosses(older)], [lost, lost]);
+    const { loses, ...olderReport } = change!;
+    assert.deepEqual(loses, lost);
+    assert.deepEqual(getLosses(olderReport), lost);
   }
 });
 
@@ -117,13 +118,16 @@ it('warns if TLS would replace encryption, or if a scan would be dropped', () =>
 });
 
 it('examines and counts only the messages that the rule set governs', () => {
-  const counts = (trial: Partial<DraftTestRequest>): number[] => {
+  const counts = (trial: Partial<DraftTestRequest>) => {
     const { mails, changed } = trialResult('inside', createRuleSet({ do: 'nothing' }), undefined, trial);
-    return [mails.length, changed.length];
+    return { examined: mails.length, changed: changed.length };
   };
-  assert.deepEqual(counts({ organisation: 'first', excludedOrganisations: ['first'] }), [1, 1]);
-  assert.deepEqual(counts({ organisation: 'town' }), [0, 0]);
-  assert.deepEqual(counts({ excludedOrganisations: ['first'] }), [0, 0]);
+  assert.deepEqual(counts({ organisation: 'first', excludedOrganisations: ['first'] }), {
+    examined: 1,
+    changed: 1,
+  });
+  assert.deepEqual(counts({ organisation: 'town' }), { examined: 0, changed: 0 });
+  assert.deepEqual(counts({ excludedOrganisations: ['first'] }), { examined: 0, changed: 0 });
 });
 
 it('has facts about a forwarding target who is also a recipient, as the replay does', () => {
@@ -168,11 +172,11 @@ it('has facts about a forwarding target who is also a recipient, as the replay d
 });
 
 it('does not report a message as quarantined just because its sender needed no directory lookup', () => {
-  const byGroup = createRuleSet(encrypt);
+  const encryptAll = createRuleSet(encrypt);
   const when = { group: { of: 'sender', is: 'Board' } } as const;
   const draft = parseRuleSet({
     version: 1,
-    rules: [{ name: 'Board', when, passes: [{ actions: [{ do: 'nothing' }] }] }, ...byGroup.rules],
+    rules: [{ name: 'Board', when, passes: [{ actions: [{ do: 'nothing' }] }] }, ...encryptAll.rules],
   });
   assert.ok('ruleSet' in draft, JSON.stringify(draft));
   const lookup = { addresses: [alice], directory: 'Office', otherwise: 'hold' as const, waitMs: 0 };

@@ -55,7 +55,7 @@ test('only host addresses with a prefix are accepted', () => {
   for (const address of rejected.split(/\s+/)) assert.ok(!isValidAddress(address), address);
 });
 
-test('a better standing always wins, and the holder wins among equals', () => {
+test('a healthier gateway always wins, and the holder wins among equals', () => {
   const standings = ['ready', 'degraded', 'not-ready'] as const;
   for (const [index, standing] of standings.entries()) {
     assert.ok(vrrpPriority(standing, true, 1) > vrrpPriority(standing, false, 200));

@@ -32,25 +32,25 @@ class FakeGateway {
   readonly role: GatewayRole;
   facts = { ...HEALTHY };
   isUp = true;
-  chore = new UpgradeJob();
+  job = new UpgradeJob();
   last: Installation | null = null;
   /** The effect of the installation on this gateway. */
-  installs: () => Partial<Installation> = () => this.restarts('2.0');
+  onInstall: () => Partial<Installation> = () => this.restartWith('2.0');
 
   constructor(name: string, role: GatewayRole = 'voter') {
     this.name = name;
     this.role = role;
   }
 
-  restarts(version: string): Partial<Installation> {
+  restartWith(version: string): Partial<Installation> {
     this.facts.version = version;
-    this.chore = new UpgradeJob();
+    this.job = new UpgradeJob();
     return {};
   }
 }
 
-const buildSurvey = (all: readonly FakeGateway[]): ClusterSurvey => ({
-  members: all.map(({ name, role, isUp, facts }) => ({
+const buildSurvey = (fleet: readonly FakeGateway[]): ClusterSurvey => ({
+  members: fleet.map(({ name, role, isUp, facts }) => ({
     node: name,
     name,
     role,
@@ -58,13 +58,13 @@ const buildSurvey = (all: readonly FakeGateway[]): ClusterSurvey => ({
     facts: isUp && role !== 'witness' ? facts : null,
   })),
   pendingOperation: '',
-  hasDrainedMember: all.some(({ facts }) => facts.isDrained),
+  hasDrainedMember: fleet.some(({ facts }) => facts.isDrained),
 });
 
-function startUpgrade(t: TestContext, ...all: FakeGateway[]) {
+function startUpgrade(t: TestContext, ...fleet: FakeGateway[]) {
   t.mock.timers.enable({ apis: ['Date'] });
   let upgrade: Upgrade | null = null;
-  const acts: string[] = [];
+  const actions: string[] = [];
   async function record(command: UpgradeCommand): Promise<void> {
     const decision = upgradeDecider.decide(command, upgrade);
     assert.ok(decision.kind === 'accepted');
@@ -81,27 +81,27 @@ function startUpgrade(t: TestContext, ...all: FakeGateway[]) {
       listVersions: async () => [],
       getLastInstallation: async () => gateway.last,
       async install(version) {
-        acts.push(`${gateway.name} installs`);
+        actions.push(`${gateway.name} installs`);
         gateway.last = {
           version,
           startedAtMs: Date.now(),
           status: 'done',
           problem: '',
-          ...gateway.installs(),
+          ...gateway.onInstall(),
         };
       },
     },
-    surveyCluster: async () => buildSurvey(all),
+    surveyCluster: async () => buildSurvey(fleet),
     async drain(method) {
-      acts.push(`${gateway.name} ${method}`);
+      actions.push(`${gateway.name} ${method}`);
       return DONE;
     },
     healthProblem: async () => gateway.facts.unwell,
     mailRefusalReason: async () =>
       gateway.facts.acceptsMail || gateway.facts.isDrained ? '' : 'it accepts no mail',
-    isResponding: async (node) => all.some(({ name, isUp }) => name === node && isUp),
+    isResponding: async (node) => fleet.some(({ name, isUp }) => name === node && isUp),
   });
-  const gateways = getUpgradeOrder(buildSurvey(all), '2.0').map(({ node, name }) => ({ node, name }));
+  const gateways = getUpgradeOrder(buildSurvey(fleet), '2.0').map(({ node, name }) => ({ node, name }));
   void record({
     type: 'BeginUpgrade',
     version: '2.0',
@@ -111,21 +111,21 @@ function startUpgrade(t: TestContext, ...all: FakeGateway[]) {
     at: 0,
   });
   return {
-    acts,
-    goOn: () =>
+    actions,
+    resume: () =>
       record({
         type: 'ResumeUpgrade',
-        members: all.map(({ name }) => name),
+        members: fleet.map(({ name }) => name),
         withoutDrain: false,
         at: Date.now(),
       }),
     /** The state after each gateway has polled this many times. */
-    async after(polls = 100): Promise<string> {
+    async stateAfter(polls = 100): Promise<string> {
       for (let poll = 0; poll < polls; poll++) {
         t.mock.timers.tick(POLL_MS);
-        for (const gateway of all)
+        for (const gateway of fleet)
           if (gateway.isUp && gateway.role !== 'witness')
-            await gateway.chore.poll(upgrade, createPorts(gateway));
+            await gateway.job.poll(upgrade, createPorts(gateway));
       }
       const { state, done, step, cause } = upgrade!;
       return state === 'complete' ? state : `${state} ${gateways[done]?.name} ${step} ${cause}`.trim();
@@ -137,110 +137,110 @@ const createPair = (): [FakeGateway, FakeGateway] => [new FakeGateway('a'), new 
 
 describe('rolling upgrades', () => {
   it('handle one gateway at a time, non-voters first, and skip witnesses and gateways that already have the version', async (t) => {
-    const upToDate = new FakeGateway('has');
-    upToDate.restarts('2.0');
+    const upToDate = new FakeGateway('up-to-date');
+    upToDate.restartWith('2.0');
     const others = [
       new FakeGateway('w', 'witness'),
       new FakeGateway('s', 'standby'),
       new FakeGateway('f', 'gateway'),
     ];
-    const { acts, after } = startUpgrade(t, new FakeGateway('v'), upToDate, ...others);
-    assert.equal(await after(), 'complete');
+    const { actions, stateAfter } = startUpgrade(t, new FakeGateway('v'), upToDate, ...others);
+    assert.equal(await stateAfter(), 'complete');
     assert.deepEqual(
-      acts,
+      actions,
       ['f', 's', 'v'].flatMap((name) => [`${name} hand-over`, `${name} installs`]),
     );
   });
 
   it('install nothing while a member is down, even one that went down during the drain', async (t) => {
     const witness = new FakeGateway('w', 'witness');
-    const { acts, after, goOn } = startUpgrade(t, ...createPair(), witness);
-    assert.equal(await after(1), 'running a drain');
+    const { actions, stateAfter, resume } = startUpgrade(t, ...createPair(), witness);
+    assert.equal(await stateAfter(1), 'running a drain');
     witness.isUp = false;
-    assert.equal(await after(), 'stopped a drain the witness w is not responding, after 1 min');
-    assert.ok(!acts.includes('a installs'));
+    assert.equal(await stateAfter(), 'stopped a drain the witness w is not responding, after 1 min');
+    assert.ok(!actions.includes('a installs'));
     witness.isUp = true;
-    await goOn();
-    assert.equal(await after(), 'complete');
+    await resume();
+    assert.equal(await stateAfter(), 'complete');
   });
 
   it("stop with apt's error message, and retry on request", async (t) => {
     const [a, b] = createPair();
-    a.installs = () => ({ status: 'failed', problem: 'no room' });
-    const { acts, after, goOn } = startUpgrade(t, a, b);
-    assert.equal(await after(), 'stopped a install apt has failed: no room');
-    assert.deepEqual(acts, ['a hand-over', 'a installs']);
-    a.installs = () => a.restarts('2.0');
-    await goOn();
-    assert.equal(await after(), 'complete');
+    a.onInstall = () => ({ status: 'failed', problem: 'no space left' });
+    const { actions, stateAfter, resume } = startUpgrade(t, a, b);
+    assert.equal(await stateAfter(), 'stopped a install apt has failed: no space left');
+    assert.deepEqual(actions, ['a hand-over', 'a installs']);
+    a.onInstall = () => a.restartWith('2.0');
+    await resume();
+    assert.equal(await stateAfter(), 'complete');
   });
 
   it('are stopped by the others when a gateway does not come back', async (t) => {
     const [a, b] = createPair();
-    a.installs = () => {
+    a.onInstall = () => {
       a.isUp = false;
       return {};
     };
     assert.equal(
-      await startUpgrade(t, a, b).after(),
+      await startUpgrade(t, a, b).stateAfter(),
       'stopped a install it is not responding to b, after 1 min',
     );
   });
 
   it('stop if a process of the new version keeps crashing', async (t) => {
     const [a, b] = createPair();
-    const { after } = startUpgrade(t, a, b);
-    assert.equal(await after(4), 'running a check');
+    const { stateAfter } = startUpgrade(t, a, b);
+    assert.equal(await stateAfter(4), 'running a check');
     for (let poll = 0; poll < 40; poll++) {
       a.facts.unwell = poll % 2 === 0 ? 'process send: does not answer' : '';
-      await after(1);
+      await stateAfter(1);
     }
-    assert.match(await after(0), /^stopped a check process send/);
+    assert.match(await stateAfter(0), /^stopped a check process send/);
   });
 
   it('stop if the new version accepts no mail', async (t) => {
     const [a, b] = createPair();
     a.facts.acceptsMail = false;
-    assert.match(await startUpgrade(t, a, b).after(), /^stopped a accept it accepts no mail/);
+    assert.match(await startUpgrade(t, a, b).stateAfter(), /^stopped a accept it accepts no mail/);
   });
 
   it('wait indefinitely for a manual installation, and accept no other version', async (t) => {
     const [a, b] = createPair();
     a.facts.offers = null;
-    const { after, goOn } = startUpgrade(t, a, b);
-    assert.equal(await after(), 'running a install');
-    a.restarts('1.5');
-    assert.equal(await after(), 'stopped a install it runs version 1.5, not 2.0');
-    await goOn();
-    assert.equal(await after(), 'running a install');
-    a.restarts('2.0');
-    assert.equal(await after(), 'complete');
+    const { stateAfter, resume } = startUpgrade(t, a, b);
+    assert.equal(await stateAfter(), 'running a install');
+    a.restartWith('1.5');
+    assert.equal(await stateAfter(), 'stopped a install it runs version 1.5, not 2.0');
+    await resume();
+    assert.equal(await stateAfter(), 'running a install');
+    a.restartWith('2.0');
+    assert.equal(await stateAfter(), 'complete');
   });
 
   it('request a manual installation only while the other members are up', async (t) => {
     const [a, b] = createPair();
     a.facts.offers = null;
-    const { after } = startUpgrade(t, a, b, new FakeGateway('c'));
-    assert.equal(await after(), 'running a install');
-    assert.equal(a.chore.waitsFor, '');
+    const { stateAfter } = startUpgrade(t, a, b, new FakeGateway('c'));
+    assert.equal(await stateAfter(), 'running a install');
+    assert.equal(a.job.waitsFor, '');
     b.isUp = false;
-    assert.equal(await after(1), 'running a install');
-    assert.equal(a.chore.waitsFor, 'do not install yet: b is not responding');
-    assert.match(await after(), /^stopped a install do not install yet: b is not responding/);
+    assert.equal(await stateAfter(1), 'running a install');
+    assert.equal(a.job.waitsFor, 'do not install yet: b is not responding');
+    assert.match(await stateAfter(), /^stopped a install do not install yet: b is not responding/);
   });
 
   it('leave a drained gateway as it is, pause the others, and do not drain the last that accepts mail', async (t) => {
     const [a, b] = createPair();
     const c = new FakeGateway('c');
     Object.assign(a.facts, { isDrained: true, acceptsMail: false });
-    b.installs = () => {
+    b.onInstall = () => {
       Object.assign(b.facts, { isDrained: true, acceptsMail: false });
-      return b.restarts('2.0');
+      return b.restartWith('2.0');
     };
-    const { acts, after } = startUpgrade(t, a, b, c);
-    assert.equal(await after(), 'complete');
+    const { actions, stateAfter } = startUpgrade(t, a, b, c);
+    assert.equal(await stateAfter(), 'complete');
     assert.deepEqual(
-      acts.filter((act) => !act.endsWith('installs')),
+      actions.filter((action) => !action.endsWith('installs')),
       ['a none', 'b pause', 'c none'],
     );
   });

@@ -20,10 +20,10 @@ interface PreviewRequest {
 }
 
 const loadCore = (fetch?: unknown) => new Function('fetch', `${SOURCE}; return SealgateAddIn;`)(fetch);
-const locks = (view: { recipients: { address: string; isLocked: boolean }[] }): string[] =>
+const lockedAddresses = (view: { recipients: { address: string; isLocked: boolean }[] }): string[] =>
   view.recipients.filter(({ isLocked }) => isLocked).map(({ address }) => address);
 
-function store(values = new Map<string, unknown>()) {
+function createStore(values = new Map<string, unknown>()) {
   return {
     get: async (key: string) => structuredClone(values.get(key)),
     set: async (key: string, value: unknown) => void values.set(key, structuredClone(value)),
@@ -79,8 +79,8 @@ function setUp(test: TestContext) {
     async writeHeader(value: string | null) {
       client.header = value;
     },
-    profile: store(new Map([[`token:${ALICE}`, 'token']])),
-    draftState: store(),
+    profile: createStore(new Map([[`token:${ALICE}`, 'token']])),
+    draftState: createStore(),
   };
 
   /** Lets time pass until the promise is settled, and returns how much with the result. */
@@ -136,7 +136,7 @@ describe('the Encrypt button', () => {
     gateway.intercept = async (path) => {
       if (path === 'preview') await session.setEncrypt(true);
     };
-    assert.deepEqual(locks(await session.refresh()), [SAM, TOM]);
+    assert.deepEqual(lockedAddresses(await session.refresh()), [SAM, TOM]);
     assert.equal(client.header, 'yes');
   });
 
@@ -158,7 +158,7 @@ describe('the preview', () => {
     Object.assign(draft, { body: 'Confidential', unresolved: ['Team'] });
     const view = await session.refresh();
     await session.refresh();
-    assert.deepEqual(locks(view), [SAM]);
+    assert.deepEqual(lockedAddresses(view), [SAM]);
     assert.deepEqual(view.recipients.at(-1), { address: 'Team', result: 'undecided', isLocked: false });
     assert.equal(client.header, `previewed; except=${TOM}`);
     assert.deepEqual(gateway.requests.slice(1), [
@@ -175,8 +175,8 @@ describe('the preview', () => {
       adapter.writeHeader = writeHeader;
       const view = await session.refresh();
       assert.equal(view.phase, 'header-failed');
-      assert.deepEqual(locks(view), []);
-      assert.deepEqual(locks(await session.peek()), []);
+      assert.deepEqual(lockedAddresses(view), []);
+      assert.deepEqual(lockedAddresses(await session.peek()), []);
       assert.equal((await session.setEncrypt(true)).encrypt, false);
     }
   });
@@ -211,22 +211,26 @@ describe('the preview', () => {
     gateway.results[TOM] = 'smime';
     await session.refresh({ force: true });
     released.resolve();
-    assert.deepEqual(locks(await slow), [SAM, TOM]);
+    assert.deepEqual(lockedAddresses(await slow), [SAM, TOM]);
     assert.equal(client.header, 'previewed');
   });
 
-  const failures: [phase: string, intercept: () => Promise<unknown>][] = [
-    ['unreachable', refuseConnection],
-    ['unreachable', hang],
-    ['unreachable', async () => new Response('<h1>Hotel Wi-Fi</h1>')],
-    ['unreachable', async () => Response.json({})],
-    ['unreachable', async () => refusal(503, 'unavailable')],
-    ['signed-out', async () => refusal(401, 'signed-out')],
-    ['preview-off', async () => refusal(404, 'disabled')],
-    ['too-many-recipients', async () => refusal(400, 'too-many-recipients')],
+  const failures: [failure: string, phase: string, intercept: () => Promise<unknown>][] = [
+    ['a refused connection', 'unreachable', refuseConnection],
+    ['a timeout', 'unreachable', hang],
+    ['a captive portal', 'unreachable', async () => new Response('<h1>Hotel Wi-Fi</h1>')],
+    ['an empty response', 'unreachable', async () => Response.json({})],
+    ['a server error', 'unreachable', async () => refusal(503, 'unavailable')],
+    ['an expired sign-in', 'signed-out', async () => refusal(401, 'signed-out')],
+    ['a refusal because previews are off', 'preview-off', async () => refusal(404, 'disabled')],
+    [
+      'a refusal for too many recipients',
+      'too-many-recipients',
+      async () => refusal(400, 'too-many-recipients'),
+    ],
   ];
-  for (const [index, [phase, intercept]] of failures.entries()) {
-    it(`keeps the header after failure ${index + 1}, ${phase}`, async (t) => {
+  for (const [failure, phase, intercept] of failures) {
+    it(`keeps the header after ${failure}`, async (t) => {
       const { gateway, client, draft, session, measureTime } = setUp(t);
       await session.refresh();
       gateway.intercept = intercept;
@@ -268,7 +272,7 @@ describe('the preview', () => {
     assert.equal(await session.submitCode('654321'), 'wrong-code');
     assert.equal((await session.refresh()).phase, 'signed-out');
     assert.equal(await session.submitCode(' 123 456'), null);
-    assert.deepEqual(locks(await session.refresh()), [SAM]);
+    assert.deepEqual(lockedAddresses(await session.refresh()), [SAM]);
   });
 });
 
@@ -378,6 +382,9 @@ describe('the check before sending', () => {
 });
 
 describe('the source', () => {
+  const readCatalogue = (language: string) =>
+    JSON.parse(readFileSync(`locales/${language}/add-in/client.json`, 'utf8'));
+
   it('has only syntax that classic Outlook runs', () => {
     const compile = (target: ts.ScriptTarget): string =>
       ts.transpileModule(SOURCE, { compilerOptions: { target, removeComments: true } }).outputText;
@@ -387,15 +394,17 @@ describe('the source', () => {
   });
 
   it('has every text in every language, with the same placeholders', () => {
-    const read = (language: string) =>
-      JSON.parse(readFileSync(`locales/${language}/add-in/client.json`, 'utf8'));
-    const shape = (language: string): string =>
-      JSON.stringify(read(language), (_key, value) =>
+    const placeholders = (language: string): string =>
+      JSON.stringify(readCatalogue(language), (_key, value) =>
         typeof value === 'string' ? String(value.match(/\{\{\w+\}\}/g)?.sort()) : value,
       );
-    for (const language of ['de', 'nl', 'fr']) assert.equal(shape(language), shape('en'), language);
+    for (const language of ['de', 'nl', 'fr'])
+      assert.equal(placeholders(language), placeholders('en'), language);
+  });
+
+  it('chooses the language by locale, falls back to English, and shortens a long list of addresses', () => {
     const { translator, describeWarning } = loadCore();
-    const texts = { en: read('en'), de: read('de') };
+    const texts = { en: readCatalogue('en'), de: readCatalogue('de') };
     assert.equal(translator(texts, 'de-CH')('signOut'), 'Abmelden');
     assert.equal(
       describeWarning({ kind: 'bounce', addresses: [...'abcd', '$&', 'f', 'g'] }, translator(texts, 'it')),

@@ -18,10 +18,10 @@ import {
 const BASE = 'https://portal.example.org/add-in/';
 const HEADER = 'x-sealgate-encrypt';
 const ALICE = 'alice@example.org';
-const KEYED = 'smime@partner.example';
-const PLAIN = 'unencrypted@partner.example';
+const WITH_KEY = 'smime@partner.example';
+const WITHOUT_KEY = 'unencrypted@partner.example';
 const BOUNCING = 'bounce@partner.example';
-const IS_ON = /^Encryption is on\. Every external recipient/;
+const ENCRYPTION_ON = /^Encryption is on\. Every external recipient/;
 const ALLOW = { allowEvent: true };
 
 let script: string;
@@ -104,10 +104,10 @@ async function completesInTime(t: TestContext, start: () => Promise<Completion>)
 
 describe('the Encrypt button in Outlook', () => {
   it('turns on, off and on again without a sign-in, and says so', async () => {
-    const { click, send, header, bar } = compose(PLAIN);
+    const { click, send, header, bar } = compose(WITHOUT_KEY);
     await click();
     assert.equal(header(), 'yes');
-    assert.match(bar(), IS_ON);
+    assert.match(bar(), ENCRYPTION_ON);
     assert.deepEqual(await send(), ALLOW);
     await click();
     assert.equal(header(), 'no');
@@ -118,7 +118,7 @@ describe('the Encrypt button in Outlook', () => {
   });
 
   it('offers no lock for a forwarded invitation', async () => {
-    const { draft, click, change, send, header, bar } = composeSignedIn(KEYED);
+    const { draft, click, change, send, header, bar } = composeSignedIn(WITH_KEY);
     Object.assign(draft, { composeType: 'forward', itemClass: 'IPM.Schedule.Meeting.Request' });
     await change();
     assert.equal(bar(), '');
@@ -130,7 +130,7 @@ describe('the Encrypt button in Outlook', () => {
   });
 
   it('works with Mailbox 1.8, and explains itself below that', async () => {
-    const { outlook, click, header, bar } = compose(PLAIN);
+    const { outlook, click, header, bar } = compose(WITHOUT_KEY);
     outlook.mailboxMinor = 6;
     await click();
     assert.equal(header(), undefined);
@@ -143,7 +143,7 @@ describe('the Encrypt button in Outlook', () => {
   });
 
   it('promises nothing if the header cannot be set, and asks before sending', async () => {
-    const { outlook, draft, click, change, send, bar } = compose(PLAIN);
+    const { outlook, draft, click, change, send, bar } = compose(WITHOUT_KEY);
     outlook.failing = ['internetHeaders.setAsync'];
     await click();
     assert.match(bar(), /Encryption is not guaranteed/);
@@ -167,22 +167,22 @@ describe('the Encrypt button in Outlook', () => {
     ];
     for (const failing of [...calls.map((call) => [call]), calls.slice(-2)]) {
       for (const startsOn of [false, true]) {
-        const { outlook, click, run, header, bar } = compose(PLAIN);
+        const { outlook, click, run, header, bar } = compose(WITHOUT_KEY);
         if (startsOn) await click();
         outlook.failing = failing;
-        let wasFalse = false;
+        let promisedWithoutHeader = false;
         const check = (): undefined => {
-          wasFalse ||= IS_ON.test(bar()) && header() !== 'yes';
+          promisedWithoutHeader ||= ENCRYPTION_ON.test(bar()) && header() !== 'yes';
         };
         await run('toggleEncryption', check);
         check();
-        assert.ok(!wasFalse, `${failing}, starting ${startsOn ? 'on' : 'off'}`);
+        assert.ok(!promisedWithoutHeader, `${failing}, starting ${startsOn ? 'on' : 'off'}`);
       }
     }
   });
 
   it('stays off for a sender whom the gateway does not serve, or has not confirmed', async () => {
-    const { draft, gateway, click, header, bar } = compose(PLAIN);
+    const { draft, gateway, click, header, bar } = compose(WITHOUT_KEY);
     gateway.state = 'down';
     await click();
     assert.match(bar(), /^Encryption is not on, because the gateway cannot be reached/);
@@ -194,7 +194,7 @@ describe('the Encrypt button in Outlook', () => {
   });
 
   it('withdraws its promise when the sender changes to another account', async () => {
-    const { draft, click, change, send, bar } = compose(PLAIN);
+    const { draft, click, change, send, bar } = compose(WITHOUT_KEY);
     await click();
     draft.from = 'alice@home.example';
     await change();
@@ -203,7 +203,7 @@ describe('the Encrypt button in Outlook', () => {
   });
 
   it('wins over a preview that writes its header at the same time', async () => {
-    const { run, click, header, bar } = composeSignedIn(KEYED, PLAIN);
+    const { run, click, header, bar } = composeSignedIn(WITH_KEY, WITHOUT_KEY);
     let clicked: Promise<unknown> | undefined;
     await run('onAddressesChanged', async (call) => {
       if (call !== 'internetHeaders.setAsync') return;
@@ -212,19 +212,23 @@ describe('the Encrypt button in Outlook', () => {
     });
     assert.ok(clicked);
     assert.equal(header(), 'yes');
-    assert.match(bar(), IS_ON);
+    assert.match(bar(), ENCRYPTION_ON);
   });
 });
 
 describe('the preview in Outlook’s events', () => {
   it('sets the header, and summarises the results', async () => {
-    const { draft, gateway, change, header, bar } = composeSignedIn(KEYED, PLAIN, 'internal@example.org');
+    const { draft, gateway, change, header, bar } = composeSignedIn(
+      WITH_KEY,
+      WITHOUT_KEY,
+      'internal@example.org',
+    );
     draft.subject = 'Results';
     draft.composeType = 'forward';
     draft.bcc = [{ emailAddress: 'smime@other.example' }];
     await change();
-    assert.equal(header(), `previewed; except=${PLAIN}, internal@example.org`);
-    assert.equal(bar(), `External recipients with encryption: 2 of 3. Not encrypted: ${PLAIN}.`);
+    assert.equal(header(), `previewed; except=${WITHOUT_KEY}, internal@example.org`);
+    assert.equal(bar(), `External recipients with encryption: 2 of 3. Not encrypted: ${WITHOUT_KEY}.`);
     assert.partialDeepStrictEqual(gateway.requests.at(-1), {
       from: ALICE,
       bcc: ['smime@other.example'],
@@ -235,7 +239,7 @@ describe('the preview in Outlook’s events', () => {
 
   it('neither calls the gateway nor shows anything for a sender who does not use the add-in', async () => {
     for (const from of [ALICE, '/o=Example/cn=Recipients/cn=shared']) {
-      const { draft, gateway, change, send } = compose(KEYED);
+      const { draft, gateway, change, send } = compose(WITH_KEY);
       draft.from = from;
       await change();
       assert.deepEqual(await send(), ALLOW);
@@ -247,7 +251,7 @@ describe('the preview in Outlook’s events', () => {
 
   it('counts no list, X.500 address or unresolved name as encrypted', async () => {
     const { draft, change, bar } = composeSignedIn();
-    draft.to = [{ emailAddress: KEYED, displayName: 'Board', recipientType: 'distributionList' }];
+    draft.to = [{ emailAddress: WITH_KEY, displayName: 'Board', recipientType: 'distributionList' }];
     await change();
     assert.equal(bar(), 'External recipients with encryption: 0 of 1. Decided when sent: Board.');
     draft.cc = [
@@ -260,7 +264,7 @@ describe('the preview in Outlook’s events', () => {
   });
 
   it('claims no encryption if the header cannot be set', async () => {
-    const { outlook, change, bar } = composeSignedIn(KEYED);
+    const { outlook, change, bar } = composeSignedIn(WITH_KEY);
     outlook.failing = ['internetHeaders.setAsync'];
     await change();
     assert.match(bar(), /Encryption is not guaranteed/);
@@ -277,24 +281,24 @@ describe('the preview in Outlook’s events', () => {
       await click();
       assert.match(bar(), /\.$/, 'the sentence is not truncated');
       draft.to = addresses.map((address) => ({
-        emailAddress: `bounce@${'a'.repeat(150)}${address.slice(12)}`,
+        emailAddress: `bounce@${'a'.repeat(150)}${address.slice('unencrypted@'.length)}`,
       }));
       assert.equal((await send())?.errorMessage?.length, 500);
     }
   });
 
   it('keeps the header and drops the outdated summary if the gateway does not respond', async (t) => {
-    const { draft, gateway, change, header, bar } = composeSignedIn(KEYED);
+    const { draft, gateway, change, header, bar } = composeSignedIn(WITH_KEY);
     await change();
     gateway.state = 'silent';
-    draft.to.push({ emailAddress: PLAIN });
+    draft.to.push({ emailAddress: WITHOUT_KEY });
     await completesInTime(t, change);
     assert.equal(header(), 'previewed');
     assert.match(bar(), /^Locks shown earlier still apply/);
   });
 
   it('never saves its copy of the roaming settings, which may be outdated', async () => {
-    const { outlook, gateway, run } = composeSignedIn(KEYED);
+    const { outlook, gateway, run } = composeSignedIn(WITH_KEY);
     gateway.state = 'signed-out';
     await run('onAddressesChanged', (): undefined => {
       outlook.roamingSettings = { [`token:${ALICE}`]: 'newer' };
@@ -304,7 +308,7 @@ describe('the preview in Outlook’s events', () => {
   });
 
   it('works on a phone, which reports Mailbox 1.5', async () => {
-    const { outlook, change, header, draft } = composeSignedIn(KEYED);
+    const { outlook, change, header, draft } = composeSignedIn(WITH_KEY);
     Object.assign(outlook, { hostName: 'OutlookIOS', mailboxMinor: 5 });
     await change();
     assert.equal(header(), 'previewed');
@@ -314,22 +318,22 @@ describe('the preview in Outlook’s events', () => {
 
 describe('sending from Outlook', () => {
   it('asks about a recipient who will bounce', async () => {
-    const { send } = composeSignedIn(KEYED, BOUNCING);
+    const { send } = composeSignedIn(WITH_KEY, BOUNCING);
     const errorMessage = `The message will bounce for: ${BOUNCING}`;
     assert.deepEqual(await send(), { allowEvent: false, errorMessage });
   });
 
   it('asks about a recipient without a lock whose preview appears only as the message is sent', async () => {
-    const { draft, change, send } = composeSignedIn(KEYED);
+    const { draft, change, send } = composeSignedIn(WITH_KEY);
     await change();
-    draft.to.push({ emailAddress: PLAIN });
+    draft.to.push({ emailAddress: WITHOUT_KEY });
     const [, completion] = await Promise.all([change(), send()]);
-    assert.equal(completion?.errorMessage, `Encryption is not guaranteed for: ${PLAIN}`);
+    assert.equal(completion?.errorMessage, `Encryption is not guaranteed for: ${WITHOUT_KEY}`);
   });
 
   for (const fault of ['failing', 'hanging'] as const) {
     it(`asks if Encrypt was clicked and reading the header is ${fault}`, async (t) => {
-      const { outlook, draft, click, send } = compose(PLAIN);
+      const { outlook, draft, click, send } = compose(WITHOUT_KEY);
       await click();
       outlook[fault] = ['internetHeaders.getAsync'];
       assert.match((await completesInTime(t, send))?.errorMessage ?? '', /Encryption is not guaranteed/);
@@ -339,16 +343,16 @@ describe('sending from Outlook', () => {
   }
 
   it('asks if a lock that was shown has lost its header', async () => {
-    const { outlook, draft, change, send } = composeSignedIn(KEYED);
+    const { outlook, draft, change, send } = composeSignedIn(WITH_KEY);
     await change();
     draft.headers = {};
     outlook.failing = ['internetHeaders.setAsync'];
-    assert.equal((await send())?.errorMessage, `Encryption is no longer guaranteed for: ${KEYED}`);
+    assert.equal((await send())?.errorMessage, `Encryption is no longer guaranteed for: ${WITH_KEY}`);
   });
 
   for (const state of ['down', 'silent'] as const) {
     it(`is not held up by a gateway that is ${state}, even for a reopened draft`, async (t) => {
-      const { draft, gateway, change, click, send, header } = composeSignedIn(KEYED);
+      const { draft, gateway, change, click, send, header } = composeSignedIn(WITH_KEY);
       await change();
       gateway.state = state;
       assert.deepEqual(await completesInTime(t, send), ALLOW);
@@ -363,7 +367,7 @@ describe('sending from Outlook', () => {
   }
 
   it('is not held up if Outlook does not respond', async (t) => {
-    const { outlook, change, send } = composeSignedIn(KEYED);
+    const { outlook, change, send } = composeSignedIn(WITH_KEY);
     outlook.hanging = ['internetHeaders.getAsync'];
     assert.deepEqual(await completesInTime(t, send), ALLOW);
     await completesInTime(t, change);
@@ -379,18 +383,18 @@ describe('a draft that is reopened in another Outlook', () => {
 
   for (const event of ['change', 'send', 'click'] as const) {
     it(`has no bar until a ${event} restores the button`, async () => {
-      const message = compose(PLAIN);
+      const message = compose(WITHOUT_KEY);
       await message.click();
       reopen(message.draft);
       assert.equal(message.bar(), '');
       assert.deepEqual(await message[event](), event === 'send' ? ALLOW : undefined);
       assert.equal(message.header(), 'yes');
-      if (event !== 'send') assert.match(message.bar(), IS_ON);
+      if (event !== 'send') assert.match(message.bar(), ENCRYPTION_ON);
     });
   }
 
   it('keeps the button off once it was turned off', async () => {
-    const { draft, click, send, header } = compose(PLAIN);
+    const { draft, click, send, header } = compose(WITHOUT_KEY);
     await click();
     await click();
     reopen(draft);
@@ -399,7 +403,11 @@ describe('a draft that is reopened in another Outlook', () => {
   });
 
   it('restores its locks without the gateway, and names nobody who was moved to Bcc', async () => {
-    const { draft, gateway, change, send, header } = composeSignedIn(KEYED, PLAIN, 'undecided@a.example');
+    const { draft, gateway, change, send, header } = composeSignedIn(
+      WITH_KEY,
+      WITHOUT_KEY,
+      'undecided@a.example',
+    );
     draft.bcc = [{ emailAddress: 'unencrypted@hidden.example' }];
     await change();
     assert.doesNotMatch(JSON.stringify(draft.customProperties), /hidden/);
@@ -407,7 +415,7 @@ describe('a draft that is reopened in another Outlook', () => {
     draft.bcc.push(draft.to.pop()!);
     gateway.state = 'down';
     assert.deepEqual(await send(), ALLOW);
-    assert.equal(header(), `previewed; except=${PLAIN}`);
+    assert.equal(header(), `previewed; except=${WITHOUT_KEY}`);
     draft.bcc.push(draft.to.pop()!);
     assert.deepEqual(await send(), ALLOW);
     assert.equal(header(), 'previewed');
@@ -415,7 +423,7 @@ describe('a draft that is reopened in another Outlook', () => {
   });
 
   it('does not go back to the weaker header that this Outlook has kept', async () => {
-    const { draft, gateway, change, click, send, header } = composeSignedIn(KEYED);
+    const { draft, gateway, change, click, send, header } = composeSignedIn(WITH_KEY);
     for (const [request, expected] of [
       [change, 'previewed'],
       [click, 'yes'],
@@ -423,7 +431,7 @@ describe('a draft that is reopened in another Outlook', () => {
       gateway.state = 'up';
       await request();
       reopen(draft);
-      draft.headers[HEADER] = `previewed; except=${KEYED}`;
+      draft.headers[HEADER] = `previewed; except=${WITH_KEY}`;
       gateway.state = 'down';
       await send();
       assert.equal(header(), expected);
@@ -432,7 +440,7 @@ describe('a draft that is reopened in another Outlook', () => {
 
   it('asks if the header cannot be restored', async () => {
     for (const request of ['click', 'change'] as const) {
-      const message = composeSignedIn(KEYED);
+      const message = composeSignedIn(WITH_KEY);
       await message[request]();
       reopen(message.draft);
       message.outlook.failing = ['internetHeaders.setAsync'];
@@ -443,7 +451,7 @@ describe('a draft that is reopened in another Outlook', () => {
   });
 
   it('keeps the button through a preview that could not read the record', async () => {
-    const { outlook, draft, click, run, send, header } = composeSignedIn(KEYED, PLAIN);
+    const { outlook, draft, click, run, send, header } = composeSignedIn(WITH_KEY, WITHOUT_KEY);
     await click();
     reopen(draft);
     outlook.failing = ['loadCustomPropertiesAsync'];
@@ -455,7 +463,7 @@ describe('a draft that is reopened in another Outlook', () => {
   });
 
   it('gets its header back if the custom properties take seconds to load', async (t) => {
-    const { draft, click, run, header } = compose(PLAIN);
+    const { draft, click, run, header } = compose(WITHOUT_KEY);
     await click();
     reopen(draft);
     const delays = [2500];
@@ -474,7 +482,7 @@ describe('a draft that is reopened in another Outlook', () => {
   });
 
   it('tells a forward’s own request from that of the original', async () => {
-    const { draft, click, send, header } = compose(PLAIN);
+    const { draft, click, send, header } = compose(WITHOUT_KEY);
     await click();
     reopen(draft);
     draft.composeType = 'forward';

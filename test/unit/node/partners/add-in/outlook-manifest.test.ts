@@ -35,6 +35,7 @@ function servedAt(url: string): Buffer {
 function assertIconSize(url: string, pixels: number): void {
   const png = servedAt(url);
   assert.equal(png.toString('latin1', 1, 4), 'PNG');
+  // The width and the height in the IHDR chunk.
   assert.equal(png.readUInt32BE(16), pixels);
   assert.equal(png.readUInt32BE(20), pixels);
 }

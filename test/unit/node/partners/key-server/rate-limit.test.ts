@@ -6,14 +6,14 @@ import { createRateLimitedLookup, type Lookup } from '#node/partners/key-server/
 const findKey = async (): Promise<string> => 'key';
 const findNothing = async (): Promise<null> => null;
 
-/** `waited` collects the delays that the lookup adds. */
-function createLimitedLookup(): { lookUp: Lookup; clock: { ms: number }; waited: number[] } {
+/** `delaysMs` collects the delays that the lookup adds. */
+function createLimitedLookup(): { lookUp: Lookup; clock: { ms: number }; delaysMs: number[] } {
   const clock = { ms: 0 };
-  const waited: number[] = [];
+  const delaysMs: number[] = [];
   const wait = async (ms: number): Promise<void> => {
-    waited.push(ms);
+    delaysMs.push(ms);
   };
-  return { lookUp: createRateLimitedLookup(() => {}, { nowMs: () => clock.ms, wait }), clock, waited };
+  return { lookUp: createRateLimitedLookup(() => {}, { nowMs: () => clock.ms, wait }), clock, delaysMs };
 }
 
 async function countResults(
@@ -45,13 +45,13 @@ describe('a key request', () => {
   });
 
   it('for a kind of key that a user lacks does not count as a guess, and reveals nothing either', async () => {
-    const { lookUp, waited } = createLimitedLookup();
+    const { lookUp, delaysMs } = createLimitedLookup();
     const findUser = async () => ({ openPgp: null });
     for (let i = 0; i < 200; i++) {
       const result = await lookUp('192.0.2.1', findUser, ({ openPgp }) => openPgp);
       assert.deepEqual(result, { kind: 'not-found' });
     }
-    assert.deepEqual(waited, Array(200).fill(50));
+    assert.deepEqual(delaysMs, Array(200).fill(50));
     assert.deepEqual(await countResults(lookUp, 1, findNothing), { 'not-found': 1 });
   });
 
@@ -70,19 +70,19 @@ describe('a key request', () => {
   });
 
   it('without a result takes the same time, however long the lookup took', async () => {
-    const { lookUp, clock, waited } = createLimitedLookup();
+    const { lookUp, clock, delaysMs } = createLimitedLookup();
     for (const tookMs of [0, 3, 49, 50, 72]) {
       await lookUp('192.0.2.1', async () => {
         clock.ms += tookMs;
         return null;
       });
     }
-    assert.deepEqual(waited, [50, 47, 1, 50, 28]);
+    assert.deepEqual(delaysMs, [50, 47, 1, 50, 28]);
   });
 
   it('that the back end does not answer is reported as such, and does not count as a guess', async () => {
     const { lookUp } = createLimitedLookup();
-    const failLookup = async (): Promise<null> => Promise.reject(new Error('away'));
+    const failLookup = async (): Promise<null> => Promise.reject(new Error('unreachable'));
     assert.deepEqual(await countResults(lookUp, 100, failLookup), { unavailable: 100 });
     assert.deepEqual(await countResults(lookUp, 100, findNothing), { 'not-found': 100 });
   });

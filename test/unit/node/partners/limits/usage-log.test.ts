@@ -7,24 +7,24 @@ import { createMessageQuota } from '#node/partners/limits/usage-log.ts';
 
 const MB = 1024 * 1024;
 
-function quota(limits: Partial<SendingLimits> = {}) {
+function createSender(limits: Partial<SendingLimits> = {}) {
   const admit = createMessageQuota();
   let count = 0;
   return (message: Partial<Parameters<typeof admit>[1]> = {}) => {
-    const usual = {
+    const defaults = {
       id: `${count++}`,
       sender: 'mia@client.example',
       peer: '192.0.2.1',
       atMs: 0,
       sizeBytes: 1,
     };
-    return admit(sendingLimitsSchema.parse(limits), { ...usual, ...message });
+    return admit(sendingLimitsSchema.parse(limits), { ...defaults, ...message });
   };
 }
 
 describe('the sending limits', () => {
   it('accept 30 of 60 messages in a minute, and say when the next is possible', () => {
-    const send = quota();
+    const send = createSender();
     const results = Array.from({ length: 60 }, (_, second) => send({ atMs: second * 1000 }));
     assert.equal(results.filter((result) => result === null).length, 30);
     assert.deepEqual(send({ atMs: MINUTE_MS }), { limit: 'messages', waitMs: 59 * MINUTE_MS });
@@ -33,7 +33,7 @@ describe('the sending limits', () => {
   });
 
   it('count a retry once, and variants of an address together', () => {
-    const send = quota({ messagesPerHour: 1 });
+    const send = createSender({ messagesPerHour: 1 });
     assert.equal(send({ id: 'a' }), null);
     assert.equal(send({ id: 'a' }), null);
     assert.equal(send({ id: 'a', sizeBytes: 2 })?.limit, 'messages');
@@ -42,7 +42,7 @@ describe('the sending limits', () => {
   });
 
   it('add up sizes over a day, but always accept the first message', () => {
-    const send = quota({ megabytesPerDay: 10 });
+    const send = createSender({ megabytesPerDay: 10 });
     assert.equal(send({ sizeBytes: 15 * MB }), null);
     assert.deepEqual(send({ atMs: HOUR_MS }), { limit: 'size', waitMs: 23 * HOUR_MS });
     assert.equal(send({ atMs: DAY_MS, sizeBytes: 6 * MB }), null);
@@ -51,7 +51,7 @@ describe('the sending limits', () => {
   });
 
   it('apply to a whole IPv6 network, and to a recipient', () => {
-    const send = quota({ networkMessagesPerHour: 1, recipientMessagesPerHour: 1 });
+    const send = createSender({ networkMessagesPerHour: 1, recipientMessagesPerHour: 1 });
     const recipient = 'office@example.org';
     assert.equal(send({ peer: '2001:db8::1', recipient }), null);
     assert.equal(send({ peer: '2001:db8::2', sender: 'leo@client.example' })?.limit, 'network');
@@ -59,7 +59,7 @@ describe('the sending limits', () => {
   });
 
   it('are off with 0', () => {
-    const send = quota({ messagesPerHour: 0, networkMessagesPerHour: 0 });
+    const send = createSender({ messagesPerHour: 0, networkMessagesPerHour: 0 });
     assert.ok(Array.from({ length: 300 }, () => send()).every((result) => result === null));
   });
 });

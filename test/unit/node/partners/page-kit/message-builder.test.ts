@@ -27,16 +27,20 @@ interface UploadedFile {
 }
 
 function buildMessage(changes: Partial<HeaderFields>, message: string, files: readonly UploadedFile[]) {
-  const mail = new MessageBuilder('b0undary');
-  const parts = [mail.begin({ ...head, ...changes }, message)];
+  const builder = new MessageBuilder('b0undary');
+  const parts = [builder.begin({ ...head, ...changes }, message)];
   for (const { name, type, pieces } of files) {
-    parts.push(mail.beginFile(name, type), ...pieces.map((piece) => mail.encodeChunk(piece)), mail.endFile());
+    parts.push(
+      builder.beginFile(name, type),
+      ...pieces.map((piece) => builder.encodeChunk(piece)),
+      builder.endFile(),
+    );
   }
-  parts.push(mail.end());
+  parts.push(builder.end());
   const octets = toOctets(Buffer.concat(parts));
   const parsed = parseMime(octets);
-  assert.equal(parsed.kind, 'continue');
-  return { octets, entity: parsed.kind === 'continue' ? parsed.value : assert.fail() };
+  assert.ok(parsed.kind === 'continue');
+  return { octets, entity: parsed.value };
 }
 
 describe('the message built for a reply', () => {
@@ -49,24 +53,28 @@ describe('the message built for a reply', () => {
     ]);
     assert.equal(firstValue(entity.header, 'subject'), 'Re: Befund');
     assert.equal(firstValue(entity.header, 'in-reply-to'), '<1@clinic.example>');
-    const [text, jpeg, empty] = entity.children.map((part) => Buffer.concat([...decodedBody(octets, part)]));
+    const [text, jpeg, emptyFile] = entity.children.map((part) =>
+      Buffer.concat([...decodedBody(octets, part)]),
+    );
     assert.equal(text!.toString(), 'Grüße\r\nund Dank');
     assert.deepEqual(jpeg, photo);
-    assert.equal(empty!.length, 0);
+    assert.equal(emptyFile!.length, 0);
     assert.deepEqual(
-      listAttachments(entity).map((a) => [a.name, a.type]),
+      listAttachments(entity).map(({ name, type }) => ({ name, type })),
       [
-        ['Foto 1.jpg', 'image/jpeg'],
-        ['leer.txt', 'text/plain'],
+        { name: 'Foto 1.jpg', type: 'image/jpeg' },
+        { name: 'leer.txt', type: 'text/plain' },
       ],
     );
   });
 
   it('allows no header injection through a subject, a name or a type', () => {
-    const evil = 'x\r\nBcc: eve@evil.example\u2028';
-    const { entity } = buildMessage({ subject: evil, inReplyTo: '<a\r\nBcc: eve@evil.example>' }, 'text', [
-      { name: `${evil}.txt`, type: 'text/html\r\nX-Evil: 1', pieces: [Buffer.from('x')] },
-    ]);
+    const injection = 'x\r\nBcc: eve@evil.example\u2028';
+    const { entity } = buildMessage(
+      { subject: injection, inReplyTo: '<a\r\nBcc: eve@evil.example>' },
+      'text',
+      [{ name: `${injection}.txt`, type: 'text/html\r\nX-Evil: 1', pieces: [Buffer.from('x')] }],
+    );
     assert.equal(firstValue(entity.header, 'bcc'), null);
     assert.equal(firstValue(entity.header, 'in-reply-to'), null);
     const [file] = listAttachments(entity);
@@ -91,9 +99,10 @@ describe('the message built for a reply', () => {
       const list = parseAddressList(
         firstValue(buildMessage({ fromName: name }, '', []).entity.header, 'from') ?? '',
       );
-      assert.deepEqual(list.ok && list.mailboxes.map((mailbox) => [mailbox.name, mailbox.address.text]), [
-        [name.replace('\r\n', ' '), head.from],
-      ]);
+      assert.deepEqual(
+        list.ok && list.mailboxes.map((mailbox) => ({ name: mailbox.name, address: mailbox.address.text })),
+        [{ name: name.replace('\r\n', ' '), address: head.from }],
+      );
     }
   });
 

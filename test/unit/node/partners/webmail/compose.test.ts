@@ -33,7 +33,7 @@ import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { type Outbox, openOutbox } from '#node/partners/webmail/store/outbox.ts';
 
 const domains = ['example.org', 'law.example'];
-const own = { address: 'mia@client.example', domains };
+const owner = { address: 'mia@client.example', domains };
 const header: MessageHeader = {
   v: 1,
   from: 'Alice Example <alice@example.org>',
@@ -62,21 +62,21 @@ describe('the recipients available to an external user', () => {
   });
 
   it("are, for reply all, the organisation's other recipients", () => {
-    assert.deepEqual(internalCoRecipients(header, own), ['bob@example.org', 'Dora@law.example']);
-    const form = createInitialForm('all', 'm.1', header, own);
+    assert.deepEqual(internalCoRecipients(header, owner), ['bob@example.org', 'Dora@law.example']);
+    const form = createInitialForm('all', 'm.1', header, owner);
     assert.deepEqual(form.to, ['alice@example.org']);
     assert.deepEqual(form.cc, ['bob@example.org', 'Dora@law.example']);
-    assert.deepEqual(createInitialForm('answer', 'm.1', header, own).cc, []);
+    assert.deepEqual(createInitialForm('answer', 'm.1', header, owner).cc, []);
     assert.equal(form.subject, 'Re: The contract');
-    assert.deepEqual(createInitialForm('forward', 'm.1', header, own).to, []);
+    assert.deepEqual(createInitialForm('forward', 'm.1', header, owner).to, []);
   });
 
   it('are those in Reply-To, if they belong to the organisation', () => {
-    const office = ['Bob@example.org', 'eve@elsewhere.example'];
-    const all = createInitialForm('all', 'm.1', header, own, office);
+    const replyTo = ['Bob@example.org', 'eve@elsewhere.example'];
+    const all = createInitialForm('all', 'm.1', header, owner, replyTo);
     assert.deepEqual(all.to, ['Bob@example.org']);
     assert.deepEqual(all.cc, ['Dora@law.example']);
-    assert.deepEqual(createInitialForm('answer', 'm.1', header, own, office.slice(1)).to, [
+    assert.deepEqual(createInitialForm('answer', 'm.1', header, owner, replyTo.slice(1)).to, [
       'alice@example.org',
     ]);
   });
@@ -87,14 +87,14 @@ describe('the recipients available to an external user', () => {
       replyTo: ['agent@elsewhere.example', 'Carol@other.example', 'bob@example.org'],
     };
     const unreachable = (isReplyAll: boolean): string[] =>
-      unreachableRecipients(isReplyAll, original, own).map(({ address }) => address);
+      unreachableRecipients(isReplyAll, original, owner).map(({ address }) => address);
     assert.deepEqual(unreachable(true), ['agent@elsewhere.example', 'carol@other.example']);
     assert.deepEqual(unreachable(false), ['agent@elsewhere.example', 'Carol@other.example']);
   });
 
   it('are not taken from a name that looks like an address, or from a truncated list', () => {
     const to = 'chief@example.org <carol@other.example>, Reed, Tom <tom@example.org>, bob@example.org …';
-    assert.deepEqual(internalCoRecipients({ ...header, to, cc: '' }, own), ['tom@example.org']);
+    assert.deepEqual(internalCoRecipients({ ...header, to, cc: '' }, owner), ['tom@example.org']);
   });
 
   it('are read from the form, and from its draft', () => {
@@ -171,7 +171,7 @@ describe('HTML quoted as text', () => {
 describe("an external user's certificate or key", () => {
   const pem = (label: string, der: Uint8Array): Buffer =>
     Buffer.from(`-----BEGIN ${label}-----\n${Buffer.from(der).toString('base64')}\n-----END ${label}-----\n`);
-  const read = (bytes: Uint8Array) => checkOwnKey(bytes, own.address, Date.now());
+  const checkKeyFile = (bytes: Uint8Array) => checkOwnKey(bytes, owner.address, Date.now());
 
   it('is rejected if the file contains a private key, in any format', async () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -179,12 +179,12 @@ describe("an external user's certificate or key", () => {
     const openPgp = Buffer.from([0xc5, 0x02, 0x04, 0x00]);
     const pfx = Buffer.from([0x30, 0x05, 0x02, 0x01, 0x03, 0x30, 0x00]);
     for (const file of [der, pem('PRIVATE KEY', der), openPgp, pfx])
-      assert.equal(await read(file), 'private');
+      assert.equal(await checkKeyFile(file), 'private');
   });
 
   it('is distinguished from any other file', async () => {
-    for (const file of ['', 'a letter', '<html>', pem('CERTIFICATE', Buffer.from('no certificate'))])
-      assert.equal(await read(Buffer.from(file)), 'unknown');
+    for (const file of ['', 'plain text', '<html>', pem('CERTIFICATE', Buffer.from('no certificate'))])
+      assert.equal(await checkKeyFile(Buffer.from(file)), 'unknown');
   });
 });
 
@@ -228,11 +228,14 @@ describe('a message sealed by a session', () => {
   };
 
   it('is sent once, however often the form is submitted, and is kept until a gateway has it', async () => {
-    const both = [calls.send({ id, upload: writeUpload('x') }), calls.send({ id, upload: writeUpload('x') })];
+    const submissions = [
+      calls.send({ id, upload: writeUpload('x') }),
+      calls.send({ id, upload: writeUpload('x') }),
+    ];
     while (outbox.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(calls.listPending({}), [id]);
     for (const { name } of outbox.list()) outbox.markCollected(name);
-    assert.deepEqual(await Promise.all(both), [null, null]);
+    assert.deepEqual(await Promise.all(submissions), [null, null]);
     assert.deepEqual(calls.listPending({}), []);
     assert.equal((await store.listItems(mailbox)).length, 1);
     assert.equal(await calls.send({ id, upload: writeUpload('x') }), null);
@@ -242,13 +245,13 @@ describe('a message sealed by a session', () => {
 
   it('is saved as a draft only by a session that knew its last version', async () => {
     const name = `d.${id}`;
-    const keep = (baseVersion: number): Promise<number | null> =>
+    const saveDraft = (baseVersion: number): Promise<number | null> =>
       calls.saveDraft({ name, baseVersion, upload: writeUpload('draft', ['own']) });
-    assert.deepEqual(await Promise.all([keep(0), keep(0)]), [1, null]);
-    assert.equal(await keep(1), 2);
+    assert.deepEqual(await Promise.all([saveDraft(0), saveDraft(0)]), [1, null]);
+    assert.equal(await saveDraft(1), 2);
     const row = (await store.getItem(mailbox, name)) ?? assert.fail();
     await store.mergeItem(mailbox, { ...row, goneAtMs: 1 });
-    assert.equal(await keep(2), null, 'sent or removed meanwhile');
+    assert.equal(await saveDraft(2), null, 'sent or removed meanwhile');
   });
 
   it('is refused beyond the hourly limit, even if the earlier ones were deleted, unless it was already sent', async () => {
@@ -275,7 +278,7 @@ describe('a message sealed by a session', () => {
 
   it("must be a file in the session's own folder", async () => {
     const link = '01JD8Z3V4YQ6T5N2K7M9P0RZZZ';
-    writeFileSync(join(root, 'foreign'), 'of somebody else');
+    writeFileSync(join(root, 'foreign'), "another user's file");
     for (const to of ['post', 'own'])
       symlinkSync(join(root, 'foreign'), join(session, to, 'ready', `${link}.sgf`));
     await assert.rejects(calls.send({ id: id.replace('S2', 'S3'), upload: link }), /not a file/);

@@ -32,12 +32,12 @@ it('a message is marked as read only once its sender is sure to be notified', as
   );
   try {
     await store.putMailbox(mailboxRecord());
-    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('a letter'));
-    const read = { name: 'm.1', flag: 'read' } as const;
-    await assert.rejects(calls.setFlag(read), /no space left/);
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('a message'));
+    const markRead = { name: 'm.1', flag: 'read' } as const;
+    await assert.rejects(calls.setFlag(markRead), /no space left/);
     assert.equal((await store.getItem(MAILBOX, 'm.1'))?.readAtMs, undefined);
     isFull = false;
-    assert.deepEqual(await Promise.all([calls.setFlag(read), calls.setFlag(read)]), [true, true]);
+    assert.deepEqual(await Promise.all([calls.setFlag(markRead), calls.setFlag(markRead)]), [true, true]);
     assert.deepEqual(
       notes.map(({ note }) => note),
       ['read'],
@@ -68,9 +68,9 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
     assert.equal(notes.length, 0, 'the password is still the one that the gateway issued');
     await calls.setPassword({ lock: chosenLock });
     await calls.recordSignIn({ about: '', methods: ['password'] });
-    const [first, again] = notes;
+    const [first, repeated] = notes;
     assert.equal(first?.note, 'password-chosen');
-    assert.deepEqual(again, first);
+    assert.deepEqual(repeated, first);
   } finally {
     await store.close();
     folder.remove();

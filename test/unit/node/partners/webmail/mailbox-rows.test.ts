@@ -60,24 +60,24 @@ const mailboxes: fc.Arbitrary<MailboxRow> = fc
     return { record: record as MailboxRecord, chosen, ...(second && owner) } as MailboxRow;
   });
 
-async function convergesWith<Row>(
-  merged: (left: Row, right: Row) => Row,
+async function assertConverges<Row>(
+  merge: (left: Row, right: Row) => Row,
   rows: fc.Arbitrary<Row>,
 ): Promise<void> {
   await fc.assert(
     fc.property(rows, rows, rows, (a, b, c) => {
-      assert.deepEqual(merged(a, b), merged(b, a), 'in any order');
-      assert.deepEqual(merged(merged(a, b), c), merged(a, merged(b, c)), 'merging is associative');
-      const both = merged(a, b);
-      assert.equal(merged(both, b), both, 'merging is idempotent');
+      assert.deepEqual(merge(a, b), merge(b, a), 'in any order');
+      assert.deepEqual(merge(merge(a, b), c), merge(a, merge(b, c)), 'merging is associative');
+      const merged = merge(a, b);
+      assert.equal(merge(merged, b), merged, 'merging is idempotent');
     }),
     { seed: 1, numRuns: 2000 },
   );
 }
 
 describe('the rows of two webmail servers', () => {
-  it('converge for messages, drafts and flags', () => convergesWith(mergeItemRows, items));
-  it('converge for mailboxes and passwords', () => convergesWith(mergeMailboxRows, mailboxes));
+  it('converge for messages, drafts and flags', () => assertConverges(mergeItemRows, items));
+  it('converge for mailboxes and passwords', () => assertConverges(mergeMailboxRows, mailboxes));
 
   it('keep their identity if nothing has changed, so that nothing is written', async () => {
     await fc.assert(
@@ -103,10 +103,10 @@ describe('the rows of two webmail servers', () => {
   it('keep a chosen password until the gateway sets a later one', async () => {
     await fc.assert(
       fc.property(mailboxes, mailboxes, (a, b) => {
-        const both = mergeMailboxRows(a, b);
+        const merged = mergeMailboxRows(a, b);
         const latest = Math.max(a.record.series, b.record.series);
         const hasChosen = [a, b].some((row) => row.record.series === latest && row.chosen !== null);
-        assert.equal(both.chosen !== null, hasChosen);
+        assert.equal(merged.chosen !== null, hasChosen);
       }),
       { seed: 1 },
     );

@@ -42,7 +42,8 @@ const readText = async (name: string): Promise<string> => {
   const row = (await store.getItem(MAILBOX, name)) ?? assert.fail(`no ${name}`);
   return readFileSync(store.filePath(MAILBOX, row), 'utf8');
 };
-const names = async (): Promise<string[]> => (await store.listItems(MAILBOX)).map(({ name }) => name).sort();
+const itemNames = async (): Promise<string[]> =>
+  (await store.listItems(MAILBOX)).map(({ name }) => name).sort();
 
 describe('a message in the store', () => {
   it('is present exactly once after a restart, however often it was delivered', async () => {
@@ -51,7 +52,7 @@ describe('a message in the store', () => {
     const { id, lastChangeNumber } = store;
     await store.close();
     store = await storage.open();
-    assert.deepEqual(await names(), ['m.1']);
+    assert.deepEqual(await itemNames(), ['m.1']);
     assert.equal(await readText('m.1'), 'sealed');
     assert.equal(store.id, id);
     assert.equal(store.lastChangeNumber, lastChangeNumber);
@@ -64,14 +65,14 @@ describe('a message in the store', () => {
       throw new Error('aborted');
     };
     await assert.rejects(store.putItem(MAILBOX, mailNamed('m.1'), abortedStream()), /aborted/);
-    assert.deepEqual(await names(), []);
+    assert.deepEqual(await itemNames(), []);
     assert.deepEqual(readdirSync(join(storage.folder, 'incoming')), []);
   });
 
   it('can be written concurrently', async () => {
-    const all = Array.from({ length: 100 }, (_, i) => `m.${i}`);
-    await Promise.all(all.map((name) => store.putItem(MAILBOX, mailNamed(name), streamText(name))));
-    assert.deepEqual(await names(), all.sort());
+    const written = Array.from({ length: 100 }, (_, i) => `m.${i}`);
+    await Promise.all(written.map((name) => store.putItem(MAILBOX, mailNamed(name), streamText(name))));
+    assert.deepEqual(await itemNames(), written.sort());
     assert.equal(store.counts.items, 100);
   });
 
@@ -80,7 +81,7 @@ describe('a message in the store', () => {
     const row = (await store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     await store.mergeItem(MAILBOX, { ...row, goneAtMs: 5 });
     await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
-    assert.deepEqual(await names(), []);
+    assert.deepEqual(await itemNames(), []);
     assert.ok(!existsSync(store.filePath(MAILBOX, row)));
   });
 
@@ -88,7 +89,7 @@ describe('a message in the store', () => {
     await store.putItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), streamText('sealed'));
     await store.putItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), streamText('sealed'));
     await removeExpiredItems(store, DAY_MS);
-    assert.deepEqual(await names(), ['m.2']);
+    assert.deepEqual(await itemNames(), ['m.2']);
     assert.equal((await store.getItem(MAILBOX, 'm.1'))?.goneAtMs, 5000);
     await removeExpiredItems(store, 42 * DAY_MS);
     await removeExpiredItems(store, 42 * DAY_MS);
@@ -113,7 +114,7 @@ describe('a mailbox with a new key', () => {
     await store.setChosenPassword(MAILBOX, chosenLock, 7);
     await store.putMailbox(mailboxRecord(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
     await store.putItem(MAILBOX, mailNamed('m.2'), streamText('to the new one'));
-    assert.deepEqual(await names(), ['m.2']);
+    assert.deepEqual(await itemNames(), ['m.2']);
     assert.equal((await store.getMailbox(MAILBOX))?.chosen, null);
   });
 });
@@ -139,7 +140,7 @@ describe('a damaged disk', () => {
     const old = new Date(Date.now() - DAY_MS);
     utimesSync(file, old, old);
     assert.deepEqual(await reconcileFiles(store, Date.now(), 90 * DAY_MS), []);
-    assert.deepEqual(await names(), ['m.1']);
+    assert.deepEqual(await itemNames(), ['m.1']);
   });
 
   it('causes messages with missing files to be reported and accepted again', async () => {
@@ -191,5 +192,5 @@ it("an expired message's metadata leaves the disk, and another server does not b
   assert.equal(isOnDisk(expired), false);
   assert.equal(isOnDisk(current), true);
   store = await storage.open();
-  assert.deepEqual(await names(), ['m.2']);
+  assert.deepEqual(await itemNames(), ['m.2']);
 });

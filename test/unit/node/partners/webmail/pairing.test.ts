@@ -20,32 +20,32 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const getSecret = (forNewOwner = false): string =>
+const issueSecret = (forNewOwner = false): string =>
   parsePairingToken(issuePairingToken(folder, endpoint, { nowMs, forNewOwner }))?.secret ?? assert.fail();
 
 it('a token works once, and expires after a day', () => {
-  const secret = getSecret();
+  const secret = issueSecret();
   assert.equal(pairing.pair('one', 'another', 'us'), 'no-token');
   assert.equal(pairing.pair('one', secret, 'us'), 'paired');
   assert.equal(pairing.pair('one', 'whatever', 'us'), 'known');
   assert.equal(pairing.pair('two', secret, 'us'), 'no-token');
-  const late = getSecret();
+  const expiredSecret = issueSecret();
   nowMs += DAY_MS + 1;
-  assert.equal(pairing.pair('two', late, 'us'), 'no-token');
+  assert.equal(pairing.pair('two', expiredSecret, 'us'), 'no-token');
 });
 
 it('a new token works without a restart, and invalidates the previous certificate', () => {
-  pairing.pair('old', getSecret(), 'us');
-  assert.equal(pairing.pair('new', getSecret(), 'us'), 'paired');
+  pairing.pair('old', issueSecret(), 'us');
+  assert.equal(pairing.pair('new', issueSecret(), 'us'), 'paired');
   assert.equal(pairing.isKnown('old'), false);
   assert.equal(pairing.isKnown('new'), true);
   assert.ok(openPairing(folder, () => nowMs).isKnown('new'));
 });
 
 it('another cluster is admitted only with a token created for that purpose', () => {
-  pairing.pair('ours', getSecret(), 'us');
-  assert.equal(pairing.pair('theirs', getSecret(), 'them'), 'other-owner');
+  pairing.pair('ours', issueSecret(), 'us');
+  assert.equal(pairing.pair('theirs', issueSecret(), 'them'), 'other-owner');
   assert.ok(pairing.isKnown('ours'));
-  assert.equal(pairing.pair('theirs', getSecret(true), 'them'), 'paired');
+  assert.equal(pairing.pair('theirs', issueSecret(true), 'them'), 'paired');
   assert.ok(!pairing.isKnown('ours'));
 });

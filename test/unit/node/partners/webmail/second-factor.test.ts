@@ -26,46 +26,65 @@ describe('authenticator app codes', () => {
 describe('a passkey', () => {
   const relyingParty = toRelyingParty('https://mail.example.org/webmail');
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const text = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('base64url');
-  const client = (type: string, challenge: string, origin = relyingParty.origin): string =>
-    text(JSON.stringify({ type, challenge, origin }));
-  const data = Buffer.concat([
+  const toBase64Url = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('base64url');
+  const buildClientData = (type: string, challenge: string, origin = relyingParty.origin): string =>
+    toBase64Url(JSON.stringify({ type, challenge, origin }));
+  const authenticatorData = Buffer.concat([
     createHash('sha256').update('mail.example.org').digest(),
     Buffer.from([1, 0, 0, 0, 0]),
   ]);
-  const spki = text(publicKey.export({ format: 'der', type: 'spki' }));
+  const spki = toBase64Url(publicKey.export({ format: 'der', type: 'spki' }));
   const registrationResponse = (clientData: string): string =>
-    JSON.stringify({ id: 'abc', client: clientData, publicKey: spki, data: text(data) });
+    JSON.stringify({ id: 'abc', client: clientData, publicKey: spki, data: toBase64Url(authenticatorData) });
   const assertionResponse = (clientData: string): string => {
     const signed = Buffer.concat([
-      data,
+      authenticatorData,
       createHash('sha256').update(Buffer.from(clientData, 'base64url')).digest(),
     ]);
-    const signature = text(sign('sha256', signed, privateKey));
-    return JSON.stringify({ id: 'abc', client: clientData, data: text(data), signature });
+    const signature = toBase64Url(sign('sha256', signed, privateKey));
+    return JSON.stringify({ id: 'abc', client: clientData, data: toBase64Url(authenticatorData), signature });
   };
 
   it('signs in only on the site where it was created, and for the issued challenge', () => {
     const passkey =
-      verifyRegistration(registrationResponse(client('webauthn.create', 'q1')), 'q1', relyingParty, 5) ??
-      assert.fail();
+      verifyRegistration(
+        registrationResponse(buildClientData('webauthn.create', 'q1')),
+        'q1',
+        relyingParty,
+        5,
+      ) ?? assert.fail();
     assert.equal(
-      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [passkey], 'q2', relyingParty),
+      verifyAssertion(
+        assertionResponse(buildClientData('webauthn.get', 'q2')),
+        [passkey],
+        'q2',
+        relyingParty,
+      ),
       passkey,
     );
     assert.equal(
-      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [passkey], 'q3', relyingParty),
+      verifyAssertion(
+        assertionResponse(buildClientData('webauthn.get', 'q2')),
+        [passkey],
+        'q3',
+        relyingParty,
+      ),
       null,
     );
-    const elsewhere = client('webauthn.get', 'q2', 'https://mail.example.com');
-    assert.equal(verifyAssertion(assertionResponse(elsewhere), [passkey], 'q2', relyingParty), null);
+    const otherOrigin = buildClientData('webauthn.get', 'q2', 'https://mail.example.com');
+    assert.equal(verifyAssertion(assertionResponse(otherOrigin), [passkey], 'q2', relyingParty), null);
     assert.equal(
-      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [], 'q2', relyingParty),
+      verifyAssertion(assertionResponse(buildClientData('webauthn.get', 'q2')), [], 'q2', relyingParty),
       null,
     );
-    const changed = JSON.parse(assertionResponse(client('webauthn.get', 'q2')));
+    const changed = JSON.parse(assertionResponse(buildClientData('webauthn.get', 'q2')));
     assert.equal(
-      verifyAssertion(JSON.stringify({ ...changed, signature: text('no') }), [passkey], 'q2', relyingParty),
+      verifyAssertion(
+        JSON.stringify({ ...changed, signature: toBase64Url('no') }),
+        [passkey],
+        'q2',
+        relyingParty,
+      ),
       null,
     );
     for (const malformed of ['', '{}', 'null', '['])

@@ -40,10 +40,10 @@ function getReaders(publicKey: Uint8Array): SignInMethod[] {
 }
 
 function deliver(signIn: SignInMethod[], key: Uint8Array | null = linkKey) {
-  const all = sessionWith('password');
+  const passwordSession = sessionWith('password');
   const publicKeys = {
-    sms: exportRawPublicKey(all.getKey('sms')),
-    email: exportRawPublicKey(all.getKey('email')),
+    sms: exportRawPublicKey(passwordSession.getKey('sms')),
+    email: exportRawPublicKey(passwordSession.getKey('email')),
   };
   const record = { mailbox: 'a'.repeat(32), publicKey: account.publicKey.toString('base64url') };
   const response = { record, linkKey: key, opened: 1, numericPassword: 0, codes: { publicKeys } };
@@ -58,7 +58,7 @@ describe('a message', () => {
     assert.deepEqual(getReaders(deliver(['sms', 'email']).publicKey), ['password', 'sms', 'email']);
   });
 
-  it('has no new fields for an older server, which never gets one that allows a code without them', () => {
+  it('has no new fields for an older server, and cannot be sent to one if it allows a code', () => {
     assert.deepEqual(deliver(['password'], null).fields, {});
     assert.throws(() => deliver(['sms'], null));
   });
@@ -84,12 +84,12 @@ describe('a message', () => {
     const row = { ...stripped, ...deliver(['sms']).fields };
     assert.deepEqual(mergeItemRows(stripped, row), row);
     assert.deepEqual(mergeItemRows(row, stripped), row);
-    const gone = mergeItemRows(row, { ...stripped, goneAtMs: 2 });
-    assert.deepEqual(mergeItemRows(row, gone).link, { digest: row.link?.digest });
+    const deleted = mergeItemRows(row, { ...stripped, goneAtMs: 2 });
+    assert.deepEqual(mergeItemRows(row, deleted).link, { digest: row.link?.digest });
   });
 });
 
-it('what a user writes is no weaker than her sign-in or the message that it quotes', () => {
+it("a user's message is protected no less than their sign-in, or than the message that it quotes", () => {
   const cases: [proved: SignInMethod[], original: SignInMethod[] | undefined, expected: SignInMethod[]][] = [
     [['email'], undefined, ['password', 'sms', 'email']],
     [['password', 'email'], undefined, ['password']],

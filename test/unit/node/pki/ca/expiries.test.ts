@@ -19,9 +19,9 @@ import { ReadModels } from '#projections/read-models.ts';
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
-const DAY = 86_400_000;
-const NOW = 1000 * DAY;
-const until = (days: number) => ({ notAfter: NOW + days * DAY });
+const DAY_MS = 86_400_000;
+const NOW = 1000 * DAY_MS;
+const expiringIn = (days: number) => ({ notAfter: NOW + days * DAY_MS });
 
 function expiriesAfter(...testEvents: TestEvent[]) {
   const models = new ReadModels();
@@ -36,15 +36,15 @@ function expiriesAfter(...testEvents: TestEvent[]) {
 
 describe('the list of upcoming expiries', () => {
   it('treats a CRL as routine until its renewal is overdue', () => {
-    assert.equal(isRoutineCrlExpiry({ what: 'own-list', endsAtMs: NOW + 5 * DAY }, NOW), true);
-    assert.equal(isRoutineCrlExpiry({ what: 'own-list', endsAtMs: NOW + DAY }, NOW), false);
-    assert.equal(isRoutineCrlExpiry({ what: 'server-file', endsAtMs: NOW + 20 * DAY }, NOW), false);
+    assert.equal(isRoutineCrlExpiry({ what: 'own-list', endsAtMs: NOW + 5 * DAY_MS }, NOW), true);
+    assert.equal(isRoutineCrlExpiry({ what: 'own-list', endsAtMs: NOW + DAY_MS }, NOW), false);
+    assert.equal(isRoutineCrlExpiry({ what: 'server-file', endsAtMs: NOW + 20 * DAY_MS }, NOW), false);
   });
 
   it('tells what the gateway renews from what needs an operator', () => {
     const isRenewed = (what: ExpiryRow['what'], days: number, more = {}, byAcme = false): boolean =>
-      isAutoRenewed({ what, id: null, name: '', endsAtMs: NOW + days * DAY, ...more }, NOW, byAcme);
-    const ordered = { beginsAtMs: NOW - 60 * DAY };
+      isAutoRenewed({ what, id: null, name: '', endsAtMs: NOW + days * DAY_MS, ...more }, NOW, byAcme);
+    const ordered = { beginsAtMs: NOW - 60 * DAY_MS };
     assert.equal(isRenewed('own-list', 5), true);
     assert.equal(isRenewed('own-list', 1), false);
     assert.equal(isRenewed('own-certificate', 40), true);
@@ -60,10 +60,10 @@ describe('the list of upcoming expiries', () => {
   });
 
   it('warns about a short-lived TLS certificate only once its renewal is overdue', () => {
-    const hasWarning = (lifetime: number, left: number): boolean => {
-      const endsAtMs = NOW + left * DAY;
+    const hasWarning = (lifetimeDays: number, daysLeft: number): boolean => {
+      const endsAtMs = NOW + daysLeft * DAY_MS;
       const row = { what: 'server-file', id: null, name: 'web', endsAtMs } as const;
-      return summarizeExpiring([{ ...row, beginsAtMs: endsAtMs - lifetime * DAY }], NOW) !== null;
+      return summarizeExpiring([{ ...row, beginsAtMs: endsAtMs - lifetimeDays * DAY_MS }], NOW) !== null;
     };
     assert.equal(hasWarning(6, 6), false);
     assert.equal(hasWarning(6, 1.9), false);
@@ -80,7 +80,7 @@ describe('the list of upcoming expiries', () => {
       imported: { status: 'active', facts: { imported: true } },
     };
     t.mock.method(models.users, 'listEnrolledUsers', () =>
-      Object.keys(keys).map((keyId) => ({ address: keyId, openPgp: { keyId, ...until(13) } })),
+      Object.keys(keys).map((keyId) => ({ address: keyId, openPgp: { keyId, ...expiringIn(13) } })),
     );
     t.mock.method(models.ownKeys, 'get', (keyId: string) => keys[keyId]);
     const root = '/no-such-data-folder';
@@ -89,15 +89,19 @@ describe('the list of upcoming expiries', () => {
       NOW,
       0,
     );
-    assert.deepEqual(summarizeExpiring(rows, NOW), { count: 1, name: 'imported', endsAtMs: NOW + 13 * DAY });
-    assert.equal(summarizeExpiring(rows, NOW - 2 * DAY), null);
+    assert.deepEqual(summarizeExpiring(rows, NOW), {
+      count: 1,
+      name: 'imported',
+      endsAtMs: NOW + 13 * DAY_MS,
+    });
+    assert.equal(summarizeExpiring(rows, NOW - 2 * DAY_MS), null);
   });
 
   it('omits a revoked CA and its CRL', (t) => {
     const models = new ReadModels();
     const authority = (sha256: string) => ({
-      facts: { sha256, subject: sha256, ...until(50) },
-      crl: { nextUpdate: NOW + DAY },
+      facts: { sha256, subject: sha256, ...expiringIn(50) },
+      crl: { nextUpdate: NOW + DAY_MS },
     });
     t.mock.method(models.cas, 'listActive', () => ['revoked', 'known'].map(authority));
     t.mock.method(models.certificates, 'get', (status: string) => ({ status }));
@@ -115,39 +119,39 @@ describe('the list of upcoming expiries', () => {
 
   it('omits a certificate that has a successor', () => {
     const rows = expiriesAfter(
-      certificateImported('aa', until(5)),
-      certificateImported('bb', until(400)),
-      certificateImported('cc', { ...until(9), addresses: ['carol@partner.example'] }),
-      certificateImported('dd', { ...until(-90), addresses: ['dora@partner.example'] }),
+      certificateImported('aa', expiringIn(5)),
+      certificateImported('bb', expiringIn(400)),
+      certificateImported('cc', { ...expiringIn(9), addresses: ['carol@partner.example'] }),
+      certificateImported('dd', { ...expiringIn(-90), addresses: ['dora@partner.example'] }),
     );
     assert.deepEqual(
-      rows.map(({ id, name }) => [id, name]),
+      rows.map(({ id, name }) => ({ id, name })),
       [
-        ['smime/cc', 'carol@partner.example'],
-        ['smime/bb', 'bob@partner.example'],
+        { id: 'smime/cc', name: 'carol@partner.example' },
+        { id: 'smime/bb', name: 'bob@partner.example' },
       ],
     );
   });
 
   it('needs an operator for a trusted CA, but not for a partner', () => {
     const anchor = { type: 'TrustAnchorAdded', sha256: 'ca', der: 'MAA', subject: 'CN=CA', at: 1 } as const;
-    const rows = expiriesAfter(certificateImported('aa', until(2)), {
+    const rows = expiriesAfter(certificateImported('aa', expiringIn(2)), {
       anchor: 'ca',
-      event: { ...anchor, ...until(20) },
+      event: { ...anchor, ...expiringIn(20) },
     });
     assert.deepEqual(
       rows.map(({ what }) => what),
       ['partner-certificate', 'trust-anchor'],
     );
-    assert.deepEqual(summarizeExpiring(rows, NOW), { count: 1, name: 'CN=CA', endsAtMs: NOW + 20 * DAY });
-    assert.equal(summarizeExpiring(rows, NOW - 30 * DAY), null);
+    assert.deepEqual(summarizeExpiring(rows, NOW), { count: 1, name: 'CN=CA', endsAtMs: NOW + 20 * DAY_MS });
+    assert.equal(summarizeExpiring(rows, NOW - 30 * DAY_MS), null);
   });
 
-  it('includes the TLS certificates that this gateway generates for itself', (test) => {
+  it('includes the TLS certificates that this gateway generates for itself', (t) => {
     const root = mkdtempSync(join(tmpdir(), 'sealgate-endings-'));
-    test.after(() => rmSync(root, { recursive: true, force: true }));
+    t.after(() => rmSync(root, { recursive: true, force: true }));
     const layout = dataLayout(root);
-    const { certificate } = makeCertificate({ notAfter: NOW + 5 * DAY });
+    const { certificate } = makeCertificate({ notAfter: NOW + 5 * DAY_MS });
     for (const folder of [layout.webTls, layout.publishTls]) {
       mkdirSync(folder, { recursive: true });
       writeFileSync(certificatePath(folder), new NodeCertificate(certificate.der).toString());
@@ -155,10 +159,10 @@ describe('the list of upcoming expiries', () => {
     const settings = settingsSchema.parse({ data: root, web: { tls: 'own-ca' }, publish: { tls: 'own-ca' } });
     const rows = listExpiries({ models: new ReadModels(), settings, layout }, NOW, 0);
     assert.deepEqual(
-      rows.map(({ what, name }) => [what, name]),
+      rows.map(({ what, name }) => ({ what, name })),
       [
-        ['own-server', 'HTTPS'],
-        ['own-server', 'publish.tls'],
+        { what: 'own-server', name: 'HTTPS' },
+        { what: 'own-server', name: 'publish.tls' },
       ],
     );
   });

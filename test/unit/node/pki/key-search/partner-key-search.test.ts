@@ -13,37 +13,38 @@ import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { createPartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 const bob = 'bob@partner.example';
-const nothing = { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) } as const;
-const body = (text: string): ExchangeResult => ({
+const NOT_FOUND = { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) } as const;
+const okResponse = (text: string): ExchangeResult => ({
   kind: 'ok',
   status: 200,
   headers: {},
   bytes: Buffer.from(text),
 });
 
-const keyResponse = (key: string): ExchangeResult => body(`-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n${key}`);
+const keyResponse = (key: string): ExchangeResult =>
+  okResponse(`-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n${key}`);
 const REFUSED = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-key-search-'));
 after(() => rmSync(folder, { recursive: true }));
 
-/** One server that responds with `answer`, and a frozen clock. */
+/** One simulated server, and a frozen clock. */
 function createSearch(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | null = null) {
-  const stage = {
+  const server = {
     nowMs: 1_000_000,
     requestCount: 0,
     url: '',
     timeoutMs: 0,
     knownKeys: [] as object[],
-    answer: async (): Promise<ExchangeResult> => nothing,
+    respond: async (): Promise<ExchangeResult> => NOT_FOUND,
   };
-  const server = { kind, name: 'Server', ...(kind === 'vks' && { server: 'https://keys.example' }) };
-  const search = keySearchSchema.parse({ sources: [server], waitMs: 1000 });
+  const source = { kind, name: 'Server', ...(kind === 'vks' && { server: 'https://keys.example' }) };
+  const search = keySearchSchema.parse({ sources: [source], waitMs: 1000 });
   const exchange = ({ url, timeoutMs }: { url: string; timeoutMs: number }): Promise<ExchangeResult> => {
-    Object.assign(stage, { url, timeoutMs });
-    stage.requestCount += 1;
-    return stage.answer();
+    Object.assign(server, { url, timeoutMs });
+    server.requestCount += 1;
+    return server.respond();
   };
   /** SMIMEA has a certificate, and OPENPGPKEY fails. */
   const lookUpDns: FetchPort['lookUpDns'] = async ({ name }) =>
@@ -56,199 +57,200 @@ function createSearch(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string |
     log: { warn: () => assert.fail('the history was not saved') },
     models: {
       keySearch: { search },
-      partnerKeys: { all: () => stage.knownKeys },
+      partnerKeys: { all: () => server.knownKeys },
       keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
     } as never,
     fetch: { exchange, lookUpDns } as unknown as FetchPort,
     keys: { openToken: async () => new Uint8Array() },
-    nowMs: () => stage.nowMs,
+    nowMs: () => server.nowMs,
   };
-  const alerts = async () => (await keySearchAlerts(ports as never)(stage.nowMs)).length;
+  const countAlerts = async () => (await keySearchAlerts(ports as never)(server.nowMs)).length;
   return {
-    stage,
-    found: createPartnerKeySearch(ports),
+    server,
+    keySearch: createPartnerKeySearch(ports),
     restart: () => createPartnerKeySearch(ports),
-    alerts,
+    countAlerts,
   };
 }
 const methods = ['openpgp'] as const;
 
 describe('a key server', () => {
   it('without a result is queried again after an hour, also for an address with a tag', async () => {
-    const { stage, found } = createSearch();
-    assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
-    await found.query('Server', 'bob+news@partner.example', 1000);
-    assert.deepEqual(found.listDueSources(bob, methods), []);
-    assert.equal(formatReason(found.getSummary(bob)), 'Server: no key found');
-    stage.nowMs += HOUR;
-    assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
+    const { server, keySearch } = createSearch();
+    assert.deepEqual(keySearch.listDueSources(bob, methods), ['Server']);
+    await keySearch.query('Server', 'bob+news@partner.example', 1000);
+    assert.deepEqual(keySearch.listDueSources(bob, methods), []);
+    assert.equal(formatReason(keySearch.getSummary(bob)), 'Server: no key found');
+    server.nowMs += HOUR_MS;
+    assert.deepEqual(keySearch.listDueSources(bob, methods), ['Server']);
   });
 
   it('is queried once for many concurrent messages to the same person', async () => {
-    const { stage, found } = createSearch();
-    stage.answer = async () => keyResponse('key');
-    const responses = await Promise.all([1, 2, 3].map(() => found.query('Server', bob, 1000)));
-    assert.equal(stage.requestCount, 1);
+    const { server, keySearch } = createSearch();
+    server.respond = async () => keyResponse('key');
+    const responses = await Promise.all([1, 2, 3].map(() => keySearch.query('Server', bob, 1000)));
+    assert.equal(server.requestCount, 1);
     assert.ok(responses.every(({ kind }) => kind === 'success'));
   });
 
   it('that fails gets no requests for a minute, and every lookup reports the failure', async () => {
-    const { stage, found } = createSearch();
-    stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
+    const { server, keySearch } = createSearch();
+    server.respond = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     for (const address of [bob, bob, 'ann@other.example']) {
-      assert.deepEqual(found.listDueSources(address, methods), ['Server']);
-      assert.equal((await found.query('Server', address, 1000)).kind, 'unavailable');
-      assert.equal(await found.hasNewKeys(address, methods), false);
-      found.markUsed('Server', address);
+      assert.deepEqual(keySearch.listDueSources(address, methods), ['Server']);
+      assert.equal((await keySearch.query('Server', address, 1000)).kind, 'unavailable');
+      assert.equal(await keySearch.hasNewKeys(address, methods), false);
+      keySearch.markUsed('Server', address);
     }
-    assert.equal(stage.requestCount, 1);
-    stage.nowMs += 60_000;
-    stage.answer = async () => keyResponse('key');
-    assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
+    assert.equal(server.requestCount, 1);
+    server.nowMs += 60_000;
+    server.respond = async () => keyResponse('key');
+    assert.equal((await keySearch.query('Server', bob, 1000)).kind, 'success');
   });
 
   it('that limits the rate is queried again as Retry-After says, within an hour', async () => {
     for (const [afterMs, pauseMs] of [
       [5000, 5000],
       [600_000, 600_000],
-      [99 * HOUR, HOUR],
+      [99 * HOUR_MS, HOUR_MS],
     ] as const) {
-      const { stage, found } = createSearch();
-      stage.answer = async () => ({ ...nothing, status: 429, retryAtMs: stage.nowMs + afterMs });
-      await found.query('Server', bob, 1000);
-      stage.answer = async () => nothing;
-      stage.nowMs += pauseMs - 1000;
+      const { server, keySearch } = createSearch();
+      server.respond = async () => ({ ...NOT_FOUND, status: 429, retryAtMs: server.nowMs + afterMs });
+      await keySearch.query('Server', bob, 1000);
+      server.respond = async () => NOT_FOUND;
+      server.nowMs += pauseMs - 1000;
       for (const address of [bob, 'ann@other.example'])
-        assert.equal((await found.query('Server', address, 1000)).kind, 'unavailable');
-      stage.nowMs += 1000;
+        assert.equal((await keySearch.query('Server', address, 1000)).kind, 'unavailable');
+      server.nowMs += 1000;
       for (const address of [bob, 'ann@other.example'])
-        assert.equal((await found.query('Server', address, 1000)).kind, 'success');
-      assert.equal(stage.requestCount, 3);
+        assert.equal((await keySearch.query('Server', address, 1000)).kind, 'success');
+      assert.equal(server.requestCount, 3);
     }
   });
 
   it('keeps its Retry-After when an earlier request succeeds afterwards', async () => {
-    const { stage, found } = createSearch();
+    const { server, keySearch } = createSearch();
     const slow = Promise.withResolvers<ExchangeResult>();
-    stage.answer = () => slow.promise;
-    const first = found.query('Server', bob, 1000);
-    stage.answer = async () => ({ ...nothing, status: 429, retryAtMs: stage.nowMs + 60_000 });
-    await found.query('Server', 'ann@other.example', 1000);
-    slow.resolve(nothing);
+    server.respond = () => slow.promise;
+    const first = keySearch.query('Server', bob, 1000);
+    server.respond = async () => ({ ...NOT_FOUND, status: 429, retryAtMs: server.nowMs + 60_000 });
+    await keySearch.query('Server', 'ann@other.example', 1000);
+    slow.resolve(NOT_FOUND);
     await first;
-    await found.query('Server', 'ben@other.example', 1000);
-    assert.equal(stage.requestCount, 2);
+    await keySearch.query('Server', 'ben@other.example', 1000);
+    assert.equal(server.requestCount, 2);
   });
 
   it('with an internal error for one address is still queried for others', async () => {
-    const { stage, found } = createSearch();
-    stage.answer = async () => (stage.url.includes('bob') ? { ...nothing, status: 500 } : keyResponse('key'));
-    assert.equal((await found.query('Server', bob, 1000)).kind, 'unavailable');
-    assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'success');
+    const { server, keySearch } = createSearch();
+    server.respond = async () =>
+      server.url.includes('bob') ? { ...NOT_FOUND, status: 500 } : keyResponse('key');
+    assert.equal((await keySearch.query('Server', bob, 1000)).kind, 'unavailable');
+    assert.equal((await keySearch.query('Server', 'ann@other.example', 1000)).kind, 'success');
   });
 
-  it('of one partner being down does not affect those of others', async () => {
-    const { stage, found } = createSearch('wkd');
-    stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
-    await found.query('Server', bob, 1000);
-    stage.answer = async () => nothing;
-    assert.equal((await found.query('Server', 'ben@partner.example', 1000)).kind, 'unavailable');
-    assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'success');
+  it('that is down for one partner does not affect other partners', async () => {
+    const { server, keySearch } = createSearch('wkd');
+    server.respond = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
+    await keySearch.query('Server', bob, 1000);
+    server.respond = async () => NOT_FOUND;
+    assert.equal((await keySearch.query('Server', 'ben@partner.example', 1000)).kind, 'unavailable');
+    assert.equal((await keySearch.query('Server', 'ann@other.example', 1000)).kind, 'success');
   });
 
   it('has its result cached until the key is recorded, however often the message is retried', async () => {
-    const { stage, found } = createSearch();
-    stage.answer = async () => keyResponse('key');
+    const { server, keySearch } = createSearch();
+    server.respond = async () => keyResponse('key');
     for (const attempt of [1, 2]) {
-      assert.deepEqual(found.listDueSources(bob, methods), ['Server'], `attempt ${attempt}`);
-      assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
+      assert.deepEqual(keySearch.listDueSources(bob, methods), ['Server'], `attempt ${attempt}`);
+      assert.equal((await keySearch.query('Server', bob, 1000)).kind, 'success');
     }
-    found.markUsed('Server', bob);
-    assert.deepEqual(found.listDueSources(bob, methods), []);
-    assert.equal(stage.requestCount, 1);
+    keySearch.markUsed('Server', bob);
+    assert.deepEqual(keySearch.listDueSources(bob, methods), []);
+    assert.equal(server.requestCount, 1);
   });
 
   it('that responds too late for one message has its result used for the next', async () => {
-    const { stage, found } = createSearch();
+    const { server, keySearch } = createSearch();
     let respond: (response: ExchangeResult) => void = () => {};
-    stage.answer = () =>
+    server.respond = () =>
       new Promise((resolve) => {
         respond = resolve;
       });
-    assert.equal((await found.query('Server', bob, 1)).kind, 'unavailable');
+    assert.equal((await keySearch.query('Server', bob, 1)).kind, 'unavailable');
     respond(keyResponse('key'));
-    assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
-    assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
-    assert.equal(stage.requestCount, 1);
+    assert.deepEqual(keySearch.listDueSources(bob, methods), ['Server']);
+    assert.equal((await keySearch.query('Server', bob, 1000)).kind, 'success');
+    assert.equal(server.requestCount, 1);
   });
 });
 
 it('a slow key server may finish its response, and gets no further requests meanwhile', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  const { stage, found } = createSearch();
+  const { server, keySearch } = createSearch();
   const slow = Promise.withResolvers<ExchangeResult>();
-  stage.answer = () => slow.promise;
-  const hasNewKeys = found.hasNewKeys(bob, methods);
-  assert.ok(stage.timeoutMs >= 60_000);
+  server.respond = () => slow.promise;
+  const hasNewKeys = keySearch.hasNewKeys(bob, methods);
+  assert.ok(server.timeoutMs >= 60_000);
   t.mock.timers.tick(1000);
   assert.equal(await hasNewKeys, false);
-  assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'unavailable');
+  assert.equal((await keySearch.query('Server', 'ann@other.example', 1000)).kind, 'unavailable');
   slow.resolve(keyResponse('key'));
-  assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
-  assert.equal(stage.requestCount, 1);
+  assert.equal((await keySearch.query('Server', bob, 1000)).kind, 'success');
+  assert.equal(server.requestCount, 1);
 });
 
 it('an unexpected result is an outage at a Web Key Directory that has served a key, also after a restart', async () => {
   for (const result of [
     REFUSED,
-    body('<html>'),
-    body('{"error":1}'),
-    body(''),
-    { ...nothing, status: 401 },
+    okResponse('<html>'),
+    okResponse('{"error":1}'),
+    okResponse(''),
+    { ...NOT_FOUND, status: 401 },
   ]) {
-    const { stage, restart } = createSearch('wkd', 'roots.example');
+    const { server, restart } = createSearch('wkd', 'roots.example');
     const lookUp = async (address: string) => (await restart().query('Server', address, 1000)).kind;
-    stage.answer = async () => keyResponse('key');
+    server.respond = async () => keyResponse('key');
     for (const address of [bob, 'jo@control.example']) await lookUp(address);
-    stage.answer = async () => (/roots|control/.test(stage.url) ? nothing : result);
+    server.respond = async () => (/roots|control/.test(server.url) ? NOT_FOUND : result);
     assert.equal(await lookUp('ben@partner.example'), 'unavailable');
     assert.equal(await lookUp('ann@other.example'), 'success');
-    stage.nowMs += 30 * 24 * HOUR;
+    server.nowMs += 30 * 24 * HOUR_MS;
     assert.equal(await lookUp('ben@partner.example'), 'success');
   }
 });
 
 it('a new gateway knows from the event log which Web Key Directories have served keys', async () => {
-  const { stage, restart } = createSearch('wkd');
+  const { server, restart } = createSearch('wkd');
   const key = (origin: string, ...addresses: string[]) => ({
     origin,
-    importedAtMs: stage.nowMs,
+    importedAtMs: server.nowMs,
     facts: { addresses },
   });
-  stage.knownKeys = [
+  server.knownKeys = [
     key('wkd', bob),
     key('mail', 'jo@other.example'),
     key('wkd', 'jo@other.example', 'jo@third.example'),
   ];
-  stage.answer = async () => body('<html>');
+  server.respond = async () => okResponse('<html>');
   const lookUp = async (address: string) => (await restart().query('Server', address, 1000)).kind;
   assert.equal(await lookUp('ben@partner.example'), 'unavailable');
   assert.equal(await lookUp('ann@other.example'), 'success');
-  stage.nowMs += 30 * 24 * HOUR;
+  server.nowMs += 30 * 24 * HOUR_MS;
   assert.equal(await lookUp('ben@partner.example'), 'success');
 });
 
 it('a closed port is a failure while web servers that used to respond refuse too', async () => {
-  const { stage, restart, alerts } = createSearch('wkd');
+  const { server, restart, countAlerts } = createSearch('wkd');
   const lookUp = async (name: string) => (await restart().query('Server', `jo@${name}.example`, 1000)).kind;
   for (const name of ['first', 'second']) await lookUp(name);
-  stage.answer = async () => REFUSED;
+  server.respond = async () => REFUSED;
   assert.equal(await lookUp('third'), 'unavailable');
-  assert.equal(await alerts(), 1);
-  stage.answer = async () => (stage.url.includes('no-web') ? REFUSED : nothing);
+  assert.equal(await countAlerts(), 1);
+  server.respond = async () => (server.url.includes('no-web') ? REFUSED : NOT_FOUND);
   for (let n = 0; n < 12; n++) {
     assert.equal(await lookUp(`no-web${n}`), 'success');
-    assert.equal(await alerts(), 0);
+    assert.equal(await countAlerts(), 0);
   }
 });
 
@@ -262,16 +264,16 @@ describe('a closed port, on a gateway that has never reached a web server', () =
       { kind: 'timeout', detail: '' },
       2,
     ],
-    ['fails at the second domain even if the public host responds', 'roots.example', nothing, 2],
+    ['fails at the second domain even if the public host responds', 'roots.example', NOT_FOUND, 2],
   ] as const;
   for (const [name, publicHost, response, firstFailure] of cases) {
     it(name, async () => {
-      const { stage, found, alerts } = createSearch('wkd', publicHost);
-      stage.answer = async () => (stage.url === 'https://roots.example/' ? response : REFUSED);
+      const { server, keySearch, countAlerts } = createSearch('wkd', publicHost);
+      server.respond = async () => (server.url === 'https://roots.example/' ? response : REFUSED);
       for (let n = 1; n <= firstFailure; n++) {
-        const { kind } = await found.query('Server', `jo@partner${n}.example`, 1000);
+        const { kind } = await keySearch.query('Server', `jo@partner${n}.example`, 1000);
         assert.equal(kind, n < firstFailure ? 'success' : 'unavailable');
-        assert.equal(await alerts(), 1);
+        assert.equal(await countAlerts(), 1);
       }
     });
   }
@@ -282,27 +284,27 @@ it('the home page means no key at a directory that serves its policy file, but a
     ['<html>Welcome', 'success'],
     ['<html>Database error', 'unavailable'],
   ] as const) {
-    const { stage, found } = createSearch('wkd');
-    stage.answer = async () => keyResponse('key');
-    await found.query('Server', bob, 1000);
-    stage.answer = async () => {
-      if (stage.url.endsWith('/policy')) return body('');
-      return body(stage.url.includes('/hu/') ? page : '<html>Welcome');
+    const { server, keySearch } = createSearch('wkd');
+    server.respond = async () => keyResponse('key');
+    await keySearch.query('Server', bob, 1000);
+    server.respond = async () => {
+      if (server.url.endsWith('/policy')) return okResponse('');
+      return okResponse(server.url.includes('/hu/') ? page : '<html>Welcome');
     };
-    assert.equal((await found.query('Server', 'ben@partner.example', 1000)).kind, kind);
+    assert.equal((await keySearch.query('Server', 'ben@partner.example', 1000)).kind, kind);
   }
 });
 
 it('an error text or a damaged key is a failed lookup at every attempt', async () => {
-  for (const response of [body('database error'), body(''), keyResponse('cut off')]) {
-    const { stage, found } = createSearch();
-    stage.answer = async () => response;
+  for (const response of [okResponse('database error'), okResponse(''), keyResponse('cut off')]) {
+    const { server, keySearch } = createSearch();
+    server.respond = async () => response;
     const handlers: Record<string, (params: { problem?: string }) => unknown> = {
-      keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
-      queryKeySource: () => found.query('Server', bob, 60_000),
+      keySources: () => ({ sources: keySearch.listDueSources(bob, methods), waitMs: 60_000 }),
+      queryKeySource: () => keySearch.query('Server', bob, 60_000),
       openPgpSigners: () => ({ keys: [] }),
       recordFoundKeys({ problem }) {
-        found.markUsed('Server', bob, problem);
+        keySearch.markUsed('Server', bob, problem);
         return { availableMethods: [] };
       },
     };
@@ -315,19 +317,19 @@ it('an error text or a damaged key is a failed lookup at every attempt', async (
         callMain,
       );
       assert.match(failed.get(bob)?.why ?? '', /not a key|unreadable/);
-      stage.nowMs += pauseMs;
-      await found.hasNewKeys(bob, methods);
+      server.nowMs += pauseMs;
+      await keySearch.hasNewKeys(bob, methods);
     }
   }
 });
 
 it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', async () => {
-  const { found } = createSearch('dane');
+  const { keySearch } = createSearch('dane');
   const responses: Record<string, () => unknown> = {
-    keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
-    queryKeySource: () => found.query('Server', bob, 60_000),
+    keySources: () => ({ sources: keySearch.listDueSources(bob, methods), waitMs: 60_000 }),
+    queryKeySource: () => keySearch.query('Server', bob, 60_000),
     recordFoundKeys() {
-      found.markUsed('Server', bob);
+      keySearch.markUsed('Server', bob);
       return { availableMethods: [] };
     },
   };
@@ -342,66 +344,66 @@ describe('a key in use', () => {
   const fingerprint = 'ab'.repeat(20);
 
   it('is fetched by fingerprint once a day, whatever its addresses, and read only if it has changed', async () => {
-    const { stage, found } = createSearch();
-    const refresh = () => found.refresh(fingerprint, [bob, 'bob@other.example']);
-    stage.answer = async () => keyResponse('key');
+    const { server, keySearch } = createSearch();
+    const refresh = () => keySearch.refresh(fingerprint, [bob, 'bob@other.example']);
+    server.respond = async () => keyResponse('key');
     assert.equal((await refresh()).length, 1);
-    assert.equal(stage.url, `https://keys.example/vks/v1/by-fingerprint/${'AB'.repeat(20)}`);
-    const [again] = await refresh(); // The first result was not recorded.
-    again?.markRecorded();
-    stage.nowMs += 19 * HOUR;
+    assert.equal(server.url, `https://keys.example/vks/v1/by-fingerprint/${'AB'.repeat(20)}`);
+    const [repeated] = await refresh(); // The first result was not recorded.
+    repeated?.markRecorded();
+    server.nowMs += 19 * HOUR_MS;
     assert.deepEqual(await refresh(), []);
-    assert.equal(stage.requestCount, 2);
-    stage.nowMs += HOUR;
+    assert.equal(server.requestCount, 2);
+    server.nowMs += HOUR_MS;
     assert.deepEqual(await refresh(), []);
-    assert.equal(stage.requestCount, 3);
-    stage.nowMs += 20 * HOUR;
-    stage.answer = async () => keyResponse('revoked key');
+    assert.equal(server.requestCount, 3);
+    server.nowMs += 20 * HOUR_MS;
+    server.respond = async () => keyResponse('revoked key');
     assert.equal((await refresh()).length, 1);
   });
 
-  it('is requested less and less often from a server that never has an answer', async () => {
+  it('is requested less and less often from a server that never responds usefully', async () => {
     for (const [kind, response] of [
-      ['wkd', body('<html>Welcome')],
-      ['vks', { ...nothing, status: 400 }],
-      ['vks', { ...nothing, status: 500 }],
+      ['wkd', okResponse('<html>Welcome')],
+      ['vks', { ...NOT_FOUND, status: 400 }],
+      ['vks', { ...NOT_FOUND, status: 500 }],
     ] as const) {
-      const { stage, found } = createSearch(kind);
-      stage.answer = async () => response;
-      for (let ms = 0; ms < HOUR; ms += 5000) {
-        await found.refresh(fingerprint, [bob]);
-        stage.nowMs += 5000;
+      const { server, keySearch } = createSearch(kind);
+      server.respond = async () => response;
+      for (let ms = 0; ms < HOUR_MS; ms += 5000) {
+        await keySearch.refresh(fingerprint, [bob]);
+        server.nowMs += 5000;
       }
-      assert.equal(stage.requestCount, kind === 'wkd' ? 18 : 6); // WKD also tests for a policy file and a DNS wildcard.
+      assert.equal(server.requestCount, kind === 'wkd' ? 18 : 6); // WKD also tests for a policy file and a DNS wildcard.
     }
   });
 
   it('is fetched again after a failure, which does not hold up lookups by address', async () => {
-    const { stage, found } = createSearch();
-    stage.answer = async () => ({ ...nothing, status: 429 });
-    for (const id of [fingerprint, 'cd'.repeat(20)]) assert.deepEqual(await found.refresh(id, [bob]), []);
-    assert.equal(stage.requestCount, 1);
-    stage.answer = async () => keyResponse('key');
-    assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
-    stage.nowMs += 60_000;
-    assert.equal((await found.refresh(fingerprint, [bob])).length, 1);
+    const { server, keySearch } = createSearch();
+    server.respond = async () => ({ ...NOT_FOUND, status: 429 });
+    for (const id of [fingerprint, 'cd'.repeat(20)]) assert.deepEqual(await keySearch.refresh(id, [bob]), []);
+    assert.equal(server.requestCount, 1);
+    server.respond = async () => keyResponse('key');
+    assert.equal((await keySearch.query('Server', bob, 1000)).kind, 'success');
+    server.nowMs += 60_000;
+    assert.equal((await keySearch.refresh(fingerprint, [bob])).length, 1);
   });
 });
 
 describe('a message that waits for a key', () => {
   it('is notified of a newly published key, and not of the same key again', async () => {
-    const { stage, found } = createSearch();
-    await found.query('Server', bob, 1000);
-    stage.answer = async () => keyResponse('key');
-    assert.equal(await found.hasNewKeys(bob, methods), false, 'no new lookup within the hour');
-    stage.nowMs += HOUR;
-    assert.equal(await found.hasNewKeys(bob, methods), true);
-    await found.query('Server', bob, 1000); // The message is retried, and the key turns out to be unusable.
-    found.markUsed('Server', bob);
-    stage.nowMs += HOUR;
-    assert.equal(await found.hasNewKeys(bob, methods), false);
-    stage.answer = async () => keyResponse('another key');
-    stage.nowMs += HOUR;
-    assert.equal(await found.hasNewKeys(bob, methods), true);
+    const { server, keySearch } = createSearch();
+    await keySearch.query('Server', bob, 1000);
+    server.respond = async () => keyResponse('key');
+    assert.equal(await keySearch.hasNewKeys(bob, methods), false, 'no new lookup within the hour');
+    server.nowMs += HOUR_MS;
+    assert.equal(await keySearch.hasNewKeys(bob, methods), true);
+    await keySearch.query('Server', bob, 1000); // The message is retried, and the key turns out to be unusable.
+    keySearch.markUsed('Server', bob);
+    server.nowMs += HOUR_MS;
+    assert.equal(await keySearch.hasNewKeys(bob, methods), false);
+    server.respond = async () => keyResponse('another key');
+    server.nowMs += HOUR_MS;
+    assert.equal(await keySearch.hasNewKeys(bob, methods), true);
   });
 });

@@ -10,7 +10,7 @@ import { querySource } from '#node/pki/key-search/sources.ts';
 import type { DirectorySearch, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
 const key = Buffer.of(0x99, 0, 1, 4);
-const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isHostNotFound: true };
+const unknownHost: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isHostNotFound: true };
 const keys = { openToken: async () => Buffer.from('secret') };
 
 function source(fields: object): KeySource {
@@ -48,7 +48,7 @@ describe('a Web Key Directory', () => {
   });
 
   it('is queried at the domain itself if the subdomain does not exist', async () => {
-    const responses = { 'https://openpgpkey.': noName, 'https://example.org/': key };
+    const responses = { 'https://openpgpkey.': unknownHost, 'https://example.org/': key };
     const { requestedUrls, answer } = await searchSource(wkd, responses, 'Joe.Doe@example.org');
     assert.equal(requestedUrls[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
     assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [key] } });
@@ -56,18 +56,18 @@ describe('a Web Key Directory', () => {
 
   it('is down if its own host name refuses the connection, unless that comes from a wildcard', async () => {
     const refused = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
-    const own = await searchSource(
+    const ownHost = await searchSource(
       wkd,
-      { 'https://openpgpkey.': refused, 'https://': noName },
+      { 'https://openpgpkey.': refused, 'https://': unknownHost },
       'joe@example.org',
     );
     const wildcard = await searchSource(wkd, { 'https://': refused }, 'joe@example.org');
-    assert.equal(own.answer.kind, 'unavailable');
+    assert.equal(ownHost.answer.kind, 'unavailable');
     assert.equal(wildcard.answer.kind, 'success');
   });
 
   it('that does not exist is not a failure', async () => {
-    const { answer } = await searchSource(wkd, { 'https://': noName }, 'joe@example.org');
+    const { answer } = await searchSource(wkd, { 'https://': unknownHost }, 'joe@example.org');
     assert.equal(answer.kind, 'success');
   });
 });

@@ -21,6 +21,6 @@ it('includes the issuer that signed it, not another with the same name', () => {
     }),
   );
   for (const event of recordEvents(...authorities)) models.apply(event);
-  const above = getKnownIssuerChain(models, leaf.certificate).map(({ sha256 }) => sha256);
-  assert.deepEqual(above, [issuing.certificate.sha256, root.certificate.sha256]);
+  const chain = getKnownIssuerChain(models, leaf.certificate).map(({ sha256 }) => sha256);
+  assert.deepEqual(chain, [issuing.certificate.sha256, root.certificate.sha256]);
 });

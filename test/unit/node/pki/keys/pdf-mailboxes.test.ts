@@ -6,7 +6,7 @@ import { PdfMailboxes } from '#node/pki/keys/process/pdf-passwords.ts';
 import { exportRawPublicKey, importBoxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 
 const STREAM = 'pdf-pair/alice@example.org/bob@partner.example';
-const gateway = (dataKey = 1): PdfMailboxes =>
+const createMailboxes = (dataKey = 1): PdfMailboxes =>
   new PdfMailboxes(
     {
       open: async (_, version) => ({
@@ -22,8 +22,8 @@ const gateway = (dataKey = 1): PdfMailboxes =>
 describe('the mailbox of a PDF password', () => {
   it('is the same on each gateway, and opens with the password', async () => {
     const [first, second] = await Promise.all([
-      gateway().getMailbox(STREAM, 1),
-      gateway().getMailbox(STREAM, 1),
+      createMailboxes().getMailbox(STREAM, 1),
+      createMailboxes().getMailbox(STREAM, 1),
     ]);
     assert.equal(first.name, second.name);
     assert.match(first.name, /^[0-9a-f]{32}$/);
@@ -34,10 +34,10 @@ describe('the mailbox of a PDF password', () => {
   });
 
   it('differs for the next password, and for an external user who was erased and has returned', async () => {
-    const first = await gateway().getMailbox(STREAM, 1);
-    const next = await gateway().getMailbox(STREAM, 2);
+    const first = await createMailboxes().getMailbox(STREAM, 1);
+    const next = await createMailboxes().getMailbox(STREAM, 2);
     assert.notEqual(next.name, first.name);
     assert.notDeepEqual(next.publicKey, first.publicKey);
-    assert.notDeepEqual((await gateway(3).getMailbox(STREAM, 1)).publicKey, first.publicKey);
+    assert.notDeepEqual((await createMailboxes(3).getMailbox(STREAM, 1)).publicKey, first.publicKey);
   });
 });

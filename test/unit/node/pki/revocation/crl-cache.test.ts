@@ -14,84 +14,84 @@ import { NO_FOLDER } from '#test/support/node/pki/revocation/local-validation.ts
 const tempDir = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
 after(() => rmSync(tempDir, { recursive: true }));
 const ca = root();
-const fail = (error: Error): never => {
+const rethrow = (error: Error): never => {
   throw error;
 };
-const ONE = 'http://lists.example/one.crl';
-const octets = makeCrl(ca, { nextUpdateMs: Date.now() + 86_400_000 });
+const CRL_URL = 'http://lists.example/one.crl';
+const crlBytes = makeCrl(ca, { nextUpdateMs: Date.now() + 86_400_000 });
 
-function server(): {
+function createServer(): {
   requestedUrls: string[];
-  away: boolean;
+  isDown: boolean;
   get(request: { url: string }): Promise<FetchResult>;
 } {
   const requestedUrls: string[] = [];
   return {
     requestedUrls,
-    away: false,
+    isDown: false,
     async get({ url }) {
       requestedUrls.push(url);
-      return this.away
-        ? { kind: 'failed', detail: 'away' }
-        : { kind: 'ok', bytes: octets, mediaType: 'application/pkix-crl' };
+      return this.isDown
+        ? { kind: 'failed', detail: 'down' }
+        : { kind: 'ok', bytes: crlBytes, mediaType: 'application/pkix-crl' };
     },
   };
 }
 
 it('a CRL is still available after a restart, and while its server is down', async () => {
   const path = join(tempDir, 'restart');
-  const folder = createCrlStore(path, fail);
-  const web = server();
+  const store = createCrlStore(path, rethrow);
+  const crlServer = createServer();
   let nowMs = Date.now();
-  await createCrlCache(web, folder, () => nowMs).refresh([ONE]);
-  await folder.write('http://lists.example/other.crl', octets); // Queued behind the first.
+  await createCrlCache(crlServer, store, () => nowMs).refresh([CRL_URL]);
+  await store.write('http://lists.example/other.crl', crlBytes); // Queued behind the first.
 
-  const restarted = createCrlCache(web, folder, () => nowMs);
-  await restarted.refresh([ONE]);
-  assert.equal(restarted.getCached([ONE]).length, 1);
-  assert.deepEqual(web.requestedUrls, [ONE]); // It was fetched within the last hour.
+  const restarted = createCrlCache(crlServer, store, () => nowMs);
+  await restarted.refresh([CRL_URL]);
+  assert.equal(restarted.getCached([CRL_URL]).length, 1);
+  assert.deepEqual(crlServer.requestedUrls, [CRL_URL]); // It was fetched within the last hour.
 
   nowMs += 2 * 3_600_000;
-  web.away = true;
-  const later = createCrlCache(web, folder, () => nowMs);
-  await later.refresh([ONE]);
-  assert.equal(later.getCached([ONE]).length, 1);
-  assert.deepEqual(later.problems([ONE]), [`${ONE}: away`]);
+  crlServer.isDown = true;
+  const later = createCrlCache(crlServer, store, () => nowMs);
+  await later.refresh([CRL_URL]);
+  assert.equal(later.getCached([CRL_URL]).length, 1);
+  assert.deepEqual(later.problems([CRL_URL]), [`${CRL_URL}: down`]);
 
   for (const name of readdirSync(path)) writeFileSync(join(path, name), 'damaged');
-  const damaged = createCrlCache(web, folder, () => nowMs);
-  await damaged.refresh([ONE]);
-  assert.equal(damaged.getCached([ONE]).length, 0);
+  const damaged = createCrlCache(crlServer, store, () => nowMs);
+  await damaged.refresh([CRL_URL]);
+  assert.equal(damaged.getCached([CRL_URL]).length, 0);
 });
 
 it('the most recently used CRLs stay in memory, and the others are reloaded from disk', async () => {
-  const web = server();
+  const crlServer = createServer();
   const urls = [1, 2, 3].map((n) => `http://lists.example/${n}.crl`);
-  const folder = createCrlStore(join(tempDir, 'memory'), fail);
-  const cache = createCrlCache(web, folder, () => Date.now(), octets.length * 2);
+  const store = createCrlStore(join(tempDir, 'memory'), rethrow);
+  const cache = createCrlCache(crlServer, store, () => Date.now(), crlBytes.length * 2);
   for (const url of urls) await cache.refresh([url]);
   assert.deepEqual(
     cache.getCached(urls).map(({ url }) => url),
     urls.slice(1),
   );
-  await folder.write(ONE, octets); // Queued behind all the others.
+  await store.write(CRL_URL, crlBytes); // Queued behind all the others.
   await cache.refresh(urls.slice(0, 1));
   assert.equal(cache.getCached(urls.slice(0, 1)).length, 1);
-  assert.equal(web.requestedUrls.length, 3);
+  assert.equal(crlServer.requestedUrls.length, 3);
 });
 
 it('the folder does not grow beyond its limit', async () => {
   const path = join(tempDir, 'small');
-  const folder = createCrlStore(path, fail, 250);
+  const store = createCrlStore(path, rethrow, 250);
   for (const [i, url] of ['a', 'b', 'c'].entries()) {
-    await folder.write(url, new Uint8Array(100));
+    await store.write(url, new Uint8Array(100));
     for (const name of readdirSync(path)) {
       if (i === 0) utimesSync(join(path, name), 1, 1);
     }
   }
-  assert.equal(await folder.read('a'), null);
-  assert.equal((await folder.read('b'))?.octets.length, 100);
-  assert.equal((await folder.read('c'))?.octets.length, 100);
+  assert.equal(await store.read('a'), null);
+  assert.equal((await store.read('b'))?.octets.length, 100);
+  assert.equal((await store.read('c'))?.octets.length, 100);
 });
 
 const okResponse = (bytes: Uint8Array, more = {}): FetchResult => ({
@@ -111,21 +111,21 @@ it('a CRL is fetched again at its nextUpdate, conditionally, also after a restar
     sent.push(request.validators);
     return response;
   };
-  const folder = createCrlStore(join(tempDir, 'expiring'), fail);
-  const running = createCrlCache({ get }, folder, () => nowMs);
-  await running.refresh([ONE]);
+  const store = createCrlStore(join(tempDir, 'expiring'), rethrow);
+  const running = createCrlCache({ get }, store, () => nowMs);
+  await running.refresh([CRL_URL]);
   nowMs = nextUpdateMs + 1;
   response = okResponse(new Uint8Array(), { notModified: true }); // The CA is late.
-  for (const _ of [1, 2]) await running.refresh([ONE]);
-  assert.match(running.problems([ONE]).join(), /the CRL expired at/);
+  for (let round = 0; round < 2; round++) await running.refresh([CRL_URL]);
+  assert.match(running.problems([CRL_URL]).join(), /the CRL expired at/);
 
-  await folder.flush();
-  response = okResponse(octets);
-  const restarted = createCrlCache({ get }, folder, () => nowMs);
-  await restarted.refresh([ONE]);
+  await store.flush();
+  response = okResponse(crlBytes);
+  const restarted = createCrlCache({ get }, store, () => nowMs);
+  await restarted.refresh([CRL_URL]);
   assert.deepEqual(sent, [undefined, validators, validators]);
-  assert.ok(Buffer.from(octets).equals(restarted.getCached([ONE])[0]!.crl.der));
-  await folder.flush();
+  assert.ok(Buffer.from(crlBytes).equals(restarted.getCached([CRL_URL])[0]!.crl.der));
+  await store.flush();
 });
 
 it('a slow download continues in the background, and is started once', async () => {
@@ -136,12 +136,12 @@ it('a slow download continues in the background, and is started once', async () 
     return download.promise;
   };
   const cache = createCrlCache({ get }, NO_FOLDER, Date.now, undefined, 1);
-  for (const _ of [1, 2]) await cache.refresh([ONE]);
-  assert.deepEqual(cache.problems([ONE]), [`${ONE}: the download has not finished`]);
-  download.resolve(okResponse(octets));
+  for (let round = 0; round < 2; round++) await cache.refresh([CRL_URL]);
+  assert.deepEqual(cache.problems([CRL_URL]), [`${CRL_URL}: the download has not finished`]);
+  download.resolve(okResponse(crlBytes));
   await new Promise(setImmediate);
-  assert.equal(cache.getCached([ONE]).length, 1);
-  assert.deepEqual(cache.problems([ONE]), []);
+  assert.equal(cache.getCached([CRL_URL]).length, 1);
+  assert.deepEqual(cache.problems([CRL_URL]), []);
   assert.equal(requests, 1);
 });
 
@@ -149,7 +149,7 @@ it('a rate-limited CRL server is queried again as Retry-After says', async () =>
   let nowMs = Date.now();
   const retryAtMs = nowMs + 600_000;
   const get = async (): Promise<FetchResult> =>
-    nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : okResponse(octets);
+    nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : okResponse(crlBytes);
   const cache = createCrlCache({ get }, NO_FOLDER, () => nowMs);
   for (const [atMs, count] of [
     [nowMs, 0],
@@ -157,7 +157,7 @@ it('a rate-limited CRL server is queried again as Retry-After says', async () =>
     [retryAtMs, 1],
   ] as const) {
     nowMs = atMs;
-    await cache.refresh([ONE]);
-    assert.equal(cache.getCached([ONE]).length, count);
+    await cache.refresh([CRL_URL]);
+    assert.equal(cache.getCached([CRL_URL]).length, count);
   }
 });

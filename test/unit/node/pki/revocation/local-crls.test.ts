@@ -39,30 +39,30 @@ const ports = {
 const ca = root();
 const { certificate } = userCertificate(ca);
 
-async function status(): Promise<string> {
+async function readStatus(): Promise<string> {
   nowMs += 10_000;
   const query = { certificate, issuer: ca.certificate, anchor: ca.certificate, otherCertificates: [] };
   return (await checkCertificateStatus(ports, query, 0)).kind;
 }
 const writeCrl = (bytes: Uint8Array | string): void => writeFileSync(join(folder, 'ca.crl'), bytes);
-const crl = (shape: CrlShape, by = ca): Uint8Array => makeCrl(by, shape);
+const crl = (shape: CrlShape, issuer = ca): Uint8Array => makeCrl(issuer, shape);
 
 describe('a CRL in the folder', () => {
   it('reports good and revoked, in DER and PEM', async () => {
-    assert.equal(await status(), 'unknown');
+    assert.equal(await readStatus(), 'unknown');
     writeCrl(crl({}));
-    assert.equal(await status(), 'good');
+    assert.equal(await readStatus(), 'good');
     writeCrl(pem(crl({ number: 2, revoked: [certificate] }), 'X509 CRL'));
-    assert.equal(await status(), 'revoked');
+    assert.equal(await readStatus(), 'revoked');
   });
   it('stays in effect while its file is damaged', async () => {
-    writeCrl('half a li');
-    assert.equal(await status(), 'revoked');
+    writeCrl('not a CRL');
+    assert.equal(await readStatus(), 'revoked');
   });
   it('is ignored if it is from another issuer or has expired', async () => {
     writeCrl(crl({}, root()));
-    assert.equal(await status(), 'unknown');
+    assert.equal(await readStatus(), 'unknown');
     writeCrl(crl({ number: 3, thisUpdateMs: NOW - 9 * DAY }));
-    assert.equal(await status(), 'unknown');
+    assert.equal(await readStatus(), 'unknown');
   });
 });

@@ -9,6 +9,8 @@ import { makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
 import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
 const PARTNERS = 5_000;
+const FIRST_CERTIFICATE_POSITION = 5; // After the four events of the CA.
+
 const ca = root();
 const ann = userCertificate(ca).certificate;
 const ben = userCertificate(ca).certificate;
@@ -63,25 +65,26 @@ function saveAndRestore(index: LogIndex): LogIndex {
 }
 
 describe('the index of the log', () => {
-  for (const [how, index] of Object.entries({
-    followed: buildIndex(),
-    restored: saveAndRestore(buildIndex()),
+  for (const [when, index] of Object.entries({
+    'after replaying the log': buildIndex(),
+    'after a restore': saveAndRestore(buildIndex()),
   })) {
-    it(`reports which of the gateway's certificates are revoked: ${how}`, () => {
+    it(`reports which of the gateway's certificates are revoked, ${when}`, () => {
       const status = (certificate: typeof ann) => index.knownCas.getStatus(certificate, ca.certificate, NOW);
       assert.equal(status(ann)?.kind, 'good');
       assert.deepEqual(status(ben), { kind: 'revoked', atMs: NOW, reason: 'superseded' });
       assert.equal(index.knownCas.getStatus(ann, root().certificate, NOW), null);
     });
-    it(`finds each certificate by its serial number: ${how}`, () => {
+    it(`finds each certificate by its serial number, ${when}`, () => {
       for (let i = 0; i < PARTNERS; i++) {
         const found = [...index.certificates.find(i.toString(16))];
-        assert.ok(found.includes(BigInt(5 + i)), `${i}: ${found}`);
+        assert.ok(found.includes(BigInt(FIRST_CERTIFICATE_POSITION + i)), `${i}: ${found}`);
       }
       assert.deepEqual([...index.certificates.find('ffffff')], []);
     });
   }
   it("keeps only a CA's newest CRL", () => {
+    // The creation of the CA, its second CRL and the revocation.
     assert.equal(buildIndex().save().events.length, 3);
   });
 });

@@ -19,22 +19,22 @@ import {
 import { localStatusPorts, NO_FOLDER } from '#test/support/node/pki/revocation/local-validation.ts';
 import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
 
-const HOUR = 3_600_000;
-const CRL = 'http://ca.example/ca.crl';
+const HOUR_MS = 3_600_000;
+const CRL_URL = 'http://ca.example/ca.crl';
 const CERTIFICATE_HOLD = 6;
 const ca = root();
 const access = aiaExtension({ ocsp: 'http://ca.example/ocsp', issuer: 'http://ca.example/ca.cer' });
-const { certificate } = userCertificate(ca, { more: [access, distributionPoints({ at: CRL })] });
+const { certificate } = userCertificate(ca, { more: [access, distributionPoints({ at: CRL_URL })] });
 const GOOD = { kind: 'good' } as const;
-const REVOKED = { kind: 'revoked', atMs: NOW - HOUR, reason: 'keyCompromise' } as const;
+const REVOKED = { kind: 'revoked', atMs: NOW - HOUR_MS, reason: 'keyCompromise' } as const;
 
 /** Without `ocsp.status` the responder is down. */
 function setUp(waitMs?: number) {
   let nowMs = NOW;
   const ocsp: { status?: OcspCertStatus | undefined; ageMs?: number; delay?: Promise<void> } = {};
-  const lists = new Map<string, Uint8Array>();
+  const crls = new Map<string, Uint8Array>();
   const files = new Map<string, StoredCrl>();
-  const folder: CrlStore = {
+  const store: CrlStore = {
     read: async (key) => files.get(key) ?? null,
     write: async (key, octets) => void files.set(key, { octets, fetchedAtMs: nowMs }),
   };
@@ -51,14 +51,14 @@ function setUp(waitMs?: number) {
   }
   const clock = (): number => nowMs;
   const start = () => ({
-    ...localStatusPorts(lists, clock),
-    responders: createOcspClient({ exchange }, clock, folder, waitMs),
+    ...localStatusPorts(crls, clock),
+    responders: createOcspClient({ exchange }, clock, store, waitMs),
   });
   let ports = start();
   return {
     ocsp,
     publish: (shape: CrlShape) =>
-      lists.set(CRL, makeCrl(ca, { thisUpdateMs: nowMs, nextUpdateMs: nowMs + DAY, ...shape })),
+      crls.set(CRL_URL, makeCrl(ca, { thisUpdateMs: nowMs, nextUpdateMs: nowMs + DAY, ...shape })),
     restart() {
       ports = start();
     },
@@ -77,7 +77,7 @@ describe('a revocation by OCSP', () => {
     ocsp.status = REVOKED;
     assert.equal(await statusAfter(0), 'revoked');
     ocsp.status = undefined;
-    assert.equal(await statusAfter(HOUR), 'revoked');
+    assert.equal(await statusAfter(HOUR_MS), 'revoked');
     restart();
     assert.equal(await statusAfter(100 * DAY), 'revoked');
   });
@@ -87,9 +87,9 @@ describe('a revocation by OCSP', () => {
     ocsp.status = { ...REVOKED, reason: 'certificateHold' };
     await statusAfter(0);
     Object.assign(ocsp, { status: GOOD, ageMs: DAY });
-    assert.equal(await statusAfter(HOUR), 'revoked');
+    assert.equal(await statusAfter(HOUR_MS), 'revoked');
     ocsp.ageMs = 0;
-    assert.equal(await statusAfter(HOUR), 'good');
+    assert.equal(await statusAfter(HOUR_MS), 'good');
     ocsp.status = undefined;
     restart();
     assert.equal(await statusAfter(0), 'unknown');
@@ -103,7 +103,7 @@ it('a good OCSP response bridges an outage until its nextUpdate, unless a CRL co
     await statusAfter(0);
     ocsp.status = undefined;
     if (isListed) publish({ revoked: [certificate] });
-    assert.equal(await statusAfter(HOUR), isListed ? 'revoked' : 'good');
+    assert.equal(await statusAfter(HOUR_MS), isListed ? 'revoked' : 'good');
     assert.equal(await statusAfter(DAY), isListed ? 'revoked' : 'unknown');
   }
 });
@@ -111,10 +111,10 @@ it('a good OCSP response bridges an outage until its nextUpdate, unless a CRL co
 describe('a CRL', () => {
   it('lifts a hold with its next edition', async () => {
     const { publish, statusAfter } = setUp();
-    publish({ revoked: [certificate], reason: CERTIFICATE_HOLD, thisUpdateMs: NOW - HOUR });
+    publish({ revoked: [certificate], reason: CERTIFICATE_HOLD, thisUpdateMs: NOW - HOUR_MS });
     assert.equal(await statusAfter(0), 'revoked');
     publish({});
-    assert.equal(await statusAfter(HOUR), 'good');
+    assert.equal(await statusAfter(HOUR_MS), 'good');
   });
 
   it('is not replaced by an older edition', async () => {
@@ -122,9 +122,9 @@ describe('a CRL', () => {
     publish({});
     await statusAfter(0);
     publish({ thisUpdateMs: NOW - DAY, nextUpdateMs: NOW });
-    assert.equal(await statusAfter(HOUR), 'good');
+    assert.equal(await statusAfter(HOUR_MS), 'good');
     publish({ revoked: [certificate] });
-    assert.equal(await statusAfter(HOUR), 'revoked');
+    assert.equal(await statusAfter(HOUR_MS), 'revoked');
   });
 
   it('is consulted within a short time limit while the responder is silent', {
@@ -177,17 +177,19 @@ it('a timeout of LDAP or a web firewall is not taken for a missing CA certificat
 });
 
 describe('a CRL that is published by LDAP and by HTTP', () => {
-  const LDAP = 'ldap://ca.example/cn=CA?certificateRevocationList';
-  const both = userCertificate(ca, { more: [distributionPoints({ at: LDAP }, { at: CRL })] }).certificate;
+  const LDAP_URL = 'ldap://ca.example/cn=CA?certificateRevocationList';
+  const withTwoDistributionPoints = userCertificate(ca, {
+    more: [distributionPoints({ at: LDAP_URL }, { at: CRL_URL })],
+  }).certificate;
   const crlResponse = async (shape: CrlShape): Promise<FetchResult> => ({
     kind: 'ok',
     bytes: makeCrl(ca, shape),
     mediaType: '',
   });
   async function statusWith(ldap: Promise<FetchResult>, http: Promise<FetchResult>): Promise<string> {
-    const crls = createCrlCache({ get: ({ url }) => (url === LDAP ? ldap : http) }, NO_FOLDER, () => NOW);
+    const crls = createCrlCache({ get: ({ url }) => (url === LDAP_URL ? ldap : http) }, NO_FOLDER, () => NOW);
     const query = {
-      certificate: both,
+      certificate: withTwoDistributionPoints,
       issuer: ca.certificate,
       anchor: ca.certificate,
       otherCertificates: [],
@@ -203,7 +205,7 @@ describe('a CRL that is published by LDAP and by HTTP', () => {
   });
 
   it('is taken from LDAP if that is newer, or if HTTP fails', async () => {
-    const newer = crlResponse({ revoked: [both], thisUpdateMs: NOW });
+    const newer = crlResponse({ revoked: [withTwoDistributionPoints], thisUpdateMs: NOW });
     assert.equal(await statusWith(newer, crlResponse({})), 'revoked');
     assert.equal(
       await statusWith(crlResponse({}), Promise.resolve({ kind: 'failed', detail: 'down' })),

@@ -19,26 +19,27 @@ import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responde
 import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const at = Date.now();
-const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
-const top = root({ name: 'Root', ...years });
-const below = makeCertificate({ name: 'Issuing', ca: true, issuer: top, ...years });
-const bob = userCertificate(below, { mail: ['bob@partner.example'], ...years });
+const validity = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
+const rootCa = root({ name: 'Root', ...validity });
+const issuingCa = makeCertificate({ name: 'Issuing', ca: true, issuer: rootCa, ...validity });
+const bob = userCertificate(issuingCa, { mail: ['bob@partner.example'], ...validity });
 
 for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
   it(`no signature under an intermediate CA of a trusted root is valid after ${type}`, async () => {
-    const { sha256, der, notAfterMs: notAfter } = top.certificate;
+    const { sha256, der, notAfterMs: notAfter } = rootCa.certificate;
     const anchor = { sha256, der: toBase64Url(der), subject: '', notAfter, at };
-    const known = toCertificateDetails(below.certificate, null);
-    const certificate = known.sha256;
-    const fields = type === 'CertificateRevoked' ? { type, reason: 'superseded' as const, at } : { type, at };
+    const details = toCertificateDetails(issuingCa.certificate, null);
+    const certificate = details.sha256;
+    const decision =
+      type === 'CertificateRevoked' ? { type, reason: 'superseded' as const, at } : { type, at };
     const history: TestEvent[] = [
       { anchor: sha256, event: { type: 'TrustAnchorAdded', ...anchor } },
-      { certificate, event: { type: 'CertificateImported', origin: 'operator', ...known, at } },
-      { certificate, event: fields },
+      { certificate, event: { type: 'CertificateImported', origin: 'operator', ...details, at } },
+      { certificate, event: decision },
     ];
     const models = new ReadModels();
-    const [last, ...before] = recordEvents(...history).reverse();
-    for (const event of before.reverse()) models.apply(event);
+    const events = recordEvents(...history);
+    for (const event of events.slice(0, -1)) models.apply(event);
     const validator = createCertificateValidator(
       models,
       localValidation(() => at),
@@ -46,20 +47,20 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
     );
     const query = {
       certificate: bob.certificate.der,
-      extraCertificates: [below.certificate.der],
+      extraCertificates: [issuingCa.certificate.der],
       atMs: at,
     };
     assert.equal((await validator.validateSigner(query)).problem, null);
-    models.apply(last!);
+    models.apply(events.at(-1)!);
     assert.equal((await validator.validateSigner(query)).problem, 'not-trusted');
   });
 }
 
 it('checks the revocation of a certificate from a directory, although its CA was never imported', async () => {
-  const { certificate } = userCertificate(below, {
+  const { certificate } = userCertificate(issuingCa, {
     mail: ['paula@example.org'],
     usage: ['keyAgreement'],
-    ...years,
+    ...validity,
   });
   const facts = toCertificateDetails(certificate, null);
   const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
@@ -76,20 +77,21 @@ it('checks the revocation of a certificate from a directory, although its CA was
       },
       () => at,
     ).isRevoked(listed);
-  assert.equal(await isRevokedWith(below.certificate.der), true);
-  assert.equal(await isRevokedWith(top.certificate.der), false, 'only its own issuer can revoke it');
+  assert.equal(await isRevokedWith(issuingCa.certificate.der), true);
+  assert.equal(await isRevokedWith(rootCa.certificate.der), false, 'only its own issuer can revoke it');
 });
 
 it('a CA certificate that cannot be downloaded is a failed lookup, and a missing one is not', async () => {
   const more = [aiaExtension({ issuer: 'http://ca.example/issuing.cer' })];
-  const ann = userCertificate(below, {
+  const ann = userCertificate(issuingCa, {
     mail: ['ann@partner.example'],
     usage: ['keyAgreement'],
     more,
-    ...years,
+    ...validity,
   });
-  const signer = userCertificate(below, { mail: ['ann@partner.example'], more, ...years }).certificate.der;
-  const { sha256, der, notAfterMs: notAfter } = top.certificate;
+  const signer = userCertificate(issuingCa, { mail: ['ann@partner.example'], more, ...validity }).certificate
+    .der;
+  const { sha256, der, notAfterMs: notAfter } = rootCa.certificate;
   const facts = toCertificateDetails(ann.certificate, null);
   const models = new ReadModels();
   const history = recordEvents(
@@ -111,7 +113,8 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   );
   const chosenAfter = (result: FetchResult) => {
     response = result;
-    nowMs += 301_000;
+    nowMs += 301_000; // The previous result is no longer cached.
+
     return selectEncryptionCertificate(
       models.certificates.listByAddress('ann@partner.example'),
       validator,
@@ -128,12 +131,12 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   assert.equal(missing.found, null);
   assert.equal(missing.failedLookup, undefined);
   assert.equal(await signatureProblem(), 'not-trusted');
-  assert.ok((await chosenAfter({ kind: 'ok', bytes: below.certificate.der, mediaType: '' })).found);
+  assert.ok((await chosenAfter({ kind: 'ok', bytes: issuingCa.certificate.der, mediaType: '' })).found);
 });
 
 it('checks a trusted certificate again soon if its CA did not respond in time', async () => {
   const facts = toCertificateDetails(
-    userCertificate(below, { usage: ['keyAgreement'], ...years }).certificate,
+    userCertificate(issuingCa, { usage: ['keyAgreement'], ...validity }).certificate,
     null,
   );
   const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
@@ -145,7 +148,7 @@ it('checks a trusted certificate again soon if its CA did not respond in time', 
     models,
     {
       ...localValidation(() => nowMs),
-      fetchIssuerCertificates: async () => [below.certificate.der],
+      fetchIssuerCertificates: async () => [issuingCa.certificate.der],
       getPathStatuses: async () => [
         nowMs === at
           ? { kind: 'unknown', why: 'slow', noSource: false }

@@ -6,22 +6,22 @@ import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { buildIssuerChain } from '#node/pki/validation/missing-issuers.ts';
 
 it('a hundred CAs with the same name, each signed by the next, are not all tried', () => {
-  let verified = 0;
+  let signatureChecks = 0;
   const name = { key: 'CN=Same' };
-  const all = Array.from({ length: 100 }, (_, place) => ({
+  const chain = Array.from({ length: 100 }, (_, place) => ({
     place,
     sha256: `${place}`,
     subject: name,
     issuer: name,
     extensions: {},
     isSignedBy(issuer: { readonly place: number }) {
-      verified += 1;
+      signatureChecks += 1;
       return issuer.place === place + 1;
     },
   })) as unknown as (X509Certificate & { readonly place: number })[];
-  const top = buildIssuerChain(all[0]!, new CertificatePool([...all].reverse())).at(
+  const top = buildIssuerChain(chain[0]!, new CertificatePool([...chain].reverse())).at(
     -1,
-  ) as (typeof all)[number];
-  assert.ok(verified <= 64, `${verified} signatures`);
-  assert.ok(all.includes(top));
+  ) as (typeof chain)[number];
+  assert.ok(signatureChecks <= 64, `${signatureChecks} signatures`);
+  assert.ok(chain.includes(top));
 });

@@ -12,14 +12,14 @@ import {
 import { distributionPoints } from '#test/support/node/formats/crypto/x509/build-crl.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 
-const at = Date.now();
-const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
-const issuer = root({ name: 'Company', ...years });
+const startMs = Date.now();
+const validity = { notBefore: startMs - 900 * DAY, notAfter: startMs + 900 * DAY };
+const issuer = root({ name: 'Company', ...validity });
 const partner = (name: string, more: object = {}): TestCertificate =>
-  userCertificate(issuer, { mail: [`${name}@partner.example`], ...years, ...more });
+  userCertificate(issuer, { mail: [`${name}@partner.example`], ...validity, ...more });
 
 it('an issuer that publishes no CRL is checked once a minute', async () => {
-  let nowMs = at;
+  let nowMs = startMs;
   let requestCount = 0;
   const validate = localValidation(() => nowMs);
   const issuers = createNoStatusCache(() => nowMs);

@@ -24,11 +24,11 @@ import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responde
 import { rootStore, toRootList } from '#test/support/node/pki/root-store.ts';
 import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
-const years = { notBefore: NOW - 900 * DAY, notAfter: NOW + 900 * DAY };
-const top = root({ name: 'Public Root', ...years });
-const other = root({ name: 'Other Root', ...years });
-const issuing = intermediateCa(top, 'Issuing', { extendedUsage: [OID.emailProtection], ...years });
-const cross = intermediateCa(other, 'Public Root', { key: top.key, ...years });
+const validity = { notBefore: NOW - 900 * DAY, notAfter: NOW + 900 * DAY };
+const publicRoot = root({ name: 'Public Root', ...validity });
+const otherRoot = root({ name: 'Other Root', ...validity });
+const issuing = intermediateCa(publicRoot, 'Issuing', { extendedUsage: [OID.emailProtection], ...validity });
+const crossCertificate = intermediateCa(otherRoot, 'Public Root', { key: publicRoot.key, ...validity });
 const bob = userCertificate(issuing, { notBefore: NOW - 10 * DAY });
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 
@@ -38,14 +38,14 @@ function setUp(...roots: Parameters<typeof toRootList>) {
     void store.run({ type: 'UpdatePublicRoots', ...toRootList(...list), force: true, at: NOW });
   update(...roots);
   store.run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
-  const unknown: string[] = [];
+  const offeredCas: string[] = [];
   const download = { issuers: async () => [issuing.certificate.der] };
   const validate = { ...localValidation(() => NOW), fetchIssuerCertificates: () => download.issuers() };
   const validator = createCertificateValidator(
     store.models,
     validate,
     () => NOW,
-    (_, { sha256 }) => unknown.push(sha256),
+    (_, { sha256 }) => offeredCas.push(sha256),
   );
   const findProblem = async (
     signer: TestCertificate,
@@ -61,7 +61,7 @@ function setUp(...roots: Parameters<typeof toRootList>) {
   const record = (...testEvents: TestEvent[]): void => {
     for (const event of recordEvents(...testEvents)) store.models.applyProvisional(event);
   };
-  return { ...store, update, validate, validator, findProblem, unknown, record, download };
+  return { ...store, update, validate, validator, findProblem, offeredCas, record, download };
 }
 
 const anchorEvent = ({ certificate: { sha256, der, notAfterMs: notAfter } }: TestCertificate): TestEvent => ({
@@ -78,11 +78,11 @@ const distrustEvents = ({ certificate }: TestCertificate): TestEvent[] =>
     } as const,
     { type: 'CertificateDistrusted', at: NOW } as const,
   ].map((event) => ({ certificate: certificate.sha256, event }));
-const distrust = { type: 'DistrustPublicRoot', sha256: top.certificate.sha256, at: NOW } as const;
+const distrust = { type: 'DistrustPublicRoot', sha256: publicRoot.certificate.sha256, at: NOW } as const;
 
 describe('a public root', () => {
   it('validates signatures and encryption certificates, until it is turned off or removed', async () => {
-    const { findProblem, validator, run, update } = setUp(top, other);
+    const { findProblem, validator, run, update } = setUp(publicRoot, otherRoot);
     assert.equal(await findProblem(bob), null);
     const forEncryption = userCertificate(issuing, { usage: ['keyAgreement'] }).certificate.der;
     assert.equal(
@@ -93,45 +93,53 @@ describe('a public root', () => {
     assert.notEqual(await findProblem(bob), null);
     run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
     assert.equal(await findProblem(bob), null);
-    update(other);
+    update(otherRoot);
     assert.notEqual(await findProblem(bob), null);
   });
 
   it('is reached through a cross-certificate, past a useless one, and through a downloaded issuer', async () => {
-    assert.equal(await setUp(other).findProblem(bob, [issuing, cross]), null);
-    const expired = intermediateCa(other, 'Public Root', { key: top.key, ...years, notAfter: NOW - DAY });
-    assert.equal(await setUp(other, top).findProblem(bob, [expired, issuing]), null);
+    assert.equal(await setUp(otherRoot).findProblem(bob, [issuing, crossCertificate]), null);
+    const expired = intermediateCa(otherRoot, 'Public Root', {
+      key: publicRoot.key,
+      ...validity,
+      notAfter: NOW - DAY,
+    });
+    assert.equal(await setUp(otherRoot, publicRoot).findProblem(bob, [expired, issuing]), null);
     const bare = userCertificate(issuing, {
       more: [aiaExtension({ issuer: 'http://ca.example/issuing.cer' })],
     });
-    assert.equal(await setUp(top).findProblem(bare, []), null);
+    assert.equal(await setUp(publicRoot).findProblem(bare, []), null);
   });
 
   it('is reached although the signature has an expired issuer, or a new root instead of its cross-certificate', async () => {
     const more = [aiaExtension({ issuer: 'http://ca.example/issuer.cer' })];
-    const { findProblem, download } = setUp(other);
-    const linked = intermediateCa(top, 'Linked', { more, ...years });
-    download.issuers = async () => [cross.certificate.der];
-    assert.equal(await findProblem(userCertificate(linked), [linked, top]), null);
-    const expired = intermediateCa(top, 'Issuing', { key: issuing.key, ...years, notAfter: NOW - DAY });
+    const { findProblem, download } = setUp(otherRoot);
+    const linked = intermediateCa(publicRoot, 'Linked', { more, ...validity });
+    download.issuers = async () => [crossCertificate.certificate.der];
+    assert.equal(await findProblem(userCertificate(linked), [linked, publicRoot]), null);
+    const expired = intermediateCa(publicRoot, 'Issuing', {
+      key: issuing.key,
+      ...validity,
+      notAfter: NOW - DAY,
+    });
     download.issuers = async () => [issuing.certificate.der];
-    assert.equal(await findProblem(userCertificate(issuing, { more }), [expired, cross]), null);
+    assert.equal(await findProblem(userCertificate(issuing, { more }), [expired, crossCertificate]), null);
     // A download that does not help leaves the verdict as it was.
-    const expiredCross = intermediateCa(other, 'Public Root', {
-      key: top.key,
-      ...years,
+    const expiredCross = intermediateCa(otherRoot, 'Public Root', {
+      key: publicRoot.key,
+      ...validity,
       notAfter: NOW - DAY,
     });
     download.issuers = async () => [expiredCross.certificate.der];
-    assert.equal(await findProblem(userCertificate(linked), [linked, top]), 'not-trusted');
+    assert.equal(await findProblem(userCertificate(linked), [linked, publicRoot]), 'not-trusted');
     download.issuers = () => Promise.reject(Object.assign(new Error('down'), { code: ISSUER_UNAVAILABLE }));
-    assert.equal(await findProblem(userCertificate(linked), [linked, top]), 'not-trusted');
+    assert.equal(await findProblem(userCertificate(linked), [linked, publicRoot]), 'not-trusted');
   });
 
   it('requires emailProtection wherever there is an extended key usage', async () => {
-    const { findProblem } = setUp(top);
+    const { findProblem } = setUp(publicRoot);
     for (const usage of [SERVER_AUTH, OID.anyExtendedKeyUsage]) {
-      const notForEmail = intermediateCa(top, 'TLS', { extendedUsage: [usage], ...years });
+      const notForEmail = intermediateCa(publicRoot, 'TLS', { extendedUsage: [usage], ...validity });
       assert.equal(await findProblem(userCertificate(notForEmail), [notForEmail]), 'wrong-usage');
       assert.equal(await findProblem(userCertificate(issuing, { extendedUsage: [usage] })), 'wrong-usage');
     }
@@ -139,68 +147,73 @@ describe('a public root', () => {
 
   it('does not vouch for time stamps, unlike the same root as a private CA', async () => {
     const usage = extension('2.5.29.37', sequence(oid(OID.timeStamping)), true);
-    const stamper = makeCertificate({ name: 'TSA', issuer: top, usage: ['digitalSignature'], more: [usage] });
-    const { findProblem, record } = setUp(top);
+    const stamper = makeCertificate({
+      name: 'TSA',
+      issuer: publicRoot,
+      usage: ['digitalSignature'],
+      more: [usage],
+    });
+    const { findProblem, record } = setUp(publicRoot);
     assert.notEqual(await findProblem(stamper, [], { purpose: 'time-stamp' }), null);
-    record(anchorEvent(top));
+    record(anchorEvent(publicRoot));
     assert.equal(await findProblem(stamper, [], { purpose: 'time-stamp' }), null);
   });
 
   it("compares its distrust date with the start of the signer's validity, also on a cross-certified path", async () => {
-    const { findProblem, unknown } = setUp({ ...top, distrustAfter: NOW - 10 * DAY }, other);
+    const { findProblem, offeredCas } = setUp({ ...publicRoot, distrustAfter: NOW - 10 * DAY }, otherRoot);
     assert.equal(await findProblem(bob), null);
     const later = userCertificate(issuing, { notBefore: NOW - 10 * DAY + 1000 });
     assert.equal(await findProblem(later), 'not-trusted');
-    assert.equal(await findProblem(later, [issuing, cross]), 'not-trusted');
-    assert.deepEqual(unknown, []);
+    assert.equal(await findProblem(later, [issuing, crossCertificate]), 'not-trusted');
+    assert.deepEqual(offeredCas, []);
   });
 
   it('is not trusted before it is approved', async () => {
-    const { findProblem, run, update } = setUp(other);
+    const { findProblem, run, update } = setUp(otherRoot);
     run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
-    update(other, top);
+    update(otherRoot, publicRoot);
     assert.notEqual(await findProblem(bob), null);
     run({ ...distrust, type: 'TrustPublicRoot' });
     assert.equal(await findProblem(bob), null);
   });
 
   it('counts as a trusted CA, with its intermediates, until it is distrusted', () => {
-    const { models, run } = setUp(top);
+    const { models, run } = setUp(publicRoot);
     const isTrusted = ({ certificate }: TestCertificate): boolean => {
       const facts = toCertificateDetails(certificate, null);
       return isTrustedCa(models, { status: 'known', trust: 'by-path', origin: 'operator', facts });
     };
-    assert.equal(isTrusted(top), true);
+    assert.equal(isTrusted(publicRoot), true);
     assert.equal(isTrusted(issuing), true);
-    assert.equal(isTrusted(other), false);
+    assert.equal(isTrusted(otherRoot), false);
     run(distrust);
-    assert.equal(isTrusted(top), false);
+    assert.equal(isTrusted(publicRoot), false);
     assert.equal(isTrusted(issuing), false);
   });
 });
 
 describe("an operator's decision", () => {
   it('to distrust a root covers its cross-certificates and reissues, and survives updates', async () => {
-    const { findProblem, run, update, unknown } = setUp(top, other);
+    const { findProblem, run, update, offeredCas } = setUp(publicRoot, otherRoot);
     run(distrust);
-    assert.equal(await findProblem(bob, [issuing, cross]), 'not-trusted');
-    assert.deepEqual(unknown, [], 'its CAs are not offered for a decision');
-    update(other);
-    assert.equal(await findProblem(bob, [issuing, cross]), 'not-trusted');
-    update(other, root({ name: 'Public Root', key: top.key, ...years }));
+    assert.equal(await findProblem(bob, [issuing, crossCertificate]), 'not-trusted');
+    assert.deepEqual(offeredCas, [], 'its CAs are not offered for a decision');
+    update(otherRoot);
+    assert.equal(await findProblem(bob, [issuing, crossCertificate]), 'not-trusted');
+    update(otherRoot, root({ name: 'Public Root', key: publicRoot.key, ...validity }));
     assert.equal(await findProblem(bob), 'not-trusted');
   });
 
   it('to distrust a CA in the certificate list also wins over the public list', async () => {
-    for (const ca of [top, issuing]) {
-      const { findProblem, record } = setUp(top, other);
+    for (const ca of [publicRoot, issuing]) {
+      const { findProblem, record } = setUp(publicRoot, otherRoot);
       record(...distrustEvents(ca));
-      assert.equal(await findProblem(bob, [issuing, cross]), 'not-trusted');
+      assert.equal(await findProblem(bob, [issuing, crossCertificate]), 'not-trusted');
     }
   });
 
   it('to distrust a root is not undone by a validation that was under way', async () => {
-    const { findProblem, run, validate } = setUp(top, other);
+    const { findProblem, run, validate } = setUp(publicRoot, otherRoot);
     const requested = Promise.withResolvers<void>();
     const response = Promise.withResolvers<void>();
     const { getPathStatuses } = validate;
@@ -218,22 +231,22 @@ describe("an operator's decision", () => {
   });
 
   it('to distrust a certificate covers its other encodings', async () => {
-    for (const refused of [bob, issuing]) {
-      const { findProblem, record, validate } = setUp(other);
+    for (const distrusted of [bob, issuing]) {
+      const { findProblem, record, validate } = setUp(otherRoot);
       validate.fetchIssuerCertificates = async () => [];
-      record(anchorEvent(top));
+      record(anchorEvent(publicRoot));
       const problem = () => findProblem(reencode(bob), [reencode(issuing)]);
       assert.equal(await problem(), null);
-      record(...distrustEvents(refused));
+      record(...distrustEvents(distrusted));
       assert.equal(await problem(), 'not-trusted');
     }
   });
 
   it('to trust a root outlasts its distrust date and its removal from the list', async () => {
-    const { findProblem, record, update } = setUp({ ...top, distrustAfter: 0 }, other);
-    record(anchorEvent(top));
+    const { findProblem, record, update } = setUp({ ...publicRoot, distrustAfter: 0 }, otherRoot);
+    record(anchorEvent(publicRoot));
     assert.equal(await findProblem(bob), null);
-    update(other);
+    update(otherRoot);
     assert.equal(await findProblem(bob), null);
   });
 });

@@ -70,7 +70,7 @@ describe('the list of CAs awaiting a trust decision', () => {
 
   it('keeps the CAs that partners use while an attacker creates a new CA for each message', () => {
     const cas = listCasAfter((tracker) => {
-      for (const _ of [1, 2]) recordMessage(tracker, 'ann', certificate('real'));
+      for (let i = 0; i < 2; i++) recordMessage(tracker, 'ann', certificate('real'));
       for (let i = 0; i < 500; i++) recordMessage(tracker, `s${i}`, certificate(`made-${i}`));
     });
     assert.equal(cas.length, 50);
@@ -97,8 +97,8 @@ describe('the list of CAs awaiting a trust decision', () => {
     const cas = listCasAfter((tracker) => {
       tracker.recordUntrusted(certificate('ann', false), certificate('a'));
       tracker.recordMessage(signedBy('ann', { problem: 'bytes-altered' }));
-      const own = certificate('self');
-      tracker.recordUntrusted(own, own);
+      const selfSigned = certificate('self');
+      tracker.recordUntrusted(selfSigned, selfSigned);
       tracker.recordMessage(signedBy('self'));
       recordMessage(tracker, 'leaf', certificate('no-authority', false));
       recordMessage(tracker, 'huge', certificate('huge', true, 100_000));

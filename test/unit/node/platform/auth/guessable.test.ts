@@ -30,13 +30,13 @@ describe('a chosen password', () => {
     }
   });
   it('is accepted if it is strong, in any language and at any length', async () => {
-    const good = [
+    const strong = [
       'Seven green boats 42',
       'Über-den-Wölken-7',
       'kaasbroodje fiets',
       'vier kleine wörter hier',
     ];
-    for (const password of [...good, 'правильный конь', `${'Wölken und Regen '.repeat(7)}x`]) {
+    for (const password of [...strong, 'правильный конь', `${'Wölken und Regen '.repeat(7)}x`]) {
       assert.equal(await isGuessable(password, addresses), false, password);
     }
   });

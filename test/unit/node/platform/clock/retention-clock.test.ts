@@ -11,38 +11,38 @@ describe('the retention clock', () => {
   let folder: string;
   let elapsedDays: number;
   let clock: RetentionClock;
-  const day = (days: number): number => 1_900_000_000_000 + days * DAY_MS;
+  const atDay = (days: number): number => 1_900_000_000_000 + days * DAY_MS;
   const restartClock = (): RetentionClock =>
     createRetentionClock(join(folder, 'clock.json'), () => elapsedDays * DAY_MS);
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-clock-'));
     elapsedDays = 0;
     clock = restartClock();
-    assert.ok(clock.allowsDeletion(day(0)));
+    assert.ok(clock.allowsDeletion(atDay(0)));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
   it('accepts time that has passed, and ordinary downtime', () => {
     elapsedDays = 500;
-    assert.ok(clock.allowsDeletion(day(500)));
-    assert.ok(restartClock().allowsDeletion(day(560)));
+    assert.ok(clock.allowsDeletion(atDay(500)));
+    assert.ok(restartClock().allowsDeletion(atDay(560)));
   });
 
   it('pauses after a jump, also across a restart, until the clock is set back', () => {
-    assert.ok(!clock.allowsDeletion(day(30)));
-    assert.ok(!restartClock().allowsDeletion(day(31)));
-    assert.ok(restartClock().allowsDeletion(day(1)));
+    assert.ok(!clock.allowsDeletion(atDay(30)));
+    assert.ok(!restartClock().allowsDeletion(atDay(31)));
+    assert.ok(restartClock().allowsDeletion(atDay(1)));
   });
 
   it('accepts a start in another year only after three days', () => {
-    assert.ok(!restartClock().allowsDeletion(day(365)));
-    assert.ok(!restartClock().allowsDeletion(day(367)));
-    assert.ok(restartClock().allowsDeletion(day(368)));
+    assert.ok(!restartClock().allowsDeletion(atDay(365)));
+    assert.ok(!restartClock().allowsDeletion(atDay(367)));
+    assert.ok(restartClock().allowsDeletion(atDay(368)));
   });
 
   it('does not take a second jump for the end of the pause', () => {
-    assert.ok(!clock.allowsDeletion(day(30)));
-    assert.ok(!clock.allowsDeletion(day(3650)));
-    assert.equal(clock.pausedUntilMs(), day(3653));
+    assert.ok(!clock.allowsDeletion(atDay(30)));
+    assert.ok(!clock.allowsDeletion(atDay(3650)));
+    assert.equal(clock.pausedUntilMs(), atDay(3653));
   });
 });

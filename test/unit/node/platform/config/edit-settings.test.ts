@@ -24,7 +24,7 @@ import { readYaml } from '#node/platform/config/read-yaml.ts';
 const root = mkdtempSync(join(tmpdir(), 'sealgate-edit-'));
 after(() => rmSync(root, { recursive: true }));
 
-const WRITTEN = `# Ours.
+const COMMENTED_FILE = `# Ours.
 
 hostname: old.example.org # as in DNS
 send:
@@ -83,14 +83,14 @@ describe('numbers in sealgate.yaml', () => {
   });
 
   it('cannot be set to an implausible value, unless it has a unit', () => {
-    const { settings } = createSettingsFile(WRITTEN);
+    const { settings } = createSettingsFile(COMMENTED_FILE);
     assert.throws(() => draftSettings(settings, [entry('send.lifetimeMs', 5)]), /5 means 5 ms: add a unit/);
     assert.throws(() => draftSettings(settings, [entry('send.lifetimeMs', 432_000)]), /add a unit/);
     assert.equal(draftSettings(settings, [entry('send.lifetimeMs', '5ms')]).settings.send.lifetimeMs, 5);
   });
 
   it('cannot be set to a timeout that overflows the timer', () => {
-    const { settings } = createSettingsFile(WRITTEN);
+    const { settings } = createSettingsFile(COMMENTED_FILE);
     for (const value of ['30d', 9_999_999_999])
       assert.throws(() => draftSettings(settings, [entry('protect.mailTimeoutMs', value)]), /12d at most/);
     assert.equal(
@@ -116,10 +116,10 @@ describe('numbers in sealgate.yaml', () => {
 
 describe('changing sealgate.yaml', () => {
   it('changes, adds and removes entries, and preserves comments and everything else', () => {
-    const { settings, text } = createSettingsFile(`${WRITTEN}node: gw-1\n`);
+    const { settings, text } = createSettingsFile(`${COMMENTED_FILE}node: gw-1\n`);
     const changes = [entry('hostname', 'new.example.org'), entry('web.port', 81), entry('node', undefined)];
     writeSettings(draftSettings(settings, [...changes, entry('portal.port', undefined)]));
-    assert.equal(text(), `${WRITTEN.replace('old.', 'new.')}web:\n  port: 81\n`);
+    assert.equal(text(), `${COMMENTED_FILE.replace('old.', 'new.')}web:\n  port: 81\n`);
   });
 
   it('keeps the comment of a row with that row', () => {
@@ -128,12 +128,14 @@ describe('changing sealgate.yaml', () => {
       { domain: 'a.example', host: 'mx.a.example' },
       { domain: '*', host: 'relay.example.org' },
     ];
-    const { after } = draftSettings(createSettingsFile(WRITTEN).settings, [entry('send.routes', rows)]);
+    const { after } = draftSettings(createSettingsFile(COMMENTED_FILE).settings, [
+      entry('send.routes', rows),
+    ]);
     assert.match(after, /# All others.\n +- domain: "\*"\n +host: relay.example.org # the provider/);
   });
 
   it('rejects what start-up would reject or ignore, and names the entry', () => {
-    const { settings } = createSettingsFile(WRITTEN);
+    const { settings } = createSettingsFile(COMMENTED_FILE);
     assert.throws(() => draftSettings(settings, [entry('web.port', 'x')]), /sealgate.yaml:\d+: web.port: /);
     assert.throws(() => draftSettings(settings, [entry('fetch.allowPrivate', ['x'])]), /not an IP address/);
   });
@@ -148,7 +150,7 @@ describe('changing sealgate.yaml', () => {
   });
 
   it("keeps the previous version, the file's permissions and a symbolic link", () => {
-    const { file, text } = createSettingsFile(WRITTEN);
+    const { file, text } = createSettingsFile(COMMENTED_FILE);
     chmodSync(file, 0o640);
     const link = join(root, 'link.yaml');
     symlinkSync(file, link);
@@ -156,21 +158,21 @@ describe('changing sealgate.yaml', () => {
     writeSettings(draftSettings(settings, [entry('node', 'b')]));
     assert.match(text(), /node: b/);
     assert.ok(restorePreviousSettings(settings));
-    assert.equal(text(), WRITTEN);
+    assert.equal(text(), COMMENTED_FILE);
     assert.equal(statSync(file).mode & 0o777, 0o640);
     assert.equal(lstatSync(link).isSymbolicLink(), true);
   });
 
   it('does not overwrite a concurrent change', () => {
-    const { file, settings } = createSettingsFile(WRITTEN);
+    const { file, settings } = createSettingsFile(COMMENTED_FILE);
     const draft = draftSettings(settings, [entry('node', 'b')]);
     writeFileSync(file, 'node: c\n');
     assert.throws(() => writeSettings(draft), /changed in the meantime/);
   });
 
   it('creates the first file in demo mode, and keeps that mode and the data folder', (t) => {
-    const from = process.cwd();
-    t.after(() => process.chdir(from));
+    const originalFolder = process.cwd();
+    t.after(() => process.chdir(originalFolder));
     process.chdir(mkdtempSync(join(root, 'new-')));
     const before = loadSettings(undefined, join(root, 'elsewhere'));
     writeSettings(draftSettings(before, [entry('hostname', 'gw.example.org')]));

@@ -8,11 +8,10 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 const layout = dataLayout('/data');
 
 it('takes the fate of a file from the deepest row', () => {
-  const paths = ['tls/receive.pem', 'tls/shared-web/server.pem', 'spool/hold/1.sgf', 'spool/hold/sms-usage'];
-  assert.deepEqual(
-    paths.map((path) => findFileFate(path)?.fate),
-    ['machine', 'derived', 'replicated', 'machine'],
-  );
+  assert.equal(findFileFate('tls/receive.pem')?.fate, 'machine');
+  assert.equal(findFileFate('tls/shared-web/server.pem')?.fate, 'derived');
+  assert.equal(findFileFate('spool/hold/1.sgf')?.fate, 'replicated');
+  assert.equal(findFileFate('spool/hold/sms-usage')?.fate, 'machine');
 });
 
 it('does not classify a new file in a folder whose entries have different fates', () => {

@@ -24,7 +24,7 @@ const expectLoadError = (text: string | Uint8Array): string => {
     assert.ok(error instanceof SettingsError);
     return error.message;
   }
-  throw new assert.AssertionError({ message: 'was taken' });
+  throw new assert.AssertionError({ message: 'the settings were accepted' });
 };
 
 describe('sealgate.yaml', () => {
@@ -36,14 +36,14 @@ describe('sealgate.yaml', () => {
     assert.equal(settings.data, join(folder, 'data'));
   });
 
-  it('does not treat as inside an address that outsiders may appear to have behind a port mapping', (test) => {
+  it('rejects an inside listener for addresses that outsiders may appear to have behind a port mapping', (t) => {
     const listener = (more: string): string =>
       `receive:\n  listeners:\n    - {name: a, port: 25, address: 0.0.0.0, zone: outside}\n    - {name: b, port: 2525, ${more}}\n`;
     const insideListener = (peers: string): string =>
       listener(`address: 0.0.0.0, zone: inside, peers: [${peers}]`);
     load(insideListener('172.16.0.0/12'));
     process.env[UNTRUSTED_ADDRESSES_ENV] = '172.18.0.1 fd00::1';
-    test.after(() => delete process.env[UNTRUSTED_ADDRESSES_ENV]);
+    t.after(() => delete process.env[UNTRUSTED_ADDRESSES_ENV]);
     for (const peers of ['', '172.18.0.1', '192.0.2.25, 172.16.0.0/12', '"::ffff:172.18.0.1"', '"fd00::/8"'])
       assert.match(
         expectLoadError(insideListener(peers)),
@@ -74,9 +74,9 @@ describe('sealgate.yaml', () => {
   });
 
   it('requires the certificate and its key together', () => {
-    const alone = 'receive:\n  tlsCertificate: tls.pem\n';
+    const certificateOnly = 'receive:\n  tlsCertificate: tls.pem\n';
     assert.match(
-      expectLoadError(alone),
+      expectLoadError(certificateOnly),
       /sealgate\.yaml:2: receive\.tlsCertificate: tlsCertificate and tlsKey/,
     );
     assert.match(
@@ -85,7 +85,7 @@ describe('sealgate.yaml', () => {
     );
   });
 
-  it('reports which HSM key is missing and which is superfluous', () => {
+  it('reports which key is missing and which is superfluous', () => {
     assert.match(expectLoadError('hsm:\n  module: /m.so\n'), /hsm\.token: `token` is required/);
     const listener = 'receive:\n  listeners:\n    - name: a\n      port: 2525\n';
     assert.match(expectLoadError(listener), /:3: receive\.listeners\.0\.zone: `zone` is required$/);
@@ -93,9 +93,15 @@ describe('sealgate.yaml', () => {
       expectLoadError(`${listener}      zone:\n`),
       /one of inside, outside is expected; the value is empty/,
     );
-    const both = 'hsm:\n  module: m.so\n  token: t\n  pin: {file: a, credential: b}\n';
-    assert.match(expectLoadError(both), /sealgate\.yaml:4: hsm\.pin: needs one of credential and file/);
-    assert.match(expectLoadError(both.replace('pin', 'pim')), /sealgate\.yaml:4: .*unknown key 'pim'/);
+    const twoPinSources = 'hsm:\n  module: m.so\n  token: t\n  pin: {file: a, credential: b}\n';
+    assert.match(
+      expectLoadError(twoPinSources),
+      /sealgate\.yaml:4: hsm\.pin: needs one of credential and file/,
+    );
+    assert.match(
+      expectLoadError(twoPinSources.replace('pin', 'pim')),
+      /sealgate\.yaml:4: .*unknown key 'pim'/,
+    );
   });
 
   it('names the line of broken YAML and of a duplicate key', () => {
@@ -130,6 +136,9 @@ describe('sealgate.yaml', () => {
       assert.match(message, new RegExp(`^[^\n]*sealgate\\.yaml:${line}: `), text);
       assert.match(message, cause, text);
     }
+  });
+
+  it('accepts no-break spaces, and lines that end in CR', () => {
     assert.equal(load('web:\n\u00a0\u00a0port:\u00a01\n').web.port, 1); // Copied from a web page.
     assert.equal(load('node: a\rweb:\r  port: 1\r').web.port, 1);
   });
@@ -154,7 +163,7 @@ describe('sealgate.yaml', () => {
   });
 
   it('accepts unambiguous variants: a host with its port, in brackets or as a URL', () => {
-    for (const [host, port, read] of [
+    for (const [host, port, expected] of [
       ['relay.example:2525', '', 'relay.example 2525'],
       ['relay.example:2525', ', port: 2525', 'relay.example 2525'],
       ['[192.0.2.1]', ', port: 26', '192.0.2.1 26'],
@@ -168,7 +177,7 @@ describe('sealgate.yaml', () => {
       ['mx:2525', '', 'mx 2525'],
     ]) {
       const { send, ignored } = load(`send: {routes: [{domain: '*', host: '${host}'${port}}]}`);
-      assert.equal(`${send.routes[0]?.host} ${send.routes[0]?.port}`, read);
+      assert.equal(`${send.routes[0]?.host} ${send.routes[0]?.port}`, expected);
       assert.deepEqual(ignored, []);
     }
   });
@@ -289,7 +298,7 @@ cluster:
     assert.equal(cluster.etcd.binary, 'etcd'); // A bare name is looked up in the search path.
   });
 
-  it('has the data folder next to it by default', () => {
+  it('uses its own folder as the data folder if `data` is empty', () => {
     assert.equal(load("data: ''\n").data, folder);
   });
 

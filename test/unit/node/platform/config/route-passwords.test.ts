@@ -10,9 +10,9 @@ import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { storedPasswordFile, withStoredPasswords } from '#node/platform/config/route-passwords.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
-it('uses a password as it was entered, and stops reporting it as missing without a restart', (test) => {
+it('uses a password as it was entered, and stops reporting it as missing without a restart', (t) => {
   const data = mkdtempSync(join(tmpdir(), 'sealgate-'));
-  test.after(() => rmSync(data, { recursive: true }));
+  t.after(() => rmSync(data, { recursive: true }));
   const route = { domain: '*', host: '[2001:DB8::1]:587', tls: 'verified', user: 'gateway' } as const;
   const shared = [{ name: 'send.routes', scope: 'cluster', value: JSON.stringify([route]) }] as const;
   const text = { text: 'hostname: mail.example.org', findEncodingLoss: () => null };

@@ -22,7 +22,7 @@ const CLIENTS = [
   'node/platform/ipc/is-listening.ts', // This gateway's health endpoint.
 ];
 
-const SIGNS = [
+const HTTP_CLIENT_PATTERNS = [
   /import (?!type )(?:\w|\*|\{[^}]*\b(?:request|get|connect|Agent)\b)[^;]*from '(?:node:)?http[s2]?'/,
   /import\('(?:node:)?http[s2]?'\)|'undici'|\bAwsClient\b|\bglobalThis\.fetch\b/,
   /(?:await|return|=>?|void) fetch\(/,
@@ -31,7 +31,7 @@ const SIGNS = [
 it('no other file makes HTTP requests', () => {
   const files = globSync('node/**/*.ts').filter((file) => {
     const source = readFileSync(file, 'utf8');
-    return SIGNS.some((sign) => sign.test(source));
+    return HTTP_CLIENT_PATTERNS.some((pattern) => pattern.test(source));
   });
   assert.deepEqual(files.sort(), CLIENTS);
 });

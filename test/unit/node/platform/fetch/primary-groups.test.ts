@@ -10,11 +10,11 @@ const entry = (name: string, number: number) => ({
 
 it("a Unix account is in the group of its gidNumber, unless that group merely has the account's name", async () => {
   const groups = [entry('staff', 500), entry('jo', 1001)];
-  for (const others of [0, 100, 2000]) {
-    const more = Array.from({ length: others }, (_, n) => entry(`p${n}`, 2000 + n));
+  for (const otherCount of [0, 100, 2000]) {
+    const otherAccounts = Array.from({ length: otherCount }, (_, n) => entry(`p${n}`, 2000 + n));
     let queryCount = 0;
     const result = await withPrimaryGroups(
-      [...more, entry('ann', 500), entry('jo', 1001)],
+      [...otherAccounts, entry('ann', 500), entry('jo', 1001)],
       async (filter) => {
         queryCount += 1;
         const entries = groups.filter(({ attributes }) =>
@@ -23,19 +23,20 @@ it("a Unix account is in the group of its gidNumber, unless that group merely ha
         return { kind: 'ok', entries };
       },
     );
-    const found =
+    const memberships =
       result.kind === 'ok'
         ? result.entries.flatMap(({ dn, attributes }) =>
             (attributes.memberof ?? []).map((group) => `${dn} ${group}`),
           )
         : result;
-    assert.deepEqual(found, ['cn=ann,o=x cn=staff,o=x']);
+    assert.deepEqual(memberships, ['cn=ann,o=x cn=staff,o=x']);
     assert.ok(queryCount <= 3);
   }
 });
 
 it('users are read by an account that sees no groups, but not while the group query gets no response', async () => {
   const entries = [entry('ann', 500)];
+  // LDAP result code 32 is noSuchObject.
   const hidden = await withPrimaryGroups(entries, async () => ({ kind: 'failed', detail: '', code: '32' }));
   assert.deepEqual(hidden, { kind: 'ok', entries });
   assert.equal(

@@ -9,17 +9,17 @@ import { cacheWhileUnchanged } from '#node/platform/files/cache-while-unchanged.
 function createWatchedFolder(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-still-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
-  const counts = { nowMs: 0, readings: 0 };
-  t.mock.method(performance, 'now', () => counts.nowMs);
-  const texts = cacheWhileUnchanged(
+  const state = { nowMs: 0, readCount: 0 };
+  t.mock.method(performance, 'now', () => state.nowMs);
+  const readCached = cacheWhileUnchanged(
     (path) => {
-      counts.readings += 1;
+      state.readCount += 1;
       return readdirSync(path).map((name) => readFileSync(join(path, name), 'utf8'));
     },
     (found) => !found.includes('torn'),
   );
   return {
-    counts,
+    state,
     /** Repeats until the file system's clock has ticked. */
     put(text: string): void {
       const readChangeTime = (): bigint => statSync(folder, { bigint: true }).ctimeNs;
@@ -28,27 +28,27 @@ function createWatchedFolder(t: TestContext) {
         renameSync(join(folder, 'draft'), join(folder, 'file'));
       }
     },
-    lookAfter(ms: number): string[] {
-      counts.nowMs += ms;
-      return texts(folder);
+    readAfter(ms: number): string[] {
+      state.nowMs += ms;
+      return readCached(folder);
     },
   };
 }
 
 describe('the cached content of a folder', () => {
   it('is kept once the folder has been unchanged for longer than one clock tick, until a file is replaced', (t) => {
-    const { counts, put, lookAfter } = createWatchedFolder(t);
+    const { state, put, readAfter } = createWatchedFolder(t);
     put('first');
-    for (const ms of [0, 1000, 1000, 1000, 1000, 1000]) assert.deepEqual(lookAfter(ms), ['first']);
-    assert.equal(counts.readings, 4);
+    for (const ms of [0, 1000, 1000, 1000, 1000, 1000]) assert.deepEqual(readAfter(ms), ['first']);
+    assert.equal(state.readCount, 4);
     put('second');
-    assert.deepEqual(lookAfter(0), ['second']);
+    assert.deepEqual(readAfter(0), ['second']);
   });
 
   it('is not kept if something could not be read', (t) => {
-    const { counts, put, lookAfter } = createWatchedFolder(t);
+    const { state, put, readAfter } = createWatchedFolder(t);
     put('torn');
-    for (const ms of [0, 5000, 5000]) lookAfter(ms);
-    assert.equal(counts.readings, 3);
+    for (const ms of [0, 5000, 5000]) readAfter(ms);
+    assert.equal(state.readCount, 3);
   });
 });

@@ -144,12 +144,12 @@ async function peers(
 void [sockets, tables, threads, webmail, signIn, gateways, jobs, peers];
 
 describe('a port client', () => {
-  const echo = async (method: string, request: unknown) => [method, request];
+  const echo = async (method: string, request: unknown) => ({ method, request });
   const client = portClient<Greeter>({ greet: true, count: true }, echo);
 
   it('sends the name of each method, and null if there is no request', async () => {
-    assert.deepEqual(await client.greet({ name: 'Ada' }), ['greet', { name: 'Ada' }]);
-    assert.deepEqual(await client.count(), ['count', null]);
+    assert.deepEqual(await client.greet({ name: 'Ada' }), { method: 'greet', request: { name: 'Ada' } });
+    assert.deepEqual(await client.count(), { method: 'count', request: null });
   });
 
   it('can be awaited and spread', async () => {

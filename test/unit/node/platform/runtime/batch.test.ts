@@ -19,7 +19,7 @@ test('items added in one turn are processed together and in order, and those add
 
 test('callers that wait for the end of a turn take each step together', async () => {
   const steps: string[] = [];
-  const walk = async (name: string): Promise<void> => {
+  const takeSteps = async (name: string): Promise<void> => {
     await endOfTick();
     steps.push(`${name}1`);
     await Promise.resolve();
@@ -27,6 +27,6 @@ test('callers that wait for the end of a turn take each step together', async ()
     await endOfTick();
     steps.push(`${name}3`);
   };
-  await Promise.all([walk('a'), walk('b')]);
+  await Promise.all([takeSteps('a'), takeSteps('b')]);
   assert.deepEqual(steps, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3']);
 });

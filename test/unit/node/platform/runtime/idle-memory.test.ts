@@ -34,30 +34,34 @@ function startWatching({ mock }: TestContext, earlyMs: readonly number[], needsM
 
 describe('a thread releases memory', () => {
   it('soon after it starts, and then not while it is idle', (t) => {
-    const pass = startWatching(t, STARTUP_CHECK_INTERVALS_MS);
-    assert.deepEqual(pass(1000, { busyMs: 7 }), [2]);
+    const releasesDuring = startWatching(t, STARTUP_CHECK_INTERVALS_MS);
+    assert.deepEqual(releasesDuring(1000, { busyMs: 7 }), [2]);
   });
 
   it('after its start-up jobs', (t) => {
-    const pass = startWatching(t, STARTUP_CHECK_INTERVALS_MS);
-    assert.deepEqual([...pass(1, { busyMs: 200 }), ...pass(9)], [4]);
+    const releasesDuring = startWatching(t, STARTUP_CHECK_INTERVALS_MS);
+    assert.deepEqual(releasesDuring(1, { busyMs: 200 }), []);
+    assert.deepEqual(releasesDuring(9), [4]);
   });
 
   it('never under load or in a short lull, but when the load has ended', (t) => {
-    const pass = startWatching(t, []);
+    const releasesDuring = startWatching(t, []);
     const load = { busyMs: 100, growsMb: 1 };
-    assert.deepEqual([...pass(50, load), ...pass(20), ...pass(50, load)], []);
-    assert.deepEqual(pass(100), [150]);
+    assert.deepEqual(releasesDuring(50, load), []);
+    assert.deepEqual(releasesDuring(20), []);
+    assert.deepEqual(releasesDuring(50, load), []);
+    assert.deepEqual(releasesDuring(100), [150]);
   });
 
   it('only every few minutes under a trickle of mail', (t) => {
-    const pass = startWatching(t, []);
-    assert.deepEqual(pass(700, { busyMs: 5, growsMb: 1 }), [30, 360, 690]);
+    const releasesDuring = startWatching(t, []);
+    assert.deepEqual(releasesDuring(700, { busyMs: 5, growsMb: 1 }), [30, 360, 690]);
   });
 
   it('not for a few megabytes of a large heap', (t) => {
-    const pass = startWatching(t, STARTUP_CHECK_INTERVALS_MS, 200);
-    pass(2);
-    assert.deepEqual([...pass(10, { growsMb: 1 }), ...pass(100)], []);
+    const releasesDuring = startWatching(t, STARTUP_CHECK_INTERVALS_MS, 200);
+    releasesDuring(2);
+    assert.deepEqual(releasesDuring(10, { growsMb: 1 }), []);
+    assert.deepEqual(releasesDuring(100), []);
   });
 });

@@ -19,14 +19,14 @@ describe('a lazily loaded function', () => {
 
   it('defers a message while its code is unavailable, and works once that is back', async () => {
     let file = './no-such-file.ts';
-    const base = lazy(async () => (await import(file)).basename as (path: string) => string);
-    await assert.rejects(base('a/b'), ({ code, message }: NodeJS.ErrnoException) => {
+    const basename = lazy(async () => (await import(file)).basename as (path: string) => string);
+    await assert.rejects(basename('a/b'), ({ code, message }: NodeJS.ErrnoException) => {
       assert.match(message, /restart Sealgate.*no-such-file/);
       assert.doesNotMatch(code ?? '', /^ERR_/); // Such a code is not passed to another process.
       return classifyFault(code) === 'dependency';
     });
     file = 'node:path';
-    assert.equal(await base('a/b'), 'b');
+    assert.equal(await basename('a/b'), 'b');
   });
 
   it('passes its own errors through unchanged', async () => {

@@ -4,16 +4,15 @@ import { it } from 'node:test';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 
 it('continues after a failure, unless the rest would fail too, and reports the first error', async () => {
-  const done: number[] = [];
+  const completed: number[] = [];
   const tasks = [1, 2, 3, 4].map((n) => async () => {
-    if (n % 2 === 0) throw new Error(`no ${n}`);
-    done.push(n);
+    if (n % 2 === 0) throw new Error(`task ${n} failed`);
+    completed.push(n);
   });
-  await assert.rejects(runAll(tasks), /no 2/);
-  assert.deepEqual(done, [1, 3]);
-  await assert.rejects(
-    runAll(tasks, () => true),
-    /no 2/,
-  );
-  assert.deepEqual(done, [1, 3, 1]);
+  await assert.rejects(runAll(tasks), /task 2 failed/);
+  assert.deepEqual(completed, [1, 3]);
+  completed.length = 0;
+  const isFatal = (): boolean => true;
+  await assert.rejects(runAll(tasks, isFatal), /task 2 failed/);
+  assert.deepEqual(completed, [1]);
 });

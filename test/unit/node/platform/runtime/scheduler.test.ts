@@ -6,7 +6,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { type Job, startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 
-function start(t: TestContext, job: Omit<Job, 'name' | 'intervalMs'>) {
+function startSampleJob(t: TestContext, job: Omit<Job, 'name' | 'intervalMs'>) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const logged: object[] = [];
   const log = { warn: (fields: object) => logged.push(fields) } as unknown as Log;
@@ -28,7 +28,7 @@ describe('a background job', () => {
   ] as const)
     it(`runs ${expected} times in two intervals with runAtStart ${runAtStart}, and never after stop`, async (t) => {
       const run = t.mock.fn();
-      const { scheduler, advance } = start(t, { run, runAtStart });
+      const { scheduler, advance } = startSampleJob(t, { run, runAtStart });
       await advance(2);
       await scheduler.stop();
       await advance(2);
@@ -38,7 +38,7 @@ describe('a background job', () => {
   it('does not overlap with itself, and delays shutdown until its run ends', async (t) => {
     const work = Promise.withResolvers<void>();
     const run = t.mock.fn((_: AbortSignal) => work.promise);
-    const { scheduler, advance } = start(t, { run });
+    const { scheduler, advance } = startSampleJob(t, { run });
     await advance(3);
     let stopped = false;
     const stopping = scheduler.stop().then(() => (stopped = true));
@@ -51,13 +51,19 @@ describe('a background job', () => {
   });
 
   it('does not delay shutdown when it is detached', async (t) => {
-    const { scheduler } = start(t, { run: () => new Promise(() => {}), runAtStart: true, detached: true });
+    const { scheduler } = startSampleJob(t, {
+      run: () => new Promise(() => {}),
+      runAtStart: true,
+      detached: true,
+    });
     assert.equal(await Promise.race([scheduler.stop().then(() => 'stopped'), settle('waiting')]), 'stopped');
   });
 
   it('is retried after a failure, which is logged once per outage', async (t) => {
     const failures = [true, true, false, true];
-    const { scheduler, logged, advance } = start(t, { run: () => assert.ok(!failures.shift(), 'down') });
+    const { scheduler, logged, advance } = startSampleJob(t, {
+      run: () => assert.ok(!failures.shift(), 'down'),
+    });
     await advance(4);
     await scheduler.stop();
     assert.deepEqual(logged, Array(2).fill({ job: 'sample', error: 'down' }));

@@ -35,7 +35,7 @@ beforeEach(() => {
   writeFileSync(join(root, 'decisions.pub'), exportRawPublicKey(key));
 });
 
-const writer = (
+const createWriter = (
   options: { totalBytesMax?: number; fileBytesMax?: number; publicKeyPath?: string } = {},
 ): RecordWriter =>
   createRecordWriter({
@@ -47,7 +47,7 @@ const writer = (
   });
 
 async function writeRecords(...lines: string[]): Promise<void> {
-  const records = writer();
+  const records = createWriter();
   for (const line of lines) records.write(line);
   await records.close();
 }
@@ -58,7 +58,7 @@ async function readAllLines(): Promise<string[]> {
 }
 
 describe('decision records', () => {
-  it('are read back in order with the key, and cannot be read without it', async () => {
+  it('are read back with the key, and cannot be read without it', async () => {
     await writeRecords('first: Grüße', 'second');
     await writeRecords('third');
     assert.deepEqual((await readAllLines()).sort(), ['first: Grüße', 'second', 'third']);
@@ -97,22 +97,23 @@ describe('decision records', () => {
   });
 
   it('are deleted oldest first when there are too many', async () => {
-    const long = Array.from({ length: 2000 }, (_, i) => String(Math.sin(i))).join('');
+    const incompressible = Array.from({ length: 2000 }, (_, i) => String(Math.sin(i))).join('');
     for (const name of ['one', 'two', 'three']) {
-      await writeRecords(`${name} ${long}`);
+      await writeRecords(`${name} ${incompressible}`);
       nowMs += 1000;
     }
     const bytes = readFileSync(listRecordFiles(folder)[0]!.path).length;
-    await writer({ totalBytesMax: bytes * 2.5 }).close();
+    await createWriter({ totalBytesMax: bytes * 2.5 }).close();
     assert.deepEqual(
-      (await readAllLines()).map((line) => line.slice(0, 3)),
-      ['two', 'thr'],
+      (await readAllLines()).map((line) => line.split(' ')[0]),
+      ['two', 'three'],
     );
   });
 
   it('never block their writer: without a key they are dropped, which is reported once', async () => {
-    const records = writer({ publicKeyPath: join(root, 'none.pub') });
+    const records = createWriter({ publicKeyPath: join(root, 'none.pub') });
     records.write('lost');
+records.write('also lost');
     await records.close();
     assert.equal(errors.length, 1);
     assert.equal(readdirSync(root).includes('none.pub'), false);

@@ -29,20 +29,21 @@ after(async () => {
 });
 
 const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
-const meta = (requestId: string) => ({ requestId, actor: 'operator/ada', reason: 'because', atMs: 5 });
+const meta = (requestId: string) => ({ requestId, actor: 'operator/ada', reason: 'new customer', atMs: 5 });
 const add = (domain: string): MailDomainCommand => ({ type: 'AddMailDomain', domain, settings, at: 5 });
 const run = (domain: string, command: MailDomainCommand, requestId: string, port = ledger) =>
   execute(port, mailDomainDecider, mailDomainStream(domain), command, meta(requestId));
 
 describe('a command', () => {
-  it('is recorded with who, why and when', async () => {
-    const done = await run('a.example', add('a.example'), 'r1');
-    assert.equal(done.kind === 'done' && done.version, 1);
-    assert.equal(done.kind === 'done' && done.state.status, 'active');
+  it('is recorded with its actor, reason and time', async () => {
+    const result = await run('a.example', add('a.example'), 'r1');
+    assert.ok(result.kind === 'done');
+    assert.equal(result.version, 1);
+    assert.equal(result.state.status, 'active');
     const [event] = await ledger.readStream('mail-domain/a.example');
     assert.equal(event!.kind, 'MailDomainAdded');
     assert.equal(event!.actor, 'operator/ada');
-    assert.equal(event!.reason, 'because');
+    assert.equal(event!.reason, 'new customer');
     assert.equal(event!.atMs, 5);
     assert.equal(event!.schema, 1);
   });
@@ -54,12 +55,16 @@ describe('a command', () => {
     assert.equal((await ledger.readStream('mail-domain/a.example')).length, 1);
   });
   it('succeeds and is recorded once if it is repeated with its request ID', async () => {
-    const again = await run('a.example', add('a.example'), 'r1');
-    assert.deepEqual(again.kind === 'done' && [again.events.length, again.version], [0, 1]);
+    const repeated = await run('a.example', add('a.example'), 'r1');
+    assert.ok(repeated.kind === 'done');
+    assert.deepEqual(repeated.events, []);
+    assert.equal(repeated.version, 1);
   });
   it('that changes nothing records nothing', async () => {
-    const done = await run('a.example', { type: 'ChangeMailDomain', settings, at: 6 }, 'r3');
-    assert.deepEqual(done.kind === 'done' && [done.events.length, done.version], [0, 1]);
+    const result = await run('a.example', { type: 'ChangeMailDomain', settings, at: 6 }, 'r3');
+    assert.ok(result.kind === 'done');
+    assert.deepEqual(result.events, []);
+    assert.equal(result.version, 1);
   });
   it('that lost a race is decided again on the new state', async () => {
     const results = await Promise.all(
@@ -74,24 +79,24 @@ describe('a command', () => {
       readStream: ledger.readStream,
       append: async () => {
         appends += 1;
-        throw new LogError('version-conflict', 'someone was first');
+        throw new LogError('version-conflict', 'the stream has changed');
       },
     };
     await assert.rejects(run('c.example', add('c.example'), 'r5', contested), { code: 'version-conflict' });
     assert.equal(appends, RETRIES_MAX + 1);
   });
   it('is retried if its response is lost', async () => {
-    let lost = true;
-    const forgetful = {
+    let losesResponse = true;
+    const unreliable = {
       readStream: ledger.readStream,
       append: async (...args: Parameters<LedgerPort['append']>) => {
         const appended = await ledger.append(...args);
-        if (!lost) return appended;
-        lost = false;
+        if (!losesResponse) return appended;
+        losesResponse = false;
         throw new LogError('unresolved', 'lost');
       },
     };
-    assert.equal((await run('d.example', add('d.example'), 'r6', forgetful)).kind, 'done');
+    assert.equal((await run('d.example', add('d.example'), 'r6', unreliable)).kind, 'done');
     assert.equal((await ledger.readStream('mail-domain/d.example')).length, 1);
   });
 });

@@ -15,17 +15,17 @@ after(() => rmSync(folder, { recursive: true }));
 const path = join(folder, 'texts');
 beforeEach(() => rmSync(path, { force: true }));
 
-const text = (bytes: number): string => randomBytes(bytes).toString('base64url');
+const randomText = (bytes: number): string => randomBytes(bytes).toString('base64url');
 const SIZES = [0, 1, 1200, 65_536, 3, 65_537, 1_000_000, 1500, 64_000, 2000];
 
 function putAll(file: TextStore): { text: string; place: number }[] {
-  return SIZES.flatMap((bytes) => [text(bytes), text(bytes)]).map((content) => ({
+  return SIZES.flatMap((bytes) => [randomText(bytes), randomText(bytes)]).map((content) => ({
     text: content,
     place: file.put(content),
   }));
 }
 
-function assertHas(file: TextStore, texts: readonly { text: string; place: number }[]): void {
+function assertContains(file: TextStore, texts: readonly { text: string; place: number }[]): void {
   for (const entry of texts.toReversed()) assert.equal(file.get(entry.place), entry.text);
 }
 
@@ -33,7 +33,7 @@ describe('a file of long texts', () => {
   for (const isPersistent of [true, false])
     it(`returns what was stored, at any size and in any order, ${isPersistent ? 'persistent' : 'unlinked'}`, () => {
       const file = openTextFile(path, { isPersistent });
-      assertHas(file, putAll(file));
+      assertContains(file, putAll(file));
       assert.deepEqual(readdirSync(folder), isPersistent ? ['texts'] : []);
     });
 
@@ -46,12 +46,12 @@ describe('a file of long texts', () => {
     const reader = openTextFile(path, { isPersistent: false });
     for (const file of [reader, next]) {
       file.restore(saved);
-      assertHas(file, [...texts, ...putAll(file)]);
+      assertContains(file, [...texts, ...putAll(file)]);
     }
-    assertHas(reader, texts);
+    assertContains(reader, texts);
     const last = openTextFile(path, { isPersistent: true });
     last.restore(next.save());
-    assertHas(last, texts);
+    assertContains(last, texts);
   });
 
   it('is rejected if it does not match what was saved, and starts afresh', () => {
@@ -64,8 +64,8 @@ describe('a file of long texts', () => {
     const next = openTextFile(path, { isPersistent: true });
     assert.throws(() => next.restore(saved), /are missing/);
     next.restore(null);
-    assertHas(next, putAll(next));
-    assertHas(first, texts.slice(-2)); // It still has its own file open.
+    assertContains(next, putAll(next));
+    assertContains(first, texts.slice(-2)); // It still has its own file open.
     rmSync(path);
     assert.throws(() => openTextFile(path, { isPersistent: false }).restore(saved), { code: 'ENOENT' });
     assert.ok(!existsSync(path));
@@ -78,13 +78,13 @@ describe('a file of long texts', () => {
       openExisting: openFullDevice,
       isPersistent: true,
     });
-    const texts = Array.from({ length: 200 }, () => text(1500)).map((content) => ({
+    const texts = Array.from({ length: 200 }, () => randomText(1500)).map((content) => ({
       text: content,
       place: file.put(content),
     }));
-    assertHas(file, texts);
+    assertContains(file, texts);
     assert.throws(() => file.save(), /could not write/);
-    assertHas(file, texts);
+    assertContains(file, texts);
   });
 });
 
@@ -105,15 +105,15 @@ it('texts that did not fit on a full disk are written and saved once there is sp
   const more = putAll(file);
   const next = openTextFile(path, { isPersistent: true });
   next.restore(file.save());
-  for (const target of [file, next]) assertHas(target, [...texts, ...more]);
+  for (const target of [file, next]) assertContains(target, [...texts, ...more]);
 });
 
 describe('read models with such a file', () => {
   it('give the same results as without it, also after a restart', () => {
-    const der = text(900);
+    const der = randomText(900);
     const events = recordEvents(
       certificateImported('aa', { der }),
-      certificateImported('bb', { der: text(900) }),
+      certificateImported('bb', { der: randomText(900) }),
     );
     const withFile = new ReadModels(openTextFile(path, { isPersistent: true }));
     const inMemory = new ReadModels();

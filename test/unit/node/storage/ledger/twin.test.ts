@@ -9,7 +9,7 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const WITHIN_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const LEASE_MS = 2000;
 let quorum: FakeQuorum;
 const members = ['gw-1', 'gw-2'].map((node) => ({
@@ -33,8 +33,8 @@ async function startMember(node: string, client = quorum.client()): Promise<Memb
   running.push(cluster);
   return cluster;
 }
-const findMemberIn = async (cluster: MemberCluster, of = 'gw-1') =>
-  (await cluster.view()).members.find(({ node }) => node === of)!;
+const findMemberIn = async (cluster: MemberCluster, wantedNode = 'gw-1') =>
+  (await cluster.view()).members.find(({ node }) => node === wantedNode)!;
 
 beforeEach(() => {
   quorum = new FakeQuorum();
@@ -51,7 +51,7 @@ describe('two machines that run as one gateway', () => {
     for (const cluster of [original, other, copy]) {
       await until(
         async () => (await findMemberIn(cluster)).twinHosts.length === 2,
-        WITHIN_MS,
+        TIMEOUT_MS,
         () => 'the duplicate gateway is not reported',
       );
       assert.deepEqual((await findMemberIn(cluster)).twinHosts, [hostname(), hostname()]);
@@ -60,7 +60,7 @@ describe('two machines that run as one gateway', () => {
     await copy.close(); // Its lease expires.
     await until(
       async () => (await findMemberIn(other)).twinHosts.length === 0 && (await findMemberIn(other)).alive,
-      WITHIN_MS,
+      TIMEOUT_MS,
       () => 'the original is still reported as down or as duplicated',
     );
   });
@@ -72,7 +72,7 @@ describe('an upgraded gateway that starts without a quorum', () => {
     const waitForLogFormat = (format: number) =>
       until(
         async () => (await findMemberIn(other)).maxLogFormat === format,
-        WITHIN_MS,
+        TIMEOUT_MS,
         () => `gw-1 is not known to read format ${format}`,
       );
     process.env.SEALGATE_TEST_READS_FORMAT = '2';

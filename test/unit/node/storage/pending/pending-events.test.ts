@@ -164,7 +164,8 @@ it('keeps an event that cannot be written in memory on request, and saves it wit
   const notes = new PendingEvents(layout, NOTES, (error) => errors.push(error));
   const repairDisk = breakDisk();
   notes.add({ id: 'a' });
-  assert.deepEqual([notes.list(), errors.length], [[{ id: 'a' }], 1]);
+  assert.deepEqual(notes.list(), [{ id: 'a' }]);
+  assert.equal(errors.length, 1);
   repairDisk();
   notes.add({ id: 'b' });
   assert.deepEqual(waitingIds(), ['a', 'b']);

@@ -37,18 +37,21 @@ describe('a queued message', () => {
       if (!name.isFile()) continue;
       assert.ok(!readFileSync(join(name.parentPath, name.name)).includes('canary-7391'), name.name);
     }
-    const stranger = sendFolder();
+    const otherGateway = sendFolder();
     const path = join(folder.layout.queueReady, queueFileName(queueId));
-    await assert.rejects(openQueuedMessage(path, openQueueKey(stranger.layout)));
-    stranger.remove();
+    await assert.rejects(openQueuedMessage(path, openQueueKey(otherGateway.layout)));
+    otherGateway.remove();
   });
 
   it('is queued once, however often it is submitted', async () => {
     const first = newCopy({ raw: 'first\r\n' }, 0);
-    const again = { header: first.header, chunks: [Buffer.from('second\r\n')] };
+    const duplicate = { header: first.header, chunks: [Buffer.from('second\r\n')] };
     await folder.writer.write([first]);
-    await folder.writer.write([again]);
-    await Promise.all([folder.writer.write([again]), createQueueWriter(folder.layout).write([again])]);
+    await folder.writer.write([duplicate]);
+    await Promise.all([
+      folder.writer.write([duplicate]),
+      createQueueWriter(folder.layout).write([duplicate]),
+    ]);
     assert.deepEqual(folder.queued(), [first.header.queueId]);
     assert.equal(await readContent(first.header.queueId), 'first\r\n');
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
@@ -70,19 +73,19 @@ describe('a queued message', () => {
     await folder.writer.write([{ header, chunks }]);
     const path = join(folder.layout.queueReady, queueFileName(header.queueId));
     const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
-    const got: Buffer[] = [];
-    for await (const piece of mail.content() as AsyncIterable<Buffer>) got.push(piece);
+    const pieces: Buffer[] = [];
+    for await (const piece of mail.content() as AsyncIterable<Buffer>) pieces.push(piece);
     mail.close();
-    assert.ok(Buffer.concat(got).equals(Buffer.concat(chunks)));
+    assert.ok(Buffer.concat(pieces).equals(Buffer.concat(chunks)));
   });
 
   it('that fails halfway leaves nothing behind, and the caller gets the error', async () => {
     const { header } = newCopy({}, 0);
     function* failingChunks(): Generator<Uint8Array> {
       yield Buffer.alloc(2_000_000);
-      throw new Error('stage broke');
+      throw new Error('stage failed');
     }
-    await assert.rejects(folder.writer.write([{ header, chunks: failingChunks() }]), /stage broke/);
+    await assert.rejects(folder.writer.write([{ header, chunks: failingChunks() }]), /stage failed/);
     assert.deepEqual(folder.queued(), []);
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
@@ -92,28 +95,28 @@ describe('a queued message', () => {
     const { header } = newCopy({ recipients: ['b@o.example'] }, 1);
     const chunks = (function* (): Generator<Uint8Array> {
       yield Buffer.alloc(10);
-      throw new Error('stage broke');
+      throw new Error('stage failed');
     })();
-    await assert.rejects(folder.writer.write([good, { header, chunks }]), /stage broke/);
+    await assert.rejects(folder.writer.write([good, { header, chunks }]), /stage failed/);
     assert.deepEqual(folder.queued(), []);
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
 
   it('with a hundred copies writes few at a time, and queues none until the last is written', async () => {
-    const descriptors = (): number => readdirSync('/proc/self/fd').length;
-    const before = descriptors();
+    const countDescriptors = (): number => readdirSync('/proc/self/fd').length;
+    const before = countDescriptors();
     let maxDescriptors = 0;
     const copies = (failing: number | null) =>
       Array.from({ length: 100 }, (_, n) => ({
         header: newCopy({ recipients: [`p${n}@o.example`] }, n).header,
         chunks: (function* (): Generator<Uint8Array> {
-          maxDescriptors = Math.max(maxDescriptors, descriptors() - before);
+          maxDescriptors = Math.max(maxDescriptors, countDescriptors() - before);
           assert.deepEqual(folder.queued(), []);
-          if (n === failing) throw new Error('stage broke');
+          if (n === failing) throw new Error('stage failed');
           yield Buffer.from('text\r\n');
         })(),
       }));
-    await assert.rejects(folder.writer.write(copies(99)), /stage broke/);
+    await assert.rejects(folder.writer.write(copies(99)), /stage failed/);
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
     await folder.writer.write(copies(null));
     assert.equal(folder.queued().length, 100);

@@ -20,7 +20,10 @@ after(() => rmSync(root, { recursive: true, force: true }));
 const newFolder = (): string => mkdtempSync(join(root, 'folder-'));
 
 /** Submits a request that expires at once, and returns the files that are left. */
-async function expire<Request>(kind: RequestKind<Request, unknown>, request: Request): Promise<string[]> {
+async function filesAfterTimeout<Request>(
+  kind: RequestKind<Request, unknown>,
+  request: Request,
+): Promise<string[]> {
   const folder = newFolder();
   assert.equal(await submitAndWait({ ...kind, timeoutMs: 0 }, folder, request, 1), null);
   return readdirSync(folder).map((name) => join(folder, name));
@@ -41,7 +44,7 @@ describe('a request to send', () => {
 
   it('outlives its caller if it is a command, and a late answer leaves no file', async () => {
     const command = { command: 'each', act: 'delete', domain: 'partner.example', by: 'cli' } as const;
-    const [path = '', ...otherFiles] = await expire(QUEUE_COMMAND, command);
+    const [path = '', ...otherFiles] = await filesAfterTimeout(QUEUE_COMMAND, command);
     assert.deepEqual(otherFiles, []);
     const taken = takeRequest(QUEUE_COMMAND, path);
     assert.deepEqual(taken?.request, command);
@@ -51,8 +54,8 @@ describe('a request to send', () => {
   });
 
   it('outlives its caller if it is a flush, but not if it is a route test', async () => {
-    assert.equal((await expire(FLUSH_REQUEST, { domain: 'partner.example' })).length, 1);
-    assert.deepEqual(await expire(ROUTE_TEST_REQUEST, null), []);
+    assert.equal((await filesAfterTimeout(FLUSH_REQUEST, { domain: 'partner.example' })).length, 1);
+    assert.deepEqual(await filesAfterTimeout(ROUTE_TEST_REQUEST, null), []);
   });
 
   it('is dropped and reported if it is a command in the folder of receive', async () => {
@@ -76,7 +79,7 @@ describe('a request file of version 1.0.0', () => {
     [ROUTE_TEST_REQUEST, '0a1b2c3d4e5f6a7b.route-test', ''],
   ];
   for (const [kind, name, text] of files)
-    it(`is run: ${name}`, () => {
+    it(`is run if it is named ${name}`, () => {
       const folder = newFolder();
       writeFileSync(join(folder, name), text);
       const requests: unknown[] = [];

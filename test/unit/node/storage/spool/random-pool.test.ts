@@ -5,12 +5,14 @@ import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 
 it('random bytes differ each time, have the requested length, and are not overwritten later', () => {
   const sizes = [4, 16, 32, 100];
-  const all = Array.from({ length: 2000 }, (_, i) => pooledRandomBytes(sizes[i % sizes.length] as number));
-  const texts = all.map((bytes) => bytes.toString('hex'));
-  for (const [i, bytes] of all.entries()) assert.equal(bytes.length, sizes[i % sizes.length]);
+  const samples = Array.from({ length: 2000 }, (_, i) =>
+    pooledRandomBytes(sizes[i % sizes.length] as number),
+  );
+  const texts = samples.map((bytes) => bytes.toString('hex'));
+  for (const [i, bytes] of samples.entries()) assert.equal(bytes.length, sizes[i % sizes.length]);
   const salts = texts.filter((text) => text.length >= 32).map((text) => text.slice(0, 32));
   assert.equal(new Set(salts).size, salts.length);
   const counts = new Array<number>(256).fill(0);
-  for (const byte of Buffer.concat(all)) counts[byte] = (counts[byte] as number) + 1;
-  assert.ok(Math.min(...counts) > 150 && Math.max(...counts) < 450, `of 76,000 octets: ${counts}`); // 297 are expected of each; the margin is eight standard deviations.
+  for (const byte of Buffer.concat(samples)) counts[byte] = (counts[byte] as number) + 1;
+  assert.ok(Math.min(...counts) > 150 && Math.max(...counts) < 450, `of 76,000 bytes: ${counts}`); // 297 are expected of each; the margin is eight standard deviations.
 });

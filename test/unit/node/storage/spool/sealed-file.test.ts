@@ -32,14 +32,14 @@ before(() => {
 });
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-function sealed(header: object, pieces: readonly Uint8Array[]): Buffer {
+function sealStreaming(header: object, pieces: readonly Uint8Array[]): Buffer {
   const sealer = new Sealer(key.publicKey);
   const out = sealer.begin(header);
   for (const piece of pieces) out.push(...sealer.push(piece));
   return Buffer.concat([...out, ...sealer.end()]);
 }
 
-function sealedLate(header: object, headerBytesMax: number, pieces: readonly Uint8Array[]): Buffer {
+function sealWithLateHeader(header: object, headerBytesMax: number, pieces: readonly Uint8Array[]): Buffer {
   const sealer = new Sealer(key.publicKey);
   const offset = sealer.beginWithoutHeader(headerBytesMax);
   const out: Buffer[] = [];
@@ -57,15 +57,15 @@ async function openSealed<H>(bytes: Uint8Array): Promise<OpenedFile<H>> {
 }
 
 /** The next `openSealed` then creates a new file instead of overwriting this one. */
-function withOwnName<F>(file: F): F {
+function unlinkCurrent<F>(file: F): F {
   rmSync(join(folder, 'mail.sgf'));
   return file;
 }
 
-const sealedLateIn100 = (header: object, pieces: readonly Uint8Array[]): Buffer =>
-  sealedLate(header, 100, pieces);
+const sealWithShortLateHeader = (header: object, pieces: readonly Uint8Array[]): Buffer =>
+  sealWithLateHeader(header, 100, pieces);
 
-function sealedWhole(header: object, pieces: readonly Uint8Array[]): Buffer {
+function sealAtOnce(header: object, pieces: readonly Uint8Array[]): Buffer {
   const file = Buffer.concat(new Sealer(key.publicKey).sealAll(header, pieces));
   assert.equal(file.length % FILE_STEP_BYTES, 0);
   return file;
@@ -123,7 +123,7 @@ describe('a sealed file', () => {
       sizes,
       fc.array(fc.nat(3 * CHUNK_BYTES), { maxLength: 6 }),
       fc.array(fc.tuple(fc.nat(3 * CHUNK_BYTES), fc.nat(3 * CHUNK_BYTES)), { maxLength: 6 }),
-      fc.constantFrom(sealed, sealedLateIn100, sealedWhole),
+      fc.constantFrom(sealStreaming, sealWithShortLateHeader, sealAtOnce),
       async (sizeBytes, cuts, ranges, seal) => {
         const mail = randomBytes(sizeBytes);
         const points = [0, ...cuts.map((cut) => cut % (sizeBytes + 1)).sort((a, b) => a - b), sizeBytes];
@@ -165,28 +165,29 @@ describe('a sealed file', () => {
   });
 
   it('decrypts a medium file once, while memory for it is left, and a large one on every read', async () => {
-    const medium = sealed({}, [Buffer.alloc(63 * CHUNK_BYTES)]);
-    const isKept = ({ octets }: OpenedFile<unknown>): boolean => {
+    const medium = sealStreaming({}, [Buffer.alloc(63 * CHUNK_BYTES)]);
+    const isCached = ({ octets }: OpenedFile<unknown>): boolean => {
       const first = [...octets.chunks()];
       const second = [...octets.chunks()];
       return first.every((piece, n) => piece.buffer === second[n]!.buffer);
     };
     const files: OpenedFile<unknown>[] = [];
-    for (let n = 0; n < 5; n += 1) files.push(await openSealed(medium).then(withOwnName));
-    assert.deepEqual(files.map(isKept), [true, true, true, true, false]);
+    for (let n = 0; n < 5; n += 1) files.push(await openSealed(medium).then(unlinkCurrent));
+    assert.ok(files.slice(0, 4).every(isCached));
+    assert.equal(isCached(files[4]!), false, 'no memory is left for the fifth');
     for (const file of files) file.close();
     for (const [bytes, expected] of [
       [medium, true],
-      [sealed({}, [Buffer.alloc(65 * CHUNK_BYTES)]), false],
+      [sealStreaming({}, [Buffer.alloc(65 * CHUNK_BYTES)]), false],
     ] as const) {
       const file = await openSealed(bytes);
-      assert.equal(isKept(file), expected);
+      assert.equal(isCached(file), expected);
       file.close();
     }
   });
 
   it('rejects out-of-bounds ranges', async () => {
-    const file = await openSealed(sealed({}, [Buffer.from('mail')]));
+    const file = await openSealed(sealStreaming({}, [Buffer.from('mail')]));
     for (const [start, end] of [
       [-1, 2],
       [3, 5],
@@ -201,17 +202,17 @@ describe('a sealed file', () => {
     const header = { recipients: Array.from({ length: 5000 }, (_, i) => `recipient-${i}@example.org`) };
     const headerBytes = JSON.stringify(header).length;
     const mail = randomBytes(200_000);
-    const file = await openSealed(sealedLate(header, headerBytes, [mail]));
+    const file = await openSealed(sealWithLateHeader(header, headerBytes, [mail]));
     assert.deepEqual(file.header, header);
     assert.ok(Buffer.concat([...file.octets.chunks()]).equals(mail));
     file.close();
-    assert.throws(() => sealedLate(header, 1000, [mail]), RangeError);
+    assert.throws(() => sealWithLateHeader(header, 1000, [mail]), RangeError);
   });
 
   it('is detected as damaged after any modification, truncation, extension or swap of its chunks', async () => {
-    const whole = sealed({ v: 1 }, [randomBytes(3 * CHUNK_BYTES + 100)]);
-    const stride = CHUNK_BYTES + 16;
-    const front = 102;
+    const intact = sealStreaming({ v: 1 }, [randomBytes(3 * CHUNK_BYTES + 100)]);
+    const stride = CHUNK_BYTES + 16; // A chunk and its authentication tag.
+    const front = 102; // The offset of the first chunk.
     const readAll = async (bytes: Uint8Array): Promise<void> => {
       const file = await openSealed(bytes);
       try {
@@ -220,42 +221,42 @@ describe('a sealed file', () => {
         file.close();
       }
     };
-    await readAll(whole);
+    await readAll(intact);
     const damaged: [string, Buffer][] = [];
-    for (const offset of [0, 5, 6, 50, front, front + 70_000, whole.length - 1]) {
-      const changed = Buffer.from(whole);
+    for (const offset of [0, 5, 6, 50, front, front + 70_000, intact.length - 1]) {
+      const changed = Buffer.from(intact);
       changed[offset]! ^= 1;
       damaged.push([`octet ${offset}`, changed]);
     }
-    const lengths = [1, 3, 4, 12, 15, 16, 17, 100].map((less) => whole.length - less);
+    const lengths = [1, 3, 4, 12, 15, 16, 17, 100].map((less) => intact.length - less);
     for (const length of [0, 4, 60, front, front + 10, front + stride, front + 2 * stride + 4, ...lengths]) {
-      damaged.push([`cut to ${length}`, whole.subarray(0, length)]);
+      damaged.push([`cut to ${length}`, intact.subarray(0, length)]);
     }
-    damaged.push(['extended', Buffer.concat([whole, Buffer.alloc(1)])]);
-    const chunk = (i: number): Buffer => whole.subarray(front + i * stride, front + (i + 1) * stride);
+    damaged.push(['extended', Buffer.concat([intact, Buffer.alloc(1)])]);
+    const chunk = (i: number): Buffer => intact.subarray(front + i * stride, front + (i + 1) * stride);
     damaged.push([
       'exchanged',
-      Buffer.concat([whole.subarray(0, front), chunk(0), chunk(2), chunk(1), chunk(3)]),
+      Buffer.concat([intact.subarray(0, front), chunk(0), chunk(2), chunk(1), chunk(3)]),
     ]);
-    damaged.push(['missing', Buffer.concat([whole.subarray(0, front), chunk(0), chunk(2), chunk(3)])]);
+    damaged.push(['missing', Buffer.concat([intact.subarray(0, front), chunk(0), chunk(2), chunk(3)])]);
     for (const [what, bytes] of damaged) await assert.rejects(readAll(bytes), what);
-    await assert.rejects(readAll(whole.subarray(0, whole.length - 100)), SealedFileError);
+    await assert.rejects(readAll(intact.subarray(0, intact.length - 100)), SealedFileError);
   });
 
   it('reveals nothing of the header or the message', () => {
-    const bytes = sealed({ sender: 'canary-header@example.org' }, [
+    const bytes = sealStreaming({ sender: 'canary-header@example.org' }, [
       Buffer.from('canary-body '.repeat(10_000)),
     ]);
     assert.ok(!bytes.includes('canary'));
   });
 
   it('does not leave the file open when it cannot be read', async () => {
-    const open = (): number => readdirSync('/proc/self/fd').length;
-    const count = open();
+    const countDescriptors = (): number => readdirSync('/proc/self/fd').length;
+    const count = countDescriptors();
     for (let i = 0; i < 5; i += 1) {
       await assert.rejects(openSealed(Buffer.from('SGF1')));
       await assert.rejects(openSealed(Buffer.alloc(500, 1)));
     }
-    assert.equal(open(), count);
+    assert.equal(countDescriptors(), count);
   });
 });

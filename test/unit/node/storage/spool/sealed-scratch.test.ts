@@ -119,16 +119,16 @@ describe('a sealed scratch file', () => {
     let reader: Iterator<Uint8Array> | null = startReading();
     reader.next();
     createSealedScratch(folder).write(Buffer.alloc(5 * MIB)); // Abandoned halfway, as after an exception.
-    const untilOpen = async (count: number): Promise<void> => {
+    const collectUntilOpenFiles = async (count: number): Promise<void> => {
       for (let i = 0; i < 100 && openFiles().length > count; i++) {
         collect();
         await new Promise((resolve) => setImmediate(resolve));
       }
       assert.equal(openFiles().length, count);
     };
-    await untilOpen(1);
-    assert.equal(reader.next().value?.[0], 0x78);
+    await collectUntilOpenFiles(1);
+    assert.equal(reader.next().value?.[0], 'x'.charCodeAt(0));
     reader = null;
-    await untilOpen(0);
+    await collectUntilOpenFiles(0);
   });
 });

@@ -98,14 +98,14 @@ describe('a spare file', () => {
   });
 
   it('is left unchanged if another hard link to it exists', async () => {
-    const kept = join(root, 'kept');
+    const hardLink = join(root, 'kept');
     const bytes = randomBytes(8192);
     writeFileSync(join(ready, 'a'), bytes);
-    linkSync(join(ready, 'a'), kept);
+    linkSync(join(ready, 'a'), hardLink);
     await recycler.recycle(join(ready, 'a'));
     await sync.sync();
     await writeReadyFile('b', randomBytes(8192));
-    assert.ok(readFileSync(kept).equals(bytes));
+    assert.ok(readFileSync(hardLink).equals(bytes));
   });
 
   it('is skipped if it is gone or already taken', async () => {

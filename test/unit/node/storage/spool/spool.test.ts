@@ -78,9 +78,9 @@ describe('the spool', () => {
         expected.set(await writeToSpool(bytes, 65_000), bytes);
       }),
     );
-    const mails = await folder.mails();
-    assert.equal(mails.length, sizes.length);
-    for (const { header, bytes } of mails) {
+    const messages = await folder.mails();
+    assert.equal(messages.length, sizes.length);
+    for (const { header, bytes } of messages) {
       assert.ok(expected.get(header.spoolId)?.equals(bytes));
       assert.equal(header.sizeBytes, bytes.length);
     }
@@ -99,17 +99,17 @@ describe('the spool', () => {
 
   it('removes unfinished files from a crashed run at start-up', async () => {
     writeFileSync(join(folder.layout.spoolIncoming, 'n.1.X.tmp'), 'half');
-    const again = await open();
+    const restarted = await open();
     assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);
-    await again.close();
+    await restarted.close();
   });
 
   it('reports when there is too little space, including for an announced message size', async () => {
     assert.equal(writer.getState(0), 'ready');
     assert.equal(writer.getState(Number.MAX_SAFE_INTEGER), 'full');
-    const greedy = await open(Number.MAX_SAFE_INTEGER);
-    assert.equal(greedy.getState(0), 'full');
-    await greedy.close();
+    const withHugeReserve = await open(Number.MAX_SAFE_INTEGER);
+    assert.equal(withHugeReserve.getState(0), 'full');
+    await withHugeReserve.close();
   });
 
   it('rejects what cannot be written, and recovers when it can', async () => {
@@ -136,7 +136,7 @@ describe('the spool', () => {
 
   it('gives the reader the existing messages, oldest first, and then new ones', async ({ mock }) => {
     mock.timers.enable({ apis: ['setTimeout'] }); // There is no second scan: new messages are announced by notification.
-    const first = [await writeToSpool(randomBytes(10), 10), await writeToSpool(randomBytes(10), 10)];
+    const existingIds = [await writeToSpool(randomBytes(10), 10), await writeToSpool(randomBytes(10), 10)];
     writeFileSync(join(folder.layout.spoolReady, 'no-mail.txt'), '');
     const notified: SpooledFile[] = [];
     let wake = (): void => {};
@@ -144,18 +144,18 @@ describe('the spool', () => {
       notified.push(mail);
       wake();
     });
-    const until = async (count: number): Promise<void> => {
+    const waitForNotifications = async (count: number): Promise<void> => {
       while (notified.length < count) await new Promise<void>((resolve) => (wake = resolve));
     };
-    await until(2);
+    await waitForNotifications(2);
     assert.deepEqual(
       notified.map((mail) => mail.spoolId),
-      first.sort(),
+      existingIds.sort(),
     );
-    const late = await writeToSpool(randomBytes(10), 10);
-    await until(3);
-    const path = join(folder.layout.spoolReady, `${late}.sgf`);
-    assert.deepEqual(notified.at(-1), { spoolId: late, path, sizeBytes: 4096, isRetry: false });
+    const newId = await writeToSpool(randomBytes(10), 10);
+    await waitForNotifications(3);
+    const path = join(folder.layout.spoolReady, `${newId}.sgf`);
+    assert.deepEqual(notified.at(-1), { spoolId: newId, path, sizeBytes: 4096, isRetry: false });
     assert.deepEqual(
       notified.slice(0, 2).map((mail) => mail.isRetry),
       [true, true],
@@ -167,7 +167,7 @@ describe('the spool', () => {
 describe('the name of a spooled message', () => {
   it('sorts by time, and is unique even for the same time', () => {
     const ids = [1, 2, 1_000, 1_795_462_333_700].map((ms) => newSpoolId('gateway-1', 1, ms));
-    assert.deepEqual([...ids].sort(), ids);
+    assert.deepEqual(ids.toSorted(), ids);
     assert.equal(new Set(Array.from({ length: 1000 }, () => newSpoolId('n', 1, 5))).size, 1000);
   });
 

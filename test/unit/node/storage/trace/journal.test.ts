@@ -20,21 +20,21 @@ describe('a trace journal', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   it('promptly appends one line per record, and continues after a restart', async () => {
-    const first = openJournal(join(folder, 'made'), 'x', { onError: fail });
+    const first = openJournal(join(folder, 'traces'), 'x', { onError: fail });
     first.write({ n: 1 });
     first.write({ n: 2, text: 'two\nlines' });
-    const file = join(folder, 'made', 'x.jsonl');
-    while (!readdirSync(folder).includes('made')) await new Promise(setImmediate);
+    const file = join(folder, 'traces', 'x.jsonl');
+    while (!readdirSync(folder).includes('traces')) await new Promise(setImmediate);
     first.close();
-    const second = openJournal(join(folder, 'made'), 'x', { onError: fail });
+    const second = openJournal(join(folder, 'traces'), 'x', { onError: fail });
     second.write({ n: 3 });
     second.close();
     assert.deepEqual(
-      readLines('made/x.jsonl').map(({ n }) => n),
+      readLines('traces/x.jsonl').map(({ n }) => n),
       [1, 2, 3],
     );
     appendFileSync(file, '{"n":4,"cut');
-    const third = openJournal(join(folder, 'made'), 'x', { onError: fail });
+    const third = openJournal(join(folder, 'traces'), 'x', { onError: fail });
     third.write({ n: 5 });
     third.close();
     assert.deepEqual(readFileSync(file, 'utf8').trimEnd().split('\n').slice(3), ['{"n":4,"cut', '{"n":5}']);

@@ -36,6 +36,7 @@ it('checks again before a later attempt, as long as the fence is closed', async 
   };
   assert.equal(await checkVerdict(), 'proceed');
   currentVerdict = 'wait';
+  // By then, the earlier permission has expired.
   nowMs += 2100;
   assert.equal(fence.verdict('a.1.01'), 'wait');
   assert.equal(await checkVerdict(), 'wait');
@@ -62,7 +63,7 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
   let nowNs = 20n;
   let isAnswering = true;
   openUntil(10n);
-  const written = readFileSync(path, 'utf8');
+  const fileBefore = readFileSync(path, 'utf8');
   const fence = createDeliveryFence({
     path,
     progress: {
@@ -81,7 +82,7 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
   assert.equal(fence.verdict('a.1.01'), 'wait');
   openUntil(30n);
   await waitForVerdict('proceed');
-  assert.equal(readFileSync(path, 'utf8'), written);
+  assert.equal(readFileSync(path, 'utf8'), fileBefore);
   nowNs = 30n;
   assert.equal(fence.verdict('a.1.01'), 'wait');
   openUntil(50n);

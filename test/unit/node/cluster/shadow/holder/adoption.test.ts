@@ -21,8 +21,8 @@ it('an adopted message is registered before the pipeline can finish it, or it wo
   const ownerJournal = new OwnerJournal(store.ownerFolder('a'));
   const id = newSpoolId('a', 1, Date.now());
   const isInSpool = (): boolean => existsSync(join(layout.spoolReady, `${id}.sgf`));
-  const known: { ids: readonly string[]; inLine: boolean }[] = [];
-  const adopting = createAdoption({
+  const registrations: { ids: readonly string[]; isInSpool: boolean }[] = [];
+  const adoption = createAdoption({
     layout,
     self: () => 'b',
     store,
@@ -31,16 +31,17 @@ it('an adopted message is registered before the pipeline can finish it, or it wo
     admit: async (ids) => ({ ready: ids, owned: [] }),
     getOperatorActions: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),
     getRecordedHolds: async () => ['otto@partner.example'],
-    onAdopting: (mails) => known.push({ ids: mails.map(({ spoolId }) => spoolId), inLine: isInSpool() }),
+    onAdopting: (messages) =>
+      registrations.push({ ids: messages.map(({ spoolId }) => spoolId), isInSpool: isInSpool() }),
     log: pino({ level: 'silent' }),
   });
   t.after(async () => {
-    await Promise.all([adopting.close(), ownerJournal.close(), store.close()]);
+    await Promise.all([adoption.close(), ownerJournal.close(), store.close()]);
     rmSync(folder, { recursive: true });
   });
   await store.put('a', 1, id, Readable.from([Buffer.from('mail')]), 4);
-  await adopting.adopt('a', 1, { epoch: 2, owner: 'b' });
+  await adoption.adopt('a', 1, { epoch: 2, owner: 'b' });
   assert.ok(isInSpool());
-  assert.deepEqual(known, [{ ids: [id], inLine: false }]);
+  assert.deepEqual(registrations, [{ ids: [id], isInSpool: false }]);
   assert.deepEqual([...extractOnHoldParts(readPriorProgress(layout, id)!.sentIds)], ['otto@partner.example']);
 });

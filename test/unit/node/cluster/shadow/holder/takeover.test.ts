@@ -8,7 +8,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 it("a claim is recorded with the previous owner, even if etcd's response is lost", async () => {
   let owner = 'b';
   const recorded: unknown[] = [];
-  const gone = ['a', 'b'].map((node) => ({ node, alive: false, spoolEpoch: 2, spoolOwner: 'b' }));
+  const deadMembers = ['a', 'b'].map((node) => ({ node, alive: false, spoolEpoch: 2, spoolOwner: 'b' }));
   const takeover = new Takeover({
     cluster: {
       async claimSpool() {
@@ -19,15 +19,16 @@ it("a claim is recorded with the previous owner, even if etcd's response is lost
     store: { owners: () => ['a'], listEpochs: () => [{ epoch: 1, ids: new Set(['a.1.01']) }] },
     promises: { grant: assert.fail, canClaim: () => true },
     adopt: async () => {},
-    recordPreviousClaimant: async (...args) => void recorded.push(args),
+    recordPreviousClaimant: async (spool, epoch, previousClaimant) =>
+      void recorded.push({ spool, epoch, previousClaimant }),
     log: pino({ level: 'silent' }),
   });
   await takeover.poll({
     self: 'c',
     quorum: true,
-    members: gone,
+    members: deadMembers,
     formerMembers: [],
   } as unknown as ClusterView);
   assert.equal(owner, 'c');
-  assert.deepEqual(recorded, [['a', 3, 'b']]);
+  assert.deepEqual(recorded, [{ spool: 'a', epoch: 3, previousClaimant: 'b' }]);
 });

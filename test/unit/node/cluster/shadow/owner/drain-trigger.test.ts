@@ -24,43 +24,43 @@ const members = ['a', 'b'].map(
 );
 const leavingView = { self: 'a', members, quorum: true, departure };
 
-function gateway() {
-  const state = { drains: false, nowMs: 0 };
-  const begin = (): void => void Object.assign(state, { drains: true });
-  const end = (): void => void Object.assign(state, { drains: false });
+function createGateway() {
+  const state = { isDraining: false, nowMs: 0 };
+  const begin = (): void => void Object.assign(state, { isDraining: true });
+  const end = (): void => void Object.assign(state, { isDraining: false });
   const trigger = new DrainTrigger({ begin, end }, () => state.nowMs);
-  return { state, told: trigger };
+  return { state, trigger };
 }
 
 describe('a gateway', () => {
   it('accepts no mail while the log says that it is leaving', () => {
-    const { state, told: trigger } = gateway();
+    const { state, trigger } = createGateway();
     trigger.update(leavingView);
-    assert.equal(state.drains, true);
-    trigger.update({ ...leavingView, departure: { ...departure, givenUp: 'nothing has moved' } });
-    assert.equal(state.drains, false);
+    assert.equal(state.isDraining, true);
+    trigger.update({ ...leavingView, departure: { ...departure, givenUp: 'no progress' } });
+    assert.equal(state.isDraining, false);
     trigger.update({ ...leavingView, departure: { ...departure, node: 'b' } });
-    assert.equal(state.drains, false);
+    assert.equal(state.isDraining, false);
   });
 
   it('accepts mail again after a minute without a majority, because no one could cancel the departure', () => {
-    const { state, told: trigger } = gateway();
+    const { state, trigger } = createGateway();
     trigger.update(leavingView);
     trigger.update({ ...leavingView, quorum: false });
     state.nowMs = 60_000;
     trigger.update({ ...leavingView, quorum: false });
-    assert.equal(state.drains, true);
+    assert.equal(state.isDraining, true);
     state.nowMs = 60_001;
     trigger.update({ ...leavingView, quorum: false });
-    assert.equal(state.drains, false);
+    assert.equal(state.isDraining, false);
     trigger.update(leavingView);
-    assert.equal(state.drains, true);
+    assert.equal(state.isDraining, true);
   });
 
   it('accepts no mail once it is no longer a member', () => {
-    const { state, told: trigger } = gateway();
+    const { state, trigger } = createGateway();
     trigger.update(leavingView);
     trigger.update({ ...leavingView, members: members.slice(1), quorum: false, departure: null });
-    assert.equal(state.drains, true);
+    assert.equal(state.isDraining, true);
   });
 });

@@ -17,15 +17,15 @@ describe('grant notifications', () => {
   it('are resent until acknowledged, including after a restart and those added during a call', async () => {
     const path = join(folder, 'grants.json');
     const notified: string[][] = [];
-    const before = new GrantNotifier(path);
-    before.record([{ node: 'b', ids: [first] }]);
-    assert.equal(await before.notify('b', async () => false), false);
-    const again = new GrantNotifier(path);
-    const knowsAll = await again.notify('b', async (ids) => {
-      if (notified.push([...ids]) === 1) again.record([{ node: 'b', ids: [second] }]);
+    const notifier = new GrantNotifier(path);
+    notifier.record([{ node: 'b', ids: [first] }]);
+    assert.equal(await notifier.notify('b', async () => false), false);
+    const restarted = new GrantNotifier(path);
+    const isAcknowledged = await restarted.notify('b', async (ids) => {
+      if (notified.push([...ids]) === 1) restarted.record([{ node: 'b', ids: [second] }]);
       return true;
     });
-    assert.equal(knowsAll, true);
+    assert.equal(isAcknowledged, true);
     assert.deepEqual(notified, [[first], [first, second]]);
     assert.equal(await new GrantNotifier(path).notify('b', async () => assert.fail('notified twice')), true);
   });

@@ -10,7 +10,7 @@ import { CopyReconciler, type CopyReconcilerPorts } from '#node/cluster/shadow/o
 import { FOREVER_NS } from '#node/cluster/shadow/protocol/timing.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-const MAIL = 'a.1.01';
+const SPOOL_ID = 'a.1.01';
 
 /** The view of `a`, whose spool belongs to `owner` under `epoch`. */
 function buildView(epoch: number, owner: string): ClusterView {
@@ -19,7 +19,7 @@ function buildView(epoch: number, owner: string): ClusterView {
   return { self: 'a', quorum: true, spoolEpoch: epoch, leaseUntilNs, members } as unknown as ClusterView;
 }
 
-function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () => OwnState } {
+function createOwnSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () => OwnState } {
   let state: OwnState = { v: 1, epoch: 1, returning: null, dropped: [] };
   const nowNs = (): bigint => process.hrtime.bigint();
   const spool = new OwnSpool({
@@ -37,14 +37,14 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
     marginMs: 3000,
     graceMs: 60_000,
     load: () => state,
-    save: (now) => {
-      state = now;
+    save: (saved) => {
+      state = saved;
     },
     publishFence: () => {},
     requestPromise: async () => null,
     queryAdopted: async () => ({ ids: [], claimants: [] }),
     queryTakenOver: async () => null,
-    listMessagesOnDisk: async () => [MAIL],
+    listMessagesOnDisk: async () => [SPOOL_ID],
     dropMessages: async () => {},
     takeOver: async () => false,
     retainMessages: async () => {},
@@ -61,51 +61,58 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
 describe('a gateway without a lease', () => {
   it('delivers a message that has no copy, unless an unreachable holder may still have one', () => {
     const registry = new MessageRegistry(() => 0n);
-    registry.register(MAIL, 'b');
+    registry.register(SPOOL_ID, 'b');
     const notifier = { hasPending: () => false } as unknown as HolderNotifier;
     const log = pino({ level: 'silent' });
-    const reconcile = new CopyReconciler({ registry, notifier, log } as unknown as CopyReconcilerPorts);
-    const { spool } = ownSpool({ registry, mayHaveUnknownCopy: (id) => reconcile.mayHaveUnknownCopy(id) });
+    const reconciler = new CopyReconciler({ registry, notifier, log } as unknown as CopyReconcilerPorts);
+    const { spool } = createOwnSpool({
+      registry,
+      mayHaveUnknownCopy: (id) => reconciler.mayHaveUnknownCopy(id),
+    });
     spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n });
-    assert.equal(spool.verdict(MAIL), 'wait');
-    reconcile.onHolderLost('b'); // The holder may return and claim the message.
-    assert.equal(registry.get(MAIL)?.holder, null);
-    assert.equal(spool.verdict(MAIL), 'wait');
-    reconcile.reset();
-    assert.equal(spool.verdict(MAIL), 'proceed');
+    assert.equal(spool.verdict(SPOOL_ID), 'wait');
+    reconciler.onHolderLost('b'); // The holder may return and claim the message.
+    assert.equal(registry.get(SPOOL_ID)?.holder, null);
+    assert.equal(spool.verdict(SPOOL_ID), 'wait');
+    reconciler.reset();
+    assert.equal(spool.verdict(SPOOL_ID), 'proceed');
   });
 });
 
 describe("the gateway's own notifications", () => {
   it('are sent without a lease, and alerts are sent even by a removed gateway', () => {
-    const { spool } = ownSpool({ isRegistryComplete: () => false });
-    const verdicts = () => [MAIL, 'a.0.pdf-code.0.1f', 'a.0.endings.0.1f'].map((id) => spool.verdict(id));
+    const { spool } = createOwnSpool({ isRegistryComplete: () => false });
+    const verdicts = () => ({
+      message: spool.verdict(SPOOL_ID),
+      notification: spool.verdict('a.0.pdf-code.0.1f'),
+      alert: spool.verdict('a.0.endings.0.1f'),
+    });
     spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n });
-    assert.deepEqual(verdicts(), ['wait', 'proceed', 'proceed']);
+    assert.deepEqual(verdicts(), { message: 'wait', notification: 'proceed', alert: 'proceed' });
     spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n, superseded: true });
-    assert.deepEqual(verdicts(), ['wait', 'wait', 'proceed']);
+    assert.deepEqual(verdicts(), { message: 'wait', notification: 'wait', alert: 'proceed' });
   });
 });
 
 describe('possible duplicates', () => {
   it('are the messages delivered without a lease that another gateway can have, each counted once', () => {
     const registry = new MessageRegistry(() => 0n);
-    registry.register(MAIL, 'b');
+    registry.register(SPOOL_ID, 'b');
     registry.registerWithoutCopy('a.1.02');
-    let count = 0;
-    const { spool } = ownSpool({
+    let duplicateCount = 0;
+    const { spool } = createOwnSpool({
       registry,
       isRegistryComplete: () => false,
-      onPossibleDuplicates: (ids) => (count += ids.length),
+      onPossibleDuplicates: (ids) => (duplicateCount += ids.length),
     });
     spool.onView(buildView(1, 'a'));
-    spool.onDelivered(MAIL);
-    assert.equal(count, 0);
+    spool.onDelivered(SPOOL_ID);
+    assert.equal(duplicateCount, 0);
     spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n });
-    assert.equal(spool.verdict(MAIL), 'wait');
+    assert.equal(spool.verdict(SPOOL_ID), 'wait');
     assert.equal(spool.verdict('a.1.02'), 'proceed');
-    for (const id of [MAIL, MAIL, 'a.1.02']) spool.onDelivered(id);
-    assert.equal(count, 1);
+    for (const id of [SPOOL_ID, SPOOL_ID, 'a.1.02']) spool.onDelivered(id);
+    assert.equal(duplicateCount, 1);
   });
 });
 
@@ -113,7 +120,7 @@ describe('a returning gateway', () => {
   it('does not reclaim its spool from an owner it does not know of, because it must ask who adopted what', async () => {
     const etcd = { epoch: 3, owner: 'c' };
     const requests: string[] = [];
-    const { spool, state } = ownSpool({
+    const { spool, state } = createOwnSpool({
       cluster: {
         async renewSpool(epoch) {
           const renewed = etcd.epoch === epoch;
@@ -129,30 +136,32 @@ describe('a returning gateway', () => {
     spool.onView(buildView(2, 'b')); // `c` has already taken over from `b`.
     await spool.tick();
     assert.equal(etcd.owner, 'c');
-    assert.equal(spool.verdict(MAIL), 'wait');
+    assert.equal(spool.verdict(SPOOL_ID), 'wait');
     spool.onView(buildView(3, 'c'));
     await spool.tick();
-    assert.deepEqual([requests, state().epoch, state().returning], [['b', 'c'], 4, null]);
+    assert.deepEqual(requests, ['b', 'c']);
+    assert.equal(state().epoch, 4);
+    assert.equal(state().returning, null);
   });
 
   it('remembers that it was taken over again before it had returned', async () => {
     let claimed = false;
-    const { spool, state } = ownSpool({
+    const { spool, state } = createOwnSpool({
       async listMessagesOnDisk() {
         if (state().returning?.renewed && !claimed) {
           claimed = true;
           spool.onView(buildView(4, 'c'));
         }
-        return [MAIL];
+        return [SPOOL_ID];
       },
     });
     spool.onView(buildView(2, 'b'));
     await spool.tick();
     assert.ok(claimed);
-    assert.equal(spool.verdict(MAIL), 'wait');
+    assert.equal(spool.verdict(SPOOL_ID), 'wait');
     assert.deepEqual(state().returning?.claimants, ['b', 'c']);
     await spool.tick();
-    assert.equal(spool.verdict(MAIL), 'proceed');
+    assert.equal(spool.verdict(SPOOL_ID), 'proceed');
     assert.equal(state().epoch, 5);
   });
 });

@@ -33,11 +33,11 @@ const view: ClusterView = {
   leaseUntilNs: null,
 };
 const departure: Departure = { node: 'c', aim: 'out', toPair: false, at: 1, givenUp: '' };
-const isNeverResting = (): boolean => false;
+const hasNeverFailed = (): boolean => false;
 
 describe('a copy', () => {
   it('goes to another site first, and to a recently failed gateway only as a last resort', () => {
-    assert.deepEqual(rankHolders(view, isNeverResting), ['c', 'b']);
+    assert.deepEqual(rankHolders(view, hasNeverFailed), ['c', 'b']);
     assert.deepEqual(
       rankHolders(view, (node) => node === 'c'),
       ['b', 'c'],
@@ -45,8 +45,8 @@ describe('a copy', () => {
   });
 
   it('does not go to a departing gateway while there is another', () => {
-    assert.deepEqual(rankHolders({ ...view, departure }, isNeverResting), ['b', 'c']);
-    const stays = { ...departure, givenUp: 'nothing has moved' };
-    assert.deepEqual(rankHolders({ ...view, departure: stays }, isNeverResting), ['c', 'b']);
+    assert.deepEqual(rankHolders({ ...view, departure }, hasNeverFailed), ['b', 'c']);
+    const aborted = { ...departure, givenUp: 'no progress' };
+    assert.deepEqual(rankHolders({ ...view, departure: aborted }, hasNeverFailed), ['c', 'b']);
   });
 });

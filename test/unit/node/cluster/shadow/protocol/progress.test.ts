@@ -59,7 +59,7 @@ describe('a report of an earlier release', () => {
 });
 
 describe('the recipients of a message', () => {
-  it('are removed from the disk when it is finished, even if the holder missed that, and are kept while the holder has a copy', async (t) => {
+  it('stay on disk only while the holder has a copy, even if the holder missed that the message was finished', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-notes-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const ids = ['finished', 'missed', 'waiting'].map((name) => `${spoolId}${name.toUpperCase()}`);
@@ -116,36 +116,41 @@ describe('an adopted message', () => {
   const header = {
     envelope: { recipients: ['x', 'Y', 'z'].map((address) => ({ address })) },
   } as unknown as SpoolHeader;
-  const addressesFor = (waiting: string[], bounced: string[] = []): string[][] =>
-    Object.values(
-      splitRemainingRecipients(header, {
-        recipients: new Set(),
-        sentIds: new Set(),
-        waiting,
-        bounced: new Set(bounced),
-      }),
-    ).map(({ envelope }) => envelope.recipients.map(({ address }) => address));
+  function addressesFor(waiting: string[], bounced: string[] = []): Record<string, string[]> {
+    const progress = {
+      recipients: new Set<string>(),
+      sentIds: new Set<string>(),
+      waiting,
+      bounced: new Set(bounced),
+    };
+    return Object.fromEntries(
+      Object.entries(splitRemainingRecipients(header, progress)).map(([part, { envelope }]) => [
+        part,
+        envelope.recipients.map(({ address }) => address),
+      ]),
+    );
+  }
 
   it('is delivered to the recipients that were still waiting, and bounced for those that an operator has bounced', () => {
-    assert.deepEqual(addressesFor(['y', 'z'], ['z']), [['Y'], ['z']]);
+    assert.deepEqual(addressesFor(['y', 'z'], ['z']), { remaining: ['Y'], bounced: ['z'] });
   });
 
   it('skips a rule only if it was released for all remaining recipients', () => {
-    const done = {
+    const released = {
       recipients: new Set<string>(),
       sentIds: new Set([releasedMarker('x', 'Review')]),
       bounced: new Set<string>(),
     };
-    assert.deepEqual(splitRemainingRecipients(header, { ...done, waiting: ['x'] }).remaining.pastRules, [
+    assert.deepEqual(splitRemainingRecipients(header, { ...released, waiting: ['x'] }).remaining.pastRules, [
       'Review',
     ]);
     assert.equal(
-      splitRemainingRecipients(header, { ...done, waiting: ['x', 'z'] }).remaining.pastRules,
+      splitRemainingRecipients(header, { ...released, waiting: ['x', 'z'] }).remaining.pastRules,
       undefined,
     );
   });
 
   it('is processed for all recipients if it waited for an address that a rule has chosen', () => {
-    assert.deepEqual(addressesFor(['y', 'forwarded']), [['x', 'Y', 'z'], []]);
+    assert.deepEqual(addressesFor(['y', 'forwarded']), { remaining: ['x', 'Y', 'z'], bounced: [] });
   });
 });

@@ -56,17 +56,17 @@ it('counts each recipient by how the message was sent or received', async (t) =>
   ];
   write('protect', { event: 'decided', zone: 'inside', verdict: NO_PROTECTION, recipients });
   appendFileSync(file('protect'), '{"atMs":1,"event":"dec\n');
-  const inward = {
+  const incoming = {
     event: 'decided',
     zone: 'outside',
     recipients: [recipientRecord('a@example.org', 'clear')],
   };
   write('protect', {
-    ...inward,
+    ...incoming,
     verdict: { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'openpgp' }] },
   });
   write('protect', {
-    ...inward,
+    ...incoming,
     verdict: { ...NO_PROTECTION, layers: [{ kind: 'signed' }], signature: 'not-verified' },
   });
   write('send', { event: 'delivered', traceId: newSpoolId('gw', 1, NOW - 3_000), reply: '250 ok' });

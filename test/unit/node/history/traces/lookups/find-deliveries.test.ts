@@ -30,14 +30,14 @@ const cluster =
   (...gateways: (MessageRecords[] | null)[]): QueryGateways =>
   async (query) =>
     gateways.map((all, node) => {
-      const mails = (all ?? []).map((parts, i) => ({ spoolId: `${node}.${i}`, parts }));
-      const keys = mails.map(({ spoolId }, i) => `${String(100 - i).padStart(12, '0')}!${spoolId}`);
+      const messages = (all ?? []).map((parts, i) => ({ spoolId: `${node}.${i}`, parts }));
+      const keys = messages.map(({ spoolId }, i) => `${String(100 - i).padStart(12, '0')}!${spoolId}`);
       const [first, more] = keys.filter((key) => query.ask === 'find' && key < (query.before ?? 'z'));
       const source = {
         of: null,
         moments: first ? [first] : [],
         next: first && more ? first : null,
-        mails: mails.filter(({ spoolId }) => query.ask === 'parts' && query.spoolIds.includes(spoolId)),
+        mails: messages.filter(({ spoolId }) => query.ask === 'parts' && query.spoolIds.includes(spoolId)),
       };
       return { node: `${node}`, name: `${node}`, sources: all && [source] };
     });
@@ -54,12 +54,12 @@ describe('the deliveries of encrypted data', () => {
   });
 
   it('exclude other data, and recipients who were quarantined or redirected', async () => {
-    const mails = [
+    const messages = [
       decidedRecord('a', ['a'], ['cd'.repeat(32)]),
       decidedRecord('b', [], [DIGEST]),
       decidedRecord('c', ['d'], [DIGEST]),
     ];
-    assert.deepEqual(await recipientsIn(cluster(mails.map((mail) => toMessageRecords(mail)))), []);
+    assert.deepEqual(await recipientsIn(cluster(messages.map((mail) => toMessageRecords(mail)))), []);
   });
 
   it("survive the release of another recipient's copy", async () => {

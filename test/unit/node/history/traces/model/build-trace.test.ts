@@ -13,11 +13,11 @@ const ANN = 'ann@a.example';
 const BOB = 'bob@b.example';
 const ARCHIVE = 'archive@example.org';
 
-const read = (journal: JournalName, record: object): TraceRecord =>
+const parseRecord = (journal: JournalName, record: object): TraceRecord =>
   readTraceLine(journal, JSON.stringify(record)) ?? assert.fail(journal);
 const copy = (deliverTo: string, protection = 'clear') => ({ queueId: deliverTo, deliverTo, protection });
 const decidedRecord = (atMs: number, ...recipients: object[]): TraceRecord =>
-  read('protect', {
+  parseRecord('protect', {
     ...journals.protect[0],
     atMs,
     recipients: recipients.map((recipient) => ({
@@ -30,8 +30,8 @@ const decidedRecord = (atMs: number, ...recipients: object[]): TraceRecord =>
       ...recipient,
     })),
   });
-const sent = (atMs: number, event: string, more = {}, to = ANN): TraceRecord =>
-  read('send', {
+const sendRecord = (atMs: number, event: string, more = {}, to = ANN): TraceRecord =>
+  parseRecord('send', {
     traceId: MAIL_ID,
     queueId: to,
     recipients: [to],
@@ -43,7 +43,7 @@ const sent = (atMs: number, event: string, more = {}, to = ANN): TraceRecord =>
     ...more,
   });
 const actedRecord = (atMs: number, act: string): TraceRecord =>
-  read('web', {
+  parseRecord('web', {
     event: 'acted',
     act,
     atMs,
@@ -62,40 +62,45 @@ describe('the status of a recipient', () => {
   const quarantine = { end: 'hold', why: 'held by rule', copies: [] };
   const quarantined = decidedRecord(1, quarantine);
   const recalled = { event: 'mailbox', act: 'taken-back', atMs: 3, spoolId: MAIL_ID, recipient: ANN };
-  const cases: [string, string, string, TraceRecord[]][] = [
+  const cases: [when: string, status: string, state: string, records: TraceRecord[]][] = [
     [
       'before the decision',
       'processing',
       'in-line',
-      [read('receive', { ...journals.receive[0], recipients: [ANN] })],
+      [parseRecord('receive', { ...journals.receive[0], recipients: [ANN] })],
     ],
     ['before the first attempt', 'queued', 'sending', [queued]],
     [
       'after a 4xx and a delay notice',
       'deferred',
       'sending',
-      [queued, sent(2, 'deferred'), sent(3, 'delayed')],
+      [queued, sendRecord(2, 'deferred'), sendRecord(3, 'delayed')],
     ],
-    ['when greylisted and then stopped', 'on-hold', 'held', [queued, sent(2, 'deferred'), sent(3, 'held')]],
-    ['when resumed', 'queued', 'sending', [queued, sent(2, 'held'), sent(3, 'released')]],
+    [
+      'when greylisted and then stopped',
+      'on-hold',
+      'held',
+      [queued, sendRecord(2, 'deferred'), sendRecord(3, 'held')],
+    ],
+    ['when resumed', 'queued', 'sending', [queued, sendRecord(2, 'held'), sendRecord(3, 'released')]],
     [
       'when its bounce is suppressed',
       'quarantined',
       'held',
-      [queued, sent(2, 'held', { reply: 'quarantined, not bounced' })],
+      [queued, sendRecord(2, 'held', { reply: 'quarantined, not bounced' })],
     ],
     [
       'after a 250 and a late command',
       'delivered',
       'sent',
-      [queued, sent(2, 'delivered'), sent(3, 'released')],
+      [queued, sendRecord(2, 'delivered'), sendRecord(3, 'released')],
     ],
-    ['after a 5xx', 'bounced', 'returned', [queued, sent(2, 'bounced')]],
+    ['after a 5xx', 'bounced', 'returned', [queued, sendRecord(2, 'bounced')]],
     [
       'when another gateway took it over',
       'queued',
       'sending',
-      [queued, sent(2, 'removed', { by: 'cluster' })],
+      [queued, sendRecord(2, 'removed', { by: 'cluster' })],
     ],
     ['when a rule holds it', 'quarantined', 'held', [quarantined]],
     ['after its release', 'processing', 'in-line', [quarantined, actedRecord(2, 'released')]],
@@ -116,9 +121,9 @@ describe('the status of a recipient', () => {
       'when recalled from webmail',
       'recalled',
       'sent',
-      [queued, sent(2, 'delivered'), read('protect', recalled)],
+      [queued, sendRecord(2, 'delivered'), parseRecord('protect', recalled)],
     ],
-    ["for the gateway's own message", 'delivered', 'sent', [sent(2, 'delivered')]],
+    ["for the gateway's own message", 'delivered', 'sent', [sendRecord(2, 'delivered')]],
   ];
   for (const [when, status, state, records] of cases)
     it(`is ${status} ${when}`, () => {
@@ -131,22 +136,25 @@ describe('the status of a recipient', () => {
 
   it('does not depend on a copy for the archive, although a stuck copy shows in the message', () => {
     const withArchive = decidedRecord(1, { copies: [copy(ANN), copy(ARCHIVE)] });
-    const onlyArchived = rowFor(withArchive, sent(2, 'removed'), sent(3, 'delivered', {}, ARCHIVE));
+    const onlyArchived = rowFor(
+      withArchive,
+      sendRecord(2, 'removed'),
+      sendRecord(3, 'delivered', {}, ARCHIVE),
+    );
     assert.equal(onlyArchived.outcomes[0]?.status, 'deleted');
     assert.equal(onlyArchived.status, 'deleted');
-    const stuck = rowFor(withArchive, sent(2, 'delivered'), sent(3, 'deferred', {}, ARCHIVE));
+    const stuck = rowFor(withArchive, sendRecord(2, 'delivered'), sendRecord(3, 'deferred', {}, ARCHIVE));
     assert.equal(stuck.outcomes[0]?.status, 'delivered');
     assert.equal(stuck.status, 'deferred');
   });
 
   it('makes the message delivered only if every recipient has it', () => {
-    const both = decidedRecord(1, {}, { recipient: BOB, copies: [copy(BOB)] });
-    const statusAfter = (event: string) => rowFor(both, sent(2, 'delivered'), sent(3, event, {}, BOB)).status;
-    assert.deepEqual(['delivered', 'removed', 'deferred'].map(statusAfter), [
-      'delivered',
-      'partly-delivered',
-      'deferred',
-    ]);
+    const twoRecipients = decidedRecord(1, {}, { recipient: BOB, copies: [copy(BOB)] });
+    const statusAfter = (event: string) =>
+      rowFor(twoRecipients, sendRecord(2, 'delivered'), sendRecord(3, event, {}, BOB)).status;
+    assert.equal(statusAfter('delivered'), 'delivered');
+    assert.equal(statusAfter('removed'), 'partly-delivered');
+    assert.equal(statusAfter('deferred'), 'deferred');
   });
 });
 
@@ -158,23 +166,23 @@ it('lists the TLS of the incoming connection and of each delivery, but not of de
   }));
   const hops = buildHops(
     toMessageRecords(
-      read('receive', { ...journals.receive[0], tls: null }),
+      parseRecord('receive', { ...journals.receive[0], tls: null }),
       decidedRecord(1, ...recipients),
-      sent(2, 'deferred'),
-      sent(3, 'delivered', { tls, proof: 'dane' }),
-      sent(4, 'delivered', { tls }, BOB),
-      sent(5, 'delivered', { tls }, ARCHIVE),
-      sent(6, 'delivered', { tls }, 'sender@example.org'),
+      sendRecord(2, 'deferred'),
+      sendRecord(3, 'delivered', { tls, proof: 'dane' }),
+      sendRecord(4, 'delivered', { tls }, BOB),
+      sendRecord(5, 'delivered', { tls }, ARCHIVE),
+      sendRecord(6, 'delivered', { tls }, 'sender@example.org'),
     ),
   );
   const secured = { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' };
   assert.deepEqual(
-    hops.map((hop) => [hop.direction, hop.tls, hop.verifiedBy]),
+    hops.map((hop) => ({ direction: hop.direction, tls: hop.tls, verifiedBy: hop.verifiedBy })),
     [
-      ['in', null, null],
-      ['out', secured, 'dane'],
-      ['out', secured, 'fingerprint'],
-      ['out', secured, null],
+      { direction: 'in', tls: null, verifiedBy: null },
+      { direction: 'out', tls: secured, verifiedBy: 'dane' },
+      { direction: 'out', tls: secured, verifiedBy: 'fingerprint' },
+      { direction: 'out', tls: secured, verifiedBy: null },
     ],
   );
 });

@@ -48,9 +48,9 @@ const LINES = [
 
 const toMessageRecords = (lines: readonly (typeof LINES)[number][]): MessageRecords =>
   lines.reduce<MessageRecords>((parts, [journal, record]) => {
-    const read = readTraceLine(journal, JSON.stringify(record));
-    assert.ok(read, journal);
-    return withRecords(parts, [read]);
+    const parsed = readTraceLine(journal, JSON.stringify(record));
+    assert.ok(parsed, journal);
+    return withRecords(parts, [parsed]);
   }, NO_PARTS);
 
 describe('a message in webmail', () => {
@@ -60,7 +60,7 @@ describe('a message in webmail', () => {
     recipients: [{ ...recipient, end: 'delivered', why: '', copies: inMailbox }],
   };
   const notification = { ...sent, queueId: 'q10', event: 'delivered', atMs: atMs + 2_000, reply: '250 Ok' };
-  const mark = (what: string, after: number) =>
+  const mailboxLine = (what: string, after: number) =>
     [
       'protect',
       { event: 'mailbox', act: what, atMs: atMs + after, spoolId: QUARANTINED_ID, recipient: otto },
@@ -69,22 +69,23 @@ describe('a message in webmail', () => {
     ['protect', decided],
     ['send', { ...sent, event: 'delivered', atMs: atMs + 1_000, reply: 'kept' }],
     ['send', notification],
-    mark('answered', 9_000),
-    mark('read', 8_000),
-    mark('read', 4_000),
+    mailboxLine('answered', 9_000),
+    mailboxLine('read', 8_000),
+    mailboxLine('read', 4_000),
   ] as const;
   const parts = toMessageRecords(lines as unknown as typeof LINES);
+  const toRelativeMark = (entry: { act: string; atMs: number }) => ({
+    act: entry.act,
+    afterMs: entry.atMs - atMs,
+  });
 
-  it('shows once each when its recipient was notified, read it and replied, as first reported by any server', () => {
+  it('shows the earliest report of its notification, of its reading and of the reply', () => {
     const [first] = buildTrace(QUARANTINED_ID, parts).decision?.recipients ?? [];
-    assert.deepEqual(
-      first?.mailbox?.map(({ act: what, atMs: at }) => [what, at - atMs]),
-      [
-        ['announced', 2_000],
-        ['read', 4_000],
-        ['answered', 9_000],
-      ],
-    );
+    assert.deepEqual(first?.mailbox?.map(toRelativeMark), [
+      { act: 'announced', afterMs: 2_000 },
+      { act: 'read', afterMs: 4_000 },
+      { act: 'answered', afterMs: 9_000 },
+    ]);
     assert.deepEqual(
       buildTimeline(parts).flatMap(({ what }) => (what.startsWith('mailbox') ? [what] : [])),
       ['mailbox-read', 'mailbox-answered'],
@@ -96,12 +97,15 @@ describe('a message in webmail', () => {
       ?.mailbox;
 
   it('is the same from two gateways, in any order', () => {
-    const other = toMessageRecords([['protect', decided], mark('read', 3_000)] as unknown as typeof LINES);
+    const other = toMessageRecords([
+      ['protect', decided],
+      mailboxLine('read', 3_000),
+    ] as unknown as typeof LINES);
     const marks = [mergeParts(parts, other), mergeParts(other, parts)].map((merged) =>
-      marksIn(merged)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
+      marksIn(merged)?.map(toRelativeMark),
     );
     assert.deepEqual(marks[0], marks[1]);
-    assert.deepEqual(marks[0]?.[1], ['read', 3_000]);
+    assert.deepEqual(marks[0]?.[1], { act: 'read', afterMs: 3_000 });
   });
 
   it('is summarised in one sentence, which no other message gets', () => {
@@ -175,8 +179,8 @@ describe("the reason for a recipient's protection", () => {
       missing,
       rule: 'R',
     });
-    const before = ['already encrypted by the sender: not encrypted twice'];
-    assert.equal(explain({ reasons: before, ...withCopy('clear') }).kind, 'encrypted-before');
+    const alreadyEncrypted = ['already encrypted by the sender: not encrypted twice'];
+    assert.equal(explain({ reasons: alreadyEncrypted, ...withCopy('clear') }).kind, 'encrypted-before');
     assert.equal(explain({ reasons: ['direction: internal'], ...withCopy('untouched') }).kind, 'inside');
   });
 
@@ -221,7 +225,7 @@ describe("the reason for a recipient's protection", () => {
 
   it('never says encrypted if any copy is unencrypted', () => {
     assert.equal(explain(withCopy('pdf, carrier signed with smime')).kind, 'encrypted');
-    const two = { copies: [...withCopy('smime encrypted').copies, ...withCopy('clear').copies] };
-    assert.equal(explain(two).kind, 'not-asked');
+    const twoCopies = { copies: [...withCopy('smime encrypted').copies, ...withCopy('clear').copies] };
+    assert.equal(explain(twoCopies).kind, 'not-asked');
   });
 });

@@ -15,10 +15,10 @@ import { journals, MAIL_ID } from '#test/support/node/history/trace-fixture.ts';
 const USERS = Array.from({ length: 150 }, (_, n) => `person-${n}@partner-${n}.example`);
 const [FIRST = '', ...OTHERS] = USERS;
 
-function read(journal: 'protect' | 'send', record: object): TraceRecord {
-  const found = readTraceLine(journal, JSON.stringify(record));
-  assert.ok(found);
-  return found;
+function parseRecord(journal: 'protect' | 'send', record: object): TraceRecord {
+  const parsed = readTraceLine(journal, JSON.stringify(record));
+  assert.ok(parsed);
+  return parsed;
 }
 
 function decidedRecord(queueIdOf: (address: string) => string, end = 'delivered', atMs = 1): TraceRecord {
@@ -30,11 +30,17 @@ function decidedRecord(queueIdOf: (address: string) => string, end = 'delivered'
     why: '',
     copies: [{ queueId: queueIdOf(recipient), deliverTo: recipient, protection: 'clear' }],
   }));
-  return read('protect', { ...journals.protect[0], atMs, recipients });
+  return parseRecord('protect', { ...journals.protect[0], atMs, recipients });
 }
 
-const sent = (queueId: string, event: string, atMs: number, recipients: string[], more = {}): TraceRecord =>
-  read('send', {
+const sendRecord = (
+  queueId: string,
+  event: string,
+  atMs: number,
+  recipients: string[],
+  more = {},
+): TraceRecord =>
+  parseRecord('send', {
     traceId: MAIL_ID,
     queueId,
     event,
@@ -46,8 +52,8 @@ const sent = (queueId: string, event: string, atMs: number, recipients: string[]
     ...more,
   });
 
-const blind = decidedRecord((address) => address);
-const delivered = OTHERS.map((address, n) => sent(address, 'delivered', 100 + n, [address]));
+const blindCopies = decidedRecord((address) => address);
+const delivered = OTHERS.map((address, n) => sendRecord(address, 'delivered', 100 + n, [address]));
 
 /** Adds the records one at a time, as the index does. */
 const toMessageRecords = (...records: TraceRecord[]): MessageRecords =>
@@ -56,28 +62,31 @@ const getState = (parts: MessageRecords): string => buildTrace(MAIL_ID, parts).s
 
 describe('the trace of a message with many recipients', () => {
   it('says sent when every blind copy has been delivered', () => {
-    assert.equal(getState(toMessageRecords(blind, ...delivered)), 'sending');
+    assert.equal(getState(toMessageRecords(blindCopies, ...delivered)), 'sending');
     assert.equal(
-      getState(toMessageRecords(blind, sent(FIRST, 'delivered', 2, [FIRST]), ...delivered)),
+      getState(toMessageRecords(blindCopies, sendRecord(FIRST, 'delivered', 2, [FIRST]), ...delivered)),
       'sent',
     );
   });
 
   it('remembers that the first copy bounced, or was stopped before its first attempt', () => {
     assert.equal(
-      getState(toMessageRecords(blind, sent(FIRST, 'bounced', 2, [FIRST]), ...delivered)),
+      getState(toMessageRecords(blindCopies, sendRecord(FIRST, 'bounced', 2, [FIRST]), ...delivered)),
       'returned',
     );
-    assert.equal(getState(toMessageRecords(blind, sent(FIRST, 'held', 2, []), ...delivered)), 'held');
+    assert.equal(
+      getState(toMessageRecords(blindCopies, sendRecord(FIRST, 'held', 2, []), ...delivered)),
+      'held',
+    );
   });
 
   it('has all transactions of one copy that end in the same millisecond', () => {
-    const ends = USERS.map((address) => sent('q', 'delivered', 2, [address]));
+    const deliveries = USERS.map((address) => sendRecord('q', 'delivered', 2, [address]));
     assert.equal(
       getState(
         toMessageRecords(
           decidedRecord(() => 'q'),
-          ...ends,
+          ...deliveries,
         ),
       ),
       'sent',
@@ -86,18 +95,23 @@ describe('the trace of a message with many recipients', () => {
 
   it('is complete from two gateways, whatever the first says about the takeover', () => {
     const first = toMessageRecords(
-      blind,
-      sent(FIRST, 'bounced', 2, [FIRST]),
-      sent(FIRST, 'removed', 3, [FIRST], { by: 'cluster' }),
+      blindCopies,
+      sendRecord(FIRST, 'bounced', 2, [FIRST]),
+      sendRecord(FIRST, 'removed', 3, [FIRST], { by: 'cluster' }),
     );
-    const second = toMessageRecords(blind, ...delivered);
+    const second = toMessageRecords(blindCopies, ...delivered);
     assert.equal(getState(mergeParts(first, second)), 'returned');
     assert.equal(getState(mergeParts(second, first)), 'returned');
   });
 
   it("keeps the last forty retries and each recipient's outcome, even if old lines are read again", () => {
-    const retries = Array.from({ length: 120 }, (_, n) => sent(FIRST, 'deferred', 1000 + n, [FIRST]));
-    const parts = toMessageRecords(blind, ...delivered, ...retries, sent(FIRST, 'delivered', 2000, [FIRST]));
+    const retries = Array.from({ length: 120 }, (_, n) => sendRecord(FIRST, 'deferred', 1000 + n, [FIRST]));
+    const parts = toMessageRecords(
+      blindCopies,
+      ...delivered,
+      ...retries,
+      sendRecord(FIRST, 'delivered', 2000, [FIRST]),
+    );
     assert.equal(parts.sent.length, OTHERS.length + 40);
     assert.equal(getState(parts), 'sent');
     assert.deepEqual(withRecords(parts, retries), parts);
@@ -112,7 +126,7 @@ describe('the trace of a message with many recipients', () => {
 it('the timeline shows a message as queued before it is delivered, even if the decision was recorded later', () => {
   const parts = withRecords(NO_PARTS, [
     decidedRecord(() => 'q', 'delivered', 6),
-    sent('q', 'delivered', 5, USERS),
+    sendRecord('q', 'delivered', 5, USERS),
   ]);
   assert.deepEqual(
     buildTimeline(parts).map(({ what }) => what),

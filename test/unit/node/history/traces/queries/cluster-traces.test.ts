@@ -15,7 +15,7 @@ import {
 import type { TraceResponseSource } from '#node/history/traces/queries/trace-query.ts';
 import { journals, MAIL_ID } from '#test/support/node/history/trace-fixture.ts';
 
-type Mails = Readonly<Record<string, MessageRecords>>;
+type Messages = Readonly<Record<string, MessageRecords>>;
 
 const START = Date.UTC(2026, 10, 23, 9, 0);
 const received = (spoolId: string, atMs: number): MessageRecords =>
@@ -26,35 +26,39 @@ function toMessageRecords(
   record: object,
   before = NO_PARTS,
 ): MessageRecords {
-  const read = readTraceLine(journal, JSON.stringify(record));
-  assert.ok(read);
-  return withRecords(before, [read]);
+  const parsed = readTraceLine(journal, JSON.stringify(record));
+  assert.ok(parsed);
+  return withRecords(before, [parsed]);
 }
 
 /** A gateway that serves these messages. */
-function source(of: string | null, mails: Mails, query: Parameters<QueryGateways>[0]): TraceResponseSource {
+function respond(
+  node: string | null,
+  messages: Messages,
+  query: Parameters<QueryGateways>[0],
+): TraceResponseSource {
   if (query.ask === 'parts') {
     const known = query.spoolIds.flatMap((spoolId) =>
-      mails[spoolId] ? [{ spoolId, parts: mails[spoolId] }] : [],
+      messages[spoolId] ? [{ spoolId, parts: messages[spoolId] }] : [],
     );
-    return { of, moments: [], next: null, mails: known };
+    return { of: node, moments: [], next: null, mails: known };
   }
-  if (query.ask !== 'find') return { of, moments: [], next: null, mails: [] };
+  if (query.ask !== 'find') return { of: node, moments: [], next: null, mails: [] };
   const { state, before, limit, isOldestFirst } = query;
-  const matches = Object.entries(mails)
+  const matches = Object.entries(messages)
     .filter(([id, parts]) => state === null || buildTrace(id, parts).state === state)
     .map(([id, parts]) => toTimeKey(parts, id))
-    .filter((moment) => before === null || (isOldestFirst ? moment > before : moment < before))
+    .filter((timeKey) => before === null || (isOldestFirst ? timeKey > before : timeKey < before))
     .sort();
   if (!isOldestFirst) matches.reverse();
-  const moments = matches.slice(0, limit);
-  return { of, moments, next: matches.length > limit ? moments.at(-1)! : null, mails: [] };
+  const timeKeys = matches.slice(0, limit);
+  return { of: node, moments: timeKeys, next: matches.length > limit ? timeKeys.at(-1)! : null, mails: [] };
 }
 
 interface Gateways {
   readonly [name: string]: {
-    readonly own: Mails;
-    readonly copies?: Readonly<Record<string, Mails>>;
+    readonly own: Messages;
+    readonly copies?: Readonly<Record<string, Messages>>;
     readonly isEarlier?: boolean;
   } | null;
 }
@@ -71,8 +75,8 @@ function createTraces(gateways: Gateways): ClusterTraces {
         node: nodeOf(name),
         name,
         sources: [
-          source(null, gateway.own, query),
-          ...copies.map(([of, mails]) => source(nodeOf(of), mails, query)),
+          respond(null, gateway.own, query),
+          ...copies.map(([owner, messages]) => respond(nodeOf(owner), messages, query)),
         ],
       };
     }),
@@ -82,13 +86,17 @@ function createTraces(gateways: Gateways): ClusterTraces {
 const ALL = { search: '', state: null as MessageState | null, before: null as string | null, limit: 3 };
 
 /** Reads all pages in turn, and checks that oldest-first order gives the same messages. */
-async function walk(traces: ClusterTraces, state: MessageState | null = null): Promise<string[]> {
-  const ids = await pages(traces, state, '-atMs');
-  assert.deepEqual(await pages(traces, state, 'atMs'), ids.toReversed());
+async function listAllIds(traces: ClusterTraces, state: MessageState | null = null): Promise<string[]> {
+  const ids = await readAllPages(traces, state, '-atMs');
+  assert.deepEqual(await readAllPages(traces, state, 'atMs'), ids.toReversed());
   return ids;
 }
 
-async function pages(traces: ClusterTraces, state: MessageState | null, order: string): Promise<string[]> {
+async function readAllPages(
+  traces: ClusterTraces,
+  state: MessageState | null,
+  order: string,
+): Promise<string[]> {
   const ids: string[] = [];
   for (let before: string | null = null; ; ) {
     const { rows, next } = await listMessages(traces, { ...ALL, state, before, order });
@@ -114,7 +122,7 @@ describe('a search across all gateways', () => {
       all.unshift(id);
     }
     const traces = createTraces({ 'gw-1': { own: first }, 'gw-2': { own: second } });
-    assert.deepEqual(await walk(traces), all);
+    assert.deepEqual(await listAllIds(traces), all);
     const { rows, silent } = await traces.search({ ...ALL, limit: 100 });
     assert.deepEqual(
       rows.map(({ gateways }) => gateways[0]?.name),
@@ -125,7 +133,7 @@ describe('a search across all gateways', () => {
 
   it('shows a message that one gateway accepted and another took over once, with the data of both', async () => {
     const decided = toMessageRecords('protect', { ...journals.protect[0]!, atMs: START + 30_000 });
-    const done = journals.send.reduce((parts, record) => toMessageRecords('send', record, parts), decided);
+    const delivered = journals.send.reduce((parts, record) => toMessageRecords('send', record, parts), decided);
     // When the first gateway returns, it drops what it had queued.
     const dropped = {
       ...journals.send[0]!,
@@ -139,12 +147,12 @@ describe('a search across all gateways', () => {
     );
     const traces = createTraces({
       'gw-1': { own: { [MAIL_ID]: toMessageRecords('send', dropped, received(MAIL_ID, START)) } },
-      'gw-2': { own: { ...others, [MAIL_ID]: done } },
+      'gw-2': { own: { ...others, [MAIL_ID]: delivered } },
     });
-    const ids = await walk(traces);
+    const ids = await listAllIds(traces);
     assert.deepEqual(ids, ['m-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0', MAIL_ID]);
-    assert.deepEqual(await walk(traces, 'in-line'), ids.slice(0, 6)); // This is how it looks to the first gateway alone.
-    assert.deepEqual(await walk(traces, 'sent'), [MAIL_ID]);
+    assert.deepEqual(await listAllIds(traces, 'in-line'), ids.slice(0, 6)); // This is how it looks to the first gateway alone.
+    assert.deepEqual(await listAllIds(traces, 'sent'), [MAIL_ID]);
     const { mail } = await traces.get(MAIL_ID);
     assert.deepEqual(mail?.gateways, [
       { name: 'gw-1', isCopy: false },
@@ -165,7 +173,7 @@ describe('a search across all gateways', () => {
       'gw-1': { own: { taken: received('taken', START) } },
       'gw-2': { own: { ...Object.fromEntries(between), taken: sent(START + 30_000) } },
     });
-    assert.deepEqual(await walk(traces, 'sent'), ['taken', 'm-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0']);
+    assert.deepEqual(await listAllIds(traces, 'sent'), ['taken', 'm-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0']);
   });
 
   it('reports a gateway that cannot list oldest first, and uses its replica instead', async () => {
@@ -173,7 +181,7 @@ describe('a search across all gateways', () => {
     const own = { young: received('young', START + 1) };
     const earlier = { own: old, isEarlier: true };
     const copied = createTraces({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
-    assert.deepEqual(await walk(copied), ['young', 'old']);
+    assert.deepEqual(await listAllIds(copied), ['young', 'old']);
     const withoutReplica = createTraces({ 'gw-1': { own }, 'gw-2': earlier });
     const { silent } = await listMessages(withoutReplica, { ...ALL, order: 'atMs' });
     assert.deepEqual(silent, [{ name: 'gw-2', hasCopy: false }]);
@@ -182,16 +190,16 @@ describe('a search across all gateways', () => {
 
   it('sorts the newest messages by another field, and continues to the older ones', async (context) => {
     context.mock.timers.enable({ apis: ['Date'] }); // No response times out, however slow the machine is.
-    const mails = Array.from({ length: 260 }, (_, n) => {
+    const messages = Array.from({ length: 260 }, (_, n) => {
       const sender = `p${(n * 7) % 260}@example.org`;
       const record = { ...journals.receive[0]!, spoolId: `m-${n}`, atMs: START + n, sender };
       return [record.spoolId, toMessageRecords('receive', record)] as const;
     });
     const everyOtherMessage = (rest: number) => ({
-      own: Object.fromEntries(mails.filter((_, n) => n % 2 === rest)),
+      own: Object.fromEntries(messages.filter((_, n) => n % 2 === rest)),
     });
     const traces = createTraces({ 'gw-1': everyOtherMessage(0), 'gw-2': everyOtherMessage(1) });
-    const senders = (some: typeof mails): string[] =>
+    const sendersDescending = (some: typeof messages): string[] =>
       some
         .map(([, parts]) => Number(parts.received?.sender?.replace(/\D/g, '')))
         .sort((a, b) => b - a)
@@ -200,8 +208,12 @@ describe('a search across all gateways', () => {
     const first = await listMessages(traces, request);
     const second = await listMessages(traces, { ...request, before: first.next });
     assert.deepEqual(
-      [first, second].map(({ rows }) => rows.map(({ sender }) => sender)),
-      [senders(mails.slice(10)), senders(mails.slice(0, 10))],
+      first.rows.map(({ sender }) => sender),
+      sendersDescending(messages.slice(10)),
+    );
+    assert.deepEqual(
+      second.rows.map(({ sender }) => sender),
+      sendersDescending(messages.slice(0, 10)),
     );
     assert.equal(second.next, null);
   });
@@ -209,8 +221,8 @@ describe('a search across all gateways', () => {
   it("shows a lost gateway's messages from its replica and says so, but prefers the gateway itself when it is up", async () => {
     const lost = { lost: received('lost', START) };
     const holder = { own: {}, copies: { 'gw-2': lost } };
-    const gone = createTraces({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': holder });
-    const page = await gone.search(ALL);
+    const withGatewayDown = createTraces({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': holder });
+    const page = await withGatewayDown.search(ALL);
     assert.deepEqual(page.rows[0]?.gateways, [{ name: 'gw-2', isCopy: true }]);
     assert.deepEqual(page.silent, [{ name: 'gw-2', hasCopy: true }]);
     const reachable = createTraces({ 'gw-1': { own: {} }, 'gw-2': { own: lost }, 'gw-3': holder });

@@ -20,7 +20,7 @@ function writeBacklog(messages: number): void {
   writeFileSync(join(folder, 'send.jsonl'), sent);
 }
 
-const read = (from: Checkpoints) =>
+const readBatches = (from: Checkpoints) =>
   [...readTraceBatches(folder, ['receive', 'send'], from)].map(({ records, checkpoints }) => ({
     names: records.map(({ source, spoolId }) => `${source} ${spoolId}`),
     messages: new Set(records.map(({ spoolId }) => spoolId)).size,
@@ -29,7 +29,7 @@ const read = (from: Checkpoints) =>
 
 it('puts the records of a message into one batch although one journal lags', () => {
   writeBacklog(1000);
-  const batches = read({});
+  const batches = readBatches({});
   assert.equal(batches.flatMap(({ names }) => names).length, 2000);
   assert.equal(
     batches.reduce((sum, { messages }) => sum + messages, 0),
@@ -41,9 +41,9 @@ it('loses no record when reading resumes after any batch, and advances within a 
   writeBacklog(2500);
   const received: string[] = [];
   const saved: Checkpoints = {};
-  const remaining = read({}).map(({ names, checkpoints }) => {
+  const remaining = readBatches({}).map(({ names, checkpoints }) => {
     received.push(...names);
-    const rest = read(Object.assign(saved, checkpoints)).flatMap((batch) => batch.names);
+    const rest = readBatches(Object.assign(saved, checkpoints)).flatMap((batch) => batch.names);
     assert.equal(new Set([...received, ...rest]).size, 5000);
     return rest.length;
   });
