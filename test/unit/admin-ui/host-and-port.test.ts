@@ -4,5 +4,12 @@ import { it } from 'node:test';
 import { formatHostAndPort } from '../../../admin-ui/src/pages/mail-flow/routes/host-and-port.ts';
 
 it('shows the port once, and apart from an IPv6 address', () => {
-  for (const [host, expected] of [['relay.example', 'relay.example:587'],['relay.example:587', 'relay.example:587'],['2001:db8::587', '[2001:db8::587]:587'],['[2001:db8::1]', '[2001:db8::1]:587'],['[2001:db8::1]:587', '[2001:db8::1]:587'],] as const) assert.equal(formatHostAndPort({ host, port: 587 }), expected);
+  for (const [host, expected] of [
+    ['relay.example', 'relay.example:587'],
+    ['relay.example:587', 'relay.example:587'],
+    ['2001:db8::587', '[2001:db8::587]:587'],
+    ['[2001:db8::1]', '[2001:db8::1]:587'],
+    ['[2001:db8::1]:587', '[2001:db8::1]:587'],
+  ] as const)
+    assert.equal(formatHostAndPort({ host, port: 587 }), expected);
 });

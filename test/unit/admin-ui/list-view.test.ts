@@ -33,9 +33,9 @@ describe('a list', () => {
     assert.deepEqual(visibleRowIndexes({ order: '-2' }), [0, 2, 1]);
     const sortedRowIndexes = (order: string) => sortedRows(rows, order).map((row) => rows.indexOf(row));
     assert.deepEqual(sortedRowIndexes('name'), [2, 1, 0]);
-assert.deepEqual(sortedRowIndexes('-name'), [0, 1, 2]);
-assert.deepEqual(sortedRowIndexes('atMs'), [2, 0, 1]);
-assert.deepEqual(sortedRowIndexes('-atMs'), [0, 2, 1]);
+    assert.deepEqual(sortedRowIndexes('-name'), [0, 1, 2]);
+    assert.deepEqual(sortedRowIndexes('atMs'), [2, 0, 1]);
+    assert.deepEqual(sortedRowIndexes('-atMs'), [0, 2, 1]);
   });
 
   it('is exported so that a spreadsheet reads each cell literally and executes none', () => {
@@ -55,8 +55,8 @@ assert.deepEqual(sortedRowIndexes('-atMs'), [0, 2, 1]);
     const firstRowStart = (locale: string) =>
       toCsv([0.5], shareColumns, locale).split('\r\n')[1]?.slice(0, 8);
     assert.equal(firstRowStart('en-US'), '0.5,1970');
-for (const locale of ['de-DE', 'nl-NL', 'en-DE']) assert.equal(firstRowStart(locale), '0,5;1970', locale);
-assert.equal(firstRowStart('de-CH'), '0.5;1970');
+    for (const locale of ['de-DE', 'nl-NL', 'en-DE']) assert.equal(firstRowStart(locale), '0,5;1970', locale);
+    assert.equal(firstRowStart('de-CH'), '0.5;1970');
   });
 });
 

@@ -52,10 +52,10 @@ it('keeps a connection rule for one client ahead of a new rule for its network',
   }
 });
 
-it("does not take a rule for all IPv4 addresses to cover an IPv6 address", () => {
-assert.ok(!shadows({ peers: ['0.0.0.0/0'] }, { peers: ['::1'] }));
+it('does not take a rule for all IPv4 addresses to cover an IPv6 address', () => {
+  assert.ok(!shadows({ peers: ['0.0.0.0/0'] }, { peers: ['::1'] }));
 });
 
-it("keeps a connection rule for one client ahead of a new rule for a whole listener", () => {
-assert.equal(findInsertPosition({ listeners: ['outside'] }, [{ peers: ['192.0.2.17'] }, {}]), 1);
+it('keeps a connection rule for one client ahead of a new rule for a whole listener', () => {
+  assert.equal(findInsertPosition({ listeners: ['outside'] }, [{ peers: ['192.0.2.17'] }, {}]), 1);
 });

@@ -253,7 +253,7 @@ describe('a scrub', () => {
     }
   });
 
-  it("detects an added vault entry", async () => {
+  it('detects an added vault entry', async () => {
     const { reason } = await tamper((db) => db.put(Buffer.from('vdata-key/x'), Buffer.alloc(80)));
     assert.match(reason, /altered|vault/);
   });

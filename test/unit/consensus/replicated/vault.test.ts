@@ -249,7 +249,7 @@ describe('the vault of a cluster', () => {
     });
   });
 
-  it("reports a put or an erasure as done only if it was applied, whichever responses are lost", async () => {
+  it('reports a put or an erasure as done only if it was applied, whichever responses are lost', async () => {
     const chance = new Chance(7);
     const rates = { latencyMsMax: 0, lost: 0, unclear: 0.4, watchLost: 0, watchRepeated: 0, watchOld: 0 };
     const faults = randomFaults({ ...rates, watchShuffled: 0, watchBroken: 0 }, chance.next);

@@ -258,7 +258,8 @@ describe('a new generation', () => {
       .when(start(2, [a]))
       .records(generation, removedEvent(a), { type: 'WitnessRemoved', node: c.node, at: 1 });
     const state = given(...threeVoters, generation, roleChanged(c, 'gateway'), removedEvent(a)).state();
-    assert.equal(state.status === 'formed' && state.generation, 2);
+    assert.ok(state.status === 'formed');
+    assert.equal(state.generation, 2);
   });
   it('must follow the previous one, and cannot start with a dead gateway', () => {
     given(...threeVoters)

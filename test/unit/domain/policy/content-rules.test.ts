@@ -119,7 +119,8 @@ describe('a condition on content', () => {
   it('lets one release pass every rule that would stop unreadable content, but none that would encrypt it', () => {
     const stops = [rule('a', ibans('hold'), HOLD), rule('b', ibans('hold', { in: ['body'] }), BOUNCE)];
     const { end } = searchAndPlan(compileRules([...stops, CATCH_ALL]), () => UNREADABLE);
-    assert.equal(end.kind === 'hold' && end.override, OVERRIDES.unreadable);
+    assert.ok(end.kind === 'hold');
+    assert.equal(end.override, OVERRIDES.unreadable);
     const past = [OVERRIDES.unreadable];
     assert.equal(result([...stops, CATCH_ALL], UNREADABLE, past), UNCHANGED);
     assert.equal(
@@ -131,7 +132,8 @@ describe('a condition on content', () => {
 
   it('quarantines rather than guesses if a search is missing', () => {
     const { end } = planFor(compileRules([rule('x', ibans('no-match'), ENCRYPT), CATCH_ALL]), mail, partner);
-    assert.equal(end.kind === 'hold' && end.reason, 'content-not-searched');
+    assert.ok(end.kind === 'hold');
+    assert.equal(end.reason, 'content-not-searched');
   });
 
   it('is searched only if the decision depends on it', () => {

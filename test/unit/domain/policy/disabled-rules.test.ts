@@ -45,7 +45,11 @@ describe('a disabled rule', () => {
     const disabledRule = rule('off', { disabled: true });
     assert.equal(coverageGaps(buildRuleSet(disabledRule)).length, 3);
     const parsed = parseRuleSet(buildRuleSet(disabledRule, rule('all'), rule('hidden')));
-    assert.deepEqual('warnings' in parsed && parsed.warnings.map(({ path }) => path), ['rules.2.when']);
+    assert.ok('warnings' in parsed);
+    assert.deepEqual(
+      parsed.warnings.map(({ path }) => path),
+      ['rules.2.when'],
+    );
   });
 
   it('forms no loop, accepts no recipient and sends no copy', () => {

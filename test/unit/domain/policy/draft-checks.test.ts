@@ -22,7 +22,8 @@ const outgoing = { direction: 'outgoing' };
 describe('the default rules', () => {
   it('cause no warnings', () => {
     const parsed = parseRuleSet(DEFAULT_RULE_SET);
-    assert.deepEqual('warnings' in parsed && parsed.warnings, []);
+    assert.ok('warnings' in parsed);
+    assert.deepEqual(parsed.warnings, []);
   });
 });
 

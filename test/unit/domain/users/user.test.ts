@@ -90,7 +90,8 @@ describe('a user', () => {
     const provisioned: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
     given(enrolled).when({ type: 'ProvisionSmime', smime, at: 2 }).records(provisioned);
     const state = given(enrolled, provisioned).state();
-    assert.deepEqual(state.status === 'enrolled' && state.smime, smime);
+    assert.ok(state.status === 'enrolled');
+    assert.deepEqual(state.smime, smime);
     const openPgp = { keyId: 'k2', fingerprint: 'ff', notAfter: null };
     given(enrolled)
       .when({ type: 'ProvisionOpenPgp', openPgp, at: 2 })
@@ -108,7 +109,8 @@ describe('a user', () => {
       .when({ type: 'EnrolPerson', ...alice, at: 1 })
       .records(enrolled);
     const state = given(enrolled, removed, enrolled).state();
-    assert.equal(state.status === 'enrolled' && state.smime, null);
+    assert.ok(state.status === 'enrolled');
+    assert.equal(state.smime, null);
   });
 
   const link = { directory: 'office', id: '07' };

@@ -17,7 +17,12 @@ describe('the approval requirement', () => {
       .records({ ...demanded, acts: [], at: 2 });
   });
   it('keeps the schema that earlier releases read, unless it names something new', () => {
-    for (const [action, schema] of [['export-private-key', 1],['appoint-delegate', 2],['all', 2],] as const) assert.equal(approvalPolicyDecider.minSchemaVersion?.({ ...demanded, acts: [action] }), schema, action);
+    for (const [action, schema] of [
+      ['export-private-key', 1],
+      ['appoint-delegate', 2],
+      ['all', 2],
+    ] as const)
+      assert.equal(approvalPolicyDecider.minSchemaVersion?.({ ...demanded, acts: [action] }), schema, action);
   });
   it('needs a second approver to be enabled, but not to be lifted', () => {
     given()

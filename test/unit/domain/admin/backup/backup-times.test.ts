@@ -40,9 +40,9 @@ describe('the next backup', () => {
     const nextAfterUntested = (untestedCount: number) =>
       nextBackupAt(planEvery(24), { testedAt: timeAt(2, 2), triedAt: timeAt(9, 2), untestedCount }, 0);
     assert.equal(nextAfterUntested(1), timeAt(9, 3));
-assert.equal(nextAfterUntested(2), timeAt(9, 4));
-assert.equal(nextAfterUntested(3), timeAt(9, 6));
-assert.equal(nextAfterUntested(60), timeAt(10, 2));
+    assert.equal(nextAfterUntested(2), timeAt(9, 4));
+    assert.equal(nextAfterUntested(3), timeAt(9, 6));
+    assert.equal(nextAfterUntested(60), timeAt(10, 2));
   });
 
   it('is due soon after an erasure, once', () => {

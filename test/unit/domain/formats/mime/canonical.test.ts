@@ -128,7 +128,7 @@ describe('a body prepared for signing', () => {
       );
     }
   });
-  it("is 7-bit or unchanged whenever it claims to be, and stays 7-bit when it is prepared again", async () => {
+  it('is 7-bit or unchanged whenever it claims to be, and stays 7-bit when it is prepared again', async () => {
     const line = fc.constantFrom('--a', '--a--', '--b', '--b--', '', 'text', 'Grüße', 'From me', 'x'.repeat(1_200), ' trailing ',
       'Content-Type: multipart/mixed; boundary=a', 'Content-Type: multipart/alternative; boundary=b', 'Content-Type: text/plain; charset=utf-8',
       'Content-Transfer-Encoding: 8bit', 'Content-Transfer-Encoding: base64', 'Content-Transfer-Encoding: quoted-printable',

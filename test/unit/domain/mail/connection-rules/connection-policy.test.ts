@@ -132,10 +132,10 @@ describe('the connection policy', () => {
     assert.equal(stateAfter(setRules('a', 0), setRules('a', 0)).version, 1);
     const decision = connectionPolicyDecider.decide(setRules('b', 0), stateAfter(setRules('a', 0)));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'list-changed' });
-});
+  });
 
-it("keeps its rules and their version when the limits change", () => {
-const limits: ConnectionPolicyCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
+  it('keeps its rules and their version when the limits change', () => {
+    const limits: ConnectionPolicyCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
     const policy = stateAfter(setRules('a', 0), limits, limits);
     assert.equal(policy.version, 1);
     assert.deepEqual(policy.limits, { recipientsMax: 5 });

@@ -111,9 +111,8 @@ describe('a device', () => {
       at,
     };
     const device = stateAfter(add, trust);
-    assert.deepEqual(device.status === 'active' && device.certificates, [
-      { by: 'fingerprint', sha256: 'ab'.repeat(32) },
-    ]);
+    assert.ok(device.status === 'active');
+    assert.deepEqual(device.certificates, [{ by: 'fingerprint', sha256: 'ab'.repeat(32) }]);
     assert.equal(outcome(trust, device), 'events: 0');
     const unknownCa: DeviceCommand = {
       type: 'TrustDeviceCertificate',

@@ -159,10 +159,10 @@ describe('an email that the gateway writes', () => {
       assert.doesNotMatch(html, /<a href="https:\/\/evil/);
       assert.equal(text.split(LINK).length, 2);
     }
-});
+  });
 
-it("uses no display name that has control characters or looks like an address", () => {
-assert.equal(toSafeDisplayName('Eve\r\nBcc: x\u202e'), 'Eve Bcc: x');
+  it('uses no display name that has control characters or looks like an address', () => {
+    assert.equal(toSafeDisplayName('Eve\r\nBcc: x\u202e'), 'Eve Bcc: x');
     assert.equal(toSafeDisplayName('ceo@bank.example'), undefined);
   });
 

@@ -139,10 +139,10 @@ describe("the gateway's status", () => {
       await report(unsigned, 'en'),
       'The message was encrypted. Its encryption does not protect against tampering. The message is not signed.',
     );
-});
+  });
 
-it("names every problem that a report can explain", async () => {
-for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
+  it('names every problem that a report can explain', async () => {
+    for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
       for (const problem of Object.keys(texts.problems)) {
         const header = parseEntity(
           await stamp(

@@ -29,9 +29,9 @@ describe('the formatted date of a message', () => {
     const atMs = parseDateFieldMs('Sat, 26 Dec 2026 16:22:28 +0000')!;
     assert.equal(formatZonedTime(atMs, 'en', 'Europe/Berlin'), '26 December 2026 at 17:22 CET');
     assert.equal(formatZonedTime(atMs, 'de', 'Europe/Berlin'), '26. Dezember 2026 um 17:22 MEZ');
-});
+  });
 
-it("is unknown if the field holds no date", () => {
-assert.equal(parseDateFieldMs('yesterday'), null);
+  it('is unknown if the field holds no date', () => {
+    assert.equal(parseDateFieldMs('yesterday'), null);
   });
 });

@@ -25,14 +25,14 @@ describe('the name of an attachment', () => {
     assert.equal(sanitizeAttachmentName('C:\\Windows\\evil.exe', FALLBACK), 'C__Windows_evil.exe');
     assert.equal(sanitizeAttachmentName('a\uff0fb\u2215c', FALLBACK), 'a_b_c');
     assert.equal(sanitizeAttachmentName('file.txt:stream', FALLBACK), 'file.txt_stream');
-});
+  });
 
-it("is never a reserved device name", () => {
-assert.equal(sanitizeAttachmentName('CON.pdf', FALLBACK), '_CON.pdf');
-});
+  it('is never a reserved device name', () => {
+    assert.equal(sanitizeAttachmentName('CON.pdf', FALLBACK), '_CON.pdf');
+  });
 
-it("is the fallback if nothing is left of it", () => {
-assert.equal(sanitizeAttachmentName('...', FALLBACK), FALLBACK);
+  it('is the fallback if nothing is left of it', () => {
+    assert.equal(sanitizeAttachmentName('...', FALLBACK), FALLBACK);
     assert.equal(sanitizeAttachmentName('', FALLBACK), FALLBACK);
   });
 

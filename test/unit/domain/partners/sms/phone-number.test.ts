@@ -30,8 +30,8 @@ it('reads the usual ways of writing a number', () => {
   assert.equal(parsePhoneNumber('612 34 56 78', '34'), '+34612345678');
 });
 
-it("masks all but the country code and the last two digits", () => {
-assert.equal(maskPhoneNumber(NUMBER), '+41 ••• ••67');
+it('masks all but the country code and the last two digits', () => {
+  assert.equal(maskPhoneNumber(NUMBER), '+41 ••• ••67');
 });
 
 it('rejects an incomplete or ambiguous number instead of guessing', () => {

@@ -97,7 +97,7 @@ describe('the built-in CA', () => {
     ]);
     assert.deepEqual(crlEntries(given().state(), 1), []);
   });
-  it("lists each of 20,000 revocations", () => {
+  it('lists each of 20,000 revocations', () => {
     let state = caDecider.evolve(caDecider.initialState, created);
     for (let i = 0; i < 20_000; i++) {
       state = caDecider.evolve(state, { ...revoked, serial: i.toString(16) });

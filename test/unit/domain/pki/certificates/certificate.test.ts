@@ -43,19 +43,22 @@ describe('a certificate', () => {
   it('imported from a signed message is trusted only through its path', () => {
     given().when(importFrom('signed-mail')).records(imported);
     const state = given(imported).state();
-    assert.equal(state.status === 'known' && state.trust, 'by-path');
+    assert.ok(state.status === 'known');
+    assert.equal(state.trust, 'by-path');
   });
   it('imported by an operator is trusted', () => {
     given()
       .when(importFrom('operator'))
       .records({ ...imported, origin: 'operator' });
     const state = given({ ...imported, origin: 'operator' }).state();
-    assert.equal(state.status === 'known' && state.trust, 'trusted');
+    assert.ok(state.status === 'known');
+    assert.equal(state.trust, 'trusted');
   });
   it('of a CA is not trusted by being imported', () => {
     const ca = { ...imported, origin: 'operator' as const, usages: ['ca' as const] };
     const state = given(ca).state();
-    assert.equal(state.status === 'known' && state.trust, 'by-path');
+    assert.ok(state.status === 'known');
+    assert.equal(state.trust, 'by-path');
   });
   it('is unchanged when it is seen again', () =>
     given(imported).when(importFrom('signed-mail')).recordsNothing());

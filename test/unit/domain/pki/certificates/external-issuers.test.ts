@@ -134,9 +134,11 @@ describe('a request to an external issuer', () => {
   it('remembers the certificate that it renews, even after a rejection', () => {
     const refuse = { type: 'RefuseExternalRequest', why: 'no', at: 4 } as const;
     const next = requestAfter(begin, complete, begin, refuse, begin);
-    assert.equal(next.status === 'waiting' && next.renews, 'ab');
+    assert.ok(next.status === 'waiting');
+    assert.equal(next.renews, 'ab');
     const elsewhere = requestAfter(begin, complete, { ...begin, issuer: 'https://other.example/est' });
-    assert.equal(elsewhere.status === 'waiting' && elsewhere.renews, null);
+    assert.ok(elsewhere.status === 'waiting');
+    assert.equal(elsewhere.renews, null);
   });
 
   it("is completed once: a second gateway's response is rejected", () => {

@@ -43,7 +43,8 @@ describe('a domain key statement', () => {
         const text = buildSigned(body);
         const offset = position % (text.length + 1);
         const parsed = parseStatement(text.slice(0, offset) + inserted + text.slice(offset + removed));
-        if (parsed?.body === body) assert.deepEqual(parsed, { ...statement, body, signatures: parsed.signatures });
+        if (parsed?.body === body)
+          assert.deepEqual(parsed, { ...statement, body, signatures: parsed.signatures });
       }),
       RUN_OPTIONS,
     );

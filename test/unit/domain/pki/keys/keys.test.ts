@@ -88,7 +88,8 @@ describe('a key record', () => {
       .when({ type: 'AddKeyHandle', ...handle, at: 3 })
       .recordsNothing();
     const after = given(generatedInHsm, added).state();
-    assert.deepEqual(after.status !== 'absent' && after.facts.resident, {
+    assert.ok(after.status !== 'absent');
+    assert.deepEqual(after.facts.resident, {
       'gateway-1': 'pkcs11:token=a;id=%01',
       'gateway-2': 'pkcs11:token=b;id=%01',
     });

@@ -24,7 +24,12 @@ describe('a domain key', () => {
 
   it('has lower priority than an assignment to a single address', () => {
     const projection = new KeyAssignmentsProjection();
-    const assignedToAddress = { type: 'KeyAssigned', target: 'Anna@company.example', key: 'smime/cd', at: 5 } as const;
+    const assignedToAddress = {
+      type: 'KeyAssigned',
+      target: 'Anna@company.example',
+      key: 'smime/cd',
+      at: 5,
+    } as const;
     const history = recordEvents(
       { reach: target, event: assigned },
       { reach: 'anna@company.example', event: assignedToAddress },

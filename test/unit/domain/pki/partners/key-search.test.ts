@@ -58,7 +58,8 @@ describe('a list of key servers', () => {
 
   it('is recorded once', () => {
     const decision = configure(search);
-    assert.equal(decision.kind === 'accepted' && decision.events.length, 1);
+    assert.ok(decision.kind === 'accepted');
+    assert.equal(decision.events.length, 1);
     const repeated = keySearchSetting.decide({ value: search, at: 2 }, search);
     assert.deepEqual(repeated, { kind: 'accepted', events: [] });
   });

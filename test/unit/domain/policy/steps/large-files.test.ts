@@ -57,6 +57,7 @@ describe('linkFiles', () => {
       version: 1,
       rules: [{ name: 'x', when: { always: true }, passes: buildPasses({}) }],
     });
-    assert.equal('ruleSet' in parsed && ruleSetSchemaVersion(parsed.ruleSet), 3);
+    assert.ok('ruleSet' in parsed);
+    assert.equal(ruleSetSchemaVersion(parsed.ruleSet), 3);
   });
 });

@@ -31,7 +31,8 @@ test('an IPv4 address gets a host prefix, and an IPv6 address either a host pref
     ['2001:db8::10/128', '2001:db8::10/128'],
   ] as const) {
     const placement = placeAddresses({ addresses: [written] }, LOCAL);
-    assert.equal('addresses' in placement && placement.addresses[0].cidr, assigned);
+    assert.ok('addresses' in placement);
+    assert.equal(placement.addresses[0].cidr, assigned);
   }
 });
 

@@ -15,17 +15,23 @@ describe('the lockout', () => {
   it('counts per account across all addresses, and per address across all accounts', () => {
     const byAccount = createLockout();
     assert.equal(
-      failuresUntilWait((n) => byAccount.attempt('Anna', `192.0.2.${n}`, 0)), FREE_FAILURES);
+      failuresUntilWait((n) => byAccount.attempt('Anna', `192.0.2.${n}`, 0)),
+      FREE_FAILURES,
+    );
     assert.ok(byAccount.attempt('anna', '192.0.2.200', 0) > 0, 'in whatever case the name is written');
     const byAddress = createLockout();
     assert.equal(
-      failuresUntilWait((n) => byAddress.attempt(`name${n}`, '192.0.2.1', 0)), FREE_FAILURES);
+      failuresUntilWait((n) => byAddress.attempt(`name${n}`, '192.0.2.1', 0)),
+      FREE_FAILURES,
+    );
   });
 
   it('treats an IPv6 /64 as one address, and an IPv4 address as itself in any notation', () => {
     const lockout = createLockout();
     assert.equal(
-      failuresUntilWait((n) => lockout.attempt(`n${n}`, `2001:db8:0:1::${n}`, 0)), FREE_FAILURES);
+      failuresUntilWait((n) => lockout.attempt(`n${n}`, `2001:db8:0:1::${n}`, 0)),
+      FREE_FAILURES,
+    );
     assert.ok(lockout.attempt('x', '2001:db8:0:1:ffff::1', 0) > 0);
     assert.equal(lockout.attempt('x', '2001:db8:0:2::1', 0), 0);
     const mapped = createLockout();
@@ -48,7 +54,9 @@ describe('the lockout', () => {
     assert.equal(lastWaitMs, WAIT_MS_MAX);
     nowMs += 25 * 3_600_000;
     assert.equal(
-      failuresUntilWait(() => lockout.attempt('anna', '192.0.2.1', nowMs)), FREE_FAILURES);
+      failuresUntilWait(() => lockout.attempt('anna', '192.0.2.1', nowMs)),
+      FREE_FAILURES,
+    );
   });
 
   it('expires on time even if the clock was a year ahead', () => {

@@ -133,7 +133,10 @@ describe('a search across all gateways', () => {
 
   it('shows a message that one gateway accepted and another took over once, with the data of both', async () => {
     const decided = toMessageRecords('protect', { ...journals.protect[0]!, atMs: START + 30_000 });
-    const delivered = journals.send.reduce((parts, record) => toMessageRecords('send', record, parts), decided);
+    const delivered = journals.send.reduce(
+      (parts, record) => toMessageRecords('send', record, parts),
+      decided,
+    );
     // When the first gateway returns, it drops what it had queued.
     const dropped = {
       ...journals.send[0]!,
