@@ -57,16 +57,16 @@ describe('the first minutes', () => {
   });
 
   /** Omits transient notifications. */
-  async function shot(name: string): Promise<void> {
+  async function takeScreenshot(name: string): Promise<void> {
     if (!SCREENSHOTS) return;
-    const notes = page.locator('.mantine-Notification-closeButton');
-    while ((await notes.count()) > 0) await notes.first().click();
+    const closeButtons = page.locator('.mantine-Notification-closeButton');
+    while ((await closeButtons.count()) > 0) await closeButtons.first().click();
     await page.locator('.mantine-Notification-root').first().waitFor({ state: 'detached' });
     await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`) });
   }
 
   const row = (text: string | RegExp) => page.locator('tbody tr').filter({ hasText: text });
-  const source = () =>
+  const readSource = () =>
     page
       .getByLabel('Source')
       .textContent()
@@ -74,8 +74,8 @@ describe('the first minutes', () => {
 
   const button = (name: string, where: Page = page) => where.getByRole('button', { name, exact: true });
   const result = () => page.getByRole('status', { name: 'Result' });
-  const body = () => page.frameLocator('iframe[title="Message body"]');
-  const secretIn = (title: string) => page.getByRole('status').filter({ hasText: title }).locator('code');
+  const bodyFrame = () => page.frameLocator('iframe[title="Message body"]');
+  const findSecret = (title: string) => page.getByRole('status').filter({ hasText: title }).locator('code');
 
   function click(target: Locator): Promise<void> {
     clicks += 1;
@@ -96,7 +96,7 @@ describe('the first minutes', () => {
     return tab;
   }
 
-  async function save(label: string): Promise<Buffer> {
+  async function downloadFile(label: string): Promise<Buffer> {
     const [download] = await Promise.all([page.waitForEvent('download'), click(button(label))]);
     return readDownload(download);
   }
@@ -147,11 +147,11 @@ describe('the first minutes', () => {
     await page.getByText('The signature is valid').waitFor();
     await page.getByText('Signed by alice@example.org').waitFor();
     await page.getByText(SECRET).waitFor();
-    const text = await source();
+    const text = await readSource();
     assert.match(text, /application\/pkcs7-mime; smime-type=enveloped-data/);
     assert.ok(!text.includes(SECRET));
-    await shot('sent');
-    assert.match(String(await save('Save results.csv')), /^Test,Result/);
+    await takeScreenshot('sent');
+    assert.match(String(await downloadFile('Save results.csv')), /^Test,Result/);
     assert.ok(clicks <= CLICKS_MAX);
   });
 
@@ -160,10 +160,10 @@ describe('the first minutes', () => {
     await row('Re: Laboratory results').getByText('decrypted').click();
     await page.getByText('Status shown to the recipient').waitFor();
     await page.getByRole('status').getByText('Valid signature of the sender: bob@partner.example').waitFor();
-    const text = await source();
+    const text = await readSource();
     assert.match(text, /This reply is signed and encrypted, too/);
     assert.match(text, /^X-Sealgate-Status: .*status=decrypted-verified/ms);
-    await shot('try-out-answer');
+    await takeScreenshot('try-out-answer');
   });
 
   it('sends a sample with OpenPGP, and verifies the encrypted reply', async () => {
@@ -172,7 +172,7 @@ describe('the first minutes', () => {
     await page.getByText('Signed by alice@example.org').waitFor();
     await page.getByText(SECRET).waitFor();
     assert.ok(clicks <= CLICKS_MAX);
-    assert.ok(!(await source()).includes(SECRET));
+    assert.ok(!(await readSource()).includes(SECRET));
     await page.getByRole('button', { name: 'Send encrypted reply' }).click();
     await row('Re: Laboratory results').nth(1).waitFor();
     await page
@@ -194,15 +194,19 @@ describe('the first minutes', () => {
   it('opens a PDF with the password that the page shows, and receives the reply to it', async () => {
     await sendSample('Send as PDF');
     await row('PDF, encrypted').waitFor();
-    const password = await secretIn('Password of the PDF').innerText();
-    await body().getByText('paula@patient.example').or(body().getByText('Paula Patient')).first().waitFor();
+    const password = await findSecret('Password of the PDF').innerText();
+    await bodyFrame()
+      .getByText('paula@patient.example')
+      .or(bodyFrame().getByText('Paula Patient'))
+      .first()
+      .waitFor();
     assert.equal(await page.getByText('Arrived unencrypted').count(), 0);
-    await shot('demo-pdf');
-    const open = page.getByRole('link', { name: /^Open .*\.pdf$/ });
-    const url = `${gateway.webUrl}${await open.getAttribute('href')}`;
+    await takeScreenshot('demo-pdf');
+    const openLink = page.getByRole('link', { name: /^Open .*\.pdf$/ });
+    const url = `${gateway.webUrl}${await openLink.getAttribute('href')}`;
     const [request] = await Promise.all([
       browser.context.waitForEvent('request', (r) => r.url() === url),
-      click(open),
+      click(openLink),
     ]);
     assert.match((await (await request.response())?.headerValue('content-disposition')) ?? '', /^inline/);
     assert.ok(clicks <= CLICKS_MAX);
@@ -212,7 +216,7 @@ describe('the first minutes', () => {
     assert.match(pdf.text.replace(/\s+/g, ' '), new RegExp(SECRET));
     assert.deepEqual(pdf.attachments, ['results.csv']);
     await button('Show the notification').click();
-    await body().getByText(password).first().waitFor();
+    await bodyFrame().getByText(password).first().waitFor();
 
     const tab = await browser.context.newPage();
     await tab.goto(pdf.links.find((link) => link.startsWith('http://127.0.0.1:')) ?? '');
@@ -226,11 +230,15 @@ describe('the first minutes', () => {
   it('signs in to webmail with the code that the page shows, and receives the reply', async () => {
     await sendSample('Send by webmail');
     await result().getByText('Demo: webmail for Walter').waitFor();
-    assert.doesNotMatch(await source(), /pkcs7-signature/, 'an external user does not trust the built-in CA');
-    const tab = await openTab(body().getByRole('link', { name: 'Read message' }));
+    assert.doesNotMatch(
+      await readSource(),
+      /pkcs7-signature/,
+      'an external user does not trust the built-in CA',
+    );
+    const tab = await openTab(bodyFrame().getByRole('link', { name: 'Read message' }));
     await click(button('Send me a code by email', tab));
-    const code = await secretIn('sent to walter@patient.example').innerText();
-    await shot('demo-webmail');
+    const code = await findSecret('sent to walter@patient.example').innerText();
+    await takeScreenshot('demo-webmail');
     await tab.locator('input[autocomplete=one-time-code]').fill(code);
     await tab.keyboard.press('Enter');
     await tab.getByText(SECRET).waitFor();
@@ -248,7 +256,7 @@ describe('the first minutes', () => {
     await result()
       .getByText(/hanna@patient\.example.*Demo: health data/)
       .waitFor();
-    await body().getByRole('link', { name: 'Read message' }).waitFor();
+    await bodyFrame().getByRole('link', { name: 'Read message' }).waitFor();
     await page.getByRole('link', { name: 'Trace and replay the decision' }).click();
     await button('Replay decision').click();
     await page.locator('[aria-live=polite]').getByText('Demo: health data').first().waitFor();
@@ -263,7 +271,7 @@ describe('the first minutes', () => {
     await result()
       .getByText(/stranger@elsewhere\.example.*Demo: marked \[secure\]/)
       .waitFor();
-    await body().getByRole('link', { name: 'Read message' }).waitFor();
+    await bodyFrame().getByRole('link', { name: 'Read message' }).waitFor();
   });
 
   it('shows a long subject in full, links URLs, and only saves an attached web page', async () => {
@@ -274,7 +282,7 @@ describe('the first minutes', () => {
     assert.equal(await cell.innerText(), subject);
     assert.ok(await cell.evaluate((element) => element.scrollWidth <= element.clientWidth));
     await page.getByRole('link', { name: 'https://clinic.example/visit', exact: true }).waitFor();
-    assert.deepEqual(await save('Save visit.html'), file.buffer);
+    assert.deepEqual(await downloadFile('Save visit.html'), file.buffer);
     assert.equal(await page.getByRole('link', { name: 'Open visit.html' }).count(), 0);
 
     const [newest] = await json<{ id: string }[]>(run('demo', 'list', '--json'));
@@ -293,8 +301,8 @@ describe('the first minutes', () => {
       '<img src="http://tracker.example/b"><a href="javascript:alert(1)">Run</a>\r\n';
     await submit(gateway.outsidePort, { from: 'eve@elsewhere.example', to: ['alice@example.org'], mail });
     await row('Newsletter').click();
-    await body().getByRole('heading', { name: 'News' }).waitFor();
-    assert.equal(await body().locator('script, img, [href]').count(), 0);
+    await bodyFrame().getByRole('heading', { name: 'News' }).waitFor();
+    assert.equal(await bodyFrame().locator('script, img, [href]').count(), 0);
   });
 
   it('shows a message from any mail client, and bounces one that cannot be protected', async () => {
@@ -308,17 +316,17 @@ describe('the first minutes', () => {
     });
     await row('carol@example.org').first().click();
     await page.getByText('→ carol@example.org').waitFor();
-    assert.ok(!(await source()).includes('secret plans'), 'no plaintext remains');
+    assert.ok(!(await readSource()).includes('secret plans'), 'no plaintext remains');
   });
 
   it('shows the trace of each message', async () => {
     await page.getByRole('link', { name: 'Message tracking', exact: true }).click();
     await page.getByRole('heading', { name: 'Message tracking', level: 1 }).waitFor();
     await page.getByText('bob@partner.example').first().waitFor();
-    await shot('try-out-mails');
+    await takeScreenshot('try-out-mails');
     await page.getByRole('cell', { name: 'bob@partner.example' }).last().click();
     await page.getByRole('dialog').getByText('S/MIME').first().waitFor();
-    await shot('try-out-mail');
+    await takeScreenshot('try-out-mail');
   });
 
   it('fits a phone with real messages, certificates and events', async () => {
@@ -328,10 +336,10 @@ describe('the first minutes', () => {
       await fitsWidth(page, path);
     }
     await row('PDF, encrypted').click();
-    await secretIn('Password of the PDF').waitFor();
+    await findSecret('Password of the PDF').waitFor();
     await fitsWidth(page, 'an open message');
     await page.emulateMedia({ colorScheme: 'dark' });
-    await shot('try-out-phone');
+    await takeScreenshot('try-out-phone');
     await page.setViewportSize(DESKTOP);
   });
 

@@ -40,7 +40,7 @@ describe('the domain key discovery page', () => {
   let stage: PageStage;
   let page: Page;
   let firstKey: string;
-  const state = () => stage.web.admin.query<DiscoveryState>('discovery.state');
+  const readDiscoveryState = () => stage.web.admin.query<DiscoveryState>('discovery.state');
   before(async () => {
     stage = await pageStage();
     ({ page } = stage);
@@ -105,7 +105,7 @@ describe('the domain key discovery page', () => {
     await page.getByLabel('Only these domains').fill('partner.example');
     await confirm('Save');
     await page.getByRole('button', { name: 'Save' }).first().waitFor({ state: 'detached' });
-    assert.deepEqual((await state()).settings.only, ['partner.example']);
+    assert.deepEqual((await readDiscoveryState()).settings.only, ['partner.example']);
   });
 
   it('publishes a domain and shows its DNS records', async () => {

@@ -32,8 +32,8 @@ describe('the DKIM and ARC page', () => {
     await dialog.getByRole('button', { name: action }).click();
     await dialog.waitFor({ state: 'detached' });
   };
-  const state = () => web.admin.query<DkimState>('dkim.state');
-  const keys = async () => (await state()).domains[0]!.keys;
+  const readDkimState = () => web.admin.query<DkimState>('dkim.state');
+  const listKeys = async () => (await readDkimState()).domains[0]!.keys;
 
   it('shows which keys sign, and the DNS records of all keys', async () => {
     await page.getByRole('link', { name: 'Mail flow' }).click();
@@ -47,7 +47,7 @@ describe('the DKIM and ARC page', () => {
     await page.getByText('not active yet', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Check DNS' }).first().click();
     await page.getByText('not published yet').first().waitFor();
-    const { records } = (await keys()).at(-1)!;
+    const { records } = (await listKeys()).at(-1)!;
     web.network.resolveRecords = async (query) => ({
       kind: 'ok',
       records: records.filter(({ name }) => name === query.name).map(({ text }) => [text]),
@@ -59,7 +59,7 @@ describe('the DKIM and ARC page', () => {
     await confirm('Revoke');
     await page.getByText('revoked', { exact: true }).waitFor();
     assert.deepEqual(
-      (await keys()).map(({ status }) => status),
+      (await listKeys()).map(({ status }) => status),
       ['revoked', 'former', 'signing'],
     );
   });
@@ -69,7 +69,10 @@ describe('the DKIM and ARC page', () => {
     await page.getByLabel('Sealed by').selectOption('example.org');
     await page.getByRole('button', { name: 'Save' }).click();
     await confirm('Save');
-    assert.partialDeepStrictEqual((await state()).checks, { listeners: 'all', sealer: 'example.org' });
+    assert.partialDeepStrictEqual((await readDkimState()).checks, {
+      listeners: 'all',
+      sealer: 'example.org',
+    });
     assert.deepEqual(stage.browserErrors, []);
   });
 });

@@ -10,7 +10,7 @@ import type { Page } from 'playwright-core';
 import { addSmimeKeys } from '#test/support/node/admin/server/seed.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the admin UI', () => {
+describe('erasure and the audit log in the admin UI', () => {
   let stage: PageStage;
   let page: Page;
   before(async () => {
@@ -35,13 +35,13 @@ describe('the admin UI', () => {
     await stage.readableInDark('erasure');
     await page.getByRole('button', { name: 'Erase…' }).click();
     await page.getByLabel('Reason').fill('case 7');
-    const erase = page.getByRole('button', { name: 'Erase permanently' });
-    assert.equal(await erase.isDisabled(), true);
+    const eraseButton = page.getByRole('button', { name: 'Erase permanently' });
+    assert.equal(await eraseButton.isDisabled(), true);
     await page.getByRole('dialog').getByRole('textbox').last().fill(bob);
-    await erase.click();
-    const saved = page.waitForEvent('download');
+    await eraseButton.click();
+    const download = page.waitForEvent('download');
     await page.getByRole('button', { name: `Statement for ${bob}` }).click();
-    assert.equal((await saved).suggestedFilename(), 'erasure.txt');
+    assert.equal((await download).suggestedFilename(), 'erasure.txt');
     assert.partialDeepStrictEqual(await stage.web.admin.query('erasure.list'), [
       { actor: 'operator/admin', reason: 'case 7' },
     ]);
@@ -50,10 +50,10 @@ describe('the admin UI', () => {
   it('downloads the audit log', async () => {
     await page.goto(`${stage.web.url}/log`);
     await page.getByRole('button', { name: 'Export audit log' }).click();
-    const saved = page.waitForEvent('download');
+    const download = page.waitForEvent('download');
     await page.getByRole('dialog').getByRole('button', { name: 'Download' }).click();
-    assert.match((await saved).suggestedFilename(), /^sealgate-log-.*\.jsonl$/);
-    assert.equal(await (await saved).failure(), null);
+    assert.match((await download).suggestedFilename(), /^sealgate-log-.*\.jsonl$/);
+    assert.equal(await (await download).failure(), null);
   });
 
   it('enables time stamps for the audit log', async () => {

@@ -28,7 +28,7 @@ import { PROGRAM } from '#test/support/program.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const WAIT_MS = 120_000;
-const MAIL_FLOW = 'What is behind and in front of the gateway?';
+const MAIL_FLOW_HEADING = 'What is behind and in front of the gateway?';
 const HOST = 'gw.postfix.example';
 
 describe('the first run', () => {
@@ -39,7 +39,7 @@ describe('the first run', () => {
   let server: Postfix;
   let relay: NextHop;
   let ports: { inside: number; outside: number; list: number };
-  const faults: string[] = [];
+  const browserErrors: string[] = [];
 
   before(async () => {
     builtPage();
@@ -60,7 +60,7 @@ describe('the first run', () => {
     gateway = await runTryOut([process.execPath, PROGRAM], {}, settings);
     browser = await testBrowser();
     page = await browser.context.newPage();
-    page.on('pageerror', (error) => faults.push(error.message));
+    page.on('pageerror', (error) => browserErrors.push(error.message));
   });
   after(async () => {
     await browser?.dispose();
@@ -76,7 +76,7 @@ describe('the first run', () => {
     page.getByRole('textbox', { name, exact: true }).fill(String(text));
   const choose = (name: string) => page.getByRole('radio', { name }).check();
   const initialPassword = () => /password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '';
-  const applyTick = () => page.getByRole('button', { name: /^4\./ }).getByRole('img');
+  const applyStepTick = () => page.getByRole('button', { name: /^4\./ }).getByRole('img');
   async function goToStep(title: string): Promise<void> {
     await press('Next');
     await page.getByRole('heading', { name: title }).waitFor();
@@ -120,10 +120,10 @@ describe('the first run', () => {
     await press('Test');
     await waitForText('an address of this machine');
     await checkPage('setup-organisation');
-    await goToStep(MAIL_FLOW);
+    await goToStep(MAIL_FLOW_HEADING);
     await page.goto(gateway.webUrl);
     await page.getByRole('link', { name: 'Continue setup' }).click();
-    await page.getByRole('heading', { name: MAIL_FLOW }).waitFor();
+    await page.getByRole('heading', { name: MAIL_FLOW_HEADING }).waitFor();
   });
 
   it('tests the mail server, its TLS, the ports and the next hop', async () => {
@@ -175,7 +175,7 @@ describe('the first run', () => {
     await waitForText(`Outgoing mail is sent through the smart host 127.0.0.1, port ${relay.port}.`);
     await waitForText(`sample users are removed, with their keys and PDF passwords: ${DEMO_USER}`);
     assert.equal(await page.getByText('receive.listeners').isVisible(), false, 'the YAML is folded away');
-    assert.equal(await applyTick().count(), 0);
+    assert.equal(await applyStepTick().count(), 0);
     await checkPage('setup-apply');
     assert.match(readFileSync(join(gateway.folder, 'sealgate.yaml'), 'utf8'), /tryOut: true/);
     await press('Apply and end demo mode');
@@ -190,7 +190,7 @@ describe('the first run', () => {
     await press('I have saved this');
     await page.getByRole('heading', { name: 'Connect your mail server' }).waitFor();
     await waitForText('Demo mode is off');
-    await applyTick().waitFor();
+    await applyStepTick().waitFor();
     const root = await fetch(`http://127.0.0.1:${ports.list}/crl/internal.cer`);
     assert.match(new X509Certificate(Buffer.from(await root.arrayBuffer())).subject, /C=NL\nO=Acme\n/);
   });
@@ -205,11 +205,11 @@ describe('the first run', () => {
       'authorities.list',
     ];
     let listed = '';
-    const isClean = async (): Promise<boolean> => {
+    const hasNoSampleData = async (): Promise<boolean> => {
       listed = JSON.stringify(await Promise.all(lists.map((name) => admin.query(name, {}))));
       return listed.includes(HOST) && !/example\.org|bob|Example Organisation|"revoked":true/.test(listed);
     };
-    await until(isClean, 20_000, () => listed);
+    await until(hasNoSampleData, 20_000, () => listed);
   });
 
   it('shows the Postfix settings, and reports a message as protected only if it is', async () => {
@@ -245,12 +245,12 @@ describe('the first run', () => {
   });
 
   it('has a page for the sender, the recipient and the domain of that message', async () => {
-    const setup = page.url();
+    const setupUrl = page.url();
     const admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
     // The rules do not sign the email that carries a PDF under the built-in CA, so the sender has no certificate yet.
     await admin.mutate('people.enroll', { address: 'ceo@postfix.example', name: '' });
     await admin.mutate('certificates.createKeys', { address: 'ceo@postfix.example', technology: 'smime' });
-    await page.goto(new URL('/people/ceo@postfix.example', setup).href);
+    await page.goto(new URL('/people/ceo@postfix.example', setupUrl).href);
     await page
       .getByRole('region', { name: 'Keys and certificates' })
       .getByText(/^Acme Mail CA/)
@@ -272,10 +272,10 @@ describe('the first run', () => {
       .first()
       .waitFor();
     await checkPage('real-external-user');
-    await page.goto(new URL('/domains/postfix.example', setup).href);
+    await page.goto(new URL('/domains/postfix.example', setupUrl).href);
     await waitForText(`127.0.0.1:${server.port}`);
     await checkPage('real-domain');
-    await page.goto(setup);
+    await page.goto(setupUrl);
   });
 
   it('changes a setting in the admin UI, and reports when it was rolled back', async () => {
@@ -290,6 +290,6 @@ describe('the first run', () => {
     await press('Save and restart');
     await waitForText(/in use by another program.*Changed on .*CRL distribution point/);
     await checkPage('settings');
-    assert.deepEqual(faults, []);
+    assert.deepEqual(browserErrors, []);
   });
 });

@@ -38,10 +38,10 @@ const WAIT_MS = 120_000;
 const CLICKS_MAX = 25;
 const TYPED_MAX = 12;
 const HOST = 'sicher.klinik-nord.de';
-const NAME = 'Klinikum Nord';
+const ORGANISATION = 'Klinikum Nord';
 const DOCTOR = 'anna@klinik-nord.de';
-const FILTER = '127.0.0.9';
-const STRANGER = '127.0.0.10';
+const SPAM_FILTER_IP = '127.0.0.9';
+const STRANGER_IP = '127.0.0.10';
 const INSIDE_PORT = 2525;
 const ACME_PORT = 14_000;
 
@@ -84,7 +84,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
   const waitForText = (content: string) => page.getByText(content).first().waitFor();
   const textbox = (name: string) => page.getByRole('textbox', { name, exact: true });
   const initialPassword = () => /password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '';
-  const servers = () => admin.query<WebmailServerRow[]>('webmail.servers');
+  const listWebmailServers = () => admin.query<WebmailServerRow[]>('webmail.servers');
 
   async function click(role: 'button' | 'link' | 'radio' | 'checkbox', name: string): Promise<void> {
     effort.clicks += 1;
@@ -110,9 +110,9 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     });
   async function sendAndReceive(to: string, subject: string, body: string): Promise<string> {
     await send(DOCTOR, to, subject, body);
-    const find = () => smartHost.mails.find((mail) => mail.to.includes(to));
-    await waitUntil(() => find() !== undefined);
-    return decodeQuotedPrintable(find()?.raw.toString() ?? '');
+    const findRelayed = () => smartHost.mails.find((mail) => mail.to.includes(to));
+    await waitUntil(() => findRelayed() !== undefined);
+    return decodeQuotedPrintable(findRelayed()?.raw.toString() ?? '');
   }
   const visit = (url: string) =>
     new Promise<{ issuer: string; html: string }>((resolve) => {
@@ -137,7 +137,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     await click('button', 'Sign in');
     await click('link', 'Start setup');
 
-    await type(textbox('Organisation name'), NAME);
+    await type(textbox('Organisation name'), ORGANISATION);
     await select('Language of notifications', 'de');
     await type(textbox('Country'), 'DE');
     await select('Time zone', 'Europe/Berlin');
@@ -146,7 +146,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     await click('button', 'Next');
 
     await type(textbox('Mail server address'), `127.0.0.1:${mailServer.port}`);
-    await type(textbox('IP addresses of the spam filter'), FILTER);
+    await type(textbox('IP addresses of the spam filter'), SPAM_FILTER_IP);
     await click('radio', 'Through a smart host, such as the spam filter');
     await type(textbox('Smart host address'), `127.0.0.1:${smartHost.port}`);
     await checkPage('go-live-mail-flow');
@@ -170,7 +170,8 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     await click('button', 'Apply and end demo mode');
     await page.locator('input[autocomplete=new-password]').first().waitFor();
     t.diagnostic(`${effort.clicks} clicks and ${effort.typed} typed values`);
-    assert.ok(effort.clicks <= CLICKS_MAX && effort.typed <= TYPED_MAX, JSON.stringify(effort));
+    assert.ok(effort.clicks <= CLICKS_MAX, `${effort.clicks} clicks`);
+    assert.ok(effort.typed <= TYPED_MAX, `${effort.typed} typed values`);
   });
 
   it('obtains a certificate for webmail', async () => {
@@ -202,13 +203,13 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
       'Donnerstag, Zimmer 12',
     );
     assert.match(notification, /^Content-Language: de\r$/m);
-    assert.ok(notification.includes(NAME), notification);
+    assert.ok(notification.includes(ORGANISATION), notification);
     assert.doesNotMatch(notification, /Zimmer 12|127\.0\.0\.1:\d/);
     const [link = ''] = new RegExp(`https://${HOST}/\\S+`).exec(notification) ?? [];
     // The notification leaves once the server has the message.
     const { issuer, html } = await visit(link);
     assert.match(issuer, /Pebble/);
-    assert.ok(html.includes(NAME), html);
+    assert.ok(html.includes(ORGANISATION), html);
     assert.match(html, /code/i);
   });
 
@@ -226,16 +227,16 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
   it('accepts incoming mail only from the spam filter', async () => {
     const mail = { from: 'eve@client.example', to: [DOCTOR], mail: 'Subject: Spam\r\n\r\nHello\r\n' };
     await cli('--config', join(gateway.folder, 'sealgate.yaml'))('status');
-    await assert.rejects(submit(25, { ...mail, localAddress: STRANGER }), /\b5\d\d\b/);
+    await assert.rejects(submit(25, { ...mail, localAddress: STRANGER_IP }), /\b5\d\d\b/);
     const listRejections = async () =>
       (await admin.query<MessagePage>('mails.list', { rejected: 'only' })).rejections;
     await waitUntil(async () => (await listRejections())?.length !== 0);
     assert.deepEqual(
       (await listRejections())?.map(({ peer }) => peer),
-      [STRANGER],
-      'the check of the status is not listed',
+      [STRANGER_IP],
+      'the probe of the status command is not listed as a rejection',
     );
-    await submit(25, { ...mail, localAddress: FILTER });
+    await submit(25, { ...mail, localAddress: SPAM_FILTER_IP });
     await waitUntil(() => mailServer.mails.some(({ from }) => from === mail.from));
   });
 
@@ -253,7 +254,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
       async () => (await admin.query<{ items: number | null }>('webmail.statistics')).items === 2,
     );
     assert.deepEqual(
-      (await servers()).map(({ isBuiltIn }) => isBuiltIn),
+      (await listWebmailServers()).map(({ isBuiltIn }) => isBuiltIn),
       [true],
     );
     const plan = await admin.query<SetupPlan>('setup.plan', {});

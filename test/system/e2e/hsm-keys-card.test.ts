@@ -16,7 +16,7 @@ import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts'
 import { chooseFor } from './member-menu.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-const SINGLE = 'Only one gateway can use 1 HSM key';
+const SINGLE_HOLDER_WARNING = 'Only one gateway can use 1 HSM key';
 let stage: PageStage;
 let page: Page;
 let web: RunningWeb;
@@ -35,7 +35,7 @@ after(() => stage?.dispose());
 
 it('lists the keys at risk with their remedy, and accepts one', async () => {
   await page.goto(`${web.url}/certificates/authorities`);
-  await page.getByText(SINGLE).waitFor();
+  await page.getByText(SINGLE_HOLDER_WARNING).waitFor();
   await page.getByText('Affected: carl@example.org. Mail that needs such a key waits').waitFor();
   await page.getByRole('row', { name: /ben@example.org one gateway only Decryption gw-2 no/ }).waitFor();
   await stage.check('HSM keys at risk');
@@ -46,7 +46,7 @@ it('lists the keys at risk with their remedy, and accepts one', async () => {
   await stage.confirm('Save');
   await page.getByText('Keys covered: 1. Keys still at risk: 1.').waitFor();
   await page.getByRole('row', { name: /ben@example.org risk accepted/ }).waitFor();
-  await page.getByText(SINGLE).waitFor({ state: 'detached' });
+  await page.getByText(SINGLE_HOLDER_WARNING).waitFor({ state: 'detached' });
 });
 
 it('proposes to accept the lost key, and warns of an acceptance that covers no key', async () => {
@@ -101,7 +101,7 @@ it('reports a replacement with DNS records that fit a phone, and points to its o
 });
 
 it('asks for replication, and shows why the server refuses it', async (t) => {
-  const choose = t.mock.method(web.services.hsmKeys, 'setStoragePolicy', async () => {
+  const setStoragePolicy = t.mock.method(web.services.hsmKeys, 'setStoragePolicy', async () => {
     throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
   });
   await page.getByLabel('Copy new keys to the other gateways’ tokens').check();
@@ -112,7 +112,7 @@ it('asks for replication, and shows why the server refuses it', async (t) => {
   await page.getByLabel('Reason').fill('separate tokens');
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
   await page.getByRole('dialog').getByText('This gateway has no HSM').waitFor();
-  assert.equal(choose.mock.calls[0]?.arguments[0]?.replicate, true);
+  assert.equal(setStoragePolicy.mock.calls[0]?.arguments[0]?.replicate, true);
 });
 
 it('warns of the accepted key before its gateway is removed, replaced or declared dead', async () => {

@@ -54,8 +54,8 @@ describe('the key store', () => {
 
   it('creates a CSR, and shows when the key was last used', async () => {
     await addUsers(web);
-    const [own] = await addSmimeKeys(web);
-    await page.goto(`${web.url}/certificates/${own}`);
+    const [certificateId] = await addSmimeKeys(web);
+    await page.goto(`${web.url}/certificates/${certificateId}`);
     await page.getByText('Last protected message').first().waitFor();
     await stage.check('own certificate');
     await page.getByRole('button', { name: 'Create CSR' }).click();
@@ -75,7 +75,7 @@ describe('the key store', () => {
     await page.getByLabel('Notify owners by email').waitFor();
     await page.getByRole('switch', { name: 'Notify owners by email' }).click();
     await eventually(
-      'still on',
+      'the notifications are still enabled',
       async () => !(await web.admin.query<{ wanted: boolean }>('certificates.ownerNotices')).wanted,
     );
   });

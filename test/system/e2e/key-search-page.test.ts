@@ -47,9 +47,9 @@ after(async () => {
 describe('the search page', () => {
   it('is accessible in light and dark mode, at widths from 320 pixels', async () => {
     await page.setViewportSize({ width: 320, height: 800 });
-    for (const [name, [query, shows]] of Object.entries(SEARCHES)) {
+    for (const [name, [query, expectedText]] of Object.entries(SEARCHES)) {
       await page.goto(`${server.url}/${query}`);
-      await page.getByText(shows).first().waitFor();
+      await page.getByText(expectedText).first().waitFor();
       await accessible(page, name);
       await readableInDark(page, name);
       await fitsWidth(page, name);

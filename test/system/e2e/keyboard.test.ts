@@ -47,7 +47,7 @@ describe('the admin UI by keyboard alone', () => {
       TIMEOUT_MS,
       () => page.url(),
     );
-  async function enter(text: string): Promise<void> {
+  async function typeAndEnter(text: string): Promise<void> {
     await page.keyboard.type(text);
     await page.keyboard.press('Enter');
   }
@@ -59,7 +59,7 @@ describe('the admin UI by keyboard alone', () => {
   /** The button that opened the dialog is gone afterwards. */
   async function giveReason(): Promise<void> {
     await keys.waitForFocus(page.getByLabel('Reason'));
-    await enter('asked for');
+    await typeAndEnter('asked for');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await keys.waitForFocus(page.locator('main *'));
   }
@@ -69,7 +69,7 @@ describe('the admin UI by keyboard alone', () => {
     await keys.waitForFocus(field('Username'));
     await page.keyboard.type('admin');
     await page.keyboard.press('Tab');
-    await enter(/password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '');
+    await typeAndEnter(/password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '');
     await keys.waitForFocus(heading('Overview'));
     await page.reload();
     await heading('Overview').waitFor();
@@ -92,7 +92,7 @@ describe('the admin UI by keyboard alone', () => {
       if (titles.has(currentPath)) continue;
       titles.set(currentPath, await page.title());
       faults.push(...(await keys.checkTabOrder()).map((fault) => `${path}: ${fault}`));
-      for (const more of await page.evaluate<string[]>(OFFERED)) paths.add(more);
+      for (const linkedPath of await page.evaluate<string[]>(OFFERED)) paths.add(linkedPath);
     }
     assert.deepEqual(faults, []);
     assert.ok(titles.size >= 30);
@@ -142,7 +142,7 @@ describe('the admin UI by keyboard alone', () => {
     await keys.reach(page.getByRole('combobox', { name: 'Condition' }).nth(2));
     await page.keyboard.type('Sender');
     await page.keyboard.press('Tab');
-    await enter('hr-*@example.org');
+    await typeAndEnter('hr-*@example.org');
     await keys.press(button('Remove action'));
     await keys.reach(page.getByRole('combobox', { name: 'Action', exact: true }));
     await page.keyboard.type('Quarantine');
@@ -174,7 +174,7 @@ describe('the admin UI by keyboard alone', () => {
     await keys.waitForFocus(page.locator('[role=dialog] *'));
     await keys.press(button('Release'));
     await keys.waitForFocus(page.getByLabel('Reason'));
-    await enter('asked for');
+    await typeAndEnter('asked for');
     await button('Release').waitFor({ state: 'detached' });
     await keys.waitForFocus(page.locator('[role=dialog], [role=dialog] *'));
     await page.keyboard.press('Escape');

@@ -35,7 +35,7 @@ const ARCHIVE = {
 
 describe('the mail flow forms', () => {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-root-'));
-  const calls = join(root, 'calls');
+  const systemctlCallsFile = join(root, 'calls');
   let service: ChildProcess;
   let gateway: Gateway;
   let browser: OpenClusterPage;
@@ -45,7 +45,9 @@ describe('the mail flow forms', () => {
 
   before(async () => {
     mkdirSync(join(root, 'bin'));
-    writeFileSync(join(root, 'bin/systemctl'), `#!/bin/sh\necho "$@" >>'${calls}'\n`, { mode: 0o755 });
+    writeFileSync(join(root, 'bin/systemctl'), `#!/bin/sh\necho "$@" >>'${systemctlCallsFile}'\n`, {
+      mode: 0o755,
+    });
     const socket = join(root, 'network.sock');
     service = spawn(process.execPath, [PROGRAM, 'network', 'serve', '--root', root, '--socket', socket], {
       stdio: 'ignore',
@@ -73,10 +75,10 @@ describe('the mail flow forms', () => {
   });
 
   const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
-  const open = (name: string) => page.getByRole('link', { name, exact: true }).click();
+  const followLink = (name: string) => page.getByRole('link', { name, exact: true }).click();
   const field = (name: string) => dialog.getByRole('textbox', { name, exact: true });
-  const file = () => parse(readFileSync(gateway.settingsFile, 'utf8'));
-  const mailTo = (to: string, port = gateway.insidePort, body = 'Hello') =>
+  const readSettingsFile = () => parse(readFileSync(gateway.settingsFile, 'utf8'));
+  const sendMailTo = (to: string, port = gateway.insidePort, body = 'Hello') =>
     submit(port, {
       from: 'ann@example.org',
       to: [to],
@@ -105,30 +107,30 @@ describe('the mail flow forms', () => {
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}-phone.png`), fullPage: true });
     await page.setViewportSize({ width: 1280, height: 900 });
   }
-  const logins = () =>
+  const listRelayLogins = () =>
     relay.lines.flatMap((line) => /^AUTH PLAIN (.+)/.exec(line)?.[1] ?? []).map((text) => atob(text));
 
   it('change the smart host in three clicks from the overview, and mail takes the new route', async () => {
     await page.goto(gateway.webUrl);
-    await open('Mail flow');
+    await followLink('Mail flow');
     await press('Edit smart host');
     await field('Port').fill(String(relay.port));
     await field('Username').fill('gateway');
     await dialog.getByLabel('Password', { exact: true }).fill('first secret');
     await saveAndExpect(`127.0.0.1:${relay.port}`);
     await checkPage('routes');
-    await mailTo('eve@partner.example');
+    await sendMailTo('eve@partner.example');
     await until(() => relay.mails.length === 1, WAIT_MS, gateway.output);
-    assert.deepEqual(logins(), ['\0gateway\0first secret']);
+    assert.deepEqual(listRelayLogins(), ['\0gateway\0first secret']);
     assert.deepEqual(gateway.delivered, []);
-    assert.deepEqual(file().send.routes[0], ARCHIVE);
+    assert.deepEqual(readSettingsFile().send.routes[0], ARCHIVE);
   });
 
   it('never reveal the password, and do not send it to another server', async () => {
     const responses = JSON.stringify([
       await gateway.admin.query('settings.state'),
       await gateway.admin.query('audit.events', {}),
-      file(),
+      readSettingsFile(),
     ]);
     assert.match(responses, /RoutePasswordSet/);
     assert.doesNotMatch(responses + gateway.output(), /first secret/);
@@ -142,52 +144,52 @@ describe('the mail flow forms', () => {
   });
 
   it('put a partner’s TLS requirement ahead of the smart host, which keeps its password', async () => {
-    await open('Outbound TLS');
+    await followLink('Outbound TLS');
     await press('Add partner domain');
     await field('Recipient domain').fill('clinic.example');
     await dialog.getByText(`and not through 127.0.0.1:${relay.port}`).waitFor();
     await saveAndExpect('clinic.example');
-    assert.deepEqual(file().send.routes.slice(0, 2), [
+    assert.deepEqual(readSettingsFile().send.routes.slice(0, 2), [
       ARCHIVE,
       { host: 'mx:*', tls: 'verified', domain: 'clinic.example' },
     ]);
-    await mailTo('bob@partner.example');
+    await sendMailTo('bob@partner.example');
     await until(() => relay.mails.length === 2, WAIT_MS, gateway.output);
-    assert.equal(logins().at(-1), '\0gateway\0first secret');
+    assert.equal(listRelayLogins().at(-1), '\0gateway\0first secret');
   });
 
   it('approve a partner for the TLS method, and exclude a domain from it', async () => {
-    await open('Outbound TLS');
+    await followLink('Outbound TLS');
     await press('Add partner domain');
     await field('Recipient domain').fill('lab.example');
     await dialog.getByLabel('Approve for the encryption method TLS').check();
     await checkPage('tls-partner');
     await saveAndExpect('approved as an encryption method');
-    assert.ok(file().send.routes.some(({ tlsMethod }: { tlsMethod?: boolean }) => tlsMethod));
+    assert.ok(readSettingsFile().send.routes.some(({ tlsMethod }: { tlsMethod?: boolean }) => tlsMethod));
     await press('Edit: TLS as an encryption method');
     assert.match(await field('Domains excluded from verified TLS').inputValue(), /^gmail\.com\n/);
     await field('Domains excluded from verified TLS').fill('gmail.com\nfreemail.example');
     await checkPage('tls-method');
     await save();
     await page.getByText('Excluded domains (2): gmail.com, freemail.example').waitFor();
-    assert.deepEqual(file().send.tlsExcludedDomains, ['gmail.com', 'freemail.example']);
+    assert.deepEqual(readSettingsFile().send.tlsExcludedDomains, ['gmail.com', 'freemail.example']);
     await dialog.waitFor({ state: 'detached' });
     await checkPage('tls-page');
   });
 
   it('keep the keys of a route that they do not show, and show the gateway’s objection at the field', async () => {
-    await open('Smart host and routes');
+    await followLink('Smart host and routes');
     await press('Edit: archive.example');
     await field('Server').fill('127.0.0.1:10');
     await assertRejectedAt(field('Server'), 'has a different port');
     await field('Server').fill('localhost');
     await saveAndExpect('localhost:9');
-    assert.deepEqual(file().send.routes[0], { ...ARCHIVE, host: 'localhost' });
+    assert.deepEqual(readSettingsFile().send.routes[0], { ...ARCHIVE, host: 'localhost' });
   });
 
   it('add a listener that accepts mail, but no open relay', async () => {
     const port = await freePort();
-    await open('Listeners');
+    await followLink('Listeners');
     await press('Add listener');
     await field('Name').fill('second');
     await dialog.getByLabel('Zone').selectOption('inside');
@@ -197,18 +199,18 @@ describe('the mail flow forms', () => {
     await field('Allowed clients').fill('127.0.0.1');
     await saveAndExpect('second');
     await checkPage('listeners');
-    assert.match(await mailTo('eve@partner.example', port), /^250/);
+    assert.match(await sendMailTo('eve@partner.example', port), /^250/);
   });
 
   it('set limits in their units, within bounds', async () => {
-    await open('Limits');
+    await followLink('Limits');
     await press('Edit: Delivery');
     await field('Queue lifetime (hours)').fill('0.1');
     await assertRejectedAt(field('Queue lifetime (hours)'), 'The minimum is 1.');
     await field('Queue lifetime (hours)').fill('48');
     await saveAndExpect('2 days');
-    assert.deepEqual(Object.keys(file().send), ['routes', 'tlsExcludedDomains', 'lifetimeMs']);
-    assert.equal(file().send.lifetimeMs, 172_800_000);
+    assert.deepEqual(Object.keys(readSettingsFile().send), ['routes', 'tlsExcludedDomains', 'lifetimeMs']);
+    assert.equal(readSettingsFile().send.lifetimeMs, 172_800_000);
     await checkPage('limits');
   });
 
@@ -234,8 +236,8 @@ describe('the mail flow forms', () => {
     const args = ['routes', 'set-password', '*', '--password-file', secret, '--reason', 'rotation'];
     await promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile]);
     await gateway.admin.mutate('system.restart', { process: 'send', reason: 'closes its open connections' });
-    await mailTo('eve@partner.example');
-    await until(() => logins().at(-1) === '\0gateway\0second secret', WAIT_MS, gateway.output);
+    await sendMailTo('eve@partner.example');
+    await until(() => listRelayLogins().at(-1) === '\0gateway\0second secret', WAIT_MS, gateway.output);
   });
 
   it('switch the smart host to OAuth, which needs verified TLS and its own secret', async () => {
@@ -259,7 +261,7 @@ describe('the mail flow forms', () => {
     await dialog.getByLabel('Client secret', { exact: true }).fill('a-client-secret');
     await checkPage('smart-host-oauth');
     await saveAndExpect('gateway@example.org (OAuth)');
-    const route = file().send.routes.at(-1);
+    const route = readSettingsFile().send.routes.at(-1);
     assert.deepEqual(route.oauth, { provider: 'entra', tenant: 'example.org', clientId, signInUrl });
     assert.equal(readFileSync(storedPasswordFile(gateway.layout.root, route), 'utf8'), 'a-client-secret');
   });
@@ -269,14 +271,14 @@ describe('the mail flow forms', () => {
     await press('Reboot');
     await field('Reason').fill('new kernel');
     await checkPage('reboot');
-    assert.ok(!existsSync(calls));
+    assert.ok(!existsSync(systemctlCallsFile));
     await dialog.getByRole('button', { name: 'Reboot' }).click();
     await page.getByText('test-gateway is rebooting.').waitFor();
     assert.equal(
-      readFileSync(calls, 'utf8'),
+      readFileSync(systemctlCallsFile, 'utf8'),
       'start --no-block --job-mode=replace-irreversibly reboot.target\n',
     );
-    await assert.rejects(mailTo('eve@partner.example'), /421/);
+    await assert.rejects(sendMailTo('eve@partner.example'), /421/);
     await checkPage('machines');
   });
 });

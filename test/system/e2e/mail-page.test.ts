@@ -34,10 +34,10 @@ describe('the page of a queued message', () => {
     const { web } = stage;
     const [decided] = journals.protect;
     let atMs = decided?.atMs ?? 0;
-    const copies = (n: number) => [{ ...decided?.recipients[n]?.copies[0], queueId: `${MAIL_ID}.${n}` }];
-    const recipients = decided?.recipients.map((recipient, n) => ({ ...recipient, copies: copies(n) }));
+    const buildCopies = (n: number) => [{ ...decided?.recipients[n]?.copies[0], queueId: `${MAIL_ID}.${n}` }];
+    const recipients = decided?.recipients.map((recipient, n) => ({ ...recipient, copies: buildCopies(n) }));
     appendTrace(stage, 'protect', { ...decided, spoolId: MAIL_ID, sizeBytes: 900, recipients });
-    const appendSendEvent = (n: number, event: string, more: object): void => {
+    const appendSendEvent = (n: number, event: string, fields: object): void => {
       atMs += ATTEMPT_MS;
       const to = [decided?.recipients[n]?.recipient];
       const ids = { spoolId: MAIL_ID, traceId: MAIL_ID, queueId: `${MAIL_ID}.${n}`, recipients: to };
@@ -49,16 +49,16 @@ describe('the page of a queued message', () => {
         reply: '',
         tls: null,
         attempts: 1,
-        ...more,
+        ...fields,
       });
     };
-    const later = { nextHop: 'mx.liberty.example[192.0.2.9]:25', reply: '451 4.7.1 Greylisted' };
+    const greylisted = { nextHop: 'mx.liberty.example[192.0.2.9]:25', reply: '451 4.7.1 Greylisted' };
     // One copy was deleted, and the other is queued again.
-    appendSendEvent(0, 'deferred', later);
+    appendSendEvent(0, 'deferred', greylisted);
     appendSendEvent(0, 'removed', { by: 'operator/olga', reason: 'sent by accident' });
     appendSendEvent(1, 'held', { by: 'operator/olga', reason: 'the price may be wrong' });
     appendSendEvent(1, 'released', { by: 'cli', reason: '' });
-    appendSendEvent(1, 'deferred', later);
+    appendSendEvent(1, 'deferred', greylisted);
     await publishRules(web, HOLD_FOR_OTTO, UNENCRYPTED);
     await stage.signIn();
   });

@@ -15,8 +15,8 @@ before(async () => {
   stage = await pageStage();
   ({ page } = stage);
   // Seventy rejections over the last twenty hours, and seven from three days ago.
-  const hours = [...Array.from({ length: 70 }, (_, n) => (n * n) % 20), ...Array(7).fill(72)];
-  const lines = hours.map(
+  const agesInHours = [...Array.from({ length: 70 }, (_, n) => (n * n) % 20), ...Array(7).fill(72)];
+  const lines = agesInHours.map(
     (ago) => `${JSON.stringify({ atMs: Date.now() - ago * 3_600_000, event: 'refused' })}\n`,
   );
 
@@ -54,9 +54,9 @@ it('adds, tests and removes a channel, and shows one that fails', async (t) => {
   await page.locator('input[type=file]').setInputFiles({ name: 'ca.pem', mimeType: 'text/plain', buffer });
   await stage.accessible('alarm channel');
   await stage.screenshot('alarm channel');
-  const saved = page.waitForRequest(/alarms\.setChannel/);
+  const saveRequest = page.waitForRequest(/alarms\.setChannel/);
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-  assert.ok((await saved).postData()?.includes(`"trusted":{"base64":"${buffer.toString('base64')}"}`));
+  assert.ok((await saveRequest).postData()?.includes(`"trusted":{"base64":"${buffer.toString('base64')}"}`));
   await page.getByRole('button', { name: 'Remove: night-shift' }).click();
   await page.getByLabel('Reason').fill('no more');
   await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();

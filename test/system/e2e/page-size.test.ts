@@ -34,13 +34,13 @@ async function readSize(response: Response): Promise<number> {
 }
 
 /** The gzip size of every response during `visit`, including those from the browser's cache. */
-async function fetchedBy(visit: () => Promise<unknown>): Promise<{ bytes: number; files: string }> {
+async function measureDownloads(visit: () => Promise<unknown>): Promise<{ bytes: number; files: string }> {
   const responses: Response[] = [];
-  const note = (response: Response): number => responses.push(response);
-  page.on('response', note);
+  const collect = (response: Response): number => responses.push(response);
+  page.on('response', collect);
   await visit();
   await waitUntilSettled(page);
-  page.off('response', note);
+  page.off('response', collect);
   const sizes = await Promise.all(responses.map(readSize));
   const files = responses.map((response, index) => `${sizes[index]} ${new URL(response.url()).pathname}`);
   return { bytes: sizes.reduce((sum, size) => sum + size), files: files.join('\n') };
@@ -53,7 +53,7 @@ it('needs at most 250 KB from the sign-in page to the overview, in each language
   for (const language of ['en', 'nl', 'de']) {
     await setLanguage(language);
     await page.context().clearCookies();
-    const { bytes, files } = await fetchedBy(async () => {
+    const { bytes, files } = await measureDownloads(async () => {
       await page.goto(stage.web.url);
       await page.locator('input[autocomplete=username]').fill('admin');
       await page.locator('input[autocomplete=current-password]').fill(PASSWORD);
@@ -75,7 +75,9 @@ it('needs at most 500 KB for any page in the longest language, and shows no tran
     }).observe(document, { subtree: true, childList: true, characterData: true })`);
   let largest = 0;
   for (const route of await allRoutes(page)) {
-    const { bytes, files } = await fetchedBy(() => page.goto(stage.web.url + route.replace(/\$\w+/g, 'x')));
+    const { bytes, files } = await measureDownloads(() =>
+      page.goto(stage.web.url + route.replace(/\$\w+/g, 'x')),
+    );
     assert.ok(bytes <= PAGE_BYTES_MAX, `${route} needs ${bytes} bytes:\n${files}`);
     assert.deepEqual(await page.evaluate('[...keysShown]'), [], route);
     largest = Math.max(largest, bytes);
@@ -102,10 +104,10 @@ it('reloads if an upgrade has removed a file, but only once', async () => {
 
   await page.evaluate('window.isOldRelease = true');
   await page.route('**/assets/cluster-page-*', (route) => route.fulfill({ status: 404 }));
-  const checked = page.waitForResponse(`${stage.web.url}/`);
+  const versionCheck = page.waitForResponse(`${stage.web.url}/`);
   await page.getByRole('link', { name: 'Cluster', exact: true }).click();
   await page.getByText('This page could not be loaded.').waitFor();
-  await checked;
+  await versionCheck;
   await page.getByRole('link', { name: 'Overview', exact: true }).click();
   await waitUntilSettled(page);
   assert.equal(await page.evaluate('window.isOldRelease'), true);
@@ -113,7 +115,7 @@ it('reloads if an upgrade has removed a file, but only once', async () => {
 
 it('loads the error texts only when the first error occurs, and shows that error in German', async () => {
   await setLanguage('de');
-  const { files } = await fetchedBy(() => page.goto(`${stage.web.url}/password`));
+  const { files } = await measureDownloads(() => page.goto(`${stage.web.url}/password`));
   assert.doesNotMatch(files, /de-errors/);
   await page.locator('input[autocomplete=current-password]').fill('not the password');
   for (const input of await page.locator('input[autocomplete=new-password]').all())

@@ -22,7 +22,7 @@ describe('the PDF mail page', () => {
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const fitsWidth = (name: string): Promise<void> => stage.fitsWidth(name);
-  const shot = (name: string): Promise<void> => stage.screenshot(name);
+  const takeScreenshot = (name: string): Promise<void> => stage.screenshot(name);
 
   it('previews a PDF template as it is typed, before it is saved', async () => {
     await page.goto(`${web.url}/pdf`);
@@ -31,20 +31,20 @@ describe('the PDF mail page', () => {
     await page.getByRole('tab', { name: 'Templates' }).click();
     const picture = page.getByRole('img', { name: 'Preview: Cover' });
     await picture.waitFor();
-    const before = await picture.getAttribute('src');
+    const initialSource = await picture.getAttribute('src');
     const isDrawn = (): Promise<boolean> =>
       page.evaluate("document.querySelector('img.sg-sheet').naturalWidth > 0");
     await page.getByLabel('Cover title').fill('Grüße aus dem Norden');
     const isPreviewUpdated = async (): Promise<boolean> =>
-      (await picture.getAttribute('src')) !== before && (await isDrawn());
+      (await picture.getAttribute('src')) !== initialSource && (await isDrawn());
     await until(isPreviewUpdated, 20_000, () => 'the preview is not updated');
     await page.getByLabel('Colour', { exact: true }).pressSequentially('#1C5D99');
     assert.equal(await page.getByLabel('Open the colour picker').inputValue(), '#1c5d99');
     await accessible('pdf template');
-    await shot('pdf-template');
+    await takeScreenshot('pdf-template');
     await page.setViewportSize(NARROW);
     await fitsWidth('pdf template');
-    await shot('pdf-template-320');
+    await takeScreenshot('pdf-template-320');
     await page.getByLabel('Template language').selectOption('de');
     await page.getByLabel('Page or message').selectOption('notice');
     await page.getByText('xxxx-xxxx-xxxx-xxxx').waitFor();

@@ -34,21 +34,21 @@ describe('HR always encrypted and still signed', () => {
   let run: Cli;
   let admin: AdminClient;
 
-  function fileWith(name: string, text: string): string {
+  function writeTempFile(name: string, text: string): string {
     writeFileSync(join(gateway.folder, name), text);
     return join(gateway.folder, name);
   }
-  async function draft(action: string): Promise<void> {
+  async function saveDraftWithAction(action: string): Promise<void> {
     const rule = `{ name: Outgoing, when: { direction: outgoing }, passes: [{ actions: [{ do: ${action} }] }] }`;
-    await expectSuccess(run('policy', 'draft', fileWith('rules.yaml', `version: 1\nrules: [${rule}]`)));
+    await expectSuccess(run('policy', 'draft', writeTempFile('rules.yaml', `version: 1\nrules: [${rule}]`)));
   }
   /** Sends a message from HR, and waits until the rule has decided it and the decision is recorded. */
-  async function send(rule: string, mails: number): Promise<void> {
+  async function send(rule: string, expectedHits: number): Promise<void> {
     const mail = `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Pay\r\n\r\nHello\r\n`;
     await submit(gateway.insidePort, { from: ALICE, to: [BOB], mail });
-    const hits = async () => (await admin.query<RuleHits>('decisions.hits', {})).rules;
+    const readHits = async () => (await admin.query<RuleHits>('decisions.hits', {})).rules;
     await until(
-      async () => (await hits()).find((hit) => hit.rule === rule)?.messages === mails,
+      async () => (await readHits()).find((hit) => hit.rule === rule)?.messages === expectedHits,
       WAIT_MS,
       gateway.output,
     );
@@ -66,9 +66,9 @@ describe('HR always encrypted and still signed', () => {
     const config = join(gateway.folder, 'sealgate.yaml');
     run = cli('--config', config);
     admin = createAdminClient(dataLayout(loadSettings(config, undefined).data));
-    const staff = fileWith('staff.csv', `mail,department\n${ALICE},HR\n`);
+    const staff = writeTempFile('staff.csv', `mail,department\n${ALICE},HR\n`);
     await expectSuccess(run('people', 'import', staff, '--yes', '--reason', 'staff'));
-    await draft('sign');
+    await saveDraftWithAction('sign');
     await expectSuccess(run('policy', 'publish', '--reason', 'sign everything'));
     await send('Outgoing', 1);
     page = await browser.context.newPage();
@@ -130,7 +130,7 @@ describe('HR always encrypted and still signed', () => {
   });
 
   it('shows the published rules for a past state, although there was a draft', async () => {
-    await draft('nothing');
+    await saveDraftWithAction('nothing');
     await page.goto(`${gateway.webUrl}/rules?at=${await readHead(admin)}`);
     await page.getByText('There is an unpublished draft').waitFor();
     assert.deepEqual(await page.locator('.sg-rule-name b').allTextContents(), [HR_RULE, 'Outgoing']);
@@ -164,7 +164,7 @@ describe('HR always encrypted and still signed', () => {
     ]);
     const message = `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Payslip\r\n\r\nBSN 111222333\r\n`;
     const result = await expectSuccess(
-      run('policy', 'explain', '--draft', '--message', fileWith('letter.eml', message)),
+      run('policy', 'explain', '--draft', '--message', writeTempFile('letter.eml', message)),
     );
     assert.match(result, /Financial data.*would have encrypted.*template-financial-documents.* × 1/s);
   });
@@ -196,7 +196,7 @@ describe('HR always encrypted and still signed', () => {
   it('does not offer {secure} or its misspellings as the override', async () => {
     const template = await expectSuccess(run('policy', 'template', 'where-possible'));
     const rules = template.replace('commands:', 'commands:\n  plain: plain');
-    await expectSuccess(run('policy', 'draft', fileWith('rules.yaml', rules)));
+    await expectSuccess(run('policy', 'draft', writeTempFile('rules.yaml', rules)));
     await page.reload();
     const options = page.getByLabel('Subject command that lifts the protection').locator('option');
     await options.getByText('plain').waitFor({ state: 'attached' });

@@ -45,21 +45,21 @@ const reply: LinkState = {
 };
 const invitation: LinkState = { ...reply, kind: 'invitation' };
 let linkState: LinkState = reply;
-let signedIn: SignInResult = { kind: 'wrong' };
-let registered: PasswordResult = { kind: 'registered' };
+let signInResult: SignInResult = { kind: 'wrong' };
+let passwordResult: PasswordResult = { kind: 'registered' };
 let view: SessionView = { ...valid, language: 'en' };
 
 const backend: PortalBackend = {
   open: async () => linkState,
-  signIn: async () => signedIn,
+  signIn: async () => signInResult,
   resume: async () => null,
   sendCode: async () => ({ kind: 'unavailable' }),
-  signInWithCode: async () => signedIn,
+  signInWithCode: async () => signInResult,
   askSender: async () => ({ kind: 'asked' }),
-  confirm: async () => signedIn,
-  register: async () => registered,
+  confirm: async () => signInResult,
+  register: async () => passwordResult,
   view: async ({ session }) => (session === '' ? { kind: 'ended' } : view),
-  changePassword: async () => registered,
+  changePassword: async () => passwordResult,
   setLanguage: async () => {},
   listReplies: async () => [{ atMs: 1_770_000_000_000, attachments: 2, sizeBytes: 2_000_000 }],
   signOut: async () => ({ kind: 'ended' }),
@@ -82,12 +82,12 @@ after(async () => {
 
 const openPath = async (path: string): Promise<void> => void (await page.goto(`${portal.url}/${path}`));
 
-async function session(value: string): Promise<void> {
+async function setSessionCookie(value: string): Promise<void> {
   await browser.context.addCookies([{ name: `sealgate-portal-${MESSAGE_KEY}`, value, url: portal.url }]);
 }
 
 async function choosePassword(path: string, result: PasswordResult): Promise<void> {
-  registered = result;
+  passwordResult = result;
   if (path !== 'password') linkState = invitation;
   await openPath(path);
   await page.locator('#password').fill('seven green boats');
@@ -96,7 +96,7 @@ async function choosePassword(path: string, result: PasswordResult): Promise<voi
 }
 
 async function signIn(result: SignInResult): Promise<void> {
-  signedIn = result;
+  signInResult = result;
   await openPath('answer/link');
   await page.getByLabel('Password').fill('x');
   await page.getByRole('button', { name: 'Continue' }).click();
@@ -112,7 +112,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
     name: 'wrong-code',
     async open() {
       await signIn({ kind: 'code', pending: 'token' });
-      signedIn = { kind: 'wrong' };
+      signInResult = { kind: 'wrong' };
       await page.getByLabel('Code').fill('1234 5678');
       await page.getByRole('button', { name: 'Continue' }).click();
     },
@@ -199,7 +199,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'signed-out',
     async open() {
-      await session('good');
+      await setSessionCookie('good');
       await openPath('reply');
       await page.getByRole('button', { name: 'Sign out' }).click();
     },
@@ -209,7 +209,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
     name: 'ended',
     async open() {
       view = { kind: 'ended' };
-      await session('old');
+      await setSessionCookie('old');
       await openPath('reply');
     },
     shows: 'You were signed out',
@@ -219,7 +219,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
 describe('the portal pages', () => {
   it('are accessible in light and dark mode, at widths from 320 pixels', async () => {
     await page.setViewportSize(NARROW);
-    await session('good');
+    await setSessionCookie('good');
     view = {
       ...valid,
       language: 'en',
@@ -240,14 +240,14 @@ describe('the portal pages', () => {
 
   it('have a title, one main heading, a language, and labels on all inputs', async () => {
     view = { ...valid, language: 'fr' };
-    await session('good');
+    await setSessionCookie('good');
     await openPath('reply');
     assert.equal(await page.locator('html').getAttribute('lang'), 'fr');
     assert.equal(await page.locator('h1').count(), 1);
     assert.match(await page.title(), /Klinik <Süd>/);
     await page.keyboard.press('Tab');
     const focused = await page.evaluate('document.activeElement !== document.body');
-    assert.ok(focused, 'by the keyboard');
+    assert.ok(focused, 'Tab moves the focus into the page');
   });
 
   it('are small, including everything they load', async () => {
@@ -260,6 +260,6 @@ describe('the portal pages', () => {
     });
     await page.goto(`${portal.url}/reply`, { waitUntil: 'networkidle' });
     const sum = bytes.reduce((total, byte) => total + byte, 0);
-    assert.ok(bytes.length >= 4 && sum < GZIP_BYTES_MAX, `${bytes.length} answers, ${sum} octets`);
+    assert.ok(bytes.length >= 4 && sum < GZIP_BYTES_MAX, `${bytes.length} responses, ${sum} bytes`);
   });
 });

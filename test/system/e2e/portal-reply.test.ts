@@ -23,7 +23,7 @@ type Valid = Extract<SessionView, { kind: 'valid' }>;
 const sessions = new Map<string, Valid>();
 let submissions: Submission[] = [];
 
-function signIn(messageKey: string, name: string): void {
+function createSession(messageKey: string, name: string): void {
   const view: Valid = {
     ...valid,
     messageKey,
@@ -85,23 +85,23 @@ beforeEach(() => {
   submissions = [];
 });
 
-async function enter(
+async function signIn(
   messageKey: string,
   name: string,
   context: BrowserContext = browser.context,
 ): Promise<void> {
-  signIn(messageKey, name);
+  createSession(messageKey, name);
   await context.addCookies([{ name: `sealgate-portal-${messageKey}`, value: name, url: portal.url }]);
 }
-const replyTo = (messageKey: string): string => `${portal.url}/letter/${messageKey}/reply`;
-const file = (name: string) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(name) });
+const replyUrl = (messageKey: string): string => `${portal.url}/letter/${messageKey}/reply`;
+const textFile = (name: string) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(name) });
 
 describe('a reply in a browser', () => {
   it('adds files one at a time, as on a phone, and removes one again', async () => {
-    await enter(MESSAGE_KEYS[0], 'files');
-    await page.goto(replyTo(MESSAGE_KEYS[0]));
+    await signIn(MESSAGE_KEYS[0], 'files');
+    await page.goto(replyUrl(MESSAGE_KEYS[0]));
     for (const name of ['one.txt', 'two.txt', 'three.txt']) {
-      await page.getByLabel('Attachments').setInputFiles(file(name));
+      await page.getByLabel('Attachments').setInputFiles(textFile(name));
     }
     assert.equal(await page.locator('#chosen li').count(), 3);
     await page.getByRole('button', { name: 'Remove two.txt' }).click();
@@ -112,17 +112,17 @@ describe('a reply in a browser', () => {
 
   it('keeps a draft only for its own message and only for the session', async () => {
     const [alice, bertha] = MESSAGE_KEYS;
-    await enter(alice, 'first');
-    await enter(bertha, 'second');
+    await signIn(alice, 'first');
+    await signIn(bertha, 'second');
     const readText = async (messageKey: string): Promise<string> => {
-      await page.goto(replyTo(messageKey));
+      await page.goto(replyUrl(messageKey));
       return page.getByLabel('Message').inputValue();
     };
-    await page.goto(replyTo(alice));
+    await page.goto(replyUrl(alice));
     await page.getByLabel('Message').fill('For Alice only.\nTruly.');
     assert.equal(await readText(bertha), '');
     assert.equal(await readText(alice), 'For Alice only.\nTruly.');
-    await enter(alice, 'the next person');
+    await signIn(alice, 'the next person');
     assert.equal(await readText(alice), '');
     await page.getByLabel('Message').fill('Before the sign-out.');
     await page.getByRole('button', { name: 'Sign out' }).click();
@@ -134,18 +134,18 @@ describe('a reply in a browser', () => {
 
   it("offers the PDF's link when the session has ended, and sends the text afterwards", async () => {
     await page.goto(`${portal.url}/answer/the-link`);
-    await enter(MESSAGE_KEYS[0], 'idle');
-    await page.goto(replyTo(MESSAGE_KEYS[0]));
+    await signIn(MESSAGE_KEYS[0], 'idle');
+    await page.goto(replyUrl(MESSAGE_KEYS[0]));
     await page.getByLabel('Message').fill('After a long break.');
     sessions.delete('idle');
     await page.getByRole('button', { name: 'Send' }).click();
     const link = page.getByRole('link', { name: 'Sign in again' });
     const [tab] = await Promise.all([browser.context.waitForEvent('page'), link.click()]);
     await tab.waitForURL(/\/answer\/the-link$/);
-    await enter(MESSAGE_KEYS[0], 'back');
+    await signIn(MESSAGE_KEYS[0], 'back');
     await Promise.all([
       tab.waitForEvent('close'),
-      tab.evaluate(`location.assign('${replyTo(MESSAGE_KEYS[0])}')`),
+      tab.evaluate(`location.assign('${replyUrl(MESSAGE_KEYS[0])}')`),
     ]);
     await page.getByText('You are signed in again').waitFor();
     await page.getByRole('button', { name: 'Try again' }).click();
@@ -154,8 +154,8 @@ describe('a reply in a browser', () => {
   });
 
   it('explains why it cannot be sent, and keeps the input', async () => {
-    await enter(MESSAGE_KEYS[0], 'long');
-    await page.goto(replyTo(MESSAGE_KEYS[0]));
+    await signIn(MESSAGE_KEYS[0], 'long');
+    await page.goto(replyUrl(MESSAGE_KEYS[0]));
     const long = 'word '.repeat(60_000);
     await page.getByLabel('Message').fill(long);
     await page.getByRole('button', { name: 'Send' }).click();
@@ -165,18 +165,18 @@ describe('a reply in a browser', () => {
 
   it("shows times in the reader's time zone, and names the zone", async () => {
     const context = await browser.newContext({ timezoneId: 'Asia/Tokyo' });
-    await enter(MESSAGE_KEYS[0], 'far away', context);
-    const far = await context.newPage();
-    await far.goto(replyTo(MESSAGE_KEYS[0]));
-    assert.match((await far.locator('time').textContent()) ?? '', /2 February 2026.* 11:40.*GMT\+9/);
+    await signIn(MESSAGE_KEYS[0], 'far away', context);
+    const tokyoPage = await context.newPage();
+    await tokyoPage.goto(replyUrl(MESSAGE_KEYS[0]));
+    assert.match((await tokyoPage.locator('time').textContent()) ?? '', /2 February 2026.* 11:40.*GMT\+9/);
     await context.close();
   });
 
   it('works without JavaScript: several files, text preserved after an error, times in UTC', async () => {
     const context = await browser.newContext({ javaScriptEnabled: false });
-    await enter(MESSAGE_KEYS[0], 'plain', context);
+    await signIn(MESSAGE_KEYS[0], 'plain', context);
     const plain = await context.newPage();
-    await plain.goto(replyTo(MESSAGE_KEYS[0]));
+    await plain.goto(replyUrl(MESSAGE_KEYS[0]));
     assert.match((await plain.locator('time').textContent()) ?? '', /UTC$/);
     const long = 'word '.repeat(60_000);
     await plain.getByLabel('Message').fill(long);
@@ -184,8 +184,8 @@ describe('a reply in a browser', () => {
     await plain.getByText('Your text is too long').waitFor();
     assert.equal((await plain.getByLabel('Message').inputValue()).length, long.length);
     await plain.getByLabel('Message').fill('Short.');
-    await plain.getByLabel('Attachments', { exact: true }).setInputFiles(file('one.txt'));
-    await plain.getByLabel('Attachments 2').setInputFiles(file('two.txt'));
+    await plain.getByLabel('Attachments', { exact: true }).setInputFiles(textFile('one.txt'));
+    await plain.getByLabel('Attachments 2').setInputFiles(textFile('two.txt'));
     await plain.getByRole('button', { name: 'Send' }).click();
     await plain.getByText('is on its way').first().waitFor();
     assert.equal(submissions[0]?.attachments, 2);

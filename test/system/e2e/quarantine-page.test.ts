@@ -90,11 +90,11 @@ describe('the quarantine view', () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails?view=quarantine`);
     await page.getByText('Previews are off.').waitFor();
-    const open = page.getByRole('button', { name: 'Preview', exact: true });
-    assert.equal(await open.count(), 0);
+    const previewButton = page.getByRole('button', { name: 'Preview', exact: true });
+    assert.equal(await previewButton.count(), 0);
     await page.getByRole('button', { name: 'Turn on previews' }).click();
     await stage.confirm('Turn on previews');
-    await open.first().waitFor();
+    await previewButton.first().waitFor();
     await stage.check('held with previews');
     await page.getByRole('row', { name: OTTO }).getByRole('button', { name: 'Preview', exact: true }).click();
     await page.getByLabel('Reason', { exact: false }).and(page.locator('textarea')).fill('case 7');
@@ -232,10 +232,10 @@ describe('the list of all messages', () => {
     await page.reload();
     await page.getByText('3 entries').waitFor();
     await waitForFirstRow('Inbound');
-    const more = Array.from({ length: 1_100 }, (_, n) =>
+    const extraLines = Array.from({ length: 1_100 }, (_, n) =>
       JSON.stringify({ ...journals.receive[0], spoolId: `m-${n}`, sender: `p${1000 + n}@many.example` }),
     );
-    appendFileSync(join(web.layout.trace, 'receive.jsonl'), `${more.join('\n')}\n`);
+    appendFileSync(join(web.layout.trace, 'receive.jsonl'), `${extraLines.join('\n')}\n`);
     await page.reload();
     await page.getByText(/Sorted within the \d+ matches on this page/).waitFor();
     await stage.screenshot('mails-sorted');
@@ -243,7 +243,7 @@ describe('the list of all messages', () => {
     await page.getByRole('button', { name: 'Export CSV' }).click();
     assert.deepEqual(
       (await text(await (await saved).createReadStream())).match(/p\d+(?=@many)/g),
-      more.map((_, n) => `p${2099 - n}`),
+      extraLines.map((_, n) => `p${2099 - n}`),
     );
   });
 });

@@ -49,8 +49,8 @@ describe('the queue view', () => {
       page.getByRole('region', { name: 'Selection' }).getByRole('button', { name });
     await page.getByLabel('Select all rows').check();
     const isRed = async (name: string): Promise<boolean> => {
-      const found = `[...document.querySelectorAll('.sg-bulk button')].find((one) => one.textContent === '${name}')`;
-      const colour = await page.evaluate<string>(`getComputedStyle(${found}).backgroundColor`);
+      const findButton = `[...document.querySelectorAll('.sg-bulk button')].find((one) => one.textContent === '${name}')`;
+      const colour = await page.evaluate<string>(`getComputedStyle(${findButton}).backgroundColor`);
       const [red = 0, green = 0] = (colour.match(/\d+/g) ?? []).map(Number);
       return red > 2 * green;
     };

@@ -20,10 +20,14 @@ import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts'
 import { chooseFor, isOffered } from './member-menu.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
-const LOST = 'gw-3-0000000a';
+const LOST_NODE = 'gw-3-0000000a';
 const [self, second] = pairWithWitness.members as [ClusterMemberRow, ClusterMemberRow];
-const third = { ...newcomer, node: LOST, name: 'gw-3', role: 'voter', alive: false, behind: 9 } as const;
-const three = { ...pairWithWitness, condition: 'gateway-gone', members: [self, second, third] } as const;
+const third = { ...newcomer, node: LOST_NODE, name: 'gw-3', role: 'voter', alive: false, behind: 9 } as const;
+const threeGateways = {
+  ...pairWithWitness,
+  condition: 'gateway-gone',
+  members: [self, second, third],
+} as const;
 
 describe('a replacement on the cluster page', () => {
   let stage: PageStage;
@@ -46,9 +50,9 @@ describe('a replacement on the cluster page', () => {
     const { cluster } = fake;
     fake.cluster = { ...cluster, members: [...cluster.members, member] };
   };
-  const commands = (from: number): string[] =>
+  const listCommandsSince = (from: number): string[] =>
     fake.commands.slice(from).map(({ name, by }) => `${name}: ${by.reason}`);
-  const begin = async (name: string, reason: string): Promise<void> => {
+  const startReplacement = async (name: string, reason: string): Promise<void> => {
     await dialog().getByLabel('Reason').fill(reason);
     await dialog().getByLabel(`Type ${name} to confirm`).fill(name);
     await dialog().getByRole('button', { name: 'Start' }).click();
@@ -56,15 +60,15 @@ describe('a replacement on the cluster page', () => {
   };
 
   it('goes through its steps, and resumes after being closed', async () => {
-    fake.cluster = { ...three, warnings: [], progress: [], divergences: [] };
+    fake.cluster = { ...threeGateways, warnings: [], progress: [], divergences: [] };
     const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
-    assert.equal(await isOffered(page, 'gw-1', 'Replace'), false, 'itself');
+    assert.equal(await isOffered(page, 'gw-1', 'Replace'), false, 'a gateway cannot replace itself');
     await chooseFor(page, 'gw-3', 'Replace');
     await page.getByText('The new gateway joins with a join token').waitFor();
     await page.getByText('gw-3 is permanently removed').waitFor();
     await stage.check('replace', NARROW);
-    await begin('gw-3', 'disk broken');
+    await startReplacement('gw-3', 'disk broken');
     await dialog().getByText('Waiting for the new gateway').waitFor();
     await dialog().getByRole('button', { name: 'Create join token' }).click();
     await dialog().getByText('sealgate cluster join 192.0.2.10:2528 SG1.').waitFor();
@@ -73,20 +77,23 @@ describe('a replacement on the cluster page', () => {
     await page.keyboard.press('Escape');
     await dialog().waitFor({ state: 'detached' });
     await page.getByText('Reason: disk broken').waitFor();
-    assert.equal(await isOffered(page, 'gw-2', 'Replace'), false, 'one at a time');
+    assert.equal(await isOffered(page, 'gw-2', 'Replace'), false, 'only one member is replaced at a time');
     await stage.check('replace-notice', NARROW);
 
     addMember({ ...newcomer, engine: null, alive: false, behind: null });
     await page.getByText('gw-4 has joined but is not running yet').waitFor();
-    fake.cluster = { ...three, members: [...three.members, { ...newcomer, behind: 1200 }] };
+    fake.cluster = { ...threeGateways, members: [...threeGateways.members, { ...newcomer, behind: 1200 }] };
     await page.reload();
     await page.getByRole('button', { name: 'Continue' }).click();
     await dialog().getByText('gw-4 is catching up: 1200 events remaining').waitFor();
     await stage.check('replace-behind', NARROW);
-    fake.cluster = { ...three, members: [...three.members, newcomer] };
+    fake.cluster = { ...threeGateways, members: [...threeGateways.members, newcomer] };
     await waitForAlert('gw-3 has been replaced');
     await dialog().waitFor({ state: 'detached' });
-    assert.deepEqual(commands(from), [`replace ${LOST}: disk broken`, 'token gateway: disk broken']);
+    assert.deepEqual(listCommandsSince(from), [
+      `replace ${LOST_NODE}: disk broken`,
+      'token gateway: disk broken',
+    ]);
     assert.deepEqual(
       fake.cluster.members.map(({ name, role }) => `${name} ${role}`),
       ['gw-1 voter', 'gw-2 voter', 'gw-4 voter'],
@@ -95,13 +102,13 @@ describe('a replacement on the cluster page', () => {
 
   it('lets the existing member hand over its messages first, and shows the progress', async () => {
     const spare = { ...newcomer, name: 'gw-4' };
-    fake.cluster = { ...three, members: [self, second, { ...third, alive: true }, spare] };
+    fake.cluster = { ...threeGateways, members: [self, second, { ...third, alive: true }, spare] };
     fake.drain = { ...fake.drain, draining: false, left: 5, handedOver: 0 };
     const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
     await chooseFor(page, 'gw-3', 'Replace');
     await page.getByText('gw-4 is online, has the full event log').waitFor();
-    await begin('gw-3', 'an old machine');
+    await startReplacement('gw-3', 'an old machine');
     await dialog().getByText('5 messages remaining').waitFor();
     await stage.check('replace-drain', NARROW);
     const { cluster, drain } = fake;
@@ -115,7 +122,10 @@ describe('a replacement on the cluster page', () => {
     await dialog().getByRole('button', { name: 'Close' }).last().click();
     fake.drain = { ...drain, left: 0, handedOver: 5 };
     await waitForAlert('gw-3 has been replaced');
-    assert.deepEqual(commands(from), [`replace ${LOST}: an old machine`, `replace ${LOST}: an old machine`]);
+    assert.deepEqual(listCommandsSince(from), [
+      `replace ${LOST_NODE}: an old machine`,
+      `replace ${LOST_NODE}: an old machine`,
+    ]);
   });
 
   it('removes a witness first, then asks for the new one', async () => {
@@ -125,7 +135,7 @@ describe('a replacement on the cluster page', () => {
     await page.goto(`${web.url}/cluster`);
     await chooseFor(page, 'witness-1', 'Replace');
     await page.getByText('in the meantime, one gateway votes').waitFor();
-    await begin('witness-1', 'moved to Bremen');
+    await startReplacement('witness-1', 'moved to Bremen');
     await dialog().getByText('Waiting for the new witness').waitFor();
     await dialog().getByRole('button', { name: 'Create join token' }).click();
     await dialog().getByText('sealgate witness join 192.0.2.10:2528 SG1.').waitFor();
@@ -134,36 +144,41 @@ describe('a replacement on the cluster page', () => {
     fake.cluster = { ...pairWithWitness, members: [self, second, newWitness] };
     await waitForAlert('witness-1 has been replaced');
     assert.deepEqual(
-      commands(from).map((command) => command.split(':')[0]),
+      listCommandsSince(from).map((command) => command.split(':')[0]),
       [`replace ${witness.node}`, 'token witness'],
     );
   });
 
   it('is cancelled with a reason', async () => {
-    fake.cluster = { ...three, warnings: [], progress: [], divergences: [] };
+    fake.cluster = { ...threeGateways, warnings: [], progress: [], divergences: [] };
     await page.goto(`${web.url}/cluster`);
     await chooseFor(page, 'gw-3', 'Replace');
-    await begin('gw-3', 'disk broken');
+    await startReplacement('gw-3', 'disk broken');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Cancel replacement' }).click();
     await dialog().getByLabel('Reason').fill('it is back');
     await stage.accessible('call off');
     await dialog().getByRole('button', { name: 'Cancel replacement' }).click();
     await page.getByText('Replacement cancelled').waitFor();
-    assert.deepEqual(commands(-1), ['replacement ended: it is back']);
+    assert.deepEqual(listCommandsSince(-1), ['replacement ended: it is back']);
     assert.ok(await isOffered(page, 'gw-3', 'Replace'));
   });
 
   it('cancels a new generation while that is still possible', async () => {
-    const making = 'a new generation is being created';
-    fake.cluster = { ...degraded['no-majority'], reason: making, progress: [making], mayCallOff: true };
+    const creatingGeneration = 'a new generation is being created';
+    fake.cluster = {
+      ...degraded['no-majority'],
+      reason: creatingGeneration,
+      progress: [creatingGeneration],
+      mayCallOff: true,
+    };
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Cancel recovery' }).click();
     await dialog().getByLabel('Reason').fill('they are back');
     await stage.check('call-off', NARROW);
     await dialog().getByRole('button', { name: 'Cancel recovery' }).click();
     await page.getByText('this gateway is waiting for a majority again').last().waitFor();
-    assert.deepEqual(commands(-1), ['recovery called off: they are back']);
+    assert.deepEqual(listCommandsSince(-1), ['recovery called off: they are back']);
     fake.cluster = pairWithWitness;
   });
 

@@ -24,7 +24,7 @@ const VIEWS = `[...document.querySelectorAll('a.sg-nav[href*="view="]')].map((li
 describe('the pages in each role', () => {
   let stage: PageStage;
   let page: Page;
-  let everyPage: string[];
+  let allPaths: string[];
 
   before(async () => {
     stage = await pageStage({ withMail: true, settings: { tryOut: true } });
@@ -33,7 +33,7 @@ describe('the pages in each role', () => {
     await watchCalls(page);
     await stage.web.addOperator('walker', ['administrator']);
     await stage.signIn('walker');
-    everyPage = await menuRoutes(page);
+    allPaths = await menuRoutes(page);
   });
   after(() => stage?.dispose());
 
@@ -49,12 +49,12 @@ describe('the pages in each role', () => {
     await page.locator('main h1').waitFor();
   }
 
-  async function walk(): Promise<string[]> {
+  async function visitOfferedPages(): Promise<string[]> {
     const found = new Set(await page.evaluate<string[]>(OFFERED));
     for (const path of found) {
       await navigate(page, path);
       assert.deepEqual(await forbiddenCalls(page), [], `${path} makes a forbidden API call`);
-      for (const more of await page.evaluate<string[]>(OFFERED)) found.add(more);
+      for (const linkedPath of await page.evaluate<string[]>(OFFERED)) found.add(linkedPath);
     }
     for (const view of await page.evaluate<string[]>(VIEWS)) {
       await navigate(page, view);
@@ -66,8 +66,8 @@ describe('the pages in each role', () => {
   for (const role of ROLES.slice(1)) {
     it(`${role}: opens the pages offered, and is denied the rest`, async () => {
       await setRights({ roles: [role] });
-      const offered = await walk();
-      const others = everyPage.filter((path) => !offered.includes(path));
+      const offered = await visitOfferedPages();
+      const others = allPaths.filter((path) => !offered.includes(path));
       if (role === 'auditor') assert.deepEqual(others, ['/system/setup']);
       else assert.ok(others.length > 10);
       for (const path of others.filter((other) => other !== BY_LINK[role])) {
@@ -91,7 +91,9 @@ describe('the pages in each role', () => {
         reason: 'test',
       });
       await setRights({ roles: [], ownRoles: ['single'] });
-      const offered = await walk().catch((error: Error) => assert.fail(`${permission}: ${error.message}`));
+      const offered = await visitOfferedPages().catch((error: Error) =>
+        assert.fail(`${permission}: ${error.message}`),
+      );
       // E-discovery runs on the command line, and only its approval is in the admin UI.
       const isOwnPage = (path: string): boolean =>
         permission === 'change-ediscovery' ? path === '/approvals' : !['/', '/approvals'].includes(path);

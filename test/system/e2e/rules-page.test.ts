@@ -43,17 +43,17 @@ describe('the policy page', () => {
   });
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
-  const shot = (name: string): Promise<void> => stage.screenshot(name);
+  const takeScreenshot = (name: string): Promise<void> => stage.screenshot(name);
   const readPublishedRules = async () => (await policyState(web)).published!.book;
-  const savedDraft = async () => (await policyState(web)).draft!.book;
+  const readSavedDraft = async () => (await policyState(web)).draft!.book;
 
   const press = (name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).last().click();
-  const tab = (name: string): Promise<void> => page.getByRole('tab', { name }).click();
-  const toggle = (rule: string) => page.getByRole('switch', { name: `Enable “${rule}”` });
-  const flip = (rule: string): Promise<void> => toggle(rule).locator('..').click();
-  const names = (): Promise<string[]> => page.locator('.sg-rule-name b').allTextContents();
-  async function add(template: string): Promise<void> {
+  const openTab = (name: string): Promise<void> => page.getByRole('tab', { name }).click();
+  const ruleSwitch = (rule: string) => page.getByRole('switch', { name: `Enable “${rule}”` });
+  const toggleRule = (rule: string): Promise<void> => ruleSwitch(rule).locator('..').click();
+  const listRuleNames = (): Promise<string[]> => page.locator('.sg-rule-name b').allTextContents();
+  async function addRule(template: string): Promise<void> {
     await press('Add rule');
     await page.getByRole('menuitem', { name: template }).click();
   }
@@ -78,7 +78,7 @@ describe('the policy page', () => {
       rules: [...rules, ...DEFAULT_RULE_SET.rules],
     } as RuleSet);
     await page.goto(`${web.url}/rules`);
-    await tab('Changes');
+    await openTab('Changes');
     await page.getByText('Sent unencrypted: 1 recipient').waitFor();
     await stage.check('rule changes');
     await press('Publish');
@@ -91,7 +91,7 @@ describe('the policy page', () => {
       rules: [rules[1], ...DEFAULT_RULE_SET.rules],
     } as RuleSet);
     await page.reload();
-    await tab('Changes');
+    await openTab('Changes');
     await page.getByText('The header field x-project was not recorded').waitFor();
     await web.admin.mutate('policy.discardDraft', { version: (await policyState(web)).version });
   });
@@ -100,7 +100,7 @@ describe('the policy page', () => {
     await page.goto(`${web.url}/rules`);
     const hits = page.getByRole('link', { name: /^1\b/ });
     assert.match((await hits.getAttribute('href')) ?? '', /^\/mails\?.*rule=Outgoing/);
-    await add('Custom rule');
+    await addRule('Custom rule');
     const actions = page.getByLabel('Action', { exact: true });
     assert.equal(await actions.first().inputValue(), 'sign');
     assert.equal(await actions.last().inputValue(), 'encrypt');
@@ -115,17 +115,17 @@ describe('the policy page', () => {
     await stage.check('rule editor');
     await page.getByRole('button', { name: 'Remove action' }).last().click();
     await press('Done');
-    await tab('YAML');
+    await openTab('YAML');
     const source = page.getByRole('textbox', { name: 'YAML' });
     const yaml = await source.inputValue();
     await source.fill(yaml.replace('do: hold', 'do: keep'));
-    await tab('Rules');
+    await openTab('Rules');
     await page.getByText("unknown action 'keep'").waitFor();
     await accessible('rule source');
-    await shot('rule-source');
+    await takeScreenshot('rule-source');
     await source.fill(yaml);
     await saveDraft();
-    await tab('Changes');
+    await openTab('Changes');
     await page.getByText('name: Confidential').waitFor();
 
     await press('Publish');
@@ -145,12 +145,12 @@ describe('the policy page', () => {
     await page.getByText('Headers visible in transit').click();
     await page.getByText('Subject: [...]').waitFor();
     await accessible('dry run');
-    await shot('dry-run');
+    await takeScreenshot('dry-run');
   });
 
   it('saves lists, days and command words, and offers them in conditions', async () => {
     await page.goto(`${web.url}/rules`);
-    await tab('Settings');
+    await openTab('Settings');
     await page.getByLabel('New list').fill('board');
     await page
       .locator('form', { has: page.getByLabel('New list') })
@@ -165,8 +165,8 @@ describe('the policy page', () => {
     await page.getByLabel('Dates in holidays', { exact: true }).fill('12-25\n2026-12-24 to 2027-01-06');
     await page.getByLabel('Keywords for send_keys', { exact: true }).fill('send_keys, schlüssel');
     await stage.check('rule settings');
-    await tab('Rules');
-    await add('Custom rule');
+    await openTab('Rules');
+    await addRule('Custom rule');
     await page.getByLabel('Rule name').fill('The board on holidays');
     await page.getByLabel('Condition', { exact: true }).last().selectOption('time');
     await page.getByRole('combobox', { name: 'Date lists' }).selectOption('holidays');
@@ -175,15 +175,15 @@ describe('the policy page', () => {
     await page.locator('input[aria-label="Addresses or domains"]').last().click();
     await page.getByRole('option', { name: 'list:board' }).click();
     await accessible('names of a rule book');
-    await shot('rule-names');
+    await takeScreenshot('rule-names');
     await press('Done');
     await press('Save draft');
     await page.getByText('/(/: not a regular expression').first().waitFor();
-    await tab('Settings');
+    await openTab('Settings');
     await page.getByLabel('Entries in list board', { exact: true }).fill('ceo@example.org');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();
-    const draft = await savedDraft();
+    const draft = await readSavedDraft();
     assert.deepEqual(draft?.lists, { board: ['ceo@example.org'] });
     assert.deepEqual(draft?.days, { holidays: ['12-25', '2026-12-24 to 2027-01-06'] });
     assert.deepEqual(draft?.commands.send_keys, ['send_keys', 'schlüssel']);
@@ -191,7 +191,7 @@ describe('the policy page', () => {
       JSON.stringify(draft?.rules.find(({ name }) => name === 'The board on holidays')?.when),
       /"days":"holidays".*"sender":"list:board"/,
     );
-    await shot('rule-names-saved');
+    await takeScreenshot('rule-names-saved');
     await page.getByRole('button', { name: 'Discard' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Discard' }).click();
     await page.getByText('There is an unpublished draft').waitFor({ state: 'detached' });
@@ -200,14 +200,14 @@ describe('the policy page', () => {
   it('dry-runs a message file, and reports what is wrong with another', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('tab', { name: 'Test a message' }).click();
-    const choose = page.locator('input[type=file]');
-    const tryIt = page.getByRole('button', { name: 'Run test' });
-    await choose.setInputFiles({ name: 'notes.eml', mimeType: '', buffer: Buffer.from('just notes') });
-    await tryIt.click();
+    const fileInput = page.locator('input[type=file]');
+    const runTestButton = page.getByRole('button', { name: 'Run test' });
+    await fileInput.setInputFiles({ name: 'notes.eml', mimeType: '', buffer: Buffer.from('just notes') });
+    await runTestButton.click();
     await page.getByText('This is not a message file').waitFor();
     await page.getByRole('button', { name: 'Remove file' }).click();
     // Created in the page, because passing it this many bytes takes many seconds.
-    await choose.waitFor({ state: 'attached' });
+    await fileInput.waitFor({ state: 'attached' });
     await page.evaluate(`{
       const input = document.querySelector('input[type=file]');
       const chosen = new DataTransfer();
@@ -215,15 +215,15 @@ describe('the policy page', () => {
       input.files = chosen.files;
       input.dispatchEvent(new Event('change', { bubbles: true }));
     }`);
-    await tryIt.click();
+    await runTestButton.click();
     await page.getByText('larger than 10 MB').waitFor();
     await page.getByRole('button', { name: 'Remove file' }).click();
     const mail = Buffer.from('From: alice@example.org\nTo: read@from-the-file.example\n\nhello');
-    await choose.setInputFiles({ name: 'offer.eml', mimeType: 'message/rfc822', buffer: mail });
-    await tryIt.click();
+    await fileInput.setInputFiles({ name: 'offer.eml', mimeType: 'message/rfc822', buffer: mail });
+    await runTestButton.click();
     await page.getByText('read@from-the-file.example').first().waitFor();
     await accessible('dry run of a file');
-    await shot('dry-run-file');
+    await takeScreenshot('dry-run-file');
   });
 
   it('parses senders as they are typed, and shows before publishing which mail no rule matches', async () => {
@@ -240,8 +240,8 @@ describe('the policy page', () => {
     await press('Done');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is no rule for incoming mail').waitFor();
-    const all = (await savedDraft()).rules[0]?.when;
-    assert.deepEqual(all && 'all' in all && all.all.at(-1), {
+    const condition = (await readSavedDraft()).rules[0]?.when;
+    assert.deepEqual(condition && 'all' in condition && condition.all.at(-1), {
       sender: ['a@example.org', 'b@example.org', 'Doe, Jo <jo@example.org>'],
     });
     await page.getByRole('button', { name: 'Publish', exact: true }).click();
@@ -251,24 +251,24 @@ describe('the policy page', () => {
 
   it('inserts each template where it takes effect without overriding a stricter rule', async () => {
     await page.goto(`${web.url}/rules`);
-    await add('No encryption for a domain');
+    await addRule('No encryption for a domain');
     await press('Publish');
     await page.getByText('Enter a value for every condition').waitFor();
     await page.getByRole('combobox', { name: 'Addresses or domains' }).fill('fax.example');
     await page.keyboard.press('Enter');
     await press('Done');
-    await add('subject keyword');
+    await addRule('subject keyword');
     await page.getByRole('textbox', { name: 'Value' }).fill('secret');
     await press('Done');
-    await add('meeting requests');
+    await addRule('meeting requests');
     await page.getByText('no response buttons for a signed or encrypted meeting request').waitFor();
     await press('Done');
-    await add('partner domain');
+    await addRule('partner domain');
     await press('Cancel');
-    await add('attachment type');
+    await addRule('attachment type');
     await press('Done');
     await saveDraft();
-    assert.deepEqual(await names(), [
+    assert.deepEqual(await listRuleNames(), [
       'Quarantine by attachment type',
       'Salaries',
       'Bounces to the outside',
@@ -282,53 +282,53 @@ describe('the policy page', () => {
   });
 
   it('keeps unsaved edits across navigation and a reload, for this operator and rule set only', async () => {
-    await flip('Salaries');
+    await toggleRule('Salaries');
     await page.getByRole('link', { name: 'Overview' }).first().click();
     await page.getByRole('link', { name: 'Policy', exact: true }).click();
     await page.getByText('You have unsaved changes').waitFor();
     await page.reload();
-    assert.equal(await toggle('Salaries').isChecked(), false);
+    assert.equal(await ruleSwitch('Salaries').isChecked(), false);
     await stage.check('rule table');
     await stage.readableInDark('rule table');
     await web.admin.mutate('policy.saveDraft', {
       organisation: 'first',
-      book: await savedDraft(),
+      book: await readSavedDraft(),
       version: 0,
     });
     await page.goto(`${web.url}/rules?organisation=first`);
-    assert.equal(await toggle('Salaries').isChecked(), true);
+    assert.equal(await ruleSwitch('Salaries').isChecked(), true);
     await page.goto(`${web.url}/rules`);
     await saveDraft();
-    assert.equal((await savedDraft()).rules[1]?.disabled, true);
+    assert.equal((await readSavedDraft()).rules[1]?.disabled, true);
   });
 
   it("does not overwrite a colleague's newer draft without asking", async () => {
-    await flip('Salaries');
-    const otherDraft = { ...(await savedDraft()), detachKeys: true };
+    await toggleRule('Salaries');
+    const otherDraft = { ...(await readSavedDraft()), detachKeys: true };
     await saveDraftByCli(web, otherDraft);
     await press('Save draft');
     await page.getByText('The rules were changed while you were editing').waitFor();
-    assert.deepEqual(await savedDraft(), otherDraft);
+    assert.deepEqual(await readSavedDraft(), otherDraft);
     assert.equal(await page.getByRole('button', { name: /^(Save draft|Publish)$/ }).count(), 0);
     await press('Keep my version');
     await page.getByRole('dialog').getByText('Attached key files').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Keep my version' }).click();
     await saveDraft();
-    const mine = await savedDraft();
-    assert.equal(mine.detachKeys, undefined);
-    assert.equal(mine.rules[1]?.disabled, undefined);
-    await flip('Salaries');
+    const myDraft = await readSavedDraft();
+    assert.equal(myDraft.detachKeys, undefined);
+    assert.equal(myDraft.rules[1]?.disabled, undefined);
+    await toggleRule('Salaries');
     await discard('Discard my changes');
-    assert.equal(await toggle('Salaries').isChecked(), true);
+    assert.equal(await ruleSwitch('Salaries').isChecked(), true);
   });
 
   it('hides unsaved edits from the next operator, and deletes them at sign-out', async () => {
-    await flip('Salaries');
+    await toggleRule('Salaries');
     await web.addOperator('other', ['administrator']);
     await page.context().clearCookies();
     await stage.signIn('other');
     await page.goto(`${web.url}/rules`);
-    assert.equal(await toggle('Salaries').isChecked(), true);
+    assert.equal(await ruleSwitch('Salaries').isChecked(), true);
     const isDraftStored = () =>
       page.evaluate<boolean>('Object.values(localStorage).join().includes("Salaries")');
     assert.equal(await isDraftStored(), true);
@@ -340,7 +340,7 @@ describe('the policy page', () => {
 
   it('words conditions and actions as labels and values in German and Dutch', async () => {
     await page.goto(`${web.url}/rules`);
-    await add('for a department');
+    await addRule('for a department');
     await page.getByRole('combobox', { name: 'Values' }).fill('HR');
     await page.keyboard.press('Enter');
     await press('Done');
@@ -351,14 +351,14 @@ describe('the policy page', () => {
     ] as const) {
       await page.locator('nav select').selectOption(language);
       await page.getByText(chip, { exact: true }).waitFor();
-      await shot(`rule-table-${language}`);
+      await takeScreenshot(`rule-table-${language}`);
     }
     await discard('Discard my changes');
   });
 
   it('schedules the draft, cancels the schedule, and reverts to the previous rules', async () => {
     const from = `${new Date().getFullYear() + 1}-06-15T12:00`;
-    const draft = await savedDraft();
+    const draft = await readSavedDraft();
     await saveDraftByCli(web, { ...draft, rules: [UNENCRYPTED, ...draft.rules] });
     await page.reload();
     await press('Schedule');
@@ -366,7 +366,7 @@ describe('the policy page', () => {
     await stage.confirm('Schedule anyway');
     assert.equal((await policyState(web)).draft?.schedule?.fromMs, Date.parse(`${from}Z`));
     await page.getByText('This draft will be published on').waitFor();
-    await shot('rule-scheduled');
+    await takeScreenshot('rule-scheduled');
     await press('Unschedule');
     await stage.confirm('Unschedule');
     assert.equal((await policyState(web)).draft?.schedule, null);

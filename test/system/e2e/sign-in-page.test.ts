@@ -27,7 +27,7 @@ describe('signing in to the admin UI', () => {
     stage.web.advance(30_000);
     return totpCode(secret, Math.floor(stage.web.deps.nowMs() / 30_000));
   };
-  async function withReason(action: string): Promise<void> {
+  async function confirmWithReason(action: string): Promise<void> {
     await page.getByLabel('Reason').fill('asked for by the audit');
     await page.getByRole('dialog').getByRole('button', { name: action }).click();
   }
@@ -58,7 +58,7 @@ describe('signing in to the admin UI', () => {
     await page.getByLabel('Rate limit').fill('3000');
     await stage.check('sign-in-policy');
     await press('Save');
-    await withReason('Save');
+    await confirmWithReason('Save');
     await press('Add authenticator app');
     secret = (await page.getByRole('dialog').locator('code').textContent()) ?? '';
     await stage.check('sign-in-app');
@@ -76,7 +76,7 @@ describe('signing in to the admin UI', () => {
   it('reauthenticates before a dangerous action, and then continues automatically', async () => {
     stage.web.advance(RECENT_AUTH_MS + 1);
     await press('Create account');
-    await withReason('Create account');
+    await confirmWithReason('Create account');
     const dialog = page.getByRole('dialog', { name: 'Confirm your identity' });
     await dialog.locator('input:focus').press('Escape'); // Closes only this dialog; the reason dialog beneath it stays open.
     await page.locator('[role=dialog] button:focus', { hasText: 'Create account' }).waitFor();
@@ -123,7 +123,7 @@ describe('signing in to the admin UI', () => {
     await page.getByLabel('maps to role', { exact: true }).selectOption('administrator');
     await page.getByLabel('Claim value').first().fill('it');
     await stage.screenshot('sign-in-provider');
-    await withReason('Test and save');
+    await confirmWithReason('Test and save');
     await page.getByText('groups = it: Administrator').waitFor();
     await stage.check('sign-in-settings');
     await press('Sign out');
@@ -138,7 +138,7 @@ describe('signing in to the admin UI', () => {
       .waitFor();
 
     await press('admin: Remove 2FA method');
-    await withReason('Remove 2FA method');
+    await confirmWithReason('Remove 2FA method');
     const opened = page.context().waitForEvent('page');
     await page.getByRole('link', { name: 'Confirm in a new tab' }).click();
     const tab = await opened;
@@ -153,7 +153,7 @@ describe('signing in to the admin UI', () => {
     provider.reauthenticates = false;
     stage.web.advance(RECENT_AUTH_MS * 2); // Also expires the cached metadata.
     await press('Edit provider');
-    await withReason('Test and save');
+    await confirmWithReason('Test and save');
     const opened = page.context().waitForEvent('page');
     await page.getByRole('link', { name: 'Confirm in a new tab' }).click();
     const tab = await opened;

@@ -14,14 +14,14 @@ import { type PageStage, pageStage } from './page-stage.ts';
 describe('SMS in the admin UI', () => {
   let stage: PageStage;
   let page: Page;
-  const sent: ExchangeRequest[] = [];
+  const providerRequests: ExchangeRequest[] = [];
   before(async () => {
     stage = await pageStage();
     ({ page } = stage);
     const provider = { kind: 'http', url: 'https://sms.example/send?to={number}&text={text}&key={secret}' };
     await stage.web.admin.mutate('sms.set', { settings: { provider }, secret: 'former', reason: 'test' });
     stage.web.network.exchange = async (request) => {
-      sent.push(request);
+      providerRequests.push(request);
       return { kind: 'ok', status: 200, headers: {}, bytes: new Uint8Array() };
     };
     await stage.signIn();
@@ -46,7 +46,7 @@ describe('SMS in the admin UI', () => {
     await page.getByRole('textbox', { name: 'Mobile number' }).fill('+41791234567');
     await page.getByRole('button', { name: 'Send test SMS' }).click();
     await page.getByText('The provider has accepted the SMS').waitFor();
-    assert.equal(JSON.parse(Buffer.from(sent[0]!.body!).toString()).to, '+41791234567');
+    assert.equal(JSON.parse(Buffer.from(providerRequests[0]!.body!).toString()).to, '+41791234567');
     assert.equal(await page.getByLabel('Allowed countries').inputValue(), '+41, +49');
     assert.equal(await page.getByLabel('Password or API key').inputValue(), '');
     await stage.check('sms');

@@ -14,7 +14,7 @@ import { allRoutes, forbiddenCalls, menuRoutes, navigate, waitUntilSettled, watc
 import { seedEveryPage } from './seed-every-page.ts';
 
 /** For the routes that need a parameter. */
-const examples = (): Readonly<Record<string, string>> => ({
+const examplePaths = (): Readonly<Record<string, string>> => ({
   '/people/$address': '/people/anna@example.org',
   '/external-users/$address': '/external-users/petra@partner.example',
   '/domains/$domain': '/domains/example.org',
@@ -25,7 +25,7 @@ const examples = (): Readonly<Record<string, string>> => ({
 });
 
 /** Text that shows that the page has its data. */
-const SHOWS: Readonly<Record<string, string>> = {
+const EXPECTED_TEXTS: Readonly<Record<string, string>> = {
   '/': 'Outgoing encrypted',
   '/mails': 'petra@partner.example',
   '/mails/$spoolId': 'Greylisted',
@@ -86,7 +86,7 @@ after(async () => {
 });
 
 /** `within` limits axe to that element. */
-async function check(name: string, within?: string): Promise<void> {
+async function checkPage(name: string, within?: string): Promise<void> {
   const { page } = stage;
   await accessible(page, name, { also: TARGET_SIZE, within });
   await stage.screenshot(name);
@@ -105,30 +105,36 @@ it('every route is accessible, readable in dark mode, and fits a phone', async (
   const { page } = stage;
   const routes = await allRoutes(page);
   assert.deepEqual(
-    Object.keys({ ...examples(), ...SHOWS }).filter((route) => !routes.includes(route)),
+    Object.keys({ ...examplePaths(), ...EXPECTED_TEXTS }).filter((route) => !routes.includes(route)),
     [],
   );
   const offered = new Set<string>();
   const faults: string[] = [];
-  const note = (error: Error): number => faults.push(error.message);
+  const recordFault = (error: Error): number => faults.push(error.message);
   for (const route of routes) {
-    const path = examples()[route] ?? route;
+    const path = examplePaths()[route] ?? route;
     assert.ok(!path.includes('$'), `${route} needs an example`);
     await navigate(page, path);
     for (const link of await page.evaluate<string[]>(OFFERED)) offered.add(link);
     const currentPath = new URL(page.url()).pathname;
     if (currentPath !== route && routes.includes(currentPath)) continue; // It redirects to another route.
-    const text = SHOWS[route];
+    const text = EXPECTED_TEXTS[route];
     if (text)
-      await page.locator('main').getByText(text).filter({ visible: true }).first().waitFor().catch(note);
-    await page.locator('button', { hasText: 'Sign out' }).first().waitFor().catch(note);
+      await page
+        .locator('main')
+        .getByText(text)
+        .filter({ visible: true })
+        .first()
+        .waitFor()
+        .catch(recordFault);
+    await page.locator('button', { hasText: 'Sign out' }).first().waitFor().catch(recordFault);
     const name = `sweep${route.replaceAll('/', '-')}`;
     // The menu is the same on every page.
-    await check(name, route === '/' ? undefined : 'main').catch(note);
+    await checkPage(name, route === '/' ? undefined : 'main').catch(recordFault);
     for (const tab of await page.locator('main [role=tab][aria-selected=false]').allTextContents()) {
       await page.locator('main [role=tab]', { hasText: tab }).click();
       await waitUntilSettled(page);
-      await check(`${name} ${tab}`, 'main').catch(note);
+      await checkPage(`${name} ${tab}`, 'main').catch(recordFault);
     }
   }
   assert.deepEqual(faults, []);

@@ -40,7 +40,7 @@ describe('the system pages', () => {
   }
 
   it('lead from the alert about an expiring certificate to its replacement', async () => {
-    const receive = async () =>
+    const readReceiveCertificate = async () =>
       (await stage.web.admin.query<ServerList>('serverCertificates.list')).rows.find(
         ({ server }) => server === 'receive',
       );
@@ -50,7 +50,7 @@ describe('the system pages', () => {
       .locator('input[type=file]')
       .setInputFiles(['server.pem', 'middle.pem', 'server.key'].map(files.path));
     await confirm('Install');
-    assert.equal((await receive())?.source, 'uploaded');
+    assert.equal((await readReceiveCertificate())?.source, 'uploaded');
     await press('Order via ACME');
     await page.getByLabel('I agree to this CA’s terms').check();
     await stage.screenshot('acme');
@@ -59,7 +59,7 @@ describe('the system pages', () => {
       .getByText(/Ordering from|ECONNREFUSED/)
       .first()
       .waitFor();
-    assert.deepEqual((await receive())?.acme?.names, ['gateway.example.org']);
+    assert.deepEqual((await readReceiveCertificate())?.acme?.names, ['gateway.example.org']);
     await stage.check('tls certificates');
     await stage.readableInDark('tls certificates');
   });

@@ -71,9 +71,9 @@ describe('the time stamps page', () => {
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();
     await page.getByText('always with a timestamp').first().waitFor();
-    const sign = (await policyState(web)).draft?.book.rules.flatMap(
+    const firstActions = (await policyState(web)).draft?.book.rules.flatMap(
       (rule) => rule.passes[0]?.actions[0] ?? [],
     );
-    assert.ok(sign?.some((action) => action.do === 'sign' && action.timeStamp === 'required'));
+    assert.ok(firstActions?.some((action) => action.do === 'sign' && action.timeStamp === 'required'));
   });
 });

@@ -37,18 +37,18 @@ after(async () => {
 describe('a past moment, by API and command line', () => {
   it('is tested with a change for every procedure: a new one needs its change in past-changes.ts', () => {
     const { then, later } = stage;
-    const same = [...PAST_PROCEDURES].filter((name) =>
+    const unchanged = [...PAST_PROCEDURES].filter((name) =>
       isDeepStrictEqual(then.answers[name], later.answers[name]),
     );
-    assert.deepEqual(same.sort(), Object.keys(NEVER_DIFFER).sort());
+    assert.deepEqual(unchanged.sort(), Object.keys(NEVER_DIFFER).sort());
   });
 
   it('returns every response as it was at that time, before and after the changes', async () => {
     const { layout, fixtures, then, later } = stage;
     for (const { at, answers } of [then, later]) {
-      const again = await readAnswers(createAdminClient(layout, null, { at }), fixtures);
+      const pastAnswers = await readAnswers(createAdminClient(layout, null, { at }), fixtures);
       for (const name of PAST_PROCEDURES)
-        assert.deepEqual({ [name]: again[name] }, { [name]: answers[name] });
+        assert.deepEqual({ [name]: pastAnswers[name] }, { [name]: answers[name] });
     }
     assert.ok(!existsSync(join(layout.root, 'past')));
   });
@@ -94,19 +94,19 @@ describe('a past moment, by API and command line', () => {
 
   it('shows the same differences from now in the admin UI and on the command line, with who and why', async () => {
     const { now, then } = stage;
-    let found = await now.query<Difference & { state: string; until: string }>('audit.difference', {
+    let difference = await now.query<Difference & { state: string; until: string }>('audit.difference', {
       from: then.position,
     });
-    while (found.state !== 'ready')
-      found = await now.query('audit.difference', { from: then.position, to: found.until });
+    while (difference.state !== 'ready')
+      difference = await now.query('audit.difference', { from: then.position, to: difference.until });
     const cliDiff = await json<{ differences: Difference['rows'] }>(
-      run('audit', 'diff', '--from', then.position, '--to', found.to.position, '--json'),
+      run('audit', 'diff', '--from', then.position, '--to', difference.to.position, '--json'),
     );
     const summariseRows = (rows: Difference['rows']) =>
       rows.map(({ section, id, kind, events }) => [section, id, kind, events.at(-1)]);
-    assert.deepEqual(summariseRows(found.rows), summariseRows(cliDiff.differences));
+    assert.deepEqual(summariseRows(difference.rows), summariseRows(cliDiff.differences));
     assert.deepEqual(
-      found.rows.filter(({ events }) => events.length === 0),
+      difference.rows.filter(({ events }) => events.length === 0),
       [],
     );
     const sections =
@@ -116,10 +116,10 @@ describe('a past moment, by API and command line', () => {
         /\s+/,
       );
     assert.deepEqual(
-      sections.filter((name) => !found.rows.some(({ section }) => section === name)),
+      sections.filter((name) => !difference.rows.some(({ section }) => section === name)),
       [],
     );
-    const rule = found.rows.find(({ section }) => section === 'rules');
+    const rule = difference.rows.find(({ section }) => section === 'rules');
     assert.deepEqual(
       rule?.events.map(({ kind, actor, reason }) => ({ kind, actor, reason })),
       [
@@ -128,7 +128,7 @@ describe('a past moment, by API and command line', () => {
         { kind: 'RuleBookPublished', actor: 'cli', reason: cliReason('no more mail') },
       ],
     );
-    assert.doesNotMatch(JSON.stringify([found, cliDiff]), /argon2|ciphertext/);
+    assert.doesNotMatch(JSON.stringify([difference, cliDiff]), /argon2|ciphertext/);
   });
 
   it('has the history of a single rule, user, certificate and administrator', async () => {

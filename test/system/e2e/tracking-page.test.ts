@@ -15,7 +15,7 @@ import { DESKTOP, type PageStage, pageStage } from './page-stage.ts';
 const NOW = Date.now();
 const MINUTE_MS = 60_000;
 const ENCRYPTED = 'smime signed and encrypted';
-const getId = (n: number): string => `gateway-1.1.01JDC0B${String(n).padStart(19, '0')}`;
+const buildSpoolId = (n: number): string => `gateway-1.1.01JDC0B${String(n).padStart(19, '0')}`;
 
 describe('message tracking', () => {
   let stage: PageStage;
@@ -24,22 +24,22 @@ describe('message tracking', () => {
     stage = await pageStage({ withMail: true });
     const { layout } = stage.web;
     writeJournals(layout);
-    const add = (n: number, to: Record<string, string>, more = {}): void =>
+    const addMessage = (n: number, to: Record<string, string>, fields = {}): void =>
       traceMessage(layout.trace, {
-        spoolId: getId(n),
+        spoolId: buildSpoolId(n),
         atMs: NOW - n * MINUTE_MS,
         from: 'anna.lindqvist@example.org',
         to,
-        ...more,
+        ...fields,
       });
-    add(1, { 'karl.winter@practice.example': 'smime signed' });
-    add(2, { 'lab@partner.example': ENCRYPTED, 'patient@home.example': 'clear' });
-    add(3, { 'lab@partner.example': ENCRYPTED, 'colleague@example.org': 'clear' });
-    add(4, { 'lab@partner.example': 'pdf', 'keyless@old.example': 'hold' });
-    add(5, { 'slow@partner.example': ENCRYPTED }, { event: 'deferred' });
-    add(6, { 'anna@example.org': 'clear' }, { from: 'news@shop.example' });
+    addMessage(1, { 'karl.winter@practice.example': 'smime signed' });
+    addMessage(2, { 'lab@partner.example': ENCRYPTED, 'patient@home.example': 'clear' });
+    addMessage(3, { 'lab@partner.example': ENCRYPTED, 'colleague@example.org': 'clear' });
+    addMessage(4, { 'lab@partner.example': 'pdf', 'keyless@old.example': 'hold' });
+    addMessage(5, { 'slow@partner.example': ENCRYPTED }, { event: 'deferred' });
+    addMessage(6, { 'anna@example.org': 'clear' }, { from: 'news@shop.example' });
     for (let n = 7; n < 40; n++)
-      add(n, { [`referrals-${n}@university-hospital.example`]: 'openpgp encrypted' });
+      addMessage(n, { [`referrals-${n}@university-hospital.example`]: 'openpgp encrypted' });
     traceRejection(layout.trace, NOW - 1.5 * MINUTE_MS, 'eva.winter@insurer.example', 'nobody@example.org');
     await publishRules(stage.web, HOLD_WITHOUT_KEY);
     heldId = (await addHeldMessage(stage.web, [LEA])).spoolId;
@@ -156,9 +156,9 @@ describe('message tracking', () => {
     const from = 'anna.lindqvist@example.org';
     const recipient = 'mia@home.example';
     const traceId = 'notice-1';
-    traceMessage(trace, { spoolId: getId(50), atMs: NOW, from, to: { [recipient]: 'webmail' } });
+    traceMessage(trace, { spoolId: buildSpoolId(50), atMs: NOW, from, to: { [recipient]: 'webmail' } });
     const code = { event: 'notice', purpose: 'code', channel: 'email', sender: from, recipient };
-    append(trace, 'protect', { ...code, atMs: NOW + 1, spoolId: traceId, message: getId(50) });
+    append(trace, 'protect', { ...code, atMs: NOW + 1, spoolId: traceId, message: buildSpoolId(50) });
     const rejection = { event: 'held', recipients: [recipient], reply: '550 5.2.2 Mailbox full' };
     append(trace, 'send', { ...journals.send[0], ...rejection, atMs: NOW + 2, traceId, queueId: 'code' });
     await page.getByLabel('Sprache').selectOption('en');

@@ -31,19 +31,19 @@ function flatten(texts: Texts, prefix = ''): Map<string, string> {
   return all;
 }
 
-const read = (language: string): Map<string, string> => flatten(adminTexts(language));
+const readTexts = (language: string): Map<string, string> => flatten(adminTexts(language));
 const listPlaceholders = (text: string): string[] =>
   [...text.matchAll(/\{\{(\w+)\}\}/g)].map((m) => m[1]!).sort();
 
-const english = read('en');
+const english = readTexts('en');
 
-const translator = (lng: string) =>
+const createTranslator = (lng: string) =>
   createInstance().init({ lng, nsSeparator: false, resources: { [lng]: { translation: adminTexts(lng) } } });
 
 describe('the admin UI texts', () => {
   for (const language of ['de', 'nl']) {
     it(`are complete in ${language}, with the same placeholders`, () => {
-      const texts = read(language);
+      const texts = readTexts(language);
       assert.deepEqual([...texts.keys()].sort(), [...english.keys()].sort());
       for (const [key, text] of texts)
         assert.deepEqual(listPlaceholders(text), listPlaceholders(english.get(key)!), key);
@@ -129,7 +129,7 @@ describe('the admin UI texts', () => {
     const lines = describeRuleChange(ruleSetSchema.parse(before), ruleSetSchema.parse(after)).split('\n');
     const texts = lines.flatMap((line) => /^. +([^:]*): ?(.*)$/.exec(line)!.slice(1));
     for (const language of ['de', 'nl']) {
-      const translated = texts.map(translateRulePhrase(await translator(language))).join('\n');
+      const translated = texts.map(translateRulePhrase(await createTranslator(language))).join('\n');
       assert.doesNotMatch(
         translated,
         /(?:the|New|Deleted) rule|Warning|List '|Command|Replies|Senders|encryption|unchanged/,
@@ -157,7 +157,7 @@ describe('the admin UI texts', () => {
 
   it('translate a reason by its code, and fall back to its English text', async () => {
     const { reasonText } = await import(pathToFileURL('admin-ui/src/api/reasons.ts').href);
-    const t = await translator('de');
+    const t = await createTranslator('de');
     const step = reason('step.methodUnavailable', {
       method: methodName('smime'),
       cause: reason('cause.noKey'),
@@ -174,7 +174,7 @@ describe('the admin UI texts', () => {
 
   it('exist for every result of a dry run', async () => {
     const { reasonText } = await import(pathToFileURL('admin-ui/src/api/reasons.ts').href);
-    const t = await translator('en');
+    const t = await createTranslator('en');
     const copies = [null, 'smime', 'openpgp', 'pdf', 'webmail'].flatMap((encrypt) =>
       [null, 'smime', 'openpgp'].flatMap((sign) => [
         { untouched: false, decrypt: false, protection: { encrypt, sign } },

@@ -22,10 +22,10 @@ const BERT = 'bert@example.org';
 let stage: PageStage;
 let slapd: Slapd;
 /** The URLs that lead to `slapd`. */
-const reachable = new Set(['ldaps://dc1.example.org']);
+const reachableUrls = new Set(['ldaps://dc1.example.org']);
 
 function viaSlapd<Request extends DirectoryServer>(request: Request): Request {
-  return reachable.has(request.server)
+  return reachableUrls.has(request.server)
     ? { ...request, server: slapd.secureUrl, trust: slapd.certificate, user: LDAP_ADMIN }
     : request;
 }
@@ -53,7 +53,7 @@ before(async () => {
 });
 after(() => Promise.all([stage?.dispose(), slapd?.stop()]));
 
-const csv = (text: string) => ({
+const csvFile = (text: string) => ({
   name: 'staff.csv',
   mimeType: 'text/csv',
   buffer: Buffer.from(text, 'latin1'),
@@ -71,7 +71,7 @@ describe('the lists on the Users page', () => {
       dialog.getByLabel('File').click(),
     ]);
     await chooser.setFiles(
-      csv(
+      csvFile(
         'Mail;Abteilung;Gruppen;Geburtstag\nanna@example.org;Geschäftsführung;Board;1.1.1970\nneu@example.org;HR;HR team;\n',
       ),
     );
@@ -105,7 +105,7 @@ describe('the lists on the Users page', () => {
       page.waitForEvent('filechooser'),
       dialog.getByLabel('File').click(),
     ]);
-    await chooser.setFiles(csv('a;b\n1;2\n'));
+    await chooser.setFiles(csvFile('a;b\n1;2\n'));
     await dialog.getByText('No column has a header').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();
   });
@@ -124,9 +124,9 @@ describe('the lists on the Users page', () => {
   it('show what rules see of a user, and which lists contain the user', async () => {
     const { page } = stage;
     await page.getByRole('button', { name: 'anna@example.org', exact: true }).click();
-    const known = page.getByRole('region', { name: 'Groups and attributes' });
-    await known.getByText('Geschäftsführung').waitFor();
-    await known.getByText(/^Board/).waitFor();
+    const attributesRegion = page.getByRole('region', { name: 'Groups and attributes' });
+    await attributesRegion.getByText('Geschäftsführung').waitFor();
+    await attributesRegion.getByText(/^Board/).waitFor();
     await page.getByText('From list people').waitFor();
     await page.goto(`${stage.web.url}/people/nobody@example.org`);
     await page.getByText('This address is not in any list or directory').waitFor();
@@ -201,9 +201,9 @@ describe('directories on the Users page', () => {
     const server = 'ldaps://dc1.branch.example.org';
     const lists = { peopleList: 'branch people', groupsList: 'branch groups' };
     await admin.mutate('directories.set', { settings: { name: 'Branch', servers: [server], ...lists } });
-    reachable.add(server);
+    reachableUrls.add(server);
     await admin.mutate('directories.sync', { name: 'Branch', confirmed: true });
-    reachable.delete(server);
+    reachableUrls.delete(server);
     await assert.rejects(admin.mutate('directories.sync', { name: 'Branch' }), /did not respond/);
   });
 
@@ -239,7 +239,7 @@ describe('directories on the Users page', () => {
     await dialog.getByText('Connection failed. Check the port').waitFor();
     await stage.accessible('server of a directory');
     await stage.screenshot('directory-server');
-    reachable.add('ldaps://dc.branch.example.org');
+    reachableUrls.add('ldaps://dc.branch.example.org');
     const next = dialog.getByRole('button', { name: 'Next' });
     await next.click();
     await dialog.getByLabel('Bind user').fill('sealgate@example.org');
@@ -272,7 +272,7 @@ describe('directories on the Users page', () => {
     const { page } = stage;
     const dialog = page.getByRole('dialog');
     const next = dialog.getByRole('button', { name: 'Next' });
-    const change = () => page.getByRole('button', { name: 'Edit directory Factory' }).click();
+    const openEditDialog = () => page.getByRole('button', { name: 'Edit directory Factory' }).click();
     async function checkPage(name: string): Promise<void> {
       await stage.screenshot(name);
       await page.setViewportSize(PHONE);
@@ -286,7 +286,7 @@ describe('directories on the Users page', () => {
       await dialog.getByRole('button', { name: 'Save' }).click();
       await dialog.getByText('Changes from Factory').waitFor();
     }
-    await change();
+    await openEditDialog();
     await checkPage('directory-change-server');
     for (let step = 1; step < 3; step++) await next.click();
     await checkPage('directory-change-people');
@@ -305,7 +305,7 @@ describe('directories on the Users page', () => {
     await dialog.getByText('1 gateway certificate published').waitFor();
     await checkPage('directory-change-difference');
     await dialog.getByRole('button', { name: 'Cancel' }).click();
-    await change();
+    await openEditDialog();
     await dialog.getByRole('button', { name: 'Finish' }).click();
     await dialog.getByRole('button', { name: 'Back' }).click();
     assert.equal(await dialog.getByLabel('Pause for review if removals exceed').inputValue(), '25');
@@ -318,7 +318,7 @@ describe('directories on the Users page', () => {
     await page.getByRole('button', { name: 'Edit directory Branch' }).click();
     const dialog = page.getByRole('dialog');
     for (let step = 1; step < 3; step++) await dialog.getByRole('button', { name: 'Next' }).click();
-    reachable.add('ldaps://dc1.branch.example.org');
+    reachableUrls.add('ldaps://dc1.branch.example.org');
     await dialog.getByLabel('Base DN').fill(`cn=Anna,${LDAP_BASE}`);
     await dialog.getByRole('button', { name: 'Finish' }).click();
     await dialog.locator('textarea').fill('staff only');

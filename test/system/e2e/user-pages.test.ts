@@ -56,7 +56,7 @@ it('opens a user from the table, with keys, passwords, groups, messages and hist
   assert.equal((await stage.web.lastChange())?.reason, 'because of Generate keys');
 });
 
-it('restores the search of a table on Back, but not when the page is opened anew', async () => {
+it('restores the search of a table on Back, but not when the page is opened from the menu', async () => {
   const { page } = stage;
   const search = page.getByRole('textbox', { name: 'Search' });
   await open('/people');

@@ -54,13 +54,13 @@ describe('the webmail page', () => {
 
   it('shows accounts, servers and settings', async () => {
     await page.goto(`${web.url}/webmail`);
-    for (const [tab, shows] of [
+    for (const [tab, expectedText] of [
       ['Accounts', 'no password chosen yet'],
       ['Servers', 'healthy'],
       ['Settings', 'Public URL'],
     ] as const) {
       await page.getByRole('tab', { name: tab }).click();
-      await page.getByText(shows).last().waitFor();
+      await page.getByText(expectedText).last().waitFor();
     }
   });
 
@@ -137,10 +137,10 @@ describe('the webmail page', () => {
     await stage.accessible('add a webmail server');
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('add a webmail server');
-    const hidden = await dialog.evaluate(
+    const overflowPx = await dialog.evaluate(
       (element: { scrollWidth: number; clientWidth: number }) => element.scrollWidth - element.clientWidth,
     );
-    assert.ok(hidden <= 0, `${hidden} px of the dialog are not seen`);
+    assert.ok(overflowPx <= 0, `${overflowPx} px of the dialog are cut off`);
     await stage.screenshot('webmail-add-phone');
     await page.setViewportSize(DESKTOP);
     await stage.screenshot('webmail-add');

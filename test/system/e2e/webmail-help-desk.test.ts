@@ -28,7 +28,7 @@ import { tracesInFolder } from '../node/partners/webmail/search-traces.ts';
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const WAIT_MS = 60_000;
 const CODE = /\b\d{4} \d{4}\b/;
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const NUMBER = '+41791234567';
 const SMS_ADDRESS = '41791234567@sms.example';
 const mia = 'mia@client.example';
@@ -43,11 +43,11 @@ describe('the help desk and a patient without her link', () => {
   let browser: TestBrowser;
   let page: Page;
   /** By recipient, the reply code with which the next hop rejects or defers mail. */
-  const replies = new Map<string, number>();
+  const replyCodes = new Map<string, number>();
   const codes: string[] = [];
 
   before(async () => {
-    nextHop = await mailCatcher('127.0.0.1', 0, (recipient) => replies.get(recipient));
+    nextHop = await mailCatcher('127.0.0.1', 0, (recipient) => replyCodes.get(recipient));
     const domains = ['client.example', 'sms.example', 'example.org'];
     const routes = domains.map((domain) => ({ domain, host: '127.0.0.1', port: nextHop.port, tls: 'none' }));
     stage = await webmailStage({ send: { routes } });
@@ -64,7 +64,7 @@ describe('the help desk and a patient without her link', () => {
 
   const waitFor = (condition: () => boolean | Promise<boolean>) =>
     until(condition, WAIT_MS, stage.gateway.output);
-  const mailsTo = (address: string, pattern: RegExp): string[] =>
+  const listMailsTo = (address: string, pattern: RegExp): string[] =>
     nextHop.mails
       .filter(({ recipients }) => recipients.includes(address))
       .map(({ text }) => decodeQuotedPrintable(text))
@@ -76,7 +76,7 @@ describe('the help desk and a patient without her link', () => {
     assert.fail(spoolId);
 
   /** Waits until the newest message to this address has this status, such as `bounced code`. */
-  async function messageTo(to: string, expected: string) {
+  async function waitForStatus(to: string, expected: string) {
     let spoolId = '';
     let actual = '';
     const hasStatus = async (): Promise<boolean> => {
@@ -89,11 +89,11 @@ describe('the help desk and a patient without her link', () => {
     return readTrace(spoolId);
   }
 
-  async function codeAfter(to: string, request: () => Promise<unknown>): Promise<string> {
-    const earlier = mailsTo(to, CODE).length;
+  async function waitForCodeAfter(to: string, request: () => Promise<unknown>): Promise<string> {
+    const earlier = listMailsTo(to, CODE).length;
     await request();
-    await waitFor(() => mailsTo(to, CODE).length > earlier);
-    const [code = ''] = CODE.exec(mailsTo(to, CODE).at(-1) ?? '') ?? [];
+    await waitFor(() => listMailsTo(to, CODE).length > earlier);
+    const [code = ''] = CODE.exec(listMailsTo(to, CODE).at(-1) ?? '') ?? [];
     codes.push(code, code.replace(' ', ''));
     return code;
   }
@@ -110,7 +110,7 @@ describe('the help desk and a patient without her link', () => {
   }
 
   /** What a visitor sees when she requests a code and then enters this one. */
-  async function responsesTo(address: string, code = '0000 0000'): Promise<string[]> {
+  async function collectResponses(address: string, code = '0000 0000'): Promise<string[]> {
     const visitor = stage.visitor();
     const responses = [
       await visitor.post('/send-code', { address }),
@@ -126,7 +126,7 @@ describe('the help desk and a patient without her link', () => {
 
   async function choosePassword(visitor: Visitor): Promise<Response> {
     const token = await visitor.token('/password');
-    return visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+    return visitor.post('/password', { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD });
   }
 
   it('offers a code only once a rule allows one', async () => {
@@ -144,26 +144,26 @@ describe('the help desk and a patient without her link', () => {
   });
 
   it('shows a message as deferred until its notification gets through', async () => {
-    replies.set(eva, 451);
+    replyCodes.set(eva, 451);
     await stage.send({ to: [eva], subject: 'Results mailed' });
-    const { decision } = await messageTo(eva, 'deferred notification');
+    const { decision } = await waitForStatus(eva, 'deferred notification');
     assert.equal((await readRows({ status: 'deferred' })).length, 1);
     assert.deepEqual(await readRows({ status: 'delivered' }), []);
     const [notification] = decision?.recipients[0]?.notices ?? [];
     assert.match(notification?.attempts[0]?.answer ?? '', /^451/);
-    replies.clear();
+    replyCodes.clear();
     await stage.gateway.admin.mutate('queue.actOnQueued', {
       act: 'retry',
       queueIds: [notification?.queueId],
       reason: 'test',
     });
-    await messageTo(eva, 'delivered');
+    await waitForStatus(eva, 'delivered');
   });
 
   it('shows a rejected notification, and traces a rejected code', async () => {
-    replies.set(mia, 550);
+    replyCodes.set(mia, 550);
     await stage.send({ to: [mia], subject: 'Results mailed', body: 'All is well.' });
-    const { spoolId } = await messageTo(mia, 'bounced notification');
+    const { spoolId } = await waitForStatus(mia, 'bounced notification');
     await stage.visitor().post('/send-code', { address: mia });
     await waitFor(async () => (await readRows({ address: mia, status: 'bounced' })).length === 2);
     const [row] = await readRows({ address: mia });
@@ -175,7 +175,7 @@ describe('the help desk and a patient without her link', () => {
       notices.map(({ purpose, attempts }) => `${purpose} ${attempts.at(-1)?.answer.slice(0, 3)}`),
       ['notification 550', 'code 550'],
     );
-    replies.clear();
+    replyCodes.clear();
   });
 
   it('shows a notification and a code that the smart host accepts and then bounces', async () => {
@@ -192,13 +192,13 @@ describe('the help desk and a patient without her link', () => {
       await submit(stage.gateway.outsidePort, { from: '', to: [alice], mail });
     }
     await stage.send({ to: [typo], subject: 'Results mailed' });
-    await messageTo(typo, 'delivered');
-    await codeAfter(typo, () => stage.visitor().post('/send-code', { address: typo }));
-    const [notification = '', code = ''] = mailsTo(typo, /./);
+    await waitForStatus(typo, 'delivered');
+    await waitForCodeAfter(typo, () => stage.visitor().post('/send-code', { address: typo }));
+    const [notification = '', code = ''] = listMailsTo(typo, /./);
     await bounce(code);
-    await messageTo(typo, 'bounced code');
+    await waitForStatus(typo, 'bounced code');
     await bounce(notification);
-    const { decision } = await messageTo(typo, 'bounced notification');
+    const { decision } = await waitForStatus(typo, 'bounced notification');
     assert.equal(decision?.recipients[0]?.notices?.at(-1)?.attempts[0]?.answer, '5.1.1');
     assert.deepEqual(decision?.recipients[0]?.mailbox, [], 'she does not count as notified');
   });
@@ -217,7 +217,7 @@ describe('the help desk and a patient without her link', () => {
     await page.goto(stage.url);
     await checkPage('sign-in');
     await page.fill('#address', 'Mia@Client.example');
-    const code = await codeAfter(mia, () =>
+    const code = await waitForCodeAfter(mia, () =>
       page.getByRole('button', { name: 'Send me a code by email' }).click(),
     );
     await page.waitForURL(/\/code$/);
@@ -227,71 +227,74 @@ describe('the help desk and a patient without her link', () => {
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('link', { name: /Results mailed/ }).click();
     await page.getByText('All is well.').waitFor();
-    await messageTo(mia, 'delivered');
-    assert.equal(mailsTo(mia, CODE).length, 1, 'reloading sends no code');
-    assert.deepEqual(mailsTo(alice, /asks for a new password/), []);
+    await waitForStatus(mia, 'delivered');
+    assert.equal(listMailsTo(mia, CODE).length, 1, 'reloading sends no code');
+    assert.deepEqual(listMailsTo(alice, /asks for a new password/), []);
     assert.equal((await stage.visitor().post('/code', { address: mia, code })).status, 403, 'it works once');
   });
 
   it('shows a message that waits for a combined notification as bounced if the previous notification bounced', async () => {
     const ida = 'ida@client.example';
     await stage.setWebmailPolicy({ announceEveryMinutes: 60 });
-    replies.set(ida, 550);
+    replyCodes.set(ida, 550);
     await stage.send({ to: [ida], subject: 'Results secret' });
-    await messageTo(ida, 'bounced notification');
+    await waitForStatus(ida, 'bounced notification');
     await stage.send({ to: [ida], subject: 'More results secret' });
     await waitFor(async () => (await readRows({ to: ida, status: 'bounced' })).length === 2);
     await stage.setWebmailPolicy({});
-    replies.clear();
+    replyCodes.clear();
   });
 
   it('shows a password that has not reached the sender, also on the next message', async () => {
-    replies.set(alice, 451);
+    replyCodes.set(alice, 451);
     await stage.send({ to: [leo], subject: 'Results secret' });
-    const { decision } = await messageTo(leo, 'deferred password');
+    const { decision } = await waitForStatus(leo, 'deferred password');
     const { queueId } = decision?.recipients[0]?.notices?.find(({ to }) => to === alice) ?? assert.fail();
     await stage.send({ to: [leo], subject: 'More results secret' });
-    await waitFor(() => mailsTo(leo, /secure message/).length === 2);
-    await messageTo(leo, 'deferred password');
-    replies.clear();
+    await waitFor(() => listMailsTo(leo, /secure message/).length === 2);
+    await waitForStatus(leo, 'deferred password');
+    replyCodes.clear();
     await stage.gateway.admin.mutate('queue.actOnQueued', {
       act: 'retry',
       queueIds: [queueId],
       reason: 'test',
     });
-    await messageTo(leo, 'delivered');
+    await waitForStatus(leo, 'delivered');
   });
 
   it('responds alike to every address, and sends no code for messages that need a password', async () => {
-    const unknown = await responsesTo('nobody@client.example');
+    const unknown = await collectResponses('nobody@client.example');
     assert.deepEqual(
       unknown.map((text) => text.slice(0, 3)),
       ['303', '200', '403'],
     );
-    assert.deepEqual(await responsesTo(leo), unknown);
-    await codeAfter(eva, async () => assert.deepEqual(await responsesTo(eva), unknown));
-    assert.deepEqual(mailsTo(leo, CODE), []);
+    assert.deepEqual(await collectResponses(leo), unknown);
+    await waitForCodeAfter(eva, async () => assert.deepEqual(await collectResponses(eva), unknown));
+    assert.deepEqual(listMailsTo(leo, CODE), []);
   });
 
   it('opens no message that needs a password, and nothing once 2FA is set up', async () => {
     await stage.send({ to: [leo], subject: 'Appointment mailed' });
-    await waitFor(() => mailsTo(leo, /secure message/).length === 3);
+    await waitFor(() => listMailsTo(leo, /secure message/).length === 3);
     const visitor = stage.visitor();
     const requestCode = () => visitor.post('/send-code', { address: leo });
-    await visitor.post('/code', { address: leo, code: await codeAfter(leo, requestCode) });
+    await visitor.post('/code', { address: leo, code: await waitForCodeAfter(leo, requestCode) });
     const inbox = await (await visitor.get('/inbox')).text();
     assert.match(inbox, /Appointment mailed/);
     assert.doesNotMatch(inbox, /Results secret/);
 
-    const code = await codeAfter(leo, requestCode);
-    await visitor.signIn(leo, extractWebmailPassword({ text: mailsTo(alice, /leo@.*Password: /s)[0] ?? '' }));
+    const code = await waitForCodeAfter(leo, requestCode);
+    await visitor.signIn(
+      leo,
+      extractWebmailPassword({ text: listMailsTo(alice, /leo@.*Password: /s)[0] ?? '' }),
+    );
     await choosePassword(visitor);
     const token = await visitor.token('/account');
-    await visitor.post('/account/confirm', { token, password: CHOSEN });
+    await visitor.post('/account/confirm', { token, password: CHOSEN_PASSWORD });
     const [, secret = ''] = /secret=([A-Z2-7]+)/.exec(await (await visitor.get('/account/app')).text()) ?? [];
     await visitor.post('/account/app', { token, code: totpCode(secret, Math.floor(Date.now() / 30_000)) });
-    assert.deepEqual(await responsesTo(leo, code), await responsesTo('other@client.example'));
-    assert.equal(mailsTo(leo, CODE).length, 2);
+    assert.deepEqual(await collectResponses(leo, code), await collectResponses('other@client.example'));
+    assert.equal(listMailsTo(leo, CODE).length, 2);
   });
 
   it('explains, after sign-in with a password from an operator, that a message opens with a code', async () => {
@@ -313,10 +316,10 @@ describe('the help desk and a patient without her link', () => {
     await admin.mutate('sms.set', { settings: { provider }, reason: 'test' });
     await admin.mutate('sms.setNumber', { address: tom, number: NUMBER, reason: 'test' });
     await stage.setPolicy({ delivery: 'sms' });
-    replies.set(SMS_ADDRESS, 550);
+    replyCodes.set(SMS_ADDRESS, 550);
     await stage.send({ to: [tom], subject: 'Results secret' });
     const trace = JSON.stringify([
-      await messageTo(tom, 'bounced password'),
+      await waitForStatus(tom, 'bounced password'),
       await readRows({ address: tom }),
     ]);
     assert.match(trace, /550/);

@@ -27,7 +27,7 @@ const table = (id: string, cells: readonly string[]): string =>
   `<table id="${id}" border="1" width="640"><tr>${cells.map((text) => `<td width="128">${text}</td>`).join('')}</tr></table>`;
 const FEES = table('fees', ['Deposit', '29/01/2027', '£12,500.00', '£0.00', '£12,500.00']);
 const MONTHS = table('months', Array<string>(12).fill('£12,500.00'));
-const file = (name: string): string =>
+const pdfPart = (name: string): string =>
   `--m\nContent-Type: application/pdf\nContent-Disposition: attachment; filename=${name}\n\n%PDF\n`;
 const LEASE = `From: Anna Berg <anna@example.org>
 To: "Lopez, Mia" <Mia@client.example>
@@ -49,7 +49,7 @@ Content-ID: <logo>
 
 <svg xmlns="http://www.w3.org/2000/svg" width="90" height="20"/>
 --r--
-${file('Lease.pdf')}${file('Plan.pdf')}--m--
+${pdfPart('Lease.pdf')}${pdfPart('Plan.pdf')}--m--
 `;
 
 const INNER = 'document.querySelector("iframe").contentDocument';
@@ -80,7 +80,7 @@ const PHOTO = `(() => {
   return canvas.toDataURL('image/jpeg', 1).split(',')[1];
 })()`;
 /** An Exif segment that says to turn the image clockwise, as in a phone's upright photo. */
-const UPRIGHT = Buffer.from(
+const EXIF_ROTATE_CLOCKWISE = Buffer.from(
   'ffe100224578696600004d4d002a00000008000101120003000000010006000000000000',
   'hex',
 );
@@ -154,7 +154,7 @@ describe('a message on a phone', () => {
       tap();
       return sent;
     })()`);
-    assert.deepEqual(sent, [true, false, true]);
+    assert.deepEqual(sent, [true, false, true], 'only the second of the three taps is ignored');
     await tab.close();
   });
 
@@ -173,7 +173,12 @@ describe('a message on a phone', () => {
   it('shows thumbnails, numbers equal names, and reduces photos that are too large', async () => {
     const jpeg = Buffer.from(await page.evaluate<string>(PHOTO), 'base64');
     for (const count of [1, 2, 3]) {
-      const buffer = Buffer.concat([jpeg.subarray(0, 2), UPRIGHT, jpeg.subarray(2), Buffer.alloc(count)]);
+      const buffer = Buffer.concat([
+        jpeg.subarray(0, 2),
+        EXIF_ROTATE_CLOCKWISE,
+        jpeg.subarray(2),
+        Buffer.alloc(count),
+      ]);
       const [chooser] = await Promise.all([
         page.waitForEvent('filechooser'),
         page.getByText('Add files').click(),
@@ -213,8 +218,8 @@ describe('a message on a phone', () => {
     const names = [...mail.matchAll(/filename="?([^"\r]+)/g)].map(([, name]) => name);
     assert.deepEqual(names, ['image.jpg', 'image (2).jpg', 'image (3).jpg']);
     const size = `fetch('${sent}/files/2').then((response) => response.blob()).then(createImageBitmap)
-      .then(({ width, height }) => [width, height])`;
-    assert.deepEqual(await page.evaluate(size), [1536, 2048]);
+      .then(({ width, height }) => ({ width, height }))`;
+    assert.deepEqual(await page.evaluate(size), { width: 1536, height: 2048 });
   });
 
   it('reads the same in Firefox', async (context) => {

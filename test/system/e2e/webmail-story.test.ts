@@ -21,7 +21,7 @@ import { type WebmailServer, webmailServer } from '#test/support/gateway/webmail
 import { extractMessageLink, extractWebmailPassword } from '#test/support/gateway/webmail-stage.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 const RECIPIENTS = [
   { name: 'phone', address: 'mia@client.example', width: 360, height: 740 },
@@ -56,14 +56,14 @@ describe('webmail in a browser', () => {
 
   /** The link in a new-message notification, rewritten for the local browser. */
   async function readLink(address: string, number: number): Promise<string> {
-    const notifications = (): CapturedMail[] =>
+    const listNotifications = (): CapturedMail[] =>
       gateway.delivered.filter((mail) => mail.recipients.includes(address));
     await until(
-      () => notifications().length >= number,
+      () => listNotifications().length >= number,
       WAIT_MS,
       () => gateway.output(),
     );
-    return `${server.url}${extractMessageLink(notifications()[number - 1] as CapturedMail)}`;
+    return `${server.url}${extractMessageLink(listNotifications()[number - 1] as CapturedMail)}`;
   }
 
   const listReplies = (address: string, text: string): CapturedMail[] =>
@@ -107,8 +107,8 @@ describe('webmail in a browser', () => {
       await page.getByRole('button', { name: 'Open message' }).click();
       await page.locator('#again').waitFor();
       await checkPage('own-password');
-      await page.locator('#password').fill(CHOSEN);
-      await page.locator('#again').fill(CHOSEN);
+      await page.locator('#password').fill(CHOSEN_PASSWORD);
+      await page.locator('#again').fill(CHOSEN_PASSWORD);
       await page.locator('main button[type=submit]').first().click();
       await page
         .getByText('Clause seven is new.')
@@ -155,7 +155,7 @@ describe('webmail in a browser', () => {
       await checkPage('signed-out-meanwhile');
       const other = await context.newPage();
       await other.goto(server.url);
-      await signIn(other, CHOSEN);
+      await signIn(other, CHOSEN_PASSWORD);
       await other.getByRole('link', { name: 'The contract' }).waitFor();
       await other.close();
       await page.locator('#reply button[type=submit]').first().click();
@@ -166,7 +166,7 @@ describe('webmail in a browser', () => {
       await page.getByLabel('Your email address').waitFor();
       await stage.send({ to: [address], subject: 'The next letter', body: 'All is signed.' });
       await page.goto(await readLink(address, 2));
-      await page.getByLabel('Password', { exact: true }).fill(CHOSEN);
+      await page.getByLabel('Password', { exact: true }).fill(CHOSEN_PASSWORD);
       await page.getByRole('button', { name: 'Open message' }).click();
       await page.getByText('All is signed.').waitFor();
       await page.goto(`${server.url}/inbox`);

@@ -11,7 +11,7 @@ import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
 import { alice, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 
 describe('writing in webmail with a browser', () => {
   let stage: WebmailStage;
@@ -33,13 +33,13 @@ describe('writing in webmail with a browser', () => {
     const visitor = stage.visitor();
     await visitor.signIn(mia, await stage.passwordFor(id));
     const token = await visitor.token('/password');
-    await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+    await visitor.post('/password', { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD });
     browser = await testBrowser();
     page = await browser.context.newPage();
     await page.setViewportSize({ width: 360, height: 740 });
     await page.goto(stage.url);
     await page.getByLabel('email address').fill(mia);
-    await page.getByLabel('Password').fill(CHOSEN);
+    await page.getByLabel('Password').fill(CHOSEN_PASSWORD);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByText('The contract').first().click();
     await page.getByRole('link', { name: 'Reply', exact: true }).click();

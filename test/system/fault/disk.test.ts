@@ -33,7 +33,7 @@ afterEach(async () => {
 const buildMessage = (id: string, sizeBytes = 200): string =>
   `From: someone@sender.example\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@fault.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${`${'x'.repeat(70)}\r\n`.repeat(sizeBytes / 72)}`;
 
-async function replyTo(running: Gateway, id: string, sizeBytes?: number): Promise<string> {
+async function submitForReply(running: Gateway, id: string, sizeBytes?: number): Promise<string> {
   const mail = { from: 'someone@sender.example', to: [alice], mail: buildMessage(id, sizeBytes) };
   return submit(running.outsidePort, mail).catch(
     (error: { response?: string }) => error.response ?? 'closed',
@@ -46,7 +46,7 @@ const waitForMessage = (running: Gateway, id: string) =>
 /** A mail domain that was just added reaches the listener a moment later. */
 const waitUntilAccepted = (running: Gateway, id: string): Promise<void> =>
   until(
-    async () => (await replyTo(running, id)).startsWith('250 '),
+    async () => (await submitForReply(running, id)).startsWith('250 '),
     WAIT_MS,
     () => `${id} not accepted\n${running.output()}`,
   );
@@ -59,7 +59,7 @@ describe('the system calls before the 250', () => {
   const RENAME_AND_SYNC = ['rename', 'fsync ready', '250'];
 
   /** The calls that make a message durable, in the order in which they succeeded. */
-  function durabilitySteps(trace: string): string[] {
+  function listDurabilitySteps(trace: string): string[] {
     const steps = {
       'open with O_DSYNC': /openat\(.*spool\/incoming\/.*O_DSYNC/,
       write: /pwrite64\(\d+<.*spool\/incoming\//,
@@ -102,18 +102,18 @@ describe('the system calls before the 250', () => {
       () => trace,
     );
 
-    async function stepsFor(bytes: number): Promise<string[]> {
+    async function traceSteps(bytes: number): Promise<string[]> {
       trace = '';
-      assert.match(await replyTo(running, `traced-${bytes}`, bytes), /^250 /);
+      assert.match(await submitForReply(running, `traced-${bytes}`, bytes), /^250 /);
       await until(
-        () => durabilitySteps(trace).includes('250'),
+        () => listDurabilitySteps(trace).includes('250'),
         WAIT_MS,
         () => trace,
       );
-      return durabilitySteps(trace);
+      return listDurabilitySteps(trace);
     }
-    assert.deepEqual(await stepsFor(200), ['open with O_DSYNC', 'write', ...RENAME_AND_SYNC]);
-    assert.deepEqual((await stepsFor(1_000_000)).slice(-4), ['fdatasync', ...RENAME_AND_SYNC]);
+    assert.deepEqual(await traceSteps(200), ['open with O_DSYNC', 'write', ...RENAME_AND_SYNC]);
+    assert.deepEqual((await traceSteps(1_000_000)).slice(-4), ['fdatasync', ...RENAME_AND_SYNC]);
   });
 });
 
@@ -150,18 +150,18 @@ describe('a sync of the spool fails', () => {
         { stdio: 'ignore' },
       );
       await until(
-        async () => !(await replyTo(running, `during-${performance.now()}`)).startsWith('250'),
+        async () => !(await submitForReply(running, `during-${performance.now()}`)).startsWith('250'),
         WAIT_MS,
         () => 'still accepted',
       );
-      assert.match(await replyTo(running, 'refused'), /^4\d\d /);
+      assert.match(await submitForReply(running, 'refused'), /^4\d\d /);
       await until(
         async () => !(await isReady(running)),
         WAIT_MS,
-        () => 'health is not red',
+        () => 'the gateway still reports that it is ready',
       );
       tracer.kill('SIGTERM');
-      assert.match(await replyTo(running, 'still-refused'), /^4\d\d /, 'no silent retry');
+      assert.match(await submitForReply(running, 'still-refused'), /^4\d\d /, 'no silent retry');
       await running.stop();
       await running.start();
       await waitUntilAccepted(running, 'after');
@@ -180,13 +180,13 @@ describe('the file system of the data folder is full', () => {
     await waitForMessage(running, 'before');
     disk.fill();
     // Until free space is measured again, the write fails.
-    assert.match(await replyTo(running, 'large', 20_000_000), /^(421|452) 4\.3\.1 /);
-    const isGreeted421 = async () => (await replyTo(running, 'small')).startsWith('421 4.3.1 ');
+    assert.match(await submitForReply(running, 'large', 20_000_000), /^(421|452) 4\.3\.1 /);
+    const isGreeted421 = async () => (await submitForReply(running, 'small')).startsWith('421 4.3.1 ');
     await until(isGreeted421, WAIT_MS, () => running.output());
     assert.deepEqual(readdirSync(running.layout.spoolIncoming), []);
     disk.empty();
     await waitUntilAccepted(running, 'after');
-    assert.match(await replyTo(running, 'large-after', 5_000_000), /^250 /);
+    assert.match(await submitForReply(running, 'large-after', 5_000_000), /^250 /);
     await waitForMessage(running, 'after');
     assert.doesNotMatch(running.output(), /"process":"receive".*process ended/);
   });

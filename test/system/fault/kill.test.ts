@@ -13,13 +13,13 @@ const BUDGET_MS = 170_000; // The time allowed for the kills. The test reports i
 
 describe('a gateway whose processes are killed under load', () => {
   it(`loses nothing in ${KILLS} kills, seed ${SEED}`, async (t) => {
-    const counted = await killUnderLoad(KILLS, SEED, BUDGET_MS);
-    t.diagnostic(JSON.stringify(counted));
-    assert.deepEqual(counted.lost, [], JSON.stringify(counted));
-    assert.deepEqual(counted.unexplained, [], JSON.stringify(counted));
-    const killCount = Object.values(counted.kills).reduce((sum, n) => sum + n, 0);
+    const result = await killUnderLoad(KILLS, SEED, BUDGET_MS);
+    t.diagnostic(JSON.stringify(result));
+    assert.deepEqual(result.lost, [], JSON.stringify(result));
+    assert.deepEqual(result.unexplained, [], JSON.stringify(result));
+    const killCount = Object.values(result.kills).reduce((sum, n) => sum + n, 0);
     assert.ok(killCount >= KILLS / 2, `${killCount} kills in the time that a busy machine gave`);
-    assert.ok(counted.acknowledged > KILLS);
-    assert.ok(counted.delivered > counted.acknowledged / 2, 'mail flows meanwhile');
+    assert.ok(result.acknowledged > KILLS);
+    assert.ok(result.delivered > result.acknowledged / 2, 'mail flows meanwhile');
   });
 });

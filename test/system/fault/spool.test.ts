@@ -49,7 +49,11 @@ async function send(smtp: RawSmtpClient, id: string, bodyBytes = 200): Promise<s
 }
 
 /** Sends over several connections until the process is gone. Returns the IDs of all messages that got a 250. */
-async function load(receive: ChildReceive, run: number, onAck: (count: number) => void): Promise<string[]> {
+async function sendUntilKilled(
+  receive: ChildReceive,
+  run: number,
+  onAck: (count: number) => void,
+): Promise<string[]> {
   const acknowledged: string[] = [];
   const connections = Array.from({ length: CONNECTIONS }, async (_, connection) => {
     const smtp = await RawSmtpClient.connectAndGreet(receive.port);
@@ -74,7 +78,7 @@ describe('receive is killed', () => {
   });
   afterEach(() => folder.remove());
 
-  const idsSpooled = async (): Promise<Set<string>> => {
+  const readSpooledIds = async (): Promise<Set<string>> => {
     const mails = await folder.mails(); // Throws if one of them cannot be read completely.
     return new Set(mails.map(({ bytes }) => /X-Id: (\S+)/.exec(bytes.subarray(0, 2000).toString())![1]!));
   };
@@ -85,12 +89,12 @@ describe('receive is killed', () => {
       const receive = await childReceive(folder);
       const killAt = 1 + ((run * 17) % 60);
       acknowledged.push(
-        ...(await load(receive, run, (count) => {
+        ...(await sendUntilKilled(receive, run, (count) => {
           if (count === killAt) void receive.end('SIGKILL');
         })),
       );
     }
-    const spooled = await idsSpooled();
+    const spooled = await readSpooledIds();
     assert.deepEqual(
       acknowledged.filter((id) => !spooled.has(id)),
       [],
@@ -112,9 +116,9 @@ describe('receive is killed', () => {
       const rule = `${syscall}:signal=SIGKILL:when=${1 + Math.floor(run / 4)}`;
       const receive = await childReceive(folder, { before: strace(rule), threads: 4 });
       void receive.syncService.exited.then(() => receive.end('SIGKILL'));
-      acknowledged.push(...(await load(receive, 1000 + run, () => {})));
+      acknowledged.push(...(await sendUntilKilled(receive, 1000 + run, () => {})));
     }
-    const spooled = await idsSpooled();
+    const spooled = await readSpooledIds();
     assert.deepEqual(
       acknowledged.filter((id) => !spooled.has(id)),
       [],
@@ -203,8 +207,8 @@ describe('a sync fails', () => {
   }
 });
 
-describe('no space', () => {
-  it('ENOSPC from a write: 452 4.3.1, nothing partial, and it keeps running', async () => {
+describe('receive without disk space', () => {
+  it('replies 452 4.3.1 if a write fails with ENOSPC, leaves no partial file, and keeps running', async () => {
     const folder = spoolFolder();
     const receive = await childReceive(folder, {
       before: strace('pwrite64:error=ENOSPC:when=3', 'pwritev:error=ENOSPC:when=1'),
@@ -223,7 +227,7 @@ describe('no space', () => {
     folder.remove();
   });
 
-  it('a full file system: 452 4.3.1, nothing partial, recovers without a restart', async () => {
+  it('replies 452 4.3.1 on a full file system, leaves no partial file, and recovers without a restart', async () => {
     using parent = mkdtempDisposableSync(join(tmpdir(), 'sealgate-disk-'));
     const disk = smallDisk(parent.path, 64);
     try {
@@ -245,7 +249,7 @@ describe('no space', () => {
     }
   });
 
-  it('less space than the reserve: rejected in the greeting', async () => {
+  it('greets with 421 4.3.1 if less space than the reserve is free', async () => {
     const folder = spoolFolder();
     const receive = await childReceive(folder, { freeBytesMin: Number.MAX_SAFE_INTEGER });
     const smtp = await RawSmtpClient.to(receive.port);

@@ -56,7 +56,7 @@ const LOGO = pageSizedPng(200);
 const SCAN = pageSizedPng(250);
 
 /** Each message has its own subject: once the gateway has hidden a subject, later messages with that subject stay encrypted. */
-const message = (text: string, ...pictures: Buffer[]): string =>
+const buildMessage = (text: string, ...pictures: Buffer[]): string =>
   [
     `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Hello ${++messageCount}.\r\nMIME-Version: 1.0\r\nContent-Type: multipart/related; boundary=b\r\n`,
     `--b\r\nContent-Type: text/plain\r\n\r\n${text}`,
@@ -67,27 +67,27 @@ const message = (text: string, ...pictures: Buffer[]): string =>
     '--b--\r\n',
   ].join('\r\n');
 
-function fileWith(name: string, content: string | Buffer): string {
+function writeTempFile(name: string, content: string | Buffer): string {
   writeFileSync(join(gateway.folder, name), content);
   return join(gateway.folder, name);
 }
 
-const policy = (...args: string[]): Promise<string> => expectSuccess(run('policy', ...args));
-const state = (): Promise<RuleSetState> => gateway.admin.query<RuleSetState>('policy.state');
+const runPolicy = (...args: string[]): Promise<string> => expectSuccess(run('policy', ...args));
+const readPolicyState = (): Promise<RuleSetState> => gateway.admin.query<RuleSetState>('policy.state');
 const saveDraft = (ruleSet: RuleSet): Promise<string> =>
-  policy('draft', fileWith('rules.yaml', JSON.stringify(ruleSet)));
-const publish = (): Promise<string> => policy('publish', '--reason', 'test');
+  runPolicy('draft', writeTempFile('rules.yaml', JSON.stringify(ruleSet)));
+const publish = (): Promise<string> => runPolicy('publish', '--reason', 'test');
 
 /** Resolves with the name of the rule that applied, once the decision is recorded. */
 async function send(mail: string): Promise<string | null | undefined> {
   const reply = await submit(gateway.insidePort, { from: ALICE, to: [BOB], mail });
   const spoolId = /\S+\.\d+\.[0-9A-Z]{26}/.exec(reply)![0];
   spoolIds.push(spoolId);
-  const decision = async () =>
+  const readDecision = async () =>
     (await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId })).mail?.decision;
-  await until(async () => Boolean(await decision()), WAIT_MS, gateway.output);
+  await until(async () => Boolean(await readDecision()), WAIT_MS, gateway.output);
   await until(async () => (await replay(spoolId)).missing.length === 0, WAIT_MS, gateway.output);
-  return (await decision())?.recipients[0]?.rule;
+  return (await readDecision())?.recipients[0]?.rule;
 }
 
 const replay = (spoolId: string): Promise<Replay> =>
@@ -105,51 +105,54 @@ before(async () => {
 after(() => gateway?.remove());
 
 it('offers the new template, and shows where it differs while the earlier rule applies', async () => {
-  assert.match(await policy('show'), /^# run sealgate policy add-template health\.$/m);
-  const added = await policy('add-template', 'health');
+  assert.match(await runPolicy('show'), /^# run sealgate policy add-template health\.$/m);
+  const added = await runPolicy('add-template', 'health');
   assert.match(added, /added 'Health data v2' to the draft as rule 1, in monitor mode/);
   assert.match(added, /Your changes to the lists health-documents, health-terms are not in the new lists/);
   await publish();
-  assert.equal(await send(message('Here is the Zebra form.')), 'Health data');
-  assert.equal(await send(message('Betreft mw. De Wit, BSN 111222333')), 'Health data');
-  assert.equal(await send(message('Lunch on Friday?')), OTHER_MAIL);
-  assert.match(await policy('hits'), /^Health data v2 +0 .*\b1\b.*\nHealth data +2\n.*policy compare/ms);
+  assert.equal(await send(buildMessage('Here is the Zebra form.')), 'Health data');
+  assert.equal(await send(buildMessage('Betreft mw. De Wit, BSN 111222333')), 'Health data');
+  assert.equal(await send(buildMessage('Lunch on Friday?')), OTHER_MAIL);
+  assert.match(await runPolicy('hits'), /^Health data v2 +0 .*\b1\b.*\nHealth data +2\n.*policy compare/ms);
 
-  const { book } = (await state()).published!;
+  const { book } = (await readPolicyState()).published!;
   const [current, , ...others] = book.rules;
   await saveDraft({ ...book, rules: [{ ...current!, monitor: false }, ...others] });
-  const comparison = await policy('compare');
+  const comparison = await runPolicy('compare');
   assert.match(comparison, new RegExp(`^1 WOULD BE SENT UNENCRYPTED\n.*\n.*\n  ${spoolIds[0]} `, 'm'));
   assert.doesNotMatch(comparison, /unknown/);
   assert.doesNotMatch(await publish(), /Health data v2' only counts|add-template health/);
 });
 
 it('ignores a known picture once it is published, and no other', async () => {
-  const both = fileWith('both.eml', message('Regards', LOGO, SCAN));
+  const both = writeTempFile('both.eml', buildMessage('Regards', LOGO, SCAN));
   const { code, out } = await run('policy', 'add-picture', both);
   assert.equal(code, 1);
   const [, id = ''] = /^(\w{12}) +1240 × 1754 +unreadable +picture1\.png$/m.exec(out) ?? [];
-  await policy('add-picture', both, '--id', id, '--description', 'Our logo');
-  assert.equal(await send(message('Regards', LOGO)), 'Health data v2');
-  assert.match(await policy('compare', '--last', '1'), /^1 WOULD BE SENT UNENCRYPTED/m);
-  const explain = ['explain', '--message', fileWith('logo.eml', message('Regards', LOGO))];
-  assert.match(await policy(...explain), /rule: Health data v2/);
-  assert.match(await policy(...explain, '--draft'), /rule: Other mail/);
+  await runPolicy('add-picture', both, '--id', id, '--description', 'Our logo');
+  assert.equal(await send(buildMessage('Regards', LOGO)), 'Health data v2');
+  assert.match(await runPolicy('compare', '--last', '1'), /^1 WOULD BE SENT UNENCRYPTED/m);
+  const explain = ['explain', '--message', writeTempFile('logo.eml', buildMessage('Regards', LOGO))];
+  assert.match(await runPolicy(...explain), /rule: Health data v2/);
+  assert.match(await runPolicy(...explain, '--draft'), /rule: Other mail/);
   await publish();
-  assert.match(await policy('pictures'), new RegExp(`^${id} +Our logo$`, 'm'));
-  assert.equal(await send(message('Regards', LOGO)), OTHER_MAIL);
-  assert.equal(await send(message('Regards', LOGO, SCAN)), 'Health data v2');
+  assert.match(await runPolicy('pictures'), new RegExp(`^${id} +Our logo$`, 'm'));
+  assert.equal(await send(buildMessage('Regards', LOGO)), OTHER_MAIL);
+  assert.equal(await send(buildMessage('Regards', LOGO, SCAN)), 'Health data v2');
 
-  await policy('remove-picture', id);
+  await runPolicy('remove-picture', id);
   await publish();
-  assert.equal(await send(message('Regards', LOGO)), 'Health data v2');
+  assert.equal(await send(buildMessage('Regards', LOGO)), 'Health data v2');
   assert.ok(
-    (await policy('add-picture', fileWith('logo.png', LOGO))).includes(
+    (await runPolicy('add-picture', writeTempFile('logo.png', LOGO))).includes(
       `logo.png (1240 × 1754 pixels, ID ${id})`,
     ),
   );
-  await policy('discard');
-  assert.match((await run('policy', 'add-picture', fileWith('note.txt', 'A note'))).err, /neither a picture/);
+  await runPolicy('discard');
+  assert.match(
+    (await run('policy', 'add-picture', writeTempFile('note.txt', 'A note'))).err,
+    /neither a picture/,
+  );
 });
 
 it('replays every decision as it was made', async () => {
@@ -169,7 +172,7 @@ it('adds the new template and marks a picture as known in the admin UI', async (
   page.setDefaultTimeout(WAIT_MS);
   const click = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
   const openTab = (name: string) => page.getByRole('tab', { name }).click();
-  async function check(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     await accessible(page, name);
     await fitsWidth(page, name);
     await readableInDark(page, name, async () => {
@@ -182,7 +185,7 @@ it('adds the new template and marks a picture as known in the admin UI', async (
   await click('Add in monitor mode');
   await click('Save draft');
   await page.getByText('Your changes to the lists health-documents, health-terms').waitFor();
-  await check('template-steps');
+  await checkPage('template-steps');
 
   await page.locator('.sg-rule-name').first().click();
   const distance = page.getByLabel('Maximum distance in characters').first();
@@ -195,16 +198,20 @@ it('adds the new template and marks a picture as known in the admin UI', async (
   await page
     .locator('input[type=file]')
     .first()
-    .setInputFiles(fileWith('both.eml', message('Regards', LOGO, SCAN)));
+    .setInputFiles(writeTempFile('both.eml', buildMessage('Regards', LOGO, SCAN)));
   const dialog = page.getByRole('dialog', { name: 'Mark pictures as known' });
   await dialog.getByRole('checkbox', { name: 'picture1.png' }).check();
   await dialog.getByLabel('Description').fill('Our logo');
-  await check('known-pictures');
+  await checkPage('known-pictures');
   await click('Add to draft');
   await dialog.waitFor({ state: 'detached' });
   await click('Save draft');
-  await until(async () => (await state()).draft?.book.knownPictures !== undefined, WAIT_MS, gateway.output);
-  const { lists, knownPictures, rules } = (await state()).draft!.book;
+  await until(
+    async () => (await readPolicyState()).draft?.book.knownPictures !== undefined,
+    WAIT_MS,
+    gateway.output,
+  );
+  const { lists, knownPictures, rules } = (await readPolicyState()).draft!.book;
   assert.deepEqual(
     knownPictures?.map(({ description }) => description),
     ['Our logo'],
@@ -220,12 +227,16 @@ it('adds the new template and marks a picture as known in the admin UI', async (
   await page
     .locator('input[type=file]')
     .first()
-    .setInputFiles(fileWith('both.eml', message('Regards', LOGO, SCAN)));
+    .setInputFiles(writeTempFile('both.eml', buildMessage('Regards', LOGO, SCAN)));
   assert.ok(await dialog.getByRole('checkbox', { name: 'picture1.png' }).isDisabled());
   assert.equal(await dialog.getByRole('checkbox', { name: 'picture2.png' }).isChecked(), false);
   await click('Cancel');
   await dialog.waitFor({ state: 'detached' });
   await click('Remove Our logo');
   await click('Save draft');
-  await until(async () => (await state()).draft?.book.knownPictures === undefined, WAIT_MS, gateway.output);
+  await until(
+    async () => (await readPolicyState()).draft?.book.knownPictures === undefined,
+    WAIT_MS,
+    gateway.output,
+  );
 });

@@ -29,7 +29,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-const timesRaised = async (): Promise<number> =>
+const countFormatRaises = async (): Promise<number> =>
   (await gateway.admin.query<{ rows: unknown[] }>('audit.events', { search: 'LogFormatRaised' })).rows.length;
 
 /** Runs the command at a terminal, and answers its question with no. */
@@ -54,7 +54,7 @@ it('does not warn of a change that the earlier release reads', async () => {
 });
 
 it('keeps the format if the operator declines at the terminal', async () => {
-  const raised = await timesRaised();
+  const raised = await countFormatRaises();
   for (const command of [
     'policy add-template health',
     'cluster init',
@@ -65,11 +65,11 @@ it('keeps the format if the operator declines at the terminal', async () => {
     assert.equal(code, 1);
   }
   assert.ok(!existsSync(gateway.layout.clusterFile));
-  assert.equal(await timesRaised(), raised);
+  assert.equal(await countFormatRaises(), raised);
 });
 
 it('asks in the admin UI, and makes the change once the operator agrees', async (t) => {
-  const raised = await timesRaised();
+  const raised = await countFormatRaises();
   const browser = await openClusterPage(gateway, 'administrator');
   t.after(() => browser.dispose());
   const { page } = browser;
@@ -79,8 +79,8 @@ it('asks in the admin UI, and makes the change once the operator agrees', async 
   await page.getByRole('button', { name: 'Turn on' }).first().click();
   const form = page.getByRole('dialog', { name: 'Trust public root CAs' });
   await form.getByLabel('Reason').fill('test');
-  const submit = form.getByRole('button', { name: 'Turn on' });
-  await submit.click();
+  const submitButton = form.getByRole('button', { name: 'Turn on' });
+  await submitButton.click();
   await warning.waitFor();
   await page.setViewportSize({ width: 360, height: 740 });
   await fitsWidth(page, 'warning');
@@ -89,11 +89,11 @@ it('asks in the admin UI, and makes the change once the operator agrees', async 
   });
   await warning.getByRole('button', { name: 'Cancel' }).click();
   await page.getByText('The event log keeps its format').waitFor();
-  assert.equal(await timesRaised(), raised);
-  await submit.click();
+  assert.equal(await countFormatRaises(), raised);
+  await submitButton.click();
   await warning.getByRole('button', { name: 'Continue' }).click();
   await form.waitFor({ state: 'detached' });
-  assert.equal(await timesRaised(), raised + 1);
+  assert.equal(await countFormatRaises(), raised + 1);
 });
 
 it('warns once more for the next format, and then not again', async () => {

@@ -23,8 +23,8 @@ describe('data in log format 1', () => {
       cpSync(FIXTURE, data, { recursive: true });
     });
     try {
-      const waiting = await gateway.arrival('bob@partner.example');
-      assert.match(waiting.text, /smime-type=enveloped-data/, 'the mail that waited in the spool');
+      const spooled = await gateway.arrival('bob@partner.example');
+      assert.match(spooled.text, /smime-type=enveloped-data/, 'the mail that waited in the spool');
       const { status } = await gateway.admin.query<{ status: GatewayStatus }>('status.overview');
       assert.ok(Number(status.log?.head) >= HEAD_MIN);
       assert.equal(status.log?.writable, true);
@@ -32,8 +32,10 @@ describe('data in log format 1', () => {
         'From: alice@example.org\r\nTo: bob@partner.example\r\nSubject: after the upgrade\r\n\r\nhello\r\n';
       await submit(gateway.insidePort, { from: 'alice@example.org', to: ['bob@partner.example'], mail });
       await gateway.arrival('bob@partner.example', (m) => m.text.includes('after the upgrade'));
-      const own = await gateway.admin.query<{ total: number }>('certificates.list', { kind: 'own' });
-      assert.ok(own.total >= 2, 'the keys of its user are present');
+      const ownCertificates = await gateway.admin.query<{ total: number }>('certificates.list', {
+        kind: 'own',
+      });
+      assert.ok(ownCertificates.total >= 2, 'the keys of its user are present');
       const policy = await gateway.admin.query<{ published: { book: { rules: { name: string }[] } } }>(
         'policy.state',
       );

@@ -46,18 +46,18 @@ const apply = (content: string | Buffer | object, ...options: string[]) =>
   run('apply', '-f', saveFile(content), ...options);
 const exportSettings = async () => parse(await expectSuccess(run('apply', 'export')));
 /** The newest event by this actor. The gateway also records events of its own. */
-const readNewest = async (actor: string): Promise<AuditRow | undefined> =>
+const readNewestEvent = async (actor: string): Promise<AuditRow | undefined> =>
   (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { actor })).rows[0];
 
-async function withoutEvent<T>(act: () => Promise<T>): Promise<T> {
-  const before = await readNewest('cli');
+async function assertRecordsNothing<T>(act: () => Promise<T>): Promise<T> {
+  const newestBefore = await readNewestEvent('cli');
   const result = await act();
-  assert.deepEqual(await readNewest('cli'), before);
+  assert.deepEqual(await readNewestEvent('cli'), newestBefore);
   return result;
 }
 
 async function expectRefusal(content: string | Buffer | object, ...options: string[]): Promise<string> {
-  const { code, out, err } = await withoutEvent(() => apply(content, ...options));
+  const { code, out, err } = await assertRecordsNothing(() => apply(content, ...options));
   assert.equal(code, 1, out + err);
   return (out + err).replaceAll(`${gateway.folder}/`, '');
 }
@@ -67,14 +67,14 @@ const ruleSet = { ...DEFAULT_RULE_SET, rules: [hold, ...DEFAULT_RULE_SET.rules] 
 
 describe('sealgate apply', () => {
   it('shows the diff, applies it, and has nothing to do the second time', async () => {
-    const output = await withoutEvent(() => expectSuccess(run('apply', '-f', EXAMPLE, '--dry-run')));
+    const output = await assertRecordsNothing(() => expectSuccess(run('apply', '-f', EXAMPLE, '--dry-run')));
     assert.match(output, /\+ domains town\.example\n {4}\+ organisation: "town"/);
     assert.match(output, /~ pdfPolicy\n {4}~ expiresAfterDays: null → 365/);
     assert.match(await expectSuccess(run('apply', '-f', EXAMPLE)), /password of tom, shown only now: \w{4}-/);
-    assert.equal((await readNewest('cli'))?.reason, cliReason('apply apply.yaml'));
+    assert.equal((await readNewestEvent('cli'))?.reason, cliReason('apply apply.yaml'));
     assert.match(await expectSuccess(run('domains')), /town\.example +0 +de +users/);
     assert.deepEqual((await exportSettings()).operators.tom.roles, ['help-desk', 'user-operator']);
-    assert.match(await withoutEvent(() => expectSuccess(run('apply', '-f', EXAMPLE))), NO_CHANGE);
+    assert.match(await assertRecordsNothing(() => expectSuccess(run('apply', '-f', EXAMPLE))), NO_CHANGE);
   });
 
   it('sets every other section, and accepts its own export', async () => {
@@ -120,11 +120,11 @@ describe('sealgate apply', () => {
     };
     const { changes } = await json<{ changes: { path: string[] }[] }>(apply(wanted, '--json'));
     assert.deepEqual([...new Set(changes.map(({ path }) => path[0]))], Object.keys(wanted));
-    assert.match(await withoutEvent(() => expectSuccess(apply(wanted))), NO_CHANGE);
+    assert.match(await assertRecordsNothing(() => expectSuccess(apply(wanted))), NO_CHANGE);
     assert.match(await expectSuccess(run('policy', '--organisation', 'town')), /name: Hold/);
     const exported = await expectSuccess(run('apply', 'export'));
     assert.doesNotMatch(exported, /very secret/);
-    assert.match(await withoutEvent(() => expectSuccess(apply(exported, '--prune'))), NO_CHANGE);
+    assert.match(await assertRecordsNothing(() => expectSuccess(apply(exported, '--prune'))), NO_CHANGE);
   });
 
   it('reports each error with its line, and changes nothing', async () => {
@@ -203,21 +203,27 @@ describe('sealgate apply', () => {
 describe('the API of this gateway', () => {
   const createToken = (...args: string[]) =>
     json<{ id: string; token: string }>(run('tokens', 'make', ...args, '--json'));
-  const client = (token: string, ...args: string[]) =>
+  const runExampleClient = (token: string, ...args: string[]) =>
     promisify(execFile)(process.execPath, ['docs/examples/api-client.mjs', ...args], {
       env: { SEALGATE_URL: gateway.webUrl, SEALGATE_TOKEN: token },
     });
 
   it('serves the example client, until its token is revoked', async () => {
     const { id, token } = await createToken('staff', '--scope', 'people', '--days', '2');
-    assert.equal((await client(token, 'jo@example.org', 'Jo Doe')).stdout, 'Jo Doe <jo@example.org>\n');
-    assert.equal((await readNewest('token/'))?.actor, `token/${id} of cli`);
+    assert.equal(
+      (await runExampleClient(token, 'jo@example.org', 'Jo Doe')).stdout,
+      'Jo Doe <jo@example.org>\n',
+    );
+    assert.equal((await readNewestEvent('token/'))?.actor, `token/${id} of cli`);
     const served = await fetch(`${gateway.webUrl}/api/v1/openapi.json`, {
       headers: { authorization: `Bearer ${token}` },
     });
     assert.deepEqual(await served.json(), await json(run('api', 'describe')));
     await expectSuccess(run('tokens', 'revoke', id, '--reason', 'done'));
-    await assert.rejects(client(token, 'al@example.org', 'Al'), /This token is revoked\. Create a token/);
+    await assert.rejects(
+      runExampleClient(token, 'al@example.org', 'Al'),
+      /This token is revoked\. Create a token/,
+    );
     assert.match(await expectSuccess(run('tokens')), /staff-\w+ +cli +people .* revoked/);
     assert.ok(!gateway.output().includes(token));
   });
@@ -229,8 +235,8 @@ describe('the API of this gateway', () => {
 
   it('limits a token to its organisation and its scopes', async () => {
     const { token } = await createToken('town', '--scope', 'all', '--organisation', 'town');
-    assert.match((await client(token, 'kim@town.example', 'Kim')).stdout, /Kim/);
-    await assert.rejects(client(token, 'kim@example.org', 'Kim'), /mail domains/);
+    assert.match((await runExampleClient(token, 'kim@town.example', 'Kim')).stdout, /Kim/);
+    await assert.rejects(runExampleClient(token, 'kim@example.org', 'Kim'), /mail domains/);
     for (const scope of ['peple', 'operators.create'])
       assert.match((await run('tokens', 'make', 'x', '--scope', scope)).err, /cannot have the scope/);
   });
@@ -274,13 +280,16 @@ describe('commands about what the file has set', () => {
 
 describe('sealgate apply --prune', () => {
   it('is needed to remove anything', async () => {
-    const less = {
+    const reducedSettings = {
       domains: { 'example.org': {} },
       operators: { anna: { roles: ['administrator'] } },
       timeStampServers: {},
       connectionLimits: {},
     };
-    assert.match(await withoutEvent(() => expectSuccess(apply(less))), /kept without --prune: town\.example/);
+    assert.match(
+      await assertRecordsNothing(() => expectSuccess(apply(reducedSettings))),
+      /kept without --prune: town\.example/,
+    );
     assert.match(await expectRefusal({ ruleBook: DEFAULT_RULE_SET }), /would remove 'Hold'/);
     assert.match(await expectRefusal({ operators: {} }, '--prune'), /no administrator/);
     assert.match(
@@ -288,15 +297,15 @@ describe('sealgate apply --prune', () => {
       /town cannot be removed while it is used by town\.example, tom/,
     );
 
-    const all = { ...less, ruleBook: DEFAULT_RULE_SET, noticeTemplates: {} };
+    const all = { ...reducedSettings, ruleBook: DEFAULT_RULE_SET, noticeTemplates: {} };
     await expectSuccess(apply(all, '--prune'));
-    const now = await exportSettings();
-    assert.deepEqual(Object.keys(now.domains), ['example.org']);
-    assert.equal(now.operators.tom.enabled, false);
-    assert.deepEqual(now.timeStampServers, {});
-    assert.deepEqual(now.connectionLimits, {});
-    assert.equal(now.seatLimit, 50);
-    assert.deepEqual(now.ruleBook, DEFAULT_RULE_SET);
-    assert.match(await withoutEvent(() => expectSuccess(apply(all, '--prune'))), NO_CHANGE);
+    const exported = await exportSettings();
+    assert.deepEqual(Object.keys(exported.domains), ['example.org']);
+    assert.equal(exported.operators.tom.enabled, false);
+    assert.deepEqual(exported.timeStampServers, {});
+    assert.deepEqual(exported.connectionLimits, {});
+    assert.equal(exported.seatLimit, 50);
+    assert.deepEqual(exported.ruleBook, DEFAULT_RULE_SET);
+    assert.match(await assertRecordsNothing(() => expectSuccess(apply(all, '--prune'))), NO_CHANGE);
   });
 });

@@ -157,12 +157,15 @@ describe('keys and certificates', () => {
   it('a certificate is shown and exported by an ID prefix, and OpenSSL reads the export', async () => {
     const page = await json<Page<CertificateRow>>(run('certs', '--search', bob, '--json'));
     const id = page.rows[0]?.id ?? '';
-    const short = id.slice(0, 24);
-    assert.match(await expectSuccess(run('certs', '--search', bob)), new RegExp(`^${short} +partner`, 'm'));
-    const output = await expectSuccess(run('certs', 'show', short));
+    const idPrefix = id.slice(0, 24);
+    assert.match(
+      await expectSuccess(run('certs', '--search', bob)),
+      new RegExp(`^${idPrefix} +partner`, 'm'),
+    );
+    const output = await expectSuccess(run('certs', 'show', idPrefix));
     assert.match(output, /CertificateImported/);
     assert.match(output, new RegExp(`fingerprint +${id.slice(6)}`));
-    await expectSuccess(run('certs', 'export', short, '--out', path('bob.der'), '--format', 'der'));
+    await expectSuccess(run('certs', 'export', idPrefix, '--out', path('bob.der'), '--format', 'der'));
     const email = execFileSync('openssl', [
       'x509',
       '-inform',
@@ -176,7 +179,7 @@ describe('keys and certificates', () => {
     await assertRefused(['certs', 'show', 'smime/0000000000'], /begins with/);
     await assertRefused(['certs', 'show', `smime/${'0'.repeat(64)}`], /no such/);
     await assertRefused(['certs', 'show', 'smime/'], /[Mm]ore than one/);
-    await assertRefused(['certs', 'export', short, '--out', path('bob.x'), '--format', 'docx'], /./);
+    await assertRefused(['certs', 'export', idPrefix, '--out', path('bob.x'), '--format', 'docx'], /./);
   });
 
   it('a private key is exported with a reason as PKCS#12, and OpenSSL opens it with the password', async () => {
@@ -184,8 +187,8 @@ describe('keys and certificates', () => {
     const id = page.rows.find((row) => row.technology === 'smime')?.id ?? '';
     writeFileSync(path('password'), 'correct horse battery\n');
     const args = ['certs', 'export', id, '--format', 'p12', '--out', path('alice.p12')];
-    const without = await run(...args, '--password-file', path('password'));
-    assert.equal(without.code, 2);
+    const withoutReason = await run(...args, '--password-file', path('password'));
+    assert.equal(withoutReason.code, 2);
     await expectSuccess(run(...args, '--password-file', path('password'), '--reason', 'new mail client'));
     const pem = execFileSync('openssl', [
       'pkcs12',
@@ -196,9 +199,9 @@ describe('keys and certificates', () => {
       'pass:correct horse battery',
     ]).toString();
     assert.match(pem, /BEGIN PRIVATE KEY/);
-    const wrong = await run('certs', 'import', path('alice.p12'));
-    assert.equal(wrong.code, 1);
-    assert.match(wrong.err, /password/i);
+    const withoutPassword = await run('certs', 'import', path('alice.p12'));
+    assert.equal(withoutPassword.code, 1);
+    assert.match(withoutPassword.err, /password/i);
     const known = await expectSuccess(
       run('certs', 'import', path('alice.p12'), '--password-file', path('password')),
     );
@@ -271,9 +274,12 @@ describe('keys and certificates', () => {
       await expectSuccess(run('certs', 'show', id)),
       /AES-256-CBC, rsa-pkcs1, .*profile automatic/,
     );
-    const chosen = run('certs', 'profile', bob, 'strong', '--reason', 'contract');
-    await expectSuccess(chosen);
-    assert.match((await chosen).err, /^warning: this recipient has not announced AES-256-GCM\. Thunderbird/);
+    const setProfile = run('certs', 'profile', bob, 'strong', '--reason', 'contract');
+    await expectSuccess(setProfile);
+    assert.match(
+      (await setProfile).err,
+      /^warning: this recipient has not announced AES-256-GCM\. Thunderbird/,
+    );
     assert.match(
       await expectSuccess(run('certs', 'show', id)),
       /AES-256-GCM, rsa-oaep-sha256, .*profile strong.*has not announced AES-256-GCM/s,
@@ -376,13 +382,15 @@ describe('policy', () => {
   it('a draft with an error reports the line, and a valid one is saved and published with a reason', async () => {
     const rulesYaml = (await expectSuccess(run('policy'))).replace(/^#.*\n/, '');
     const lines = rulesYaml.split('\n');
-    const at = lines.findIndex((line) => line.includes('direction: outgoing'));
+    const lineIndex = lines.findIndex((line) => line.includes('direction: outgoing'));
     writeFileSync(path('bad.yaml'), rulesYaml.replace('direction: outgoing', 'direction: sideways'));
     const bad = await run('policy', 'draft', path('bad.yaml'));
     assert.equal(bad.code, 1);
     assert.match(
       bad.out,
-      new RegExp(`bad\\.yaml:${at + 1}: rules\\.0\\.when\\.[\\w.]*direction: 'sideways' is not one of`),
+      new RegExp(
+        `bad\\.yaml:${lineIndex + 1}: rules\\.0\\.when\\.[\\w.]*direction: 'sideways' is not one of`,
+      ),
     );
     writeFileSync(path('broken.yaml'), 'rules: [');
     assert.equal((await run('policy', 'draft', path('broken.yaml'))).code, 1);
@@ -479,24 +487,24 @@ describe('messages', () => {
     const status = await run('status');
     assert.equal(status.code, 1);
     assert.match(status.out, /2 quarantined messages need a decision/);
-    const never = rows.find((row) => row.recipients.includes('never@partner.example'))!;
+    const undeliverable = rows.find((row) => row.recipients.includes('never@partner.example'))!;
     assert.match(
       await expectSuccess(run('queue', 'held')),
-      new RegExp(`${never.holdId} .*never@partner.example +\\S`),
+      new RegExp(`${undeliverable.holdId} .*never@partner.example +\\S`),
     );
-    await expectSuccess(run('queue', 'drop', never.holdId, '--reason', 'a bounce'));
-    await assertRefused(['queue', 'drop', never.holdId, '--reason', 'again'], /not in quarantine/);
+    await expectSuccess(run('queue', 'drop', undeliverable.holdId, '--reason', 'a bounce'));
+    await assertRefused(['queue', 'drop', undeliverable.holdId, '--reason', 'again'], /not in quarantine/);
     await assertRefused(['queue', 'release', '../../ledger/identity'], /not in quarantine/);
 
     const { holdId, spoolId } = rows.find((row) => row.recipients.includes(late))!;
-    const decisions = (): number =>
+    const countDecisions = (): number =>
       readdirSync(gateway.layout.trace)
         .filter((name) => name.startsWith('protect'))
         .flatMap((name) => readFileSync(join(gateway.layout.trace, name), 'utf8').split('\n'))
         .filter((line) => line.includes(spoolId)).length;
     await assertRefused(['queue', 'release', holdId, '--reason', 'as a try'], /Still quarantined/);
     await until(
-      () => decisions() === 2,
+      () => countDecisions() === 2,
       WAIT_MS,
       () => gateway.output(),
     );
@@ -543,9 +551,11 @@ describe('audit', () => {
     assert.ok(verdict.includes(key.fingerprint));
     const bytes = readFileSync(path('log.jsonl'));
     const lines = bytes.toString('latin1').split('\n');
-    const at = lines.slice(0, 4).join('\n').length + 1 + lines[4]!.indexOf('operator');
+    const operatorOffset = lines.slice(0, 4).join('\n').length + 1 + lines[4]!.indexOf('operator');
     const flipOffset =
-      at >= 0 && lines[4]!.includes('operator') ? at : lines.slice(0, 4).join('\n').length + 40;
+      operatorOffset >= 0 && lines[4]!.includes('operator')
+        ? operatorOffset
+        : lines.slice(0, 4).join('\n').length + 40;
     bytes[flipOffset] = bytes[flipOffset]! ^ 1;
     writeFileSync(path('flipped.jsonl'), bytes);
     const flipped = await run('audit', 'verify', path('flipped.jsonl'));

@@ -76,10 +76,10 @@ it("shows the host name's branding before sign-in, and the sender's afterwards",
   assert.equal(await readFirmFromTitle(common, '/'), 'Harper Lane');
   assert.equal(await readFirmFromTitle(own, '/'), 'Kanzlei Kern');
   await common.signIn(ADDRESS, PASSWORD);
-  const seen = [];
+  const firms = [];
   for (const path of ['/inbox', `/letters/${harperMessage}`, '/account', `/letters/${kernMessage}`, '/write'])
-    seen.push(await readFirmFromTitle(common, path));
-  assert.deepEqual(seen, ['Kanzlei Kern', 'Harper Lane', 'Harper Lane', 'Kanzlei Kern', 'Kanzlei Kern']);
+    firms.push(await readFirmFromTitle(common, path));
+  assert.deepEqual(firms, ['Kanzlei Kern', 'Harper Lane', 'Harper Lane', 'Kanzlei Kern', 'Kanzlei Kern']);
 });
 
 it('fits a phone and the size limit with the largest logo and a full footer', async (t) => {

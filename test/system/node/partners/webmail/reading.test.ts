@@ -16,33 +16,33 @@ const buildFilePart = (name: string, text = 'x', type = 'application/pdf'): stri
 
 describe('a mailbox', () => {
   let stage: MailboxStage;
-  const get = async (path: string): Promise<string> => (await stage.visitor.get(path)).text();
+  const getText = async (path: string): Promise<string> => (await stage.visitor.get(path)).text();
   before(async () => {
     stage = await mailboxStage();
   });
   after(() => stage.close());
 
   it('says what to expect while it is empty', async () => {
-    assert.match(await get('/inbox'), /There are no messages here/);
-    assert.match(await get('/sent'), /You have not sent anything yet/);
+    assert.match(await getText('/inbox'), /There are no messages here/);
+    assert.match(await getText('/sent'), /You have not sent anything yet/);
   });
 
   it('shows a message as unread until it is opened, and can mark it unread again', async () => {
     const name = await stage.put(buildMessage('The contract', 'Content-Type: text/plain\n\nClause seven.\n'));
     const headers = { 'sec-purpose': 'prefetch' };
     assert.equal((await stage.visitor.get(`/letters/${name}`, { headers })).status, 503);
-    assert.match(await get('/inbox'), /class="new"/);
-    assert.match(await get(`/letters/${name}`), /Clause seven\./);
-    assert.doesNotMatch(await get('/inbox'), /class="new"/);
+    assert.match(await getText('/inbox'), /class="new"/);
+    assert.match(await getText(`/letters/${name}`), /Clause seven\./);
+    assert.doesNotMatch(await getText('/inbox'), /class="new"/);
     const token = await stage.visitor.token('/inbox');
     assert.equal((await stage.visitor.post(`/letters/${name}/unread`, { token })).status, 303);
-    assert.match(await get('/inbox'), /class="new"/);
+    assert.match(await getText('/inbox'), /class="new"/);
   });
 
   it('addresses replies as the author requested', async () => {
     const body = 'Reply-To: Office <office@example.org>\nContent-Type: text/plain\n\nTo the office.\n';
     const name = await stage.put(buildMessage('For all of us', body));
-    const page = await get(`/write?kind=answer&about=${name}`);
+    const page = await getText(`/write?kind=answer&about=${name}`);
     assert.match(page, /name="to" value="office@example\.org" checked/);
     assert.doesNotMatch(page, /name="to" value="anna@example\.org" checked/);
   });
@@ -54,7 +54,7 @@ describe('a mailbox', () => {
       const name = await stage.put(buildMessage('Lease', body));
       for (const kind of ['answer', 'all', 'forward']) {
         const quote = /<pre class="quoted">(.*?)<\/pre>/s.exec(
-          await get(`/write?kind=${kind}&about=${name}`),
+          await getText(`/write?kind=${kind}&about=${name}`),
         )?.[1];
         assert.match(
           quote ?? '',
@@ -69,7 +69,7 @@ describe('a mailbox', () => {
     const pdf = '--m\nContent-Type: application/pdf\nContent-Disposition: inline; filename=a.pdf\n\n%PDF\n';
     const mixed = `Content-Type: multipart/mixed; boundary=m\n\n${html('Before')}${pdf}${html('After')}--m--\n`;
     const body = `Content-Type: multipart/alternative; boundary=x\n\n--x\n\nBefore\n--x\n${mixed}--x--\n`;
-    const page = await get(`/write?kind=forward&about=${await stage.put(buildMessage('Lease', body))}`);
+    const page = await getText(`/write?kind=forward&about=${await stage.put(buildMessage('Lease', body))}`);
     assert.match(page, /Subject: Lease\n\nBefore\n\nAfter<\/pre>/);
     assert.match(page, /a\.pdf/);
   });
@@ -87,10 +87,10 @@ describe('a mailbox', () => {
     const body = `Content-Type: multipart/related; boundary=x\n\n--x\nContent-Type: text/html\n\n${html}\n${images.join('')}--x--\n`;
     const name = await stage.put(buildMessage('Photos', body));
     const names = (page: string): string[] => [...new Set(page.match(/\b[abc]\.(?:heic|jpg)|\w+ 1\.png/g))];
-    assert.deepEqual(names(await get(`/letters/${name}`)), ['a.heic', 'b.jpg', 'c.jpg']);
-    assert.equal(await get(`/letters/${name}/files/0`), 'photo');
-    assert.equal((await get(`/letters/${name}/text/0`)).match(/<img/g)?.length, 2);
-    assert.deepEqual(names(await get(`/write?kind=forward&about=${name}`)), [
+    assert.deepEqual(names(await getText(`/letters/${name}`)), ['a.heic', 'b.jpg', 'c.jpg']);
+    assert.equal(await getText(`/letters/${name}/files/0`), 'photo');
+    assert.equal((await getText(`/letters/${name}/text/0`)).match(/<img/g)?.length, 2);
+    assert.deepEqual(names(await getText(`/write?kind=forward&about=${name}`)), [
       'a.heic',
       'b.jpg',
       'c.jpg',
@@ -103,7 +103,7 @@ describe('a mailbox', () => {
       `--x\nContent-Type: image/heic; name=${name}\nContent-ID: <1>\n\nphoto\n`;
     const html = '--x\nContent-Type: text/html\n\n<img src="cid:1">\n';
     const body = `Content-Type: multipart/related; boundary=x\n\n${html}${part('a.heic')}${part('b.heic')}--x--\n`;
-    const page = await get(`/letters/${await stage.put(buildMessage('Damage', body))}`);
+    const page = await getText(`/letters/${await stage.put(buildMessage('Damage', body))}`);
     for (const text of ['2 attachments', '>a.heic<', '>b.heic<']) assert.ok(page.includes(text), text);
     assert.doesNotMatch(page, /Reply all/, 'she is the only recipient');
   });
@@ -111,7 +111,7 @@ describe('a mailbox', () => {
   it('shows HTML in a frame that runs and fetches nothing', async () => {
     const html = '<p>Hello</p><script>alert(1)</script><img src="https://example.com/a.png">';
     const name = await stage.put(buildMessage('HTML', `Content-Type: text/html\n\n${html}\n`));
-    const page = await get(`/letters/${name}`);
+    const page = await getText(`/letters/${name}`);
     assert.match(page, /<iframe[^>]* sandbox="allow-same-origin allow-popups/);
     assert.match(page, /Show images/);
     const frame = await stage.visitor.get(`/letters/${name}/text/0`);
@@ -138,7 +138,7 @@ describe('a mailbox', () => {
     const name = await stage.put(
       buildMessage('Files', `Content-Type: multipart/mixed; boundary=x\n\n${files.join('')}--x--\n`),
     );
-    const page = await get(`/letters/${name}`);
+    const page = await getText(`/letters/${name}`);
     for (const expected of ['etc_passwd', 'invoicefdp.exe', '>a.pdf<', '>a (2).pdf<'])
       assert.ok(page.includes(expected), expected);
     const first = await stage.visitor.get(`/letters/${name}/files/0`);
@@ -146,7 +146,7 @@ describe('a mailbox', () => {
     assert.equal(first.headers.get('x-content-type-options'), 'nosniff');
     assert.equal((await stage.visitor.get(`/letters/${name}/files/99`)).status, 404);
     const zip = Buffer.from(await (await stage.visitor.get(`/letters/${name}/files.zip`)).arrayBuffer());
-    assert.equal(zip.readUInt32BE(0), 0x504b0304);
+    assert.equal(zip.readUInt32BE(0), 0x504b0304, 'starts with the ZIP signature');
     assert.ok(zip.includes('a (2).pdf'));
     assert.ok(!zip.includes('../'));
   });
@@ -154,11 +154,11 @@ describe('a mailbox', () => {
   it('offers the original message, and a PDF that only her password opens', async () => {
     const mail = buildMessage('Whole', 'Content-Type: text/plain\n\nAll of it.\n');
     const name = await stage.put(mail);
-    assert.equal(await get(`/letters/${name}/message.eml`), mail.replaceAll('\n', '\r\n'));
+    assert.equal(await getText(`/letters/${name}/message.eml`), mail.replaceAll('\n', '\r\n'));
     const token = await stage.visitor.token(`/letters/${name}/pdf`);
     const password = 'seven green pianos';
-    const differ = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: 'other' });
-    assert.equal(differ.status, 422);
+    const mismatch = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: 'other' });
+    assert.equal(mismatch.status, 422);
     const response = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: password });
     const pdf = Buffer.from(await response.arrayBuffer());
     assert.ok(pdf.subarray(0, 5).equals(Buffer.from('%PDF-')));
@@ -167,16 +167,16 @@ describe('a mailbox', () => {
 
   it("deletes only after confirmation, and only with this session's form", async () => {
     const name = await stage.put(buildMessage('To be deleted', 'Content-Type: text/plain\n\nx\n'));
-    assert.match(await get(`/letters/${name}/delete`), /cannot be restored/);
+    assert.match(await getText(`/letters/${name}/delete`), /cannot be restored/);
     assert.equal((await stage.visitor.post('/delete', { letter: name, sure: '1' })).status, 403);
     const token = await stage.visitor.token('/inbox');
     assert.match(
       await (await stage.visitor.post('/delete', { token, letter: name })).text(),
       /To be deleted/,
     );
-    assert.match(await get('/inbox'), /To be deleted/);
+    assert.match(await getText('/inbox'), /To be deleted/);
     assert.equal((await stage.visitor.post('/delete', { token, letter: name, sure: '1' })).status, 303);
-    assert.doesNotMatch(await get('/inbox'), /To be deleted/);
+    assert.doesNotMatch(await getText('/inbox'), /To be deleted/);
     assert.equal((await stage.visitor.get(`/letters/${name}`)).status, 404);
   });
 
@@ -194,29 +194,33 @@ describe('a mailbox', () => {
   it('finds messages by words in their files, with paging', async () => {
     const rest = `Content-Type: multipart/mixed; boundary=x\n\n${buildFilePart('filename="Grundriss.pdf"')}--x--\n`;
     for (let i = 0; i < 51; i += 1) await stage.put(buildMessage(`Plan ${i}`, rest));
-    assert.match(await get('/inbox?q=GRUNDRISS+berg'), /Found: 51[\s\S]*1 \/ 2/);
-    assert.match(await get('/inbox?q=nowhere'), /No message contains all of these words/);
+    assert.match(await getText('/inbox?q=GRUNDRISS+berg'), /Found: 51[\s\S]*1 \/ 2/);
+    assert.match(await getText('/inbox?q=nowhere'), /No message contains all of these words/);
   });
 
   it('keeps the search index for the next session, without deleted messages', async () => {
     const text = 'Content-Type: text/plain\n\nx\n';
     await Promise.all(Array.from({ length: 200 }, (_, i) => stage.put(buildMessage(`Letter ${i}`, text))));
-    assert.match(await get('/inbox?q=letter+199'), /Found: 1\b/);
-    const catalogues = async (): Promise<string[]> =>
+    assert.match(await getText('/inbox?q=letter+199'), /Found: 1\b/);
+    const listCatalogues = async (): Promise<string[]> =>
       (await stage.store.listItems(stage.mailbox))
         .map(({ name }) => name)
         .filter((name) => name.startsWith('c.'));
     await until(
-      async () => (await catalogues()).length === 1,
+      async () => (await listCatalogues()).length === 1,
       20_000,
       () => 'no catalogue',
     );
-    const later = await stage.signIn();
-    const found = await (await later.get('/inbox?q=letter+199')).text();
+    const laterSession = await stage.signIn();
+    const found = await (await laterSession.get('/inbox?q=letter+199')).text();
     const [, messageName = ''] = /name="letter" value="([^"]+)"/.exec(found) ?? [];
-    await later.post('/delete', { token: await later.token('/inbox'), letter: messageName, sure: '1' });
-    assert.deepEqual(await catalogues(), []);
-    assert.match(await (await later.get('/inbox?q=letter+199')).text(), /Found: 0/);
+    await laterSession.post('/delete', {
+      token: await laterSession.token('/inbox'),
+      letter: messageName,
+      sure: '1',
+    });
+    assert.deepEqual(await listCatalogues(), []);
+    assert.match(await (await laterSession.get('/inbox?q=letter+199')).text(), /Found: 0/);
   });
 
   it('explains what to do about a damaged message, leaves it unread, and shows all others', async () => {
@@ -230,7 +234,7 @@ describe('a mailbox', () => {
       const index = (bytes.length + offset) % bytes.length;
       bytes.writeUInt8(bytes.readUInt8(index) ^ 1, index);
       writeFileSync(path, bytes);
-      const page = await get(`/letters/${name}`);
+      const page = await getText(`/letters/${name}`);
       assert.match(page, /This message is damaged[\s\S]*ask the sender to send it again/, String(offset));
       assert.equal((await stage.store.getItem(stage.mailbox, name))?.readAtMs, undefined);
       assert.equal((await stage.visitor.get('/inbox')).status, 200);
@@ -238,8 +242,8 @@ describe('a mailbox', () => {
   });
 
   it('opens broken, huge and unterminated messages', async () => {
-    const many = Array.from({ length: 500 }, (_, i) => buildFilePart(`filename="${i}.txt"`)).join('');
-    const deep = Array.from(
+    const manyFiles = Array.from({ length: 500 }, (_, i) => buildFilePart(`filename="${i}.txt"`)).join('');
+    const deepNesting = Array.from(
       { length: 60 },
       (_, i) => `Content-Type: multipart/mixed; boundary=b${i}\n\n--b${i}\n`,
     );
@@ -247,8 +251,8 @@ describe('a mailbox', () => {
       'no structure': 'Content-Type: multipart/mixed\n\nwords\n',
       'odd charset': 'Content-Type: text/plain; charset=x-none\n\ncaf\u00e9\n',
       'a text of ten megabytes': `Content-Type: text/plain\n\n${'many words '.repeat(950_000)}\n`,
-      '500 files': `Content-Type: multipart/mixed; boundary=x\n\n${many}--x--\n`,
-      'too deep': deep.join(''),
+      '500 files': `Content-Type: multipart/mixed; boundary=x\n\n${manyFiles}--x--\n`,
+      'too deep': deepNesting.join(''),
     };
     for (const [subject, rest] of Object.entries(unusualMessages)) {
       const name = await stage.put(buildMessage(subject, rest));

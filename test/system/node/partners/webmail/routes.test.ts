@@ -31,7 +31,7 @@ interface Route {
 }
 
 const MARKER = 'plimbavor';
-const OTHER = 'tom@elsewhere.example';
+const OTHER_ADDRESS = 'tom@elsewhere.example';
 const MESSAGE = `From: "${MARKER}" <anna@example.org>\nSubject: ${MARKER}\nContent-Type: text/plain; name="${MARKER}.txt"\n\n${MARKER}\n`;
 
 /** The routes of all servers that `start` starts in this process. */
@@ -72,16 +72,16 @@ describe('a webmail server', () => {
     mock.timers.enable({ apis: ['setTimeout'] });
     const socket = join(folder.folder, 's');
     const start = { socket, key: 'k', isPdfMailbox: false, shared: { url: 'https://mail.example.org/' } };
-    const own = await readRoutes(() =>
+    const sessionProcess = await readRoutes(() =>
       serveSession(
         start as never,
-        portClient<SessionPort>(SESSION_METHODS, () => assert.fail('asked')),
+        portClient<SessionPort>(SESSION_METHODS, () => assert.fail('the session port must not be called')),
         createProcessLog('test'),
       ),
     );
     mock.timers.reset();
-    session = own.apps[0] ?? assert.fail();
-    routes = [...frontEnd.routes, ...own.routes];
+    session = sessionProcess.apps[0] ?? assert.fail();
+    routes = [...frontEnd.routes, ...sessionProcess.routes];
     messageName = await stage.put(MESSAGE);
     await stage.visitor.get('/inbox');
     const page = await (await stage.visitor.get('/write')).text();
@@ -96,7 +96,7 @@ describe('a webmail server', () => {
     });
     ({ name: draft } = (await saved.json()) as { name: string });
     assert.match(draft, /^d\./);
-    await stage.openAccount(OTHER);
+    await stage.openAccount(OTHER_ADDRESS);
   });
   after(async () => {
     await session?.close();
@@ -153,8 +153,8 @@ describe('a webmail server', () => {
   ): Promise<void> {
     const before = await snapshotStore();
     for (const { method, url } of routes) {
-      const own = await token();
-      const bodies = method === 'POST' ? buildBodies(own) : [undefined];
+      const formToken = await token();
+      const bodies = method === 'POST' ? buildBodies(formToken) : [undefined];
       for (const body of bodies) {
         const response = await sendRequest(fillRouteParams(url), {
           method,
@@ -184,17 +184,18 @@ describe('a webmail server', () => {
   });
 
   it('reveals nothing to another external user', async () => {
-    let other: Visitor = await stage.signIn(OTHER);
+    let other: Visitor = await stage.signIn(OTHER_ADDRESS);
     const refreshToken = async (): Promise<string> => {
       // Some routes end a session.
-      if (!(await (await other.get('/account')).text()).includes(OTHER)) other = await stage.signIn(OTHER);
+      if (!(await (await other.get('/account')).text()).includes(OTHER_ADDRESS))
+        other = await stage.signIn(OTHER_ADDRESS);
       return other.token('/account');
     };
     await requestAllRoutes((path, init) => other.get(path, init), refreshToken);
   });
 
   it('opens a session once and for one address, however its path is spelled', async () => {
-    const other = await stage.signIn(OTHER);
+    const other = await stage.signIn(OTHER_ADDRESS);
     const form = {
       address: 'chief@example.org',
       password: PASSWORD,
@@ -211,7 +212,7 @@ describe('a webmail server', () => {
       };
       assert.equal((await other.get(path, init)).status, 403, path);
     }
-    assert.ok((await (await other.get('/account')).text()).includes(OTHER));
+    assert.ok((await (await other.get('/account')).text()).includes(OTHER_ADDRESS));
   });
 
   it('serves a session only to a client with its key, even on the same machine', async () => {
@@ -224,13 +225,13 @@ describe('a webmail server', () => {
   it('serves only gateways on the gateway port', async () => {
     let server = await testServer();
     await server.remove();
-    const link = await readRoutes(async () => {
+    const gatewayPort = await readRoutes(async () => {
       server = await testServer();
     });
     const { certificate, key } = await createTlsIdentity('stranger', Date.now());
     try {
       for (const clientCredentials of [{}, { cert: certificate, key }])
-        for (const { method, url } of link.routes) {
+        for (const { method, url } of gatewayPort.routes) {
           const agent = new Agent({ ...clientCredentials, rejectUnauthorized: false });
           const path = fillRouteParams(url);
           const status = await new Promise((resolve, reject) => {

@@ -18,7 +18,7 @@ import {
 
 const SUFFIX = 'f123456789ab';
 const OTHER_PASSWORD = 'red violin under eight lakes';
-const mail = (subject: string): string => `From: anna@example.org\nSubject: ${subject}\n\nText.\n`;
+const buildMessage = (subject: string): string => `From: anna@example.org\nSubject: ${subject}\n\nText.\n`;
 
 describe('an address with two mailboxes', () => {
   let stage: MailboxStage;
@@ -36,12 +36,12 @@ describe('an address with two mailboxes', () => {
   it('opens the one that the password fits, and asks again for a link into the other', async () => {
     assert.deepEqual(await orderMailboxesForSignIn(stage.store, '0'.repeat(32), ''), [null]);
     const second = await stage.openAccount(ADDRESS, SUFFIX, OTHER_PASSWORD);
-    await stage.put(mail('Left side'));
-    const linked = await stage.put(mail('Right side'), { into: second });
-    const subjects = async (password: string) =>
+    await stage.put(buildMessage('Left side'));
+    const linked = await stage.put(buildMessage('Right side'), { into: second });
+    const listSubjects = async (password: string) =>
       (await pageAfterSignIn(ADDRESS, password)).match(/\w+ side/g);
-    assert.deepEqual(new Set(await subjects(PASSWORD)), new Set(['Left side']));
-    assert.deepEqual(new Set(await subjects(OTHER_PASSWORD)), new Set(['Right side']));
+    assert.deepEqual(new Set(await listSubjects(PASSWORD)), new Set(['Left side']));
+    assert.deepEqual(new Set(await listSubjects(OTHER_PASSWORD)), new Set(['Right side']));
     const page = await pageAfterSignIn(ADDRESS, PASSWORD, `letters/${linked}`);
     assert.match(page, /this message is in another one/);
     assert.ok(page.includes(`name="next" value="letters/${linked}"`));
@@ -58,8 +58,8 @@ describe('an address with two mailboxes', () => {
     const address = 'same@client.example';
     const first = await stage.openAccount(address);
     const second = await stage.openAccount(address, SUFFIX);
-    const older = await stage.put(mail('Older'), { into: first, atMs: Date.now() - 1000 });
-    const newer = await stage.put(mail('Newer'), { into: second });
+    const older = await stage.put(buildMessage('Older'), { into: first, atMs: Date.now() - 1000 });
+    const newer = await stage.put(buildMessage('Newer'), { into: second });
     assert.match(await pageAfterSignIn(address, PASSWORD), /Newer/);
     assert.match(await pageAfterSignIn(address, PASSWORD, `letters/${older}`), /Older/);
     const notes: Note[] = [];
@@ -78,7 +78,7 @@ describe('an address with two mailboxes', () => {
     const address = 'guessed@client.example';
     const own = await stage.openAccount(address);
     await stage.openAccount(address, SUFFIX, OTHER_PASSWORD);
-    await stage.put(mail('Tried first'), { into: own });
+    await stage.put(buildMessage('Tried first'), { into: own });
     const signIn = async (password: string) => (await visitorAt(stage.url).signIn(address, password)).status;
     for (let i = 0; i < 4; i++) assert.equal(await signIn('a guess'), 403);
     assert.equal(await signIn(PASSWORD), 303);

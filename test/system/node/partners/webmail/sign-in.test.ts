@@ -17,7 +17,7 @@ import {
   PASSWORD,
 } from '#test/support/node/partners/webmail/mailbox-stage.ts';
 
-const STEP_MS = 30_000;
+const TOTP_STEP_MS = 30_000;
 const cookieless = { redirect: 'manual' } as const;
 
 describe('signing in to webmail', () => {
@@ -72,41 +72,43 @@ describe('signing in to webmail', () => {
     for (const [name, value] of Object.entries(typed)) form.append(name, value);
     form.append('file', new Blob(['photo']), 'photo.jpg');
     await visitor.post('/sign-out', { token: await visitor.token('/account') });
-    let back = '';
+    let returnedPage = '';
     const isTextRestored = async (): Promise<boolean> => {
       const headers = { accept: 'text/html,*/*' };
-      const late = await visitor.get('/write?kind=new&about=', { method: 'POST', body: form, headers });
-      assert.equal(late.status, 401);
-      back = await late.text();
-      return back.includes('<textarea');
+      const response = await visitor.get('/write?kind=new&about=', { method: 'POST', body: form, headers });
+      assert.equal(response.status, 401);
+      returnedPage = await response.text();
+      return returnedPage.includes('<textarea');
     };
-    await until(isTextRestored, 10_000, () => back); // The session may just be ending.
-    assert.match(back, /Typed &lt;for&gt; an hour\.\r?\n\r?\nDone\.<\/textarea>/);
+    await until(isTextRestored, 10_000, () => returnedPage); // The session may just be ending.
+    assert.match(returnedPage, /Typed &lt;for&gt; an hour\.\r?\n\r?\nDone\.<\/textarea>/);
     const again = new FormData();
-    for (const [, name = '', value = ''] of back.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g))
+    for (const [, name = '', value = ''] of returnedPage.matchAll(
+      /type="hidden" name="(\w+)" value="([^"]*)"/g,
+    ))
       again.append(name, value);
     again.append('message', typed.message);
     await visitor.signIn(ADDRESS, PASSWORD);
-    const kept = await (await visitor.post('/draft', again)).text();
+    const draftPage = await (await visitor.post('/draft', again)).text();
     assert.match(
-      kept,
+      draftPage,
       /Draft saved[\s\S]*value="anna@example\.org" checked[\s\S]*value="An hour"[\s\S]*Typed &lt;for&gt;/,
     );
   });
 
   it('gives the same response for a wrong password and an unknown account', async () => {
-    const failurePage = async (address: string): Promise<string> => {
+    const readFailurePage = async (address: string): Promise<string> => {
       const response = await visitorAt(stage.url).signIn(address, 'wrong');
       assert.equal(response.status, 403);
       return (await response.text()).replaceAll(address, '');
     };
-    assert.equal(await failurePage(ADDRESS), await failurePage('nobody@client.example'));
+    assert.equal(await readFailurePage(ADDRESS), await readFailurePage('nobody@client.example'));
   });
 
   it("rejects anonymous requests, other methods, other sites and other sessions' forms", async () => {
     const first = await stage.signIn();
     const second = await stage.signIn();
-    const foreign = await second.token('/account');
+    const foreignToken = await second.token('/account');
     const paths = [
       'account',
       'account/second',
@@ -120,7 +122,7 @@ describe('signing in to webmail', () => {
       const page = await (await fetch(`${stage.url}/${path}`, cookieless)).text();
       assert.ok(page.includes('name="password"'), path);
       assert.ok(!page.includes(ADDRESS), path);
-      const posted = await first.post(`/${path}`, { token: foreign, password: PASSWORD });
+      const posted = await first.post(`/${path}`, { token: foreignToken, password: PASSWORD });
       assert.ok([403, 404].includes(posted.status) || path === 'second', `${path} ${posted.status}`);
       assert.equal((await fetch(`${stage.url}/${path}`, { method: 'DELETE' })).status, 404, path);
     }
@@ -157,7 +159,7 @@ describe('signing in to webmail', () => {
     await visitor.post('/account/confirm', { token, password: PASSWORD });
     const setUp = await (await visitor.get('/account/app')).text();
     const secret = (/<code>([A-Z2-7 ]+)<\/code>/.exec(setUp)?.[1] ?? '').replaceAll(' ', '');
-    const step = Math.floor((Date.now() + CLOCK_LATE_MS) / STEP_MS);
+    const step = Math.floor((Date.now() + CLOCK_LATE_MS) / TOTP_STEP_MS);
     const html = await (await visitor.post('/account/app', { token, code: totpCode(secret, step) })).text();
     const [recovery = ''] = [...html.matchAll(/<code>([0-9a-z-]{34})<\/code>/g)].map(
       ([, code]) => code ?? '',
@@ -190,16 +192,16 @@ describe('signing in to webmail', () => {
   it('ends the other sessions when the password is changed', async () => {
     const first = await stage.signIn();
     const second = await stage.signIn();
-    const chosen = 'seven hills under a green piano';
+    const newPassword = 'seven hills under a green piano';
     const token = await first.token('/password');
-    const form = { token, password: chosen, again: chosen };
+    const form = { token, password: newPassword, again: newPassword };
     assert.equal((await first.post('/password', { ...form, current: 'not hers' })).status, 422);
     assert.equal((await second.get('/inbox')).status, 200);
     assert.equal((await first.post('/password', { ...form, current: PASSWORD })).status, 303);
     assert.equal((await second.get('/inbox')).status, 401);
     assert.equal((await first.get('/inbox')).status, 200);
-    const back = { token, current: chosen, password: PASSWORD, again: PASSWORD };
-    assert.equal((await first.post('/password', back)).status, 303);
+    const revertForm = { token, current: newPassword, password: PASSWORD, again: PASSWORD };
+    assert.equal((await first.post('/password', revertForm)).status, 303);
   });
 
   it('is required again after several wrong passwords in an open mailbox', async () => {

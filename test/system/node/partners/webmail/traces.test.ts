@@ -118,9 +118,9 @@ it('a webmail server keeps nothing readable of a user who has signed out', async
   const reply = await filledForm(visitor, '/write?kind=answer&about=m.1', typed, photo);
   assert.equal((await visitor.post(reply.action, reply.form)).status, 303);
 
-  const all = withChildren(process.pid).slice(1);
+  const descendants = withChildren(process.pid).slice(1);
   const serverPid =
-    all.find((pid) => readCommand(pid).includes('webmail')) ?? assert.fail('no webmail process');
+    descendants.find((pid) => readCommand(pid).includes('webmail')) ?? assert.fail('no webmail process');
   assert.deepEqual(tracesInMemory(serverPid, MARKERS), [], 'while she is signed in');
   const holders = withChildren(serverPid).filter((pid) => tracesInMemory(pid, MARKERS).length > 0);
   assert.ok(holders.length >= 2, 'her session process and the front end hold it in the meantime');
