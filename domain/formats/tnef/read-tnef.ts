@@ -90,15 +90,57 @@ export interface TnefBudget {
 export const createTnefBudget = (): TnefBudget => ({ rtfBytes: RTF_BYTES_MAX });
 
 /** Throws TnefError. With `onWrongChecksum`, an RTF body with a wrong checksum is reported, and read anyway. */
-export function readTnef(
-  octets: Buffer,
-  budget: TnefBudget,
-  onWrongChecksum?: () => void,
-  depth = 0,
-): OutlookMessage {
+export function readTnef(octets: Buffer, budget: TnefBudget, onWrongChecksum?: () => void): OutlookMessage {
+  return readMessage(octets, { budget, onWrongChecksum, depth: 0 });
+}
+
+interface ReadContext {
+  readonly budget: TnefBudget;
+  readonly onWrongChecksum: (() => void) | undefined;
+  /** The number of enclosing messages. */
+  readonly depth: number;
+}
+
+function readMessage(octets: Buffer, context: ReadContext): OutlookMessage {
   if (!isTnef(octets)) throw new TnefError('it is not in TNEF format');
-  if (depth > DEPTH_MAX) throw new TnefError('its embedded messages are nested too deeply');
-  const cursor = new ByteCursor(octets.subarray(6));
+  if (context.depth > DEPTH_MAX) throw new TnefError('its embedded messages are nested too deeply');
+  const raw = readAttributes(new ByteCursor(octets.subarray(6)));
+  const { properties, recipients } = raw;
+  const body = readBody(raw, context);
+  const messageClass = properties.text(PROPERTY.messageClass) || decodeAttribute(raw, ATTRIBUTE.messageClass);
+  const subject = properties.text(PROPERTY.subject) || decodeAttribute(raw, ATTRIBUTE.subject);
+  const attachments = raw.files.map((file) => readAttachment(file, context));
+  return {
+    messageClass,
+    subject,
+    text: body.text,
+    html: body.html,
+    files: attachments.flatMap(({ file }) => (file ? [file] : [])),
+    recipients,
+    properties,
+    unconverted: [
+      ...(raw.hasGuessedText ? [GUESSED_TEXT] : []),
+      ...body.unconverted,
+      ...attachments.flatMap(({ unconverted }) => unconverted),
+    ],
+    objects: attachments.flatMap(({ object }) => (object ? [object] : [])),
+  };
+}
+
+interface RawMessage {
+  readonly codePage: number;
+  readonly properties: MapiProperties;
+  readonly recipients: OutlookRecipient[];
+  readonly files: readonly RawAttachment[];
+  /** The remaining attributes, by ID. */
+  readonly texts: ReadonlyMap<number, Buffer>;
+  readonly hasGuessedText: boolean;
+}
+
+const decodeAttribute = ({ codePage, texts }: RawMessage, attribute: number): string =>
+  truncateAtNul(decodeCodePage(codePage, texts.get(attribute) ?? Buffer.alloc(0)));
+
+function readAttributes(cursor: ByteCursor): RawMessage {
   const files: RawAttachment[] = [];
   const texts = new Map<number, Buffer>();
   let codePage = WESTERN_CODE_PAGE;
@@ -122,31 +164,8 @@ export function readTnef(
       files.push({ title: '', content: null, properties: null });
     } else if (!applyAttachmentAttribute(files.at(-1), attribute, data, codePage)) texts.set(attribute, data);
   }
-  const decodeAttribute = (attribute: number) =>
-    truncateAtNul(decodeCodePage(codePage, texts.get(attribute) ?? Buffer.alloc(0)));
   hasGuessedText ||= properties.hasGuessedText || files.some((file) => file.properties?.hasGuessedText);
-  const unconverted = hasGuessedText ? [GUESSED_TEXT] : [];
-  const objects: Buffer[] = [];
-  const body = readBody({
-    properties,
-    text: decodeAttribute(ATTRIBUTE.body),
-    codePage,
-    unconverted,
-    budget,
-    onWrongChecksum,
-  });
-  return {
-    messageClass: properties.text(PROPERTY.messageClass) || decodeAttribute(ATTRIBUTE.messageClass),
-    subject: properties.text(PROPERTY.subject) || decodeAttribute(ATTRIBUTE.subject),
-    ...body,
-    files: files.flatMap((raw) =>
-      toOutlookFiles(raw, { budget, onWrongChecksum, depth, unconverted, objects }),
-    ),
-    recipients,
-    properties,
-    unconverted,
-    objects,
-  };
+  return { codePage, properties, recipients, files, texts, hasGuessedText };
 }
 
 /** Some programs end the file with a line end, or with zeros. */
@@ -173,63 +192,58 @@ function applyAttachmentAttribute(
   return true;
 }
 
-interface ReadContext {
-  readonly budget: TnefBudget;
-  readonly onWrongChecksum: (() => void) | undefined;
-  readonly depth: number;
-  readonly unconverted: string[];
-  readonly objects: Buffer[];
+interface Attachment {
+  /** Absent if MIME cannot express the attachment. */
+  readonly file?: OutlookFile;
+  /** The content of an OLE object. */
+  readonly object?: Buffer | null;
+  readonly unconverted: readonly string[];
 }
 
-function toOutlookFiles(
-  { title, content, properties }: RawAttachment,
-  { budget, onWrongChecksum, depth, unconverted, objects }: ReadContext,
-): OutlookFile[] {
+function readAttachment({ title, content, properties }: RawAttachment, context: ReadContext): Attachment {
   const name =
     properties?.text(PROPERTY.attachLongName) || title || properties?.text(PROPERTY.attachName) || '';
   const contentId = (properties?.text(PROPERTY.attachContentId) ?? '').trim().replace(/^<|>$/g, '');
   const object = properties?.object(PROPERTY.attachContent) ?? null;
   if (object?.kind === MESSAGE_OBJECT) {
-    const message = readTnef(object.octets, budget, onWrongChecksum, depth + 1);
-    unconverted.push(...message.unconverted);
+    const message = readMessage(object.octets, { ...context, depth: context.depth + 1 });
     const displayName = name || properties?.text(PROPERTY.displayName) || '';
-    return [{ kind: 'message', name: displayName, contentId, message }];
+    return {
+      file: { kind: 'message', name: displayName, contentId, message },
+      unconverted: message.unconverted,
+    };
   }
   const octets = content ?? properties?.octets(PROPERTY.attachContent) ?? null;
   const isObject = object !== null || properties?.number(PROPERTY.attachMethod) === OLE;
-  if (isObject || octets === null) {
-    unconverted.push(isObject ? 'an embedded OLE object' : 'a link to an external file');
-    const embedded = object?.octets ?? octets;
-    if (embedded) objects.push(embedded);
-    return [];
-  }
+  if (isObject) return { object: object?.octets ?? octets, unconverted: ['an embedded OLE object'] };
+  if (octets === null) return { unconverted: ['a link to an external file'] };
   const mediaType = properties?.text(PROPERTY.attachMediaType).trim().toLowerCase() ?? '';
-  return [{ kind: 'file', name, contentId, mediaType, octets }];
+  return { file: { kind: 'file', name, contentId, mediaType, octets }, unconverted: [] };
 }
 
-interface RawBody {
-  readonly properties: MapiProperties;
-  readonly text: string;
-  readonly codePage: number;
-  readonly unconverted: string[];
-  readonly budget: TnefBudget;
-  readonly onWrongChecksum: (() => void) | undefined;
-}
-
-function readBody(raw: RawBody): Pick<OutlookMessage, 'text' | 'html'> {
-  const { properties, codePage, unconverted, budget } = raw;
-  const text = properties.text(PROPERTY.body) || raw.text;
+function readBody(
+  raw: RawMessage,
+  { budget, onWrongChecksum }: ReadContext,
+): Pick<OutlookMessage, 'text' | 'html' | 'unconverted'> {
+  const { properties, codePage } = raw;
+  const attributeText = decodeAttribute(raw, ATTRIBUTE.body);
+  const text = properties.text(PROPERTY.body) || attributeText;
   const html = readHtml(properties, codePage);
-  if (html !== null) return { text, html };
+  if (html !== null) return { text, html, unconverted: [] };
   const compressed = properties.octets(PROPERTY.compressedRtf);
-  if (compressed === null || compressed.length === 0) return { text, html: null };
-  const rtf = decompressRtf(compressed, budget.rtfBytes, raw.onWrongChecksum);
+  if (compressed === null || compressed.length === 0) return { text, html: null, unconverted: [] };
+  const rtf = decompressRtf(compressed, budget.rtfBytes, onWrongChecksum);
   budget.rtfBytes -= rtf.length;
   const body = readRtfBody(rtf);
+  const unconverted: string[] = [];
   if (body.hasPictures) unconverted.push('an image embedded in the RTF body');
   if (body.hasGuessedText) unconverted.push(GUESSED_TEXT);
-  if (body.kind === 'text') return { text: text || body.text, html: null };
-  return { text, html: { octets: Buffer.from(body.text, 'utf8'), charset: 'utf-8', text: body.text } };
+  if (body.kind === 'text') return { text: text || body.text, html: null, unconverted };
+  return {
+    text,
+    html: { octets: Buffer.from(body.text, 'utf8'), charset: 'utf-8', text: body.text },
+    unconverted,
+  };
 }
 
 /** The HTML uses the Internet code page, which differs from the code page of the properties. */

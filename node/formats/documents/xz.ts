@@ -44,15 +44,13 @@ const CHECKS: Readonly<Record<number, (block: Buffer) => Buffer>> = {
 /** The size of the checksum by its ID, which is also defined for reserved IDs. */
 const CHECK_BYTES: readonly number[] = [0, 4, 4, 4, 8, 8, 8, 16, 16, 16, 32, 32, 32, 64, 64, 64];
 
+/** A file may consist of several streams. */
 export async function readXz(bytes: Buffer, context: ReaderContext): Promise<void> {
   const input = new ByteCursor(bytes);
-  const align = (): Buffer => input.take((input.remaining - bytes.length) & 3);
+  const skipPadding = (): Buffer => input.take((input.remaining - bytes.length) & 3);
   const blocks: Buffer[] = [];
   while (input.remaining > 0) {
-    const header = input.take(12);
-    if (header.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new UnreadableError('damaged');
-    if (crc32(header.subarray(6, 8)) !== header.readUInt32LE(8)) context.reportUnreadable('damaged');
-    const checkId = header.readUInt8(7);
+    const checkId = readStreamHeader(input, context);
     const check = CHECKS[checkId];
     if (!check) context.reportUnreadable('unsupported');
     const earlierBlocks = blocks.length;
@@ -60,17 +58,29 @@ export async function readXz(bytes: Buffer, context: ReaderContext): Promise<voi
       const otherFilters = input.take(headerWords * 4 + 3).readUInt8() & 3;
       if (otherFilters > 0) throw new UnreadableError('unsupported');
       const block = decompressLzma2(input, context);
-      align();
+      skipPadding();
       const checksum = input.take(CHECK_BYTES[checkId & 0x0f]!);
       if (check && !check(block).equals(checksum)) context.reportUnreadable('damaged');
       blocks.push(block);
     }
-    // The index has a count, and two sizes per block. Each number ends with a byte below 128.
-    for (let remainingNumbers = 1 + 2 * (blocks.length - earlierBlocks); remainingNumbers > 0; )
-      if (input.u8() < 0x80) remainingNumbers -= 1;
-    align();
+    skipIndex(input, blocks.length - earlierBlocks);
+    skipPadding();
     input.take(TRAILER_BYTES);
     while (input.rest()[0] === 0) input.u8();
   }
   await context.readFile(Buffer.concat(blocks));
+}
+
+/** Returns the ID of the stream's checksum. */
+function readStreamHeader(input: ByteCursor, context: ReaderContext): number {
+  const header = input.take(12);
+  if (header.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new UnreadableError('damaged');
+  if (crc32(header.subarray(6, 8)) !== header.readUInt32LE(8)) context.reportUnreadable('damaged');
+  return header.readUInt8(7);
+}
+
+/** The index has a count, and two sizes per block. Each number ends with a byte below 128. */
+function skipIndex(input: ByteCursor, blockCount: number): void {
+  for (let remainingNumbers = 1 + 2 * blockCount; remainingNumbers > 0; )
+    if (input.u8() < 0x80) remainingNumbers -= 1;
 }
