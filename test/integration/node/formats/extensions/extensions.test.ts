@@ -38,18 +38,20 @@ describe('the extension that the documentation shows', () => {
     const envelope = createEnvelope({ sizeBytes: CONTENT.length, chunks: () => [CONTENT] }, sending);
     return Buffer.concat([...envelope.chunks()]);
   };
-  const decrypt = async (cms: Buffer): Promise<{ algorithms: readonly string[]; content: Buffer }> => {
-    const { algorithms, outcome, content } = await decryptEnvelopedData({
+  const tryDecrypt = (cms: Buffer) =>
+    decryptEnvelopedData({
       cms: () => [cms],
       keys: [{ keyId: 'rsa-2048', certificate: users.person('rsa-2048').certificate }],
       port: users.port,
       weakCiphers: [],
     });
+  const decrypt = async (cms: Buffer): Promise<{ algorithms: readonly string[]; content: Buffer }> => {
+    const { algorithms, outcome, content } = await tryDecrypt(cms);
     assert.equal(outcome, 'opened');
     return { algorithms, content: toBuffer(content!) };
   };
 
-  it('encrypts in Camellia what OpenSSL reads, and reads what OpenSSL encrypted', async () => {
+  it('exchanges Camellia messages with OpenSSL in both directions', async () => {
     const cms = envelopeFor('own-camellia');
     const recipient = ['-recip', 'rsa-2048.pem', '-inkey', 'rsa-2048.key'];
     assert.deepEqual(openssl(['-decrypt', '-inform', 'DER', ...recipient], cms), CONTENT);
@@ -69,7 +71,7 @@ describe('the extension that the documentation shows', () => {
     assert.deepEqual((await decrypt(cms)).content, CONTENT);
     const changed = Buffer.from(cms);
     changed[cms.length - 100] = changed[cms.length - 100]! ^ 1;
-    await assert.rejects(decrypt(changed), /'failed' !== 'opened'|Expected values/);
+    assert.equal((await tryDecrypt(changed)).outcome, 'failed');
   });
 });
 
@@ -91,21 +93,21 @@ describe('an unusable extension prevents start-up, and the error gives the line'
   const example = readFileSync(EXAMPLE, 'utf8');
 
   it('unless it is valid', () => loadSource(example));
-  for (const [what, source, message] of [
+  for (const [fault, source, message] of [
     [
       'an error in its source',
       'export default {',
       /sealgate\.yaml:2: extensions\.0: .*mine\.mjs: Unexpected/,
     ],
-    ['no description', 'export const version = 1;', /its default export is wrong/],
-    ['a file beside it', `import './other.mjs';\n${example}`, /mine\.mjs: .*other\.mjs/],
+    ['a missing default export', 'export const version = 1;', /its default export is wrong/],
+    ['an import of another file', `import './other.mjs';\n${example}`, /mine\.mjs: .*other\.mjs/],
     [
       'an attempt to read files',
       `import { readFileSync } from 'node:fs'; readFileSync('/etc/passwd');\n${example}`,
       /restricted/,
     ],
     [
-      'a cipher that does nothing',
+      'a cipher with the wrong key length',
       example.replaceAll("'camellia-256-cbc'", "'camellia-128-cbc'"),
       /Camellia-256-CBC fails: Invalid key length/,
     ],
@@ -115,7 +117,7 @@ describe('an unusable extension prevents start-up, and the error gives the line'
       /.* is already built in/,
     ],
   ] as const)
-    it(`for ${what}`, () => assert.throws(() => loadSource(source), message));
+    it(`for ${fault}`, () => assert.throws(() => loadSource(source), message));
   it('for a checksum that differs from the settings', () =>
     assert.throws(
       () => loadSource(example, { sha256: '0'.repeat(64) }),

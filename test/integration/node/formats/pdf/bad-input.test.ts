@@ -36,7 +36,7 @@ function renderAndInspect(mail: Buffer, draw = true): { text: string; attachment
 }
 
 describe('markup bombs', () => {
-  it('nested ten thousand deep, in any element', () => {
+  it('nested ten thousand deep in any element still show their text', () => {
     for (const tag of ['div', 'table><tr><td', 'blockquote', 'ul><li', 'b', 'span style="padding:9px"']) {
       const { text } = renderAndInspect(textMail('Deep', `${`<${tag}>`.repeat(10_000)}bottom`, HTML));
       assert.ok(text.includes('bottom'), tag);
@@ -66,16 +66,16 @@ describe('markup bombs', () => {
     assert.deepEqual(renderAndInspect(textMail('Table', html, HTML)).attachments, []);
   });
 
-  it('of a table with a million columns, huge row spans and nonsensical widths', () => {
+  it('of a table with a million columns, huge row spans and nonsensical widths still show their cells', () => {
     const cell =
-      '<td colspan="1000000" rowspan="1000000" width="99999999" style="padding:99999px;margin:-9e9px;width:1e99px">x</td>';
+      '<td colspan="1000000" rowspan="1000000" width="99999999" style="padding:99999px;margin:-9e9px;width:1e99px">Ж</td>';
     const { text } = renderAndInspect(
       textMail('Wide', `<table>${`<tr>${cell.repeat(30)}</tr>`.repeat(20)}</table>`, HTML),
     );
-    assertContains(text, /x/);
+    assertContains(text, /Ж/);
   });
 
-  it('of style sheets', () => {
+  it('of style sheets still show their text', () => {
     const rules = Array.from(
       { length: 20_000 },
       (_, i) => `td.c${i % 50} div p, div>td{color:#${i % 10}${i % 7}0}`,
@@ -84,7 +84,7 @@ describe('markup bombs', () => {
     assertContains(renderAndInspect(textMail('Styled', html, HTML)).text, /cell/);
   });
 
-  it('of text in one word, and of more text than three hundred pages', () => {
+  it('of one endless word are wrapped, and of too much text are truncated and attached in full', () => {
     const { pages } = renderAndInspect(textMail('Word', 'x'.repeat(50_000), 'text/plain'), false);
     assert.ok(pages > 5);
     const { text, attachments } = renderAndInspect(
@@ -94,7 +94,7 @@ describe('markup bombs', () => {
     assert.deepEqual(attachments, ['Subject.txt']);
   });
 
-  it('of a thousand and one pages: all pages are there, and the full text is attached', () => {
+  it('of more than a thousand pages are truncated there, and attached in full', () => {
     const { pages, text, attachments } = renderAndInspect(
       textMail('Book', '<p>line</p>'.repeat(35_000), HTML),
       false,
@@ -104,7 +104,7 @@ describe('markup bombs', () => {
     assert.deepEqual(attachments, ['Subject.html']);
   });
 
-  it('of quotation marks in plain text', () => {
+  it('of quotation marks in plain text still show the quoted text', () => {
     assert.match(
       renderAndInspect(textMail('Quoted', `${'>'.repeat(5_000)} inner\r\n> outer`, 'text/plain')).text,
       /inner/,
@@ -130,22 +130,22 @@ describe('malformed images', () => {
   };
 
   it('with a false size are not drawn', () => {
-    const ok = deflateSync(Buffer.alloc(2 * (1 + 6)));
-    assert.ok(readImage(png(2, 2, ok)));
+    const validPixels = deflateSync(Buffer.alloc(2 * (1 + 6)));
+    assert.ok(readImage(png(2, 2, validPixels)));
     assert.equal(
-      readImage(png(2_000_000, 2_000_000, ok)),
+      readImage(png(2_000_000, 2_000_000, validPixels)),
       null,
       'no memory is allocated for the claimed size',
     );
-    assert.equal(readImage(png(4, 4, ok)), null, 'fewer pixels than claimed');
+    assert.equal(readImage(png(4, 4, validPixels)), null, 'fewer pixels than claimed');
     assert.equal(
       readImage(png(2, 2, deflateSync(Buffer.alloc(50_000_000)))),
       null,
       'more pixels than claimed',
     );
-    assert.equal(readImage(png(0, 2, ok)), null);
+    assert.equal(readImage(png(0, 2, validPixels)), null);
     assert.equal(readImage(png(2, 2, Buffer.from('no deflate'))), null);
-    assert.equal(readImage(png(2, 2, ok, 3, 2)), null);
+    assert.equal(readImage(png(2, 2, validPixels, 3, 2)), null);
     assert.equal(
       readImage(Buffer.from('\xff\xd8\xff\xc0\x00\x11\x08\xff\xff\xff\xff\x03 not a picture', 'latin1')),
       null,
@@ -234,7 +234,7 @@ describe('attachments', () => {
 });
 
 describe('texts', () => {
-  it('with an unknown, wrong or missing charset', () => {
+  it('with an unknown, wrong or missing charset are still shown', () => {
     const mail = (charset: string, bytes: Buffer, type = 'text/plain') =>
       multipartMail('Charset', 'multipart/mixed', [part([`Content-Type: ${type}${charset}`], bytes)]);
     const utf8 = Buffer.from('Grüße aus Köln');
@@ -263,9 +263,9 @@ describe('texts', () => {
     assertContains(text, /a b\) >> endobj \(\\/);
   });
 
-  it('with lone surrogates, controls and unassigned characters', () => {
-    const html = '<p>a&#xD800;b&#0;c&#x1F;d\u0007e\u202Ef\u{10ffff}g\u{e0041}h</p>';
-    assertContains(renderAndInspect(textMail('Odd', html, HTML)).text, /h/);
+  it('with lone surrogates, controls and unassigned characters are shown to their end', () => {
+    const html = '<p>a&#xD800;b&#0;c&#x1F;d\u0007e\u202Ef\u{10ffff}g\u{e0041}h Samarkand</p>';
+    assertContains(renderAndInspect(textMail('Odd', html, HTML)).text, /Samarkand/);
   });
 });
 
@@ -274,7 +274,7 @@ describe('mutated HTML', () => {
     const sources = ['outlook.html', 'newsletter.html', 'thread.html', 'hebrew.html', 'broken.html'].map(
       (name) => pdfFixture(name).toString(),
     );
-    const bits = [
+    const fragments = [
       '<table>',
       '</td>',
       '<td colspan=9>',
@@ -299,15 +299,15 @@ describe('mutated HTML', () => {
       'font-size:0',
       '<br>',
     ];
-    const edit = fc.tuple(fc.nat(), fc.nat(40), fc.constantFrom(...bits));
+    const edit = fc.tuple(fc.nat(), fc.nat(40), fc.constantFrom(...fragments));
     const property = fc.property(
       fc.constantFrom(...sources),
       fc.array(edit, { minLength: 1, maxLength: 25 }),
       (source, edits) => {
         let html = source;
-        for (const [offset, length, bit] of edits) {
+        for (const [offset, length, fragment] of edits) {
           const start = offset % (html.length + 1);
-          html = html.slice(0, start) + bit + html.slice(start + length);
+          html = html.slice(0, start) + fragment + html.slice(start + length);
         }
         withPdf(renderPdf(htmlMail('Mutated', html)), (disk) => {
           const { status, out, err } = disk.run('qpdf', ['--check', disk.path]);

@@ -55,14 +55,18 @@ describe('a TLS report received by email', () => {
     assert.equal(report?.organisation, 'Company-X');
   });
 
-  it('is ignored if it is invalid or would expand without limit', () => {
-    const bomb = gzipSync(Buffer.alloc(20 * 1024 * 1024, ' '));
-    for (const file of [Buffer.from('{}'), Buffer.from('x'), Buffer.alloc(0), bomb])
-      assert.equal(readTlsReport(file), null);
+  it('is ignored if it is invalid', () => {
+    for (const text of ['{}', 'x', '']) assert.equal(readTlsReport(Buffer.from(text)), null, text);
+  });
+
+  it('is ignored if it expands beyond the size limit, although it is valid', () => {
+    const paddedTo = (sizeBytes: number) => gzipSync(JSON.stringify(EXAMPLE).padEnd(sizeBytes));
+    assert.equal(readTlsReport(paddedTo(100_000))?.organisation, 'Company-X');
+    assert.equal(readTlsReport(paddedTo(20 * 1024 * 1024)), null);
   });
 
   it('cannot inject terminal control sequences', () => {
-    const evil = { ...EXAMPLE, 'organization-name': '\u001b[2Jevil\nx' };
-    assert.equal(readTlsReport(Buffer.from(JSON.stringify(evil)))?.organisation, ' [2Jevil x');
+    const withEscapes = { ...EXAMPLE, 'organization-name': '\u001b[2Jevil\nx' };
+    assert.equal(readTlsReport(Buffer.from(JSON.stringify(withEscapes)))?.organisation, ' [2Jevil x');
   });
 });

@@ -70,8 +70,11 @@ describe('inline PGP', () => {
   });
 
   it('with a cleartext signature verifies, with dashes, spaces and both kinds of line ending', async () => {
-    const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT);
-    for (const body of [clear, Buffer.from(clear.toString('latin1').replace(/\r?\n/g, '\r\n'), 'latin1')]) {
+    const clearsigned = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT);
+    for (const body of [
+      clearsigned,
+      Buffer.from(clearsigned.toString('latin1').replace(/\r?\n/g, '\r\n'), 'latin1'),
+    ]) {
       const result = await readInline(body);
       assert.equal(result?.whole, true);
       const [piece] = result?.pieces ?? [];
@@ -86,11 +89,15 @@ describe('inline PGP', () => {
   });
 
   it('with a cleartext signature does not verify if it is modified or has other headers', async () => {
-    const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT).toString();
-    const changed = clear.replace('Hello', 'Hallo');
-    const hidden = clear.replace(/\n\n/, '\nComment: hidden text\n\n');
+    const clearsigned = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT).toString();
+    const changed = clearsigned.replace('Hello', 'Hallo');
+    const hidden = clearsigned.replace(/\n\n/, '\nComment: hidden text\n\n');
     for (const body of [changed, hidden]) {
       const result = await readInline(Buffer.from(body));
+      assert.ok(
+        result?.pieces.some(({ kind }) => kind !== 'text'),
+        'the block is detected',
+      );
       for (const piece of result?.pieces ?? []) {
         if (piece.kind === 'text') continue;
         assert.ok(piece.layers.every((layer) => layer.kind === 'signed' && layer.outcome === 'not-verified'));
@@ -125,14 +132,14 @@ describe('inline PGP', () => {
   });
 
   it('with long runs of spaces takes no longer than any other text', async () => {
-    const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT).toString();
+    const clearsigned = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT).toString();
     const started = cpuMs();
     for (const blanks of [' '.repeat(1_000_000), '\t '.repeat(500_000)]) {
-      await readInline(Buffer.from(clear.replace('a list', `a${blanks}list`)));
-      await readInline(Buffer.from(clear.replace('Hash: ', `Hash: ${blanks}x`)));
+      await readInline(Buffer.from(clearsigned.replace('a list', `a${blanks}list`)));
+      await readInline(Buffer.from(clearsigned.replace('Hash: ', `Hash: ${blanks}x`)));
       await readInline(
         Buffer.from(
-          clear.replace('-----BEGIN PGP SIGNATURE-----', `-----BEGIN PGP SIGNATURE-----${blanks}x`),
+          clearsigned.replace('-----BEGIN PGP SIGNATURE-----', `-----BEGIN PGP SIGNATURE-----${blanks}x`),
         ),
       );
     }
@@ -140,25 +147,25 @@ describe('inline PGP', () => {
   });
 
   it('mangled in any way neither throws nor verifies (fuzz)', async () => {
-    const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT);
+    const clearsigned = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT);
     const change = fc.tuple(
-      fc.nat(clear.length - 1),
-      fc.nat(clear.length - 1),
+      fc.nat(clearsigned.length - 1),
+      fc.nat(clearsigned.length - 1),
       fc.constantFrom('cut', 'twice', 'x'),
     );
     await fc.assert(
-      fc.property(change, async ([a, b, how]) => {
+      fc.property(change, async ([a, b, mutation]) => {
         const from = Math.min(a, b);
         const to = Math.max(a, b);
         const middle = {
           cut: '',
-          twice: clear.toString('latin1', from, to).repeat(2),
+          twice: clearsigned.toString('latin1', from, to).repeat(2),
           x: 'x'.repeat(to - from),
-        }[how];
+        }[mutation];
         const text = Buffer.concat([
-          clear.subarray(0, from),
+          clearsigned.subarray(0, from),
           Buffer.from(middle, 'latin1'),
-          clear.subarray(to),
+          clearsigned.subarray(to),
         ]);
         const result = await readInline(text);
         for (const piece of result?.pieces ?? []) {

@@ -31,7 +31,7 @@ interface Subject {
   readonly certificateFile: string;
 }
 
-function subject(name: string, ...keyArgs: readonly string[]): Subject {
+function createSubject(name: string, ...keyArgs: readonly string[]): Subject {
   const keyFile = path(`${name}.key`);
   const certificateFile = path(`${name}.pem`);
   run(
@@ -54,22 +54,22 @@ function subject(name: string, ...keyArgs: readonly string[]): Subject {
   return { key: createPrivateKey(readFileSync(keyFile)), der, keyFile, certificateFile };
 }
 
-const rsa = subject('rsa', '-newkey', 'rsa:2048');
-const ec = subject('ec', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256');
-const ed = subject('ed', '-newkey', 'ed25519');
+const rsa = createSubject('rsa', '-newkey', 'rsa:2048');
+const ec = createSubject('ec', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256');
+const ed = createSubject('ed', '-newkey', 'ed25519');
 
 const PASSWORD = 'Pässwörd €';
 
-function exportPkcs12(who: Subject, ...args: readonly string[]): Buffer {
+function exportPkcs12(owner: Subject, ...args: readonly string[]): Buffer {
   const out = path('out.p12');
   run(
     'openssl',
     'pkcs12',
     '-export',
     '-inkey',
-    who.keyFile,
+    owner.keyFile,
     '-in',
-    who.certificateFile,
+    owner.certificateFile,
     '-out',
     out,
     '-name',
@@ -79,13 +79,13 @@ function exportPkcs12(who: Subject, ...args: readonly string[]): Buffer {
   return readFileSync(out);
 }
 
-function assertKeyBelongsTo(pkcs8: Buffer, who: Subject): void {
+function assertKeyBelongsTo(pkcs8: Buffer, owner: Subject): void {
   const spki = (key: KeyObject) => createPublicKey(key).export({ format: 'der', type: 'spki' });
   const read = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
-  assert.deepEqual(spki(read), spki(who.key));
+  assert.deepEqual(spki(read), spki(owner.key));
 }
 
-const code = (expected: string) => (error: unknown) =>
+const hasErrorCode = (expected: string) => (error: unknown) =>
   error instanceof Pkcs12Error && error.code === expected ? true : assert.fail(String(error));
 
 describe('a PKCS#12 file made by OpenSSL', () => {
@@ -116,14 +116,14 @@ describe('a PKCS#12 file made by OpenSSL', () => {
     });
     it(`is rejected with another password: ${kind}`, () => {
       const bytes = exportPkcs12(rsa, '-passout', `pass:${PASSWORD}`, ...args);
-      assert.throws(() => readPkcs12(bytes, 'wrong'), code('wrong-password'));
+      assert.throws(() => readPkcs12(bytes, 'wrong'), hasErrorCode('wrong-password'));
     });
   }
   it('is read with EC and Ed25519 keys', () => {
-    for (const who of [ec, ed]) {
-      const { keys } = readPkcs12(exportPkcs12(who, '-passout', 'pass:x'), 'x');
-      assertKeyBelongsTo(keys[0]!.pkcs8, who);
-      assert.deepEqual(Buffer.from(keys[0]!.certificate!), who.der);
+    for (const owner of [ec, ed]) {
+      const { keys } = readPkcs12(exportPkcs12(owner, '-passout', 'pass:x'), 'x');
+      assertKeyBelongsTo(keys[0]!.pkcs8, owner);
+      assert.deepEqual(Buffer.from(keys[0]!.certificate!), owner.der);
     }
   });
   it('without a password is read with the empty one', () => {
@@ -144,7 +144,7 @@ describe('a PKCS#12 file made by OpenSSL', () => {
 });
 
 describe('a PKCS#12 file made by others', () => {
-  it('node-forge: read', () => {
+  it('is read if it is from node-forge', () => {
     const privateKey = forge.pki.privateKeyFromPem(
       rsa.key.export({ format: 'pem', type: 'pkcs8' }) as string,
     );
@@ -153,14 +153,14 @@ describe('a PKCS#12 file made by others', () => {
     const bytes = Buffer.from(forge.asn1.toDer(asn1).getBytes(), 'latin1');
     assertKeyBelongsTo(readPkcs12(bytes, 'forge').keys[0]!.pkcs8, rsa);
   });
-  it('NSS: we read what it writes today, and it reads ours', () => {
+  it('is read if it is from NSS, which also reads ours', () => {
     const db = path('nss');
     run('mkdir', db);
     run('certutil', '-N', '-d', db, '--empty-password');
     const ours = path('ours.p12');
-    const entry = (who: Subject, friendlyName: string) => {
-      const pkcs8 = who.key.export({ format: 'der', type: 'pkcs8' });
-      return { pkcs8, certificates: [who.der], friendlyName };
+    const entry = (owner: Subject, friendlyName: string) => {
+      const pkcs8 = owner.key.export({ format: 'der', type: 'pkcs8' });
+      return { pkcs8, certificates: [owner.der], friendlyName };
     };
     const both = [entry(rsa, 'alice'), entry(ec, 'alice before')];
     writeFileSync(ours, writePkcs12({ keys: both, caCertificates: [], password: PASSWORD }));
@@ -175,9 +175,9 @@ describe('a PKCS#12 file made by others', () => {
 
 describe('a PKCS#12 file that we write', () => {
   it('is read by OpenSSL and by ourselves, for every type of key', () => {
-    for (const who of [rsa, ec, ed]) {
-      const pkcs8 = who.key.export({ format: 'der', type: 'pkcs8' });
-      const keys = [{ pkcs8, certificates: [who.der], friendlyName: 'Alice' }];
+    for (const owner of [rsa, ec, ed]) {
+      const pkcs8 = owner.key.export({ format: 'der', type: 'pkcs8' });
+      const keys = [{ pkcs8, certificates: [owner.der], friendlyName: 'Alice' }];
       const bytes = writePkcs12({ keys, caCertificates: [rsa.der], password: PASSWORD });
       writeFileSync(path('w.p12'), bytes);
       const output = run(
@@ -190,11 +190,11 @@ describe('a PKCS#12 file that we write', () => {
         '-nodes',
         '-info',
       );
-      assertKeyBelongsTo(createPrivateKey(output).export({ format: 'der', type: 'pkcs8' }), who);
+      assertKeyBelongsTo(createPrivateKey(output).export({ format: 'der', type: 'pkcs8' }), owner);
       assert.match(output, /friendlyName: Alice/);
       const content = readPkcs12(bytes, PASSWORD);
       assert.deepEqual(content.keys[0]!.pkcs8, pkcs8);
-      assert.equal(readCertificate(content.certificates[0]!).sha256, readCertificate(who.der).sha256);
+      assert.equal(readCertificate(content.certificates[0]!).sha256, readCertificate(owner.der).sha256);
     }
   });
   it('has AES-256 and a SHA-256 MAC', () => {
@@ -212,30 +212,38 @@ describe('a PKCS#12 file that we write', () => {
 });
 
 describe('input that is not a PKCS#12 file', () => {
-  const good = exportPkcs12(rsa, '-passout', 'pass:x');
+  const intact = exportPkcs12(rsa, '-passout', 'pass:x');
   it('is malformed', () => {
     const pem = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
-    for (const bad of ['', 'hello', pem as string, rsa.der, good.subarray(0, 500), Buffer.alloc(5_000_000)]) {
-      assert.throws(() => readPkcs12(Buffer.from(bad), 'x'), code('malformed'));
+    for (const input of [
+      '',
+      'hello',
+      pem as string,
+      rsa.der,
+      intact.subarray(0, 500),
+      Buffer.alloc(5_000_000),
+    ]) {
+      assert.throws(() => readPkcs12(Buffer.from(input), 'x'), hasErrorCode('malformed'));
     }
   });
   it('with an absurd iteration count is rejected quickly', () => {
-    const at = good.lastIndexOf(Buffer.from('02020800', 'hex')); // INTEGER 2048, the iteration count of the MAC.
-    const bytes = Buffer.concat([good.subarray(0, at), Buffer.from('020407ffffff', 'hex')]);
-    bytes.writeUInt16BE(bytes.length - 4, 2);
+    // The MAC's iteration count ends the file. 40,000 takes three bytes, so the lengths stay valid.
+    const bytes = exportPkcs12(rsa, '-passout', 'pass:x', '-iter', '40000');
+    const absurdCount = 8_000_000;
+    bytes.writeUIntBE(absurdCount, bytes.length - 3, 3);
     const started = cpuMs();
-    assert.throws(() => readPkcs12(bytes, 'x'), Pkcs12Error);
+    assert.throws(() => readPkcs12(bytes, 'x'), { code: 'malformed', message: /8000000 iterations/ });
     assert.ok(cpuMs() - started < 1_000);
   });
   it('never raises anything but Pkcs12Error', async () => {
     const noMac = exportPkcs12(rsa, '-passout', 'pass:x', '-nomac', '-keypbe', 'NONE', '-certpbe', 'NONE');
-    const change = fc.record({ at: fc.nat(), octet: fc.nat(255) });
+    const change = fc.record({ offset: fc.nat(), octet: fc.nat(255) });
     const property = fc.property(
-      fc.constantFrom(good, noMac),
+      fc.constantFrom(intact, noMac),
       fc.array(change, { minLength: 1, maxLength: 3 }),
       (file, changes) => {
         const bytes = Buffer.from(file);
-        for (const { at, octet } of changes) bytes[at % bytes.length] = octet;
+        for (const { offset, octet } of changes) bytes[offset % bytes.length] = octet;
         try {
           readPkcs12(bytes, 'x');
         } catch (error) {
