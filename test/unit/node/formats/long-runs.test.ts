@@ -10,7 +10,7 @@ import { LinkNotes } from '#node/formats/pdf/html/link-notes.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
 import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
-const run = (character: string): string => character.repeat(200_000);
+const longRun = (character: string): string => character.repeat(200_000);
 /** Linear work takes a few milliseconds, and quadratic work half a minute or more. */
 const CPU_MS_MAX = 5_000;
 
@@ -21,13 +21,13 @@ const PAGE_PORTS = {
   placeholder: () => '',
 };
 const READERS = {
-  'spaces in a key file': () => readKeyFile(Buffer.from(`a${run(' ')}!`)),
+  'spaces in a key file': () => readKeyFile(Buffer.from(`a${longRun(' ')}!`)),
   'padding in an ACME challenge': () =>
-    parseChallengeToken(parseEntity(Buffer.from(`Subject: ACME: a${run('=')}b\r\n\r\n`)).header),
-  'angle brackets inside a forged notice': () => removePhrases(`a${run('<')}b`, true, ['ab']),
-  'digits in a cell reference': () => parseColumnIndex(`A${run('1')}B`),
+    parseChallengeToken(parseEntity(Buffer.from(`Subject: ACME: a${longRun('=')}b\r\n\r\n`)).header),
+  'angle brackets inside a forged notice': () => removePhrases(`a${longRun('<')}b`, true, ['ab']),
+  'digits in a cell reference': () => parseColumnIndex(`A${longRun('1')}B`),
   'spaces in the style of an image': () =>
-    sanitizeForBrowser(`<img src="cid:a" width="9" height="9" style="a:${run(' ')}b">`, PAGE_PORTS),
+    sanitizeForBrowser(`<img src="cid:a" width="9" height="9" style="a:${longRun(' ')}b">`, PAGE_PORTS),
 };
 
 describe('a long run is read in linear time', () => {

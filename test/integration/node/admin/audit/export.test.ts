@@ -32,17 +32,17 @@ import {
 } from '#test/support/consensus/scratch-log.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
-const EVENTS = 1210; // More than one checkpoint interval.
+const EVENT_COUNT = 1210; // More than one checkpoint interval.
 
 describe('an exported log', () => {
   let ledger: RunningLedger;
   let path: string;
-  let good: Buffer;
+  let intact: Buffer;
   let lines: string[];
   before(async () => {
     ledger = await runningLedger();
     const client = ledger.client();
-    for (let n = 0; n < EVENTS; n += 10) {
+    for (let n = 0; n < EVENT_COUNT; n += 10) {
       const batch = Array.from({ length: 10 }, (_, i) =>
         draft(`thing/${(n + i) % 7}`, {
           atMs: 1000 * (n + i + 1),
@@ -56,19 +56,19 @@ describe('an exported log', () => {
       await new Promise((resolve) => setImmediate(resolve));
     path = join(ledger.layout.root, 'export.jsonl');
     await exportLog(client, path);
-    good = readFileSync(path);
-    lines = good.toString('utf8').split(/(?<=\n)/);
+    intact = readFileSync(path);
+    lines = intact.toString('utf8').split(/(?<=\n)/);
   });
   after(() => ledger.dispose());
 
-  async function verifyAs(content: Buffer | string): Promise<AuditReport> {
+  async function verifyContent(content: Buffer | string): Promise<AuditReport> {
     const changed = join(ledger.layout.root, 'changed.jsonl');
     writeFileSync(changed, content);
     return verifyExport(changed);
   }
   const findLineIndex = (position: number): number =>
     lines.findIndex((line) => line.startsWith(`{"event":{"position":"${position}",`));
-  const wrongAt = (report: AuditReport): string | undefined => {
+  const getFirstWrongPosition = (report: AuditReport): string | undefined => {
     assert.equal(report.ok, false);
     return report.firstWrong?.position;
   };
@@ -77,7 +77,7 @@ describe('an exported log', () => {
     const report = await verifyExport(path);
     assert.equal(report.ok, true);
     assert.equal(report.firstWrong, null);
-    assert.equal(report.events, String(EVENTS));
+    assert.equal(report.events, String(EVENT_COUNT));
     assert.ok(report.checkpoints >= 1);
     assert.ok(Math.abs(Date.now() - report.exportedAtMs!) < 60_000);
     const { node, clusterId } = await ledger.client().identity();
@@ -87,26 +87,26 @@ describe('an exported log', () => {
       [node],
     );
     assert.equal(statSync(path).mode & 0o777, 0o600);
-    JSON.stringify(report); // For the command line.
+    assert.doesNotThrow(() => JSON.stringify(report), 'the command line prints it as JSON');
   });
 
   it('can be exported while it is empty', async () => {
-    const empty = await runningLedger();
+    const emptyLedger = await runningLedger();
     try {
-      const file = join(empty.layout.root, 'empty.jsonl');
-      await exportLog(empty.client(), file);
+      const file = join(emptyLedger.layout.root, 'empty.jsonl');
+      await exportLog(emptyLedger.client(), file);
       const report = await verifyExport(file);
       assert.equal(report.ok, true);
       assert.equal(report.events, '0');
     } finally {
-      await empty.dispose();
+      await emptyLedger.dispose();
     }
   });
 
   it('reports a dropped event', async () => {
-    for (const position of [1, 500, EVENTS]) {
+    for (const position of [1, 500, EVENT_COUNT]) {
       const changed = lines.filter((_, i) => i !== findLineIndex(position)).join('');
-      assert.equal(wrongAt(await verifyAs(changed)), String(position));
+      assert.equal(getFirstWrongPosition(await verifyContent(changed)), String(position));
     }
   });
 
@@ -115,44 +115,59 @@ describe('an exported log', () => {
     const a = findLineIndex(700);
     const b = findLineIndex(701);
     [changed[a], changed[b]] = [changed[b]!, changed[a]!];
-    assert.equal(wrongAt(await verifyAs(changed.join(''))), '700');
+    assert.equal(getFirstWrongPosition(await verifyContent(changed.join(''))), '700');
   });
 
   it('detects a truncated tail, even directly after a signed checkpoint', async () => {
-    assert.equal(wrongAt(await verifyAs(lines.slice(0, findLineIndex(800)).join(''))), '800');
-    assert.equal(wrongAt(await verifyAs(good.subarray(0, good.length - 1))), String(EVENTS + 1));
+    assert.equal(
+      getFirstWrongPosition(await verifyContent(lines.slice(0, findLineIndex(800)).join(''))),
+      '800',
+    );
+    assert.equal(
+      getFirstWrongPosition(await verifyContent(intact.subarray(0, intact.length - 1))),
+      String(EVENT_COUNT + 1),
+    );
     const checkpoint = lines.findIndex((line) => line.startsWith('{"checkpoint"'));
     const cut = lines.slice(0, checkpoint + 1);
     const { position } = JSON.parse(lines[checkpoint]!).checkpoint;
-    assert.equal(wrongAt(await verifyAs(cut.join(''))), String(Number(position) + 1));
+    assert.equal(getFirstWrongPosition(await verifyContent(cut.join(''))), String(Number(position) + 1));
     // A checkpoint cannot pass for the signed end.
     const forged = lines[checkpoint]!.replace('{"checkpoint"', '{"end"');
-    assert.equal(wrongAt(await verifyAs([...cut, forged].join(''))), position);
+    assert.equal(getFirstWrongPosition(await verifyContent([...cut, forged].join(''))), position);
     const end = lines.at(-1)!;
-    assert.equal(wrongAt(await verifyAs([...cut, end].join(''))), String(Number(position) + 1));
+    assert.equal(
+      getFirstWrongPosition(await verifyContent([...cut, end].join(''))),
+      String(Number(position) + 1),
+    );
   });
 
   it('detects a missing start and inserted lines', async () => {
-    assert.equal(wrongAt(await verifyAs([lines[0], ...lines.slice(findLineIndex(2))].join(''))), '1');
+    assert.equal(
+      getFirstWrongPosition(await verifyContent([lines[0], ...lines.slice(findLineIndex(2))].join(''))),
+      '1',
+    );
     const twice = [...lines];
     twice.splice(findLineIndex(5), 0, lines[findLineIndex(5)]!);
-    assert.equal(wrongAt(await verifyAs(twice.join(''))), '6');
-    assert.equal(wrongAt(await verifyAs([...lines, lines.at(-1)].join(''))), String(EVENTS));
-    assert.equal(wrongAt(await verifyAs('')), '0');
-    assert.equal(wrongAt(await verifyAs('\n')), '0');
+    assert.equal(getFirstWrongPosition(await verifyContent(twice.join(''))), '6');
+    assert.equal(
+      getFirstWrongPosition(await verifyContent([...lines, lines.at(-1)].join(''))),
+      String(EVENT_COUNT),
+    );
+    assert.equal(getFirstWrongPosition(await verifyContent('')), '0');
+    assert.equal(getFirstWrongPosition(await verifyContent('\n')), '0');
   });
 
   it('detects an event that was altered and rehashed', async () => {
-    const read = parseLine(Buffer.from(lines[findLineIndex(EVENTS)]!));
-    assert.ok(read.kind === 'event');
-    const altered: StoredEvent = { ...read.event, actor: 'operator/mallory' };
+    const parsed = parseLine(Buffer.from(lines[findLineIndex(EVENT_COUNT)]!));
+    assert.ok(parsed.kind === 'event');
+    const altered: StoredEvent = { ...parsed.event, actor: 'operator/mallory' };
     const changed = [...lines];
-    changed[findLineIndex(EVENTS)] = formatEventLine({
+    changed[findLineIndex(EVENT_COUNT)] = formatEventLine({
       ...altered,
       hash: sha256Digest(encodeCanonical(altered)),
     });
-    const report = await verifyAs(changed.join(''));
-    assert.equal(wrongAt(report), String(EVENTS));
+    const report = await verifyContent(changed.join(''));
+    assert.equal(getFirstWrongPosition(report), String(EVENT_COUNT));
     assert.match(report.firstWrong!.problem, /not signed/);
   });
 
@@ -165,12 +180,12 @@ describe('an exported log', () => {
     const end = signHead('export', head, { clusterId: header.clusterId, atMs: 1, signer });
     const ownKeys = { [node!]: rawEd25519(privateKey).toString('base64url') };
     const forged = formatHeaderLine(header.clusterId, ownKeys) + formatHeadLine('end', end);
-    const honest = await verifyExport(path);
-    const report = await verifyAs(forged);
+    const genuine = await verifyExport(path);
+    const report = await verifyContent(forged);
     assert.equal(report.ok, true); // Only the key reveals it.
-    assert.notEqual(report.keys[0]!.fingerprint, honest.keys[0]!.fingerprint);
+    assert.notEqual(report.keys[0]!.fingerprint, genuine.keys[0]!.fingerprint);
     const changed = join(ledger.layout.root, 'changed.jsonl');
-    assert.equal(wrongAt(await verifyExport(changed, { publicKeys: header.keys })), '0');
+    assert.equal(getFirstWrongPosition(await verifyExport(changed, { publicKeys: header.keys })), '0');
     assert.equal((await verifyExport(path, { publicKeys: header.keys })).ok, true);
   });
 
@@ -198,7 +213,7 @@ describe('an exported log', () => {
     assert.equal(positions.at(-1), 1005n);
     assert.equal(positions.length, 1003);
     assert.equal((await collect(readUntil(client, { atMs: 50_500 }))).length, 50);
-    assert.equal((await collect(readUntil(client, { atMs: Number.MAX_SAFE_INTEGER }))).length, EVENTS);
+    assert.equal((await collect(readUntil(client, { atMs: Number.MAX_SAFE_INTEGER }))).length, EVENT_COUNT);
   });
 });
 
@@ -221,16 +236,16 @@ describe('a flipped byte in an exported log', () => {
       const path = join(folder, 'export.jsonl');
       await exportLog(createExportSource(log), path);
       assert.equal((await verifyExport(path)).ok, true);
-      const good = readFileSync(path);
+      const intact = readFileSync(path);
       let position = 0;
-      for (const [n, line] of good
+      for (const [n, line] of intact
         .toString('utf8')
         .split(/(?<=\n)/)
         .entries()) {
         if (line.startsWith('{"event"')) position += 1;
-        const from = good.indexOf(line);
+        const from = intact.indexOf(line);
         for (let i = n % 3; i < Buffer.byteLength(line); i += 3) {
-          const changed = Buffer.from(good);
+          const changed = Buffer.from(intact);
           changed[from + i]! ^= 1 << (i % 8);
           writeFileSync(path, changed);
           const { firstWrong } = await verifyExport(path);

@@ -10,12 +10,12 @@ import { until } from '#test/support/gateway/until.ts';
 import { secondVerdicts, secondVerifier } from '#test/support/node/admin/audit/second-verifier.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
-const ODD = 'é "q" \\ \t\u0001\u007f\u2028 \ufffd 😀';
+const SPECIAL_CHARACTERS = 'é "q" \\ \t\u0001\u007f\u2028 \ufffd 😀';
 
 describe('a second verifier', () => {
   let ledger: RunningLedger;
-  let short: string[];
-  let long: string[];
+  let shortExport: string[];
+  let longExport: string[];
   const pathTo = (name: string): string => join(ledger.layout.root, name);
   async function exportLines(name: string): Promise<string[]> {
     await exportLog(ledger.client(), pathTo(name));
@@ -25,11 +25,11 @@ describe('a second verifier', () => {
     ledger = await runningLedger();
     const client = ledger.client();
     const odd = [
-      draft('thing/1', { reason: ODD, payload: Buffer.from(ODD) }),
+      draft('thing/1', { reason: SPECIAL_CHARACTERS, payload: Buffer.from(SPECIAL_CHARACTERS) }),
       draft('thing/2', { payload: Buffer.from([0xff, 0]) }),
     ];
     await client.append([...odd, draft('thing/1')], 'any');
-    short = await exportLines('short');
+    shortExport = await exportLines('short');
     for (let n = 0; n < 10; n++)
       await client.append(
         Array.from({ length: 100 }, () => draft('thing/3')),
@@ -41,12 +41,12 @@ describe('a second verifier', () => {
       () => 'no checkpoint',
     );
     await client.append([draft('thing/1')], 'any');
-    long = await exportLines('long');
+    longExport = await exportLines('long');
   });
   after(() => ledger.dispose());
 
   /** Asserts that both reject each file at the same line. */
-  async function bothRefuse(changed: readonly (string | Buffer)[]): Promise<void> {
+  async function assertBothReject(changed: readonly (string | Buffer)[]): Promise<void> {
     const files = changed.map((content, n) => {
       writeFileSync(pathTo(`changed-${n}`), content);
       return pathTo(`changed-${n}`);
@@ -69,10 +69,10 @@ describe('a second verifier', () => {
   });
 
   it('rejects dropped, swapped, added and re-encoded lines', async () => {
-    const [header = '', first = '', second = '', third = '', end = ''] = short;
-    const index = long.findIndex((line) => line.startsWith('{"checkpoint"'));
-    const whole = short.join('');
-    await bothRefuse([
+    const [header = '', first = '', second = '', third = '', end = ''] = shortExport;
+    const index = longExport.findIndex((line) => line.startsWith('{"checkpoint"'));
+    const whole = shortExport.join('');
+    await assertBothReject([
       header + first + third + end,
       header + second + first + third + end,
       header + first + second + end,
@@ -84,7 +84,7 @@ describe('a second verifier', () => {
       whole.replace('é', '\\u00e9'),
       whole.replace('\ufffd', '\\ud800'),
       whole.replaceAll('\n', '\r\n'),
-      [...long.slice(0, index), long[index]!.replace('{"checkpoint"', '{"end"')].join(''),
+      [...longExport.slice(0, index), longExport[index]!.replace('{"checkpoint"', '{"end"')].join(''),
     ]);
     assert.equal(secondVerifier(pathTo('changed-0')).code, 1);
   });
@@ -105,24 +105,24 @@ describe('a second verifier', () => {
     assert.match(out, /^INCOMPLETE: .*"offline-changes","count":7/m);
     const whole = readFileSync(pathTo('incomplete'), 'utf8');
     const stripped = whole.replace(/,"missing":\[.*\]/, '');
-    await bothRefuse([
+    await assertBothReject([
       whole.replace('"count":7', '"count":1'),
       whole.replace('{"kind":"no-majority","sinceMs":1000},', ''),
       whole.replace('"version":3', '"version":1'),
       stripped,
       stripped.replace('"version":3', '"version":1'),
     ]);
-    assert.match(long[0]!, /"version":1,/);
+    assert.match(longExport[0]!, /"version":1,/);
     assert.deepEqual((await verifyExport(pathTo('long'))).missing, []);
   });
 
   it('rejects a flipped bit anywhere', async () => {
-    const good = Buffer.from(short.join(''));
+    const intact = Buffer.from(shortExport.join(''));
     const changed: Buffer[] = [];
-    for (let index = 0; index < good.length; index += 17) {
-      changed.push(Buffer.from(good));
+    for (let index = 0; index < intact.length; index += 17) {
+      changed.push(Buffer.from(intact));
       changed.at(-1)![index]! ^= 1 << (index % 8);
     }
-    await bothRefuse(changed);
+    await assertBothReject(changed);
   });
 });

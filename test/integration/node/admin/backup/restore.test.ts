@@ -35,23 +35,23 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-restore-'));
 const key = await generateAgeKey();
 const LONG_NAME = join('web', 'a'.repeat(80), `${'ü'.repeat(60)}.jsonl`);
-let stage: RealParts;
-let good: Buffer;
+let gateway: RealParts;
+let intactBackup: Buffer;
 
 function writeFileWithFolders(path: string, content: string | Buffer): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, content);
 }
 
-/** `meanwhile` sees each piece of the tar stream before it is written. */
-function backup(
-  meanwhile: (piece: Buffer) => unknown = () => {},
-  settings = stage.parts.settings,
+/** `onChunk` sees each chunk of the tar stream before it is written. */
+function createBackup(
+  onChunk: (piece: Buffer) => unknown = () => {},
+  settings = gateway.parts.settings,
 ): Promise<Buffer> {
   const order = { settings, name: 'test', madeAtMs: Date.now() };
   const bytes = encryptBackup([key.publicKey], async (write) => {
     await writeBackup(order, async (piece) => {
-      await meanwhile(Buffer.from(piece));
+      await onChunk(Buffer.from(piece));
       await write(piece);
     });
   });
@@ -82,39 +82,42 @@ async function assertRestoreRefused(expected: RegExp, ...given: Parameters<typeo
 }
 
 before(async () => {
-  stage = await realParts();
-  await certificatesService(stage.parts).createKeys(
+  gateway = await realParts();
+  await certificatesService(gateway.parts).createKeys(
     { address: 'alice@example.org', technology: 'smime' },
-    stage.asActor('cli'),
+    gateway.asActor('cli'),
   );
-  writeFileWithFolders(join(stage.parts.layout.root, LONG_NAME), 'a line\n');
-  writeFileWithFolders(join(stage.parts.layout.spoolQuarantine, 'held.sgf'), randomBytes(300_000));
-  good = await backup();
+  writeFileWithFolders(join(gateway.parts.layout.root, LONG_NAME), 'a line\n');
+  writeFileWithFolders(join(gateway.parts.layout.spoolQuarantine, 'held.sgf'), randomBytes(300_000));
+  intactBackup = await createBackup();
 });
 after(async () => {
-  await stage?.stop();
+  await gateway?.stop();
   rmSync(folder, { recursive: true, force: true });
 });
 
 describe('a backup', () => {
   it('keeps long names, for tar and for the restore', async () => {
     const names = execFileSync('tar', ['-t', '--quoting-style=literal'], {
-      input: await decryptArchive(good),
+      input: await decryptArchive(intactBackup),
       encoding: 'utf8',
     });
     assert.ok(names.includes(`data/${LONG_NAME}\n`));
-    const { layout, done } = restore(good);
+    const { layout, done } = restore(intactBackup);
     assert.equal((await done).proof.key, 'used');
     assert.equal(readFileSync(join(layout.root, LONG_NAME), 'utf8'), 'a line\n');
   });
 
   it('contains the log at one position, despite concurrent appends', async () => {
-    const { ledger } = stage.parts;
+    const { ledger } = gateway.parts;
     const { position } = await ledger.head();
     let changes = 0;
-    const file = await backup(async (piece) => {
+    const file = await createBackup(async (piece) => {
       if (piece.toString('latin1', 0, 4) !== 'log/') return;
-      await usersService(stage.parts).addDomain({ domain: `new-${changes++}.example` }, stage.asActor('cli'));
+      await usersService(gateway.parts).addDomain(
+        { domain: `new-${changes++}.example` },
+        gateway.asActor('cli'),
+      );
       await ledger.vault.put(`later/${changes}`, randomBytes(32));
     });
     assert.ok(changes > 3);
@@ -125,7 +128,7 @@ describe('a backup', () => {
   });
 
   it('contains nothing that was erased from or replaced in the vault', async () => {
-    const { vault } = stage.parts.ledger;
+    const { vault } = gateway.parts.ledger;
     const erased = randomBytes(32);
     const replaced = randomBytes(32);
     const kept = randomBytes(32);
@@ -133,20 +136,20 @@ describe('a backup', () => {
     await vault.delete('data-key/erased');
     await vault.put('data-key/kept', replaced);
     await vault.replace('data-key/kept', replaced, kept);
-    const plain = await decryptArchive(await backup());
+    const plain = await decryptArchive(await createBackup());
     assert.equal(plain.includes(erased), false);
     assert.equal(plain.includes(replaced), false);
     assert.equal(plain.includes(kept), true);
   });
 
   it('does not keep erased data on disk while it waits for its reader', async () => {
-    const { ledger, layout } = stage.parts;
+    const { ledger, layout } = gateway.parts;
     const secret = randomBytes(32);
     await ledger.vault.put('data-key/meanwhile', secret);
     // Enough data that `ledger` blocks in the middle of the vault.
     for (let n = 0; n < 100; n++) await ledger.vault.put(`filler/${n}`, randomBytes(60_000));
     let erased: Promise<void> | undefined;
-    await backup((piece) => {
+    await createBackup((piece) => {
       if (piece.toString('latin1', 0, 4) === 'log/') erased ??= ledger.vault.delete('data-key/meanwhile');
       return erased;
     });
@@ -158,9 +161,9 @@ describe('a backup', () => {
   });
 
   it('follows a message that moves while it is being read, not the overwritten file', async () => {
-    const { spoolReady, spoolSpare, queueReady } = stage.parts.layout;
+    const { spoolReady, spoolSpare, queueReady } = gateway.parts.layout;
     writeFileWithFolders(join(spoolReady, 'moving.sgf'), 'spooled');
-    const file = await backup((piece) => {
+    const file = await createBackup((piece) => {
       if (!piece.includes('spool/ready/moving.sgf') || !existsSync(join(spoolReady, 'moving.sgf'))) return;
       writeFileWithFolders(join(queueReady, 'moving.sgf'), 'queued');
       mkdirSync(spoolSpare);
@@ -176,19 +179,19 @@ describe('a backup', () => {
 
 describe('a restore', () => {
   it('omits undelivered messages on request', async () => {
-    const { layout, done } = restore(good, { withMail: false });
+    const { layout, done } = restore(intactBackup, { withMail: false });
     assert.equal((await done).proof.mails, 1);
     assert.ok(!existsSync(layout.spoolQuarantine));
     assert.ok(existsSync(layout.keys));
   });
 
   it('refers to a certificate in the data folder at the path where it is renewed, not to a copy', async () => {
-    const { root, serverCertificates } = stage.parts.layout;
+    const { root, serverCertificates } = gateway.parts.layout;
     const pem = join(serverCertificates, 'web.pem');
     const file = join(folder, 'old', 'sealgate.yaml');
     writeFileWithFolders(pem, 'certificate and key');
     writeFileWithFolders(file, `data: ${root}\nweb:\n  tlsCertificate: ${pem}\n  tlsKey: ${pem}\n`);
-    const { layout, done } = restore(await backup(() => {}, loadSettings(file, undefined)));
+    const { layout, done } = restore(await createBackup(() => {}, loadSettings(file, undefined)));
     const { web } = loadSettings((await done).settings?.file, undefined);
     const kept = join(layout.serverCertificates, 'web.pem');
     assert.equal(web.tlsCertificate, kept);
@@ -196,24 +199,27 @@ describe('a restore', () => {
   });
 
   it('rejects a wrong key', async () => {
-    await assertRestoreRefused(/This key does not decrypt the backup/, good, {
+    await assertRestoreRefused(/This key does not decrypt the backup/, intactBackup, {
       privateKey: (await generateAgeKey()).privateKey,
     });
   });
 
   it('rejects a file that is truncated, damaged or not a backup', async () => {
-    for (const bytes of [0, 100, 70_000, good.length - 1])
-      await assertRestoreRefused(/truncated or damaged/, good.subarray(0, bytes));
-    const middle = good.length >> 1;
-    await assertRestoreRefused(/truncated or damaged/, Buffer.from(good.with(middle, good[middle]! ^ 1)));
+    for (const bytes of [0, 100, 70_000, intactBackup.length - 1])
+      await assertRestoreRefused(/truncated or damaged/, intactBackup.subarray(0, bytes));
+    const middle = intactBackup.length >> 1;
+    await assertRestoreRefused(
+      /truncated or damaged/,
+      Buffer.from(intactBackup.with(middle, intactBackup[middle]! ^ 1)),
+    );
     await assertRestoreRefused(/not encrypted with age/, Buffer.from('PK\x03\x04 some archive'));
   });
 
   it("rejects a modified and re-encrypted backup, and another gateway's backup", async () => {
-    const plain = await decryptArchive(good);
+    const plain = await decryptArchive(intactBackup);
     plain.write('A LINE', plain.indexOf('a line'));
     await assertRestoreRefused(/changed after the gateway signed it/, await encryptArchive(plain));
-    await assertRestoreRefused(/is signed by [0-9a-f]{32}, not by 0123/, good, { signer: '0123' });
+    await assertRestoreRefused(/is signed by [0-9a-f]{32}, not by 0123/, intactBackup, { signer: '0123' });
   });
 
   it('writes nothing outside its folder', async () => {
@@ -223,21 +229,21 @@ describe('a restore', () => {
   });
 
   it('rejects a backup whose keys cannot be decrypted', async (t) => {
-    const path = join(stage.parts.layout.keys, 'node.key');
+    const path = join(gateway.parts.layout.keys, 'node.key');
     const own = readFileSync(path);
     t.after(() => writeFileSync(path, own));
     writeFileSync(path, execFileSync('openssl', ['genpkey', '-algorithm', 'x25519']));
     await assertRestoreRefused(
       /No gateway could start .* not sealed to this gateway's node key/,
-      await backup(),
+      await createBackup(),
     );
   });
 });
 
 describe('the backup process', () => {
-  const start = (settingsFile: string | null) => {
+  const startBackupJob = (settingsFile: string | null) => {
     const order = {
-      data: stage.parts.layout.root,
+      data: gateway.parts.layout.root,
       settingsFile,
       name: 'test',
       madeAtMs: 0,
@@ -247,18 +253,18 @@ describe('the backup process', () => {
   };
 
   it('fails the restore test if the store returns different data, and leaves no scratch folder', async () => {
-    const job = await start(null);
+    const job = await startBackupJob(null);
     try {
       const file = await buffer(job.streamBackup());
       await assert.rejects(job.testRestore(Readable.from([file.subarray(0, -1)])), /truncated or damaged/);
     } finally {
       await job.end();
     }
-    assert.ok(!existsSync(stage.parts.layout.unpackedBackup));
+    assert.ok(!existsSync(gateway.parts.layout.unpackedBackup));
   });
 
   it('does not report a backup as complete if it could not be written', async () => {
-    const job = await start(join(folder, 'missing.yaml'));
+    const job = await startBackupJob(join(folder, 'missing.yaml'));
     await assert.rejects(buffer(job.streamBackup()), /missing\.yaml: no such file/).finally(job.end);
   });
 });

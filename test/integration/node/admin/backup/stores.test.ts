@@ -21,55 +21,55 @@ import { createS3Store, isAllowedStoreAddress, parseS3Url } from '#node/admin/ba
 import { NO_S3_SERVER, type S3Server, s3Server } from '#test/support/node/admin/backup/s3-server.ts';
 
 const MEGABYTE = 1024 * 1024;
-const NEVER = new AbortController().signal;
+const NEVER_ABORTED = new AbortController().signal;
 const nameAt = (second: number): string => formatBackupName('gateway-1-5f3a09c2', second * 1000);
 
-async function* pieces(bytes: Buffer, fault?: Error): AsyncGenerator<Buffer> {
+async function* inChunks(bytes: Buffer, fault?: Error): AsyncGenerator<Buffer> {
   for (let offset = 0; offset < bytes.length; offset += 70_000) yield bytes.subarray(offset, offset + 70_000);
   if (fault) throw fault;
 }
 
-function contract(given: () => { store: BackupStore; folder: string }): void {
+function testStoreContract(getStore: () => { store: BackupStore; folder: string }): void {
   const large = randomBytes(17 * MEGABYTE); // Two parts.
-  const names = async (): Promise<string[]> => (await given().store.list()).map(({ name }) => name);
+  const listNames = async (): Promise<string[]> => (await getStore().store.list()).map(({ name }) => name);
 
   it('returns what was stored, small or large, and lists the newest first', async () => {
-    const { store } = given();
-    assert.deepEqual(await names(), []);
+    const { store } = getStore();
+    assert.deepEqual(await listNames(), []);
     for (const [second, bytes] of [randomBytes(1000), large].entries()) {
-      await store.put(nameAt(second), pieces(bytes));
+      await store.put(nameAt(second), inChunks(bytes));
       assert.ok(bytes.equals(await buffer(store.get(nameAt(second)))));
     }
     assert.deepEqual(
-      (await store.list()).map(({ madeAtMs, sizeBytes }) => [madeAtMs, sizeBytes]),
+      (await store.list()).map(({ madeAtMs, sizeBytes }) => ({ madeAtMs, sizeBytes })),
       [
-        [1000, large.length],
-        [0, 1000],
+        { madeAtMs: 1000, sizeBytes: large.length },
+        { madeAtMs: 0, sizeBytes: 1000 },
       ],
     );
   });
 
   it('keeps nothing of an interrupted backup', async () => {
-    const { store, folder } = given();
+    const { store, folder } = getStore();
     for (const bytes of [randomBytes(1000), large])
-      await assert.rejects(store.put(nameAt(2), pieces(bytes, new Error('broke off'))), /broke off/);
+      await assert.rejects(store.put(nameAt(2), inChunks(bytes, new Error('interrupted'))), /interrupted/);
     assert.deepEqual(readdirSync(folder).sort(), [nameAt(0), nameAt(1)]);
   });
 
   it('removes a backup, and does not list unrelated files', async () => {
-    await given().store.put('sealgate-notes.txt', pieces(Buffer.from('not a backup')));
-    await given().store.remove(nameAt(0));
-    assert.deepEqual(await names(), [nameAt(1)]);
+    await getStore().store.put('sealgate-notes.txt', inChunks(Buffer.from('not a backup')));
+    await getStore().store.remove(nameAt(0));
+    assert.deepEqual(await listNames(), [nameAt(1)]);
   });
 }
 
 describe('a folder', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
   after(() => rmSync(folder, { recursive: true }));
-  contract(() => ({ store: createFolderStore(folder), folder }));
+  testStoreContract(() => ({ store: createFolderStore(folder), folder }));
 
   it('is not created if it is missing, because it may be a mount point', async () => {
-    const put = createFolderStore(join(folder, 'missing')).put(nameAt(3), pieces(randomBytes(10)));
+    const put = createFolderStore(join(folder, 'missing')).put(nameAt(3), inChunks(randomBytes(10)));
     await assert.rejects(put, /Create the folder, or mount it/);
   });
 });
@@ -80,15 +80,15 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
     server = await s3Server();
   });
   after(() => server?.stop());
-  contract(() => ({ store: createS3Store(server.access, NEVER), folder: server.folder }));
+  testStoreContract(() => ({ store: createS3Store(server.access, NEVER_ABORTED), folder: server.folder }));
 
   it('rejects a wrong secret, and says what to check', async () => {
-    const store = createS3Store({ ...server.access, secretKey: 'wrong' }, NEVER);
+    const store = createS3Store({ ...server.access, secretKey: 'wrong' }, NEVER_ABORTED);
     await assert.rejects(store.list(), /403 SignatureDoesNotMatch\)\. Check the secret key/);
   });
 
   it('is trusted through its root or issuing CA only, and only under its own name', async () => {
-    const list = (change: object) => createS3Store({ ...server.access, ...change }, NEVER).list();
+    const list = (change: object) => createS3Store({ ...server.access, ...change }, NEVER_ABORTED).list();
     assert.equal((await list({ trust: readFileSync(server.tls.issuing, 'utf8') })).length, 1);
     await assert.rejects(list({ trust: undefined }), /specify that CA/);
     await assert.rejects(
@@ -99,7 +99,7 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
 
   it('reports a missing bucket', async () => {
     const url = server.access.url.replace('bucket', 'other');
-    await assert.rejects(createS3Store({ ...server.access, url }, NEVER).list(), /NoSuchBucket/);
+    await assert.rejects(createS3Store({ ...server.access, url }, NEVER_ABORTED).list(), /NoSuchBucket/);
   });
 });
 
@@ -114,9 +114,9 @@ describe('the address of an S3 store', () => {
       '10.1.2.3',
       'fd12::1',
     ]);
-    const never =
+    const forbidden =
       '169.254.169.254 ::ffff:a9fe:a9fe fe80::1 fe80::1%eth0 fd00:ec2::254 100.100.100.200 168.63.129.16';
-    assert.deepEqual(filterAllowed(['0.0.0.0/0', '::/0'], never), []);
+    assert.deepEqual(filterAllowed(['0.0.0.0/0', '::/0'], forbidden), []);
   });
 
   it('is contacted only if allowed, by IP address or name, and retried when busy', async (t) => {
@@ -130,7 +130,7 @@ describe('the address of an S3 store', () => {
       const url = `http://${host}:${(fakeS3.address() as AddressInfo).port}/bucket`;
       return createS3Store(
         { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate },
-        NEVER,
+        NEVER_ABORTED,
       ).list();
     };
     for (const host of ['127.0.0.1', 'localhost']) await assert.rejects(list(host), /fetch\.allowPrivate/);
@@ -151,33 +151,36 @@ describe('the address of an S3 store', () => {
     const url = `http://127.0.0.1:${(fakeS3.address() as AddressInfo).port}/bucket`;
     const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
     retryAfter = '3600';
-    await assert.rejects(createS3Store(access, NEVER).list(), /503/);
+    await assert.rejects(createS3Store(access, NEVER_ABORTED).list(), /503/);
     assert.equal(requestTimesMs.splice(0).length, 1);
     retryAfter = '1';
-    assert.deepEqual(await createS3Store(access, NEVER).list(), []);
+    assert.deepEqual(await createS3Store(access, NEVER_ABORTED).list(), []);
     const [first = 0, second = 0] = requestTimesMs;
     assert.ok(second - first >= 900, 'a lower bound, which a slow machine cannot break');
   });
 
   it('may name the bucket in the host, as Amazon recommends', () => {
-    const read = (text: string) => Object.values(parseS3Url(text)).join(' ');
+    const formatParsed = (text: string) => Object.values(parseS3Url(text)).join(' ');
     const amazon = 's3.eu-central-1.amazonaws.com';
-    assert.equal(read(`https://mail.${amazon}/sealgate`), `https://mail.${amazon} sealgate/`);
-    assert.equal(read('https://mail.s3.amazonaws.com'), 'https://mail.s3.amazonaws.com ');
-    assert.equal(read(`https://mail.example.org.${amazon}/a/b`), `https://${amazon}/mail.example.org a/b/`);
-    assert.equal(read(`https://${amazon}/mail/sealgate`), `https://${amazon}/mail sealgate/`);
+    assert.equal(formatParsed(`https://mail.${amazon}/sealgate`), `https://mail.${amazon} sealgate/`);
+    assert.equal(formatParsed('https://mail.s3.amazonaws.com'), 'https://mail.s3.amazonaws.com ');
+    assert.equal(
+      formatParsed(`https://mail.example.org.${amazon}/a/b`),
+      `https://${amazon}/mail.example.org a/b/`,
+    );
+    assert.equal(formatParsed(`https://${amazon}/mail/sealgate`), `https://${amazon}/mail sealgate/`);
     const endpoint = 'https://bucket.vpce-1a2b.s3.us-east-1.vpce.amazonaws.com';
-    assert.equal(read(`${endpoint}/mail`), `${endpoint}/mail `);
+    assert.equal(formatParsed(`${endpoint}/mail`), `${endpoint}/mail `);
   });
 
   it('has a bucket, and neither a password nor a query', () => {
-    const wrong = [
+    const invalidUrls = [
       'https://s3.example',
       'https://a:b@s3.example/bucket',
       'https://s3.example/bucket?x',
       's3://bucket/one',
     ];
-    for (const text of wrong) assert.throws(() => parseS3Url(text), /Write the address as/, text);
+    for (const text of invalidUrls) assert.throws(() => parseS3Url(text), /Write the address as/, text);
   });
 });
 
@@ -203,6 +206,6 @@ it('an upload carries Content-MD5, and survives a broken connection and a failed
   t.after(() => fakeS3.close());
   const url = `http://127.0.0.1:${(fakeS3.address() as AddressInfo).port}/bucket`;
   const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
-  await createS3Store(access, NEVER).put('backup', Readable.from([Buffer.alloc(17 * 1024 * 1024)]));
+  await createS3Store(access, NEVER_ABORTED).put('backup', Readable.from([Buffer.alloc(17 * 1024 * 1024)]));
   assert.deepEqual(steps, ['create', '1', '2', '2', 'complete', 'complete']);
 });

@@ -12,7 +12,7 @@ import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 import { encodedPart, multipart, part } from '#test/support/node/formats/inspection/messages.ts';
 import { drawWriting, toPng } from '#test/support/node/formats/inspection/pictures.ts';
 
-interface Book {
+interface RuleSetDraft {
   readonly knownPictures?: readonly KnownPicture[];
 }
 
@@ -22,7 +22,7 @@ const SCREENSHOT = toPng(drawWriting(620, 400, 9, 50));
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-add-picture-'));
 const { read, stop } = createDocumentProcesses({ ocr: 'no-such-program' });
-let draft: Book | null;
+let draft: RuleSetDraft | null;
 
 beforeEach(() => {
   draft = null;
@@ -32,7 +32,7 @@ after(() => rmSync(folder, { recursive: true }));
 
 const shortId = (picture: Buffer): string => hash('sha256', picture).slice(0, 12);
 
-async function respond(procedure: string, input: { base64: string; book: Book }): Promise<unknown> {
+async function respond(procedure: string, input: { base64: string; book: RuleSetDraft }): Promise<unknown> {
   if (procedure === 'policy.state')
     return { version: 1, draft: draft && { book: draft }, published: { book: {} } };
   if (procedure === 'policy.saveDraft') {
@@ -50,7 +50,7 @@ function addPicture(content: Buffer | string, ...options: string[]): ReturnType<
   return runWith(respond, 'policy', 'add-picture', path, ...options);
 }
 
-function message(...pictures: Buffer[]): string {
+function messageWithPictures(...pictures: Buffer[]): string {
   const html = pictures.map((_, index) => `<img src="cid:${index}">`).join('');
   const parts = pictures.map((picture, index) =>
     encodedPart(`Content-Type: image/png; name=image${index}.png\r\nContent-ID: <${index}>`, picture),
@@ -60,7 +60,7 @@ function message(...pictures: Buffer[]): string {
 
 it('does not choose among several pictures, even if only one is unreadable', async () => {
   for (const logo of [LOGO, ICON]) {
-    const { isOk, text } = await addPicture(message(logo, SCREENSHOT), '--description', 'Logo');
+    const { isOk, text } = await addPicture(messageWithPictures(logo, SCREENSHOT), '--description', 'Logo');
     assert.equal(isOk, false);
     assert.match(text, new RegExp(`^${shortId(logo)} +\\d+ × \\d+ +readable +image0\\.png$`, 'm'));
     assert.match(text, new RegExp(`^${shortId(SCREENSHOT)} +620 × 400 +unreadable +image1\\.png$`, 'm'));
@@ -69,10 +69,19 @@ it('does not choose among several pictures, even if only one is unreadable', asy
 });
 
 it('names the file and the size of the picture that it adds', async () => {
-  const chosen = await addPicture(message(LOGO, SCREENSHOT), '--id', shortId(LOGO), '--description', 'Logo');
+  const chosen = await addPicture(
+    messageWithPictures(LOGO, SCREENSHOT),
+    '--id',
+    shortId(LOGO),
+    '--description',
+    'Logo',
+  );
   assert.match(chosen.text, /^added image0\.png \(240 × 80 pixels, ID \w{12}\) .* as 'Logo'$/m);
   assert.deepEqual(draft, { knownPictures: [{ sha256: hash('sha256', LOGO), description: 'Logo' }] });
-  assert.match((await addPicture(message(SCREENSHOT))).text, /^added image0\.png \(620 × 400 pixels/);
+  assert.match(
+    (await addPicture(messageWithPictures(SCREENSHOT))).text,
+    /^added image0\.png \(620 × 400 pixels/,
+  );
   assert.match((await addPicture(ICON)).text, /^added chosen \(60 × 60 pixels/);
 });
 
@@ -80,12 +89,15 @@ it('says that a picture is already known, and changes nothing', async () => {
   await addPicture(LOGO, '--description', 'Logo');
   const before = draft;
   assert.match((await addPicture(LOGO)).text, /^chosen \(.*\) is already listed as 'Logo'/);
-  assert.match((await addPicture(message(LOGO, SCREENSHOT))).text, /240 × 80 +already known +image0\.png/);
+  assert.match(
+    (await addPicture(messageWithPictures(LOGO, SCREENSHOT))).text,
+    /240 × 80 +already known +image0\.png/,
+  );
   assert.equal(draft, before);
 });
 
 it('adds nothing from a message whose pictures are all readable', async () => {
-  await assert.rejects(addPicture(message(LOGO)), /No picture makes this message unreadable/);
+  await assert.rejects(addPicture(messageWithPictures(LOGO)), /No picture makes this message unreadable/);
 });
 
 it('points to the draft when it lists the published pictures', async () => {

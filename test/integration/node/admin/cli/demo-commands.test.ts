@@ -17,24 +17,24 @@ before(async () => {
 after(() => web?.dispose());
 
 it('sends, lists, shows, replies to and clears demo messages', async () => {
-  const mails = () => json<{ id: string; protection: string }[]>(run('try-out', '--json'));
+  const listMessages = () => json<{ id: string; protection: string }[]>(run('try-out', '--json'));
   await expectSuccess(run('try-out', 'send', 'openpgp'));
   await until(
-    async () => (await mails()).length === 1,
+    async () => (await listMessages()).length === 1,
     WAIT_MS,
     () => 'no message',
   );
-  const [{ id = '', protection = '' } = {}] = await mails();
+  const [{ id = '', protection = '' } = {}] = await listMessages();
   assert.equal(protection, 'openpgp-encrypted');
   assert.match(await expectSuccess(run('try-out', 'show', id)), /encryption: \S+, signature: /);
   await expectSuccess(run('try-out', 'answer', id));
   await until(
-    async () => (await mails()).length === 2,
+    async () => (await listMessages()).length === 2,
     WAIT_MS,
     () => 'no reply',
   );
   await expectSuccess(run('try-out', 'clear'));
-  assert.deepEqual(await mails(), []);
+  assert.deepEqual(await listMessages(), []);
   assert.equal((await run('try-out', 'answer', id)).code, 1);
 });
 

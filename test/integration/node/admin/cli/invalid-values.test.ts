@@ -56,7 +56,7 @@ for (const [command, sentence] of [
   ['connection-rules set-limits --size-mb 999999 --reason test', /^--size-mb must be at most \d{1,4}$/],
   [`devices remove scanner --reason ${'x'.repeat(9999)}`, /^--reason must have at most \d+ characters$/],
 ] as const) {
-  it(command.slice(0, 60), async () => {
+  it(`explains the invalid value in "${command.replace(/x{60,}/, 'VERY-LONG-TEXT')}"`, async () => {
     const { code, err } = await cli('--data', folder)(...command.split(' '));
     assert.equal(code, 1, err);
     assert.match(err.trimEnd(), sentence);

@@ -67,7 +67,7 @@ describe('a usage error exits with 2 and shows the correct usage', () => {
     [['people', 'enroll', 'alice@example.org'], /--name is required/],
     [['operators', 'add', 'otto', '--name', 'Otto'], /--roles is required/],
   ] as const) {
-    it(args.join(' '), async () => {
+    it(`for "sealgate ${args.join(' ').replace(import.meta.filename, 'FILE')}"`, async () => {
       const result = await cli('--data', folder)(...args);
       assert.equal(result.code, 2, result.err);
       assert.match(result.err, text);
@@ -189,21 +189,21 @@ describe('the program', () => {
       assert.match(result.stdout, new RegExp(`sealgate ${word}`));
   });
   it('has every command that docs/ mentions', () => {
-    const known = run('help').stdout.split('\n');
-    const written = globSync('docs/**/*.md').flatMap(
+    const helpLines = run('help').stdout.split('\n');
+    const documentedCommands = globSync('docs/**/*.md').flatMap(
       (page) => readFileSync(page, 'utf8').match(/^ *sealgate [a-z].*$/gm) ?? [],
     );
-    assert.ok(written.length > 80);
-    const everywhere = known.slice(known.indexOf('With every command:')).join('\n');
-    for (const line of written) {
+    assert.ok(documentedCommands.length > 80);
+    const globalOptions = helpLines.slice(helpLines.indexOf('With every command:')).join('\n');
+    for (const line of documentedCommands) {
       const [word = '', second = ''] = line.trim().split(' ').slice(1);
       const findUsage = (args: string) =>
-        known.find((h) => new RegExp(`^sealgate ${args}(?:$| [^a-z])`).test(h)) ??
-        known.find((h) => h.startsWith(`sealgate ${args} `));
+        helpLines.find((helpLine) => new RegExp(`^sealgate ${args}(?:$| [^a-z])`).test(helpLine)) ??
+        helpLines.find((helpLine) => helpLine.startsWith(`sealgate ${args} `));
       const usage = (/^[a-z]/.test(second) && findUsage(`${word} ${second}`)) || findUsage(word);
       assert.ok(usage, line);
       for (const [, option = ''] of line.matchAll(/ --([a-z-]+)/g))
-        assert.ok(`${usage}\n${everywhere}`.includes(`--${option}`), line);
+        assert.ok(`${usage}\n${globalOptions}`.includes(`--${option}`), line);
     }
   });
   it('exits with 2 for an unknown command', () => assert.equal(run('frobnicate').status, 2));

@@ -17,9 +17,9 @@ import { PASSWORD, type RunningWeb, runningWeb } from '#test/support/node/admin/
 import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const STEP_MS = 30_000;
-const ELSEWHERE = { 'x-forwarded-for': '192.0.2.1' };
+const REMOTE_CLIENT = { 'x-forwarded-for': '192.0.2.1' };
 let web: RunningWeb;
-const recovered: string[] = [];
+const recoveryReasons: string[] = [];
 
 before(async () => {
   web = await runningWeb({ settings: { web: { trustedProxies: ['loopback'] } } });
@@ -28,7 +28,7 @@ before(async () => {
   mock.method(
     web.services.cluster,
     'recover',
-    async (_: unknown, { reason }: Actor) => void recovered.push(reason),
+    async (_: unknown, { reason }: Actor) => void recoveryReasons.push(reason),
   );
   for (const id of ['anna', 'otto']) await web.addOperator(id, ['administrator']);
 });
@@ -44,7 +44,7 @@ async function signedIn(name: string): Promise<WebClient> {
   return client;
 }
 
-async function withApp(name: string) {
+async function setUpApp(name: string) {
   const client = await signedIn(name);
   const { ticket, secret } = (await client.mutate('session.beginApp', { host: 'x' })).data as Record<
     string,
@@ -58,9 +58,9 @@ async function withApp(name: string) {
   return { client, nextCode, ...(added.data as { recoveryCodes: string[] }) };
 }
 
-async function byToken(maker: string, path: string, input: object): Promise<Response> {
+async function callWithToken(creator: string, path: string, input: object): Promise<Response> {
   const request = { name: 'test', scope: ['cluster.recover', 'read'], days: 1, organisation: null };
-  const { token } = await web.services.tokens.create(request, web.asActor(maker));
+  const { token } = await web.services.tokens.create(request, web.asActor(creator));
   return fetch(`${web.url}/api/v1/${path}`, {
     method: 'POST',
     headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
@@ -83,8 +83,8 @@ describe('a password', () => {
       web.deps.models.operators.get('wilhelmina')!.passwordHash,
       /^\$argon2id\$v=19\$m=65536,t=3,/,
     );
-    for (const near of [long.toUpperCase(), long.slice(0, -1), `${long} `])
-      assert.equal(await signIn('wilhelmina', near), 'wrong');
+    for (const similar of [long.toUpperCase(), long.slice(0, -1), `${long} `])
+      assert.equal(await signIn('wilhelmina', similar), 'wrong');
     web.advance(5 * 365 * 86_400_000);
     await client.signIn('wilhelmina', long);
     assert.equal((await client.query('status.overview')).status, 200);
@@ -96,20 +96,21 @@ describe('a lost majority', () => {
 
   it('needs two operators to recover, and a token counts as its creator', async () => {
     await web.admin.mutate('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
-    const status = async (maker: string, name: string) =>
-      (await byToken(maker, 'cluster/recover', { ...input, second: { name, password: PASSWORD } })).status;
-    assert.equal(await status('operator/anna', 'anna'), 412);
-    assert.equal(await status('cli', 'anna'), 412);
-    assert.deepEqual(recovered, []);
-    assert.equal(await status('operator/anna', 'otto'), 200);
-    assert.deepEqual(recovered.splice(0), ['fire (agreed by operator/otto)']);
+    const recoveryStatus = async (creator: string, name: string) =>
+      (await callWithToken(creator, 'cluster/recover', { ...input, second: { name, password: PASSWORD } }))
+        .status;
+    assert.equal(await recoveryStatus('operator/anna', 'anna'), 412);
+    assert.equal(await recoveryStatus('cli', 'anna'), 412);
+    assert.deepEqual(recoveryReasons, []);
+    assert.equal(await recoveryStatus('operator/anna', 'otto'), 200);
+    assert.deepEqual(recoveryReasons.splice(0), ['fire (agreed by operator/otto)']);
   });
 
   it('can be recovered by two operators with authenticator apps, although the use of a code cannot be recorded', async (t) => {
     for (const id of ['tina', 'theo']) await web.addOperator(id, ['system-operator']);
     await (await signedIn('anna')).mutate('signIn.setPolicy', { confirmDangerous: true, reason: 'audit' });
-    const tina = await withApp('tina');
-    const theo = await withApp('theo');
+    const tina = await setUpApp('tina');
+    const theo = await setUpApp('theo');
     t.mock.method(web.deps.ledger, 'status', async () => ({ writable: false }));
     web.advance(RECENT_AUTH_MS + 1);
     const recover = async (code?: string) => {
@@ -127,14 +128,14 @@ describe('a lost majority', () => {
     assert.equal(await recover(), 'not-allowed');
     assert.equal(await recover(code), undefined);
     assert.equal(await recover(code), 'not-allowed');
-    assert.deepEqual(recovered, ['fire (agreed by operator/theo)']);
+    assert.deepEqual(recoveryReasons, ['fire (agreed by operator/theo)']);
   });
 });
 
 describe('two-factor authentication', () => {
   it('has recovery codes that work without the keys process, and survives a password reset', async (t) => {
     await web.addOperator('rita', ['auditor']);
-    const { nextCode, recoveryCodes } = await withApp('rita');
+    const { nextCode, recoveryCodes } = await setUpApp('rita');
     assert.match(recoveryCodes[0]!, /^(\w{4}-){6}\w{4}$/);
     t.mock.method(web.deps.keys, 'openToken', () => Promise.reject(new KeysError('unavailable', 'away')));
     assert.equal(await signIn('rita', PASSWORD, nextCode()), 'no-codes-now');
@@ -153,7 +154,7 @@ describe('the break-glass account', () => {
   it('inherits nothing from an operator who had its name', async () => {
     const parts = web.deps;
     await web.addOperator('break-glass', ['auditor']);
-    await withApp('break-glass');
+    await setUpApp('break-glass');
     await bindIdentity(
       parts,
       'break-glass',
@@ -184,20 +185,20 @@ describe('the gateway as a whole', () => {
     await web.admin.mutate('organisations.add', { name: 'town' });
     await web.addOperator('town', ['administrator'], { organisation: 'town' });
     await web.addOperator('fresh', ['auditor'], { mustChange: true });
-    const status = async (name: string) =>
+    const metricsStatus = async (name: string) =>
       (
         await fetch(`${web.url}/metrics`, {
-          headers: { ...ELSEWHERE, cookie: (await signedIn(name)).cookie },
+          headers: { ...REMOTE_CLIENT, cookie: (await signedIn(name)).cookie },
         })
       ).status;
-    assert.equal(await status('anna'), 200);
-    assert.equal(await status('town'), 403);
-    assert.equal(await status('fresh'), 403);
+    assert.equal(await metricsStatus('anna'), 200);
+    assert.equal(await metricsStatus('town'), 403);
+    assert.equal(await metricsStatus('fresh'), 403);
     assert.equal((await fetch(`${web.url}/api/v1/openapi.json`)).status, 401);
   });
 
   it('has a log whose export, which contains password hashes, needs a token with that explicit scope', async () => {
-    const refused = await byToken('operator/anna', 'logExport/begin', {});
+    const refused = await callWithToken('operator/anna', 'logExport/begin', {});
     assert.equal(refused.status, 403);
     assert.match(refused.headers.get('www-authenticate') ?? '', /^Bearer .*error="insufficient_scope"/);
     assert.equal(web.lines.at(-1)?.msg, 'call refused');

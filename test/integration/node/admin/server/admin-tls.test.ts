@@ -27,19 +27,19 @@ it('prefers TLS 1.3, accepts TLS 1.2 only with AEAD, and logs a failed handshake
         socket.end();
       }).on('error', ({ code = '' }: NodeJS.ErrnoException) => resolve(/ALERT_(.*)/.exec(code)?.[1] ?? code));
     });
-  const clients: ConnectionOptions[] = [
-    {},
-    { maxVersion: 'TLSv1.2' },
-    { maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-AES128-SHA256:ECDHE-ECDSA-AES256-SHA' },
-    { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT:@SECLEVEL=0' },
-  ];
-  const expected = [
-    'TLS_AES_256_GCM_SHA384',
-    'ECDHE-ECDSA-AES256-GCM-SHA384',
-    'HANDSHAKE_FAILURE',
-    'PROTOCOL_VERSION',
-  ];
-  assert.deepEqual(await Promise.all(clients.map(handshake)), expected);
+  const TLS_13_SUITE = 'TLS_AES_256_GCM_SHA384';
+  async function assertHandshakes(): Promise<void> {
+    assert.equal(await handshake({}), TLS_13_SUITE);
+    assert.equal(await handshake({ maxVersion: 'TLSv1.2' }), 'ECDHE-ECDSA-AES256-GCM-SHA384');
+    const cbcSuites = 'ECDHE-ECDSA-AES128-SHA256:ECDHE-ECDSA-AES256-SHA';
+    assert.equal(await handshake({ maxVersion: 'TLSv1.2', ciphers: cbcSuites }), 'HANDSHAKE_FAILURE');
+    assert.equal(
+      await handshake({ minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT:@SECLEVEL=0' }),
+      'PROTOCOL_VERSION',
+    );
+  }
+
+  await assertHandshakes();
   await until(
     () => web.lines.some(({ msg }) => msg === 'TLS handshake failed'),
     WAIT_MS,
@@ -47,9 +47,9 @@ it('prefers TLS 1.3, accepts TLS 1.2 only with AEAD, and logs a failed handshake
   );
   tlsServerFiles(folder);
   await until(
-    async () => (await handshake({})) === expected[0],
+    async () => (await handshake({})) === TLS_13_SUITE,
     WAIT_MS,
     () => 'no renewed certificate',
   );
-  assert.deepEqual(await Promise.all(clients.map(handshake)), expected);
+  await assertHandshakes();
 });

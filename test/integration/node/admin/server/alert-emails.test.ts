@@ -25,30 +25,30 @@ import { writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { NO_INCIDENTS } from '#test/support/node/admin/server/no-incidents.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
-const gone: Alert = {
+const gatewayGone: Alert = {
   code: 'gateway-gone',
   severity: 'amber',
   facts: {},
-  sentence: 'look',
+  sentence: 'A gateway is down.',
   page: '/cluster',
   of: 'cluster',
   isUrgent: true,
 };
-let real: RealParts;
+let shared: RealParts;
 before(async () => {
-  real = await realParts();
+  shared = await realParts();
 });
-after(() => real?.stop());
+after(() => shared?.stop());
 
 /** This gateway is responsible for cluster alerts, and an email channel is configured. */
 async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) {
-  const layout = dataLayout(join(real.parts.layout.root, randomUUID().slice(0, 8)));
+  const layout = dataLayout(join(shared.parts.layout.root, randomUUID().slice(0, 8)));
   mkdirSync(layout.root);
   openQueueKey(layout);
-  const { close: endSend } = await serveHeartbeat(layout.sendHeartbeatSocket, assert.ifError);
-  t.after(endSend);
+  const { close: stopSend } = await serveHeartbeat(layout.sendHeartbeatSocket, assert.ifError);
+  t.after(stopSend);
   const parts: MonitorDeps = {
-    ...real.parts,
+    ...shared.parts,
     layout,
     isLeader: async () => true,
     fetch: { post: () => assert.fail('there is no webhook') },
@@ -67,16 +67,20 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
         ),
     },
   };
-  const watching = { ...real.parts, alertMonitor: createAlertMonitor({ ...parts, incidents: NO_INCIDENTS }) };
+  const monitorDeps = {
+    ...shared.parts,
+    alertMonitor: createAlertMonitor({ ...parts, incidents: NO_INCIDENTS }),
+  };
   const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
-  await createAlertsService(watching).setChannel(channel, real.asActor('cli'));
+  await createAlertsService(monitorDeps).setChannel(channel, shared.asActor('cli'));
   return {
     parts,
-    endSend,
-    look: () => watching.alertMonitor.update([gone]),
+    stopSend,
+    poll: () => monitorDeps.alertMonitor.update([gatewayGone]),
     setLevel: (level: RunLevel) => writeRunLevel(layout, { level, sinceMs: 0, actor: 'cli', reason: 'test' }),
-    queued: () => (existsSync(layout.queueReady) ? readdirSync(layout.queueReady).length : 0),
-    problems: async () => (await channelAlerts(watching)(0)).map(({ facts }) => facts.problem).join(),
+    countQueued: () => (existsSync(layout.queueReady) ? readdirSync(layout.queueReady).length : 0),
+    readChannelProblems: async () =>
+      (await channelAlerts(monitorDeps)(0)).map(({ facts }) => facts.problem).join(),
   };
 }
 
@@ -84,15 +88,15 @@ it('alert emails are sent once, by a gateway that is running and has its send pr
   const others = [await gatewayWith(t), await gatewayWith(t), await gatewayWith(t), await gatewayWith(t)];
   const stopped = await gatewayWith(t, ...others);
   for (const member of [stopped, others[0]]) member?.setLevel('stopped');
-  await others[1]?.endSend();
+  await others[1]?.stopSend();
   others[2]?.setLevel('draining');
-  await stopped.look();
-  await stopped.look();
+  await stopped.poll();
+  await stopped.poll();
   assert.deepEqual(
-    [stopped, ...others].map((member) => member.queued()),
+    [stopped, ...others].map((member) => member.countQueued()),
     [0, 0, 0, 1, 0], // Only the draining gateway: the first that is not stopped and has its send process.
   );
-  assert.equal(await stopped.problems(), '');
+  assert.equal(await stopped.readChannelProblems(), '');
 });
 
 it('alert emails are sent by another gateway if the queue cannot be written', async (t) => {
@@ -100,57 +104,60 @@ it('alert emails are sent by another gateway if the queue cannot be written', as
   const full = await gatewayWith(t, other);
   rmSync(full.parts.layout.queueIncoming, { recursive: true, force: true });
   writeFileSync(full.parts.layout.queueIncoming, '');
-  await full.look();
-  assert.equal(full.queued(), 0);
-  assert.equal(other.queued(), 1);
-  assert.equal(await full.problems(), '');
+  await full.poll();
+  assert.equal(full.countQueued(), 0);
+  assert.equal(other.countQueued(), 1);
+  assert.equal(await full.readChannelProblems(), '');
 });
 
 it('the channel is marked as failing if no gateway can send, and its emails are sent as soon as one can', async (t) => {
   const single = await gatewayWith(t);
   single.setLevel('stopped');
-  await single.look();
-  real.advance(3_600_000);
-  await single.look();
-  assert.match(await single.problems(), /this gateway is stopped/);
+  await single.poll();
+  shared.advance(3_600_000);
+  await single.poll();
+  assert.match(await single.readChannelProblems(), /this gateway is stopped/);
   single.setLevel('running');
-  await single.look();
-  assert.equal(single.queued(), 1);
-  assert.equal(await single.problems(), '');
+  await single.poll();
+  assert.equal(single.countQueued(), 1);
+  assert.equal(await single.readChannelProblems(), '');
 });
 
 it("alert emails are accepted from another gateway only for a channel's address", async (t) => {
-  const { parts, queued } = await gatewayWith(t);
+  const { parts, countQueued } = await gatewayWith(t);
   const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
   assert.deepEqual(
     await createPeerRequestDispatcher([alertEmailHandler(parts)])({ ask: 'alarm-mail', mail }),
     { isQueued: false },
   );
-  assert.equal(queued(), 0);
+  assert.equal(countQueued(), 0);
 });
 
 it('the channel is marked as failing from when its mail domain is removed until it is added again', async (t) => {
-  const { look, problems, queued } = await gatewayWith(t);
-  const users = usersService(real.parts);
+  const { poll, readChannelProblems, countQueued } = await gatewayWith(t);
+  const users = usersService(shared.parts);
   const ours = { domain: 'example.org' };
-  await users.removeDomain(ours, real.asActor('cli'));
-  assert.match(await problems(), /the mail domain of it@example.org was removed/);
-  await look();
-  await users.addDomain(ours, real.asActor('cli'));
-  assert.equal(queued(), 0);
-  assert.equal(await problems(), '');
-  await look();
-  assert.equal(queued(), 1);
+  await users.removeDomain(ours, shared.asActor('cli'));
+  assert.match(await readChannelProblems(), /the mail domain of it@example.org was removed/);
+  await poll();
+  await users.addDomain(ours, shared.asActor('cli'));
+  assert.equal(countQueued(), 0);
+  assert.equal(await readChannelProblems(), '');
+  await poll();
+  assert.equal(countQueued(), 1);
 });
 
 it('the alert file is not saved again whenever a figure in an active alert changes', async (t) => {
   const { parts } = await gatewayWith(t);
-  const watch = createAlertMonitor({ ...parts, incidents: NO_INCIDENTS });
+  const monitor = createAlertMonitor({ ...parts, incidents: NO_INCIDENTS });
   const updateAndReadFile = async (alert: Alert): Promise<string> => {
-    await watch.update([alert]);
+    await monitor.update([alert]);
     return readFileSync(join(parts.layout.web, 'alarms.json'), 'utf8');
   };
-  const first = await updateAndReadFile({ ...gone, facts: { minutes: 1 } });
-  assert.equal(await updateAndReadFile({ ...gone, facts: { minutes: 2 } }), first);
-  assert.match(await updateAndReadFile({ ...gone, severity: 'red', facts: { minutes: 3 } }), /"minutes":3/);
+  const first = await updateAndReadFile({ ...gatewayGone, facts: { minutes: 1 } });
+  assert.equal(await updateAndReadFile({ ...gatewayGone, facts: { minutes: 2 } }), first);
+  assert.match(
+    await updateAndReadFile({ ...gatewayGone, severity: 'red', facts: { minutes: 3 } }),
+    /"minutes":3/,
+  );
 });

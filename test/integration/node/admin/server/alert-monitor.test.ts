@@ -24,21 +24,21 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 
 const MINUTE_MS = 60_000;
 const SECRET = 'canary-secret-of-the-webhook';
-const stuck: Alert = {
+const queueAlert: Alert = {
   code: 'queue-stuck',
   severity: 'amber',
   facts: {},
-  sentence: 'look',
+  sentence: 'The queue is stuck.',
   page: '/q',
   of: 'gateway',
 };
-const shared: Alert = { ...stuck, code: 'gateway-gone', of: 'cluster' };
+const clusterAlert: Alert = { ...queueAlert, code: 'gateway-gone', of: 'cluster' };
 
-let real: RealParts;
+let gateway: RealParts;
 let url = '';
-let status = 200;
+let webhookStatus = 200;
 let received: string[] = [];
-const hook = createServer(async (request, response) => {
+const webhook = createServer(async (request, response) => {
   const body = await text(request);
   const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;
   const isSigned =
@@ -46,14 +46,14 @@ const hook = createServer(async (request, response) => {
   const { alarms } = JSON.parse(body) as { alarms: AlertMessage[] };
   // Behaves like a receiver that knows alert events but not incidents.
   if (alarms.some(({ event }) => event === 'incident')) return void response.writeHead(400).end();
-  if (status === 200)
+  if (webhookStatus === 200)
     received.push(isSigned ? alarms.map(({ event, code }) => `${event} ${code}`).join(', ') : 'unsigned');
-  response.writeHead(status).end();
+  response.writeHead(webhookStatus).end();
 });
 
 /** Each name gets its own folder; reusing a name simulates a restart. */
-function createMonitor(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): AlertMonitor {
-  const { parts } = real;
+function createMonitor(name: string = randomUUID(), overrides: Partial<MonitorDeps> = {}): AlertMonitor {
+  const { parts } = gateway;
   return createAlertMonitor({
     ...parts,
     layout: { ...parts.layout, web: join(parts.layout.root, name) },
@@ -62,49 +62,49 @@ function createMonitor(name: string = randomUUID(), more: Partial<MonitorDeps> =
     incidents: NO_INCIDENTS,
     gateways: { queryAll: async () => [] },
     peerProxy: { adminRequest: async () => null },
-    ...more,
+    ...overrides,
   });
 }
 const createService = (monitor: AlertMonitor) =>
-  createAlertsService({ ...real.parts, alertMonitor: monitor });
+  createAlertsService({ ...gateway.parts, alertMonitor: monitor });
 const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
 
 /** What the webhook receives from a poll after this many minutes. */
 async function poll(monitor: AlertMonitor, minutes: number, ...alerts: Alert[]): Promise<string[]> {
-  real.advance(minutes * MINUTE_MS);
+  gateway.advance(minutes * MINUTE_MS);
   received = [];
   await monitor.update(alerts);
   return received;
 }
 
 before(async () => {
-  real = await realParts();
-  await once(hook.listen(0, '127.0.0.1'), 'listening');
-  url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/canary-path`;
+  gateway = await realParts();
+  await once(webhook.listen(0, '127.0.0.1'), 'listening');
+  url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/canary-path`;
 });
 beforeEach(async () => {
-  status = 200;
+  webhookStatus = 200;
   await createService(createMonitor()).setChannel(
     { ...channel, target: url, secret: SECRET },
-    real.asActor('cli'),
+    gateway.asActor('cli'),
   );
 });
 after(async () => {
-  hook.close();
-  await real.stop();
+  webhook.close();
+  await gateway.stop();
 });
 
 it('sends an alert once it has persisted, sends reminders, and resolves it once it has stayed clear', async () => {
   const monitor = createMonitor();
-  assert.deepEqual(await poll(monitor, 0, stuck), []);
+  assert.deepEqual(await poll(monitor, 0, queueAlert), []);
   assert.deepEqual(await poll(monitor, 1), []);
-  assert.deepEqual(await poll(monitor, 2, stuck), []);
-  assert.deepEqual(await poll(monitor, 2, stuck), ['raised queue-stuck']);
+  assert.deepEqual(await poll(monitor, 2, queueAlert), []);
+  assert.deepEqual(await poll(monitor, 2, queueAlert), ['raised queue-stuck']);
   assert.deepEqual(await poll(monitor, 1), []);
-  assert.deepEqual(await poll(monitor, 3, stuck), []);
-  assert.deepEqual(await poll(monitor, 600, stuck), []);
-  assert.deepEqual(await poll(monitor, 24 * 60, stuck), ['reminder queue-stuck']);
-  assert.deepEqual(await poll(monitor, 1, { ...stuck, severity: 'red' }), ['raised queue-stuck']);
+  assert.deepEqual(await poll(monitor, 3, queueAlert), []);
+  assert.deepEqual(await poll(monitor, 600, queueAlert), []);
+  assert.deepEqual(await poll(monitor, 24 * 60, queueAlert), ['reminder queue-stuck']);
+  assert.deepEqual(await poll(monitor, 1, { ...queueAlert, severity: 'red' }), ['raised queue-stuck']);
   assert.deepEqual(await poll(monitor, 1), []);
   assert.deepEqual(await poll(monitor, 5), ['ended queue-stuck']);
   assert.deepEqual(await poll(monitor, 9), []);
@@ -115,7 +115,7 @@ it('sends an alert once it has persisted, sends reminders, and resolves it once 
 });
 
 it('sends urgent alerts at once and together, and does not repeat them after a restart', async () => {
-  const urgent = [stuck, shared].map((alert) => ({ ...alert, isUrgent: true }));
+  const urgent = [queueAlert, clusterAlert].map((alert) => ({ ...alert, isUrgent: true }));
   assert.deepEqual(await poll(createMonitor('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
   const restarted = createMonitor('a');
   assert.deepEqual(await poll(restarted, 30), []);
@@ -124,27 +124,27 @@ it('sends urgent alerts at once and together, and does not repeat them after a r
 });
 
 it('sends alerts at once to a receiver that rejects incidents, and shows that it does', async () => {
-  const incident = { id: 'one', alarm: shared, sinceMs: 0, endedAtMs: 1 };
+  const incident = { id: 'one', alarm: clusterAlert, sinceMs: 0, endedAtMs: 1 };
   const monitor = createMonitor(undefined, {
     incidents: { ...NO_INCIDENTS, listDue: () => [incident as never] },
   });
   assert.deepEqual(await poll(monitor, 0), []);
   assert.deepEqual(await poll(monitor, 10), []);
-  assert.deepEqual(await poll(monitor, 1, { ...stuck, isUrgent: true }), ['raised queue-stuck']);
+  assert.deepEqual(await poll(monitor, 1, { ...queueAlert, isUrgent: true }), ['raised queue-stuck']);
   assert.match((await createService(monitor).channels())[0]!.failure!.problem, /400/);
 });
 
 it('resolves nothing while its source is unavailable', async () => {
   const monitor = createMonitor();
-  const blind = { ...stuck, code: 'log-unreachable' };
-  await poll(monitor, 0, { ...shared, isUrgent: true });
-  assert.deepEqual(await poll(monitor, 1, blind), []);
-  assert.deepEqual(await poll(monitor, 9, blind), ['raised log-unreachable']);
+  const logAlert = { ...queueAlert, code: 'log-unreachable' };
+  await poll(monitor, 0, { ...clusterAlert, isUrgent: true });
+  assert.deepEqual(await poll(monitor, 1, logAlert), []);
+  assert.deepEqual(await poll(monitor, 9, logAlert), ['raised log-unreachable']);
 });
 
 it('does not resolve an alert that has only escalated', async () => {
   const monitor = createMonitor();
-  const [bad, worse] = ['one-copy', 'no-majority'].map((code) => ({ ...stuck, code, isUrgent: true }));
+  const [bad, worse] = ['one-copy', 'no-majority'].map((code) => ({ ...queueAlert, code, isUrgent: true }));
   const notifications = [];
   for (const alert of [bad!, worse!, worse!, bad!, bad!])
     notifications.push(...(await poll(monitor, 9, alert)));
@@ -156,44 +156,46 @@ it('sends a cluster alert from one gateway, and from the next when that one is d
   const [first, second] = ['one', 'two'].map((name) =>
     createMonitor(name, { isLeader: async () => leader === name }),
   );
-  for (const monitor of [first!, second!]) await poll(monitor, 0, shared, stuck);
-  assert.deepEqual(await poll(first!, 2, shared, stuck), ['raised gateway-gone, raised queue-stuck']);
-  assert.deepEqual(await poll(second!, 0, shared, stuck), ['raised queue-stuck']);
+  for (const monitor of [first!, second!]) await poll(monitor, 0, clusterAlert, queueAlert);
+  assert.deepEqual(await poll(first!, 2, clusterAlert, queueAlert), [
+    'raised gateway-gone, raised queue-stuck',
+  ]);
+  assert.deepEqual(await poll(second!, 0, clusterAlert, queueAlert), ['raised queue-stuck']);
   leader = 'two';
-  assert.deepEqual(await poll(second!, 1, shared, stuck), ['raised gateway-gone']);
+  assert.deepEqual(await poll(second!, 1, clusterAlert, queueAlert), ['raised gateway-gone']);
   const cutOff = createMonitor('three', { isLeader: () => Promise.reject(new Error('no quorum')) });
-  assert.deepEqual(await poll(cutOff, 0, { ...shared, severity: 'red', isUrgent: true }), [
+  assert.deepEqual(await poll(cutOff, 0, { ...clusterAlert, severity: 'red', isUrgent: true }), [
     'raised gateway-gone',
   ]);
 });
 
 it('reports a failing channel, and later sends it what it missed', async () => {
   const monitor = createMonitor();
-  const listChannelAlerts = async () => channelAlerts({ ...real.parts, alertMonitor: monitor })(0);
-  status = 503;
-  await poll(monitor, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
+  const listChannelAlerts = async () => channelAlerts({ ...gateway.parts, alertMonitor: monitor })(0);
+  webhookStatus = 503;
+  await poll(monitor, 0, { ...queueAlert, isUrgent: true }, { ...clusterAlert, isUrgent: true });
   assert.deepEqual(
     (await listChannelAlerts()).map(({ facts }) => facts),
     [{ name: 'hook', problem: 'status 503' }],
   );
-  await poll(monitor, 1, stuck);
-  await poll(monitor, 5, stuck);
-  status = 200;
-  assert.deepEqual(await poll(monitor, 15, stuck), ['raised queue-stuck, ended gateway-gone']);
+  await poll(monitor, 1, queueAlert);
+  await poll(monitor, 5, queueAlert);
+  webhookStatus = 200;
+  assert.deepEqual(await poll(monitor, 15, queueAlert), ['raised queue-stuck, ended gateway-gone']);
   assert.deepEqual(await listChannelAlerts(), []);
 });
 
 it('stores the address and secret encrypted, and never sends the secret to another address', async () => {
   const monitor = createMonitor();
   const service = createService(monitor);
-  const events = await real.parts.ledger.readStream(ALERT_CHANNELS_STREAM);
-  assert.equal(events.length, 1, 'the same again records nothing');
+  const events = await gateway.parts.ledger.readStream(ALERT_CHANNELS_STREAM);
+  assert.equal(events.length, 1, 'repeating the setting records nothing');
   assert.doesNotMatch(Buffer.from(events[0]!.payload) + JSON.stringify(await service.channels()), /canary/);
-  await service.setChannel({ ...channel, least: 'red' }, real.asActor('cli'));
-  const urgent = { ...stuck, isUrgent: true };
+  await service.setChannel({ ...channel, least: 'red' }, gateway.asActor('cli'));
+  const urgent = { ...queueAlert, isUrgent: true };
   assert.deepEqual(await poll(monitor, 0, urgent), []);
   assert.deepEqual(await poll(monitor, 0, { ...urgent, severity: 'red' }), ['raised queue-stuck']);
-  await service.setChannel({ ...channel, target: `${url}/other` }, real.asActor('cli'));
+  await service.setChannel({ ...channel, target: `${url}/other` }, gateway.asActor('cli'));
   received = [];
   assert.deepEqual(await service.test(channel), { problem: null });
   assert.deepEqual(received, ['unsigned']);
@@ -201,10 +203,13 @@ it('stores the address and secret encrypted, and never sends the secret to anoth
 
 it('suggests a remedy for an unusable address', async () => {
   const set = (kind: 'mail' | 'webhook' | 'syslog', target: string) =>
-    createService(createMonitor()).setChannel({ name: 'x', kind, target, least: 'red' }, real.asActor('cli'));
+    createService(createMonitor()).setChannel(
+      { name: 'x', kind, target, least: 'red' },
+      gateway.asActor('cli'),
+    );
   await assert.rejects(set('mail', 'it@partner.example'), /one of your mail domains/);
   await assert.rejects(set('webhook', 'chat.example'), /https:/);
-  await assert.rejects(set('syslog', `unix:${real.parts.layout.root}/log`), /udp:/);
+  await assert.rejects(set('syslog', `unix:${gateway.parts.layout.root}/log`), /udp:/);
   const closed = createMonitor('closed', { fetch: { post: (request) => guardedPost(request, null) } });
   assert.match((await createService(closed).test(channel)).problem ?? '', /fetch\.allowPrivate/);
 });

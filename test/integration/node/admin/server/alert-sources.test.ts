@@ -7,14 +7,14 @@ import { PASSWORD, runningWeb } from '#test/support/node/admin/server/running-we
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
-const failed: Alert = { code: 'a', severity: 'red', facts: {}, sentence: 'a', page: '/', of: 'cluster' };
+const alert: Alert = { code: 'a', severity: 'red', facts: {}, sentence: 'a', page: '/', of: 'cluster' };
 
 it('reports a failing alert source, and still returns the alerts of the others', async () => {
   const broken = () => Promise.reject(new Error('no disk'));
-  const [unknown, ...rest] = await collectAlerts({ broken, sound: () => [failed] }, 0);
+  const [unknown, ...rest] = await collectAlerts({ broken, working: () => [alert] }, 0);
   assert.equal(unknown?.code, 'alarms-unknown');
   assert.deepEqual(unknown?.facts, { name: 'broken', reason: 'no disk' });
-  assert.deepEqual(rest, [failed]);
+  assert.deepEqual(rest, [alert]);
 });
 
 it('links every alert to an existing page', () => {

@@ -26,68 +26,69 @@ import { NO_S3_SERVER, s3Server } from '#test/support/node/admin/backup/s3-serve
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
-const first = await generateAgeKey();
-const second = await generateAgeKey();
+const firstKey = await generateAgeKey();
+const secondKey = await generateAgeKey();
 const plan: BackupPlanChange = {
-  keys: [first.publicKey],
+  keys: [firstKey.publicKey],
   target: { kind: 'folder', path: folder },
   everyHours: 0,
   atHourUtc: 2,
   keepDays: 30,
 };
-let stage: RealParts;
+let gateway: RealParts;
 let backups: BackupService;
 let serviceWith: (allowPrivate: string[]) => BackupService;
 
 before(async () => {
-  stage = await realParts();
-  const runner = new BackupRunner(stage.parts);
+  gateway = await realParts();
+  const runner = new BackupRunner(gateway.parts);
   await runner.stop(); // Only the plan is tested here.
   serviceWith = (allowPrivate) => {
-    const settings = { ...stage.parts.settings, fetch: { ...stage.parts.settings.fetch, allowPrivate } };
-    return backupService({ ...stage.parts, settings, backups: runner }, () =>
+    const settings = { ...gateway.parts.settings, fetch: { ...gateway.parts.settings.fetch, allowPrivate } };
+    return backupService({ ...gateway.parts, settings, backups: runner }, () =>
       assert.fail('no status is needed'),
     );
   };
   backups = serviceWith(['127.0.0.1/32']);
-  await stage.addOperator('sam', 'system-operator');
-  for (const id of ['anna', 'otto']) await stage.addOperator(id, 'ca-operator');
+  await gateway.addOperator('sam', 'system-operator');
+  for (const id of ['anna', 'otto']) await gateway.addOperator(id, 'ca-operator');
 });
 after(async () => {
-  await stage?.stop();
+  await gateway?.stop();
   rmSync(folder, { recursive: true });
 });
 
-const set = (change: Partial<BackupPlanChange>) => backups.set({ ...plan, ...change }, stage.asActor('sam'));
-const events = () => stage.parts.ledger.readStream(BACKUP_PLAN_STREAM);
+const setPlan = (change: Partial<BackupPlanChange>) =>
+  backups.set({ ...plan, ...change }, gateway.asActor('sam'));
+const readPlanEvents = () => gateway.parts.ledger.readStream(BACKUP_PLAN_STREAM);
 
 describe('the backup plan', () => {
   it('is needed for a backup', async () => {
-    await assert.rejects(backups.start(stage.asActor('sam')), /Set up backups first/);
+    await assert.rejects(backups.start(gateway.asActor('sam')), /Set up backups first/);
   });
 
   it('rejects a private key and a mistyped key, without echoing them', async () => {
-    const mistyped = first.publicKey.slice(0, -1) + (first.publicKey.endsWith('q') ? 'p' : 'q');
-    for (const key of [first.privateKey, mistyped]) {
+    const mistyped = firstKey.publicKey.slice(0, -1) + (firstKey.publicKey.endsWith('q') ? 'p' : 'q');
+    for (const key of [firstKey.privateKey, mistyped]) {
       const isRejectedWithoutKey = ({ message }: Error): boolean =>
         /not an age public key/.test(message) && !message.includes(key);
-      await assert.rejects(set({ keys: [key] }), isRejectedWithoutKey);
+      await assert.rejects(setPlan({ keys: [key] }), isRejectedWithoutKey);
     }
   });
 
   it('rejects a folder that is missing or would be lost with the data folder', async () => {
-    const setTargetFolder = (path: string) => set({ target: { kind: 'folder', path } });
+    const setTargetFolder = (path: string) => setPlan({ target: { kind: 'folder', path } });
     await assert.rejects(setTargetFolder(join(folder, 'missing')), /Create the folder/);
-    await assert.rejects(setTargetFolder(stage.parts.layout.keys), /is inside the data folder/);
+    await assert.rejects(setTargetFolder(gateway.parts.layout.keys), /is inside the data folder/);
     await assert.rejects(setTargetFolder('backups'), /absolute path/);
   });
 
   it('is recorded once, with the operator and the reason', async () => {
-    await set({});
-    await set({});
+    await setPlan({});
+    await setPlan({});
     assert.deepEqual(
-      (await events()).map(({ actor, reason }) => [actor, reason]),
-      [['operator/sam', 'test']],
+      (await readPlanEvents()).map(({ actor, reason }) => ({ actor, reason })),
+      [{ actor: 'operator/sam', reason: 'test' }],
     );
   });
 
@@ -98,46 +99,46 @@ describe('the backup plan', () => {
     t.after(() => server.stop());
     const { secretKey, allowPrivate: _, ...store } = { kind: 's3' as const, ...server.access };
     await assert.rejects(
-      serviceWith([]).set({ ...plan, target: { ...store, secretKey } }, stage.asActor('sam')),
+      serviceWith([]).set({ ...plan, target: { ...store, secretKey } }, gateway.asActor('sam')),
       /fetch\.allowPrivate/,
     );
-    await assert.rejects(set({ target: { ...store, secretKey: 'wrong' } }), /Check the secret key/);
-    await set({ target: { ...store, secretKey } });
-    await set({ target: store, keepDays: 7 });
-    await assert.rejects(set({ target: { ...store, trust: '' } }), /specify that CA/);
+    await assert.rejects(setPlan({ target: { ...store, secretKey: 'wrong' } }), /Check the secret key/);
+    await setPlan({ target: { ...store, secretKey } });
+    await setPlan({ target: store, keepDays: 7 });
+    await assert.rejects(setPlan({ target: { ...store, trust: '' } }), /specify that CA/);
     assert.deepEqual(await backups.stored(), []);
     const stateJson = JSON.stringify(await backups.state());
-    const recorded = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();
+    const recorded = (await readPlanEvents()).map(({ payload }) => Buffer.from(payload).toString()).join();
     assert.ok(recorded.includes(store.url));
     assert.ok(!recorded.includes(secretKey));
     assert.ok(!stateJson.includes('secret'));
-    await assert.rejects(set({ target: { ...store, accessKeyId: 'OTHER' } }), /Enter the secret key/);
+    await assert.rejects(setPlan({ target: { ...store, accessKeyId: 'OTHER' } }), /Enter the secret key/);
   });
 
   it('needs four-eyes approval for a new key whenever a private key export does', async () => {
-    const approvals = createApprovalsService(stage.parts, ACCESS_RULES);
+    const approvals = createApprovalsService(gateway.parts, ACCESS_RULES);
     const permittedActions = ['export-private-key'] as const;
-    await approvals.setPolicy({ acts: permittedActions }, stage.asActor('anna'));
-    await set({ keepDays: 14 });
-    const keys = [first.publicKey, second.publicKey].sort();
-    await assert.rejects(set({ keys }), { code: 'needs-consent' });
-    const [requests] = stage.parts.models.approvals.listOpen(stage.parts.nowMs());
+    await approvals.setPolicy({ acts: permittedActions }, gateway.asActor('anna'));
+    await setPlan({ keepDays: 14 });
+    const keys = [firstKey.publicKey, secondKey.publicKey].sort();
+    await assert.rejects(setPlan({ keys }), { code: 'needs-consent' });
+    const [request] = gateway.parts.models.approvals.listOpen(gateway.parts.nowMs());
     await approvals.decide(
-      { id: requests!.details.approvalId, decision: 'approve', permittedActions },
-      stage.asActor('anna'),
+      { id: request!.details.approvalId, decision: 'approve', permittedActions },
+      gateway.asActor('anna'),
     );
-    await assert.rejects(set({ keys: [(await generateAgeKey()).publicKey] }), { code: 'needs-consent' });
-    await set({ keys });
+    await assert.rejects(setPlan({ keys: [(await generateAgeKey()).publicKey] }), { code: 'needs-consent' });
+    await setPlan({ keys });
     assert.deepEqual((await backups.state()).plan?.keys, keys);
   });
 
   it('raises an alert if a scheduled backup does not happen', async () => {
-    const codesIn = async (hours: number): Promise<string[]> =>
-      (await backupAlerts(stage.parts)(stage.parts.nowMs() + hours * 3_600_000)).map(({ code }) => code);
-    assert.deepEqual(await codesIn(100), []);
-    await set({ everyHours: 24 });
-    assert.deepEqual(await codesIn(0), []);
-    assert.deepEqual(await codesIn(3), ['backup-old']);
+    const listAlertCodesIn = async (hours: number): Promise<string[]> =>
+      (await backupAlerts(gateway.parts)(gateway.parts.nowMs() + hours * 3_600_000)).map(({ code }) => code);
+    assert.deepEqual(await listAlertCodesIn(100), []);
+    await setPlan({ everyHours: 24 });
+    assert.deepEqual(await listAlertCodesIn(0), []);
+    assert.deepEqual(await listAlertCodesIn(3), ['backup-old']);
   });
 });
 
@@ -152,11 +153,17 @@ describe('old backups', () => {
     const begin = { type: 'BeginBackup', gateway: 'gateway-9', keys: [], place: folder, at: 0 } as const;
     for (const [day, end] of [good, good, good, bad, bad, bad].entries()) {
       for (const command of [begin, { type: 'EndBackup', end, at: 0 } as const])
-        await perform(stage.parts, backupDecider, backupStream(nameOn(day)), command, stage.asActor('sam'));
+        await perform(
+          gateway.parts,
+          backupDecider,
+          backupStream(nameOn(day)),
+          command,
+          gateway.asActor('sam'),
+        );
       await store.put(nameOn(day), Readable.from([Buffer.from('x')]));
     }
     await store.put(nameOn(99), Readable.from([Buffer.from('x')]));
-    await removeExpired(stage.parts, store, { node, name: nameOn(99), madeAtMs: 99 * dayMs, keepDays: 30 });
+    await removeExpired(gateway.parts, store, { node, name: nameOn(99), madeAtMs: 99 * dayMs, keepDays: 30 });
     assert.deepEqual(
       (await store.list()).map(({ name }) => name),
       [99, 2, 1].map(nameOn),

@@ -16,10 +16,13 @@ async function startLimitedServer(t: TestContext, callsPerMinute = 600) {
   return { web, local: web.admin };
 }
 
-async function statuses(count: number, call: () => Promise<{ status: number }>): Promise<number[]> {
-  const all = new Set<number>();
-  for (let n = 0; n < count; n++) all.add((await call()).status);
-  return [...all];
+async function listDistinctStatuses(
+  count: number,
+  call: () => Promise<{ status: number }>,
+): Promise<number[]> {
+  const distinct = new Set<number>();
+  for (let n = 0; n < count; n++) distinct.add((await call()).status);
+  return [...distinct];
 }
 
 describe('the rate limit', () => {
@@ -31,7 +34,7 @@ describe('the rate limit', () => {
       await web.addOperator(name, ['auditor']);
       await client.signIn(name, PASSWORD);
     }
-    assert.deepEqual(await statuses(COSTLY_CALLS, () => anna.query('mails.list', {})), [200]);
+    assert.deepEqual(await listDistinctStatuses(COSTLY_CALLS, () => anna.query('mails.list', {})), [200]);
     const { status, headers, error } = await anna.query('mails.list', {});
     assert.equal(status, 429);
     assert.equal(headers.get('retry-after'), '2');
@@ -40,7 +43,7 @@ describe('the rate limit', () => {
     assert.equal((await anna.query('people.domains')).status, 200);
     assert.equal((await ben.query('mails.list', {})).status, 200);
     web.advance(2_000);
-    assert.deepEqual(await statuses(2, () => anna.query('mails.list', {})), [200, 429]);
+    assert.deepEqual(await listDistinctStatuses(2, () => anna.query('mails.list', {})), [200, 429]);
   });
 
   it('counts each token separately, and never the local command line', async (t) => {
@@ -53,7 +56,7 @@ describe('the rate limit', () => {
         method: 'POST',
         headers: { authorization: `Bearer ${token}`, 'idempotency-key': randomUUID() },
       });
-    assert.deepEqual(await statuses(COSTLY_CALLS, () => search(one)), [200]);
+    assert.deepEqual(await listDistinctStatuses(COSTLY_CALLS, () => search(one)), [200]);
     const refused = await search(one);
     const { code } = (await refused.json()) as { code: string };
     assert.equal(refused.status, 429);

@@ -45,42 +45,49 @@ const server = (
   certificate: source === 'none' ? null : { names: [], issuer: '', notAfterMs, sha256: '', intermediates: 0 },
 });
 
-async function stage(t: TestContext) {
-  const real = await realParts();
-  t.after(real.stop);
-  const world = {
+async function setUp(t: TestContext) {
+  const gateway = await realParts();
+  t.after(gateway.stop);
+  const environment = {
     /** The other gateway's response; undefined if there is no other gateway. */
     peer: undefined as GatewayFacts | null | undefined,
     web: server('web', 'none'),
     drill: null as DrillReport | null,
   };
   const { service } = createGoLiveChecklist({
-    ...real.parts,
+    ...gateway.parts,
     gateways: {
       queryAll: async (query) =>
-        world.peer === undefined ? [] : [{ node: 'n2', name: 'gw-2', response: await query('n2') }],
+        environment.peer === undefined ? [] : [{ node: 'n2', name: 'gw-2', response: await query('n2') }],
     },
-    peerProxy: { adminRequest: async () => JSON.stringify(world.peer) },
+    peerProxy: { adminRequest: async () => JSON.stringify(environment.peer) },
     alertMonitor: { health: () => ({ sentAtMs: null, failure: null }) },
-    servers: async () => ({ hostname: '', serviceName: null, rows: [world.web] }),
-    latestDrill: async () => world.drill,
+    servers: async () => ({ hostname: '', serviceName: null, rows: [environment.web] }),
+    latestDrill: async () => environment.drill,
   });
   async function readItemState(item: ChecklistItem): Promise<string> {
     const { state, problem } = (await service.list()).find((row) => row.item === item)!;
     return state === 'open' ? [problem?.code, ...(problem?.names ?? [])].join(' ') : state;
   }
-  return { real, parts: real.parts, asActor: () => real.asActor('cli'), world, service, readItemState };
+  return {
+    gateway,
+    parts: gateway.parts,
+    asActor: () => gateway.asActor('cli'),
+    environment,
+    service,
+    readItemState,
+  };
 }
 
 it('starts with every applicable item open, and records when one is dismissed or restored', async (t) => {
-  const { real, parts, service, readItemState } = await stage(t);
+  const { gateway, parts, service, readItemState } = await setUp(t);
   const done = (await service.list()).filter(({ state }) => state !== 'open').map(({ item }) => item);
   // There are no rules, and there is only one organisation.
   assert.deepEqual(done, ['configuration', 'public-links', 'signatures', 'isolation']);
-  await service.dismiss({ item: 'failover' }, real.asActor('olga'));
-  await service.dismiss({ item: 'failover' }, real.asActor('otto'));
+  await service.dismiss({ item: 'failover' }, gateway.asActor('olga'));
+  await service.dismiss({ item: 'failover' }, gateway.asActor('otto'));
   assert.equal(await readItemState('failover'), 'dismissed');
-  await service.restore({ item: 'failover' }, real.asActor('otto'));
+  await service.restore({ item: 'failover' }, gateway.asActor('otto'));
   assert.equal(await readItemState('failover'), 'singleGateway');
   assert.deepEqual(
     (await parts.ledger.readStream(CHECKLIST_STREAM)).map(({ kind, actor }) => `${kind} ${actor}`),
@@ -89,7 +96,7 @@ it('starts with every applicable item open, and records when one is dismissed or
 });
 
 it('ticks backups only while every gateway has a recent, tested one at the current target', async (t) => {
-  const { real, parts, asActor, world, readItemState } = await stage(t);
+  const { gateway, parts, asActor, environment, readItemState } = await setUp(t);
   const setPlan = (everyHours: number, path = '/backup') => {
     const plan = {
       keys: [],
@@ -105,7 +112,7 @@ it('ticks backups only while every gateway has a recent, tested one at the curre
     const begin = { type: 'BeginBackup', gateway: node, keys: [], place: '' } as const;
     await perform(parts, backupDecider, backupStream(name), begin, asActor());
     await perform(parts, backupDecider, backupStream(name), { type: 'EndBackup', end }, asActor());
-    real.advance(1000);
+    gateway.advance(1000);
   }
   const tested = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' } as const;
   await setPlan(0);
@@ -120,14 +127,14 @@ it('ticks backups only while every gateway has a recent, tested one at the curre
   await setPlan(24, '/elsewhere');
   assert.equal(await readItemState('backup'), `noRecentBackup ${node}`);
   await backUp('d', tested);
-  world.peer = NOTHING_WRONG;
+  environment.peer = NOTHING_WRONG;
   assert.equal(await readItemState('backup'), 'noRecentBackup gw-2');
-  real.advance(3 * DAY_MS);
+  gateway.advance(3 * DAY_MS);
   assert.match(await readItemState('backup'), new RegExp(node));
 });
 
 it('ticks DKIM only while every mail domain signs', async (t) => {
-  const { parts, asActor, readItemState } = await stage(t);
+  const { parts, asActor, readItemState } = await setUp(t);
   const dkim = createDkimService({ ...parts, fetch: { resolveRecords: async () => assert.fail('no DNS') } });
   const { name } = await dkim.create({ domain: 'example.org' }, asActor());
   assert.equal(await readItemState('dkim'), 'unsigned example.org');
@@ -141,7 +148,7 @@ it('ticks DKIM only while every mail domain signs', async (t) => {
 });
 
 it('ticks the trust store and 2FA by their settings, and does not count our own CA', async (t) => {
-  const { parts, asActor, readItemState } = await stage(t);
+  const { parts, asActor, readItemState } = await setUp(t);
   await parts.ca.ensure(asActor());
   await awaitReadModels(parts);
   assert.equal([...parts.models.cas.anchors()].length, 1);
@@ -154,29 +161,32 @@ it('ticks the trust store and 2FA by their settings, and does not count our own 
 });
 
 it('does not tick what another gateway lacks or cannot confirm', async (t) => {
-  const { parts, asActor, world, readItemState } = await stage(t);
+  const { parts, asActor, environment, readItemState } = await setUp(t);
   const alerts = createAlertsService({ ...parts, alertMonitor: null as never });
   await alerts.setChannel(
     { name: 'team', kind: 'mail', target: 'it@example.org', least: 'amber' },
     asActor(),
   );
-  world.web = server('web', 'uploaded');
-  const states = async () => [await readItemState('alerts'), await readItemState('https')];
-  assert.deepEqual(await states(), ['done', 'done']);
-  world.peer = { ...NOTHING_WRONG, withoutHttps: ['web'], failingChannels: ['team'] };
-  assert.deepEqual(await states(), ['channelFailing team', 'noHttps web']);
-  world.peer = null;
-  assert.deepEqual(await states(), ['unreachable gw-2', 'unreachable gw-2']);
+  environment.web = server('web', 'uploaded');
+  const readStates = async () => ({
+    alerts: await readItemState('alerts'),
+    https: await readItemState('https'),
+  });
+  assert.deepEqual(await readStates(), { alerts: 'done', https: 'done' });
+  environment.peer = { ...NOTHING_WRONG, withoutHttps: ['web'], failingChannels: ['team'] };
+  assert.deepEqual(await readStates(), { alerts: 'channelFailing team', https: 'noHttps web' });
+  environment.peer = null;
+  assert.deepEqual(await readStates(), { alerts: 'unreachable gw-2', https: 'unreachable gw-2' });
   const drill = { id: '', startedAtMs: 0, rounds: [], problems: [], untested: [] };
-  world.drill = { ...drill, state: 'passed', gateways: [parts.settings.node, 'gw-old'] };
+  environment.drill = { ...drill, state: 'passed', gateways: [parts.settings.node, 'gw-old'] };
   assert.equal(await readItemState('failover'), 'notDrilled gw-2');
-  world.drill = { ...drill, state: 'failed', gateways: [parts.settings.node, 'gw-2'] };
+  environment.drill = { ...drill, state: 'failed', gateways: [parts.settings.node, 'gw-2'] };
   assert.equal(await readItemState('failover'), 'drillFailed');
-  world.drill = { ...world.drill, state: 'passed' };
+  environment.drill = { ...environment.drill, state: 'passed' };
   assert.equal(await readItemState('failover'), 'unreachable gw-2');
-  world.peer = { ...NOTHING_WRONG, failedRoutes: ['* (relay.example:587)'] };
+  environment.peer = { ...NOTHING_WRONG, failedRoutes: ['* (relay.example:587)'] };
   assert.equal(await readItemState('failover'), 'routesFailed gw-2: * (relay.example:587)');
-  world.peer = NOTHING_WRONG;
+  environment.peer = NOTHING_WRONG;
   assert.equal(await readItemState('failover'), `routesUntested ${parts.settings.node}`);
   const testing = testLocalRoutes(parts);
   const { queueCommands } = parts.layout;

@@ -26,7 +26,7 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 import { opensslTsa, type TestTsa } from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
 const LATER_MS = 61_000; // Three of these stay within the allowed clock skew.
-let stage: RealParts;
+let gateway: RealParts;
 let tsa: TestTsa;
 let parts: RealParts['parts'] & Parameters<typeof createCheckpointStampJob>[0];
 let poll: () => Promise<void>;
@@ -34,7 +34,7 @@ let isTsaDown = false;
 let requestCount = 0;
 
 before(async () => {
-  stage = await realParts();
+  gateway = await realParts();
   tsa = opensslTsa();
   // No HTTP here; test/cluster/gateway/erasure-story.test.ts covers that.
   const exchange = async ({ body }: { body: Uint8Array }) => {
@@ -43,15 +43,15 @@ before(async () => {
       ? { kind: 'failed', detail: 'no route' }
       : { kind: 'ok', status: 200, bytes: tsa.answer(body) };
   };
-  parts = { ...stage.parts, fetch: { exchange } as Pick<FetchPort, 'exchange'> };
+  parts = { ...gateway.parts, fetch: { exchange } as Pick<FetchPort, 'exchange'> };
   poll = createCheckpointStampJob(parts, async () => true);
 });
 after(async () => {
-  await stage?.stop();
+  await gateway?.stop();
   tsa?.remove();
 });
 
-const kinds = async (): Promise<string[]> =>
+const listEventKinds = async (): Promise<string[]> =>
   (await parts.ledger.readStream(STAMPS_STREAM)).map(({ kind }) => kind.replace('Checkpoint', ''));
 const listAlerts = async (): Promise<string[]> =>
   (await checkpointStampAlerts(parts.models)(0)).map(({ sentence }) => sentence);
@@ -63,37 +63,37 @@ async function exportToFile(): Promise<string> {
 
 describe('time stamps of the log', () => {
   it('need a server, and are made once even if two gateways try', async () => {
-    const choose = () =>
-      createCheckpointStampsService(parts).configure({ everyMinutes: 1 }, stage.asActor('cli'));
-    await assert.rejects(choose(), /no time stamp server/);
+    const enableStamps = () =>
+      createCheckpointStampsService(parts).configure({ everyMinutes: 1 }, gateway.asActor('cli'));
+    await assert.rejects(enableStamps(), /no time stamp server/);
     const server = { url: 'https://clock.example/', trusted: { base64: tsa.root.toString('base64') } };
-    await timeStampsService(parts).set(server, stage.asActor('cli'));
+    await timeStampsService(parts).set(server, gateway.asActor('cli'));
     await poll();
-    await choose();
+    await enableStamps();
     await createCheckpointStampJob(parts, async () => false)();
     assert.equal(requestCount, 0);
     await Promise.all([poll(), createCheckpointStampJob(parts, async () => true)()]);
-    assert.deepEqual(await kinds(), ['Stamped']);
+    assert.deepEqual(await listEventKinds(), ['Stamped']);
   });
 
   it('are not triggered by earlier stamps', async () => {
     const before = requestCount;
-    stage.advance(LATER_MS);
+    gateway.advance(LATER_MS);
     await poll();
     assert.equal(requestCount, before);
   });
 
   it('raise an alert while they fail, without filling the log', async () => {
     isTsaDown = true;
-    await usersService(parts).addDomain({ domain: 'other.example' }, stage.asActor('cli'));
+    await usersService(parts).addDomain({ domain: 'other.example' }, gateway.asActor('cli'));
     for (let n = 0; n < 2; n++) {
       await poll();
-      stage.advance(LATER_MS);
+      gateway.advance(LATER_MS);
     }
     assert.match((await listAlerts()).join(), /clock\.example: no route/);
     isTsaDown = false;
     await poll();
-    assert.deepEqual(await kinds(), ['Stamped', 'StampFailed', 'Stamped']);
+    assert.deepEqual(await listEventKinds(), ['Stamped', 'StampFailed', 'Stamped']);
     assert.deepEqual(await listAlerts(), []);
   });
 

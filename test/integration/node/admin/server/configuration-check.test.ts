@@ -63,20 +63,20 @@ const signingRules = (options: object): RuleSet =>
     ],
   });
 
-const summary = (findings: readonly ConfigurationFinding[]): string[] =>
+const summarise = (findings: readonly ConfigurationFinding[]): string[] =>
   findings.map(({ code, facts, page }) => [code, facts.context, page].filter(Boolean).join(' '));
 
-async function stage(t: TestContext) {
-  const real = await realParts();
-  t.after(real.stop);
-  return { parts: real.parts, asActor: () => real.asActor('cli') };
+async function setUp(t: TestContext) {
+  const gateway = await realParts();
+  t.after(gateway.stop);
+  return { parts: gateway.parts, asActor: () => gateway.asActor('cli') };
 }
 
 it("checks the listener and the certificate of the gateway's own portal", async (t) => {
-  const { parts } = await stage(t);
+  const { parts } = await setUp(t);
   const companyFiles = tlsServerFiles(parts.layout.root, 'DNS:reply.clinic.de');
   const findingsWith = (portal: object | undefined, portalUrl = 'https://reply.clinic.de') =>
-    summary(
+    summarise(
       plannedFindings(parts, {
         ruleSet: rulesWith('pdf'),
         settings: settingsSchema.parse({ portal }),
@@ -99,9 +99,9 @@ it("checks the listener and the certificate of the gateway's own portal", async 
 });
 
 it('counts built-in webmail as soon as it is planned, and checks its listener', async (t) => {
-  const { parts } = await stage(t);
+  const { parts } = await setUp(t);
   const findingsWith = (webmail: object) =>
-    summary(
+    summarise(
       plannedFindings(parts, {
         ruleSet: rulesWith('webmail'),
         settings: settingsSchema.parse({ webmail }),
@@ -114,7 +114,7 @@ it('counts built-in webmail as soon as it is planned, and checks its listener', 
 });
 
 it('reports a self-signed certificate', async (t) => {
-  const { parts } = await stage(t);
+  const { parts } = await setUp(t);
   const file = join(parts.layout.root, 'self-signed.pem');
   const request =
     'req -x509 -newkey ed25519 -nodes -subj /CN=portal -addext subjectAltName=DNS:reply.clinic.de';
@@ -124,11 +124,11 @@ it('reports a self-signed certificate', async (t) => {
     settings: settingsSchema.parse({ portal: { address: '::', tlsCertificate: file, tlsKey: file } }),
     pdf: { ...DEFAULT_PDF_POLICY, portalUrl: 'https://reply.clinic.de' },
   });
-  assert.deepEqual(summary(findings), ['link-not-public untrusted /system/certificates']);
+  assert.deepEqual(summarise(findings), ['link-not-public untrusted /system/certificates']);
 });
 
 it('reports a mail domain that is left to the smart host', async (t) => {
-  const { parts } = await stage(t);
+  const { parts } = await setUp(t);
   const findUnrouted = (routes: object[]) =>
     plannedFindings(parts, {
       ruleSet: DEFAULT_RULE_SET,
@@ -144,7 +144,7 @@ it('reports a mail domain that is left to the smart host', async (t) => {
 });
 
 it("checks each organisation's own rules", async (t) => {
-  const { parts, asActor } = await stage(t);
+  const { parts, asActor } = await setUp(t);
   await createOrganisationsService(parts).add({ name: 'lab' }, asActor());
   for (const [owner, ruleSet] of [
     [null, DEFAULT_RULE_SET],
@@ -165,10 +165,10 @@ it("checks each organisation's own rules", async (t) => {
   );
 });
 
-it('tells the sample domain from one of the same name that an operator added', async (t) => {
-  const { parts, asActor } = await stage(t);
+it('distinguishes the sample domain from one of the same name that an operator added', async (t) => {
+  const { parts, asActor } = await setUp(t);
   const users = usersService(parts);
-  const findings = () => summary(plannedFindings(parts, { ruleSet: DEFAULT_RULE_SET }));
+  const findings = () => summarise(plannedFindings(parts, { ruleSet: DEFAULT_RULE_SET }));
   const domain = 'example.org';
   assert.deepEqual(findings(), []);
   await users.removeDomain({ domain }, asActor());
@@ -180,7 +180,7 @@ it('tells the sample domain from one of the same name that an operator added', a
 });
 
 it('counts only a public CA as an issuer that strangers trust', async (t) => {
-  const { parts, asActor } = await stage(t);
+  const { parts, asActor } = await setUp(t);
   for (const [settings, expected] of [
     [{ protocol: 'est' }, ['signature-untrusted']],
     [{ protocol: 'acme', account: { contact: null, key: 'sealed' } }, []],
@@ -197,7 +197,7 @@ it('counts only a public CA as an issuer that strangers trust', async (t) => {
 });
 
 it('reports signatures with an imported domain certificate that no public CA has issued', async (t) => {
-  const { parts, asActor } = await stage(t);
+  const { parts, asActor } = await setUp(t);
   const file = join(parts.layout.root, 'domain.pem');
   const request = [
     'req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=example.org',

@@ -42,7 +42,7 @@ describe('a disclosure', () => {
   after(() => running.dispose());
 
   /** The real procedures and the real log, with stubbed services. */
-  function operator(disclose: AdminServices['disclose']) {
+  function createApi(disclose: AdminServices['disclose']) {
     const getSecrets = async ({ name }: { name: string }) =>
       name === 'tenant' ? { inside: 'the secret word' } : assert.fail();
     const ports = {
@@ -82,12 +82,12 @@ describe('a disclosure', () => {
   });
 
   it('is recorded with the operator and the subject, without the secret, and only if something was disclosed', async () => {
-    await assert.rejects(operator(discloseTo(ledger)).cloud.words({ name: 'unknown' }));
-    await operator(discloseTo(ledger)).cloud.words({ name: 'tenant' });
+    await assert.rejects(createApi(discloseTo(ledger)).cloud.words({ name: 'unknown' }));
+    await createApi(discloseTo(ledger)).cloud.words({ name: 'tenant' });
     const events = await ledger.readStream('disclosure/cloud.words');
     assert.deepEqual(
-      events.map(({ kind, actor }) => [kind, actor]),
-      [['SecretShown', 'operator/ada']],
+      events.map(({ kind, actor }) => ({ kind, actor })),
+      [{ kind: 'SecretShown', actor: 'operator/ada' }],
     );
     const { at: _, ...disclosure } = JSON.parse(Buffer.from(events[0]!.payload).toString());
     assert.deepEqual(disclosure, { about: 'tenant', what: 'cloud.words' });
@@ -95,11 +95,14 @@ describe('a disclosure', () => {
 
   it('is refused if it cannot be recorded anywhere', async () => {
     const failWithFullDisk = () => Promise.reject(new Error('the disk is full'));
-    await assert.rejects(operator(failWithFullDisk).cloud.words({ name: 'tenant' }), /disk is full/);
+    await assert.rejects(createApi(failWithFullDisk).cloud.words({ name: 'tenant' }), /disk is full/);
   });
 
   it('is allowed while the log is read-only, and recorded once when it is writable again', async () => {
-    const stopped = { ...ledger, status: async () => ({ ...(await ledger.status()), writable: false }) };
+    const readOnlyLedger = {
+      ...ledger,
+      status: async () => ({ ...(await ledger.status()), writable: false }),
+    };
     const responseLost: DisclosurePorts['ledger'] = {
       ...ledger,
       async append(batch, expect) {
@@ -107,17 +110,17 @@ describe('a disclosure', () => {
         throw Object.assign(new Error('gone'), { code: 'disconnected' });
       },
     };
-    const reasons = async () =>
+    const readReasons = async () =>
       (await ledger.readStream('disclosure/logExport.begin')).map(({ reason }) => reason);
-    const first = randomUUID();
-    const second = randomUUID();
-    assert.deepEqual(await operator(discloseTo(stopped)).logExport.begin({ reason: second }), {
+    const recordedReason = randomUUID();
+    const pendingReason = randomUUID();
+    assert.deepEqual(await createApi(discloseTo(readOnlyLedger)).logExport.begin({ reason: pendingReason }), {
       path: '/somewhere',
     });
-    await operator(discloseTo(responseLost)).logExport.begin({ reason: first });
-    await flushPendingDisclosures({ ledger: stopped, layout: running.layout });
-    assert.deepEqual(await reasons(), [first]);
+    await createApi(discloseTo(responseLost)).logExport.begin({ reason: recordedReason });
+    await flushPendingDisclosures({ ledger: readOnlyLedger, layout: running.layout });
+    assert.deepEqual(await readReasons(), [recordedReason]);
     for (let n = 0; n < 2; n++) await flushPendingDisclosures({ ledger, layout: running.layout });
-    assert.deepEqual(await reasons(), [first, second]);
+    assert.deepEqual(await readReasons(), [recordedReason, pendingReason]);
   });
 });

@@ -21,89 +21,93 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 const DAY_MS = 86_400_000;
 const CAROL = 'carol@example.org'; // She has no keys.
 const domain = 'example.org';
-let stage: RealParts;
+let gateway: RealParts;
 let domainKeys: DomainKeysService;
 
 before(async () => {
-  stage = await realParts();
-  domainKeys = domainKeysService(stage.parts);
+  gateway = await realParts();
+  domainKeys = domainKeysService(gateway.parts);
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
-const inUse = async (): Promise<string[]> =>
+const listKeyIdsInUse = async (): Promise<string[]> =>
   (await domainKeys.list()).domains.flatMap(({ keys }) => keys.map(({ id }) => id));
 
 /** How many certificates and OpenPGP keys decrypt her mail. */
-const countDecryptionKeys = (): [number, number] => {
-  const { models } = stage.parts;
-  return [listDecryptionCertificates(models, CAROL).length, listDecryptionOpenPgpKeys(models, CAROL).length];
+const countDecryptionKeys = () => {
+  const { models } = gateway.parts;
+  return {
+    smime: listDecryptionCertificates(models, CAROL).length,
+    openPgp: listDecryptionOpenPgpKeys(models, CAROL).length,
+  };
 };
 
 describe('the keys of a mail domain', () => {
   it('are one certificate and one OpenPGP key, certified by the company key', async () => {
     assert.deepEqual(await domainKeys.list(), { company: null, domains: [{ domain, keys: [] }] });
     const renewed = [
-      ...(await domainKeys.renew({ domain, technology: 'smime' }, stage.asActor('cli'))),
-      ...(await domainKeys.renew({ domain, technology: 'openpgp' }, stage.asActor('cli'))),
+      ...(await domainKeys.renew({ domain, technology: 'smime' }, gateway.asActor('cli'))),
+      ...(await domainKeys.renew({ domain, technology: 'openpgp' }, gateway.asActor('cli'))),
     ];
     assert.equal(renewed.length, 2);
-    assert.deepEqual(await inUse(), renewed);
+    assert.deepEqual(await listKeyIdsInUse(), renewed);
     assert.equal((await domainKeys.list()).company?.endsAtMs, null);
-    assert.deepEqual(countDecryptionKeys(), [1, 1]);
+    assert.deepEqual(countDecryptionKeys(), { smime: 1, openPgp: 1 });
   });
 
   it('can be replaced by an operator, and the old ones still decrypt', async () => {
-    const [certificate, key] = await inUse();
-    stage.advance(DAY_MS);
-    await domainKeys.renew({ domain, technology: 'smime' }, stage.asActor('cli'));
-    await domainKeys.renew({ domain, technology: 'openpgp' }, stage.asActor('cli'));
-    const now = await inUse();
-    assert.notEqual(now[0], certificate);
-    assert.deepEqual(now.slice(1), [key], 'partners know the OpenPGP key as before');
-    assert.deepEqual(countDecryptionKeys(), [2, 1]);
+    const [certificate, key] = await listKeyIdsInUse();
+    gateway.advance(DAY_MS);
+    await domainKeys.renew({ domain, technology: 'smime' }, gateway.asActor('cli'));
+    await domainKeys.renew({ domain, technology: 'openpgp' }, gateway.asActor('cli'));
+    const replaced = await listKeyIdsInUse();
+    assert.notEqual(replaced[0], certificate);
+    assert.deepEqual(replaced.slice(1), [key], 'the OpenPGP key keeps its fingerprint');
+    assert.deepEqual(countDecryptionKeys(), { smime: 2, openPgp: 1 });
   });
 
   it('are renewed automatically in the last month before the certificate expires', async () => {
-    const { parts } = stage;
+    const { parts } = gateway;
     const renew = () =>
-      renewUserCertificates(parts, parts.ca, parts.models, stage.asActor('cli'), assert.fail);
+      renewUserCertificates(parts, parts.ca, parts.models, gateway.asActor('cli'), assert.fail);
     assert.equal(await renew(), 0);
-    stage.advance(710 * DAY_MS);
-    const before = await inUse();
+    gateway.advance(710 * DAY_MS);
+    const before = await listKeyIdsInUse();
     assert.equal(await renew(), 1);
     await awaitReadModels(parts);
-    assert.notDeepEqual(await inUse(), before);
-    assert.deepEqual(countDecryptionKeys(), [3, 1]);
+    assert.notDeepEqual(await listKeyIdsInUse(), before);
+    assert.deepEqual(countDecryptionKeys(), { smime: 3, openPgp: 1 });
   });
 
   it("stop signing when retired, but still decrypt, and are found when recovering a former user's keys", async () => {
-    const { models, nowMs } = stage.parts;
+    const { models, nowMs } = gateway.parts;
     const signing = { models, nowMs, provision: async () => {} };
-    const certificates = certificatesService(stage.parts);
+    const certificates = certificatesService(gateway.parts);
     const dora = 'dora@example.org';
     // The way domain keys were created before they had their own page.
-    for (const id of await inUse()) await certificates.assign({ id, to: domain }, stage.asActor('cli'));
+    for (const id of await listKeyIdsInUse())
+      await certificates.assign({ id, to: domain }, gateway.asActor('cli'));
     for (const technology of ['smime', 'openpgp'] as const)
-      await certificates.createKeys({ address: dora, technology }, stage.asActor('cli'));
-    const sent = async (): Promise<number[]> => {
+      await certificates.createKeys({ address: dora, technology }, gateway.asActor('cli'));
+    const countDomainKeysSent = async () => {
       const keys = await collectKeysToSend(signing, dora, ['smime', 'openpgp']);
       const names = keys.certificates.map((der) => readCertificate(der)).flatMap(certificateAddresses);
       const ofDomain = names.filter((name) => name === domainKeysAddress(domain));
-      return [ofDomain.length, keys.openPgp.filter(({ owner }) => owner === domain).length];
+      return { smime: ofDomain.length, openPgp: keys.openPgp.filter(({ owner }) => owner === domain).length };
     };
-    assert.deepEqual(await sent(), [1, 1]);
-    const current = await inUse();
+    assert.deepEqual(await countDomainKeysSent(), { smime: 1, openPgp: 1 });
+    const current = await listKeyIdsInUse();
     const listAssignedIds = async () => (await domainKeys.list()).domains[0]?.assigned?.map(({ id }) => id);
     assert.equal(await listAssignedIds(), undefined);
-    await domainKeys.retire({ domain }, stage.asActor('cli'));
+    await domainKeys.retire({ domain }, gateway.asActor('cli'));
     assert.deepEqual(await listAssignedIds(), current);
-    assert.deepEqual(await sent(), [0, 0]);
-    assert.deepEqual(await inUse(), []);
+    assert.deepEqual(await countDomainKeysSent(), { smime: 0, openPgp: 0 });
+    assert.deepEqual(await listKeyIdsInUse(), []);
     for (const method of ['smime', 'openpgp'] as const) {
       const keys = await resolveSigningKeys(signing, { address: CAROL, method, signAs: 'domain' });
       assert.equal(keys[method], null);
     }
-    assert.deepEqual(countDecryptionKeys(), [3, 1]);
-    assert.equal((await certificatesService(stage.parts).recoverable({ address: CAROL })).length, 4);
+    assert.deepEqual(countDecryptionKeys(), { smime: 3, openPgp: 1 });
+    assert.equal((await certificatesService(gateway.parts).recoverable({ address: CAROL })).length, 4);
   });
 });

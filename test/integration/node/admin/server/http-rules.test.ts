@@ -23,19 +23,25 @@ before(async () => {
 after(() => web.dispose());
 
 /** For requests that `fetch` refuses to send. */
-function raw(lines: string): Promise<string> {
+function sendRaw(lines: string): Promise<string> {
   const { hostname, port } = new URL(web.url);
   const socket = connect(Number(port), hostname);
   socket.write(lines.replace('\n', '\nHost: x\nConnection: close\n').replaceAll('\n', '\r\n'));
   return text(socket);
 }
 
-const lastLine = (server: RunningWeb, msg: string) => server.lines.findLast((line) => line.msg === msg) ?? {};
+const lastLogLine = (server: RunningWeb, msg: string) =>
+  server.lines.findLast((line) => line.msg === msg) ?? {};
 
 describe('every response', () => {
   it('has a content type and the security headers, and is not a redirect', async () => {
-    const secret = ['/trpc/people.domains', '/trpc/no.such', '/api/v1/people/list', '/log-export/none'];
-    for (const path of [...secret, '/healthz', '/readyz', '/metrics', '/nothing.js']) {
+    const confidentialPaths = [
+      '/trpc/people.domains',
+      '/trpc/no.such',
+      '/api/v1/people/list',
+      '/log-export/none',
+    ];
+    for (const path of [...confidentialPaths, '/healthz', '/readyz', '/metrics', '/nothing.js']) {
       const { headers } = await fetch(web.url + path, {
         headers: { cookie: anna.cookie },
         redirect: 'error',
@@ -48,7 +54,7 @@ describe('every response', () => {
         /^default-src 'none'.*frame-ancestors 'none'/,
         path,
       );
-      if (secret.includes(path)) assert.equal(headers.get('cache-control'), 'no-store', path);
+      if (confidentialPaths.includes(path)) assert.equal(headers.get('cache-control'), 'no-store', path);
     }
   });
 
@@ -68,17 +74,17 @@ describe('every response', () => {
 describe('a request', () => {
   it('changes nothing with GET, and is rejected if it uses TRACE or has two lengths', async () => {
     assert.equal((await anna.query('people.enroll', { address: 'eve@example.org', name: '' })).status, 405);
-    assert.match(await raw('TRACE / HTTP/1.1\n\n'), /^HTTP\/1.1 40[45]/);
-    const twice =
+    assert.match(await sendRaw('TRACE / HTTP/1.1\n\n'), /^HTTP\/1.1 40[45]/);
+    const withTwoLengths =
       'POST /trpc/session.signOut HTTP/1.1\nContent-Length: 5\nTransfer-Encoding: chunked\n\n0\n\n';
-    assert.match(await raw(twice), /^HTTP\/1.1 400/);
+    assert.match(await sendRaw(withTwoLengths), /^HTTP\/1.1 400/);
   });
 
   it('is rejected if it has an unknown field, a field of the wrong type, or a prototype key', async () => {
     const eve = { address: 'eve@example.org', name: '' };
     const prototype = JSON.parse('{"__proto__":{"isPolluted":true}}');
-    for (const more of [{ roles: ['administrator'] }, { name: ['x'] }, { name: 1 }])
-      assert.equal((await anna.mutate('people.enroll', { ...eve, ...more })).status, 400);
+    for (const invalidFields of [{ roles: ['administrator'] }, { name: ['x'] }, { name: 1 }])
+      assert.equal((await anna.mutate('people.enroll', { ...eve, ...invalidFields })).status, 400);
     assert.ok(!web.deps.models.users.findEnrolled(eve.address));
     await anna.mutate('people.enroll', { ...eve, ...prototype });
     assert.ok(!('isPolluted' in {}));
@@ -101,30 +107,30 @@ describe('a request', () => {
   });
 
   it('is logged if it is invalid or from another site, but only 30 times a minute', async (t) => {
-    const own = await runningWeb();
-    t.after(() => own.dispose());
-    own.stopClock();
-    await webClient(own.url).mutate('session.signIn', { password: ['a secret'] });
-    assert.equal(lastLine(own, 'invalid input').procedure, 'session.signIn');
-    assert.doesNotMatch(JSON.stringify(own.lines), /a secret/);
+    const server = await runningWeb();
+    t.after(() => server.dispose());
+    server.stopClock();
+    await webClient(server.url).mutate('session.signIn', { password: ['a secret'] });
+    assert.equal(lastLogLine(server, 'invalid input').procedure, 'session.signIn');
+    assert.doesNotMatch(JSON.stringify(server.lines), /a secret/);
     const crossSite = () =>
-      fetch(`${own.url}/trpc/session.ways`, { headers: { 'sec-fetch-site': 'cross-site' } });
+      fetch(`${server.url}/trpc/session.ways`, { headers: { 'sec-fetch-site': 'cross-site' } });
     for (let n = 0; n < 35; n++) await crossSite();
-    assert.equal(own.lines.filter(({ error }) => error === 'request from another site').length, 30);
-    own.advance(60_000);
+    assert.equal(server.lines.filter(({ error }) => error === 'request from another site').length, 30);
+    server.advance(60_000);
     await crossSite();
-    assert.equal(lastLine(own, 'request rejected').omitted, 5);
+    assert.equal(lastLogLine(server, 'request rejected').omitted, 5);
   });
 
   it('is logged when rejected, with the caller, action, source and time', async () => {
     await anna.query('operators.list');
-    const { actor, procedure, address, time } = lastLine(web, 'call refused');
+    const { actor, procedure, address, time } = lastLogLine(web, 'call refused');
     assert.equal(actor, 'operator/anna');
     assert.equal(procedure, 'operators.list');
     assert.ok(address && time);
     await webClient(web.url).signIn('typed in the wrong field', 'wrong');
-    assert.ok(lastLine(web, 'sign-in failed').address);
-    assert.equal(lastLine(web, 'signed in').method, 'password');
+    assert.ok(lastLogLine(web, 'sign-in failed').address);
+    assert.equal(lastLogLine(web, 'signed in').method, 'password');
     assert.doesNotMatch(JSON.stringify(web.lines), new RegExp(`wrong field|${PASSWORD}`));
   });
 });
@@ -151,7 +157,7 @@ describe('a proxy', () => {
   const signIn = async (server: RunningWeb) => {
     const input = { name: 'anna', password: PASSWORD };
     const { headers } = await webClient(server.url).mutate('session.signIn', input, PROXIED);
-    return { cookie: headers.get('set-cookie') ?? '', address: lastLine(server, 'signed in').address };
+    return { cookie: headers.get('set-cookie') ?? '', address: lastLogLine(server, 'signed in').address };
   };
 
   it('is not trusted unless it is configured', async () => {
@@ -161,13 +167,13 @@ describe('a proxy', () => {
   });
 
   it('that terminates TLS gets a cookie that is never sent unencrypted', async (t) => {
-    const behind = await runningWeb({ settings: { web: { trustedProxies: ['loopback'] } } });
-    t.after(() => behind.dispose());
-    await behind.addOperator('anna', ['auditor']);
-    const { cookie, address } = await signIn(behind);
+    const proxied = await runningWeb({ settings: { web: { trustedProxies: ['loopback'] } } });
+    t.after(() => proxied.dispose());
+    await proxied.addOperator('anna', ['auditor']);
+    const { cookie, address } = await signIn(proxied);
     assert.match(cookie, /^__Host-sealgate=.*; Secure/);
     assert.equal(address, '192.0.2.7');
     const headers = { ...PROXIED, cookie: cookie.split(';')[0]! };
-    assert.equal((await fetch(`${behind.url}/trpc/status.overview`, { headers })).status, 200);
+    assert.equal((await fetch(`${proxied.url}/trpc/status.overview`, { headers })).status, 200);
   });
 });

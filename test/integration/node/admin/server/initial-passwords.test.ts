@@ -11,7 +11,7 @@ import { twoAdminServers } from './two-admin-servers.ts';
 const HOUR_MS = 3_600_000;
 const CHOSEN_PASSWORD = 'plum kettle orbit sandal';
 
-async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
+async function startGateway(t: TestContext, isDemo: boolean | 'upgraded') {
   const servers = await twoAdminServers();
   t.after(() => servers.stop());
   const { web, parts, port } = servers.all.a;
@@ -43,7 +43,7 @@ async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
 
 describe('a new gateway', () => {
   it('rejects an initial password after 72 hours, until it is reset on the machine, and then requires 2FA', async (t) => {
-    const { servers, web, local, browser, password, signIn, nextStep } = await gateway(t, false);
+    const { servers, web, local, browser, password, signIn, nextStep } = await startGateway(t, false);
     servers.clock.nowMs += 71 * HOUR_MS;
     assert.equal(await signIn(password), 'signed-in');
     servers.clock.nowMs += HOUR_MS;
@@ -68,7 +68,7 @@ describe('a new gateway', () => {
   });
 
   it('requires neither a new password nor 2FA in demo mode, and both once it has left', async (t) => {
-    const { servers, local, browser, password, signIn, nextStep, setDemoMode } = await gateway(t, true);
+    const { servers, local, browser, password, signIn, nextStep, setDemoMode } = await startGateway(t, true);
     await local.mutate('signIn.setPolicy', { callsPerMinute: 900, reason: 'another setting' });
     servers.clock.nowMs += 100 * HOUR_MS;
     await signIn(password);
@@ -85,7 +85,7 @@ describe('a new gateway', () => {
 
 describe('an upgraded gateway', () => {
   it('keeps initial passwords valid, and writes the old event, until an operator chooses otherwise', async (t) => {
-    const { servers, local, port, signIn } = await gateway(t, 'upgraded');
+    const { servers, local, port, signIn } = await startGateway(t, 'upgraded');
     const otto = { id: 'otto', name: '', roles: ['auditor'] };
     const { password } = await local.mutate<{ password: string }>('operators.create', otto);
     servers.clock.nowMs += 1_000 * HOUR_MS;

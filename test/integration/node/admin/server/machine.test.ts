@@ -36,14 +36,14 @@ describe('uploaded server certificate files', () => {
     readServerIdentity(names.split(' ').map(files.read), password, [], atMs).pem;
 
   it('yield the certificate, the chain without the root, and the key, in any format and order', () => {
-    const wanted = ['server.pem', 'middle.pem', 'server.key'].map(files.read).join('');
-    assert.equal(getPem('root.pem server.key middle.pem ending.pem server.pem'), wanted);
-    assert.equal(getPem('chain.p7b locked.key server.cer', 'geheim'), wanted);
-    assert.equal(getPem('server.p12', 'geheim'), wanted);
-    const inUse = createPrivateKey(files.read('server.key'));
+    const expected = ['server.pem', 'middle.pem', 'server.key'].map(files.read).join('');
+    assert.equal(getPem('root.pem server.key middle.pem ending.pem server.pem'), expected);
+    assert.equal(getPem('chain.p7b locked.key server.cer', 'geheim'), expected);
+    assert.equal(getPem('server.p12', 'geheim'), expected);
+    const currentKey = createPrivateKey(files.read('server.key'));
     assert.equal(
-      readServerIdentity(['server.pem', 'middle.pem'].map(files.read), '', [inUse], Date.now()).pem,
-      wanted,
+      readServerIdentity(['server.pem', 'middle.pem'].map(files.read), '', [currentKey], Date.now()).pem,
+      expected,
     );
   });
 
@@ -60,19 +60,19 @@ describe('uploaded server certificate files', () => {
 });
 
 describe('a machine', () => {
-  let real: RealParts;
+  let shared: RealParts;
   before(async () => {
-    real = await realParts();
+    shared = await realParts();
   });
-  after(() => real.stop());
+  after(() => shared.stop());
 
   it('can be stopped while the log is read-only, and the action is recorded later, once', async () => {
-    const { parts } = real;
+    const { parts } = shared;
     const append = () => Promise.reject(Object.assign(new Error('no majority'), { code: 'no-quorum' }));
     await runHostAction(
       { ...parts, ledger: { ...parts.ledger, append } },
       { act: 'run-level', level: 'stopped' },
-      real.asActor('sam', 'wrong rule'),
+      shared.asActor('sam', 'wrong rule'),
     );
     assert.equal(readRunLevel(parts.layout)?.level, 'stopped');
     const alertCodes = async (): Promise<string[]> =>
@@ -81,15 +81,15 @@ describe('a machine', () => {
     await Promise.all([recordPendingActions(parts), recordPendingActions(parts)]);
     const events = await parts.ledger.readStream(machineStream(parts.settings.node));
     assert.deepEqual(
-      events.map(({ kind, actor, reason }) => [kind, actor, reason]),
-      [['RunLevelSet', 'operator/sam', 'wrong rule']],
+      events.map(({ kind, actor, reason }) => ({ kind, actor, reason })),
+      [{ kind: 'RunLevelSet', actor: 'operator/sam', reason: 'wrong rule' }],
     );
     assert.deepEqual(await alertCodes(), ['gateway-stopped']);
   });
 
   it('says what to do if each process is a separate service', async () => {
     await assert.rejects(
-      runHostAction(real.parts, { act: 'restart', process: 'send' }, real.asActor('sam')),
+      runHostAction(shared.parts, { act: 'restart', process: 'send' }, shared.asActor('sam')),
       /"sealgate run send"/,
     );
   });
@@ -98,7 +98,7 @@ describe('a machine', () => {
     const members = ['a', 'b', 'gone'].map((name) => ({ node: `id-${name}`, name, role: 'voter' }));
     // Two services on one log; `peer` only relays their calls.
     const gateway = (node: string): ReturnType<typeof systemService> => {
-      const layout = dataLayout(join(real.parts.layout.root, node));
+      const layout = dataLayout(join(shared.parts.layout.root, node));
       mkdirSync(layout.cluster, { recursive: true });
       writeFileSync(layout.clusterFile, '');
       const cluster = { view: async () => ({ self: `id-${node}`, members }) as unknown as ClusterView };
@@ -107,9 +107,9 @@ describe('a machine', () => {
           ? JSON.stringify(await createPeerRequestDispatcher(b.peerHandlers)(JSON.parse(request)))
           : null;
       const parts = {
-        ...real.parts,
+        ...shared.parts,
         layout,
-        settings: { ...real.parts.settings, node, data: layout.root },
+        settings: { ...shared.parts.settings, node, data: layout.root },
         cluster,
         peerProxy: { adminRequest },
       };
@@ -118,15 +118,15 @@ describe('a machine', () => {
     const a = gateway('a');
     const b = gateway('b');
     const drain = { act: 'run-level', level: 'draining' } as const;
-    await a.runAction('b', drain, real.asActor('sam'));
+    await a.runAction('b', drain, shared.asActor('sam'));
     const levels = (await a.machines()).map(({ state }) => state && (state.runLevel?.level ?? 'running'));
     assert.deepEqual(levels, ['running', 'draining', null]);
-    assert.equal((await real.parts.ledger.readStream(machineStream('b')))[0]?.actor, 'operator/sam');
+    assert.equal((await shared.parts.ledger.readStream(machineStream('b')))[0]?.actor, 'operator/sam');
     await assert.rejects(
-      a.runAction('b', { act: 'restart', process: 'send' }, real.asActor('sam')),
+      a.runAction('b', { act: 'restart', process: 'send' }, shared.asActor('sam')),
       /sealgate run send/,
     );
-    await assert.rejects(a.runAction('gone', drain, real.asActor('sam')), /did not respond/);
+    await assert.rejects(a.runAction('gone', drain, shared.asActor('sam')), /did not respond/);
 
     const route = {
       domain: '*',
@@ -136,10 +136,10 @@ describe('a machine', () => {
       user: 'gateway',
     } as const;
     const { domain, ...target } = route;
-    assert.deepEqual(await a.setRoutePassword({ ...target, password: 'secret' }, real.asActor('sam')), {
+    assert.deepEqual(await a.setRoutePassword({ ...target, password: 'secret' }, shared.asActor('sam')), {
       missingOn: ['gone'],
     });
-    const data = join(real.parts.layout.root, 'b');
+    const data = join(shared.parts.layout.root, 'b');
     assert.equal(readFileSync(storedPasswordFile(data, route), 'utf8'), 'secret');
     for (const change of [
       { host: 'other.example' },
@@ -150,12 +150,12 @@ describe('a machine', () => {
       assert.ok(!hasStoredPassword(data, { ...route, ...change }), JSON.stringify(change));
   });
 
-  it('reverts to its configured log level automatically', async (test) => {
+  it('reverts to its configured log level automatically', async (t) => {
     const log = pino({ level: 'warn' }, { write() {} });
-    writeLogLevel(real.parts.layout, { level: 'debug', untilMs: Date.now() + DAY_MS });
-    followLogLevel({ layout: real.parts.layout, log });
+    writeLogLevel(shared.parts.layout, { level: 'debug', untilMs: Date.now() + DAY_MS });
+    followLogLevel({ layout: shared.parts.layout, log });
     assert.equal(log.level, 'debug');
-    test.mock.timers.enable({ apis: ['Date'], now: Date.now() + 2 * DAY_MS });
+    t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 2 * DAY_MS });
     await until(
       () => log.level === 'warn',
       60_000,
@@ -164,7 +164,7 @@ describe('a machine', () => {
   });
 
   it('refuses to remove an address on which it accepts mail', async () => {
-    const { parts } = real;
+    const { parts } = shared;
     const link = { name: 'lan0', dhcp: false, addresses: ['192.0.2.10/24'], routes: [] };
     const daemon = {
       state: async () => ({ interfaces: [{ ...link, given: [] }] }),
@@ -179,7 +179,7 @@ describe('a machine', () => {
     );
     const change = { interfaces: [{ ...link, addresses: ['192.0.2.11/24'] }] };
     await assert.rejects(
-      network.beginTrial({ change, seconds: 60 }, real.asActor('nina')),
+      network.beginTrial({ change, seconds: 60 }, shared.asActor('nina')),
       /receive\.listeners\.0\.address refers to 192\.0\.2\.10/,
     );
   });

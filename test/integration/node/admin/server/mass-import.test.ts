@@ -15,14 +15,14 @@ import { until } from '#test/support/gateway/until.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
-const DAY = 86_400_000;
-let stage: RealParts;
+const DAY_MS = 86_400_000;
+let gateway: RealParts;
 let imports: ImportsService;
 before(async () => {
-  stage = await realParts();
-  imports = importsService(stage.parts);
+  gateway = await realParts();
+  imports = importsService(gateway.parts);
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
 function zip(files: Record<string, Uint8Array>): Promise<Buffer> {
   const zipFile = new ZipFile();
@@ -31,45 +31,50 @@ function zip(files: Record<string, Uint8Array>): Promise<Buffer> {
   return buffer(zipFile.outputStream);
 }
 
-const partner = (address: string): Uint8Array => {
-  const notBefore = Date.now() - DAY;
-  const notAfter = Date.now() + 90 * DAY;
+const createCertificateDer = (address: string): Uint8Array => {
+  const notBefore = Date.now() - DAY_MS;
+  const notAfter = Date.now() + 90 * DAY_MS;
   return makeCertificate({ name: address, mail: [address], notBefore, notAfter }).certificate.der;
 };
 
-async function run(bytes: Buffer, passwords = '', service = imports, isPreview = false): Promise<ImportJob> {
+async function runImport(
+  bytes: Buffer,
+  passwords = '',
+  service = imports,
+  isPreview = false,
+): Promise<ImportJob> {
   const id = randomUUID();
-  const by = stage.asActor('anna');
+  const actor = gateway.asActor('anna');
   const half = bytes.length >> 1;
-  await service.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by);
-  await service.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by); // Sent again, as if the response had been lost.
-  const { receivedBytes } = await service.upload({ id, offset: half, bytes: bytes.subarray(half) }, by);
+  await service.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, actor);
+  await service.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, actor); // Sent again, as if the response had been lost.
+  const { receivedBytes } = await service.upload({ id, offset: half, bytes: bytes.subarray(half) }, actor);
   assert.equal(receivedBytes, bytes.length);
   await service.start(
     { id, fileName: 'all.zip', password: '', passwords: Buffer.from(passwords), look: isPreview },
-    by,
+    actor,
   );
-  const state = (): Promise<ImportJob> => service.state({ id, from: 0 });
+  const readState = (): Promise<ImportJob> => service.state({ id, from: 0 });
   await until(
-    async () => (await state()).state === 'done',
+    async () => (await readState()).state === 'done',
     60_000,
     () => 'the job does not end',
   );
   assert.match(Buffer.from(await service.report({ id })).toString(), /^\ufeff"file","what"/);
-  return state();
+  return readState();
 }
 
 describe('a bulk import', () => {
   it('handles folders, a nested ZIP file and odd names, and skips operating system clutter', async () => {
     const bytes = await zip({
-      'sales/bob.cer': partner('bob@partner.example'),
-      'Büro/Jörg.der': partner('joerg@partner.example'),
-      'more.zip': await zip({ 'carol.cer': partner('carol@partner.example') }),
+      'sales/bob.cer': createCertificateDer('bob@partner.example'),
+      'Büro/Jörg.der': createCertificateDer('joerg@partner.example'),
+      'more.zip': await zip({ 'carol.cer': createCertificateDer('carol@partner.example') }),
       '__MACOSX/sales/._bob.cer': Buffer.from('x'),
       'sales/Thumbs.db': Buffer.from('x'),
       'readme.txt': Buffer.from('hello'),
     });
-    const { files, counts, entries } = await run(bytes);
+    const { files, counts, entries } = await runImport(bytes);
     assert.equal(files, 4);
     assert.deepEqual(counts, { new: 0, imported: 3, 'already-known': 0, refused: 1 });
     assert.deepEqual(entries.map(({ file }) => file).sort(), [
@@ -79,52 +84,55 @@ describe('a bulk import', () => {
       'sales/bob.cer',
     ]);
     assert.deepEqual(
-      (await run(bytes)).counts,
+      (await runImport(bytes)).counts,
       { new: 0, imported: 0, 'already-known': 3, refused: 1 },
-      'nothing twice',
+      'nothing is imported twice',
     );
   });
 
   it('shows the fingerprints and records nothing in a preview', async () => {
-    const der = partner('lea@partner.example');
+    const der = createCertificateDer('lea@partner.example');
     const bytes = await zip({ 'lea.cer': der });
-    const head = await stage.parts.ledger.head();
-    const { counts, entries } = await run(bytes, '', imports, true);
+    const head = await gateway.parts.ledger.head();
+    const { counts, entries } = await runImport(bytes, '', imports, true);
     assert.equal(counts.new, 1);
     assert.equal(entries[0]?.about?.fingerprint, createHash('sha256').update(der).digest('hex'));
-    assert.deepEqual(await stage.parts.ledger.head(), head);
-    assert.equal((await run(bytes)).counts.imported, 1);
+    assert.deepEqual(await gateway.parts.ledger.head(), head);
+    assert.equal((await runImport(bytes)).counts.imported, 1);
   });
 
   it('resumes when the same file is uploaded after a restart, and retries rejected files', async () => {
     const names = ['first', 'second', 'third'].map((name) => `${name}@resumed.example`);
-    const files = names.map((name) => [`${name}.cer`, partner(name)] as const);
+    const files = names.map((name) => [`${name}.cer`, createCertificateDer(name)] as const);
     const bytes = await zip(Object.fromEntries([...files, ['broken.cer', Buffer.from('hello')]]));
-    const folder = join(stage.parts.layout.web, 'imports');
+    const folder = join(gateway.parts.layout.web, 'imports');
     const journal = openJournal(folder, bytes, { fileName: 'all.zip', startedAtMs: Date.now() });
     const entry = { what: 'certificate', outcome: 'imported', note: '', id: null } as const;
-    journal.add(0, [{ ...entry, file: 'first@resumed.example.cer', name: 'as told before' }]);
+    journal.add(0, [{ ...entry, file: 'first@resumed.example.cer', name: 'from the first run' }]);
     journal.add(3, [{ ...entry, file: 'broken.cer', name: 'broken', outcome: 'refused' }]);
     appendFileSync(join(folder, `${journal.file}.jsonl`), '{"at":1,"entr'); // Truncated by a crash.
-    const restarted = importsService(stage.parts);
+    const restarted = importsService(gateway.parts);
     assert.deepEqual(
-      (await restarted.unfinished()).map((job) => [job.fileName, job.files]),
-      [['all.zip', 2]],
+      (await restarted.unfinished()).map((job) => ({ fileName: job.fileName, files: job.files })),
+      [{ fileName: 'all.zip', files: 2 }],
     );
-    const job = await run(bytes, '', restarted);
+    const job = await runImport(bytes, '', restarted);
     assert.equal(job.files, 4);
     assert.equal(job.filesBefore, 1);
     assert.equal(job.counts.imported, 3);
     assert.equal(job.counts.refused, 1);
-    assert.equal(job.entries[0]?.name, 'as told before');
+    assert.equal(job.entries[0]?.name, 'from the first run');
     assert.deepEqual(await restarted.unfinished(), []);
   });
 
   it('stops with an explanation if its journal cannot be written, and the next import runs', async () => {
-    const bytes = await zip({ 'nils.cer': partner('nils@partner.example') });
-    const service = importsService({ ...stage.parts, layout: { ...stage.parts.layout, web: '/dev/null' } });
+    const bytes = await zip({ 'nils.cer': createCertificateDer('nils@partner.example') });
+    const service = importsService({
+      ...gateway.parts,
+      layout: { ...gateway.parts.layout, web: '/dev/null' },
+    });
     for (const _ of [1, 2])
-      assert.match((await run(bytes, '', service)).entries[0]?.note ?? '', /was interrupted/);
+      assert.match((await runImport(bytes, '', service)).entries[0]?.note ?? '', /was interrupted/);
   });
 
   it('keeps an approved upload from being replaced after its job is evicted, and forgets it a day later', async () => {
@@ -151,39 +159,39 @@ describe('a bulk import', () => {
   });
 
   it('decrypts each private key with its own password from the table', async () => {
-    const certificates = certificatesService(stage.parts);
+    const certificates = certificatesService(gateway.parts);
     const files: Record<string, Uint8Array> = {};
     for (const name of ['dora', 'emil']) {
       const address = `${name}@example.org`;
       const [id = ''] = await certificates.createKeys(
         { address, technology: 'smime' },
-        stage.asActor('anna'),
+        gateway.asActor('anna'),
       );
       const exported = await certificates.exportPrivate(
         { id, password: `${name}; her password` },
-        stage.asActor('anna'),
+        gateway.asActor('anna'),
       );
       files[`${name}.p12`] = exported.bytes;
     }
     const table = 'File;Password\r\nDORA.P12;"dora; her password"\r\nemil.p12;wrong\r\n';
-    const { entries } = await run(await zip(files), table);
+    const { entries } = await runImport(await zip(files), table);
     const outcomes = (file: string) => new Set(entries.filter((e) => e.file === file).map((e) => e.outcome));
     assert.ok(!outcomes('dora.p12').has('refused'));
     assert.deepEqual([...outcomes('emil.p12')], ['refused']);
     const noteOn = (list: typeof entries) => list.find(({ file }) => file === 'emil.p12')?.note ?? '';
     assert.match(noteOn(entries), /password for this file is incorrect/);
-    assert.match(noteOn((await run(await zip(files))).entries), /Enter its password/);
+    assert.match(noteOn((await runImport(await zip(files))).entries), /Enter its password/);
   });
 
   it('rejects a ZIP bomb and a damaged ZIP file, with an explanation', async () => {
     const bomb = await zip({ 'bomb.cer': Buffer.alloc(11 * 1024 * 1024) });
     assert.ok(bomb.length < 100_000);
-    const problems = async (bytes: Uint8Array): Promise<string[]> => {
+    const listProblems = async (bytes: Uint8Array): Promise<string[]> => {
       const found: string[] = [];
       for await (const { problem } of readZipFiles(bytes)) found.push(problem);
       return found;
     };
-    assert.match((await problems(bomb))[0] ?? '', /larger than 10 MB/);
-    assert.match((await problems(bomb.subarray(0, 500)))[0] ?? '', /damaged/);
+    assert.match((await listProblems(bomb))[0] ?? '', /larger than 10 MB/);
+    assert.match((await listProblems(bomb.subarray(0, 500)))[0] ?? '', /damaged/);
   });
 });

@@ -55,7 +55,7 @@ it('reports a count that failed as unknown, and keeps the others', async (t) => 
   const listQuarantinedEverywhere = () => Promise.reject(new Error('no disk'));
   const { quarantined, queued } = await countersFor(t, 'administrator', {
     ...QUEUE,
-    listQuarantinedEverywhere: listQuarantinedEverywhere,
+    listQuarantinedEverywhere,
   });
   assert.equal(quarantined, null);
   assert.equal(queued?.count, 7);

@@ -18,24 +18,24 @@ import {
   makeCertificate,
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
-let stage: RealParts;
+let gateway: RealParts;
 before(async () => {
-  stage = await realParts();
+  gateway = await realParts();
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
-const current = (shape: CertificateShape) =>
+const createValidCertificate = (shape: CertificateShape) =>
   makeCertificate({ notBefore: Date.now() - 9 * DAY, notAfter: Date.now() + 90 * DAY, ...shape });
 const zip = (files: Record<string, ReturnType<typeof makeCertificate>>): Promise<Buffer> =>
   createZip(Object.entries(files).map(([name, { certificate }]) => ({ name, bytes: certificate.der })));
 
-async function run(content: ImportContent, bytes: Buffer, isPreview = false, domains = '') {
-  const imports = importsService(stage.parts);
+async function runImport(content: ImportContent, bytes: Buffer, isPreview = false, domains = '') {
+  const imports = importsService(gateway.parts);
   const id = randomUUID();
-  const by = stage.asActor('anna');
-  await imports.upload({ id, offset: 0, bytes }, by);
+  const actor = gateway.asActor('anna');
+  await imports.upload({ id, offset: 0, bytes }, actor);
   const tables = { passwords: Buffer.alloc(0), domains: Buffer.from(domains) };
-  await imports.start({ id, fileName: 'file', content, password: '', look: isPreview, ...tables }, by);
+  await imports.start({ id, fileName: 'file', content, password: '', look: isPreview, ...tables }, actor);
   const state = () => imports.state({ id, from: 0 });
   await until(
     async () => (await state()).state === 'done',
@@ -45,9 +45,9 @@ async function run(content: ImportContent, bytes: Buffer, isPreview = false, dom
   return (await state()).entries;
 }
 
-it('trusts only current roots that are not distrusted, and only when asked', async () => {
+it('trusts only current roots that are not distrusted, and only on request', async () => {
   const ca = (name: string, shape: CertificateShape = {}) =>
-    current({ name, ca: true, usage: ['keyCertSign'], ...shape });
+    createValidCertificate({ name, ca: true, usage: ['keyCertSign'], ...shape });
   const root = ca('Root');
   const files = {
     root,
@@ -56,46 +56,46 @@ it('trusts only current roots that are not distrusted, and only when asked', asy
     distrusted: ca('Distrusted'),
   };
   const bytes = await zip(files);
-  const anchors = (): string[] =>
+  const listAnchorNames = (): string[] =>
     Object.entries(files).flatMap(([name, { certificate }]) =>
-      stage.parts.models.cas.findAnchor(certificate.sha256) ? [name] : [],
+      gateway.parts.models.cas.findAnchor(certificate.sha256) ? [name] : [],
     );
-  await run('keys', bytes);
+  await runImport('keys', bytes);
   const id = `smime/${files.distrusted.certificate.sha256}`;
-  await certificatesService(stage.parts).setTrust({ id, trust: 'distrusted' }, stage.asActor('anna'));
-  const outcomes = async (isPreview: boolean) =>
-    (await run('trusted-cas', bytes, isPreview)).map(({ outcome }) => outcome);
-  assert.deepEqual(await outcomes(true), ['new', 'already-known', 'refused', 'refused']);
-  assert.deepEqual(anchors(), []);
-  assert.deepEqual(await outcomes(false), ['imported', 'already-known', 'refused', 'refused']);
-  assert.deepEqual(anchors(), ['root']);
-  assert.equal((await outcomes(false))[0], 'already-known');
+  await certificatesService(gateway.parts).setTrust({ id, trust: 'distrusted' }, gateway.asActor('anna'));
+  const importTrustedCas = async (isPreview: boolean) =>
+    (await runImport('trusted-cas', bytes, isPreview)).map(({ outcome }) => outcome);
+  assert.deepEqual(await importTrustedCas(true), ['new', 'already-known', 'refused', 'refused']);
+  assert.deepEqual(listAnchorNames(), []);
+  assert.deepEqual(await importTrustedCas(false), ['imported', 'already-known', 'refused', 'refused']);
+  assert.deepEqual(listAnchorNames(), ['root']);
+  assert.equal((await importTrustedCas(false))[0], 'already-known');
 });
 
 it('assigns a certificate to a domain only if it names it or is listed, and can be used', async () => {
   const bytes = await zip({
-    named: current({ mail: ['domain-confidentiality-authority@named.example'] }),
-    personal: current({ mail: ['bob@provider.example'] }),
-    ours: current({ mail: ['gateway@example.org'] }),
-    expired: current({ notAfter: Date.now() - DAY }),
-    authority: current({ ca: true, usage: ['keyCertSign'] }),
+    named: createValidCertificate({ mail: ['domain-confidentiality-authority@named.example'] }),
+    personal: createValidCertificate({ mail: ['bob@provider.example'] }),
+    ours: createValidCertificate({ mail: ['gateway@example.org'] }),
+    expired: createValidCertificate({ notAfter: Date.now() - DAY }),
+    authority: createValidCertificate({ ca: true, usage: ['keyCertSign'] }),
   });
   const list = 'ours,example.org\nexpired,expired.example\nauthority,ca.example\ntypo,typo.example';
   for (const isPreview of [true, false]) {
-    const entries = await run('domain-keys', bytes, isPreview, list);
+    const entries = await runImport('domain-keys', bytes, isPreview, list);
     const refused = entries.filter(({ outcome }) => outcome === 'refused').map(({ file }) => file);
     assert.deepEqual(refused, ['personal', 'ours', 'expired', 'authority', 'typo']);
-    const assigned = [...stage.parts.models.keyAssignments.all()].map(({ target }) => target);
+    const assigned = [...gateway.parts.models.keyAssignments.all()].map(({ target }) => target);
     assert.deepEqual(assigned, isPreview ? [] : ['named.example']);
   }
 });
 
 it('never replaces a PDF password, and does not restore one that was reset', async () => {
-  const { parts } = stage;
+  const { parts } = gateway;
   const { pdf } = parts.models;
   const recipient = 'pat@patient.example';
-  const result = async (row: string, isPreview = false): Promise<string> => {
-    const [entry] = await run(
+  const importRow = async (row: string, isPreview = false): Promise<string> => {
+    const [entry] = await runImport(
       'pdf-passwords',
       Buffer.from(`recipient,password,sender\n${recipient},${row}`),
       isPreview,
@@ -107,22 +107,25 @@ it('never replaces a PDF password, and does not restore one that was reset', asy
     pdf.policy,
     { sender: 'alice@example.org', recipient },
     'spool',
-    stage.asActor('cli'),
+    gateway.asActor('cli'),
   );
-  assert.match(await result('old one,alice@example.org'), /^refused: .*is kept/);
-  assert.match(await result('old one,eve@elsewhere.example'), /^refused: .*mail domains/);
-  assert.match(await result('old one', true), /^new: .*weaker.*keep their own.*alice@example.org/);
+  assert.match(await importRow('old one,alice@example.org'), /^refused: .*is kept/);
+  assert.match(await importRow('old one,eve@elsewhere.example'), /^refused: .*mail domains/);
+  assert.match(await importRow('old one', true), /^new: .*weaker.*keep their own.*alice@example.org/);
   assert.equal(pdf.getPair('*', recipient).version, 0);
-  assert.match(await result('old one'), /^imported/);
+  assert.match(await importRow('old one'), /^imported/);
   assert.equal(pdf.resolvePairSender('carol@example.org', recipient, null), '*');
   assert.equal(pdf.resolvePairSender('alice@example.org', recipient, null), 'alice@example.org');
   assert.equal(pdf.resolvePairSender('dan@tenant.example', recipient, 'tenant'), 'dan@tenant.example');
-  assert.match(await result('old one'), /^already-known/);
-  assert.match(await result('another one'), /^refused: .*is kept/);
-  await pdfService(parts).reset({ sender: '*', recipient }, stage.asActor('anna'));
-  assert.match(await result('old one'), /^refused: .*since been reset/);
-  assert.match(await result('another one'), /^imported/);
-  const revealed = await pdfService(parts).show({ sender: '*', recipient, number: 3 }, stage.asActor('anna'));
+  assert.match(await importRow('old one'), /^already-known/);
+  assert.match(await importRow('another one'), /^refused: .*is kept/);
+  await pdfService(parts).reset({ sender: '*', recipient }, gateway.asActor('anna'));
+  assert.match(await importRow('old one'), /^refused: .*since been reset/);
+  assert.match(await importRow('another one'), /^imported/);
+  const revealed = await pdfService(parts).show(
+    { sender: '*', recipient, number: 3 },
+    gateway.asActor('anna'),
+  );
   assert.equal(revealed.password, 'another one');
 });
 
@@ -135,15 +138,15 @@ it('needs the permission for what the import does, and a reason', async () => {
       procedures: new Set(['start', 'imports.start', ...allowed]),
     };
     const services = { guard: { isGuarded: () => false }, imports: { start: async () => 'started' } };
-    const context = { caller, log: stage.parts.log, services };
+    const context = { caller, log: gateway.parts.log, services };
     return start.call(context, { id: randomUUID(), fileName: 'file', content, reason });
   };
-  const needs = {
+  const requiredProcedures = {
     'domain-keys': 'certificates.assign',
     'trusted-cas': 'certificates.setTrust',
     'pdf-passwords': 'pdf.show',
   };
-  for (const [content, procedure] of Object.entries(needs) as [ImportContent, string][]) {
+  for (const [content, procedure] of Object.entries(requiredProcedures) as [ImportContent, string][]) {
     await assert.rejects(call(content, 'migration'), { code: 'FORBIDDEN' });
     await assert.rejects(call(content, '', procedure), /Enter a reason/);
     assert.equal(await call(content, 'migration', procedure), 'started');

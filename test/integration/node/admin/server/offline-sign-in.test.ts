@@ -25,7 +25,7 @@ function nextCodeFor(owner: 'a' | 'b'): string {
 }
 const signIn = (gateway: 'a' | 'b', code: string | undefined) =>
   servers.browser().signIn(gateway, 'tina', { code });
-const events = () => servers.real.parts.ledger.read(1n, 10_000);
+const readEvents = () => servers.real.parts.ledger.read(1n, 10_000);
 const waitForEmptyOutbox = () =>
   until(
     () => servers.all.b.parts.outbox.pendingSessionEvents().length === 0,
@@ -56,8 +56,8 @@ describe('with offline operation enabled', () => {
   it('a healthy pair accepts every code on either gateway, once', async () => {
     for (const owner of ['a', 'b'] as const) {
       const code = nextCodeFor(owner);
-      const both = await Promise.all([signIn('a', code), signIn('b', code)]);
-      assert.deepEqual(both.sort(), ['signed-in', 'wrong-second-step']);
+      const results = await Promise.all([signIn('a', code), signIn('b', code)]);
+      assert.deepEqual(results.sort(), ['signed-in', 'wrong-second-step']);
     }
     assert.equal(await signIn('a', nextCodeFor('b')), 'signed-in');
     assert.equal(await signIn('b', nextCodeFor('a')), 'signed-in');
@@ -65,7 +65,7 @@ describe('with offline operation enabled', () => {
 
   it('a lone gateway accepts its own codes once, also after a restart, and records them later', async () => {
     await servers.cut();
-    const from = (await events()).length;
+    const eventsBefore = (await readEvents()).length;
     const tina = servers.browser();
     const code = nextCodeFor('b');
     assert.equal(await tina.signIn('b', 'tina', { code }), 'signed-in');
@@ -78,7 +78,7 @@ describe('with offline operation enabled', () => {
     assert.equal(await signIn('a', code), 'wrong-second-step', 'even before the use is recorded');
     await waitForEmptyOutbox();
     assert.deepEqual(
-      (await events()).slice(from).map(({ kind, reason }) => `${kind}: ${reason}`),
+      (await readEvents()).slice(eventsBefore).map(({ kind, reason }) => `${kind}: ${reason}`),
       ['OperatorAppCodeUsed: made offline on b', 'OperatorSignedIn: made offline on b'],
     );
     assert.ok(await tina.isIn('a'));

@@ -8,18 +8,18 @@ import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const domain = 'example.org';
-let stage: RealParts;
+let gateway: RealParts;
 let pdf: ReturnType<typeof pdfService>;
 before(async () => {
-  stage = await realParts();
-  pdf = pdfService(stage.parts);
+  gateway = await realParts();
+  pdf = pdfService(gateway.parts);
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
 const setPolicy = (input: object) =>
-  pdf.setPolicy({ policy: pdfPolicySchema.parse(input) }, stage.asActor('anna'));
+  pdf.setPolicy({ policy: pdfPolicySchema.parse(input) }, gateway.asActor('anna'));
 const setTemplate = (input: object) =>
-  pdf.setTemplate({ domain, template: templateSchema.parse(input) }, stage.asActor('anna'));
+  pdf.setTemplate({ domain, template: templateSchema.parse(input) }, gateway.asActor('anna'));
 
 async function apply(section: string, input: object): Promise<void> {
   const api = {
@@ -38,9 +38,9 @@ async function apply(section: string, input: object): Promise<void> {
 it('keeps `singleSignIn` until it is turned off', async () => {
   await setPolicy({ singleSignIn: true });
   await setPolicy({ bits: 100 });
-  assert.partialDeepStrictEqual(stage.parts.models.pdf.policy, { bits: 100, singleSignIn: true });
+  assert.partialDeepStrictEqual(gateway.parts.models.pdf.policy, { bits: 100, singleSignIn: true });
   await apply('pdfPolicy', { singleSignIn: false });
-  assert.ok(!('singleSignIn' in stage.parts.models.pdf.policy));
+  assert.ok(!('singleSignIn' in gateway.parts.models.pdf.policy));
 });
 
 it('keeps the contact details and URLs of a template until they are removed', async () => {

@@ -15,7 +15,7 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 const names = procedureNames(() => true);
 const listAllowedProcedures = (permissions: readonly string[], organisation: string | null = null) =>
   ACCESS_RULES.allowedProcedures({ roles: [], permissions, organisation });
-const changes = (procedures: Iterable<string>): string[] =>
+const filterChanges = (procedures: Iterable<string>): string[] =>
   [...procedures].filter((name) => !mayCall(name, ['auditor'])).sort();
 
 describe('permissions', () => {
@@ -34,22 +34,22 @@ describe('permissions', () => {
       (name) => mayCall(name, ['auditor']) && !allowed.has(name) && !name.startsWith('approvals.'),
     );
     assert.deepEqual(missing, []);
-    assert.deepEqual(changes(allowed), []);
+    assert.deepEqual(filterChanges(allowed), []);
   });
 
   it('cover the changes that each of the five built-in operator roles can make', () => {
     for (const role of ROLES.filter((name) => name.endsWith('-operator'))) {
       const own = PERMISSIONS.filter((permission) => permission.role === role).map(({ name }) => name);
       assert.deepEqual(
-        changes(listAllowedProcedures(own)),
-        changes(ACCESS_RULES.allowedProcedures({ roles: [role], organisation: null })),
+        filterChanges(listAllowedProcedures(own)),
+        filterChanges(ACCESS_RULES.allowedProcedures({ roles: [role], organisation: null })),
         role,
       );
     }
   });
 
   it('never add up to an administrator', () => {
-    const all = changes(listAllowedProcedures(PERMISSIONS.map(({ name }) => name)));
+    const all = filterChanges(listAllowedProcedures(PERMISSIONS.map(({ name }) => name)));
     const reserved = procedureNames(
       (procedure) => procedure.access === 'operators' || allowedRoles(procedure).length === 0,
     );
@@ -61,23 +61,23 @@ describe('permissions', () => {
 });
 
 describe('a custom role', () => {
-  let stage: RealParts;
+  let gateway: RealParts;
   before(async () => {
-    stage = await realParts();
+    gateway = await realParts();
   });
-  after(() => stage?.stop());
+  after(() => gateway?.stop());
 
   it('grants and withdraws access with its permissions, within the organisation, and cannot be removed while assigned', async () => {
-    const roles = createRolesService(stage.parts);
-    const operators = createOperatorsService(stage.parts);
-    const asActor = () => stage.asActor('cli');
+    const roles = createRolesService(gateway.parts);
+    const operators = createOperatorsService(gateway.parts);
+    const asActor = () => gateway.asActor('cli');
     const setOwnRoles = (ownRoles: string[]) =>
       operators.setRoles({ id: 'hanna', roles: [], ownRoles }, asActor());
     const filterAllowed = async (...names: string[]) => {
       const all = ACCESS_RULES.allowedProcedures((await operators.findAccount('hanna'))!);
       return names.filter((name) => all.has(name));
     };
-    await stage.addOperator('hanna', 'auditor');
+    await gateway.addOperator('hanna', 'auditor');
     await assert.rejects(setOwnRoles(['desk']), /Unknown role desk/);
     await assert.rejects(setOwnRoles([]), /At least one role/);
     await assert.rejects(

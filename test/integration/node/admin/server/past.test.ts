@@ -27,7 +27,7 @@ describe('procedures at a past time', () => {
   it('refuses all changes, all data that is not in the log, and operators who may not view the past', async () => {
     const web = await runningWeb();
     after(() => web.dispose());
-    const readHeaders = async (id: string, role: 'administrator' | 'user-operator') => {
+    const signInForPastView = async (id: string, role: 'administrator' | 'user-operator') => {
       await web.addOperator(id, [role]);
       const client = webClient(web.url);
       await client.signIn(id, PASSWORD);
@@ -38,14 +38,14 @@ describe('procedures at a past time', () => {
         'content-type': 'application/json',
       };
     };
-    const headers = await readHeaders('anna', 'administrator');
+    const headers = await signInForPastView('anna', 'administrator');
     for (const name of procedureNames(({ supportsPastView }) => supportsPastView === false)) {
       const post = procedures[name]!._def.type === 'mutation' && { method: 'POST', body: '{}' };
       const response = await fetch(`${web.url}/trpc/${name}`, { headers, ...post });
       assert.match(await response.text(), /"refusal":"only-now"/, name);
     }
     const asUlla = await fetch(`${web.url}/trpc/people.domains`, {
-      headers: await readHeaders('ulla', 'user-operator'),
+      headers: await signInForPastView('ulla', 'user-operator'),
     });
     assert.equal(asUlla.status, 403);
   });
@@ -70,13 +70,13 @@ describe('the services for a past time', () => {
 
   it('validate certificates as of that time', async () => {
     web.advance(40 * YEAR_MS);
-    const usable = (at: string) =>
+    const listUsability = (at: string) =>
       past.withView(at, null, async ({ services }) => {
         const { rows } = await services.certificates.list({ ...ALL, kind: 'own', technology: 'smime' });
         return [...new Set(rows.map((row) => row.usable))];
       });
-    assert.deepEqual(await usable(`${position}@${new Date().toISOString()}`), [true]);
-    assert.deepEqual(await usable(new Date(Date.now() + 39 * YEAR_MS).toISOString()), [false]);
+    assert.deepEqual(await listUsability(`${position}@${new Date().toISOString()}`), [true]);
+    assert.deepEqual(await listUsability(new Date(Date.now() + 39 * YEAR_MS).toISOString()), [false]);
     web.advance(-40 * YEAR_MS);
   });
 
@@ -110,20 +110,20 @@ describe('the services for a past time', () => {
 
 describe('cached folds', () => {
   function createCountingFolds() {
-    const happened: string[] = [];
+    const steps: string[] = [];
     const fold =
       (name: string, end?: Promise<void>): FoldTask<string> =>
       async (reportProgress) => {
-        happened.push(`fold ${name}`);
+        steps.push(`fold ${name}`);
         reportProgress({ done: 1, total: 2 });
         await end;
-        return { value: name, dispose: async () => void happened.push(`drop ${name}`) };
+        return { value: name, dispose: async () => void steps.push(`drop ${name}`) };
       };
-    return { happened, fold };
+    return { happened: steps, fold };
   }
 
   it('are limited: the least recently used is evicted, but never one that is in use', async () => {
-    const { happened, fold } = createCountingFolds();
+    const { happened: steps, fold } = createCountingFolds();
     const folds = new FoldCache<string>(2);
     const gate = Promise.withResolvers<void>();
     const first = folds.use('a', fold('a'), () => gate.promise);
@@ -131,11 +131,11 @@ describe('cached folds', () => {
     const third = folds.use('c', fold('c'), () => gate.promise);
     const fourth = folds.use('d', fold('d'), async (value) => value);
     await turn();
-    assert.deepEqual(happened, ['fold a', 'fold b', 'drop b', 'fold c']);
+    assert.deepEqual(steps, ['fold a', 'fold b', 'drop b', 'fold c']);
     gate.resolve();
     await Promise.all([first, third, fourth]);
     await folds.stop();
-    assert.deepEqual(happened.slice(4), ['drop a', 'fold d', 'drop c', 'drop d']);
+    assert.deepEqual(steps.slice(4), ['drop a', 'fold d', 'drop c', 'drop d']);
   });
 
   it('report the progress of a long fold, and retry a failed one', async () => {

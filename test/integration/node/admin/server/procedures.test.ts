@@ -39,9 +39,9 @@ describe('roles', () => {
     const shared =
       /^(?:certificates\.(?:look|import|setTrust|revoke|assign|unassign)|imports\.\w+|authorities\.requestForPerson)$/;
     for (const name of own.filter((n) => getProcedure(n)._def.meta!.isMutation && !shared.test(n))) {
-      const able = ROLES.filter((role) => mayCall(name, [role]));
-      assert.ok(able.includes('administrator'), name);
-      assert.ok(able.length <= 2, `${name}: ${able}`);
+      const allowedRoles = ROLES.filter((role) => mayCall(name, [role]));
+      assert.ok(allowedRoles.includes('administrator'), name);
+      assert.ok(allowedRoles.length <= 2, `${name}: ${allowedRoles}`);
     }
   });
 
@@ -237,10 +237,10 @@ describe('the running admin API', () => {
     const { published, version } = data as { published: { book: { rules: unknown[] } }; version: number };
     const ruleSet = { ...published.book, rules: published.book.rules.slice(1) };
     assert.equal((await admin.mutate('policy.saveDraft', { book: ruleSet, version })).status, 200);
-    const late = await admin.mutate('policy.publish', { version, reason: 'simpler' });
-    assert.equal(late.error?.data.refusal, 'conflict');
-    const now = await admin.mutate('policy.publish', { version: version + 1, reason: 'simpler' });
-    assert.equal(now.status, 200);
+    const stale = await admin.mutate('policy.publish', { version, reason: 'simpler' });
+    assert.equal(stale.error?.data.refusal, 'conflict');
+    const current = await admin.mutate('policy.publish', { version: version + 1, reason: 'simpler' });
+    assert.equal(current.status, 200);
     assert.equal((await policyState(web)).published?.book.rules.length, ruleSet.rules.length);
   });
 

@@ -26,7 +26,8 @@ function createZip(command: string, names = Object.keys(FILES).join(' ')): Buffe
 }
 const read = (zip: Buffer, ...passwords: string[]): Promise<ZipFile[]> =>
   Array.fromAsync(readZipFiles(zip, () => passwords));
-const contents = (files: ZipFile[]) => Object.fromEntries(files.map(({ name, bytes }) => [name, bytes]));
+const contentsByName = (files: ZipFile[]) =>
+  Object.fromEntries(files.map(({ name, bytes }) => [name, bytes]));
 
 const COMMANDS = [
   'zip -P secret',
@@ -37,24 +38,25 @@ const COMMANDS = [
 for (const command of COMMANDS) {
   it(`opens the output of ${command} with the right password only`, async () => {
     const zip = createZip(command);
-    assert.deepEqual(contents(await read(zip, 'wrong', 'secret')), FILES);
+    assert.deepEqual(contentsByName(await read(zip, 'wrong', 'secret')), FILES);
     for (const { problem } of await read(zip)) assert.match(problem, /enter its password/);
     // Of this many, some pass ZipCrypto's one-byte check.
-    const wrong = Array.from({ length: command.includes('AES') ? 3 : 2000 }, (_, i) => `wrong ${i}`);
-    for (const { problem } of (await read(zip, ...wrong)).slice(1)) assert.match(problem, /is incorrect/);
+    const wrongPasswords = Array.from({ length: command.includes('AES') ? 3 : 2000 }, (_, i) => `wrong ${i}`);
+    for (const { problem } of (await read(zip, ...wrongPasswords)).slice(1))
+      assert.match(problem, /is incorrect/);
   });
 }
 
 it('accepts a password in UTF-8 and in the code pages of Windows', async () => {
   for (const bytes of ['Gr\\xc3\\xbc\\xc3\\x9fe', 'Gr\\xfc\\xdfe', 'Gr\\x81\\xe1e'])
-    assert.deepEqual(contents(await read(createZip(`zip -P $'${bytes}'`), 'Grüße')), FILES, bytes);
+    assert.deepEqual(contentsByName(await read(createZip(`zip -P $'${bytes}'`), 'Grüße')), FILES, bytes);
 });
 
 it('opens a nested ZIP file with its own password', async () => {
   writeFileSync(join(folder, 'inner.zip'), createZip('zip -P inner', 'text.pem'));
   const zip = createZip('7z a -tzip -mem=AES256 -pouter', 'inner.zip');
   const files = readZipFiles(zip, (_, archive) => [archive === 'inner.zip' ? 'inner' : 'outer']);
-  assert.deepEqual(contents(await Array.fromAsync(files)), { 'inner.zip/text.pem': FILES['text.pem'] });
+  assert.deepEqual(contentsByName(await Array.fromAsync(files)), { 'inner.zip/text.pem': FILES['text.pem'] });
 });
 
 it('names an unsupported compression method', async () => {

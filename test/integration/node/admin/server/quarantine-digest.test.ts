@@ -29,12 +29,12 @@ const DAY_MS = 86_400_000;
 const settings = { time: '00:00', zone: 'UTC', to: ['olga@example.org'] };
 
 describe('the daily quarantine digest', () => {
-  let real: RealParts;
+  let gateway: RealParts;
   let key: KeyObject;
   let rows: QuarantineRow[] = [];
-  const parts = (node: string): DigestDeps => ({
-    ...real.parts,
-    settings: { ...real.parts.settings, node },
+  const depsFor = (node: string): DigestDeps => ({
+    ...gateway.parts,
+    settings: { ...gateway.parts.settings, node },
     queue: {
       listQuarantinedEverywhere: async (query) => {
         const list = filterQuarantineRows(rows, query);
@@ -42,8 +42,8 @@ describe('the daily quarantine digest', () => {
       },
     },
   });
-  const mails = async (): Promise<string[]> => {
-    const folder = real.parts.layout.queueReady;
+  const readQueuedMessages = async (): Promise<string[]> => {
+    const folder = gateway.parts.layout.queueReady;
     const texts = (existsSync(folder) ? readdirSync(folder) : []).map(async (name) => {
       const file = await openSealedFile<QueueHeader>(join(folder, name), async (box) =>
         openWithPrivateKey(key, box),
@@ -56,46 +56,46 @@ describe('the daily quarantine digest', () => {
   };
 
   before(async () => {
-    real = await realParts();
+    gateway = await realParts();
     key = importBoxPrivateKey(newBoxKey().privateKey);
-    mkdirSync(dirname(real.parts.layout.queuePublicKey), { recursive: true });
-    mkdirSync(real.parts.layout.queueReady, { recursive: true });
-    writeFileSync(real.parts.layout.queuePublicKey, exportRawPublicKey(key));
+    mkdirSync(dirname(gateway.parts.layout.queuePublicKey), { recursive: true });
+    mkdirSync(gateway.parts.layout.queueReady, { recursive: true });
+    writeFileSync(gateway.parts.layout.queuePublicKey, exportRawPublicKey(key));
   });
-  after(() => real?.stop());
+  after(() => gateway?.stop());
 
   it('cannot be sent to an external address', async () => {
     const strangers = { ...settings, to: ['eve@partner.example'] };
     await assert.rejects(
-      createDigestService(real.parts).setDigest(strangers, real.asActor('cli')),
+      createDigestService(gateway.parts).setDigest(strangers, gateway.asActor('cli')),
       /mail domains/,
     );
   });
 
   it('is sent by one of two gateways, once a day, and not if the quarantine is empty', async () => {
-    const gateways = ['gateway-1', 'gateway-2'].map((node) => createDigestJob(parts(node)));
+    const gateways = ['gateway-1', 'gateway-2'].map((node) => createDigestJob(depsFor(node)));
     const pollBoth = (): Promise<unknown> => Promise.all(gateways.map((poll) => poll()));
     rows = [
       quarantineRow('anna@example.org'),
       { ...quarantineRow('eve@partner.example'), rule: '(virus found)' },
     ];
     await pollBoth();
-    assert.equal((await mails()).length, 0, 'off until it is set');
-    await createDigestService(real.parts).setDigest(settings, real.asActor('cli'));
+    assert.equal((await readQueuedMessages()).length, 0, 'off until it is set');
+    await createDigestService(gateway.parts).setDigest(settings, gateway.asActor('cli'));
     await pollBoth();
-    assert.equal((await mails()).length, 0, 'its time had already passed when it was set');
-    real.advance(DAY_MS);
+    assert.equal((await readQueuedMessages()).length, 0, 'its time had already passed when it was set');
+    gateway.advance(DAY_MS);
     await pollBoth();
     await pollBoth();
-    const [text = '', ...others] = await mails();
+    const [text = '', ...others] = await readQueuedMessages();
     assert.equal(others.length, 0);
     assert.match(text, /To: <?olga@example\.org/);
     assert.match(text, /anna@example\.org/);
     assert.match(decodeQuotedPrintable(text), /example \(virus found\)/);
-    real.advance(DAY_MS);
+    gateway.advance(DAY_MS);
     rows = [];
     await pollBoth();
-    assert.equal((await mails()).length, 1);
+    assert.equal((await readQueuedMessages()).length, 1);
   });
 });
 

@@ -40,21 +40,21 @@ const PREVIEW = {
 
 const REFUSED = { code: 'not-allowed' };
 
-async function twoGateways(t: TestContext) {
+async function startTwoGateways(t: TestContext) {
   const { parts, asActor, advance, stop } = await realParts();
   const { layout, ledger, nowMs, log } = parts;
   const spoolId = newSpoolId('two', 1, Date.now());
   mkdirSync(layout.spoolQuarantine, { recursive: true });
-  function hold(holdId: string): string {
+  function addToQuarantine(holdId: string): string {
     writeFileSync(quarantineFilePath(layout, holdId), '');
     const envelope = { sender: 'anna@example.org', recipients: ['otto@old.example'], organisation: 'town' };
     writeSidecar(layout, { v: 1, holdId, spoolId, ...envelope, sizeBytes: 0, reason: 'test', heldAtMs: 1 });
     return holdId;
   }
-  const read = async () => ({ kind: 'done', report: PREVIEW }) as const;
+  const runPreview = async () => ({ kind: 'done', report: PREVIEW }) as const;
   const server = await serveQuarantine(
     layout,
-    { run: read } as never,
+    { run: runPreview } as never,
     createPreviewGate(ledger, nowMs),
     {} as never,
     log,
@@ -78,8 +78,8 @@ async function twoGateways(t: TestContext) {
       { node: 'two', name: 'gw-2', response: await query('two') },
     ],
   } as unknown as OtherGateways;
-  const empty = { listQuarantined: () => [], findCandidates: () => [] } as unknown as LocalQueue;
-  const queue = createClusterQueue(empty, gateways, async (_, query) =>
+  const emptyQueue = { listQuarantined: () => [], findCandidates: () => [] } as unknown as LocalQueue;
+  const queue = createClusterQueue(emptyQueue, gateways, async (_, query) =>
     JSON.stringify(await createPeerRequestDispatcher(queueHandlers(remoteQueue))(JSON.parse(query))),
   );
   return {
@@ -88,17 +88,17 @@ async function twoGateways(t: TestContext) {
     quarantine,
     parts,
     service: createPreviewService({ ...parts, queue }),
-    holdId: hold(buildQuarantineId(spoolId, ['a'])),
-    otherId: hold(buildQuarantineId(spoolId, ['b'])),
-    damagedId: hold(allocateDamagedHoldId(layout, spoolId)),
-    recorded: async () =>
-      (await ledger.readStream(messageStream(spoolId))).map(({ kind, actor, reason }) => [
+    holdId: addToQuarantine(buildQuarantineId(spoolId, ['a'])),
+    otherId: addToQuarantine(buildQuarantineId(spoolId, ['b'])),
+    damagedId: addToQuarantine(allocateDamagedHoldId(layout, spoolId)),
+    readRecordedEvents: async () =>
+      (await ledger.readStream(messageStream(spoolId))).map(({ kind, actor, reason }) => ({
         kind,
         actor,
         reason,
-      ]),
+      })),
     /** Returns the request's ID. */
-    async record(
+    async recordAction(
       part: string,
       reason = 'test',
       type: 'HeldMailPreviewed' | 'HeldMailReturned' = 'HeldMailPreviewed',
@@ -118,13 +118,17 @@ async function twoGateways(t: TestContext) {
 }
 
 describe('the preview of a quarantined message', () => {
-  it('is open to administrators and to one permission, and to a token only by name', () => {
-    const isAllowed = (rights: object, name = 'queue.preview'): boolean =>
-      ACCESS_RULES.allowedProcedures({ roles: [], organisation: null, ...rights }).has(name);
+  const isAllowed = (rights: object, name = 'queue.preview'): boolean =>
+    ACCESS_RULES.allowedProcedures({ roles: [], organisation: null, ...rights }).has(name);
+
+  it('is allowed for administrators and no other role', () => {
     assert.deepEqual(
       ROLES.filter((role) => isAllowed({ roles: [role] })),
       ['administrator'],
     );
+  });
+
+  it('is allowed by one permission, which lists the quarantine but changes nothing', () => {
     const permissions = PERMISSIONS.map(({ name }) => name).filter((name) =>
       isAllowed({ permissions: [name] }),
     );
@@ -132,12 +136,15 @@ describe('the preview of a quarantined message', () => {
     assert.equal(isAllowed({ permissions }, 'queue.heldEverywhere'), true);
     assert.equal(isAllowed({ permissions }, 'queue.release'), false);
     assert.equal(isAllowed({ permissions }, 'queue.setPreview'), false);
+  });
+
+  it('is allowed for an API token only if its scope names the procedure', () => {
     const procedure = ACCESS_RULES.procedures.find(({ name }) => name === 'queue.preview')!;
     assert.deepEqual(scopesAllowing(procedure), ['queue.preview']);
   });
 
   it('is off until it is turned on, and recorded only if the message can be opened', async (t) => {
-    const { service, asActor, holdId, damagedId, recorded, parts } = await twoGateways(t);
+    const { service, asActor, holdId, damagedId, readRecordedEvents, parts } = await startTwoGateways(t);
     await assert.rejects(service.show({ holdId }, asActor('anna')), /turned off/);
     await recordSetting(parts, previewSetting, true, asActor('admin'));
     await assert.rejects(service.show({ holdId: damagedId }, asActor('anna')), /damaged/);
@@ -145,31 +152,39 @@ describe('the preview of a quarantined message', () => {
     await assert.rejects(service.show({ holdId, organisation: 'first' }, asActor('anna')), {
       code: 'unknown',
     });
-    assert.deepEqual(await recorded(), []);
+    assert.deepEqual(await readRecordedEvents(), []);
     assert.deepEqual(
       await service.show({ holdId, organisation: 'town' }, asActor('anna', 'case 7')),
       PREVIEW,
     );
-    assert.deepEqual(await recorded(), [['HeldMailPreviewed', 'operator/anna', 'case 7']]);
+    assert.deepEqual(await readRecordedEvents(), [
+      { kind: 'HeldMailPreviewed', actor: 'operator/anna', reason: 'case 7' },
+    ]);
   });
 
-  it('is returned by `protect` once per recorded preview, which must be recent, for that message, and have a reason', async (t) => {
-    const { asActor, advance, holdId, otherId, record, quarantine, parts } = await twoGateways(t);
-    const open = (requestId: string) => quarantine.preview({ holdId, requestId });
-    await assert.rejects(open(await record(holdId)), /turned off/);
+  it('is refused by `protect` unless it is turned on and was recorded for that message with a reason', async (t) => {
+    const { asActor, holdId, otherId, recordAction, quarantine, parts } = await startTwoGateways(t);
+    const requestPreview = (requestId: string) => quarantine.preview({ holdId, requestId });
+    await assert.rejects(requestPreview(await recordAction(holdId)), /turned off/);
     await recordSetting(parts, previewSetting, true, asActor('admin'));
-    await assert.rejects(open('never recorded'), REFUSED);
-    await assert.rejects(open(await record(otherId)), REFUSED);
-    await assert.rejects(open(await record(holdId, '')), REFUSED);
-    await assert.rejects(open(await record(holdId, 'test', 'HeldMailReturned')), REFUSED);
-    const first = await record(holdId);
-    const second = await record(holdId);
-    const results = await Promise.allSettled([open(first), open(first)]);
+    await assert.rejects(requestPreview('never recorded'), REFUSED);
+    await assert.rejects(requestPreview(await recordAction(otherId)), REFUSED);
+    await assert.rejects(requestPreview(await recordAction(holdId, '')), REFUSED);
+    await assert.rejects(requestPreview(await recordAction(holdId, 'test', 'HeldMailReturned')), REFUSED);
+  });
+
+  it('is returned by `protect` once per record, even after a restart, and only within a minute', async (t) => {
+    const { asActor, advance, holdId, recordAction, quarantine, parts } = await startTwoGateways(t);
+    const requestPreview = (requestId: string) => quarantine.preview({ holdId, requestId });
+    await recordSetting(parts, previewSetting, true, asActor('admin'));
+    const first = await recordAction(holdId);
+    const second = await recordAction(holdId);
+    const results = await Promise.allSettled([requestPreview(first), requestPreview(first)]);
     assert.deepEqual(results.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
     advance(1000);
-    const restarted = createPreviewGate(parts.ledger, parts.nowMs);
-    await assert.rejects(restarted({ holdId, requestId: first }), REFUSED);
+    const gateAfterRestart = createPreviewGate(parts.ledger, parts.nowMs);
+    await assert.rejects(gateAfterRestart({ holdId, requestId: first }), REFUSED);
     advance(60_000);
-    await assert.rejects(open(second), REFUSED);
+    await assert.rejects(requestPreview(second), REFUSED);
   });
 });

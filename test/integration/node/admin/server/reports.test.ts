@@ -49,16 +49,16 @@ const MONTH = addMonths(toMonth(Date.now(), ZONE), 1);
 const START_MS = monthStartMs(MONTH, ZONE);
 const END_MS = monthStartMs(addMonths(MONTH, 1), ZONE);
 
-const recipientRecord = (recipient: string, protection: string, more = {}) => ({
+const recipientRecord = (recipient: string, protection: string, rest = {}) => ({
   recipient,
   rule: null,
   reasons: [],
   end: 'delivered',
   why: '',
   copies: [{ queueId: 'q', deliverTo: recipient, protection }],
-  ...more,
+  ...rest,
 });
-const decidedRecord = (spoolId: string, recipients: object[], more = {}) => ({
+const decidedRecord = (spoolId: string, recipients: object[], rest = {}) => ({
   event: 'decided',
   spoolId,
   atMs: START_MS,
@@ -71,9 +71,9 @@ const decidedRecord = (spoolId: string, recipients: object[], more = {}) => ({
   verdict: NO_PROTECTION,
   recipients,
   stages: [],
-  ...more,
+  ...rest,
 });
-const sent = (traceId: string, recipient: string, tls: string | null, event = 'delivered') => ({
+const sendRecord = (traceId: string, recipient: string, tls: string | null, event = 'delivered') => ({
   event,
   traceId,
   queueId: 'q',
@@ -107,9 +107,9 @@ const summariseReport = ({ rows }: MonthlyReport): string[] =>
     )
     .sort();
 
-async function stage(t: TestContext) {
-  const real = await realParts();
-  const { layout, log, models, nowMs } = real.parts;
+async function setUp(t: TestContext) {
+  const shared = await realParts();
+  const { layout, log, models, nowMs } = shared.parts;
   const key = importBoxPrivateKey(newBoxKey().privateKey);
   for (const folder of [dirname(layout.queuePublicKey), layout.queueReady])
     mkdirSync(folder, { recursive: true });
@@ -131,7 +131,7 @@ async function stage(t: TestContext) {
         const deliveries = decisions.flatMap(({ spoolId, atMs, recipients }) =>
           (recipients as ReturnType<typeof recipientRecord>[])
             .flatMap(({ copies }) => copies)
-            .map(({ deliverTo }) => ({ ...sent(spoolId, deliverTo, TLS), atMs })),
+            .map(({ deliverTo }) => ({ ...sendRecord(spoolId, deliverTo, TLS), atMs })),
         );
         this.write('protect', ...decisions);
         this.write('send', ...deliveries);
@@ -147,11 +147,11 @@ async function stage(t: TestContext) {
   }
   const first = await gateway('first');
   const second = await gateway('second');
-  t.after(() => Promise.all([first.close(), second.close()]).then(real.stop));
+  t.after(() => Promise.all([first.close(), second.close()]).then(shared.stop));
   const peer = { isUp: true };
   const deps: EmailDeps = {
-    ...real.parts,
-    settings: { ...real.parts.settings, timeZone: ZONE },
+    ...shared.parts,
+    settings: { ...shared.parts.settings, timeZone: ZONE },
     localReports: {
       month: (query) => first.reports().month(query),
       steps: (query) => first.reports().steps(query),
@@ -172,16 +172,16 @@ async function stage(t: TestContext) {
   };
   const service = reportsService(deps);
   return {
-    real,
+    shared,
     deps,
     service,
     first,
     second,
     peer,
     report: (month = MONTH) => service.monthly({ month, by: 'external' }),
-    advanceTo: (atMs: number) => real.advance(atMs - nowMs()),
+    advanceTo: (atMs: number) => shared.advance(atMs - nowMs()),
     /** Takes the emails out of the queue. */
-    emails: () =>
+    takeEmails: () =>
       Promise.all(
         readdirSync(layout.queueReady).map(async (name) => {
           const path = join(layout.queueReady, name);
@@ -197,8 +197,8 @@ async function stage(t: TestContext) {
 }
 
 it('counts each recipient once by method and TLS, whatever the order of the records', async (t) => {
-  const { first, second, report, service, advanceTo } = await stage(t);
-  first.write('send', sent('m1', 'early@b.example', TLS));
+  const { first, second, report, service, advanceTo } = await setUp(t);
+  first.write('send', sendRecord('m1', 'early@b.example', TLS));
   assert.deepEqual(summariseReport(await report()), []);
   const message = decidedRecord('m1', [
     recipientRecord('x@a.example', 'smime signed and encrypted'),
@@ -210,22 +210,22 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
     recipientRecord('held@c.example', '', { end: 'hold', copies: [] }),
   ]);
   first.write('protect', message, message);
-  first.write('send', sent('m1', 'late@b.example', TLS, 'deferred'));
+  first.write('send', sendRecord('m1', 'late@b.example', TLS, 'deferred'));
   assert.deepEqual(summariseReport(await report()), ['outgoing b.example tls 1']);
   first.write(
     'send',
-    ...['x@a.example', 'y@A.example', 'own@a.example'].map((address) => sent('m1', address, null)),
+    ...['x@a.example', 'y@A.example', 'own@a.example'].map((address) => sendRecord('m1', address, null)),
   );
-  second.write('send', sent('m4', 'x@a.example', TLS));
-  first.write('send', sent('m1', 'late@b.example', null));
+  second.write('send', sendRecord('m4', 'x@a.example', TLS));
+  first.write('send', sendRecord('m1', 'late@b.example', null));
   first.deliver(decidedRecord('m1', [recipientRecord('held@c.example', 'webmail')]));
-  const inward = { zone: 'outside', sender: 'x@a.example' };
+  const incomingFields = { zone: 'outside', sender: 'x@a.example' };
   const verdict = { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'openpgp' }] };
   second.write('receive', receivedRecord('m2', TLS), receivedRecord('m3', null));
   second.write(
     'protect',
-    decidedRecord('m2', [recipientRecord('anna@example.org', 'clear')], inward),
-    decidedRecord('m3', [recipientRecord('anna@example.org', 'clear')], { ...inward, verdict }),
+    decidedRecord('m2', [recipientRecord('anna@example.org', 'clear')], incomingFields),
+    decidedRecord('m3', [recipientRecord('anna@example.org', 'clear')], { ...incomingFields, verdict }),
     decidedRecord('m4', [recipientRecord('x@a.example', 'smime encrypted')]),
   );
   const result = await report();
@@ -250,9 +250,9 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
 });
 
 it('counts an incoming message once if another gateway carries out its decision, or has to decide again', async (t) => {
-  const { first, second, report, advanceTo } = await stage(t);
-  const incomingRecord = (more = {}, id = 'm1') =>
-    decidedRecord(id, [recipientRecord('anna@example.org', 'none', more)], {
+  const { first, second, report, advanceTo } = await setUp(t);
+  const incomingRecord = (rest = {}, id = 'm1') =>
+    decidedRecord(id, [recipientRecord('anna@example.org', 'none', rest)], {
       zone: 'outside',
       sender: 'x@a.example',
     });
@@ -267,15 +267,15 @@ it('counts an incoming message once if another gateway carries out its decision,
 });
 
 it('counts a partly encrypted message as unencrypted, and a forwarded one in both directions', async (t) => {
-  const { first, service } = await stage(t);
+  const { first, service } = await setUp(t);
   const verdict = { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'smime', whole: false }] };
   const copies = ['anna@example.org', 'anna@home.example'].map((deliverTo) => ({
     queueId: 'q',
     deliverTo,
     protection: 'clear',
   }));
-  const inward = { zone: 'outside', sender: 'x@a.example', verdict };
-  first.deliver(decidedRecord('m1', [recipientRecord('anna@example.org', '', { copies })], inward));
+  const incomingFields = { zone: 'outside', sender: 'x@a.example', verdict };
+  first.deliver(decidedRecord('m1', [recipientRecord('anna@example.org', '', { copies })], incomingFields));
   assert.deepEqual(summariseReport(await service.monthly({ month: MONTH, by: 'internal' })), [
     'incoming example.org tlsUnknown 1',
     'outgoing example.org tls 1',
@@ -283,7 +283,7 @@ it('counts a partly encrypted message as unencrypted, and a forwarded one in bot
 });
 
 it('counts a PDF with an online copy only as a PDF, and only once it has left', async (t) => {
-  const { first, report } = await stage(t);
+  const { first, report } = await setUp(t);
   const events = { bounced: 'bounced', deferred: 'deferred', sent: 'delivered' };
   for (const [name, event] of Object.entries(events)) {
     const address = `x@${name}.example`;
@@ -292,19 +292,26 @@ it('counts a PDF with an online copy only as a PDF, and only once it has left', 
       { queueId: 'q', deliverTo: address, protection: 'pdf' },
     ];
     first.write('protect', decidedRecord(name, [recipientRecord(address, '', { copies })]));
-    first.write('send', { ...sent(name, address, TLS), queueId: 'online' }, sent(name, address, TLS, event));
+    first.write(
+      'send',
+      { ...sendRecord(name, address, TLS), queueId: 'online' },
+      sendRecord(name, address, TLS, event),
+    );
   }
   assert.deepEqual(summariseReport(await report()), ['outgoing sent.example pdf 1']);
 });
 
 it('counts a webmail message once its notification has left or it has been read', async (t) => {
-  const { first, report } = await stage(t);
+  const { first, report } = await setUp(t);
   const events = { bounced: 'bounced', read: 'bounced', sent: 'delivered' };
   for (const [name, event] of Object.entries(events)) {
     const address = `x@${name}.example`;
     const notices = [{ purpose: 'notification', queueId: 'n', to: address }];
     first.write('protect', decidedRecord(name, [recipientRecord(address, 'webmail', { notices })]));
-    first.write('send', sent(name, address, TLS), { ...sent(name, address, TLS, event), queueId: 'n' });
+    first.write('send', sendRecord(name, address, TLS), {
+      ...sendRecord(name, address, TLS, event),
+      queueId: 'n',
+    });
   }
   assert.deepEqual(summariseReport(await report()), ['outgoing sent.example webmail 1']);
   for (const name of ['read', 'sent'])
@@ -322,7 +329,7 @@ it('counts a webmail message once its notification has left or it has been read'
 });
 
 it('counts the messages of demo mode only while it lasts', async (t) => {
-  const { first, report, service, advanceTo } = await stage(t);
+  const { first, report, service, advanceTo } = await setUp(t);
   await first.restart(() => {}, { isDemo: true });
   first.deliver(
     decidedRecord('m1', [recipientRecord('x@demo.example', 'pdf')], { isDemo: true }),
@@ -345,7 +352,7 @@ it('counts the messages of demo mode only while it lasts', async (t) => {
 });
 
 it('counts only mail that has left: once, and in the month of its delivery', async (t) => {
-  const { first, second, report } = await stage(t);
+  const { first, second, report } = await setUp(t);
   const names = ['queued', 'bounced', 'deleted', 'before', 'after', 'late'];
   const message = decidedRecord(
     'm1',
@@ -354,14 +361,14 @@ it('counts only mail that has left: once, and in the month of its delivery', asy
   first.write('protect', message);
   first.write(
     'send',
-    sent('m1', 'x@bounced.example', TLS, 'bounced'),
-    sent('m1', 'x@deleted.example', null, 'removed'),
-    sent('m1', 'x@before.example', TLS),
+    sendRecord('m1', 'x@bounced.example', TLS, 'bounced'),
+    sendRecord('m1', 'x@deleted.example', null, 'removed'),
+    sendRecord('m1', 'x@before.example', TLS),
   );
   // The second gateway takes the message over, decides it again, and sends the remaining copies.
   second.write('protect', message);
-  second.write('send', sent('m1', 'x@after.example', TLS), {
-    ...sent('m1', 'x@late.example', TLS),
+  second.write('send', sendRecord('m1', 'x@after.example', TLS), {
+    ...sendRecord('m1', 'x@late.example', TLS),
     atMs: END_MS,
   });
   first.deliver(
@@ -377,7 +384,7 @@ it('counts only mail that has left: once, and in the month of its delivery', asy
 });
 
 it("begins a month at midnight in the gateway's time zone", async (t) => {
-  const { first, report } = await stage(t);
+  const { first, report } = await setUp(t);
   const recordAt = (atMs: number) =>
     decidedRecord(`m${atMs}`, [recipientRecord(`x@${atMs}.example`, 'pdf')], { atMs });
   first.deliver(recordAt(START_MS - 1), recordAt(START_MS), recordAt(END_MS - 1), recordAt(END_MS));
@@ -390,7 +397,7 @@ it("begins a month at midnight in the gateway's time zone", async (t) => {
 });
 
 it('keeps its counts when journals are moved or rotated, and names what is missing', async (t) => {
-  const { first, report, peer } = await stage(t);
+  const { first, report, peer } = await setUp(t);
   const file = first.file('protect');
   first.deliver(decidedRecord('m1', [recipientRecord('x@a.example', 'pdf')]));
   await report();
@@ -407,7 +414,7 @@ it('keeps its counts when journals are moved or rotated, and names what is missi
       `${JSON.stringify(decidedRecord('m9', [recipientRecord('x@a.example', 'pdf')], { atMs: untilMs }))}\n`,
     );
     renameSync(`${file}.new`, file);
-    first.write('send', sent('m9', 'x@a.example', TLS));
+    first.write('send', sendRecord('m9', 'x@a.example', TLS));
   });
   peer.isUp = false;
   const result = await report();
@@ -419,7 +426,7 @@ it('keeps its counts when journals are moved or rotated, and names what is missi
 });
 
 it('names the time before an older gateway began to count, and a gateway that was removed', async (t) => {
-  const { deps } = await stage(t);
+  const { deps } = await setUp(t);
   const nowMs = Date.now();
   const event = (kind: string, node: string, at: number) => ({
     kind,
@@ -476,11 +483,14 @@ it('names the time before an older gateway began to count, and a gateway that wa
 });
 
 it('shows and sends each organisation only its own mail', async (t) => {
-  const { real, first, service, emails, advanceTo } = await stage(t);
-  await usersService(real.parts).addDomain({ domain: 'clinic.example' }, real.asActor('cli'));
-  const organisations = createOrganisationsService(real.parts);
-  await organisations.add({ name: 'clinic' }, real.asActor('cli'));
-  await organisations.assignDomain({ domain: 'clinic.example', organisation: 'clinic' }, real.asActor('cli'));
+  const { shared, first, service, takeEmails, advanceTo } = await setUp(t);
+  await usersService(shared.parts).addDomain({ domain: 'clinic.example' }, shared.asActor('cli'));
+  const organisations = createOrganisationsService(shared.parts);
+  await organisations.add({ name: 'clinic' }, shared.asActor('cli'));
+  await organisations.assignDomain(
+    { domain: 'clinic.example', organisation: 'clinic' },
+    shared.asActor('cli'),
+  );
   first.deliver(
     decidedRecord('m1', [recipientRecord('x@secret.example', 'pdf')]),
     decidedRecord('m2', [recipientRecord('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
@@ -488,52 +498,58 @@ it('shows and sends each organisation only its own mail', async (t) => {
   const web = await runningWeb();
   await web.dispose(); // Only the reports are called.
   const all = { ...web.services, reports: service };
-  const { reports } = scopedServices(all, real.parts, async () => [])('clinic').services;
+  const { reports } = scopedServices(all, shared.parts, async () => [])('clinic').services;
   assert.deepEqual(summariseReport(await reports.monthly({ month: MONTH, by: 'internal' })), [
     'outgoing clinic.example pdf 1',
   ]);
   await assert.rejects(reports.monthly({ by: 'external', organisation: 'first' }), /no organisation/);
-  await assert.rejects(service.send({}, real.asActor('cli')), /no recipients/);
-  await assert.rejects(service.setRecipients({ to: ['eve@a.example'] }, real.asActor('cli')), /mail domains/);
-  await service.setRecipients({ to: ['it@clinic.example'] }, real.asActor('cli'));
+  await assert.rejects(service.send({}, shared.asActor('cli')), /no recipients/);
+  await assert.rejects(
+    service.setRecipients({ to: ['eve@a.example'] }, shared.asActor('cli')),
+    /mail domains/,
+  );
+  await service.setRecipients({ to: ['it@clinic.example'] }, shared.asActor('cli'));
   advanceTo(END_MS);
-  assert.deepEqual(await service.send({}, real.asActor('cli')), { month: MONTH, to: ['it@clinic.example'] });
-  const [email, ...more] = await emails();
-  assert.deepEqual(more, []);
+  assert.deepEqual(await service.send({}, shared.asActor('cli')), {
+    month: MONTH,
+    to: ['it@clinic.example'],
+  });
+  const [email, ...rest] = await takeEmails();
+  assert.deepEqual(rest, []);
   assert.match(email!.text, /Outgoing: 1 \(100% encrypted\)/);
   assert.match(email!.csv, /"outgoing","'=lab\.example","1"/);
   assert.doesNotMatch(email!.csv + email!.text, /secret/);
 });
 
 it('emails each month once, late if need be, and waits a while for a missing gateway', async (t) => {
-  const { real, deps, first, peer, service, emails, advanceTo } = await stage(t);
+  const { shared, deps, first, peer, service, takeEmails, advanceTo } = await setUp(t);
   first.deliver(decidedRecord('m1', [recipientRecord('x@a.example', 'clear')]));
   /** Each run is a newly started leader, and a gateway that does not lead. */
-  async function run() {
+  async function runMonthlyJob() {
     await Promise.all([true, false].map((leads) => createMonthlyReportJob(deps, async () => leads)()));
-    return emails();
+    return takeEmails();
   }
   advanceTo(START_MS + DAY_MS);
-  assert.deepEqual(await run(), [], 'off by default');
-  await service.setRecipients({ to: ['it@example.org'] }, real.asActor('cli'));
-  assert.deepEqual(await run(), [], 'the month is not over');
+  assert.deepEqual(await runMonthlyJob(), [], 'off by default');
+  await service.setRecipients({ to: ['it@example.org'] }, shared.asActor('cli'));
+  assert.deepEqual(await runMonthlyJob(), [], 'the month is not over');
   advanceTo(END_MS + HOUR_MS);
   peer.isUp = false;
-  assert.deepEqual(await run(), [], 'a gateway is missing');
+  assert.deepEqual(await runMonthlyJob(), [], 'a gateway is missing');
   advanceTo(END_MS + 40 * DAY_MS);
-  await service.setRecipients({ to: ['boss@example.org'] }, real.asActor('cli'));
-  const [email, ...more] = await run();
-  assert.deepEqual(more, []);
+  await service.setRecipients({ to: ['boss@example.org'] }, shared.asActor('cli'));
+  const [email, ...rest] = await runMonthlyJob();
+  assert.deepEqual(rest, []);
   assert.match(email!.text, /To: <?boss@example\.org/);
   assert.match(email!.text, /gw-2 is not responding.*its\s+messages\s+since\s+\d{4}-\d\d-\d\d\s/s);
   assert.match(email!.text, /unencrypted mail:\r\n {2}a\.example: 1/);
   assert.ok(email!.text.includes(`filename="encryption-report-${MONTH}-incomplete.csv"`));
-  assert.equal((await run()).length, 1);
-  assert.equal((await run()).length, 0);
+  assert.equal((await runMonthlyJob()).length, 1);
+  assert.equal((await runMonthlyJob()).length, 0);
 });
 
 it('counts a backlog from many domains without blocking the event loop', async (t) => {
-  const { first, report } = await stage(t);
+  const { first, report } = await setUp(t);
   const length = 12_000;
   first.deliver(
     ...Array.from({ length }, (_, n) => decidedRecord(`m${n}`, [recipientRecord(`x@${n}.example`, 'pdf')])),

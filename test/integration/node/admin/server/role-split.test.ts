@@ -26,7 +26,7 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 /** What the permission `change-certificates` allowed before the split. */
-const BEFORE =
+const PROCEDURES_BEFORE_SPLIT =
   `certificates.assign certificates.chooseFirstUse certificates.chooseOwnerNotices certificates.chooseProfile
   certificates.chooseTagMark certificates.conflicts certificates.createKeys certificates.endings certificates.export
   certificates.exportMany certificates.exportRevocation certificates.firstUse certificates.firstUseKeys certificates.get
@@ -38,32 +38,32 @@ const BEFORE =
     /\s+/,
   );
 
-let stage: RealParts;
+let gateway: RealParts;
 let token: { readonly id: string; readonly token: string };
 
 before(async () => {
-  stage = await realParts();
-  const { parts } = stage;
-  const asActor = () => stage.asActor('cli');
-  await stage.addOperator('carl', 'ca-operator');
-  await stage.addOperator('ulla', 'user-operator');
-  await stage.addOperator('both', 'ca-operator', 'user-operator');
+  gateway = await realParts();
+  const { parts } = gateway;
+  const asActor = () => gateway.asActor('cli');
+  await gateway.addOperator('carl', 'ca-operator');
+  await gateway.addOperator('ulla', 'user-operator');
+  await gateway.addOperator('both', 'ca-operator', 'user-operator');
   for (const [name, permission] of Object.entries({
     pki: 'change-certificates',
     viewer: 'see-certificates',
   })) {
     await createRolesService(parts).set({ name, permissions: [permission] }, asActor());
-    await stage.addOperator(name, 'auditor');
+    await gateway.addOperator(name, 'auditor');
     await createOperatorsService(parts).setRoles({ id: name, roles: [], ownRoles: [name] }, asActor());
   }
   const request = { days: 1, organisation: null };
   token = await tokensService(parts).create(
     { ...request, name: 'keys', scope: ['all'] },
-    stage.asActor('carl'),
+    gateway.asActor('carl'),
   );
   await tokensService(parts).create(
     { ...request, name: 'metrics', scope: ['metrics'] },
-    stage.asActor('carl'),
+    gateway.asActor('carl'),
   );
   const provider = {
     name: 'Entra',
@@ -78,13 +78,13 @@ before(async () => {
   };
   await perform(parts, signInDecider, SIGN_IN_STREAM, { type: 'SetProvider', provider }, asActor());
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
 async function readRights(id: string) {
   const services = {
-    tokens: tokensService(stage.parts),
-    operators: createOperatorsService(stage.parts),
-    guard: createGuardService(stage.parts),
+    tokens: tokensService(gateway.parts),
+    operators: createOperatorsService(gateway.parts),
+    guard: createGuardService(gateway.parts),
   };
   if (id === 'token') {
     const found = await resolveTokenCaller(services, ACCESS_RULES, `Bearer ${token.token}`);
@@ -108,22 +108,20 @@ it('removes no permission before the split is confirmed', async () => {
   for (const id of ['carl', 'pki']) {
     const { procedures } = await readRights(id);
     assert.deepEqual(
-      BEFORE.filter((name) => !procedures.has(name)),
+      PROCEDURES_BEFORE_SPLIT.filter((name) => !procedures.has(name)),
       [],
       id,
     );
   }
   assert.ok((await readRights('token')).procedures.has('certificates.createKeys'));
   assert.ok((await readRights('viewer')).procedures.has('timeStamps.servers'));
-  assert.deepEqual(await Promise.all(['carl', 'pki', 'token', 'ulla', 'viewer'].map(readKeyAreas)), [
-    ...Array(3).fill('certificates,trust'),
-    'certificates',
-    '',
-  ]);
+  for (const id of ['carl', 'pki', 'token']) assert.equal(await readKeyAreas(id), 'certificates,trust', id);
+  assert.equal(await readKeyAreas('ulla'), 'certificates');
+  assert.equal(await readKeyAreas('viewer'), '');
 });
 
 it('lists every operator, token, custom role and mapping that keeps or gains a permission', async () => {
-  const { rows } = await createRolesService(stage.parts).review((scope) => scope.includes('all'));
+  const { rows } = await createRolesService(gateway.parts).review((scope) => scope.includes('all'));
   assert.deepEqual(
     rows.map(({ kind, name, change, permission }) => `${kind} ${name} ${change} ${permission}`),
     [
@@ -140,16 +138,12 @@ it('lists every operator, token, custom role and mapping that keeps or gains a p
 });
 
 it('ends the kept permissions when the split is confirmed, for tokens too', async () => {
-  const roles = createRolesService(stage.parts);
-  await roles.confirmSplit({}, stage.asActor('cli'));
+  const roles = createRolesService(gateway.parts);
+  await roles.confirmSplit({}, gateway.asActor('cli'));
   assert.deepEqual(await roles.review(() => true), { isConfirmed: true, rows: [] });
-  assert.deepEqual(await Promise.all(['carl', 'token', 'pki', 'ulla', 'both'].map(readKeyAreas)), [
-    'trust',
-    'trust',
-    'certificates',
-    'certificates',
-    'certificates,trust',
-  ]);
+  for (const id of ['carl', 'token']) assert.equal(await readKeyAreas(id), 'trust', id);
+  for (const id of ['pki', 'ulla']) assert.equal(await readKeyAreas(id), 'certificates', id);
+  assert.equal(await readKeyAreas('both'), 'certificates,trust');
   assert.ok(!(await readRights('token')).procedures.has('certificates.createKeys'));
   const { procedures } = await readRights('ulla');
   const reserved = `certificates.exportPrivate certificates.recover authorities.decide authorities.createIssuing publicRoots.decide
@@ -161,7 +155,7 @@ it('ends the kept permissions when the split is confirmed, for tokens too', asyn
 });
 
 it('lets each role change only its own kind of certificate, so that an import gives no trust', async () => {
-  const { parts } = stage;
+  const { parts } = gateway;
   const services = { certificates: certificatesService(parts), guard: createGuardService(parts) };
   async function call(id: string, name: string, input: object): Promise<unknown> {
     const caller = { ...(await readRights(id)), actor: `operator/${id}`, organisation: null };
@@ -181,7 +175,7 @@ it('lets each role change only its own kind of certificate, so that an import gi
     base64: btoa(all.map(({ certificate }) => pem(certificate.der)).join('')),
   });
   const getId = ({ certificate }: TestCertificate) => ({ id: `smime/${certificate.sha256}` });
-  const anchors = () => [...parts.models.cas.anchors()].length;
+  const countAnchors = () => [...parts.models.cas.anchors()].length;
 
   await assert.rejects(call('carl', 'certificates.import', file(root, bob)), /only a user operator/);
   for (const _ of ['new', 'known']) await call('ulla', 'certificates.import', file(root, bob, eve));
@@ -199,12 +193,12 @@ it('lets each role change only its own kind of certificate, so that an import gi
   const job = { id: randomUUID(), fileName: 'a.zip' };
   await assert.rejects(call('ulla', 'imports.start', { ...job, content: 'trusted-cas' }), /ca-operator/);
   await assert.rejects(call('carl', 'imports.start', { ...job, content: 'keys' }), /user-operator/);
-  assert.equal(anchors(), 0);
+  assert.equal(countAnchors(), 0);
 
   await call('carl', 'certificates.import', file(root));
   await call('carl', 'certificates.setTrust', { ...getId(root), trust: 'trusted' });
   await call('ulla', 'certificates.assign', { ...getId(bob), to: 'office@partner.example' });
   await call('ulla', 'certificates.revoke', { ...getId(bob), why: 'unspecified' });
-  assert.equal(anchors(), 1);
+  assert.equal(countAnchors(), 1);
   assert.equal(parts.models.certificates.get(bob.certificate.sha256)?.status, 'revoked');
 });

@@ -26,8 +26,8 @@ before(async () => {
 });
 after(() => servers.stop());
 
-const cli = () => servers.real.asActor('cli');
-const events = () => servers.real.parts.ledger.read(1n, 10_000);
+const cliActor = () => servers.real.asActor('cli');
+const readEvents = () => servers.real.parts.ledger.read(1n, 10_000);
 
 async function signedIn(name: string): Promise<Browser> {
   const browser = servers.browser();
@@ -37,22 +37,22 @@ async function signedIn(name: string): Promise<Browser> {
 
 describe('a session', () => {
   it('survives a restart, and leaves the log readable by an older version', async () => {
-    const before = (await events()).length;
+    const before = (await readEvents()).length;
     const otto = await signedIn('otto');
     await servers.restart('a');
     assert.ok(await otto.isIn('a'));
-    assert.equal((await events()).length, before);
+    assert.equal((await readEvents()).length, before);
     await otto.call('a', 'session.signOut', {});
-    await servers.all.a.port.setPolicy({ confirmDangerous: true }, cli());
+    await servers.all.a.port.setPolicy({ confirmDangerous: true }, cliActor());
   });
 
   it('is valid on every gateway, records no event per request, and ends everywhere', async () => {
     const otto = await signedIn('otto');
-    const before = await events();
+    const before = await readEvents();
     assert.equal(before.at(-1)?.kind, 'OperatorSignedIn');
     assert.equal(before.at(-1)?.actor, 'operator/otto');
     for (const gateway of ['b', 'a', 'b'] as const) assert.ok(await otto.isIn(gateway));
-    assert.equal((await events()).length, before.length);
+    assert.equal((await readEvents()).length, before.length);
     for (const _ of [1, 2]) {
       servers.clock.nowMs += SESSION_IDLE_MS - 1;
       assert.ok(await otto.isIn('a'));
@@ -72,7 +72,7 @@ describe('a session', () => {
   it('stays ended when its operator is disabled and enabled again', async () => {
     const otto = await signedIn('otto');
     for (const enabled of [false, true])
-      await servers.all.a.operators.setEnabled({ id: 'otto', enabled }, cli());
+      await servers.all.a.operators.setEnabled({ id: 'otto', enabled }, cliActor());
     assert.equal(await otto.isIn('b'), false);
   });
 
@@ -80,15 +80,21 @@ describe('a session', () => {
     const otto = await signedIn('otto');
     const other = await signedIn('otto');
     const anna = await signedIn('anna');
-    const own: { id: string; isThis: boolean }[] = await otto.call('b', 'session.list');
-    assert.equal(own.length, 2);
-    const [{ id: annas }] = await anna.call('b', 'session.list');
-    assert.equal(await otto.call('b', 'session.end', { id: annas }), 'unknown');
-    assert.equal(await otto.call('b', 'signIn.endSession', { id: annas, reason: 'why not' }), 'FORBIDDEN');
-    await otto.call('b', 'session.end', { id: own.find(({ isThis }) => !isThis)?.id });
+    const ownSessions: { id: string; isThis: boolean }[] = await otto.call('b', 'session.list');
+    assert.equal(ownSessions.length, 2);
+    const [{ id: annasSessionId }] = await anna.call('b', 'session.list');
+    assert.equal(await otto.call('b', 'session.end', { id: annasSessionId }), 'unknown');
+    assert.equal(
+      await otto.call('b', 'signIn.endSession', { id: annasSessionId, reason: 'why not' }),
+      'FORBIDDEN',
+    );
+    await otto.call('b', 'session.end', { id: ownSessions.find(({ isThis }) => !isThis)?.id });
     assert.equal(await other.isIn('a'), false);
     assert.equal(await otto.isIn('a'), true);
-    await anna.call('b', 'signIn.endSession', { id: own.find(({ isThis }) => isThis)?.id, reason: 'stolen' });
+    await anna.call('b', 'signIn.endSession', {
+      id: ownSessions.find(({ isThis }) => isThis)?.id,
+      reason: 'stolen',
+    });
     assert.equal(await otto.isIn('a'), false);
   });
 
@@ -98,10 +104,10 @@ describe('a session', () => {
       anna.call('b', 'operators.setEnabled', { id: 'otto', enabled: true, reason: 'back' });
     servers.clock.nowMs += RECENT_AUTH_MS + 1;
     assert.equal(await enable(), 'needs-confirmation');
-    await servers.all.a.port.setPolicy({ confirmDangerous: false }, cli());
+    await servers.all.a.port.setPolicy({ confirmDangerous: false }, cliActor());
     assert.equal(await enable(), undefined);
     assert.equal(await anna.call('a', 'session.beginApp', { host: 'x' }), 'needs-confirmation');
-    await servers.all.a.port.setPolicy({ confirmDangerous: true }, cli());
+    await servers.all.a.port.setPolicy({ confirmDangerous: true }, cliActor());
     assert.deepEqual(await anna.call('a', 'session.confirm', { password: 'wrong' }), { kind: 'wrong' });
     assert.equal(await enable(), 'needs-confirmation');
     await anna.call('a', 'session.confirm', { password: PASSWORD });
@@ -113,7 +119,7 @@ describe('a session', () => {
 
 describe('an authenticator app', () => {
   let secret: string;
-  let recovery: string[];
+  let recoveryCodes: string[];
   let tina: Browser;
   const nextCode = (): string => {
     servers.clock.nowMs += STEP_MS;
@@ -123,17 +129,18 @@ describe('an authenticator app', () => {
   it('must be set up first if it is required, ends other sessions, and is stored encrypted', async () => {
     const other = await signedIn('tina');
     tina = await signedIn('tina');
-    await servers.all.a.port.setPolicy({ secondFactor: true }, cli());
+    await servers.all.a.port.setPolicy({ secondFactor: true }, cliActor());
     assert.equal(await tina.call('b', 'operators.list'), 'PRECONDITION_FAILED');
     const { ticket, ...begun } = await tina.call('a', 'session.beginApp', { host: 'gateway' });
     secret = begun.secret;
     assert.equal(await tina.call('b', 'session.addApp', { ticket, code: '12345' }), 'wrong-code');
-    recovery = (await tina.call('b', 'session.addApp', { ticket, code: nextCode() })).recoveryCodes;
+    recoveryCodes = (await tina.call('b', 'session.addApp', { ticket, code: nextCode() })).recoveryCodes;
     assert.equal((await tina.call('a', 'operators.list')).length, 4);
     assert.equal(await other.isIn('a'), false);
-    await servers.all.a.port.setPolicy({ secondFactor: false }, cli());
-    const all = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();
-    for (const hidden of [secret, ...recovery, tina.cookie.split('=')[1]!]) assert.ok(!all.includes(hidden));
+    await servers.all.a.port.setPolicy({ secondFactor: false }, cliActor());
+    const logText = (await readEvents()).map(({ payload }) => Buffer.from(payload).toString()).join();
+    for (const hidden of [secret, ...recoveryCodes, tina.cookie.split('=')[1]!])
+      assert.ok(!logText.includes(hidden));
   });
 
   it('is requested after the password, and each code works once across all gateways', async () => {
@@ -141,11 +148,11 @@ describe('an authenticator app', () => {
     assert.equal(await browser.signIn('a', 'tina'), 'second-step');
     assert.equal(browser.cookie, '');
     assert.equal((await tina.call('a', 'session.confirm', { password: PASSWORD })).kind, 'second-step');
-    for (const code of [nextCode(), recovery[0]]) {
-      const both = await Promise.all(
+    for (const code of [nextCode(), recoveryCodes[0]]) {
+      const results = await Promise.all(
         (['a', 'b'] as const).map((gateway) => servers.browser().signIn(gateway, 'tina', { code })),
       );
-      assert.deepEqual(both.sort(), ['signed-in', 'wrong-second-step']);
+      assert.deepEqual(results.sort(), ['signed-in', 'wrong-second-step']);
     }
   });
 
@@ -168,7 +175,7 @@ describe('an authenticator app', () => {
   });
 
   it('is not accepted while its use cannot be recorded, but the break-glass account signs in and raises an alert', async () => {
-    const { id, password } = await servers.all.a.port.createBreakGlassAccount(cli());
+    const { id, password } = await servers.all.a.port.createBreakGlassAccount(cliActor());
     const countAlerts = async (gateway: 'a' | 'b') =>
       (await breakGlassAlerts(servers.all[gateway].parts)(0)).length;
     servers.log.isWritable = false;
@@ -186,13 +193,13 @@ describe('an authenticator app', () => {
       'not-allowed',
     );
     assert.equal(await countAlerts('b'), 1);
-    await servers.all.b.port.acknowledge(undefined, cli());
+    await servers.all.b.port.acknowledge(undefined, cliActor());
     assert.equal(await countAlerts('b'), 0);
   });
 
   it('is removed by an administrator when it is lost, which ends all sessions', async () => {
     assert.ok(await tina.isIn('b'));
-    await servers.all.a.port.removeFactor({ id: 'tina', factor: 'all' }, cli());
+    await servers.all.a.port.removeFactor({ id: 'tina', factor: 'all' }, cliActor());
     assert.equal(await tina.isIn('b'), false);
     assert.equal((await (await signedIn('tina')).call('a', 'session.factors')).recoveryCodes, 0);
   });
@@ -220,16 +227,16 @@ describe('a passkey', () => {
       await signInWithPasskey('b', await passkeyResponse('get', { origin: 'https://gateway.example.net' })),
       'wrong',
     );
-    const right = await passkeyResponse('get');
-    assert.equal(await signInWithPasskey('b', right), 'signed-in');
-    assert.equal(await signInWithPasskey('a', right), 'wrong');
+    const validResponse = await passkeyResponse('get');
+    assert.equal(await signInWithPasskey('b', validResponse), 'signed-in');
+    assert.equal(await signInWithPasskey('a', validResponse), 'wrong');
   });
 
   it('works on a gateway that is cut off', async () => {
     await servers.cut();
-    const right = await passkeyResponse('get');
-    assert.equal(await signInWithPasskey('b', right), 'signed-in');
-    assert.equal(await signInWithPasskey('b', right), 'wrong');
+    const validResponse = await passkeyResponse('get');
+    assert.equal(await signInWithPasskey('b', validResponse), 'signed-in');
+    assert.equal(await signInWithPasskey('b', validResponse), 'wrong');
     servers.heal();
   });
 

@@ -64,10 +64,10 @@ describe('signing in', () => {
     assert.equal((await client.query('status.overview')).status, 401);
 
     await client.signIn('anna', PASSWORD);
-    const pause = SESSION_IDLE_MS - 60_000;
-    for (let passed = 0; passed < SESSION_ABSOLUTE_MS; passed += pause) {
+    const pauseMs = SESSION_IDLE_MS - 60_000;
+    for (let elapsedMs = 0; elapsedMs < SESSION_ABSOLUTE_MS; elapsedMs += pauseMs) {
       assert.equal((await client.query('status.overview')).status, 200);
-      web.advance(pause);
+      web.advance(pauseMs);
     }
     assert.equal((await client.query('status.overview')).status, 401);
   });

@@ -33,8 +33,8 @@ let provider: ProviderStandIn;
 let leader: 'a' | 'b' = 'a';
 let jobs: ReturnType<typeof createProviderChecksJob>[];
 
-const asActor = (who: string) => ({ ...servers.real.asActor(who), atMs: servers.clock.nowMs });
-const events = (kind: string) =>
+const asActor = (operator: string) => ({ ...servers.real.asActor(operator), atMs: servers.clock.nowMs });
+const readEvents = (kind: string) =>
   servers.real.parts.ledger.read(1n, 10_000).then((all) => all.filter((event) => event.kind === kind));
 
 before(async () => {
@@ -51,7 +51,7 @@ before(async () => {
 });
 after(() => servers.stop());
 
-function configure(more: object = {}) {
+function configure(overrides: object = {}) {
   const settings = {
     name: 'Staff',
     issuer: provider.issuer,
@@ -62,18 +62,18 @@ function configure(more: object = {}) {
   };
   const requirements = { checkAccounts: true, graceHours: 24, acr: [], amr: [] };
   return servers.all.a.port.setProvider(
-    { ...settings, rolesClaim: 'groups', roles: ROLES, ...requirements, ...more },
+    { ...settings, rolesClaim: 'groups', roles: ROLES, ...requirements, ...overrides },
     asActor('cli'),
   );
 }
 
 /** Replaces the provider, and retires the previous test's operators. */
-async function useProvider(vendor: Vendor, more: object = {}): Promise<void> {
+async function useProvider(vendor: Vendor, overrides: object = {}): Promise<void> {
   for (const { id, enabled } of await servers.all.a.operators.list())
     if (enabled && id !== 'anna')
       await servers.all.a.operators.setEnabled({ id, enabled: false }, asActor('cli'));
   provider = providerStandIn(vendor, () => servers.clock.nowMs);
-  await configure(more);
+  await configure(overrides);
 }
 
 /** Advances the clock, and runs the job on both gateways. It runs only once, so both must have seen the whole log. */
@@ -104,20 +104,20 @@ function user(claims: object = { groups: ['it'] }) {
   const browser = servers.browser();
   const setClaims = (next: object) => provider.users.set(id, { upn: `${id}@example.org`, ...next });
   setClaims(claims);
-  async function visit(confirms = false): Promise<string> {
+  async function signInAtProvider(confirms = false): Promise<string> {
     const { url, ticket } = await browser.call('a', 'session.beginAtProvider', { page: PAGE, confirms });
     return (
       await browser.call('a', 'session.finishAtProvider', { ticket, query: provider.authorize(url, id) })
     ).kind;
   }
-  const check = async () =>
+  const readProviderCheck = async () =>
     (await servers.all.a.port.state()).accounts.find((row) => row.id === id)?.providerCheck;
-  return { id, browser, visit, setClaims, check };
+  return { id, browser, signInAtProvider, setClaims, readProviderCheck };
 }
 
 async function signedIn() {
   const account = user();
-  assert.equal(await account.visit(), 'signed-in');
+  assert.equal(await account.signInAtProvider(), 'signed-in');
   return { ...account, token: await createToken(account.id) };
 }
 
@@ -142,7 +142,7 @@ describe('an operator who is disabled at the provider', () => {
       assert.equal(await nora.token.status(), 401);
       assert.equal(await colleague.browser.isIn('b'), true);
       assert.equal(await colleague.token.status(), 200);
-      assert.equal((await nora.check())?.problem, 'invalid_grant: The account is disabled.');
+      assert.equal((await nora.readProviderCheck())?.problem, 'invalid_grant: The account is disabled.');
       assert.deepEqual(await alertCodes(), ['sso-tokens-suspended']);
     });
   }
@@ -152,18 +152,18 @@ describe('an operator who is disabled at the provider', () => {
     const nora = await signedIn();
     await advanceTime(5 * DAY_MS);
     assert.equal(await nora.token.status(), 200);
-    await nora.visit();
-    const old = Object.assign(servers.browser(), { cookie: nora.browser.cookie });
+    await nora.signInAtProvider();
+    const oldSession = Object.assign(servers.browser(), { cookie: nora.browser.cookie });
     nora.browser.cookie = '';
     provider.users.delete(nora.id);
     await advanceTime(CHECK_INTERVAL_MS);
     await configure({ checkAccounts: false });
     assert.equal(await nora.token.status(), 401, 'turning the checks off does not lift a refusal');
     nora.setClaims({ groups: ['it'] });
-    await nora.visit();
+    await nora.signInAtProvider();
     assert.equal(await nora.token.status(), 200);
     assert.equal(await nora.browser.isIn('b'), true);
-    assert.equal(await old.isIn('b'), false);
+    assert.equal(await oldSession.isIn('b'), false);
   });
 });
 
@@ -181,7 +181,7 @@ describe('account checks', () => {
     assert.equal(await nora.browser.isIn('b'), false);
     assert.equal(await nora.token.status(), 401);
     otto.setClaims({});
-    assert.equal(await otto.visit(), 'no-role', 'without waiting for a check');
+    assert.equal(await otto.signInAtProvider(), 'no-role', 'without waiting for a check');
     assert.equal(await otto.token.status(), 401, 'without waiting for a check');
   });
 
@@ -195,16 +195,16 @@ describe('account checks', () => {
   });
 
   for (const fault of ['isDown', 'isSecretExpired'] as const) {
-    it(`neither lock out at once nor extend access for ever when the provider fails (${fault})`, async () => {
+    it(`neither lock out at once nor extend access for ever if ${fault === 'isDown' ? 'the provider is down' : 'the client secret has expired'}`, async () => {
       await useProvider('okta');
       const nora = await signedIn();
       provider[fault] = true;
-      const failures = (await events('ProviderCheckFailed')).length;
+      const failures = (await readEvents('ProviderCheckFailed')).length;
       for (let passed = 0; passed < SESSION_GRACE_MS; passed += 20 * MINUTE_MS) {
         await advanceTime(20 * MINUTE_MS);
         assert.ok(await nora.browser.isIn('a'));
       }
-      assert.equal((await events('ProviderCheckFailed')).length, failures + 1);
+      assert.equal((await readEvents('ProviderCheckFailed')).length, failures + 1);
       assert.match(
         (await alerts())[0]?.sentence ?? '',
         fault === 'isDown' ? /no connection/ : /AADSTS7000222.*expired/,
@@ -237,10 +237,10 @@ describe('account checks', () => {
     const nora = await signedIn();
     servers.log.isWritable = false;
     await advanceTime(CHECK_INTERVAL_MS);
-    assert.equal(await nora.visit(), 'signed-in');
+    assert.equal(await nora.signInAtProvider(), 'signed-in');
     assert.equal(provider.refreshes, 0);
     servers.log.isWritable = true;
-    await nora.visit();
+    await nora.signInAtProvider();
     await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 1);
     assert.equal(await nora.browser.isIn('b'), true);
@@ -249,11 +249,11 @@ describe('account checks', () => {
   it('record little, keep refresh tokens sealed, and never send them to another provider', async () => {
     await useProvider('entra');
     const nora = await signedIn();
-    const before = (await events('ProviderAccountConfirmed')).length;
+    const before = (await readEvents('ProviderAccountConfirmed')).length;
     for (let round = 0; round < 5; round++) await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 5);
-    assert.equal((await events('ProviderAccountConfirmed')).length - before, 1);
-    const stored = (await events('ProviderGrantReceived')).map(({ payload }) => Buffer.from(payload));
+    assert.equal((await readEvents('ProviderAccountConfirmed')).length - before, 1);
+    const stored = (await readEvents('ProviderGrantReceived')).map(({ payload }) => Buffer.from(payload));
     assert.doesNotMatch(
       stored.join() + JSON.stringify(await servers.all.a.port.state()),
       /refresh-[0-9a-f]{8}/,
@@ -262,17 +262,17 @@ describe('account checks', () => {
     await configure();
     await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 0);
-    assert.equal(await nora.check(), null);
+    assert.equal(await nora.readProviderCheck(), null);
   });
 
   it('write nothing that an older version cannot read while they are off', async () => {
     await useProvider('entra', { checkAccounts: false });
-    const before = (await events('ProviderGrantReceived')).length;
+    const before = (await readEvents('ProviderGrantReceived')).length;
     const nora = await signedIn();
     await advanceTime(30 * DAY_MS);
     assert.equal(await nora.token.status(), 200);
-    assert.equal((await events('ProviderGrantReceived')).length, before);
-    assert.equal((await events('SignInProviderSet')).at(-1)?.schema, 1);
+    assert.equal((await readEvents('ProviderGrantReceived')).length, before);
+    assert.equal((await readEvents('SignInProviderSet')).at(-1)?.schema, 1);
     await configure();
     assert.equal(await nora.token.status(), 200);
     assert.deepEqual(await alertCodes(), ['sso-tokens-unchecked']);
@@ -282,19 +282,19 @@ describe('account checks', () => {
 describe('a sign-in at the provider', () => {
   it('names the cause if the user is in too many groups', async () => {
     await useProvider('entra');
-    assert.equal(await user({ _claim_names: { groups: 'src1' } }).visit(), 'too-many-groups');
-    assert.equal(await user({ groups: ['staff'] }).visit(), 'no-role');
+    assert.equal(await user({ _claim_names: { groups: 'src1' } }).signInAtProvider(), 'too-many-groups');
+    assert.equal(await user({ groups: ['staff'] }).signInAtProvider(), 'no-role');
     await useProvider('adfs');
-    assert.equal(await user({}).visit(), 'no-role');
+    assert.equal(await user({}).signInAtProvider(), 'no-role');
   });
 
   it('requires the configured authentication method and class, also after a change that omits them', async () => {
     await useProvider('entra', { amr: ['mfa', 'hwk'], acr: ['gold'] });
     await configure({ name: 'Renamed', amr: undefined, acr: undefined });
-    const visit = (claims: object) => user({ groups: ['it'], ...claims }).visit();
-    assert.equal(await visit({ acr: 'gold', amr: ['pwd'] }), 'weak-authentication');
-    assert.equal(await visit({ amr: ['mfa'] }), 'weak-authentication');
-    assert.equal(await visit({ acr: 'gold', amr: ['pwd', 'mfa'] }), 'signed-in');
+    const signInAtProvider = (claims: object) => user({ groups: ['it'], ...claims }).signInAtProvider();
+    assert.equal(await signInAtProvider({ acr: 'gold', amr: ['pwd'] }), 'weak-authentication');
+    assert.equal(await signInAtProvider({ amr: ['mfa'] }), 'weak-authentication');
+    assert.equal(await signInAtProvider({ acr: 'gold', amr: ['pwd', 'mfa'] }), 'signed-in');
     assert.equal(provider.lastRequest.get('acr_values'), 'gold');
   });
 });
@@ -305,18 +305,18 @@ describe('re-authentication', () => {
 
   it('uses a code of the gateway if the provider cannot authenticate again', async () => {
     await useProvider('google');
-    const { browser, visit } = await signedIn();
+    const { browser, signInAtProvider } = await signedIn();
     const confirm = async (input: object) => (await browser.call('a', 'session.confirm', input)).kind;
     const beginApp = () => browser.call('a', 'session.beginApp', { host: 'x' });
     assert.equal(await confirm({}), 'use-provider');
     assert.equal(await callSensitiveProcedure(browser), 'needs-confirmation');
     servers.clock.nowMs += RECENT_AUTH_MS + 1;
     assert.equal(await beginApp(), 'needs-confirmation');
-    assert.equal(await visit(true), 'needs-factor');
+    assert.equal(await signInAtProvider(true), 'needs-factor');
     const { secret, ticket } = await beginApp();
     const code = () => totpCode(secret, Math.floor(servers.clock.nowMs / 30_000));
     await browser.call('a', 'session.addApp', { ticket, code: code() });
-    await visit();
+    await signInAtProvider();
     assert.equal(await browser.call('a', 'session.removeFactor', { factor: 'app' }), 'needs-confirmation');
     servers.clock.nowMs += 30_000;
     assert.equal(await confirm({}), 'second-step');
@@ -327,10 +327,10 @@ describe('re-authentication', () => {
 
   it('comes before the first factor if the provider can authenticate again', async () => {
     await useProvider('entra');
-    const { browser, visit } = await signedIn();
+    const { browser, signInAtProvider } = await signedIn();
     assert.equal(await browser.call('a', 'session.beginApp', { host: 'x' }), 'needs-confirmation');
     const before = browser.cookie;
-    assert.equal(await visit(true), 'confirmed');
+    assert.equal(await signInAtProvider(true), 'confirmed');
     assert.equal(await callSensitiveProcedure(browser), undefined);
     assert.notEqual(browser.cookie, before);
   });
@@ -373,15 +373,17 @@ describe('re-authentication', () => {
 describe('a password reset', () => {
   it("revokes and lists that operator's tokens", async () => {
     await servers.add('rita', 'administrator');
-    const hers = await createToken('rita');
-    const annas = await createToken('anna');
+    const ritasToken = await createToken('rita');
+    const annasToken = await createToken('anna');
     const anna = servers.browser();
     await anna.signIn('a', 'anna');
-    assert.equal(await hers.status(), 200);
+    assert.equal(await ritasToken.status(), 200);
     const { revokedTokens } = await anna.call('a', 'operators.resetPassword', {
       id: 'rita',
       reason: 'taken over',
     });
-    assert.deepEqual([revokedTokens, await hers.status(), await annas.status()], [[hers.id], 401, 200]);
+    assert.deepEqual(revokedTokens, [ritasToken.id]);
+    assert.equal(await ritasToken.status(), 401);
+    assert.equal(await annasToken.status(), 200);
   });
 });

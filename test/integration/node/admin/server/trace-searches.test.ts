@@ -14,14 +14,17 @@ import { countPendingEvents } from '#node/storage/pending/pending-files.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
-async function stage(t: TestContext, format = LOG_FORMAT) {
+async function setUp(t: TestContext, format = LOG_FORMAT) {
   const running = await runningLedger();
   t.after(() => running.dispose());
-  const real = running.client();
+  const client = running.client();
   const meta = { requestId: randomUUID(), actor: 'cli', reason: '', atMs: Date.now() };
-  await execute(real, logFormatDecider, LOG_FORMAT_STREAM, { type: 'RaiseLogFormat', format, at: 1 }, meta);
+  await execute(client, logFormatDecider, LOG_FORMAT_STREAM, { type: 'RaiseLogFormat', format, at: 1 }, meta);
   const state = { writable: true, aheadMs: 0 };
-  const ledger = { ...real, status: async () => ({ ...(await real.status()), writable: state.writable }) };
+  const ledger = {
+    ...client,
+    status: async () => ({ ...(await client.status()), writable: state.writable }),
+  };
   const ports = { ledger, layout: running.layout };
   const record = createDisclosureRecorder(ports, (address) =>
     address === 'gone@example.org' ? '(erased address)' : null,
@@ -42,16 +45,16 @@ async function stage(t: TestContext, format = LOG_FORMAT) {
       log: pino({ level: 'silent' }),
     } as unknown as AdminContext);
   const createMessagesCaller = (name: string) => createApi(name).mails;
-  const recorded = async (what = 'mails.list'): Promise<string[]> =>
-    (await real.readStream(`disclosure/${what}`)).map(
+  const readRecorded = async (what = 'mails.list'): Promise<string[]> =>
+    (await client.readStream(`disclosure/${what}`)).map(
       ({ kind, actor, payload }) => `${kind} ${actor} ${JSON.parse(Buffer.from(payload).toString()).about}`,
     );
-  return { state, ports, createApi, createMessagesCaller, recorded };
+  return { state, ports, createApi, createMessagesCaller, readRecorded };
 }
 
 describe('a search of traces', () => {
   it('is recorded with its operator and filters, once an hour however often it is paged or refreshed', async (t) => {
-    const { state, createMessagesCaller, recorded } = await stage(t);
+    const { state, createMessagesCaller, readRecorded } = await setUp(t);
     const anna = createMessagesCaller('anna');
     const ben = createMessagesCaller('ben');
     const filters = { address: 'eva@example.org', search: 'two\nwords', sinceMs: Date.UTC(2026, 0, 2) };
@@ -63,7 +66,7 @@ describe('a search of traces', () => {
     state.aheadMs = 3_600_000;
     await anna.list({});
     const about = 'search="two words" address=eva@example.org since=2026-01-02T00:00:00.000Z';
-    assert.deepEqual(await recorded(), [
+    assert.deepEqual(await readRecorded(), [
       `TracesSearched anna ${about}`,
       `TracesSearched ben ${about}`,
       'TracesSearched anna all messages',
@@ -71,55 +74,56 @@ describe('a search of traces', () => {
       'TracesSearched anna all messages',
     ]);
     await anna.get({ spoolId: 'abc' });
-    assert.deepEqual(await recorded('mails.get'), ['TracesSearched anna spoolId=abc']);
+    assert.deepEqual(await readRecorded('mails.get'), ['TracesSearched anna spoolId=abc']);
   });
 
   it('is found in the audit log by the address that was looked up', async (t) => {
-    const { ports, createMessagesCaller } = await stage(t);
+    const { ports, createMessagesCaller } = await setUp(t);
     await createMessagesCaller('anna').list({ address: 'eva@example.org' });
     await createMessagesCaller('ben').list({ address: 'tom@example.org' });
     const request = { before: null, limit: 10, actor: '', fromMs: null, toMs: null, search: 'EVA@example' };
     const audit = createAuditService(ports.ledger, new ReadModels());
     const { rows } = await audit.events({ ...request, category: 'searches' });
     assert.deepEqual(
-      rows.map(({ actor, name }) => [actor, name]),
-      [['anna', 'address=eva@example.org']],
+      rows.map(({ actor, name }) => ({ actor, name })),
+      [{ actor: 'anna', name: 'address=eva@example.org' }],
     );
   });
 
   it('is recorded for each export, but not for each of its pages', async (t) => {
-    const { createMessagesCaller, recorded } = await stage(t);
+    const { createMessagesCaller, readRecorded } = await setUp(t);
     for (const before of [null, 'page 2', null])
       await createMessagesCaller('anna').list({ to: 'eva@example.org', isExport: true, before });
-    assert.deepEqual(await recorded(), Array(2).fill('DataExported anna export: to=eva@example.org'));
+    assert.deepEqual(await readRecorded(), Array(2).fill('DataExported anna export: to=eva@example.org'));
   });
 
   it('waits on disk while the log is read-only', async (t) => {
-    const { state, ports, createMessagesCaller, recorded } = await stage(t);
+    const { state, ports, createMessagesCaller, readRecorded } = await setUp(t);
     state.writable = false;
     await createMessagesCaller('anna').list({});
-    assert.deepEqual([await recorded(), countPendingEvents(ports.layout)], [[], 1]);
+    assert.deepEqual(await readRecorded(), []);
+    assert.equal(countPendingEvents(ports.layout), 1);
     state.writable = true;
     await flushPendingDisclosures(ports);
-    assert.deepEqual(await recorded(), ['TracesSearched anna all messages']);
+    assert.deepEqual(await readRecorded(), ['TracesSearched anna all messages']);
   });
 
   it('is recorded as an export after an upgrade, so that it does not prevent a downgrade', async (t) => {
-    const { ports, createMessagesCaller, recorded } = await stage(t, 3);
+    const { ports, createMessagesCaller, readRecorded } = await setUp(t, 3);
     await createMessagesCaller('anna').list({});
-    assert.deepEqual(await recorded(), ['DataExported anna all messages']);
+    assert.deepEqual(await readRecorded(), ['DataExported anna all messages']);
     assert.equal(foldStream(logFormatDecider, await ports.ledger.readStream(LOG_FORMAT_STREAM)), 3);
   });
 });
 
 it('records each export of the queue and the quarantine, but not viewing them', async (t) => {
-  const { createApi, recorded } = await stage(t);
+  const { createApi, readRecorded } = await setUp(t);
   for (const list of ['queuedEverywhere', 'heldEverywhere'] as const) {
     await createApi('ben').queue[list]({});
     for (const after of [null, 'page 2', null])
       await createApi('anna').queue[list]({ sender: 'eva@example.org', isExport: true, after });
     assert.deepEqual(
-      await recorded(`queue.${list}`),
+      await readRecorded(`queue.${list}`),
       Array(2).fill('DataExported anna export: sender=eva@example.org'),
     );
   }

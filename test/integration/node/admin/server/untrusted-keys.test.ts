@@ -10,26 +10,26 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
-const DAY = 86_400_000;
+const DAY_MS = 86_400_000;
 const PASSWORD = 'a password for the safe';
-let stage: RealParts;
+let gateway: RealParts;
 let certificates: ReturnType<typeof certificatesService>;
 let authorities: ReturnType<typeof authoritiesService>;
 before(async () => {
-  stage = await realParts();
-  certificates = certificatesService(stage.parts);
+  gateway = await realParts();
+  certificates = certificatesService(gateway.parts);
   const cluster = { view: async () => ({ members: [] }) };
-  authorities = authoritiesService({ ...stage.parts, cluster } as never); // Four-eyes approval is not required here, and has its own dependencies.
-  await stage.parts.ca.ensure({ ...stage.asActor('cli'), reason: '' });
+  authorities = authoritiesService({ ...gateway.parts, cluster } as never); // Four-eyes approval is not required here, and has its own dependencies.
+  await gateway.parts.ca.ensure({ ...gateway.asActor('cli'), reason: '' });
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
-const times = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
-const asActor = () => stage.asActor('anna');
+const validity = { notBefore: Date.now() - DAY_MS, notAfter: Date.now() + 90 * DAY_MS };
+const asActor = () => gateway.asActor('anna');
 
 describe('an external CA', () => {
-  const root = makeCertificate({ name: 'Partner Root', ca: true, ...times });
-  const below = makeCertificate({ name: 'Partner Issuing', ca: true, issuer: root, ...times });
+  const root = makeCertificate({ name: 'Partner Root', ca: true, ...validity });
+  const intermediate = makeCertificate({ name: 'Partner Issuing', ca: true, issuer: root, ...validity });
   const importCa = async (bytes: Uint8Array) => {
     const { entries } = await certificates.import({ fileName: 'ca.cer', bytes, password: '' }, asActor());
     return entries[0]!;
@@ -37,29 +37,30 @@ describe('an external CA', () => {
   const isUsable = async (id: string | null) => (await certificates.get(id!))?.usable;
 
   it('is not trusted merely by being imported, and the import says so', async () => {
-    const top = await importCa(root.certificate.der);
-    const next = await importCa(below.certificate.der);
+    const importedRoot = await importCa(root.certificate.der);
+    const importedIntermediate = await importCa(intermediate.certificate.der);
     const again = await importCa(root.certificate.der);
-    for (const { note } of [top, next, again]) assert.match(note, /until you trust it/);
-    assert.equal(await isUsable(top.id), false);
-    assert.equal(await isUsable(next.id), false);
-    await certificates.setTrust({ id: top.id!, trust: 'trusted' }, asActor());
-    assert.equal(await isUsable(top.id), true);
-    assert.equal(await isUsable(next.id), true);
+    for (const { note } of [importedRoot, importedIntermediate, again])
+      assert.match(note, /until you trust it/);
+    assert.equal(await isUsable(importedRoot.id), false);
+    assert.equal(await isUsable(importedIntermediate.id), false);
+    await certificates.setTrust({ id: importedRoot.id!, trust: 'trusted' }, asActor());
+    assert.equal(await isUsable(importedRoot.id), true);
+    assert.equal(await isUsable(importedIntermediate.id), true);
   });
 });
 
 describe('a CA that names a trusted CA as its issuer', () => {
   it('is trusted only if that CA signed it', async () => {
-    const root = makeCertificate({ name: 'Trusted Root', ca: true, ...times });
-    const same = makeCertificate({ name: 'Trusted Root', ca: true, ...times });
-    const claims = makeCertificate({ name: 'Claims', ca: true, issuer: same, ...times });
+    const root = makeCertificate({ name: 'Trusted Root', ca: true, ...validity });
+    const impostor = makeCertificate({ name: 'Trusted Root', ca: true, ...validity });
+    const issuedByImpostor = makeCertificate({ name: 'Claims', ca: true, issuer: impostor, ...validity });
     const importCa = async ({ certificate }: ReturnType<typeof makeCertificate>) => {
       const file = { fileName: 'ca.cer', bytes: certificate.der, password: '' };
       return (await certificates.import(file, asActor())).entries[0]!.id!;
     };
     await certificates.setTrust({ id: await importCa(root), trust: 'trusted' }, asActor());
-    assert.equal((await certificates.get(await importCa(claims)))?.usable, false);
+    assert.equal((await certificates.get(await importCa(issuedByImpostor)))?.usable, false);
   });
 });
 
@@ -73,7 +74,7 @@ describe('an internal CA', () => {
   });
 
   it('cannot be created while the root key is offline, and the error says what to do', async () => {
-    const { rootKey } = stage.parts.ca;
+    const { rootKey } = gateway.parts.ca;
     const meta = { ...asActor(), reason: 'for the safe' };
     const saved = await rootKey.save(PASSWORD, meta);
     const bytes = saved.kind === 'done' ? saved.value : assert.fail(saved.refusal);

@@ -58,14 +58,14 @@ describe('the web process', () => {
     const asset = await fetch(`${web.url}/assets/app-1a2b.js`);
     assert.equal(asset.status, 200);
     assert.match(asset.headers.get('cache-control') ?? '', /immutable/);
-    assert.doesNotMatch((await raw(web.url, '/assets/')).body, /app-1a2b/, 'no directory listing');
+    assert.doesNotMatch((await getRawPath(web.url, '/assets/')).body, /app-1a2b/, 'no directory listing');
     for (const path of [
       '/assets/../../beside.txt',
       '/..%2fbeside.txt',
       '/assets/%2e%2e/%2e%2e/beside.txt',
       '/index.html',
     ]) {
-      const { status, body } = await raw(web.url, path);
+      const { status, body } = await getRawPath(web.url, path);
       assert.ok(status === 404 || !body.includes('not for you'), path);
       assert.ok(!body.includes('__STYLE_NONCE__'), path);
     }
@@ -75,8 +75,10 @@ describe('the web process', () => {
     assert.equal((await fetch(`${web.url}/healthz`)).status, 200);
     assert.equal((await fetch(`${web.url}/readyz`)).status, 200);
     const healthy = await web.services.status.status();
-    const down = healthy.processes.map((p) => (p.name === 'keys' ? { ...p, state: 'down' as const } : p));
-    const restore = overrideStatus(t, web, { processes: down });
+    const withKeysDown = healthy.processes.map((p) =>
+      p.name === 'keys' ? { ...p, state: 'down' as const } : p,
+    );
+    const restore = overrideStatus(t, web, { processes: withKeysDown });
     const notReady = await fetch(`${web.url}/readyz`);
     assert.equal(notReady.status, 503);
     assert.deepEqual(await notReady.json(), { ready: false, mode: 'single', alarms: ['process-down'] });
@@ -105,8 +107,8 @@ describe('the web process', () => {
     assert.match(metrics, /sealgate_cluster_member_up\{member="gw-2",role="voter"\} 0/);
     assert.match(metrics, /sealgate_cluster_member_behind_events\{member="gw-2"\} 3/);
     restore();
-    const alone = await (await fetch(`${web.url}/metrics`)).text();
-    assert.doesNotMatch(alone, /sealgate_cluster_member_up\{/);
+    const standaloneMetrics = await (await fetch(`${web.url}/metrics`)).text();
+    assert.doesNotMatch(standaloneMetrics, /sealgate_cluster_member_up\{/);
   });
 
   it('guards each route however its path is spelt, and accepts no large body without authentication', async () => {
@@ -132,13 +134,15 @@ describe('the web process', () => {
 
   it('serves the command line over a socket that only its own user can open', async () => {
     assert.equal(statSync(web.layout.webSocket).mode & 0o777, 0o600);
-    const response = await local(web.layout.webSocket, 'people.addDomain', { domain: 'socket.example' });
+    const response = await postOverSocket(web.layout.webSocket, 'people.addDomain', {
+      domain: 'socket.example',
+    });
     assert.equal(response.status, 200, response.body);
     assert.equal((await web.changes('cli')).filter(({ kind }) => kind === 'MailDomainAdded').length, 2);
   });
 });
 
-function raw(url: string, path: string): Promise<{ status: number; body: string }> {
+function getRawPath(url: string, path: string): Promise<{ status: number; body: string }> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve, reject) => {
     get({ hostname, port, path }, (response) => {
@@ -151,7 +155,7 @@ function raw(url: string, path: string): Promise<{ status: number; body: string 
   });
 }
 
-function local(
+function postOverSocket(
   socketPath: string,
   procedure: string,
   input: object,

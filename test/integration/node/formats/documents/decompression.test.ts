@@ -41,7 +41,7 @@ async function unpack(packed: Buffer, unpackedBytes: number): Promise<{ content:
 const SIGNATURE_BYTES = 10;
 
 for (const command of COMMANDS)
-  describe(command, () => {
+  describe(`the output of "${command}"`, () => {
     const sample = TEXT.subarray(0, 600);
 
     it('is unpacked byte for byte', async () => {

@@ -23,7 +23,7 @@ async function countHits(text: string, query: Partial<ContentQuery>): Promise<ob
 }
 
 /** Returns the placement of each picture that is handed over, followed by the causes of unreadability. */
-async function collect(pdf: Buffer, hasOcr = true): Promise<string[]> {
+async function listPlacementsAndCauses(pdf: Buffer, hasOcr = true): Promise<string[]> {
   const pictures = createPictureCollector(hasOcr);
   const causes: string[] = [];
   await readDocument(
@@ -187,20 +187,20 @@ describe('pictures', () => {
     'text-layer': ['page'],
   }))
     it(`hands over what OCR should read in ${name}`, async () =>
-      assert.deepEqual(await collect(load(name)), placements));
+      assert.deepEqual(await listPlacementsAndCauses(load(name)), placements));
 
   it('reports a figure that cannot be decoded, but only with OCR', async () => {
     const pdf = load('jpeg-in-report');
     const start = pdf.indexOf('\xff\xd8\xff', 0, 'latin1');
     pdf.fill(0, start, start + 600);
-    assert.deepEqual(await collect(pdf), ['no-text']);
-    assert.deepEqual(await collect(pdf, false), []);
+    assert.deepEqual(await listPlacementsAndCauses(pdf), ['no-text']);
+    assert.deepEqual(await listPlacementsAndCauses(pdf, false), []);
   });
 
   it('reports figures for which there was no time', async (t) => {
     t.mock.method(process, 'cpuUsage', () => ({ user: 15_000_000, system: 0 }));
-    assert.deepEqual(await collect(load('rows-in-report')), ['no-text']);
-    assert.deepEqual(await collect(load('screenshot-in-report'), false), ['no-text']);
+    assert.deepEqual(await listPlacementsAndCauses(load('rows-in-report')), ['no-text']);
+    assert.deepEqual(await listPlacementsAndCauses(load('screenshot-in-report'), false), ['no-text']);
   });
 
   for (const [name, usedMs, expected] of [
@@ -219,13 +219,13 @@ describe('pictures', () => {
   ] as const)
     it(`misses no screenshot and accepts logos without OCR: ${name} after ${usedMs} ms`, async (t) => {
       t.mock.method(process, 'cpuUsage', () => ({ user: usedMs * 1000, system: 0 }));
-      assert.deepEqual(await collect(load(name), false), expected);
+      assert.deepEqual(await listPlacementsAndCauses(load(name), false), expected);
     });
 
   it('reports a screenshot in a report that cannot be decoded, also without OCR', async () => {
     const pdf = load('jpeg-screenshot-in-report');
     const start = pdf.indexOf('\xff\xd8\xff', 0, 'latin1');
-    assert.deepEqual(await collect(pdf.fill(0, start, start + 600), false), ['no-text']);
+    assert.deepEqual(await listPlacementsAndCauses(pdf.fill(0, start, start + 600), false), ['no-text']);
   });
 
   for (const [name, expected] of Object.entries({
@@ -238,7 +238,7 @@ describe('pictures', () => {
         usedMs += 400;
         return { user: usedMs * 1000, system: 0 };
       });
-      assert.deepEqual(await collect(load(name), false), expected);
+      assert.deepEqual(await listPlacementsAndCauses(load(name), false), expected);
     });
 
   for (const hasOcr of [true, false])
@@ -249,26 +249,28 @@ describe('pictures', () => {
       'lines-on-stationery',
     ])
       it(`hands over the print under a body of text: ${name}, ${hasOcr ? 'with' : 'without'} OCR`, async () =>
-        assert.deepEqual(await collect(load(name), hasOcr), ['illustration']));
+        assert.deepEqual(await listPlacementsAndCauses(load(name), hasOcr), ['illustration']));
 
   it('accepts a small watermark on every page, even when time is short', async (t) => {
     t.mock.method(process, 'cpuUsage', () => ({ user: 9_000_000, system: 0 }));
-    assert.deepEqual(await collect(load('small-watermark'), false), []);
+    assert.deepEqual(await listPlacementsAndCauses(load('small-watermark'), false), []);
   });
 
   it('finds a screenshot among many larger pictures without OCR', async () =>
-    assert.deepEqual(await collect(load('screenshot-after-photos'), false), ['illustration']));
+    assert.deepEqual(await listPlacementsAndCauses(load('screenshot-after-photos'), false), [
+      'illustration',
+    ]));
 
   it('finds a screenshot that lies on a larger figure', async () =>
-    assert.ok((await collect(load('rows-on-panels'))).includes('illustration')));
+    assert.ok((await listPlacementsAndCauses(load('rows-on-panels'))).includes('illustration')));
 
   it('measures a background without a sharper strip beside it', async () =>
-    assert.equal((await collect(load('strip-beside-background'), false)).length, 1));
+    assert.equal((await listPlacementsAndCauses(load('strip-beside-background'), false)).length, 1));
 
   it('reads each crop of a picture, even when time is short', async (t) => {
-    assert.deepEqual(await collect(load('two-crops')), ['figure', 'figure']);
+    assert.deepEqual(await listPlacementsAndCauses(load('two-crops')), ['figure', 'figure']);
     t.mock.method(process, 'cpuUsage', () => ({ user: 9_000_000, system: 0 }));
-    assert.deepEqual(await collect(load('two-crops')), ['figure', 'figure']);
+    assert.deepEqual(await listPlacementsAndCauses(load('two-crops')), ['figure', 'figure']);
   });
 
   for (const [name, expected] of Object.entries({
@@ -279,6 +281,6 @@ describe('pictures', () => {
   }))
     it(`searches every page of ${name} for pictures, even when time is short`, async (t) => {
       t.mock.method(process, 'cpuUsage', () => ({ user: 9_000_000, system: 0 }));
-      assert.deepEqual(await collect(load(name)), expected);
+      assert.deepEqual(await listPlacementsAndCauses(load(name)), expected);
     });
 });

@@ -11,7 +11,7 @@ import { read } from '#test/support/node/formats/documents/read.ts';
 
 const FIXTURES = resolve('test/support/fixtures/documents');
 const IBAN = 'NL91 ABNA 0417 1643 00';
-const SPLIT = 'Diagnosis: Überweisung für Łukasz';
+const SPLIT_ACROSS_RUNS = 'Diagnosis: Überweisung für Łukasz';
 const folder = mkdtempSync(join(tmpdir(), 'documents-'));
 
 const run = (program: string, ...args: string[]): Buffer => execFileSync(program, args, { cwd: folder });
@@ -30,7 +30,7 @@ async function assertReads(bytes: Buffer, phrases: string[], causes: string[] = 
     );
 }
 
-async function hitsIn(bytes: Buffer): Promise<object> {
+async function countHits(bytes: Buffer): Promise<object> {
   const detectors = ['iban', 'payment-card', 'us-ssn', 'uk-nhs', 'nl-bsn'] as const;
   const scan = (await loadContentMatcher({ words: [], patterns: [], detectors })).scan();
   const { text, causes } = await read(bytes);
@@ -46,7 +46,7 @@ describe('from LibreOffice', () => {
   for (const extension of ['odt', 'fodt', 'docx', 'doc', 'rtf'])
     it(`reads every part of a letter as .${extension}`, () =>
       assertReads(fixture(`letter.${extension}`), [
-        SPLIT,
+        SPLIT_ACROSS_RUNS,
         IBAN,
         'Name\tWard',
         'Jansen\tNorth',
@@ -70,16 +70,16 @@ describe('from LibreOffice', () => {
 
   for (const extension of ['odp', 'pptx', 'ppt'])
     it(`reads the slides and notes of .${extension}`, () =>
-      assertReads(fixture(`slides.${extension}`), [SPLIT, IBAN, 'in the notes']));
+      assertReads(fixture(`slides.${extension}`), [SPLIT_ACROSS_RUNS, IBAN, 'in the notes']));
 
   it('finds the IBAN, and nothing in the same document without it', async () => {
     for (const name of ['letter.odt', 'letter.docx', 'letter.pdf', 'patients.xlsx']) {
-      assert.deepEqual(await hitsIn(fixture(name)), { iban: 1 }, name);
-      assert.deepEqual(await hitsIn(fixture(name.replace('.', '-clean.'))), {}, name);
+      assert.deepEqual(await countHits(fixture(name)), { iban: 1 }, name);
+      assert.deepEqual(await countHits(fixture(name.replace('.', '-clean.'))), {}, name);
     }
   });
 
-  it('tells the types apart by content', async () => {
+  it('distinguishes the types by content', async () => {
     const types = {
       'letter.docx': 'application/vnd.openxmlformats-officedocument.wordprocessingml.document',
       'patients.xlsx': 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet',
@@ -129,8 +129,8 @@ describe('from other generators', () => {
     'reportlab.pdf',
   ])
     it(`finds the IBAN in ${name}, and nothing without it`, async () => {
-      assert.deepEqual(await hitsIn(readGenerated(name)), { iban: 1 });
-      assert.deepEqual(await hitsIn(readGenerated(name.replace('.', '-clean.'))), {});
+      assert.deepEqual(await countHits(readGenerated(name)), { iban: 1 });
+      assert.deepEqual(await countHits(readGenerated(name.replace('.', '-clean.'))), {});
       await assertReads(readGenerated(name), [`Name\tWard\tAccount\nMüller\t\t${IBAN}\n`]);
     });
 
@@ -156,7 +156,7 @@ describe('from other generators', () => {
   });
 
   it('reads an embedded workbook', async () =>
-    assert.deepEqual(await hitsIn(readGenerated('embedding.docx')), { iban: 1 }));
+    assert.deepEqual(await countHits(readGenerated('embedding.docx')), { iban: 1 }));
 
   it('reports a screenshot under a line of text', () =>
     assertReads(readGenerated('screenshot.docx'), ['See the screenshot'], ['no-text']));
@@ -296,8 +296,8 @@ describe('archives', () => {
   it('does not unpack a bomb, whatever size it declares', async () => {
     await assertReads(readGenerated('bomb.zip'), ['after the bomb'], ['too-large']);
     assert.deepEqual(await readCauses(readGenerated('bomb.gz')), ['too-large']);
-    const lying = readGenerated('bomb.zip');
-    lying.writeUInt32LE(100, lying.indexOf('PK\x01\x02') + 24);
-    await assertReads(lying, ['after the bomb'], ['damaged']);
+    const understated = readGenerated('bomb.zip');
+    understated.writeUInt32LE(100, understated.indexOf('PK\x01\x02') + 24);
+    await assertReads(understated, ['after the bomb'], ['damaged']);
   });
 });

@@ -150,7 +150,7 @@ describe('the document reader', () => {
     );
   });
 
-  it('tells an OpenDocument file from an archive, and lists the types in an archive', async () => {
+  it('distinguishes an OpenDocument file from an archive, and lists the types in an archive', async () => {
     const type = 'application/vnd.oasis.opendocument.text';
     const message = withFiles(
       file('a.zip', await zip({ mimetype: type, 'content.xml': '<a/>' })),
@@ -184,15 +184,15 @@ describe('a document process', () => {
     t.after(processes.stop);
     return processes;
   }
-  const request = (act: string, more: Partial<DocumentRequest> = {}): DocumentRequest => ({
+  const request = (command: string, overrides: Partial<DocumentRequest> = {}): DocumentRequest => ({
     task: { kind: 'text', charactersMax: 1000 },
-    bytes: Buffer.from(act),
+    bytes: Buffer.from(command),
     isText: false,
     depth: 0,
     limits: createMessageLimits(),
     timeoutMs: 60_000,
     waitMs: 60_000,
-    ...more,
+    ...overrides,
   });
 
   it('has no files, environment, child processes or threads', async (t) => {
@@ -242,11 +242,11 @@ describe('a document process', () => {
 
   it('is reused, replaced if it dies between documents, and ended when idle', async (t) => {
     const { read } = startProcesses(t, { idleMs: 200 });
-    const pid = async (): Promise<number> => Number((await read(request('pid'))).text);
-    const first = await pid();
-    assert.equal(await pid(), first);
+    const readPid = async (): Promise<number> => Number((await read(request('pid'))).text);
+    const first = await readPid();
+    assert.equal(await readPid(), first);
     process.kill(first, 'SIGKILL');
-    const second = await pid();
+    const second = await readPid();
     assert.ok(second > 0 && second !== first);
     await until(
       () => !existsSync(`/proc/${second}`),

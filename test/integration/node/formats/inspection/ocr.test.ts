@@ -26,13 +26,13 @@ const LOGO = toPng(drawText(1000, 400, 80, ['Example Hospital']));
 describe('pictures with Tesseract', () => {
   const { read, stop } = createDocumentProcesses({ ocr: 'tesseract' });
   after(stop);
-  const check = async (message: string, expected: string[]): Promise<void> =>
+  const assertFindings = async (message: string, expected: string[]): Promise<void> =>
     assert.deepEqual(await findings(message, read), expected);
 
   it('reads a screenshot wherever it is', async () => {
-    await check(withInlinePicture(toPng(ROWS)), ['body 2']);
-    await check(await inArchive(toPng(ROWS)), ['attachments 2']);
-    await check(await inWord(toPng(ROWS), REPORT), ['attachments 2']);
+    await assertFindings(withInlinePicture(toPng(ROWS)), ['body 2']);
+    await assertFindings(await inArchive(toPng(ROWS)), ['attachments 2']);
+    await assertFindings(await inWord(toPng(ROWS), REPORT), ['attachments 2']);
   });
 
   it('keeps the rows and cells of a table, also in dark mode', async () => {
@@ -51,49 +51,49 @@ describe('pictures with Tesseract', () => {
     assert.equal(picture?.recognised?.text, `${TABLE.join('\n')}\n`);
   });
 
-  it('clears a large logo, in the text or attached', async () => {
-    await check(withInlinePicture(LOGO), []);
-    await check(withAttachedPictures(LOGO), []);
+  it('accepts a large logo, in the text or attached', async () => {
+    await assertFindings(withInlinePicture(LOGO), []);
+    await assertFindings(withAttachedPictures(LOGO), []);
   });
 
   it('reads small print below large artwork', async () => {
     const logo = drawText(520, 230, 70, ['@% RIVERSIDE']);
     for (let y = 10; y < 128; y += 1) logo.pixels.fill(0, y * 520 + 10, y * 520 + 60 + (y % 40));
     logo.pixels.set(drawText(520, 24, 13, ['Caring for the whole family, PAT-4410231']).pixels, 520 * 128);
-    await check(withInlinePicture(toPng(logo)), ['body 1']);
+    await assertFindings(withInlinePicture(toPng(logo)), ['body 1']);
   });
 
   it('passes unreadable print in a badge, but not in a wider picture', async () => {
-    await check(withInlinePicture(toPng(drawWriting(100, 100, 3, 8))), []);
-    await check(withInlinePicture(toPng(drawWriting(300, 100, 3, 8))), ['body no-text']);
+    await assertFindings(withInlinePicture(toPng(drawWriting(100, 100, 3, 8))), []);
+    await assertFindings(withInlinePicture(toPng(drawWriting(300, 100, 3, 8))), ['body no-text']);
   });
 
-  it('counts the text of a page, but never clears a page or a photo', async () => {
-    await check(withAttachedPictures(toJpeg(drawText(827, 1169, 16, TABLE))), [
+  it('counts the text of a page, but never accepts a page or a photo', async () => {
+    await assertFindings(withAttachedPictures(toJpeg(drawText(827, 1169, 16, TABLE))), [
       'attachments 2',
       'attachments no-text',
     ]);
-    await check(withAttachedPictures(toJpeg(drawPhoto(400, 300))), ['attachments no-text']);
+    await assertFindings(withAttachedPictures(toJpeg(drawPhoto(400, 300))), ['attachments no-text']);
   });
 
   it('reads a label in a photo whose texture runs into the line', async () => {
     const photo = drawPhoto(900, 600);
     const label = drawText(240, 60, 24, ['PAT-4410231']);
     for (let y = 0; y < label.height; y += 1) {
-      const start = (300 + y) * photo.width;
+      const startStandIn = (300 + y) * photo.width;
       // A fence of many shades, as high as the print.
       if (y >= 20 && y < 40)
-        for (let x = 0; x < 600; x += 1) photo.pixels[start + x] = (Math.floor(x / 3) * 97) % 256;
-      photo.pixels.set(label.pixels.subarray(y * label.width, (y + 1) * label.width), start + 600);
+        for (let x = 0; x < 600; x += 1) photo.pixels[startStandIn + x] = (Math.floor(x / 3) * 97) % 256;
+      photo.pixels.set(label.pixels.subarray(y * label.width, (y + 1) * label.width), startStandIn + 600);
     }
-    await check(await inWord(toPng(photo), REPORT), ['attachments 1']);
+    await assertFindings(await inWord(toPng(photo), REPORT), ['attachments 1']);
   });
 
-  it('does not clear print that is too small or upside down', async () => {
-    await check(withInlinePicture(toPng(drawText(300, 100, 5, [...TABLE, ...TABLE, ...TABLE]))), [
+  it('does not accept print that is too small or upside down', async () => {
+    await assertFindings(withInlinePicture(toPng(drawText(300, 100, 5, [...TABLE, ...TABLE, ...TABLE]))), [
       'body no-text',
     ]);
-    await check(withInlinePicture(toPng(orient(ROWS, 3))), ['body no-text']);
+    await assertFindings(withInlinePicture(toPng(orient(ROWS, 3))), ['body no-text']);
   });
 });
 
@@ -101,7 +101,7 @@ describe('a program in the place of Tesseract', () => {
   const PICTURE = toPng(drawWriting(240, 80, 1, 8));
 
   /** It records each picture's run in a file, and then runs `script`. It needs that file, so it gets no sandbox. */
-  function start(t: TestContext, script: string) {
+  function startStandIn(t: TestContext, script: string) {
     const folder = mkdtempSync(join(tmpdir(), 'ocr-'));
     const program = join(folder, 'tesseract');
     const record = join(folder, 'runs');
@@ -121,31 +121,31 @@ describe('a program in the place of Tesseract', () => {
       await stop();
       rmSync(folder, { recursive: true });
     });
-    return { read, program, runs: () => readFileSync(record, 'utf8').split('\n').slice(0, -1) };
+    return { read, program, listRuns: () => readFileSync(record, 'utf8').split('\n').slice(0, -1) };
   }
 
   it('gets raw pixels once per picture, at a low priority and without the environment', async (t) => {
-    const { read, runs } = start(t, "printf '1\\t1\\n'");
+    const { read, listRuns } = startStandIn(t, "printf '1\\t1\\n'");
     await extractDocumentText(PICTURE, 100, read);
-    assert.deepEqual(runs(), [], 'a preview');
+    assert.deepEqual(listRuns(), [], 'a preview');
     await Promise.all([
       findings(withInlinePicture(PICTURE), read),
       findings(withAttachedPictures(PICTURE), read),
     ]);
     await findings(await inArchive(PICTURE), read);
-    assert.deepEqual(runs(), ['P5 OMP_THREAD_LIMIT=1 10']);
+    assert.deepEqual(listRuns(), ['P5 OMP_THREAD_LIMIT=1 10']);
   });
 
   for (const script of ['kill -SEGV $$', 'exit 0'])
     it(`leaves a picture unreadable after "${script}", and tries again next time`, async (t) => {
-      const { read, runs } = start(t, script);
+      const { read, listRuns } = startStandIn(t, script);
       assert.deepEqual(await findings(withInlinePicture(PICTURE), read), ['body no-text']);
       assert.deepEqual(await findings(await inWord(PICTURE, REPORT), read), ['attachments no-text']);
-      assert.equal(runs().length, 2);
+      assert.equal(listRuns().length, 2);
     });
 
   it('defers the message if the host kills it', async (t) => {
-    const { read } = start(t, 'kill -KILL $$');
+    const { read } = startStandIn(t, 'kill -KILL $$');
     await assert.rejects(findings(withInlinePicture(PICTURE), read), { code: 'unavailable' });
   });
 });

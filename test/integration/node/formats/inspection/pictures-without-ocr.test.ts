@@ -27,8 +27,8 @@ import {
   toPng,
 } from '#test/support/node/formats/inspection/pictures.ts';
 
-const IN_BODY = ['body no-text'];
-const IN_ATTACHMENT = ['attachments no-text'];
+const UNREADABLE_IN_BODY = ['body no-text'];
+const UNREADABLE_IN_ATTACHMENT = ['attachments no-text'];
 const logo = (width: number, height: number) => drawWriting(width, height, 2, 12);
 const ROWS = drawWriting(620, 400, 9, 50);
 const PAGE = toPng(blankPicture(827, 1169));
@@ -55,22 +55,22 @@ function metafile(...content: Buffer[]): Buffer {
 describe('pictures without OCR', () => {
   const { read, stop } = createDocumentProcesses({ ocr: 'no-such-program' });
   after(stop);
-  const check = async (message: string, expected: string[]): Promise<void> =>
+  const assertFindings = async (message: string, expected: string[]): Promise<void> =>
     assert.deepEqual(await findings(message, read), expected);
 
   it('passes logos and banners in the text', async () => {
     for (const picture of [logo(240, 80), logo(512, 512), logo(1200, 400)])
-      await check(withInlinePicture(toPng(picture)), []);
-    await check(withInlinePicture(toJpeg(logo(1200, 300))), []);
-    await check(inDataUrl(toPng(logo(240, 80))), []);
+      await assertFindings(withInlinePicture(toPng(picture)), []);
+    await assertFindings(withInlinePicture(toJpeg(logo(1200, 300))), []);
+    await assertFindings(inDataUrl(toPng(logo(240, 80))), []);
   });
 
   it('does not take rows of print for a logo', async () => {
     const dark = { ...ROWS, pixels: ROWS.pixels.map((shade) => 255 - shade) };
     for (const picture of [ROWS, drawWriting(1100, 300, 9, 50), dark, orient(ROWS, 6)])
-      await check(withInlinePicture(toPng(picture)), IN_BODY);
-    await check(withInlinePicture(toJpeg(ROWS)), IN_BODY);
-    await check(inDataUrl(toPng(ROWS)), IN_BODY);
+      await assertFindings(withInlinePicture(toPng(picture)), UNREADABLE_IN_BODY);
+    await assertFindings(withInlinePicture(toJpeg(ROWS)), UNREADABLE_IN_BODY);
+    await assertFindings(inDataUrl(toPng(ROWS)), UNREADABLE_IN_BODY);
   });
 
   it('finds white print on a transparent background', async () => {
@@ -78,42 +78,42 @@ describe('pictures without OCR', () => {
     const rows = Buffer.alloc((1 + width * 2) * height);
     for (const [offset, shade] of pixels.entries())
       rows.set([255, 255 - shade], Math.floor(offset / width) + 1 + offset * 2);
-    await check(withInlinePicture(encodePng(width, height, 4, rows)), IN_BODY);
+    await assertFindings(withInlinePicture(encodePng(width, height, 4, rows)), UNREADABLE_IN_BODY);
   });
 
   it('reports photos, large logos, attached pictures and damaged ones', async () => {
-    await check(withInlinePicture(toJpeg(drawPhoto(400, 300))), IN_BODY);
-    await check(withInlinePicture(toPng(logo(1000, 400))), IN_BODY);
-    await check(withInlinePicture(toJpeg(logo(300, 1200))), IN_BODY);
-    await check(withInlinePicture(toPng(logo(240, 80)).subarray(0, 60)), IN_BODY);
-    await check(withAttachedPictures(toPng(logo(300, 200))), IN_ATTACHMENT);
-    await check(await inArchive(toPng(logo(300, 200))), IN_ATTACHMENT);
+    await assertFindings(withInlinePicture(toJpeg(drawPhoto(400, 300))), UNREADABLE_IN_BODY);
+    await assertFindings(withInlinePicture(toPng(logo(1000, 400))), UNREADABLE_IN_BODY);
+    await assertFindings(withInlinePicture(toJpeg(logo(300, 1200))), UNREADABLE_IN_BODY);
+    await assertFindings(withInlinePicture(toPng(logo(240, 80)).subarray(0, 60)), UNREADABLE_IN_BODY);
+    await assertFindings(withAttachedPictures(toPng(logo(300, 200))), UNREADABLE_IN_ATTACHMENT);
+    await assertFindings(await inArchive(toPng(logo(300, 200))), UNREADABLE_IN_ATTACHMENT);
   });
 
   it('passes a portrait in a signature, and icons anywhere', async () => {
-    await check(withInlinePicture(toJpeg(drawPhoto(150, 150))), []);
-    await check(await inArchive(toPng(drawPhoto(48, 48))), []);
+    await assertFindings(withInlinePicture(toJpeg(drawPhoto(150, 150))), []);
+    await assertFindings(await inArchive(toPng(drawPhoto(48, 48))), []);
   });
 
   it('does not decode a picture that claims billions of pixels', () =>
-    check(withInlinePicture(encodePng(2_000_000, 900, 0, Buffer.alloc(1000))), IN_BODY));
+    assertFindings(withInlinePicture(encodePng(2_000_000, 900, 0, Buffer.alloc(1000))), UNREADABLE_IN_BODY));
 
   it('reports a scan or a screenshot in a document, however much text it has', async () => {
     for (const picture of [PAGE, toPng(blankPicture(1169, 827)), toPng(ROWS)]) {
-      await check(await inWord(picture, REPORT), IN_ATTACHMENT);
-      await check(inRtf(picture, REPORT), IN_ATTACHMENT);
+      await assertFindings(await inWord(picture, REPORT), UNREADABLE_IN_ATTACHMENT);
+      await assertFindings(inRtf(picture, REPORT), UNREADABLE_IN_ATTACHMENT);
     }
-    await check(
+    await assertFindings(
       inRtf(Buffer.concat([Buffer.from('010009000003', 'hex'), toDib(ROWS)]), REPORT),
-      IN_ATTACHMENT,
+      UNREADABLE_IN_ATTACHMENT,
     );
   });
 
   it('passes illustrations, but not a photo below a covering note', async () => {
     const photo = toPng(drawPhoto(900, 600));
-    await check(await inWord(photo, REPORT), []);
-    await check(await inWord(toPng(logo(1000, 400)), 'Kind regards'), []);
-    await check(await inWord(photo, REPORT.slice(0, 350)), IN_ATTACHMENT);
+    await assertFindings(await inWord(photo, REPORT), []);
+    await assertFindings(await inWord(toPng(logo(1000, 400)), 'Kind regards'), []);
+    await assertFindings(await inWord(photo, REPORT.slice(0, 350)), UNREADABLE_IN_ATTACHMENT);
   });
 
   const shapes = Buffer.alloc(40_000, 'x');
@@ -131,11 +131,11 @@ describe('pictures without OCR', () => {
     'a metafile with strips': metafile(...strips(30)),
   }))
     it(`reports a picture in a document that it cannot decode: ${name}`, async () =>
-      check(await inWord(picture, REPORT), IN_ATTACHMENT));
+      assertFindings(await inWord(picture, REPORT), UNREADABLE_IN_ATTACHMENT));
 
   it('passes drawings and small pictures in a document that it cannot decode', async () => {
     for (const picture of [tiff(300, 100), metafile(shapes, toDib(logo(240, 80)))])
-      await check(await inWord(picture, REPORT), []);
+      await assertFindings(await inWord(picture, REPORT), []);
   });
 
   it('reads a table that was pasted as a metafile', async () => {
@@ -148,7 +148,7 @@ describe('pictures without OCR', () => {
     ] as const)
       record.writeUInt32LE(value, offset);
     record.write('PAT-0000001', 76, 'utf16le');
-    await check(await inWord(metafile(record), REPORT), ['attachments 1']);
+    await assertFindings(await inWord(metafile(record), REPORT), ['attachments 1']);
   });
 
   it('lists the unreadable pictures, and skips them once they are known', async () => {

@@ -27,11 +27,11 @@ function renderHtml(html: string): RenderedPdf {
 
 const fixture = (name: string): RenderedPdf => renderHtml(pdfFixture(name).toString());
 
-function inOrder(text: string, ...words: string[]): void {
+function assertInOrder(text: string, ...words: string[]): void {
   let offset = 0;
   for (const word of words) {
     const found = text.indexOf(word, offset);
-    assert.ok(found >= 0, `${word} is not behind ${offset} in: ${text}`);
+    assert.ok(found >= 0, `${word} is not found after offset ${offset} in: ${text}`);
     offset = found + word.length;
   }
 }
@@ -41,19 +41,27 @@ describe('an HTML message in the PDF', () => {
     const { text } = renderHtml(
       '<constructor>first</constructor><ol type="constructor"><li>second</li></ol>',
     );
-    inOrder(text, 'first', '1. second');
+    assertInOrder(text, 'first', '1. second');
   });
 
   it('from a word processor: lists, a data table, the signature image', () => {
     const { text, tags, attachments, pictures } = fixture('outlook.html');
-    inOrder(
+    assertInOrder(
       text,
       'Entlassungsbrief',
       '• Medikation wie bisher',
       'Kontrolle in 6 Wochen',
       '◦ Telefon: 030 123456',
     );
-    inOrder(text, 'Wert', 'Hämoglobin', '13,4 g/dl', '12–16', 'Dr. Jürgen Groß', 'Guten Tag Herr Doktor');
+    assertInOrder(
+      text,
+      'Wert',
+      'Hämoglobin',
+      '13,4 g/dl',
+      '12–16',
+      'Dr. Jürgen Groß',
+      'Guten Tag Herr Doktor',
+    );
     assert.match(tags, /Table[\s\S]*TR[\s\S]*TD/);
     assert.match(tags, /\n\s*L[\s\S]*LI[\s\S]*Lbl[\s\S]*LBody/);
     assert.match(tags, /Figure/);
@@ -67,7 +75,7 @@ describe('an HTML message in the PDF', () => {
 
   it('from a newsletter: layout tables, which are not tagged as tables for screen readers', () => {
     const { text, tags, decryptedSource } = fixture('newsletter.html');
-    inOrder(
+    assertInOrder(
       text,
       'Autumn at the museum',
       'Dear friend',
@@ -83,7 +91,7 @@ describe('an HTML message in the PDF', () => {
 
   it('from a thread: quotations, code, list numbers, superscript and subscript', () => {
     const { text, tags } = fixture('thread.html');
-    inOrder(
+    assertInOrder(
       text,
       'function add(a, b) {',
       'return a + b;',
@@ -92,7 +100,7 @@ describe('an HTML message in the PDF', () => {
       'a. inner',
       'b. inner two',
     );
-    inOrder(text, 'A heading of second order', 'wrote:', 'Shall we meet on Monday?', 'quoted twice');
+    assertInOrder(text, 'A heading of second order', 'wrote:', 'Shall we meet on Monday?', 'quoted twice');
     assert.match(tags, /BlockQuote[\s\S]*BlockQuote/);
     assert.match(tags, /Code/);
     assert.match(tags, /H3/, 'below the subject, which is H1');
@@ -107,7 +115,7 @@ describe('an HTML message in the PDF', () => {
 
   it('that is malformed shows its text and nothing else', () => {
     const { text, decryptedSource, attachments } = fixture('broken.html');
-    inOrder(text, 'one', 'two', 'bold both', 'another', 'red & large', 'White text', 'Press', 'quoted');
+    assertInOrder(text, 'one', 'two', 'bold both', 'another', 'red & large', 'White text', 'Press', 'quoted');
     assert.doesNotMatch(text, /script text|svg text|hidden|evil\.example\/ /);
     assert.match(text, /local file: image not shown/);
     assert.doesNotMatch(decryptedSource, /passwd|javascript/i);
@@ -119,7 +127,7 @@ describe('an HTML message in the PDF', () => {
       '<p><a href="https://evil.example/login">https://bank.example/login</a> and <a href="https://www.same.example/">same.example</a> and <a href="mailto:a@b.example">a@b.example</a> and <a href="javascript:alert(1)">run</a> and <a href="https://evil.example/login">again</a></p>';
     const { text, tags } = renderHtml(html);
     assert.match(tags, /H2/); // A heading stays on the page of its list.
-    inOrder(
+    assertInOrder(
       text,
       'https://bank.example/login[1]',
       'same.example and',
@@ -127,7 +135,7 @@ describe('an HTML message in the PDF', () => {
       'run and',
       'again[1]',
     );
-    inOrder(text, 'Links in this message', '[1]', 'https://evil.example/login');
+    assertInOrder(text, 'Links in this message', '[1]', 'https://evil.example/login');
     assert.doesNotMatch(text, /\[2\]/);
   });
 
@@ -149,7 +157,7 @@ describe('an HTML message in the PDF', () => {
       'hidden',
       'class="x"',
     ];
-    const html = `<style>.x{display:none}</style>${hidden.map((h, i) => `<div ${h}>secret${i}</div><span ${h}>inner${i}</span>`).join('')}<p>seen</p>`;
+    const html = `<style>.x{display:none}</style>${hidden.map((attribute, i) => `<div ${attribute}>secret${i}</div><span ${attribute}>inner${i}</span>`).join('')}<p>seen</p>`;
     const { text } = renderHtml(html);
     assert.doesNotMatch(text, /secret|inner/);
     assert.ok(text.includes('seen'));

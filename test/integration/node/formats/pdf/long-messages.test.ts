@@ -73,14 +73,15 @@ describe('a message of hundreds of pages', () => {
 
 describe('chunks of a message', () => {
   const text = (chars: number): Block => paragraph([textRun('word '.repeat(chars / 5), BODY_STYLE)]);
-  const textIn = (block: Block): string => {
+  const extractText = (block: Block): string => {
     if (block.kind === 'paragraph')
       return block.inlines.map((inline) => (inline.kind === 'text' ? inline.text : '')).join('');
-    if (block.kind === 'box') return block.children.map(textIn).join('');
-    if (block.kind === 'list') return block.items.flatMap(({ children }) => children.map(textIn)).join('');
+    if (block.kind === 'box') return block.children.map(extractText).join('');
+    if (block.kind === 'list')
+      return block.items.flatMap(({ children }) => children.map(extractText)).join('');
     if (block.kind === 'table')
       return block.rows
-        .flatMap(({ cells }) => cells.flatMap(({ children }) => children.map(textIn)))
+        .flatMap(({ cells }) => cells.flatMap(({ children }) => children.map(extractText)))
         .join('');
     return '';
   };
@@ -121,9 +122,9 @@ describe('chunks of a message', () => {
       table([[text(150_000)]]),
       table([[text(40_000)], [text(40_000)]]),
     ]) {
-      const portions = [...splitIntoBatches([block])];
-      assert.ok(portions.length > 1, block.kind);
-      assert.equal(portions.flat().map(textIn).join(''), textIn(block));
+      const batches = [...splitIntoBatches([block])];
+      assert.ok(batches.length > 1, block.kind);
+      assert.equal(batches.flat().map(extractText).join(''), extractText(block));
     }
   });
 

@@ -64,10 +64,10 @@ describe('the PDF of a message', () => {
         },
         password,
       );
-      const read = await readByPdfJs(pdf, password);
-      assert.ok(read.text.includes('Samarkand in your blood'));
-      assert.deepEqual(read.attachments, ['Timbuktu.pdf', 'original message.eml', 'scan.png']);
-      assert.equal(read.language, 'en');
+      const pdfJsResult = await readByPdfJs(pdf, password);
+      assert.ok(pdfJsResult.text.includes('Samarkand in your blood'));
+      assert.deepEqual(pdfJsResult.attachments, ['Timbuktu.pdf', 'original message.eml', 'scan.png']);
+      assert.equal(pdfJsResult.language, 'en');
     });
   }
 
@@ -113,16 +113,16 @@ describe('the PDF of a message', () => {
   });
 
   it('rejects an invalid password', () => {
-    const refusal = (password: string, algorithm: 'aes-256' | 'aes-128' = 'aes-256') => {
+    const findPasswordProblem = (password: string, algorithm: 'aes-256' | 'aes-128' = 'aes-256') => {
       const result = makePdf(pdfRequest(MAIL, { password, algorithm }));
       return 'refused' in result ? result.refused : null;
     };
-    assert.equal(refusal(''), 'empty');
-    assert.equal(refusal('\u00ad'), 'empty');
-    assert.equal(refusal('a\r\nb'), 'prohibited');
-    assert.equal(refusal('x'.repeat(128)), 'too-long');
-    assert.equal(refusal('пароль', 'aes-128'), 'not-latin');
-    assert.equal(refusal('x'.repeat(33), 'aes-128'), 'too-long');
+    assert.equal(findPasswordProblem(''), 'empty');
+    assert.equal(findPasswordProblem('\u00ad'), 'empty');
+    assert.equal(findPasswordProblem('a\r\nb'), 'prohibited');
+    assert.equal(findPasswordProblem('x'.repeat(128)), 'too-long');
+    assert.equal(findPasswordProblem('пароль', 'aes-128'), 'not-latin');
+    assert.equal(findPasswordProblem('x'.repeat(33), 'aes-128'), 'too-long');
   });
 
   it('reveals nothing outside the encryption: no text, name, type or structure', () => {
@@ -258,7 +258,7 @@ describe('the PDF of a message', () => {
 });
 
 describe('a PDF on disk', () => {
-  it('is found damaged by the check that the tests rely on', () => {
+  it('fails the check that these tests rely on if it is damaged', () => {
     const pdf = renderPdf(MAIL);
     pdf.fill(0, pdf.length >> 1, (pdf.length >> 1) + 2_000);
     const disk = new PdfOnDisk(pdf);

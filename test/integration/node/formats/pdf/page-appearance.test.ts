@@ -27,29 +27,31 @@ function getWords(mail: Buffer, page = 2): { word: string; x: number; y: number 
   });
 }
 
-const distance = (html: string): number => {
-  const found = getWords(htmlMail('Subject', html));
-  return found.find(({ word }) => word === 'below')!.y - found.find(({ word }) => word === 'above')!.y;
+const measureLineDistance = (html: string): number => {
+  const wordBoxes = getWords(htmlMail('Subject', html));
+  return (
+    wordBoxes.find(({ word }) => word === 'below')!.y - wordBoxes.find(({ word }) => word === 'above')!.y
+  );
 };
 
 describe('an empty line in an HTML message', () => {
-  const singleLine = distance('<div>above</div><div>below</div>');
+  const singleLine = measureLineDistance('<div>above</div><div>below</div>');
   for (const [name, html, lines] of [
-    ['of Apple Mail and Gmail', '<div>above</div><div><br></div><div>below</div>', 2],
-    ['two of them', '<div>above</div><div><br></div><div><br></div><div>below</div>', 3],
+    ['as Apple Mail and Gmail write it', '<div>above</div><div><br></div><div>below</div>', 2],
+    ['next to another one', '<div>above</div><div><br></div><div><br></div><div>below</div>', 3],
     [
-      'in a piece of text',
+      'inside an inline element',
       '<div>above</div><div><span style="color:red"><br></span></div><div>below</div>',
       2,
     ],
     ['between two blocks', '<div>above</div><br><div>below</div>', 2],
     ['at the end of a block', '<div>above<br><br></div><div>below</div>', 2],
-    ['not after the last line', '<div>above<br></div><div>below</div>', 1],
+    ['for a break after the last line', '<div>above<br></div><div>below</div>', 1],
   ] as const) {
-    it(`is kept: ${name}`, () => {
+    it(`${lines > 1 ? 'is kept' : 'is not added'} ${name}`, () => {
       assert.ok(
-        Math.abs(distance(html) - lines * singleLine) < 1,
-        `${distance(html)} points, not ${lines} × ${singleLine}`,
+        Math.abs(measureLineDistance(html) - lines * singleLine) < 1,
+        `${measureLineDistance(html)} points, not ${lines} × ${singleLine}`,
       );
     });
   }
@@ -79,7 +81,7 @@ function photo(orientation: number): Buffer {
 }
 
 /** The side of the image on which the bar appears. */
-function readBar(mail: Buffer): string {
+function findBarSide(mail: Buffer): string {
   return withPdf(renderPdf(mail), (disk) => {
     disk.run('pdftoppm', ['-r', '72', '-f', '2', '-singlefile', disk.path, join(disk.folder, 'seen')]);
     const ppm = readFileSync(join(disk.folder, 'seen.ppm'));
@@ -111,7 +113,7 @@ describe('a photograph', () => {
         part(['Content-Type: text/html'], '<img src="cid:photo" width="250">'),
         part(['Content-Type: image/jpeg', 'Content-ID: <photo>'], photo(i + 1)),
       ]);
-      assert.equal(readBar(mail), side);
+      assert.equal(findBarSide(mail), side);
     });
   }
 
@@ -137,23 +139,23 @@ describe('right-to-left names', () => {
     );
 
   it('leave the order of adjacent addresses intact', () => {
-    const found = getWords(
+    const wordBoxes = getWords(
       mail(`To: bo@partner.example\r\nCc: ${HEBREW} <leila@one.example>, Yamada <yamada@two.example>`),
     );
-    const name = found.find(({ word }) => /[א-ת]/.test(word))!;
+    const name = wordBoxes.find(({ word }) => /[א-ת]/.test(word))!;
     const [leila, yamada] = ['leila@', 'yamada@'].map(
-      (word) => found.find((box) => box.word.includes(word))!,
+      (word) => wordBoxes.find((box) => box.word.includes(word))!,
     );
-    assert.ok(leila!.x > name.x, JSON.stringify(found));
+    assert.ok(leila!.x > name.x, JSON.stringify(wordBoxes));
     assert.ok(yamada!.y > leila!.y || yamada!.x > leila!.x);
   });
 
   it('and directional marks do not reverse any of our text', () => {
     const RLO = '\u202e';
-    const found = getWords(mail(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`), 2).map(
+    const wordBoxes = getWords(mail(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`), 2).map(
       ({ word }) => word,
     );
-    assert.ok(found.includes('gnp.exe'), found.join(' '));
+    assert.ok(wordBoxes.includes('gnp.exe'), wordBoxes.join(' '));
     const cover = mail('To: x@y.example').toString().replace('From: Ada', `From: ${RLO}Ada`);
     const words = getWords(Buffer.from(cover), 1)
       .map(({ word }) => word)

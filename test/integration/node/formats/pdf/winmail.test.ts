@@ -17,14 +17,14 @@ const FILES = [
   { title: 'photo.jpg', content: Buffer.from('a photo') },
 ];
 const WINMAIL = simpleTnef('Grüße aus Outlook', FILES);
-const NAMED = [
+const WINMAIL_FIELDS = [
   'Content-Type: application/ms-tnef; name=winmail.dat',
   'Content-Disposition: attachment; filename=winmail.dat',
 ];
 const mail = (parts: string[], file = WINMAIL): Buffer =>
-  multipartMail('Prices', 'multipart/mixed', [...parts, part(NAMED, file)]);
+  multipartMail('Prices', 'multipart/mixed', [...parts, part(WINMAIL_FIELDS, file)]);
 /** As the pipeline requests it. */
-const pdfOfOutlook = (given: Buffer): Buffer => renderPdf(given, unpackForPdf(pdfRequest(given)));
+const pdfOfOutlook = (message: Buffer): Buffer => renderPdf(message, unpackForPdf(pdfRequest(message)));
 
 describe('winmail.dat in a PDF', () => {
   it('is replaced by the files that it contains', () => {

@@ -18,11 +18,11 @@ async function printToPdf(
   mail: Buffer,
   print: PrintPages = localBrowser(),
   changes: Partial<PdfRequest> = {},
-): Promise<{ pdf: Buffer; why: string | null }> {
+): Promise<{ pdf: Buffer; fallbackReason: string | null }> {
   const result = await createMailPrinter(print)(pdfRequest(mail, changes));
   if (!('chunks' in result)) return assert.fail('refused');
   const pdf = Buffer.concat([...result.chunks].map((piece) => Uint8Array.from(piece)));
-  return { pdf, why: result.fallbackReason };
+  return { pdf, fallbackReason: result.fallbackReason };
 }
 
 describe('a message that Chromium prints', () => {
@@ -31,8 +31,8 @@ describe('a message that Chromium prints', () => {
       '<h1>Findings</h1><p>The <b>laboratory</b> wrote &ndash; مرحبا 中文 &ndash; to you.</p>' +
       '<table border="1"><tr><th>Value</th></tr><tr><td>Samarkand</td></tr></table>' +
       '<img src="cid:photo@klinik" alt="the knee" width="100"><a href="https://elsewhere.example/x">a link</a>';
-    const { pdf, why } = await printToPdf(htmlMail('Your results', html));
-    assert.equal(why, null);
+    const { pdf, fallbackReason } = await printToPdf(htmlMail('Your results', html));
+    assert.equal(fallbackReason, null);
     assert.doesNotMatch(pdf.toString('latin1'), /Samarkand|laboratory|elsewhere/);
     withPdf(pdf, (disk) => {
       disk.check();
@@ -66,8 +66,8 @@ describe('a message that Chromium prints', () => {
       [photo('style="width:2000px;height:1300px"'), 3],
       ['<img src="cid:photo@klinik" width="1080" height="1350">', 3],
     ] as const) {
-      const { pdf, why } = await printToPdf(htmlMail('Seen', html));
-      assert.equal(why, null);
+      const { pdf, fallbackReason } = await printToPdf(htmlMail('Seen', html));
+      assert.equal(fallbackReason, null);
       withPdf(pdf, (disk) => {
         assert.match(
           disk.run('pdfinfo', [disk.path]).out,
@@ -103,8 +103,8 @@ describe('a message that Chromium prints', () => {
         <svg><image href="${serverUrl}i.png" xlink:href="${serverUrl}j.png"/><use href="file:///etc/passwd#x"/><script>acted()</script></svg>
         <video poster="${serverUrl}k"></video><form action="${serverUrl}"><input autofocus onfocus="acted()"></form>
         <a href="javascript:acted()">press</a><p style="background:url(${serverUrl}l)">After</p></body></html>`;
-      const { pdf, why } = await printToPdf(textMail('Hostile', html, HTML));
-      assert.equal(why, null);
+      const { pdf, fallbackReason } = await printToPdf(textMail('Hostile', html, HTML));
+      assert.equal(fallbackReason, null);
       withPdf(pdf, (disk) => {
         const text = disk.text();
         assert.match(text, /Before[\s\S]*After/);
@@ -146,14 +146,14 @@ describe('the built-in renderer takes over', () => {
   ] as const) {
     it(`when ${name}, and the trace says so`, async () => {
       const result = await printToPdf(MAIL, print);
-      assert.match(result.why ?? '', problem);
+      assert.match(result.fallbackReason ?? '', problem);
       withPdf(result.pdf, (disk) => assert.match(disk.text(), /The text of the letter/));
     });
   }
 
   it('for plain text, without calling the browser', async () => {
-    const mustNotPrint: PrintPages = () => assert.fail('asked');
+    const mustNotPrint: PrintPages = () => assert.fail('the browser was called');
     const result = await printToPdf(textMail('Plain', 'only text'), mustNotPrint);
-    assert.equal(result.why, null);
+    assert.equal(result.fallbackReason, null);
   });
 });

@@ -11,14 +11,14 @@ import { listEventSchemas } from '#test/support/domain/event-schemas.ts';
 
 /** Why these events produce no row. They are still in the log, and `sealgate audit diff` lists them with all other events. */
 const NO_STATE = {
-  'an act that leaves everything as it was': `SecretShown DataExported PrivateKeyExported RevocationExported PdfPasswordShown
+  'the action changes nothing': `SecretShown DataExported PrivateKeyExported RevocationExported PdfPasswordShown
     HeldMailPreviewed AuthorityKeyLent FailoverDrillFinished DirectoryCertificatesWritten WebmailAccountDiscarded TracesSearched`,
-  'it is about a mail, and mails are not in the log': `QueuedMailRetried QueuedMailStopped QueuedMailDeleted QueuedMailReturned
+  'it concerns a message, and messages are not in the log': `QueuedMailRetried QueuedMailStopped QueuedMailDeleted QueuedMailReturned
     DomainQueueActed HeldMailReleased HeldMailReturned HeldMailDropped PdfReplySent WebmailLetterRecalled WebmailRecallAnswered
     WebmailAccessWithdrawn WebmailExpirySet WebmailAccessChangeConfirmed`,
-  'somebody is told, and only once': `EndingsTold OwnersTold HeldDigestSent MonthlyReportSent PdfNoticeAsked PdfNoticeSent PdfPartnerReminded
+  'it only prevents a repeated notification': `EndingsTold OwnersTold HeldDigestSent MonthlyReportSent PdfNoticeAsked PdfNoticeSent PdfPartnerReminded
     WebmailPartnerReminded WebmailPartnerTold WebmailSenderTold WebmailChangeTold`,
-  'a visit, which ends by itself': `OperatorSignedIn OperatorSessionUsed OperatorConfirmed OperatorSessionEnded OperatorAppCodeUsed
+  'it concerns a session or request that expires': `OperatorSignedIn OperatorSessionUsed OperatorConfirmed OperatorSessionEnded OperatorAppCodeUsed
     OperatorPasskeyUsed PdfSessionEnded PdfAddressFailed PdfAddressCleared ApiRequestBegun ApiRequestEnded
     OneTimeCodeIssued OneTimeCodeAccepted OneTimeCodeRejected`,
   'the state is on the machine, and the event only says who acted': `RunLevelSet ProcessRestarted LogLevelSet ServerCertificateSet
@@ -57,27 +57,28 @@ const log = {
 
 describe('the diff between two points in time', () => {
   it('is tested with every kind of event: add a new one to every-change/, or give a reason in NO_STATE', async () => {
-    const without = Object.values(NO_STATE).flatMap((kinds) => kinds.split(/\s+/));
+    const statelessKinds = Object.values(NO_STATE).flatMap((kinds) => kinds.split(/\s+/));
     assert.deepEqual(
-      [...new Set(events.map(({ kind }) => kind)), ...without].sort(),
+      [...new Set(events.map(({ kind }) => kind)), ...statelessKinds].sort(),
       [...new Set((await listEventSchemas()).map(({ kind }) => kind))].sort(),
     );
   });
 
   it('has a row for each event, with that event as its cause, and never a secret', async () => {
-    const unseen: string[] = [];
+    const missingRows: string[] = [];
     const sections = new Set<string>();
     const fold = new LogFold(log);
     for (const { position, kind, stream } of events) {
       const changes = await getChangesBetween(fold, { position: position - 1n }, { position });
-      if (changes.differences.length === 0) unseen.push(`${kind} of ${stream}`);
+      if (changes.differences.length === 0) missingRows.push(`${kind} of ${stream}`);
       for (const { section, id, events: causes } of changes.differences) {
         sections.add(section);
-        if (causes[0]?.position !== String(position)) unseen.push(`${kind} as the cause of ${section} ${id}`);
+        if (causes[0]?.position !== String(position))
+          missingRows.push(`${kind} as the cause of ${section} ${id}`);
       }
       assert.doesNotMatch(JSON.stringify(changes), /SECRET/, kind);
     }
-    assert.deepEqual(unseen, []);
+    assert.deepEqual(missingRows, []);
     assert.deepEqual([...sections].sort(), [...STATE_SECTIONS].sort());
   });
 });

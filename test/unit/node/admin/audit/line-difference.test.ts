@@ -7,7 +7,7 @@ import { type ChangedLine, diffTextLines } from '#node/admin/audit/line-differen
 const formatLines = (lines: readonly ChangedLine[]): string[] =>
   lines.map(({ kind, text }) => `${kind === 'added' ? '+' : '-'}${text}`);
 
-const removedFrom = (lines: readonly ChangedLine[]): string[] =>
+const listRemoved = (lines: readonly ChangedLine[]): string[] =>
   lines.filter((l) => l.kind === 'removed').map((l) => l.text);
 const listAdded = (lines: readonly ChangedLine[]): string[] =>
   lines.filter((l) => l.kind === 'added').map((l) => l.text);
@@ -29,12 +29,12 @@ describe('the diff of two texts', () => {
     await fc.assert(
       fc.property(text, text, (before, after) => {
         const lines = diffTextLines(before.join('\n'), after.join('\n'));
-        const countUnchanged = (whole: readonly string[], named: readonly string[]): number =>
-          whole.length - named.length;
-        assert.equal(countUnchanged(before, removedFrom(lines)), countUnchanged(after, listAdded(lines)));
-        assert.ok(isSubsequence(removedFrom(lines), before));
+        const countUnchanged = (whole: readonly string[], changed: readonly string[]): number =>
+          whole.length - changed.length;
+        assert.equal(countUnchanged(before, listRemoved(lines)), countUnchanged(after, listAdded(lines)));
+        assert.ok(isSubsequence(listRemoved(lines), before));
         assert.ok(isSubsequence(listAdded(lines), after));
-        assert.equal(countUnchanged(before, removedFrom(lines)), longestCommon(before, after));
+        assert.equal(countUnchanged(before, listRemoved(lines)), longestCommonLength(before, after));
       }),
       { seed: 20261123, numRuns: 500 },
     );
@@ -52,7 +52,7 @@ function isSubsequence(part: readonly string[], whole: readonly string[]): boole
   return index === part.length;
 }
 
-function longestCommon(a: readonly string[], b: readonly string[]): number {
+function longestCommonLength(a: readonly string[], b: readonly string[]): number {
   const [first, ...rest] = a;
   if (first === undefined || b.length === 0) return 0;
   let row = new Array<number>(b.length + 1).fill(0);

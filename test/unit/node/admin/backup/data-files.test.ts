@@ -25,7 +25,11 @@ const enqueue: Step = ({ spoolReady, queueReady }) =>
   renameSync(join(spoolReady, MESSAGE), join(queueReady, MESSAGE));
 
 /** Returns the names of the files read, if `steps[n]` happens just before file number `moments[n]` is opened. */
-function walk(before: readonly Step[], steps: readonly Step[], moments: readonly number[]): string[] {
+function listFilesRead(
+  before: readonly Step[],
+  steps: readonly Step[],
+  moments: readonly number[],
+): string[] {
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-walk-')));
   try {
     const { shadow, spoolReady, queueReady, queueState, keys } = layout;
@@ -45,25 +49,25 @@ function walk(before: readonly Step[], steps: readonly Step[], moments: readonly
   }
 }
 
-const MOMENTS = walk([replicate, record], [], []).length;
-const orderedPairs = Array.from({ length: MOMENTS }, (_, last) =>
+const FILE_COUNT = listFilesRead([replicate, record], [], []).length;
+const orderedPairs = Array.from({ length: FILE_COUNT }, (_, last) =>
   Array.from({ length: last + 1 }, (_, first) => [first, last] as const),
 ).flat();
 
 it('never misses a message that is adopted meanwhile', () => {
   for (const [first, last] of orderedPairs) {
-    const read = walk([replicate], [record, adopt, enqueue], [first, first, last]);
+    const read = listFilesRead([replicate], [record, adopt, enqueue], [first, first, last]);
     assert.ok(read.includes(MESSAGE), `adopted at ${first}, queued at ${last}`);
   }
 });
 
 it('never has the record of an adoption without the message, which its owner would take for delivered', () => {
-  let recorded = 0;
+  let recordedCount = 0;
   for (const [first, last] of orderedPairs) {
-    const read = walk([], [replicate, record, adopt], [first, first, last]);
+    const read = listFilesRead([], [replicate, record, adopt], [first, first, last]);
     if (!read.includes(RECORD)) continue;
-    recorded++;
+    recordedCount++;
     assert.ok(read.includes(MESSAGE), `copied at ${first}, adopted at ${last}`);
   }
-  assert.ok(recorded > 0);
+  assert.ok(recordedCount > 0);
 });

@@ -15,7 +15,7 @@ before(() => {
 });
 after(() => rmSync(folder, { recursive: true }));
 
-const file = (name: string, content: string | Buffer): string => {
+const createFile = (name: string, content: string | Buffer): string => {
   writeFileSync(join(folder, name), content);
   return join(folder, name);
 };
@@ -26,7 +26,7 @@ interface Call {
 }
 
 /** Runs against a gateway on which PASSWORD decrypts every file except `broken.pem`. */
-async function run(args: readonly string[]) {
+async function runImport(args: readonly string[]) {
   const calls: string[] = [];
   function respond(procedure: string, { fileName, password }: Call) {
     calls.push(`${procedure} ${fileName}`);
@@ -37,14 +37,19 @@ async function run(args: readonly string[]) {
     return { entries: [{ what: 'certificate', name: fileName, outcome: 'imported', note: '', id: null }] };
   }
   const { isOk, text } = await runWith(respond, 'certs', 'import', ...args);
-  return { good: isOk, calls, text };
+  return { isOk, calls, text };
 }
 
 describe('an import of several files', () => {
   it('reports the result of each, and continues after one that cannot be read', async () => {
-    const files = [file('a.pem', 'a'), file('broken.pem', 'b'), join(folder, 'gone.pem'), file('c.pem', 'c')];
-    const { good, text } = await run(files);
-    assert.equal(good, false);
+    const files = [
+      createFile('a.pem', 'a'),
+      createFile('broken.pem', 'b'),
+      join(folder, 'gone.pem'),
+      createFile('c.pem', 'c'),
+    ];
+    const { isOk, text } = await runImport(files);
+    assert.equal(isOk, false);
     assert.match(text, /a\.pem:\n {2}imported {2}certificate {2}a\.pem/);
     assert.match(text, /broken\.pem: Nothing in this file could be read/);
     assert.match(text, /gone\.pem: .*no such file/);
@@ -52,11 +57,11 @@ describe('an import of several files', () => {
   });
 
   it('fails with the reason if there is only one file', async () => {
-    await assert.rejects(run([file('broken.pem', 'b')]), /Nothing in this file could be read/);
+    await assert.rejects(runImport([createFile('broken.pem', 'b')]), /Nothing in this file could be read/);
   });
 
   it('changes nothing in a dry run', async () => {
-    const { calls } = await run([file('a.pem', 'a'), '--dry-run']);
+    const { calls } = await runImport([createFile('a.pem', 'a'), '--dry-run']);
     assert.deepEqual(calls, ['certificates.look a.pem']);
   });
 });
@@ -70,13 +75,16 @@ describe('the password of a file', () => {
   };
   for (const [how, bytes] of Object.entries(saved)) {
     it(`is read when it was saved ${how}`, async () => {
-      const options = ['--password-file', file('password.txt', bytes)];
-      assert.equal((await run([file('hans.p12', 'x'), ...options])).good, true);
+      const options = ['--password-file', createFile('password.txt', bytes)];
+      assert.equal((await runImport([createFile('hans.p12', 'x'), ...options])).isOk, true);
     });
   }
 
   it('is reported if it is wrong, however it was saved', async () => {
-    const options = ['--password-file', file('password.txt', Buffer.from('falsch für ihn', 'latin1'))];
-    await assert.rejects(run([file('hans.p12', 'x'), ...options]), /password for this file is incorrect/);
+    const options = ['--password-file', createFile('password.txt', Buffer.from('falsch für ihn', 'latin1'))];
+    await assert.rejects(
+      runImport([createFile('hans.p12', 'x'), ...options]),
+      /password for this file is incorrect/,
+    );
   });
 });

@@ -18,7 +18,7 @@ import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 const MINUTE_MS = 60_000;
 
-function output(
+function runClusterStatus(
   cluster: ClusterStatus,
   gateway: Partial<GatewayStatus> = {},
   history = buildHistoryStatus(cluster),
@@ -39,13 +39,13 @@ const commandsIn = (text: string): string[] => text.match(/(?<=^ {3})(Command|On
 
 it('succeeds when no member is known to be down', async () => {
   for (const alive of [true, null])
-    assert.equal((await output(withMembers(pairWithWitness, {}, {}, { alive }))).isOk, true);
+    assert.equal((await runClusterStatus(withMembers(pairWithWitness, {}, {}, { alive }))).isOk, true);
 });
 
 it('fails while history has only one copy, except during a rolling upgrade', async () => {
   const [first, second] = buildHistoryStatus(pairWithWitness).rows;
   const withSingleCopy = (state: 'running' | 'outdated') =>
-    output(
+    runClusterStatus(
       pairWithWitness,
       {},
       { isRedundant: false, isUpToDate: false, rows: [first!, { ...second!, state, holders: ['gw-2'] }] },
@@ -57,7 +57,7 @@ it('fails while history has only one copy, except during a rolling upgrade', asy
 });
 
 it('fails when a member is down', async () => {
-  const { isOk, text } = await output(degraded['witness-gone']);
+  const { isOk, text } = await runClusterStatus(degraded['witness-gone']);
   assert.equal(isOk, false);
   assert.match(text, /^! {2}No response from witness witness-1\./m);
   assert.deepEqual(commandsIn(text), [
@@ -78,7 +78,9 @@ it('advises starting a gateway that is down, and replacing or recovering only as
     ['no-majority', recover],
     ['cut-off', recover],
   ] as const) {
-    const { text } = await output(withMembers({ ...pairWithWitness, condition }, {}, { alive: false }));
+    const { text } = await runClusterStatus(
+      withMembers({ ...pairWithWitness, condition }, {}, { alive: false }),
+    );
     assert.deepEqual(commandsIn(text), ['Command on gw-2: sealgate start', ...lastResort], condition);
   }
 });
@@ -89,7 +91,7 @@ it('fails when a member is up but accepts no mail', async () => {
     ['drained', /Command: sealgate cluster drain gw-2 --cancel/],
     ['run-level', /Command: sealgate system run-level running --gateway gw-2/],
   ] as const) {
-    const { isOk, text } = await output(withMembers(pairWithWitness, {}, { refusal }));
+    const { isOk, text } = await runClusterStatus(withMembers(pairWithWitness, {}, { refusal }));
     assert.equal(isOk, false);
     assert.match(text, sentence);
   }
@@ -102,7 +104,9 @@ it('reports a failed drain or removal as past, with the command that dismisses i
     ['out', 'remove'],
   ] as const) {
     const departure = { node, name, aim, reason: 'new disks', sinceMs: 1, givenUp: '6 messages are left' };
-    const { text } = await output(withMembers({ ...pairWithWitness, departure }, {}, { alive: false }));
+    const { text } = await runClusterStatus(
+      withMembers({ ...pairWithWitness, departure }, {}, { alive: false }),
+    );
     assert.match(text, new RegExp(`^! {2}the last attempt to ${verb} gw-2 failed\\. At that time: 6 `, 'm'));
     assert.match(text, /^ {3}to dismiss this notice: sealgate cluster drain gw-2 --cancel /m);
     assert.doesNotMatch(text, /gw-2 accepts mail/);
@@ -110,7 +114,9 @@ it('reports a failed drain or removal as past, with the command that dismisses i
 });
 
 it('does not say that changes can be made when the disk is full', async () => {
-  const { isOk, text } = await output(pairWithWitness, { spool: { ...healthy.spool, freeBytes: 0 } });
+  const { isOk, text } = await runClusterStatus(pairWithWitness, {
+    spool: { ...healthy.spool, freeBytes: 0 },
+  });
   assert.equal(isOk, false);
   assert.match(text, /^!! Not accepting mail: the disk is full/m);
   assert.doesNotMatch(text, /^changes can be made/m);
@@ -119,7 +125,7 @@ it('does not say that changes can be made when the disk is full', async () => {
 describe('without a majority', () => {
   const splitPair = withMembers(degraded['pair-apart'], {}, { alive: false });
   const node = splitPair.members[1]!.node;
-  const counts = (overrides: Partial<ShadowCounts>): Partial<GatewayStatus> => ({
+  const withCopies = (overrides: Partial<ShadowCounts>): Partial<GatewayStatus> => ({
     copies: {
       mirrored: 0,
       unmirrored: 0,
@@ -138,7 +144,7 @@ describe('without a majority', () => {
   });
 
   it('names every member that is down in the recovery command', async () => {
-    const { text } = await output(
+    const { text } = await runClusterStatus(
       withMembers(degraded['no-majority'], {}, { alive: false }, { alive: false }),
     );
     assert.match(
@@ -154,13 +160,13 @@ describe('without a majority', () => {
       { role: 'standby' },
     );
     assert.match(
-      (await output(restored)).text,
+      (await runClusterStatus(restored)).text,
       /restored from a backup.*\n {3}Only if its etcd data is lost.* recover --confirm-dead gw-2 /,
     );
   });
 
   it('says until when the gateway works offline, and what only it has', async () => {
-    const offline = async (active: boolean, hours: number, isStuck = false): Promise<string> => {
+    const getOfflineText = async (active: boolean, hours: number, isStuck = false): Promise<string> => {
       const state = {
         active,
         untilMs: Date.now() + hours * 60 * MINUTE_MS,
@@ -168,69 +174,80 @@ describe('without a majority', () => {
         upToDateAtMs: null,
         isStuck,
       };
-      return (await output(splitPair, { cluster: { ...summariseCluster(splitPair)!, offline: state } })).text;
+      return (
+        await runClusterStatus(splitPair, { cluster: { ...summariseCluster(splitPair)!, offline: state } })
+      ).text;
     };
     assert.match(
-      await offline(true, 48),
+      await getOfflineText(true, 48),
       /^! {2}This gateway works offline until 2.*\n! {2}3 changes made offline/m,
     );
-    assert.match(await offline(true, 5), /^!! This gateway works offline until/m);
+    assert.match(await getOfflineText(true, 5), /^!! This gateway works offline until/m);
     assert.match(
-      await offline(false, -1),
+      await getOfflineText(false, -1),
       /^!! Offline operation ended at 2.* wait until there is a majority/m,
     );
-    assert.match(await offline(false, 48, true), /^!! 3 changes made offline .* the merge does not finish/m);
+    assert.match(
+      await getOfflineText(false, 48, true),
+      /^!! 3 changes made offline .* the merge does not finish/m,
+    );
   });
 
   it('does not suggest declaring a voter dead that still responds', async () => {
-    const { text } = await output(withMembers(splitPair, {}, { alive: true }), counts({}));
+    const { text } = await runClusterStatus(withMembers(splitPair, {}, { alive: true }), withCopies({}));
     assert.match(text, /The voter’s etcd is unreachable/);
     assert.doesNotMatch(text, /confirm-dead|waiting/);
   });
 
   it("says how many of the voter's messages wait, and until when", async () => {
-    const due = await output(
+    const due = await runClusterStatus(
       splitPair,
-      counts({ takeover: { node, outlook: 'due', atMs: Date.UTC(2027, 0, 2, 3, 4) } }),
+      withCopies({ takeover: { node, outlook: 'due', atMs: Date.UTC(2027, 0, 2, 3, 4) } }),
     );
     assert.match(due.text, /^! {2}7 messages accepted by gw-2 are waiting\. .* at 2027-01-02 03:04:00 UTC/m);
-    const never = await output(splitPair, counts({ takeover: { node, outlook: 'never', atMs: null } }));
-    assert.match(never.text, /^!! 7 messages accepted by gw-2 are waiting\. .* recover the cluster/m);
-    const done = await output(
+    const never = await runClusterStatus(
       splitPair,
-      counts({ takeover: { node, outlook: 'done', atMs: null }, takenOver: 7 }),
+      withCopies({ takeover: { node, outlook: 'never', atMs: null } }),
+    );
+    assert.match(never.text, /^!! 7 messages accepted by gw-2 are waiting\. .* recover the cluster/m);
+    const done = await runClusterStatus(
+      splitPair,
+      withCopies({ takeover: { node, outlook: 'done', atMs: null }, takenOver: 7 }),
     );
     assert.match(done.text, /has taken over 7 messages from gw-2/);
     assert.doesNotMatch(done.text, /waiting/);
   });
 
   it('does not report waiting messages until the standby has a takeover plan', async () => {
-    assert.doesNotMatch((await output(splitPair, counts({}))).text, /waiting/);
+    assert.doesNotMatch((await runClusterStatus(splitPair, withCopies({}))).text, /waiting/);
   });
 });
 
 describe('clock drift', () => {
-  const clocks = (...minutes: (number | null)[]): ReturnType<typeof runWith> =>
-    output(
+  const runWithClockOffsets = (...minutes: (number | null)[]): ReturnType<typeof runWith> =>
+    runClusterStatus(
       withMembers(
         pairWithWitness,
-        ...minutes.map((m) => ({ clockOffsetMs: m === null ? null : m * MINUTE_MS })),
+        ...minutes.map((offset) => ({ clockOffsetMs: offset === null ? null : offset * MINUTE_MS })),
       ),
     );
 
   it('is tolerated up to a minute', async () => {
-    assert.equal((await clocks(0, 0.9, null)).isOk, true);
+    assert.equal((await runWithClockOffsets(0, 0.9, null)).isOk, true);
   });
 
   it('blames neither gateway of a pair', async () => {
-    const ahead = await clocks(0, 62, null);
+    const ahead = await runWithClockOffsets(0, 62, null);
     assert.equal(ahead.isOk, false);
     assert.match(ahead.text, /^!! The clock of gw-2 is 62 min ahead of gw-1\. .* on gw-1, gw-2,/m);
-    assert.match((await clocks(0, -2, null)).text, /^! {2}The clock of gw-1 is 2 min ahead of gw-2\./m);
+    assert.match(
+      (await runWithClockOffsets(0, -2, null)).text,
+      /^! {2}The clock of gw-1 is 2 min ahead of gw-2\./m,
+    );
   });
 
   it('blames the one that disagrees with the majority', async () => {
-    const { text } = await clocks(0, 5 * 60, 5 * 60);
+    const { text } = await runWithClockOffsets(0, 5 * 60, 5 * 60);
     assert.match(text, /The clock of gw-1 is 5 h behind gw-2, witness-1\. .* on gw-1, for example/);
   });
 });

@@ -40,15 +40,18 @@ describe("the demo pair's counts", () => {
   });
 
   it('show a takeover only if the other gateway delivered all the messages', () => {
-    const recovery = (deliveries: Record<string, number>): string =>
+    const describeDeliveries = (deliveries: Record<string, number>): string =>
       describeRecovery('gateway-1', new Map(Object.entries(deliveries)), 15);
     assert.equal(
-      recovery({ 'gateway-2': 5 }),
+      describeDeliveries({ 'gateway-2': 5 }),
       'Takeover: gateway-2 delivered the 5 messages from gateway-1, after 15 s.',
     );
-    assert.equal(recovery({ 'gateway-1': 5 }), 'gateway-1 delivered its 5 messages itself, after 15 s.');
     assert.equal(
-      recovery({ 'gateway-1': 1, 'gateway-2': 4 }),
+      describeDeliveries({ 'gateway-1': 5 }),
+      'gateway-1 delivered its 5 messages itself, after 15 s.',
+    );
+    assert.equal(
+      describeDeliveries({ 'gateway-1': 1, 'gateway-2': 4 }),
       'The 5 messages from gateway-1 arrived after 15 s: 1 by gateway-1, 4 by gateway-2.',
     );
   });

@@ -11,7 +11,7 @@ const OFFICE = directorySchema.parse({
   seats: { groups: ['Staff'], takesOver: true },
 });
 
-async function run(command: string, options: string[], { isStarted = true, answer: response = {} } = {}) {
+async function run(command: string, options: string[], { isStarted = true, response = {} } = {}) {
   let sent: DirectorySettings | undefined;
   function respond(procedure: string, request?: { settings?: DirectorySettings }) {
     if (procedure === 'directories.list') return [{ settings: OFFICE, isStarted }];
@@ -20,21 +20,21 @@ async function run(command: string, options: string[], { isStarted = true, answe
   }
   const reason = command === 'update' ? ['--reason', 'a test'] : [];
   const { text } = await runWith(respond, 'directories', command, 'office', ...reason, ...options);
-  return { seats: sent?.seats, said: text };
+  return { seats: sent?.seats, text };
 }
 
 it('keeps --take-over when the groups with seats change, until --no-take-over', async () => {
   const other = await run('update', ['--seats', 'Staff,Board']);
   assert.deepEqual(other.seats, { groups: ['Staff', 'Board'], takesOver: true });
-  const ended = await run('update', ['--no-take-over']);
-  assert.deepEqual(ended.seats, { groups: ['Staff'], takesOver: false });
+  const turnedOff = await run('update', ['--no-take-over']);
+  assert.deepEqual(turnedOff.seats, { groups: ['Staff'], takesOver: false });
   await assert.rejects(run('update', ['--take-over', '--no-take-over']), /not both/);
 });
 
 it('reports when a change has paused synchronisation', async () => {
-  const stopped = await run('update', ['--seats', 'Board'], { isStarted: false });
-  assert.match(stopped.said, /not read until you confirm: sealgate directories sync office --yes/);
-  assert.doesNotMatch((await run('update', ['--every', '15'])).said, /confirm/);
+  const paused = await run('update', ['--seats', 'Board'], { isStarted: false });
+  assert.match(paused.text, /not read until you confirm: sealgate directories sync office --yes/);
+  assert.doesNotMatch((await run('update', ['--every', '15'])).text, /confirm/);
 });
 
 it('names the limit of a numeric option', async () => {
@@ -70,7 +70,7 @@ it('advises changing a rule that would match no one, before it explains how to c
       warnings: [],
       halts: [{ what, name: 'Board', before: 9, after: 0 }],
     };
-    return (await run('preview', [], { answer: response })).said;
+    return (await run('preview', [], { response })).text;
   };
   assert.match(await preview('rule'), /Change the rule first.*\n.*sync office --yes/);
   assert.doesNotMatch(await preview('group'), /Change the rule/);

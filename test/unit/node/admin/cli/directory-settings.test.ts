@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { type DirectorySettings, directorySchema } from '#domain/users/directories.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
-const before = directorySchema.parse({
+const OFFICE = directorySchema.parse({
   name: 'Office',
   servers: ['ldap://dc1.example.org'],
   startTls: true,
@@ -14,19 +14,19 @@ const before = directorySchema.parse({
 });
 
 async function runChange(options: string[]): Promise<DirectorySettings | undefined> {
-  let set: DirectorySettings | undefined;
+  let saved: DirectorySettings | undefined;
   function respond(procedure: string, input: { settings: DirectorySettings }) {
-    if (procedure === 'directories.set') set = input.settings;
-    return [{ settings: before }];
+    if (procedure === 'directories.set') saved = input.settings;
+    return [{ settings: OFFICE }];
   }
   await runWith(respond, 'directories', 'update', 'office', '--reason', 'test', ...options);
-  return set;
+  return saved;
 }
 
 it('turns off StartTLS and take-over, and removes the user', async () => {
-  assert.deepEqual(await runChange([]), before);
-  assert.deepEqual(await runChange(['--no-start-tls']), { ...before, startTls: false });
-  assert.deepEqual(await runChange(['--user', 'none']), { ...before, user: null });
+  assert.deepEqual(await runChange([]), OFFICE);
+  assert.deepEqual(await runChange(['--no-start-tls']), { ...OFFICE, startTls: false });
+  assert.deepEqual(await runChange(['--user', 'none']), { ...OFFICE, user: null });
   assert.deepEqual((await runChange(['--no-take-over']))?.seats, { groups: ['Mail'], takesOver: false });
 });
 
@@ -38,7 +38,7 @@ it('names the option that has an invalid value', async () => {
   await assert.rejects(runChange(['--publish', 'maybe']), { message: /^--publish must be one of [a-z, ]+$/ });
   const lookup = ['directories', 'lookup', 'office', 'yes', '--cache-minutes', 'ten', '--reason', 'test'];
   await assert.rejects(
-    runWith(() => [{ settings: before }], ...lookup),
+    runWith(() => [{ settings: OFFICE }], ...lookup),
     { message: '--cache-minutes must be a number' },
   );
 });

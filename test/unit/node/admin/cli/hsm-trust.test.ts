@@ -21,7 +21,7 @@ function plan(...others: MemberToken[]) {
 }
 
 describe('hsm trust', () => {
-  it('offers every other token, also one that is trusted already and a copy of its own', () =>
+  it('offers every other token, including one that is already trusted and a copy of its own', () =>
     assert.deepEqual(plan(member('new'), member('trusted'), member('copy', { wrappingKey: ownKey })), {
       names: ['new', 'trusted', 'copy'],
       problems: [],

@@ -68,8 +68,8 @@ it("says on standard error how many matching messages the other gateways have, a
   ];
   const respond = (_: string, { isHereOnly, sender }: { isHereOnly: boolean; sender: string }) => {
     assert.equal(sender, 'a@b.example');
-    const empty = { ...buildPage({}), rows: [], domains: [] };
-    return isHereOnly ? empty : { ...buildPage(QUARANTINED, ['gw-3']), otherGateways };
+    const emptyPage = { ...buildPage({}), rows: [], domains: [] };
+    return isHereOnly ? emptyPage : { ...buildPage(QUARANTINED, ['gw-3']), otherGateways };
   };
   for (const args of [['quarantine'], ['queue'], ['queue', '--by-domain']]) {
     error.mock.resetCalls();

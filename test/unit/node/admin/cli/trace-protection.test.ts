@@ -67,7 +67,7 @@ it('shows a message as deferred, never as delivered, while the next hop does not
   assert.doesNotMatch(printed.join('\n'), /delivered/);
 });
 
-it('names no rule where none has decided', async () => {
+it('explains each outcome in a sentence, and names a rule only if one has decided', async () => {
   const recipient = {
     recipient: 'x@example.org',
     rule: null,
@@ -109,7 +109,7 @@ it('names no rule where none has decided', async () => {
   }
 });
 
-it('tells a queue entry on hold from a quarantined message, also in the filter', async () => {
+it('distinguishes a queue entry on hold from a quarantined message, also in the filter', async () => {
   const facts = { atMs: 0, sender: null, recipients: [], state: 'held', protections: [], gateways: [] };
   const rows = ['on-hold', 'quarantined'].map((status, n) => ({ ...facts, spoolId: `id${n}`, status }));
   const list = (_path: string, input: unknown) => {

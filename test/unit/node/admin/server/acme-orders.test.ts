@@ -23,8 +23,8 @@ const PEM = new X509Certificate(
     'base64',
   ),
 ).toString();
-const ID = 'aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE';
-const terms = {
+const CERTIFICATE_ID = 'aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE';
+const orderConfig = {
   id: 'one',
   directory: `${CA}/directory`,
   names: ['example.com'],
@@ -33,8 +33,8 @@ const terms = {
 
 type Reply = [status: number, body: object, headers?: Record<string, string[]>];
 
-function stage(reply: (path: string, payload: string) => Reply) {
-  const state = { nowMs: 20_000 * DAY_MS, asked: [] as string[] };
+function createFakeCa(reply: (path: string, payload: string) => Reply) {
+  const state = { nowMs: 20_000 * DAY_MS, requestedPaths: [] as string[] };
   const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
   const names = ['newNonce', 'newAccount', 'newOrder', 'renewalInfo'];
   const directory = Object.fromEntries(names.map((name) => [name, `${CA}/${name}`]));
@@ -42,7 +42,7 @@ function stage(reply: (path: string, payload: string) => Reply) {
     const path = url.slice(CA.length + 1);
     const payload = body ? Buffer.from(JSON.parse(`${body}`).payload, 'base64url').toString() : '';
     const isSetUp = ['directory', 'newNonce', 'newAccount'].includes(path);
-    if (!isSetUp) state.asked.push(path);
+    if (!isSetUp) state.requestedPaths.push(path);
     const [status, json, headers = {}] = isSetUp ? [200, directory] : reply(path, payload);
     return { kind: 'ok', status, headers, bytes: Buffer.from(JSON.stringify(json)) };
   };
@@ -56,20 +56,20 @@ describe('renewal information', () => {
     suggestedWindow: { start: new Date(startMs), end: new Date(startMs + HOUR_MS) },
   });
 
-  it('identifies a certificate as the RFC does', () => assert.equal(certificateId(PEM), ID));
+  it('identifies a certificate as the RFC does', () => assert.equal(certificateId(PEM), CERTIFICATE_ID));
 
   it('is polled as the CA asks, and followed at most twice a day', async () => {
     let reply: Reply = [200, windowAt(20_060 * DAY_MS), { 'retry-after': ['7200'] }];
-    const { state, ports } = stage(() => reply);
+    const { state, ports } = createFakeCa(() => reply);
     const isAdvised = createRenewalAdvice(ports);
     const isAdvisedAfter = (hours: number): Promise<boolean> => {
       state.nowMs += hours * HOUR_MS;
-      return isAdvised(terms, PEM);
+      return isAdvised(orderConfig, PEM);
     };
     assert.equal(await isAdvisedAfter(0), false);
     reply = [200, windowAt(19_999 * DAY_MS)];
     assert.equal(await isAdvisedAfter(1), false);
-    assert.deepEqual(state.asked, [`renewalInfo/${ID}`]);
+    assert.deepEqual(state.requestedPaths, [`renewalInfo/${CERTIFICATE_ID}`]);
     assert.equal(await isAdvisedAfter(1), true);
     assert.equal(await isAdvisedAfter(11), false);
     assert.equal(await isAdvisedAfter(1), true);
@@ -82,11 +82,11 @@ describe('renewal information', () => {
       [200, { suggestedWindow: { start: end, end: start } }],
     ];
     for (const reply of replies) {
-      const { state, ports } = stage(() => reply);
+      const { state, ports } = createFakeCa(() => reply);
       const isAdvised = createRenewalAdvice(ports);
-      assert.equal(await isAdvised(terms, PEM), false);
-      assert.equal(await isAdvised(terms, PEM), false);
-      assert.equal(state.asked.length, 1);
+      assert.equal(await isAdvised(orderConfig, PEM), false);
+      assert.equal(await isAdvised(orderConfig, PEM), false);
+      assert.equal(state.requestedPaths.length, 1);
     }
   });
 });
@@ -95,7 +95,7 @@ describe('an order', () => {
   it('names the certificate that it replaces, and is continued later if the CA is slow', async () => {
     const orders: unknown[] = [];
     let status = 'ready';
-    const { state, ports } = stage((path, payload) => {
+    const { state, ports } = createFakeCa((path, payload) => {
       if (path === 'newOrder') orders.push(JSON.parse(payload).replaces);
       if (payload.includes('replaces')) return [409, { type: 'urn:ietf:params:acme:error:alreadyReplaced' }];
       if (path === 'finalize') status = 'processing';
@@ -107,12 +107,12 @@ describe('an order', () => {
       problems: () => [],
       close: async () => {},
     }));
-    const attempt = () => order(terms, new AbortController().signal, PEM);
+    const attempt = () => order(orderConfig, new AbortController().signal, PEM);
     await assert.rejects(attempt(), (error) => requestedRetryTime(error) === state.nowMs + HOUR_MS);
-    assert.deepEqual(orders, [ID, undefined]);
-    state.asked.length = 0;
+    assert.deepEqual(orders, [CERTIFICATE_ID, undefined]);
+    state.requestedPaths.length = 0;
     status = 'invalid';
     await assert.rejects(attempt(), /did not issue a certificate: CAA/);
-    assert.deepEqual(state.asked, ['order']);
+    assert.deepEqual(state.requestedPaths, ['order']);
   });
 });

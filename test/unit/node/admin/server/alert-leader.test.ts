@@ -21,6 +21,6 @@ it('chooses the reachable gateway with the lowest ID to send the alerts', async 
       { probes: async () => probes },
     );
   };
-  const [first, second] = await Promise.all(reachable.map(isLeader));
-  assert.deepEqual({ first, second }, { first: true, second: false });
+  assert.equal(await isLeader('b'), true);
+  assert.equal(await isLeader('c'), false);
 });

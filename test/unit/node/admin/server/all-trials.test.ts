@@ -33,35 +33,39 @@ function trialResult(expected: Change, ...times: number[]): DraftTestResult {
 }
 
 it('counts the newest messages of all gateways together, and lists first those that would be sent unencrypted', () => {
-  const all = mergeDraftResults(
+  const merged = mergeDraftResults(
     [trialResult(change('held'), 9, 7, 5, 1), trialResult(change('in-clear'), 8, 2)],
     4,
   );
-  assert.equal(all.mails, 4);
-  assert.equal(all.recipients, 4);
-  assert.equal(all.sinceMs, 5);
-  assert.equal(all.changed, 4);
+  assert.equal(merged.mails, 4);
+  assert.equal(merged.recipients, 4);
+  assert.equal(merged.sinceMs, 5);
+  assert.equal(merged.changed, 4);
   assert.deepEqual(
-    all.groups.map(({ effect, recipients, examples }) => [effect, recipients, examples[0]?.spoolId]),
+    merged.groups.map(({ effect, recipients, examples }) => ({
+      effect,
+      recipients,
+      example: examples[0]?.spoolId,
+    })),
     [
-      ['in-clear', 1, 'mail-8'],
-      ['held', 3, 'mail-9'],
+      { effect: 'in-clear', recipients: 1, example: 'mail-8' },
+      { effect: 'held', recipients: 3, example: 'mail-9' },
     ],
   );
-  assert.deepEqual(all.unknown, [{ asked: 'x-project', recipients: 4 }]);
+  assert.deepEqual(merged.unknown, [{ asked: 'x-project', recipients: 4 }]);
 });
 
 it('counts a message once if two gateways have its record', () => {
-  const all = mergeDraftResults(
+  const merged = mergeDraftResults(
     [trialResult(change('held'), 9, 7), trialResult(change('held'), 9, 7, 5)],
     10,
   );
-  assert.equal(all.mails, 3);
-  assert.equal(all.recipients, 3);
-  assert.equal(all.changed, 3);
-  assert.equal(all.unknown[0]?.recipients, 3);
+  assert.equal(merged.mails, 3);
+  assert.equal(merged.recipients, 3);
+  assert.equal(merged.changed, 3);
+  assert.equal(merged.unknown[0]?.recipients, 3);
   assert.deepEqual(
-    all.groups[0]?.examples.map(({ spoolId }) => spoolId),
+    merged.groups[0]?.examples.map(({ spoolId }) => spoolId),
     ['mail-9', 'mail-7', 'mail-5'],
   );
 });

@@ -34,7 +34,7 @@ const buildMessage = (n: number) => ({
 });
 
 /** A gateway whose queue and quarantine hold whatever is currently in `mails`. */
-function gateway(mails: number[]): LocalQueue {
+function createLocalLists(mails: number[]): LocalQueue {
   const layout = dataLayout(mkdtempSync(join(root, 'gateway-')));
   mkdirSync(layout.queueState, { recursive: true });
   const states = mails.map(buildMessage).map(({ atMs, to, ...mail }) => ({
@@ -66,7 +66,7 @@ function gateway(mails: number[]): LocalQueue {
 
 type Responder = (query: string) => Promise<string | null>;
 
-const current =
+const currentGateway =
   (own: LocalQueue): Responder =>
   async (text) =>
     JSON.stringify(await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text)));
@@ -83,7 +83,7 @@ const olderGateway =
     );
   };
 
-function cluster(own: LocalQueue, other: Responder) {
+function createClusterLists(own: LocalQueue, other: Responder) {
   const gateways: OtherGateways = {
     self: () => ({ node: 'one', name: 'gw-1' }),
     isStandalone: false,
@@ -98,9 +98,9 @@ function cluster(own: LocalQueue, other: Responder) {
   };
 }
 
-type Lists = ReturnType<typeof cluster>;
+type Lists = ReturnType<typeof createClusterLists>;
 
-async function walk(list: Lists[keyof Lists], query: object): Promise<string[]> {
+async function listAllPages(list: Lists[keyof Lists], query: object): Promise<string[]> {
   const ids: string[] = [];
   let cursor: string | null = null;
   do {
@@ -117,18 +117,24 @@ describe('the waiting messages of all gateways', () => {
   const many = all.filter((n) => n % 5 !== 0);
   const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(getId);
 
-  for (const [version, createResponder] of Object.entries({ current, olderGateway })) {
-    it(`are listed page by page, each once, in the requested order; the other gateway is ${version}`, async () => {
-      const { held, queued } = cluster(gateway(few), createResponder(gateway(many)));
+  for (const [version, createResponder] of Object.entries({
+    'the same': currentGateway,
+    'an earlier': olderGateway,
+  })) {
+    it(`are listed page by page, each once, in the requested order, if the other gateway runs ${version} version`, async () => {
+      const { held: listQuarantine, queued: listQueued } = createClusterLists(
+        createLocalLists(few),
+        createResponder(createLocalLists(many)),
+      );
       for (const [list, time] of [
-        [held, 'heldAtMs'],
-        [queued, 'queuedAtMs'],
+        [listQuarantine, 'heldAtMs'],
+        [listQueued, 'queuedAtMs'],
       ] as const) {
-        assert.deepEqual(await walk(list, { limit: 7 }), all.map(getId));
-        assert.deepEqual(await walk(list, { limit: 7, order: `-${time}` }), all.map(getId).reverse());
-        assert.deepEqual(await walk(list, { limit: 7, order: 'sender' }), bySender);
-        assert.deepEqual(await walk(list, { limit: 7, order: '-sender' }), bySender.toReversed());
-        assert.deepEqual(await walk(list, { limit: 7, sender: 'b@' }), bySender.slice(15, 30));
+        assert.deepEqual(await listAllPages(list, { limit: 7 }), all.map(getId));
+        assert.deepEqual(await listAllPages(list, { limit: 7, order: `-${time}` }), all.map(getId).reverse());
+        assert.deepEqual(await listAllPages(list, { limit: 7, order: 'sender' }), bySender);
+        assert.deepEqual(await listAllPages(list, { limit: 7, order: '-sender' }), bySender.toReversed());
+        assert.deepEqual(await listAllPages(list, { limit: 7, sender: 'b@' }), bySender.slice(15, 30));
         const { total, next, silent, partial } = await list({ limit: 60 });
         assert.deepEqual(
           { total, next, silent, partial },
@@ -139,32 +145,46 @@ describe('the waiting messages of all gateways', () => {
   }
 
   it('continue if one gateway has more, although the other has none', async () => {
-    const { held } = cluster(gateway([]), current(gateway(all)));
-    assert.deepEqual(await walk(held, { limit: 20 }), all.map(getId));
+    const { held: listQuarantine } = createClusterLists(
+      createLocalLists([]),
+      currentGateway(createLocalLists(all)),
+    );
+    assert.deepEqual(await listAllPages(listQuarantine, { limit: 20 }), all.map(getId));
   });
 
   it('omit none if messages from the previous page have left in the meantime', async () => {
     const mails = upTo(9);
-    const { held } = cluster(gateway([]), current(gateway(mails)));
-    const { next } = await held({ limit: 4 });
+    const { held: listQuarantine } = createClusterLists(
+      createLocalLists([]),
+      currentGateway(createLocalLists(mails)),
+    );
+    const { next } = await listQuarantine({ limit: 4 });
     mails.splice(0, 4);
-    assert.equal((await held({ limit: 4, after: next })).rows[0]?.spoolId, getId(4));
+    assert.equal((await listQuarantine({ limit: 4, after: next })).rows[0]?.spoolId, getId(4));
   });
 
   it('name a gateway that does not respond, and an older one that has more than it can list', async () => {
-    const { queued } = cluster(gateway([700]), olderGateway(gateway(upTo(600))));
-    const { rows, total, next, partial } = await queued({ limit: 2000 });
+    const { queued: listQueued } = createClusterLists(
+      createLocalLists([700]),
+      olderGateway(createLocalLists(upTo(600))),
+    );
+    const { rows, total, next, partial } = await listQueued({ limit: 2000 });
     assert.equal(rows.length, 501);
     assert.equal(total, 601);
     assert.equal(next, null);
     assert.deepEqual(partial, ['gw-2']);
-    assert.deepEqual((await cluster(gateway([1]), async () => null).held({})).silent, ['gw-2']);
+    assert.deepEqual((await createClusterLists(createLocalLists([1]), async () => null).held({})).silent, [
+      'gw-2',
+    ]);
   });
 
   it('report when the list of domains is incomplete', async () => {
     const readDomains = async (count: number) => {
-      const { queued } = cluster(gateway([5000]), current(gateway(upTo(count - 1))));
-      const { domains, hasMoreDomains } = await queued({});
+      const { queued: listQueued } = createClusterLists(
+        createLocalLists([5000]),
+        currentGateway(createLocalLists(upTo(count - 1))),
+      );
+      const { domains, hasMoreDomains } = await listQueued({});
       return { count: domains.length, hasMoreDomains };
     };
     assert.deepEqual(await readDomains(1000), { count: 1000, hasMoreDomains: false });

@@ -8,7 +8,7 @@ import { ReadModels } from '#projections/read-models.ts';
 import { root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
-const CERTIFICATES = 500;
+const CERTIFICATE_COUNT = 500;
 const getId = (n: number): string => n.toString(16).padStart(64, '0');
 
 function depsWithCertificates(certificates: number): ServiceDeps {
@@ -22,16 +22,16 @@ function depsWithCertificates(certificates: number): ServiceDeps {
 }
 
 describe('the certificate list', () => {
-  const deps = depsWithCertificates(CERTIFICATES);
-  const requests: string[] = [];
+  const deps = depsWithCertificates(CERTIFICATE_COUNT);
+  const validatedIds: string[] = [];
   const validator = {
     canEncrypt: async (known: { facts: { sha256: string } }) => {
-      requests.push(known.facts.sha256);
+      validatedIds.push(known.facts.sha256);
       return true;
     },
   };
   const list = (change: object) => {
-    requests.length = 0;
+    validatedIds.length = 0;
     const request = { search: '', kind: null, technology: null, page: 0, pageRows: 10, ...change };
     return listCertificates(deps, request, {
       validator: validator as never,
@@ -44,28 +44,26 @@ describe('the certificate list', () => {
   };
 
   it('takes a search term literally', async () => {
-    const totals = [];
-    for (const search of ['p7@partner.', 'p.@partner', '(.*', '['])
-      totals.push((await list({ search })).total);
-    assert.deepEqual(totals, [1, 0, 0, 0]);
+    assert.equal((await list({ search: 'p7@partner.' })).total, 1);
+    for (const search of ['p.@partner', '(.*', '[']) assert.equal((await list({ search })).total, 0, search);
   });
 
   it('validates only the rows on the page', async () => {
     const { rows, total } = await list({ page: 2 });
-    assert.equal(total, CERTIFICATES);
-    const expected = Array.from({ length: 10 }, (_, n) => getId(CERTIFICATES - 21 - n));
+    assert.equal(total, CERTIFICATE_COUNT);
+    const expected = Array.from({ length: 10 }, (_, n) => getId(CERTIFICATE_COUNT - 21 - n));
     assert.deepEqual(
       rows.map((row) => row.fingerprint),
       expected,
     );
-    assert.deepEqual(requests.toSorted(), expected.toSorted());
+    assert.deepEqual(validatedIds.toSorted(), expected.toSorted());
   });
 
   it('searches all certificates, and validates the matches', async () => {
     const { rows, total } = await list({ search: 'P123@Partner' });
     assert.equal(total, 1);
     assert.deepEqual(rows[0]?.addresses, ['p123@partner.example']);
-    assert.deepEqual(requests, [getId(123)]);
+    assert.deepEqual(validatedIds, [getId(123)]);
   });
 
   it('shows a certificate that its CA has revoked as revoked', async () => {
@@ -86,6 +84,6 @@ describe('the certificate list', () => {
   it('validates none if the kind or technology filter excludes them all', async () => {
     assert.equal((await list({ kind: 'own' })).total, 0);
     assert.equal((await list({ technology: 'openpgp' })).total, 0);
-    assert.deepEqual(requests, []);
+    assert.deepEqual(validatedIds, []);
   });
 });

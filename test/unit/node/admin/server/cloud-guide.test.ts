@@ -17,7 +17,7 @@ const attempt = (outcome: DeliveryAttempt['outcome'], answer: string, atMs = 1):
   reason: '',
 });
 
-function mail(
+function buildTrace(
   state: MessageState,
   attempts: DeliveryAttempt[] = [],
   { zone = 'inside' as 'inside' | 'outside', messageId = '<one@x>', spoolId = 'a' } = {},
@@ -35,36 +35,41 @@ function mail(
 
 describe('a test message', () => {
   it('passes when it is delivered', () => {
-    const found = evaluateTestMessage('out', [mail('sent', [attempt('delivered', '250 ok')])]);
-    assert.equal(found.state, 'passed');
-    assert.equal(found.answer, '250 ok');
-    assert.equal(found.hint, null);
+    const result = evaluateTestMessage('out', [buildTrace('sent', [attempt('delivered', '250 ok')])]);
+    assert.equal(result.state, 'passed');
+    assert.equal(result.answer, '250 ok');
+    assert.equal(result.hint, null);
   });
 
-  it("has not arrived, or was not recognised as this customer's", () => {
+  it("does not pass if it has not arrived, or was not recognised as this customer's", () => {
     assert.equal(evaluateTestMessage('out', []).state, 'nothing');
-    assert.equal(evaluateTestMessage('out', [mail('sent', [], { zone: 'outside' })]).state, 'not-proven');
-    assert.equal(evaluateTestMessage('in', [mail('sent', [], { zone: 'outside' })]).state, 'passed');
+    assert.equal(
+      evaluateTestMessage('out', [buildTrace('sent', [], { zone: 'outside' })]).state,
+      'not-proven',
+    );
+    assert.equal(evaluateTestMessage('in', [buildTrace('sent', [], { zone: 'outside' })]).state, 'passed');
   });
 
-  it("looped back, because the cloud's rules do not see the gateway's secret", () => {
-    const twice = [mail('sent', [], { spoolId: 'b' }), mail('sent')];
+  it('is reported as a loop if it arrives twice', () => {
+    const twice = [buildTrace('sent', [], { spoolId: 'b' }), buildTrace('sent')];
     assert.equal(evaluateTestMessage('out', twice).state, 'again');
-    const other = mail('sent', [], { messageId: '<two@x>' });
-    assert.equal(evaluateTestMessage('out', [mail('sent'), other]).state, 'passed');
+    const other = buildTrace('sent', [], { messageId: '<two@x>' });
+    assert.equal(evaluateTestMessage('out', [buildTrace('sent'), other]).state, 'passed');
   });
 
-  it('was rejected or deferred, with the meaning of the last reply', () => {
+  it('gets a hint from the last reply if it was rejected or deferred', () => {
     const denied = '550 5.7.64 TenantAttribution; Relay Access Denied SMTP';
     const first = attempt('deferred', '451 4.7.500 Server busy', 1);
-    const refused = evaluateTestMessage('out', [mail('returned', [first, attempt('failed', denied, 2)])]);
-    assert.equal(refused.state, 'returned');
-    assert.equal(refused.hint, 'not-attributed');
-    const waits = evaluateTestMessage('out', [mail('sending', [first])]);
-    assert.equal(waits.state, 'waits');
-    assert.equal(waits.hint, 'busy');
-    assert.equal(evaluateTestMessage('out', [mail('in-line')]).state, 'on-its-way');
-    assert.equal(evaluateTestMessage('out', [mail('returned')]).state, 'sent-back'); // Caused by a rule, so no server was contacted.
+    const rejected = evaluateTestMessage('out', [
+      buildTrace('returned', [first, attempt('failed', denied, 2)]),
+    ]);
+    assert.equal(rejected.state, 'returned');
+    assert.equal(rejected.hint, 'not-attributed');
+    const deferred = evaluateTestMessage('out', [buildTrace('sending', [first])]);
+    assert.equal(deferred.state, 'waits');
+    assert.equal(deferred.hint, 'busy');
+    assert.equal(evaluateTestMessage('out', [buildTrace('in-line')]).state, 'on-its-way');
+    assert.equal(evaluateTestMessage('out', [buildTrace('returned')]).state, 'sent-back'); // Caused by a rule, so no server was contacted.
   });
 });
 
@@ -83,7 +88,7 @@ describe("a cloud's reply", () => {
     ['550 something else', 'other'],
   ];
   for (const [answer, hint] of replies) {
-    it(`is recognised: ${hint}`, () => assert.equal(findReplyHint(answer), hint));
+    it(`gets the hint "${hint}"`, () => assert.equal(findReplyHint(answer), hint));
   }
 });
 

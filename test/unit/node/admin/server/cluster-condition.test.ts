@@ -14,19 +14,19 @@ import {
 } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
-type Availability = 'there' | 'away' | 'unknown';
+type Availability = 'up' | 'down' | 'unknown';
 
-/** Takes members such as `voter there, witness away`. The first is this gateway. */
-function condition(
+/** Takes members such as `voter up, witness down`. The first is this gateway. */
+function deriveCondition(
   members: string,
   overrides: { obstacle?: WriteBlocker; shadow?: 'require' | 'prefer' | 'off'; refusing?: boolean } = {},
 ): string {
-  const alive: Record<Availability, boolean | null> = { there: true, away: false, unknown: null };
+  const alive: Record<Availability, boolean | null> = { up: true, down: false, unknown: null };
   return clusterCondition({
     self: '0',
     members: members.split(', ').map((text, index) => {
-      const [role, word] = text.split(' ') as [GatewayRole, Availability];
-      return { node: String(index), role, alive: alive[word] };
+      const [role, availability] = text.split(' ') as [GatewayRole, Availability];
+      return { node: String(index), role, alive: alive[availability] };
     }),
     writeBlocker: overrides.obstacle ?? null,
     shadow: overrides.shadow ?? 'prefer',
@@ -36,56 +36,56 @@ function condition(
 
 describe('the condition of a cluster', () => {
   it('is healthy while all members are up', () => {
-    assert.equal(condition('voter there'), 'alone');
-    assert.equal(condition('voter there, standby there'), 'well');
-    assert.equal(condition('voter there, voter there, witness there'), 'well');
-    assert.equal(condition('gateway there, voter there, witness unknown'), 'well');
+    assert.equal(deriveCondition('voter up'), 'alone');
+    assert.equal(deriveCondition('voter up, standby up'), 'well');
+    assert.equal(deriveCondition('voter up, voter up, witness up'), 'well');
+    assert.equal(deriveCondition('gateway up, voter up, witness unknown'), 'well');
   });
 
   it('names a gateway that is down while another can hold second copies', () => {
-    assert.equal(condition('voter there, voter away, voter there', { shadow: 'require' }), 'gateway-gone');
-    assert.equal(condition('voter there, voter away, voter there, witness away'), 'gateway-gone');
+    assert.equal(deriveCondition('voter up, voter down, voter up', { shadow: 'require' }), 'gateway-gone');
+    assert.equal(deriveCondition('voter up, voter down, voter up, witness down'), 'gateway-gone');
   });
 
   it('names a witness that is down', () => {
-    assert.equal(condition('voter there, voter there, witness away'), 'witness-gone');
+    assert.equal(deriveCondition('voter up, voter up, witness down'), 'witness-gone');
   });
 
   it('reports a single copy when the other gateway of a pair is down', () => {
-    assert.equal(condition('voter there, voter away, witness there'), 'one-copy');
-    assert.equal(condition('voter there, standby away'), 'one-copy');
+    assert.equal(deriveCondition('voter up, voter down, witness up'), 'one-copy');
+    assert.equal(deriveCondition('voter up, standby down'), 'one-copy');
   });
 
   it('reports that no mail is accepted if a second copy is required, and no problem if none is wanted', () => {
     assert.equal(
-      condition('voter there, voter away, witness there', { shadow: 'require' }),
+      deriveCondition('voter up, voter down, witness up', { shadow: 'require' }),
       'no-second-copy',
     );
-    assert.equal(condition('voter there, voter away, witness there', { shadow: 'off' }), 'gateway-gone');
+    assert.equal(deriveCondition('voter up, voter down, witness up', { shadow: 'off' }), 'gateway-gone');
   });
 
   it('distinguishes a pair without a witness from a lost majority', () => {
     const obstacle = 'no-quorum';
-    assert.equal(condition('standby there, voter unknown', { obstacle }), 'pair-apart');
-    assert.equal(condition('voter there, standby unknown', { obstacle }), 'no-majority');
-    assert.equal(condition('voter there, voter unknown, witness unknown', { obstacle }), 'no-majority');
+    assert.equal(deriveCondition('standby up, voter unknown', { obstacle }), 'pair-apart');
+    assert.equal(deriveCondition('voter up, standby unknown', { obstacle }), 'no-majority');
+    assert.equal(deriveCondition('voter up, voter unknown, witness unknown', { obstacle }), 'no-majority');
   });
 
   it('reports that no mail is accepted if a second copy is required and no gateway responds', () => {
     const facts = { obstacle: 'no-quorum', shadow: 'require' } as const;
-    const members = 'voter there, voter unknown, voter unknown';
-    assert.equal(condition(members, { ...facts, refusing: true }), 'cut-off');
-    assert.equal(condition(members, facts), 'no-majority');
+    const members = 'voter up, voter unknown, voter unknown';
+    assert.equal(deriveCondition(members, { ...facts, refusing: true }), 'cut-off');
+    assert.equal(deriveCondition(members, facts), 'no-majority');
   });
 
   it('distinguishes a newer generation and other obstacles from both', () => {
     assert.equal(
-      condition('voter there, voter unknown', { obstacle: 'fenced', refusing: true }),
+      deriveCondition('voter up, voter unknown', { obstacle: 'fenced', refusing: true }),
       'superseded',
     );
-    assert.equal(condition('voter there, voter unknown', { obstacle: 'fenced' }), 'changes-stopped');
-    assert.equal(condition('voter there, voter there', { obstacle: 'disk' }), 'changes-stopped');
-    assert.equal(condition('voter there, voter there', { obstacle: 'quorum-altered' }), 'changes-stopped');
+    assert.equal(deriveCondition('voter up, voter unknown', { obstacle: 'fenced' }), 'changes-stopped');
+    assert.equal(deriveCondition('voter up, voter up', { obstacle: 'disk' }), 'changes-stopped');
+    assert.equal(deriveCondition('voter up, voter up', { obstacle: 'quorum-altered' }), 'changes-stopped');
   });
 });
 
@@ -108,18 +108,19 @@ describe('health in a cluster', () => {
   });
 
   it('leaves only confirmed duplicates to the gateway that sends the alerts of the cluster', () => {
-    const scopes = [2, 1].map((confirmed) => {
+    const getAlertScope = (confirmed: number) => {
       const duplicates = { confirmed, ids: ['a', 'b'] };
       const copies = { unmirrored: 0, possibleDoubles: 2, duplicates } as typeof healthy.copies;
       return statusAlerts({ ...getStatus(pairWithWitness), copies }, Date.now())[0]?.of;
-    });
-    assert.deepEqual(scopes, ['cluster', 'gateway']);
+    };
+    assert.equal(getAlertScope(2), 'cluster');
+    assert.equal(getAlertScope(1), 'gateway');
   });
 
-  for (const [word, cluster] of Object.entries(degraded)) {
-    it(`has one alert: ${word}`, () => {
+  for (const [condition, cluster] of Object.entries(degraded)) {
+    it(`has one alert in the condition "${condition}"`, () => {
       const alerts = statusAlerts(getStatus(cluster), Date.now());
-      const code = word === 'changes-stopped' ? 'log-not-writable' : word;
+      const code = condition === 'changes-stopped' ? 'log-not-writable' : condition;
       assert.deepEqual(
         alerts.map((alert) => alert.code),
         [code],
@@ -127,8 +128,8 @@ describe('health in a cluster', () => {
       assert.equal(alerts[0]?.facts.reason, cluster.reason);
     });
 
-    it(`is ready as long as mail is accepted: ${word}`, () => {
-      assert.equal(isReady(getStatus(cluster)), word !== 'no-second-copy' && word !== 'cut-off');
+    it(`is ready in the condition "${condition}" only if mail is accepted`, () => {
+      assert.equal(isReady(getStatus(cluster)), condition !== 'no-second-copy' && condition !== 'cut-off');
     });
   }
 
@@ -161,16 +162,19 @@ describe('health in a cluster', () => {
     );
   });
 
-  it('reports what is waiting in the pipeline, by reason, and that a departing gateway is not ready', () => {
+  it('reports what is waiting in the pipeline, by reason', () => {
     const line = { facts: 2, waits: [{ reason: 'no quorum', mails: 3 }] };
     const alerts = statusAlerts({ ...getStatus(pairWithWitness), line }, Date.now());
     assert.deepEqual(
-      alerts.map(({ code, facts }) => [code, facts.count]),
+      alerts.map(({ code, facts }) => ({ code, count: facts.count })),
       [
-        ['mails-waiting', 3],
-        ['facts-waiting', 2],
+        { code: 'mails-waiting', count: 3 },
+        { code: 'facts-waiting', count: 2 },
       ],
     );
+  });
+
+  it('reports that a departing gateway is not ready', () => {
     const counts = { mirrored: 0, unmirrored: 0, held: 0, adopted: 0, possibleDoubles: 0, returning: false };
     const leaving = {
       ...getStatus(pairWithWitness),

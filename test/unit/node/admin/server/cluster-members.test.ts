@@ -61,11 +61,11 @@ describe('the member rows', () => {
   it('measure lag against the newest position of any member; the local position is exact', () => {
     const rows = memberRows({ view, log, etcdMembers: [] });
     assert.deepEqual(
-      rows.map(({ position, behind }) => [position, behind]),
+      rows.map(({ position, behind }) => ({ position, behind })),
       [
-        ['100', 0],
-        ['90', 10],
-        [null, null],
+        { position: '100', behind: 0 },
+        { position: '90', behind: 10 },
+        { position: null, behind: null },
       ],
     );
     const [own] = memberRows({ view, log: { ...log, localHead: 70n }, etcdMembers: [] });

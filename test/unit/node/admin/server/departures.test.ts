@@ -12,7 +12,7 @@ import {
   recordedCluster,
 } from '#test/unit/node/cluster/membership/recorded-cluster.ts';
 
-const by = { actor: 'operator/ada', reason: REASON, requestId: 'request', atMs: 5 };
+const actor = { actor: 'operator/ada', reason: REASON, requestId: 'request', atMs: 5 };
 const NOT_DRAINING: DrainState = {
   draining: false,
   left: 0,
@@ -29,7 +29,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-async function replace(node: string): Promise<void> {
+async function beginReplacement(node: string): Promise<void> {
   const parts = { node, name: node, role: 'gateway', voters: 1, known: ['a', 'b', 'c'], withoutDrain: false };
   const command = { type: 'BeginReplacement', ...parts, at: 2 } as never;
   const meta = { requestId: 'replace', actor: 'operator/ada', reason: REASON, atMs: 2 };
@@ -47,17 +47,17 @@ function createService() {
 
 describe('a gateway whose departure is cancelled', () => {
   it('also has its replacement cancelled, which would otherwise make it leave again', async () => {
-    await replace('b');
+    await beginReplacement('b');
     await cluster.change({ type: 'BeginDeparture', node: 'b', aim: 'out', toPair: false, at: 3 });
-    await createService().drain({ member: 'b', on: false }, by);
+    await createService().drain({ member: 'b', on: false }, actor);
     assert.deepEqual(await cluster.kinds(CLUSTER_STREAM), ['DepartureBegun', 'DepartureCalledOff']);
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun', 'ReplacementEnded']);
   });
 
   it('does not affect the replacement of another gateway', async () => {
-    await replace('b');
+    await beginReplacement('b');
     await cluster.change({ type: 'BeginDeparture', node: 'c', aim: 'empty', toPair: false, at: 3 });
-    await createService().drain({ member: 'c', on: false }, by);
+    await createService().drain({ member: 'c', on: false }, actor);
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun']);
   });
 });

@@ -13,9 +13,10 @@ for (const [freeBytes, freeBytesMin, severity, ready] of [
   [15 * GB, 10 * GB, 'amber', true],
   [9 * GB, 10 * GB, 'red', false],
 ] as const) {
-  it(`with ${freeBytes / GB} GB free and a minimum of ${freeBytesMin / GB}: ${severity ?? 'no alert'}`, () => {
+  it(`raises ${severity ? `the ${severity}` : 'no'} alert with ${freeBytes / GB} GB free and a minimum of ${freeBytesMin / GB} GB`, () => {
     const status = { ...healthy, spool: { ...healthy.spool, freeBytes, freeBytesMin } };
     const alert = statusAlerts(status, Date.now()).find(({ code }) => code === 'spool-nearly-full');
-    assert.deepEqual([alert?.severity, isReady(status)], [severity, ready]);
+    assert.equal(alert?.severity, severity);
+    assert.equal(isReady(status), ready);
   });
 }

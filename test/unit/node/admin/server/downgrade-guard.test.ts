@@ -7,8 +7,8 @@ import {
   withDowngradeGuard,
 } from '#node/admin/server/api/downgrade-guard.ts';
 
-const OLD = 'MailDomainAdded';
-const NEW = 'FailoverDrillFinished';
+const OLD_FORMAT_KIND = 'MailDomainAdded';
+const NEW_FORMAT_KIND = 'FailoverDrillFinished';
 const REFUSAL = { code: 'ends-downgrade' };
 
 const models = { signIn: { logFormat: 3 } };
@@ -23,32 +23,34 @@ describe('the downgrade guard', () => {
   it('refuses the whole call even if the service catches the error', async () => {
     const { append, recorded } = guardedLog();
     const run = async (): Promise<void> => {
-      for (const kind of [NEW, OLD]) await append(kind).catch(() => {});
+      for (const kind of [NEW_FORMAT_KIND, OLD_FORMAT_KIND]) await append(kind).catch(() => {});
     };
     await assert.rejects(runKeepingLogFormat(run), REFUSAL);
     assert.deepEqual(recorded, []);
   });
 
   it('refuses an announced event in advance', async () => {
-    await runKeepingLogFormat(async () => checkLogFormatFor({ models }, OLD));
+    await runKeepingLogFormat(async () => checkLogFormatFor({ models }, OLD_FORMAT_KIND));
     await assert.rejects(
-      runKeepingLogFormat(async () => checkLogFormatFor({ models }, NEW)),
+      runKeepingLogFormat(async () => checkLogFormatFor({ models }, NEW_FORMAT_KIND)),
       REFUSAL,
     );
   });
 
   it('does not leave a change half made', async () => {
     const { append, recorded } = guardedLog();
-    await runKeepingLogFormat(() => append(OLD).then(() => append(NEW)));
-    assert.deepEqual(recorded, [OLD, NEW]);
+    await runKeepingLogFormat(() => append(OLD_FORMAT_KIND).then(() => append(NEW_FORMAT_KIND)));
+    assert.deepEqual(recorded, [OLD_FORMAT_KIND, NEW_FORMAT_KIND]);
   });
 
   it('does not affect a job that outlives the call', async () => {
     const { append, recorded } = guardedLog();
     const due = Promise.withResolvers<void>();
-    const { job } = await runKeepingLogFormat(async () => ({ job: due.promise.then(() => append(NEW)) }));
+    const { job } = await runKeepingLogFormat(async () => ({
+      job: due.promise.then(() => append(NEW_FORMAT_KIND)),
+    }));
     due.resolve();
     await job;
-    assert.deepEqual(recorded, [NEW]);
+    assert.deepEqual(recorded, [NEW_FORMAT_KIND]);
   });
 });

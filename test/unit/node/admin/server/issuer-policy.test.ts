@@ -13,7 +13,7 @@ import { ReadModels } from '#projections/read-models.ts';
 const est = { domain: '*', protocol: 'est', url: 'https://ca.example/est', user: null, trust: null } as const;
 
 it('an EST connection stays readable for an earlier release unless a new setting is used', () => {
-  const schemaWith = (change: object): number => {
+  const schemaVersionWith = (change: object): number => {
     const policy = resolveOrderPolicy(new ReadModels(), { ...est, ...change });
     const decision = externalIssuersDecider.decide(
       { type: 'SetExternalIssuer', ...est, ...policy, at: 1 },
@@ -22,13 +22,15 @@ it('an EST connection stays readable for an earlier release unless a new setting
     assert.ok(decision.kind === 'accepted');
     return encodeEvent(externalIssuersDecider, decision.events[0]!).schema;
   };
-  const fromTheForm = {
+  const formDefaults = {
     orderFor: 'senders',
     whilePending: 'internal-ca',
     autoRevoke: false,
     ordersPerMonth: null,
   };
-  assert.deepEqual([{}, fromTheForm, { autoRevoke: true }].map(schemaWith), [1, 1, 2]);
+  assert.equal(schemaVersionWith({}), 1);
+  assert.equal(schemaVersionWith(formDefaults), 1);
+  assert.equal(schemaVersionWith({ autoRevoke: true }), 2);
 });
 
 it("a vendor's limit applies from the start, and does not come back once it is removed", () => {
@@ -40,17 +42,17 @@ it("a vendor's limit applies from the start, and does not come back once it is r
 });
 
 it("a group's connection comes first, then the domain's", () => {
-  const all: ExternalIssuer[] = [
+  const byPriority: ExternalIssuer[] = [
     { ...est, domain: 'example.org', group: 'Board' },
     { ...est, domain: 'example.org', group: 'doctors' },
     { ...est, group: 'Board' },
     { ...est, domain: 'example.org' },
     est,
   ];
-  for (const [index, expected] of all.entries())
+  for (const [index, expected] of byPriority.entries())
     assert.equal(
-      findIssuerForAddress(all.slice(index).reverse(), 'a@example.org', ['Doctors', 'board']),
+      findIssuerForAddress(byPriority.slice(index).reverse(), 'a@example.org', ['Doctors', 'board']),
       expected,
     );
-  assert.equal(findIssuerForAddress(all, 'a@example.org', ['nurses']), all[3]);
+  assert.equal(findIssuerForAddress(byPriority, 'a@example.org', ['nurses']), byPriority[3]);
 });

@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { holdMessagesForKey } from '#node/admin/features/mail/queue/key-holds.ts';
 
 const KEY = { id: 'smime/aa', owners: ['bob@partner.example'] };
-const BY = { actor: 'cli', reason: 'stolen', requestId: 'request', atMs: 0 };
+const ACTOR = { actor: 'cli', reason: 'stolen', requestId: 'request', atMs: 0 };
 const copies = [
   { queueId: 'earlier', protection: 'smime signed and encrypted' },
   { queueId: 'earlier-signed', protection: 'smime signed' },
@@ -30,13 +30,13 @@ it('selects by key, and by technology if an earlier version queued the message',
     { queueId: 'shared', encryptedTo: ['smime/bb', KEY.id] },
     ...['earlier', 'earlier-signed', 'earlier-openpgp'].map((queueId) => ({ queueId })),
   ]);
-  assert.deepEqual((await holdMessagesForKey(queue, traces, KEY, BY)).onHold, ['shared', 'earlier']);
+  assert.deepEqual((await holdMessagesForKey(queue, traces, KEY, ACTOR)).onHold, ['shared', 'earlier']);
 });
 
 it('reports what it could not check or put on hold', async () => {
   const gaps = { fresh: 2, silent: ['gw-2'], partial: ['gw-3'] };
   const queue = fakeQueue([{ queueId: 'gone', encryptedTo: [KEY.id] }], gaps);
-  assert.deepEqual(await holdMessagesForKey(queue, traces, KEY, BY), {
+  assert.deepEqual(await holdMessagesForKey(queue, traces, KEY, ACTOR), {
     onHold: [],
     failed: [{ id: 'gone', problem: 'Too late' }],
     unread: 2,

@@ -5,7 +5,7 @@ import { describeInvalid } from '#node/admin/cli/core/invalid-input.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
 
-function problems(procedure: string, field: string, value: string): string[] {
+function listProblems(procedure: string, field: string, value: string): string[] {
   const { input } = ADMIN_PROCEDURES.find(({ name }) => name === procedure) ?? assert.fail(procedure);
   return (input?.safeParse({ [field]: value }).error?.issues ?? [])
     .map(toInvalidField)
@@ -14,10 +14,10 @@ function problems(procedure: string, field: string, value: string): string[] {
 }
 
 it("gives the limit of a user's name", () => {
-  assert.deepEqual(problems('people.enroll', 'name', 'x'.repeat(79)), [
+  assert.deepEqual(listProblems('people.enroll', 'name', 'x'.repeat(79)), [
     'name must have at most 64 characters',
   ]);
-  assert.deepEqual(problems('people.enroll', 'name', `Zoë O’Neil ${'x'.repeat(53)}`), []);
+  assert.deepEqual(listProblems('people.enroll', 'name', `Zoë O’Neil ${'x'.repeat(53)}`), []);
 });
 
 for (const [procedure, field, limit] of [
@@ -30,13 +30,13 @@ for (const [procedure, field, limit] of [
   ['operators.create', 'id', 64],
 ] as const) {
   it(`${procedure} reports a wrong length and invalid characters with different messages`, () => {
-    assert.deepEqual(problems(procedure, field, 'a'.repeat(limit)), []);
-    assert.deepEqual(problems(procedure, field, 'a'.repeat(limit + 1)), [
+    assert.deepEqual(listProblems(procedure, field, 'a'.repeat(limit)), []);
+    assert.deepEqual(listProblems(procedure, field, 'a'.repeat(limit + 1)), [
       `${field} must have at most ${limit} characters`,
     ]);
-    assert.deepEqual(problems(procedure, field, ''), [`${field} must have at least 1 character`]);
+    assert.deepEqual(listProblems(procedure, field, ''), [`${field} must have at least 1 character`]);
     assert.match(
-      problems(procedure, field, 'my "cloud').join(),
+      listProblems(procedure, field, 'my "cloud').join(),
       /^\w+ must contain only lower-case letters, digits.* hyphens/,
     );
   });

@@ -9,27 +9,27 @@ import {
 import { parsePdfPasswordTable } from '#node/admin/features/pki/imports/pdf-password-table.ts';
 import { seededRandom } from '#test/support/fault/seeded-random.ts';
 
-const read = (text: string): string[] =>
+const parseRows = (text: string): string[] =>
   parsePdfPasswordTable(Buffer.from(text)).map((row) => row.problem || `${row.recipient} ${row.password}`);
 
 it('finds the columns by their headings, below a title, or by position', () => {
-  assert.deepEqual(read('\ufeffExport;;\r\nKennwort;Name;E-Mail\r\n007,x;Pat;Pat@P.example\r\n;;\r\n'), [
+  assert.deepEqual(parseRows('\ufeffExport;;\r\nKennwort;Name;E-Mail\r\n007,x;Pat;Pat@P.example\r\n;;\r\n'), [
     'pat@p.example 007,x',
   ]);
-  assert.deepEqual(read('Pat <pat@p.example>\tsecret\n'), ['pat@p.example secret']);
+  assert.deepEqual(parseRows('Pat <pat@p.example>\tsecret\n'), ['pat@p.example secret']);
 });
 
 it('reads tables that Excel saved as Windows-1252, and marks the passwords that depend on it', () => {
   const ansi = (text: string): Buffer => Buffer.from(text, 'latin1');
   const text = 'Empfänger;Kennwort\r\na@p.example;Grüße\x80\r\nb@p.example;secret\r\n';
   assert.deepEqual(
-    parsePdfPasswordTable(ansi(text)).map(({ password, hasGuessedEncoding }) => [
+    parsePdfPasswordTable(ansi(text)).map(({ password, hasGuessedEncoding }) => ({
       password,
       hasGuessedEncoding,
-    ]),
+    })),
     [
-      ['Grüße€', true],
-      ['secret', false],
+      { password: 'Grüße€', hasGuessedEncoding: true },
+      { password: 'secret', hasGuessedEncoding: false },
     ],
   );
   assert.deepEqual(parsePasswordTable(ansi('müller.p12;Grüße'))('Müller.p12'), ['Grüße']);
@@ -42,7 +42,7 @@ it('reads tables that Excel saved as Windows-1252, and marks the passwords that 
 
 it('rejects a table whose password column is uncertain', () => {
   for (const text of ['pat@p.example,Pat,secret', 'email,password,pin\npat@p.example,a,b'])
-    assert.throws(() => read(text), /needs a heading/);
+    assert.throws(() => parseRows(text), /needs a heading/);
 });
 
 it('rejects rows that would give the recipient a password they do not know, without repeating it', () => {
@@ -57,9 +57,10 @@ it('rejects rows that would give the recipient a password they do not know, with
     'h@p.example;secret': /Line 10 has a different/,
     'H@p.example;other secret': /Line 9 has a different/,
   };
-  const found = read(`recipient;password\n${Object.keys(rows).join('\n')}`);
-  for (const [index, expected] of Object.values(rows).entries()) assert.match(found[index] ?? '', expected);
-  assert.doesNotMatch(found.join(), /secret/);
+  const problems = parseRows(`recipient;password\n${Object.keys(rows).join('\n')}`);
+  for (const [index, expected] of Object.values(rows).entries())
+    assert.match(problems[index] ?? '', expected);
+  assert.doesNotMatch(problems.join(), /secret/);
 });
 
 it('reads any quoted password exactly', () => {
@@ -69,7 +70,7 @@ it('reads any quoted password exactly', () => {
     const separator = pick(',;\t');
     const password = `a${Array.from({ length: 8 }, () => pick(',; "\'\\ü0=@')).join('')}z`;
     const text = `recipient${separator}password\r\npat@p.example${separator}"${password.replaceAll('"', '""')}"\r\n`;
-    assert.deepEqual(read(text), [`pat@p.example ${password}`]);
+    assert.deepEqual(parseRows(text), [`pat@p.example ${password}`]);
   }
 });
 

@@ -102,8 +102,8 @@ it("translates another gateway's refusal, and quotes it if its code is missing, 
 
 it('translates the obstacles to an upgrade', () => {
   const members = [{ name: 'gw-2', role: 'voter', alive: false, facts: null }];
-  const [found] = findUpgradeObstacles({ members, pendingOperation: '' });
-  assert.deepEqual(bothTexts({ message: describeObstacle(found), messageCode: found }), [
+  const [obstacle] = findUpgradeObstacles({ members, pendingOperation: '' });
+  assert.deepEqual(bothTexts({ message: describeObstacle(obstacle), messageCode: obstacle }), [
     'gw-2 is not responding',
     'gw-2 antwortet nicht',
   ]);

@@ -1,4 +1,4 @@
-/** Two gateways that poll the same ACME order: exactly one runs it, and the CA is never asked in a loop. */
+/** Two gateways that poll the same ACME order: exactly one runs it, and the CA is never called in a loop. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { pino } from 'pino';
@@ -20,10 +20,10 @@ import type { ServerIdentity } from '#node/admin/features/system/server-certific
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 
-const RUNNING = new AbortController().signal;
+const NEVER_ABORTED = new AbortController().signal;
 
-async function pair() {
-  const state = { nowMs: 1000 * DAY_MS, writable: true, orders: [] as string[], advised: '' };
+async function createCluster() {
+  const state = { nowMs: 1000 * DAY_MS, writable: true, orders: [] as string[], advisedChain: '' };
   const events: StoredEvent[] = [];
   const models = new ReadModels();
   const ledger = {
@@ -43,7 +43,7 @@ async function pair() {
     };
     return { certificate } as ServerIdentity;
   };
-  function gateway(name: string, order = issue, aheadMs = 0): () => Promise<void> {
+  function createJob(name: string, order = issue, aheadMs = 0): () => Promise<void> {
     const job = createSharedRenewalJob({
       ledger,
       models,
@@ -59,21 +59,21 @@ async function pair() {
             chain: `${state.orders.length}`,
           }) as SharedCertificate,
       },
-      isRenewalAdvised: async (_, chain) => chain === state.advised,
+      isRenewalAdvised: async (_, chain) => chain === state.advisedChain,
       orderCertificate() {
         state.orders.push(name);
         return order();
       },
     });
-    return () => job(RUNNING);
+    return () => job(NEVER_ABORTED);
   }
-  const terms = { id: 'order', directory: 'https://ca.example/' } as AcmeOrderConfig;
+  const orderConfig = { id: 'order', directory: 'https://ca.example/' } as AcmeOrderConfig;
   const meta = { requestId: 'order', actor: 'cli', reason: '', atMs: state.nowMs };
   await execute(
     ledger,
     sharedCertificatesDecider,
     SHARED_CERTIFICATES_STREAM,
-    { type: 'Order', server: 'portal', terms, at: state.nowMs },
+    { type: 'Order', server: 'portal', terms: orderConfig, at: state.nowMs },
     meta,
   );
   const status = createSharedStatus({ models, ledger } as Parameters<typeof createSharedStatus>[0], {
@@ -81,20 +81,20 @@ async function pair() {
     getState: () => ({ sha256: null, problem: '' }),
   });
   const alerts = async (): Promise<string[]> => (await status.alerts(state.nowMs)).map(({ code }) => code);
-  return { state, gateway, issue, alerts, shared: () => models.sharedCertificates.get('portal') };
+  return { state, createJob, issue, alerts, getShared: () => models.sharedCertificates.get('portal') };
 }
 
 /** Starts an order that never ends. */
-async function hang({ gateway }: Awaited<ReturnType<typeof pair>>): Promise<void> {
+async function startEndlessOrder({ createJob }: Awaited<ReturnType<typeof createCluster>>): Promise<void> {
   const begun = Promise.withResolvers<void>();
-  void gateway('a', () => new Promise(() => begun.resolve()))();
+  void createJob('a', () => new Promise(() => begun.resolve()))();
   await begun.promise;
 }
 
 describe('the ACME order of a shared certificate', () => {
   it('is run by one gateway, and again after two thirds of the lifetime', async () => {
-    const { state, gateway } = await pair();
-    const jobs = [gateway('a'), gateway('b')];
+    const { state, createJob } = await createCluster();
+    const jobs = [createJob('a'), createJob('b')];
     for (const [days, orders] of [
       [0, 1],
       [59, 1],
@@ -108,61 +108,62 @@ describe('the ACME order of a shared certificate', () => {
   });
 
   it('is run early, once, if the CA advises it', async () => {
-    const { state, gateway } = await pair();
-    const jobs = [gateway('a'), gateway('b')];
+    const { state, createJob } = await createCluster();
+    const jobs = [createJob('a'), createJob('b')];
     await jobs[0]!();
-    state.advised = '1';
+    state.advisedChain = '1';
     for (let round = 0; round < 2; round++) await Promise.all(jobs.map((job) => job()));
     assert.equal(state.orders.length, 2);
   });
 
   it('is taken over when its gateway has died', async () => {
-    const stage = await pair();
-    const { state, shared } = stage;
-    await hang(stage);
-    const other = stage.gateway('b');
+    const cluster = await createCluster();
+    const { state, getShared } = cluster;
+    await startEndlessOrder(cluster);
+    const other = cluster.createJob('b');
     await other();
     state.nowMs += 14 * MINUTE_MS;
     await other();
-    assert.equal(lastOrderProblem(shared().order!, state.nowMs), 'a did not complete the order');
-    assert.deepEqual(await stage.alerts(), ['acme-failed']);
+    assert.equal(lastOrderProblem(getShared().order!, state.nowMs), 'a did not complete the order');
+    assert.deepEqual(await cluster.alerts(), ['acme-failed']);
     state.nowMs += MINUTE_MS;
     await other();
-    assert.deepEqual(
-      [state.orders, shared().certificate?.sha256, await stage.alerts()],
-      [['a', 'b'], 'b', []],
-    );
+    assert.deepEqual(state.orders, ['a', 'b']);
+    assert.equal(getShared().certificate?.sha256, 'b');
+    assert.deepEqual(await cluster.alerts(), []);
   });
 
   it('is not repeated by a gateway whose clock is ahead', async () => {
-    const stage = await pair();
-    await hang(stage);
-    await stage.gateway('b', stage.issue, HOUR_MS)();
-    assert.deepEqual(stage.state.orders, ['a']);
+    const cluster = await createCluster();
+    await startEndlessOrder(cluster);
+    await cluster.createJob('b', cluster.issue, HOUR_MS)();
+    assert.deepEqual(cluster.state.orders, ['a']);
   });
 
   it('is retried less and less often, by the gateways in turn', async () => {
-    const { state, gateway } = await pair();
-    const jobs = ['a', 'b'].map((name) => gateway(name, () => Promise.reject(new Error('unreachable'))));
+    const { state, createJob } = await createCluster();
+    const jobs = ['a', 'b'].map((name) => createJob(name, () => Promise.reject(new Error('unreachable'))));
     for (const endMs = state.nowMs + DAY_MS; state.nowMs < endMs; state.nowMs += MINUTE_MS)
       for (const job of jobs) await job();
     assert.equal(state.orders.join(''), 'abababa');
   });
 
   it('waits for a majority, with an alert', async () => {
-    const { state, gateway, alerts } = await pair();
-    const job = gateway('a');
+    const { state, createJob, alerts } = await createCluster();
+    const job = createJob('a');
     state.writable = false;
     await job();
-    assert.deepEqual([state.orders, await alerts()], [[], ['acme-waiting']]);
+    assert.deepEqual(state.orders, []);
+    assert.deepEqual(await alerts(), ['acme-waiting']);
     state.writable = true;
     await job();
-    assert.deepEqual([state.orders, await alerts()], [['a'], []]);
+    assert.deepEqual(state.orders, ['a']);
+    assert.deepEqual(await alerts(), []);
   });
 
   it('keeps a certificate that was issued just as the majority was lost', async () => {
-    const { state, gateway, issue, shared } = await pair();
-    const job = gateway('a', () => {
+    const { state, createJob, issue, getShared } = await createCluster();
+    const job = createJob('a', () => {
       state.writable = false;
       return issue();
     });
@@ -170,6 +171,7 @@ describe('the ACME order of a shared certificate', () => {
     state.writable = true;
     state.nowMs += DAY_MS;
     await job();
-    assert.deepEqual([state.orders, shared().certificate?.sha256], [['a'], 'a']);
+    assert.deepEqual(state.orders, ['a']);
+    assert.equal(getShared().certificate?.sha256, 'a');
   });
 });

@@ -12,7 +12,7 @@ const smtp = (address: string, name = 'outside') => ({
   port: 25,
 });
 
-function row(number: number, isHolder: boolean, more: Partial<AddressReport> = {}): ReportRow {
+function row(number: number, isHolder: boolean, overrides: Partial<AddressReport> = {}): ReportRow {
   const local = [`192.0.2.${number}/24`, ...(isHolder ? [ADDRESS] : [])].map((cidr) => ({
     device: 'eth0',
     cidr,
@@ -25,37 +25,37 @@ function row(number: number, isHolder: boolean, more: Partial<AddressReport> = {
     hasKeepalived: true,
     standing: 'ready',
     problem: null,
-    ...more,
+    ...overrides,
   };
   return { name: `gw-${number}`, isThis: number === 1, report };
 }
 const SILENT: ReportRow = { name: 'gw-2', isThis: false, report: null };
 
-async function codes(now: ReportRow[], before = now): Promise<string[]> {
+async function listAlertCodes(now: ReportRow[], before = now): Promise<string[]> {
   return (await addressAlerts({ recentPolls: () => [now, before] })(0)).map(({ code }) => code);
 }
 
 test('no holder and two holders are reported, but not during a move', async () => {
   const healthy = [row(1, false), row(2, true)];
-  assert.deepEqual(await codes(healthy), []);
+  assert.deepEqual(await listAlertCodes(healthy), []);
   for (const [isHolder, code] of [
     [false, 'address-unheld'],
     [true, 'address-twice'],
   ] as const) {
     const rows = [row(1, isHolder), row(2, isHolder)];
-    assert.deepEqual(await codes(rows), [code]);
-    assert.deepEqual(await codes(rows, healthy), []);
+    assert.deepEqual(await listAlertCodes(rows), [code]);
+    assert.deepEqual(await listAlertCodes(rows, healthy), []);
   }
 });
 
 test('a silent gateway counts as the holder only while keepalived here would otherwise take over', async () => {
-  assert.deepEqual(await codes([row(1, false), SILENT]), []);
+  assert.deepEqual(await listAlertCodes([row(1, false), SILENT]), []);
   const problem = { code: 'keepalived-missing', detail: '' } as const;
-  assert.deepEqual(await codes([row(1, false, { problem }), SILENT]), [
+  assert.deepEqual(await listAlertCodes([row(1, false, { problem }), SILENT]), [
     'address-unheld',
     'keepalived-missing',
   ]);
-  assert.deepEqual(await codes([row(1, false, { isManaged: false, standing: null }), SILENT]), [
+  assert.deepEqual(await listAlertCodes([row(1, false, { isManaged: false, standing: null }), SILENT]), [
     'address-unheld',
   ]);
 });
@@ -63,12 +63,13 @@ test('a silent gateway counts as the holder only while keepalived here would oth
 test('a missing interface is reported even if Sealgate does not run keepalived', async () => {
   const local = [{ device: 'eth0', cidr: '198.51.100.1/24' }];
   const rows = [row(1, false, { local, isManaged: false, standing: null }), row(2, true)];
-  assert.deepEqual(await codes(rows), ['address-no-interface']);
+  assert.deepEqual(await listAlertCodes(rows), ['address-no-interface']);
 });
 
 test('listeners that do not answer on the address are reported, except a loopback listener while another one answers on it', async () => {
   const web = (address: string) => ({ setting: 'web', address, port: 8080 });
-  const alertsFor = (...listeners: AddressReport['listeners']) => codes([row(1, true, { listeners })]);
+  const alertsFor = (...listeners: AddressReport['listeners']) =>
+    listAlertCodes([row(1, true, { listeners })]);
   assert.deepEqual(await alertsFor(smtp('192.0.2.1'), web('127.0.0.1')), []);
   assert.deepEqual(await alertsFor(smtp('::'), web('198.51.100.1')), ['address-not-served']);
   assert.deepEqual(await alertsFor(smtp('127.0.0.1')), ['address-no-smtp']);
@@ -77,7 +78,7 @@ test('listeners that do not answer on the address are reported, except a loopbac
 test('neither of two listeners with the same port and subnet takes the address', async () => {
   const local = ['192.0.2.1/24', '192.0.2.3/24', ADDRESS].map((cidr) => ({ device: 'eth0', cidr }));
   const listeners = [smtp('192.0.2.1'), smtp('192.0.2.3', 'inside')];
-  assert.deepEqual(await codes([row(1, true, { local, listeners })]), [
+  assert.deepEqual(await listAlertCodes([row(1, true, { local, listeners })]), [
     'address-no-smtp',
     'address-not-served',
   ]);

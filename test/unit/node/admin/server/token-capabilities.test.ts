@@ -3,20 +3,30 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { describeMissingCapability } from '#node/admin/features/pki/hsm-keys/storage-choice.ts';
 
-const lacks = [{ use: 'rsa-decrypt', mechanism: 'CKM_RSA_X_509 (decrypt)' }] as const;
-const all = { authorities: true, signing: true, decryption: true, dkim: true };
+const LACKS_RSA_DECRYPT = [{ use: 'rsa-decrypt', mechanism: 'CKM_RSA_X_509 (decrypt)' }] as const;
+const ALL_USES = { authorities: true, signing: true, decryption: true, dkim: true };
 
 describe('a token that cannot decrypt with RSA', () => {
   it('is rejected for decryption keys while any domain has RSA keys', () => {
-    const problem = describeMissingCapability(lacks, all, { cas: ['rsa'], users: ['ec', 'rsa'] });
+    const problem = describeMissingCapability(LACKS_RSA_DECRYPT, ALL_USES, {
+      cas: ['rsa'],
+      users: ['ec', 'rsa'],
+    });
     assert.match(problem?.message ?? '', /lacks CKM_RSA_X_509 .* decryption .* certificate profile/);
   });
 
   it('is accepted for signing keys, and for elliptic curve decryption keys', () => {
     assert.equal(
-      describeMissingCapability(lacks, { ...all, decryption: false }, { cas: ['rsa'], users: ['rsa'] }),
+      describeMissingCapability(
+        LACKS_RSA_DECRYPT,
+        { ...ALL_USES, decryption: false },
+        { cas: ['rsa'], users: ['rsa'] },
+      ),
       null,
     );
-    assert.equal(describeMissingCapability(lacks, all, { cas: ['rsa'], users: ['ec'] }), null);
+    assert.equal(
+      describeMissingCapability(LACKS_RSA_DECRYPT, ALL_USES, { cas: ['rsa'], users: ['ec'] }),
+      null,
+    );
   });
 });

@@ -62,44 +62,45 @@ async function startDrainStep(t: TestContext, drain: DrainMode) {
   await record({ type: 'AdvanceUpgrade', revision: 1, way: { drain, byHand: false, from: '1' }, at: 3 });
   return {
     layout,
-    byOperator: (command: Parameters<typeof cluster.change>[0]) => cluster.change(command).then(updateModels),
-    drained: () => createDrainStep(deps, status as never, 'b')(drain, models.upgrade.last!),
-    callOff: () => record({ type: 'CancelUpgrade', at: 4 }),
-    /** The drained gateways and the run level, after the gateway has polled. */
-    async left() {
+    changeAsOperator: (command: Parameters<typeof cluster.change>[0]) =>
+      cluster.change(command).then(updateModels),
+    runDrainStep: () => createDrainStep(deps, status as never, 'b')(drain, models.upgrade.last!),
+    cancelUpgrade: () => record({ type: 'CancelUpgrade', at: 4 }),
+    /** The departing gateway and the run level, after the gateway has polled. */
+    async pollDrainState() {
       await endOwnDrain(deps, 'b');
-      return [models.gateways.departure?.node, readRunLevel(layout)?.level];
+      return { departing: models.gateways.departure?.node, runLevel: readRunLevel(layout)?.level };
     },
   };
 }
 
 it('hands over the messages until the upgrade no longer needs the drain', async (t) => {
-  const { drained, callOff, left } = await startDrainStep(t, 'hand-over');
-  assert.deepEqual(await drained(), { kind: 'done' });
-  assert.deepEqual(await left(), ['b', undefined]);
-  await callOff();
-  assert.deepEqual(await left(), [undefined, undefined]);
+  const { runDrainStep, cancelUpgrade, pollDrainState } = await startDrainStep(t, 'hand-over');
+  assert.deepEqual(await runDrainStep(), { kind: 'done' });
+  assert.deepEqual(await pollDrainState(), { departing: 'b', runLevel: undefined });
+  await cancelUpgrade();
+  assert.deepEqual(await pollDrainState(), { departing: undefined, runLevel: undefined });
 });
 
 it('pauses until the upgrade no longer needs the pause', async (t) => {
-  const { drained, callOff, left } = await startDrainStep(t, 'pause');
-  await drained();
-  assert.deepEqual(await left(), [undefined, 'draining']);
-  await callOff();
-  assert.deepEqual(await left(), [undefined, 'running']);
+  const { runDrainStep, cancelUpgrade, pollDrainState } = await startDrainStep(t, 'pause');
+  await runDrainStep();
+  assert.deepEqual(await pollDrainState(), { departing: undefined, runLevel: 'draining' });
+  await cancelUpgrade();
+  assert.deepEqual(await pollDrainState(), { departing: undefined, runLevel: 'running' });
 });
 
 it('does not overrule an operator who cancels the drain', async (t) => {
-  const { drained, byOperator } = await startDrainStep(t, 'hand-over');
-  await drained();
-  await byOperator({ type: 'CancelDeparture', node: 'b', at: 4 });
-  assert.deepEqual(await drained(), { kind: 'failed', reason: 'an operator has cancelled its drain' });
+  const { runDrainStep, changeAsOperator } = await startDrainStep(t, 'hand-over');
+  await runDrainStep();
+  await changeAsOperator({ type: 'CancelDeparture', node: 'b', at: 4 });
+  assert.deepEqual(await runDrainStep(), { kind: 'failed', reason: 'an operator has cancelled its drain' });
 });
 
 it('does not end a drain or a run level that an operator has set', async (t) => {
-  const { layout, byOperator, callOff, left } = await startDrainStep(t, 'none');
-  await byOperator({ type: 'BeginDeparture', node: 'b', aim: 'empty', toPair: false, at: 4 });
+  const { layout, changeAsOperator, cancelUpgrade, pollDrainState } = await startDrainStep(t, 'none');
+  await changeAsOperator({ type: 'BeginDeparture', node: 'b', aim: 'empty', toPair: false, at: 4 });
   writeRunLevel(layout, { level: 'draining', sinceMs: 1, actor: 'cli', reason: 'disks' });
-  await callOff();
-  assert.deepEqual(await left(), ['b', 'draining']);
+  await cancelUpgrade();
+  assert.deepEqual(await pollDrainState(), { departing: 'b', runLevel: 'draining' });
 });

@@ -13,7 +13,8 @@ import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 const GB = 1024 ** 3;
 const NOW = Date.UTC(2026, 11, 20);
-const MINUTE = 60_000;
+const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
 
 const counts = { mailboxes: 1, items: 2, itemsBytes: 3, posts: 0, freeBytes: 50 * GB, freeBytesMin: GB / 4 };
 const healthyServer: WebmailServerState = {
@@ -25,7 +26,7 @@ const healthyServer: WebmailServerState = {
 };
 const stateWithProblem = (kind: NonNullable<WebmailServerState['problem']>['kind'], minutes: number) => ({
   ...healthyServer,
-  problem: { kind, text: 'no answer', sinceMs: NOW - minutes * MINUTE },
+  problem: { kind, text: 'no answer', sinceMs: NOW - minutes * MINUTE_MS },
 });
 
 const alertsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] => {
@@ -35,15 +36,15 @@ const alertsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] =
 };
 
 for (const [situation, servers, expected] of [
-  ['a server that answers', [healthyServer], []],
+  ['a server that responds', [healthyServer], []],
   ['a server that is silent for two minutes', [stateWithProblem('away', 2)], []],
   ['a server that is silent for three minutes', [stateWithProblem('away', 3)], ['red webmail-away']],
   [
-    'one of two servers is silent',
+    'one silent server out of two',
     [stateWithProblem('away', 3), { ...healthyServer, name: 'two' }],
     ['amber webmail-away'],
   ],
-  ['a server that was set up anew', [stateWithProblem('unknown', 0)], ['red webmail-strange']],
+  ['a server that was reinstalled', [stateWithProblem('unknown', 0)], ['red webmail-strange']],
   ['another server in its place', [stateWithProblem('another', 0)], ['red webmail-strange']],
   [
     'an older release that ignores a setting',
@@ -59,31 +60,31 @@ for (const [situation, servers, expected] of [
   ],
   [
     'a certificate that expires in a week',
-    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW + 7 * 1440 * MINUTE } }],
+    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW + 7 * DAY_MS } }],
     ['amber webmail-certificate'],
   ],
   [
     'a certificate that has expired',
-    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW - MINUTE } }],
+    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW - MINUTE_MS } }],
     ['red webmail-certificate'],
   ],
   [
     'a certificate that is valid for another month',
-    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW + 30 * 1440 * MINUTE } }],
+    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW + 30 * DAY_MS } }],
     [],
   ],
   [
-    'messages that the server lacks',
-    [{ ...healthyServer, behindSinceMs: NOW - 5 * MINUTE }],
+    'a server that lacks messages',
+    [{ ...healthyServer, behindSinceMs: NOW - 5 * MINUTE_MS }],
     ['amber webmail-behind'],
   ],
   [
-    'messages that the server has lacked only briefly',
-    [{ ...healthyServer, behindSinceMs: NOW - MINUTE }],
+    'a server that has lacked messages only briefly',
+    [{ ...healthyServer, behindSinceMs: NOW - MINUTE_MS }],
     [],
   ],
 ] as const) {
-  it(`${situation}: ${expected.join(', ') || 'no alert'}`, () => {
+  it(`${situation} raises ${expected.length > 0 ? `the alert ${expected}` : 'no alert'}`, () => {
     assert.deepEqual(alertsWith([...servers]), expected);
   });
 }

@@ -5,19 +5,19 @@ import { loadMessageStatistics } from '#node/admin/features/partners/webmail/web
 import type { MailboxEvent } from '#node/history/traces/model/trace-model.ts';
 import type { MessagePage } from '#node/history/traces/queries/cluster-traces.ts';
 
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 const NOW = Date.UTC(2026, 11, 20);
-const mail = (...mailboxes: (readonly [MailboxEvent['act'], number])[][]) =>
+const buildRow = (...mailboxes: (readonly [MailboxEvent['act'], number])[][]) =>
   ({
     atMs: NOW,
-    mailboxes: mailboxes.map((marks) => marks.map(([act, hours]) => ({ act, atMs: NOW + hours * HOUR }))),
+    mailboxes: mailboxes.map((marks) => marks.map(([act, hours]) => ({ act, atMs: NOW + hours * HOUR_MS }))),
   }) as unknown as MessagePage['rows'][number];
 
 it('counts each recipient once, and counts a reply as a read', async () => {
   const pages: Record<string, MessagePage> = {
     first: {
       rows: [
-        mail(
+        buildRow(
           [
             ['announced', 0],
             ['read', 2],
@@ -29,14 +29,18 @@ it('counts each recipient once, and counts a reply as a read', async () => {
       silent: [],
     },
     second: {
-      rows: [mail([['read', 30]]), mail([['answered', 3]]), { ...mail(), mailboxes: undefined } as never],
+      rows: [
+        buildRow([['read', 30]]),
+        buildRow([['answered', 3]]),
+        { ...buildRow(), mailboxes: undefined } as never,
+      ],
       next: null,
       silent: [],
     },
   };
-  const requests: unknown[] = [];
+  const requestedMethods: unknown[] = [];
   const search = async (request: { before: string | null; left?: string }): Promise<MessagePage> => {
-    requests.push(request.left);
+    requestedMethods.push(request.left);
     return pages[request.before ?? 'first'] as MessagePage;
   };
   assert.deepEqual(await loadMessageStatistics({ search }, NOW), {
@@ -44,5 +48,5 @@ it('counts each recipient once, and counts a reply as a read', async () => {
     readWithinDay: 2,
     answered: 1,
   });
-  assert.deepEqual(requests, ['webmail', 'webmail']);
+  assert.deepEqual(requestedMethods, ['webmail', 'webmail']);
 });

@@ -6,7 +6,7 @@ import { findOnlyCopyProblem } from '#node/admin/features/partners/webmail/only-
 import type { WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 
 const counts = { mailboxes: 1, items: 2, itemsBytes: 9, posts: 0, freeBytes: 9, freeBytesMin: 0 };
-const away = { kind: 'away', text: '', sinceMs: 0 } as const;
+const unreachable = { kind: 'away', text: '', sinceMs: 0 } as const;
 
 const server = (name: string, change: Partial<WebmailServerState> = {}): WebmailServerState => ({
   name,
@@ -35,7 +35,7 @@ it('a copy does not count if it is incomplete, unreachable or leaving too', () =
     /No other webmail server/,
   );
   assert.match(
-    findOnlyCopyProblem('old', ['new'], [server('old'), { ...copy, problem: away }])?.message ?? '',
+    findOnlyCopyProblem('old', ['new'], [server('old'), { ...copy, problem: unreachable }])?.message ?? '',
     /No other/,
   );
   assert.match(findOnlyCopyProblem('old', [], [server('old'), copy])?.message ?? '', /the only copy/);
@@ -45,7 +45,7 @@ it('a server that is silent or has uncollected replies is never known to be copi
   const copy = server('new', { hasAllOf: ['old'] });
   assert.match(findOnlyCopyProblem('old', ['new'], [copy])?.message ?? '', /not responding/);
   assert.match(
-    findOnlyCopyProblem('old', ['new'], [server('old', { problem: away }), copy])?.message ?? '',
+    findOnlyCopyProblem('old', ['new'], [server('old', { problem: unreachable }), copy])?.message ?? '',
     /not responding/,
   );
   const withReply = server('old', { counts: { ...counts, posts: 1 } });

@@ -18,7 +18,7 @@ const NO_LISTS = compileNamedLists(undefined);
 const resolveQuery = (written: Parameters<typeof resolveContentQuery>[0]): ContentQuery =>
   resolveContentQuery(written, NO_LISTS);
 
-async function counts(query: ContentQuery, ...chunks: string[]): Promise<ContentCounts> {
+async function countMatches(query: ContentQuery, ...chunks: string[]): Promise<ContentCounts> {
   const scan = (await loadContentMatcher(query)).scan();
   for (const chunk of chunks) scan.write(chunk);
   return scan.counts();
@@ -61,10 +61,10 @@ describe('words', () => {
     ['ICD-10', ['ICD10', 'icd 10'], ['ICD-100']],
   ];
   for (const [entry, found, notFound] of CASES) {
-    it(`match ${entry}`, async () => {
+    it(`match the variants of "${entry}", and not similar words`, async () => {
       const query = resolveQuery({ words: [entry] });
-      for (const text of found) assert.deepEqual(await counts(query, text), { words: 1 }, text);
-      for (const text of notFound) assert.deepEqual(await counts(query, text), {}, text);
+      for (const text of found) assert.deepEqual(await countMatches(query, text), { words: 1 }, text);
+      for (const text of notFound) assert.deepEqual(await countMatches(query, text), {}, text);
     });
   }
 
@@ -75,7 +75,7 @@ describe('words', () => {
     });
     const query = resolveContentQuery({ words: ['list:health', 'tumour'] }, lists);
     const text = 'The biopsy, the BIOPSY, the tumour; Aerztin; PAT-1 and PAT-2';
-    assert.deepEqual(await counts(query, text), { words: 1, 'list:health': 4 });
+    assert.deepEqual(await countMatches(query, text), { words: 1, 'list:health': 4 });
   });
 
   it('are found as a plain search finds them, however they overlap', async () => {
@@ -89,7 +89,7 @@ describe('words', () => {
       async (words, parts) => {
         const text = parts.join(' ');
         const expected = words.filter((word) => ` ${text} `.includes(` ${word} `.replace(/ \*|\* /g, '')));
-        assert.equal((await counts(resolveQuery({ words }), text)).words ?? 0, expected.length);
+        assert.equal((await countMatches(resolveQuery({ words }), text)).words ?? 0, expected.length);
       },
     );
     await fc.assert(property, { seed: SEED, numRuns: 300 });
@@ -107,19 +107,21 @@ describe('words', () => {
 });
 
 describe('patterns', () => {
-  const CASES: [pattern: string, text: string, count: number][] = [
-    ['/PAT-\\d{7}/', 'PAT-1234567, pat-1234567, PAT\u20117654321, PAT-123', 2],
-    ['/\\d+/', '12 123 1234 123', 3],
-    ['/\\d{3}/', '123456', 2],
-    ['/\\b\\d{3}\\b/', '1234 567', 1],
-    ['/^Name: .+$/', 'Name: Ann\r\nName: Bob\r\nMy Name: Cy\r\nName: Ann', 2],
-    ['/[a-z]+@x/', 'ann@x joann@x', 2],
-    ['/😀+a/', '😀a 😀😀a 😀a', 2],
-    ['/BEGIN[^!]*END/', `BEGIN${' x'.repeat(50_000)}END`, 1],
+  const CASES: [description: string, pattern: string, text: string, count: number][] = [
+    ['an ID in several spellings', '/PAT-\\d{7}/', 'PAT-1234567, pat-1234567, PAT\u20117654321, PAT-123', 2],
+    ['numbers of any length', '/\\d+/', '12 123 1234 123', 3],
+    ['adjacent groups of digits', '/\\d{3}/', '123456', 2],
+    ['digits between word boundaries', '/\\b\\d{3}\\b/', '1234 567', 1],
+    ['whole lines', '/^Name: .+$/', 'Name: Ann\r\nName: Bob\r\nMy Name: Cy\r\nName: Ann', 2],
+    ['texts with the same ending', '/[a-z]+@x/', 'ann@x joann@x', 2],
+    ['characters outside the BMP', '/😀+a/', '😀a 😀😀a 😀a', 2],
+    ['a very long text', '/BEGIN[^!]*END/', `BEGIN${' x'.repeat(50_000)}END`, 1],
   ];
-  for (const [pattern, text, count] of CASES) {
-    it(`count the distinct matches of ${pattern}`, async () => {
-      assert.deepEqual(await counts(resolveQuery({ patterns: [pattern] }), text), { 'pattern:1': count });
+  for (const [description, pattern, text, count] of CASES) {
+    it(`count the distinct matches of ${description}`, async () => {
+      assert.deepEqual(await countMatches(resolveQuery({ patterns: [pattern] }), text), {
+        'pattern:1': count,
+      });
     });
   }
 
@@ -128,7 +130,7 @@ describe('patterns', () => {
     const source = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(''));
     const text = fc.string({ unit: fc.constantFrom(...'aAb \n😀'), maxLength: 10 });
     const property = fc.property(source, text, async (pattern, characters) => {
-      const found = await counts(resolveQuery({ patterns: [`/${pattern}/`] }), characters);
+      const found = await countMatches(resolveQuery({ patterns: [`/${pattern}/`] }), characters);
       assert.equal('pattern:1' in found, new RegExp(pattern, 'imu').test(characters));
     });
     await fc.assert(property, { seed: SEED, numRuns: 1000 });
@@ -136,7 +138,9 @@ describe('patterns', () => {
 
   it('stop counting at the limit', async () => {
     const text = Array.from({ length: 3 * COUNT_MAX }, (_, n) => n).join(' ');
-    assert.deepEqual(await counts(resolveQuery({ patterns: ['/\\d+/'] }), text), { 'pattern:1': COUNT_MAX });
+    assert.deepEqual(await countMatches(resolveQuery({ patterns: ['/\\d+/'] }), text), {
+      'pattern:1': COUNT_MAX,
+    });
   });
 });
 
@@ -217,22 +221,22 @@ describe('detectors', () => {
     ['ch-ahv', ['756.9217.0769.85', '7569217076985'], ['756.9217.0769.84', 'EAN 7569217076985']],
   ];
   for (const [detector, found, notFound] of CASES) {
-    it(`find ${detector}`, async () => {
+    it(`find ${detector} numbers, and not similar ones`, async () => {
       const query = resolveQuery({ detectors: [detector] });
-      for (const text of found) assert.deepEqual(await counts(query, text), { [detector]: 1 }, text);
-      for (const text of notFound) assert.deepEqual(await counts(query, text), {}, text);
+      for (const text of found) assert.deepEqual(await countMatches(query, text), { [detector]: 1 }, text);
+      for (const text of notFound) assert.deepEqual(await countMatches(query, text), {}, text);
     });
   }
 
   it('count one number in several spellings once', async () => {
     const text = 'DE89 3704 0044 0532 0130 00 or de89370400440532013000';
-    assert.deepEqual(await counts(resolveQuery({ detectors: DETECTORS }), text), { iban: 1 });
+    assert.deepEqual(await countMatches(resolveQuery({ detectors: DETECTORS }), text), { iban: 1 });
   });
 
   it('apply a heading to its own column, to the end of a long table', async () => {
     const rows = 'Jan;;;bellen\nPiet;;;telefoon\n'.repeat(10_000);
     const text = `Naam;Dossier;BSN;Notitie\n${rows}Els;123456782;111222333;\n`;
-    assert.deepEqual(await counts(resolveQuery({ detectors: ['nl-bsn'] }), text), { 'nl-bsn': 1 });
+    assert.deepEqual(await countMatches(resolveQuery({ detectors: ['nl-bsn'] }), text), { 'nl-bsn': 1 });
   });
 });
 
@@ -255,7 +259,7 @@ describe('a scan', () => {
         assert.deepEqual(scan.counts(), EXPECTED, `${border} - ${shift}`);
       }
     }
-    assert.deepEqual(await counts(QUERY, ...HITS), EXPECTED);
+    assert.deepEqual(await countMatches(QUERY, ...HITS), EXPECTED);
   });
 
   it('keeps texts apart, and does not count known values again', async () => {
@@ -291,14 +295,15 @@ describe('a scan', () => {
     const query = { ...QUERY, patterns: ['/a*a*a*a*b/', '/a|a.*b/'] };
     const begin = process.cpuUsage();
     for (const unit of ['a', '1 ', '4111 ', 'DE11 ', 'a-\n', '\u0301\u0323', 'SSN,', '\u00ad '])
-      await counts(query, unit.repeat(200_000 / unit.length));
+      await countMatches(query, unit.repeat(200_000 / unit.length));
     // Quadratic time would take minutes.
-    assert.ok(process.cpuUsage(begin).user < 15_000_000);
+    const cpuSeconds = process.cpuUsage(begin).user / 1_000_000;
+    assert.ok(cpuSeconds < 15, `${cpuSeconds} s`);
   });
 });
 
 describe('a written query', () => {
-  it('is refused if a part of it could never match, or would always', () => {
+  it('is refused if a part of it could never match, or would always match', () => {
     const lists = compileNamedLists({ terms: ['fine', 'a*b'] });
     const written = {
       words: ['list:missing', 'list:terms', '*'],

@@ -31,9 +31,11 @@ const results = labelledNumbers(SEED, SAMPLES_EACH).map(({ text, label }) => {
 for (const detector of NUMBER_DETECTORS) {
   it(`${detector} keeps its precision and recall`, () => {
     const reported = results.filter(({ counts }) => counts[detector] !== undefined);
-    const right = reported.filter(({ label }) => label === detector).length;
-    const [precision, recall] = [reported.length, SAMPLES_EACH].map((all) => Math.floor((100 * right) / all));
-    const figures = `precision ${precision}%, recall ${recall}%`;
-    assert.ok(precision! >= FLOORS[detector][0] && recall! >= FLOORS[detector][1], figures);
+    const correctCount = reported.filter(({ label }) => label === detector).length;
+    const precision = Math.floor((100 * correctCount) / reported.length);
+    const recall = Math.floor((100 * correctCount) / SAMPLES_EACH);
+    const [precisionMin, recallMin] = FLOORS[detector];
+    assert.ok(precision >= precisionMin, `precision ${precision}%`);
+    assert.ok(recall >= recallMin, `recall ${recall}%`);
   });
 }

@@ -12,16 +12,16 @@ import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { validNumbers } from '#test/support/labelled-numbers.ts';
 
 const SEED = 4711;
-const PAGE = new URL('../../../../../docs/reference/content-inspection.md', import.meta.url);
+const MANUAL_PAGE = new URL('../../../../../docs/reference/content-inspection.md', import.meta.url);
 const matcher = await loadContentMatcher({ words: [], patterns: [], detectors: NUMBER_DETECTORS });
 
-function counts(text: string): ContentCounts {
+function countMatches(text: string): ContentCounts {
   const scan = matcher.scan();
   scan.write(text);
   return scan.counts();
 }
 
-const lines = (values: readonly string[], row: (value: string, index: number) => string): string =>
+const toLines = (values: readonly string[], row: (value: string, index: number) => string): string =>
   `${values.map(row).join('\n')}\n`;
 const inGroups = (value: string): string => value.replace(/(...)(...)/, '$1 $2 ');
 const withTypo = (value: string): string => value.slice(0, -1) + ((Number(value.at(-1)) + 1) % 10);
@@ -88,7 +88,7 @@ describe('a single number', () => {
   };
   for (const [detector, texts] of Object.entries(FOUND))
     it(`counts as ${detector}`, () => {
-      for (const text of texts) assert.deepEqual(counts(text), { [detector]: 1 }, text);
+      for (const text of texts) assert.deepEqual(countMatches(text), { [detector]: 1 }, text);
     });
 
   it('does not count with too little evidence', () => {
@@ -111,89 +111,91 @@ describe('a single number', () => {
       'TIN 53-6904399',
       'SSN 1/15/2001 10:30',
     ])
-      assert.deepEqual(counts(text), {}, text);
+      assert.deepEqual(countMatches(text), {}, text);
   });
 });
 
 describe('a column or list', () => {
-  const NHS = validNumbers('uk-nhs', SEED, 30);
-  const OTHERS = Array.from({ length: 3000 }, (_, n) =>
+  const NHS_NUMBERS = validNumbers('uk-nhs', SEED, 30);
+  const RANDOM_NUMBERS = Array.from({ length: 3000 }, (_, n) =>
     String(7_000_000_000 + (Math.imul(n + 1, 0x9e3779b1) >>> 3)),
   );
   const LAYOUTS: Record<string, (value: string, index: number) => string> = {
     'one per line': (value) => value,
     'numbered lines': (value, index) => `${index + 1}. Jo Smith ${value} ward B`,
-    'fixed width': (value, index) => `Jo Smith    ${value}    ${OTHERS[index]}`,
-    tabs: (value, index) => `Jo\t${value}\t${OTHERS[index]}`,
-    commas: (value, index) => `"Smith, Jo",${OTHERS[index]},"${value}"`,
-    semicolons: (value, index) => `${value};${OTHERS[index]};late, again`,
+    'fixed width': (value, index) => `Jo Smith    ${value}    ${RANDOM_NUMBERS[index]}`,
+    tabs: (value, index) => `Jo\t${value}\t${RANDOM_NUMBERS[index]}`,
+    commas: (value, index) => `"Smith, Jo",${RANDOM_NUMBERS[index]},"${value}"`,
+    semicolons: (value, index) => `${value};${RANDOM_NUMBERS[index]};late, again`,
     JSON: (value) => `{\n  "id": "${value}"\n},`,
   };
   for (const [name, row] of Object.entries(LAYOUTS)) {
     it(`of valid numbers counts from its first row without a label: ${name}`, () => {
-      assert.deepEqual(counts(lines(NHS, row)), { 'uk-nhs': 30 });
+      assert.deepEqual(countMatches(toLines(NHS_NUMBERS, row)), { 'uk-nhs': 30 });
     });
 
     it(`of random, sequential or repeated numbers does not count: ${name}`, () => {
-      const sequential = OTHERS.map((_, n) => String(4_010_232_137 + n));
-      for (const values of [OTHERS.toReversed(), sequential, NHS.map(() => NHS[0]!)])
-        assert.deepEqual(counts(lines(values, row)), {});
+      const sequential = RANDOM_NUMBERS.map((_, n) => String(4_010_232_137 + n));
+      for (const values of [RANDOM_NUMBERS.toReversed(), sequential, NHS_NUMBERS.map(() => NHS_NUMBERS[0]!)])
+        assert.deepEqual(countMatches(toLines(values, row)), {});
     });
   }
 
-  it('counts in one line, and from four values', () => {
-    assert.deepEqual(counts(NHS.join(', ')), { 'uk-nhs': 30 });
-    assert.deepEqual(counts(NHS.slice(0, 4).join('\n')), { 'uk-nhs': 4 });
-    assert.deepEqual(counts(NHS.slice(0, 3).join('\n')), {});
+  it('counts even on one line, and only with at least four values', () => {
+    assert.deepEqual(countMatches(NHS_NUMBERS.join(', ')), { 'uk-nhs': 30 });
+    assert.deepEqual(countMatches(NHS_NUMBERS.slice(0, 4).join('\n')), { 'uk-nhs': 4 });
+    assert.deepEqual(countMatches(NHS_NUMBERS.slice(0, 3).join('\n')), {});
   });
 
   it('counts despite empty cells, remarks, typos and a misleading heading', () => {
-    const cells = NHS.flatMap((value, index) =>
+    const cells = NHS_NUMBERS.flatMap((value, index) =>
       index % 6 === 1 ? [withTypo(value), '', 'to follow'] : [value],
     );
-    assert.deepEqual(counts(`Name\tTelephone\n${lines(cells, (cell) => `Jo\t${cell}`)}`), { 'uk-nhs': 25 });
+    assert.deepEqual(countMatches(`Name\tTelephone\n${toLines(cells, (cell) => `Jo\t${cell}`)}`), {
+      'uk-nhs': 25,
+    });
   });
 
   it('counts numbers that have lost a leading zero, across windows', () => {
     const values = [...new Set(validNumbers('nl-bsn', SEED, 500))];
-    const text = lines(values, (value) => `${'Jansen '.repeat(30)};${Number(value)}`);
-    assert.deepEqual(counts(text), { 'nl-bsn': values.length });
+    const text = toLines(values, (value) => `${'Jansen '.repeat(30)};${Number(value)}`);
+    assert.deepEqual(countMatches(text), { 'nl-bsn': values.length });
   });
 
   it('counts below another table whose numbers are random', () => {
-    const text = lines([...OTHERS.slice(0, 200), ...NHS], (value) => `Jo\t${value}`);
-    assert.ok(counts(text)['uk-nhs']! >= 30);
+    const text = toLines([...RANDOM_NUMBERS.slice(0, 200), ...NHS_NUMBERS], (value) => `Jo\t${value}`);
+    assert.ok(countMatches(text)['uk-nhs']! >= 30);
   });
 
   it('of telephone numbers does not count, even beside a mention of the NHS', () => {
-    const phones = [NHS[0]!, ...OTHERS];
-    assert.deepEqual(counts(lines(phones, (value) => `Jo\tExample NHS Trust\t${value}`)), {});
+    const phones = [NHS_NUMBERS[0]!, ...RANDOM_NUMBERS];
+    assert.deepEqual(countMatches(toLines(phones, (value) => `Jo\tExample NHS Trust\t${value}`)), {});
   });
 
   it('of invalid numbers does not hide a valid one in its distinctive spelling', () => {
-    const values = [...NHS.slice(0, 10).map(withTypo), '4010232137'];
+    const values = [...NHS_NUMBERS.slice(0, 10).map(withTypo), '4010232137'];
     for (const row of ['', 'Jo\t'])
-      assert.deepEqual(counts(lines(values, (value) => row + inGroups(value))), { 'uk-nhs': 1 });
+      assert.deepEqual(countMatches(toLines(values, (value) => row + inGroups(value))), { 'uk-nhs': 1 });
   });
 
   it('of plain Social Security numbers needs a label, because they have no check digit', () => {
-    const rows = lines(validNumbers('us-ssn', SEED, 30), (value) => `Jo\t${value}`);
-    assert.deepEqual(counts(`Name\tID\n${rows}`), {});
-    assert.deepEqual(counts(`Name\tSSN\n${rows}`), { 'us-ssn': 30 });
+    const rows = toLines(validNumbers('us-ssn', SEED, 30), (value) => `Jo\t${value}`);
+    assert.deepEqual(countMatches(`Name\tID\n${rows}`), {});
+    assert.deepEqual(countMatches(`Name\tSSN\n${rows}`), { 'us-ssn': 30 });
   });
 
   it('keeps its heading after a row that mentions a label in another cell', () => {
     for (const delimiter of ['\t', ',', ';'])
       for (const gap of ['', '\n']) {
-        const rows = lines(validNumbers('us-ssn', SEED, 30), (value) => `Jo|${value}|${'x'.repeat(400)}`);
+        const rows = toLines(validNumbers('us-ssn', SEED, 30), (value) => `Jo|${value}|${'x'.repeat(400)}`);
         const text = `Name|SSN|Remark\n${gap}Al||SSN to follow by phone\n${rows}`.replaceAll('|', delimiter);
-        assert.deepEqual(counts(text), { 'us-ssn': 30 }, JSON.stringify([delimiter, gap]));
+        assert.deepEqual(countMatches(text), { 'us-ssn': 30 }, JSON.stringify([delimiter, gap]));
       }
   });
 });
 
 it('the manual lists the weights and the threshold', () => {
-  const page = readFileSync(PAGE, 'utf8');
+  const page = readFileSync(MANUAL_PAGE, 'utf8');
   const listed = [...page.matchAll(/^\| ([+−]\d+) \|/gm)].map((match) => Number(match[1]!.replace('−', '-')));
   assert.deepEqual(listed, Object.values(WEIGHTS));
   assert.ok(page.includes(`at least ${THRESHOLD} points`));

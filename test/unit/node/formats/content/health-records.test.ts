@@ -8,7 +8,7 @@ import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { DICOM_FILES } from '#test/support/node/formats/documents/dicom.ts';
 import { read } from '#test/support/node/formats/documents/read.ts';
 
-async function count(detectors: readonly Detector[], text: string): Promise<ContentCounts> {
+async function countMatches(detectors: readonly Detector[], text: string): Promise<ContentCounts> {
   const scan = (await loadContentMatcher({ words: [], patterns: [], detectors })).scan();
   scan.write(text);
   return scan.counts();
@@ -27,7 +27,11 @@ async function assertEverywhere(
     `Hello,\n\n${record}\n\nAnna`,
   ];
   for (const [index, file] of files.entries())
-    assert.deepEqual(await count(detectors, (await read(file)).text), expected, `form ${index} of ${record}`);
+    assert.deepEqual(
+      await countMatches(detectors, (await read(file)).text),
+      expected,
+      `form ${index} of ${record}`,
+    );
 }
 
 const MSH = 'MSH|^~\\&|LAB|A|HIS|B|20260101||ORU^R01|1|P|2.5\r';
@@ -84,7 +88,7 @@ describe('health-record', () => {
   it('finds a record wherever a long text is divided', async () => {
     for (let length = 32_400; length < 32_800; length += 7) {
       const text = `${'a '.repeat(length).slice(0, length)}\n${RECORDS['LDT 3']}${'b '.repeat(20_000)}`;
-      assert.deepEqual(await count(['health-record'], text), { 'health-record': 1 });
+      assert.deepEqual(await countMatches(['health-record'], text), { 'health-record': 1 });
     }
   });
 });
@@ -143,7 +147,7 @@ describe('DICOM', () => {
       for (const content of [file, xml(`<a>${file.toString('base64')}</a>`)]) {
         const { text, causes } = await read(content);
         assert.deepEqual(causes, ['no-text']);
-        assert.deepEqual(await count(['health-record', ...NUMBER_DETECTORS], text), {
+        assert.deepEqual(await countMatches(['health-record', ...NUMBER_DETECTORS], text), {
           'health-record': 1,
           'nl-bsn': 1,
           'uk-nhs': 1,
@@ -173,7 +177,7 @@ describe('icd-10', () => {
       ['<code code="F32.1" codeSystemName="ICD-10-GM"/>', 1],
     ];
     for (const [text, codes] of CASES)
-      assert.deepEqual(await count(['icd-10'], text), { 'icd-10': codes }, text.slice(0, 80));
+      assert.deepEqual(await countMatches(['icd-10'], text), { 'icd-10': codes }, text.slice(0, 80));
   });
 
   it('ignores other codes of the same form', async () => {
@@ -191,14 +195,14 @@ describe('icd-10', () => {
       'Diagnose: P0300',
       'ICD: https://example.org/?id=F32.1',
     ])
-      assert.deepEqual(await count(['icd-10'], text), {}, text);
+      assert.deepEqual(await countMatches(['icd-10'], text), {}, text);
   });
 });
 
 it('keeps a rule with these detectors from older gateways', () => {
-  const schema = (detector: Detector): number =>
+  const schemaVersionFor = (detector: Detector): number =>
     conditionSchemaVersion({ content: { detectors: [detector], unreadable: 'match' } });
-  assert.equal(schema('nl-bsn'), 7);
-  assert.equal(schema('icd-10'), 8);
-  assert.equal(schema('health-record'), 8);
+  assert.equal(schemaVersionFor('nl-bsn'), 7);
+  assert.equal(schemaVersionFor('icd-10'), 8);
+  assert.equal(schemaVersionFor('health-record'), 8);
 });

@@ -10,9 +10,9 @@ import { formatReason } from '#domain/policy/reasons.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 
 const LISTS = compileNamedLists({ people: ['patient', '/mr [a-z]+/'] });
-type Written = Parameters<typeof resolveContentQuery>[0];
+type WrittenQuery = Parameters<typeof resolveContentQuery>[0];
 
-async function count(written: Written, ...texts: string[]): Promise<number> {
+async function countWords(written: WrittenQuery, ...texts: string[]): Promise<number> {
   const scan = (await loadContentMatcher(resolveContentQuery(written, LISTS))).scan();
   for (const text of texts) {
     scan.write(text);
@@ -23,11 +23,11 @@ async function count(written: Written, ...texts: string[]): Promise<number> {
 
 it('counts a word before or after a supporting word or pattern, in the same text', async () => {
   const query = { words: ['asthma', 'gout', '/F\\d\\d/'], near: ['list:people'] };
-  assert.equal(await count(query, 'The patient has asthma'), 1);
-  assert.equal(await count(query, 'Asthma, gout and F32: Mr Lee'), 3);
-  assert.equal(await count(query, 'Asthma and gout'), 0);
-  assert.equal(await count(query, `The patient ${'x '.repeat(150)} has asthma`), 0);
-  assert.equal(await count(query, 'The patient', 'asthma'), 0);
+  assert.equal(await countWords(query, 'The patient has asthma'), 1);
+  assert.equal(await countWords(query, 'Asthma, gout and F32: Mr Lee'), 3);
+  assert.equal(await countWords(query, 'Asthma and gout'), 0);
+  assert.equal(await countWords(query, `The patient ${'x '.repeat(150)} has asthma`), 0);
+  assert.equal(await countWords(query, 'The patient', 'asthma'), 0);
 });
 
 it('measures the distance between the ends of the words, anywhere in a long text', async () => {
@@ -42,7 +42,7 @@ it('measures the distance between the ends of the words, anywhere in a long text
         const gap = ' '.repeat(500 + excess - second.length);
         const text = `${' '.repeat(before)}${first}${gap}${second}${' '.repeat(40_000)}`;
         assert.equal(
-          await count({ words: ['gout'], near: ['patient'], within: 500 }, text),
+          await countWords({ words: ['gout'], near: ['patient'], within: 500 }, text),
           excess > 0 ? 0 : 1,
         );
       },
@@ -58,7 +58,11 @@ it('finds a supporting pattern anywhere in a long text that has only one word to
       ['gout', 'Mr Lee'],
     ]) {
       const text = `${' '.repeat(before)}${first}${' '.repeat(280)}${second}${' '.repeat(40_000)}`;
-      assert.equal(await count({ words: ['gout'], near: ['list:people'] }, text), 1, `${first} at ${before}`);
+      assert.equal(
+        await countWords({ words: ['gout'], near: ['list:people'] }, text),
+        1,
+        `${first} at ${before}`,
+      );
     }
 });
 
@@ -68,18 +72,18 @@ it('keeps the supporting words of each query when queries are combined', async (
   );
   const scan = (await loadContentMatcher(query)).scan();
   scan.write('The patient has gout.');
-  assert.deepEqual(
-    [0, 1, 2].map((index) => splitCounts(index, scan.counts())),
-    [{ words: 1 }, {}, { words: 1 }],
-  );
+  const counts = scan.counts();
+  assert.deepEqual(splitCounts(0, counts), { words: 1 }, 'near "patient"');
+  assert.deepEqual(splitCounts(1, counts), {}, 'near "client"');
+  assert.deepEqual(splitCounts(2, counts), { words: 1 }, 'anywhere');
 });
 
 it('refuses `near` with an unknown list or without words, and `within` without `near`', () => {
-  const problems = (written: Written): string =>
+  const describeProblems = (written: WrittenQuery): string =>
     contentQueryProblems(written, LISTS).map(formatReason).join();
-  assert.match(problems({ words: ['gout'], near: ['list:missing'] }), /missing/);
-  assert.match(problems({ detectors: ['iban'], near: ['salary'] }), /only to words/);
-  assert.match(problems({ words: ['gout'], within: 50 }), /needs near/);
+  assert.match(describeProblems({ words: ['gout'], near: ['list:missing'] }), /missing/);
+  assert.match(describeProblems({ detectors: ['iban'], near: ['salary'] }), /only to words/);
+  assert.match(describeProblems({ words: ['gout'], within: 50 }), /needs near/);
 });
 
 it('needs schema 8 for `near`, so that it is not published to gateways that do not know it', () => {

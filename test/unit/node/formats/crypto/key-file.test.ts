@@ -21,26 +21,26 @@ const pem = (bytes: Uint8Array, label = 'CERTIFICATE'): string => {
 };
 const readParts = (file: string | Uint8Array): readonly KeyFilePart[] =>
   readKeyFile(typeof file === 'string' ? Buffer.from(file) : file);
-const lines = (text: string, change: (line: string) => string): string =>
+const mapLines = (text: string, change: (line: string) => string): string =>
   text.split('\n').map(change).join('\n');
 
 /** The ways in which programs and users alter the text. */
 const VARIANTS: Readonly<Record<string, (text: string) => string | Uint8Array>> = {
-  'as it was': (text) => text,
-  'by Notepad, with a byte-order mark': (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`,
-  'by PowerShell, in UTF-16': (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
+  unchanged: (text) => text,
+  'as Notepad saves it, with a byte-order mark': (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`,
+  'as PowerShell saves it, in UTF-16': (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
   'in UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le'),
   'in big-endian UTF-16': (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
   'with line ends of an old Mac': (text) => text.replaceAll('\n', '\r'),
-  indented: (text) => lines(text, (line) => `    ${line}`),
-  'with non-breaking spaces': (text) => lines(text, (line) => `\u00a0${line}\u00a0`),
-  'quoted in an answer': (text) => lines(text, (line) => `> > ${line}`),
-  'out of a signed text': (text) =>
+  indented: (text) => mapLines(text, (line) => `    ${line}`),
+  'with non-breaking spaces': (text) => mapLines(text, (line) => `\u00a0${line}\u00a0`),
+  'quoted in a reply': (text) => mapLines(text, (line) => `> > ${line}`),
+  'dash-escaped in a signed text': (text) =>
     text.replaceAll('-----BEGIN', '- -----BEGIN').replace('-----END', '- -----END'),
   'between letters of another code page': (text) =>
     Buffer.from(`Schlüssel für Köln:\n${text}Grüße`, 'latin1'),
   'with dashes of a word processor': (text) => text.replaceAll('-----', '\u2014\u2013'),
-  'with the first dash missed': (text) => text.slice(1),
+  'with the first dash missing': (text) => text.slice(1),
 };
 
 describe('a certificate or key in text', () => {
@@ -52,9 +52,16 @@ describe('a certificate or key in text', () => {
   }
 
   it("is found whatever the armour's empty line contains", () => {
-    for (const empty of ['', '\n', '\u00a0\n', ' \t\n', 'Version: x\n', 'Version: x\nComment: y: z\n \n']) {
-      const text = armour.replace('BLOCK-----\n\n', `BLOCK-----\n${empty}`);
-      assert.deepEqual(readParts(text), [{ kind: 'openpgp', octets: key }], JSON.stringify(empty));
+    for (const emptyLine of [
+      '',
+      '\n',
+      '\u00a0\n',
+      ' \t\n',
+      'Version: x\n',
+      'Version: x\nComment: y: z\n \n',
+    ]) {
+      const text = armour.replace('BLOCK-----\n\n', `BLOCK-----\n${emptyLine}`);
+      assert.deepEqual(readParts(text), [{ kind: 'openpgp', octets: key }], JSON.stringify(emptyLine));
     }
   });
 
@@ -87,7 +94,7 @@ describe('a file', () => {
   });
 
   it('without keys or certificates gives an empty result', () => {
-    for (const none of ['', 'hello', '\ufeffhello', 'a'.repeat(300)]) assert.deepEqual(readParts(none), []);
+    for (const text of ['', 'hello', '\ufeffhello', 'a'.repeat(300)]) assert.deepEqual(readParts(text), []);
   });
 });
 
@@ -137,12 +144,12 @@ describe("an application's key store", () => {
     ['gpg-agent private key', Buffer.from('Key: (private-key (rsa'), /--export-secret-keys/],
     ['ZIP archive', Buffer.from('PK\x03\x04..'), /unpack/],
   ] as const) {
-    it(`is identified, with advice on what to do: ${name}`, () => {
-      const [part, ...more] = readParts(bytes);
-      assert.equal(part?.kind, 'unreadable');
-      assert.equal(part?.kind === 'unreadable' && part.name, name);
-      assert.deepEqual(more, []);
-      assert.match(part?.kind === 'unreadable' ? part.reason : '', reason);
+    it(`is identified as ${name}, with advice on what to do`, () => {
+      const [part, ...others] = readParts(bytes);
+      assert.ok(part?.kind === 'unreadable');
+      assert.equal(part.name, name);
+      assert.deepEqual(others, []);
+      assert.match(part.reason, reason);
     });
   }
 });

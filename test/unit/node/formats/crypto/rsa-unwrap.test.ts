@@ -8,14 +8,16 @@ import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
 const publicKey = createPublicKey(privateKey);
 const PKCS1: KeyTransport = { scheme: 'rsa-pkcs1' };
-const raw = (block: Buffer) => publicEncrypt({ key: publicKey, padding: constants.RSA_NO_PADDING }, block);
-const pkcs1 = (key: Buffer) => publicEncrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, key);
+const encryptRaw = (block: Buffer) =>
+  publicEncrypt({ key: publicKey, padding: constants.RSA_NO_PADDING }, block);
+const encryptPkcs1 = (key: Buffer) =>
+  publicEncrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, key);
 
 describe('unwrapping an RSA transported key', () => {
   for (const lengthBytes of [5, 16, 24, 32]) {
     it(`returns the ${lengthBytes} bytes that were wrapped with PKCS#1 v1.5`, () => {
       const key = randomBytes(lengthBytes);
-      assert.deepEqual(unwrapRsa(privateKey, PKCS1, pkcs1(key), lengthBytes), key);
+      assert.deepEqual(unwrapRsa(privateKey, PKCS1, encryptPkcs1(key), lengthBytes), key);
     });
   }
 
@@ -37,25 +39,25 @@ describe('unwrapping an RSA transported key', () => {
 
   it('returns fresh random bytes of the expected length for any invalid input', () => {
     const key = randomBytes(32);
-    const good = Buffer.concat([Buffer.from([0, 2]), Buffer.alloc(221, 7), Buffer.from([0]), key]);
-    assert.deepEqual(unwrapRsa(privateKey, PKCS1, raw(good), 32), key);
+    const validBlock = Buffer.concat([Buffer.from([0, 2]), Buffer.alloc(221, 7), Buffer.from([0]), key]);
+    assert.deepEqual(unwrapRsa(privateKey, PKCS1, encryptRaw(validBlock), 32), key);
     const corruptedBlock = (offset: number, value: number) => {
-      const block = Buffer.from(good);
+      const block = Buffer.from(validBlock);
       block[offset] = value;
-      return raw(block);
+      return encryptRaw(block);
     };
-    const wrong: Record<string, Buffer> = {
+    const invalidInputs: Record<string, Buffer> = {
       'block type': corruptedBlock(1, 1),
       'first octet': corruptedBlock(0, 1),
       'zero in the padding': corruptedBlock(5, 0),
       'zero at the end of the padding': corruptedBlock(222, 0),
       'no separator': corruptedBlock(223, 7),
-      'another key length': pkcs1(randomBytes(31)),
+      'another key length': encryptPkcs1(randomBytes(31)),
       'too long': Buffer.alloc(257, 1),
       'above the modulus': Buffer.alloc(256, 0xff),
       empty: Buffer.alloc(0),
     };
-    for (const [name, ciphertext] of Object.entries(wrong)) {
+    for (const [name, ciphertext] of Object.entries(invalidInputs)) {
       const first = unwrapRsa(privateKey, PKCS1, ciphertext, 32);
       const second = unwrapRsa(privateKey, PKCS1, ciphertext, 32);
       assert.equal(first.length, 32, name);
@@ -63,15 +65,15 @@ describe('unwrapping an RSA transported key', () => {
       assert.notDeepEqual(first, second, name);
     }
     const oaep: KeyTransport = { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha1' };
-    for (const ciphertext of Object.values(wrong)) {
+    for (const ciphertext of Object.values(invalidInputs)) {
       assert.equal(unwrapRsa(privateKey, oaep, ciphertext, 16).length, 16);
     }
   });
 
   it('accepts a ciphertext whose leading zeros were dropped', () => {
     const key = randomBytes(16);
-    let wrapped = pkcs1(key);
-    while (wrapped[0] !== 0) wrapped = pkcs1(key);
+    let wrapped = encryptPkcs1(key);
+    while (wrapped[0] !== 0) wrapped = encryptPkcs1(key);
     assert.deepEqual(unwrapRsa(privateKey, PKCS1, wrapped.subarray(1), 16), key);
   });
 });

@@ -41,7 +41,7 @@ const writePdf = (
   signer: SignRequest,
 ): Promise<Buffer> =>
   writeProofPdf({
-    statement: statement,
+    statement,
     signedStatement,
     timeStampToken: null,
     language: 'en',
@@ -99,7 +99,7 @@ describe('a proof that an earlier release issued', () => {
       assert.equal(checkTrust(proof, cas, timeStampCas).atMs, issuedAtMs);
   });
 
-  it('is not trusted for the CA that it brings along, another CA, or its own signer', () => {
+  it('is not trusted because of its embedded CA, an unrelated CA, or its own signer', () => {
     const proof = readProof(ISSUED_PDF);
     for (const anchors of [[], [ca.certificate], [proof.chain[0]!]])
       assert.equal(checkTrust(proof, anchors, null).signerPath.ok, false);

@@ -95,7 +95,7 @@ describe('PowerPoint', () => {
     assert.equal(await readRecords(shapeProperty(0x3a9, diagram)), 'smart\n');
   });
 
-  it('reads on after the table styles of PowerPoint 2007', async () =>
+  it('continues after the table styles of PowerPoint 2007', async () =>
     assert.equal(
       await readRecords(artRecord(0xf, 0x428, zip({ a: latin1('b') })), text('slide')),
       'slide\n',
@@ -164,7 +164,7 @@ describe('Word', () => {
     };
   }
 
-  it('tells empty cells from the ends of rows, and lines up merged ones', async () => {
+  it('distinguishes empty cells from the ends of rows, and lines up merged ones', async () => {
     const inTable = latin1('\x16\x24\x01');
     const rowEnd = (...edges: number[]): Buffer =>
       join(

@@ -13,12 +13,13 @@ import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { read } from '#test/support/node/formats/documents/read.ts';
 import { file, findings, part, text, withFiles } from '#test/support/node/formats/inspection/messages.ts';
 
-const noProcess: DocumentPort = () => assert.fail('the confined process was asked');
-const noise = (seed: number | string, bytes: number): Buffer =>
+const noProcess: DocumentPort = () => assert.fail('the confined process was called');
+const pseudoRandomBytes = (seed: number | string, bytes: number): Buffer =>
   createHash('shake256', { outputLength: bytes }).update(String(seed)).digest();
 const latin1 = (content: string): Buffer => Buffer.from(content, 'latin1');
 const base64 = (content: Buffer | string): string => Buffer.from(content).toString('base64');
-const lines = (encoded: string, width: number): string[] => encoded.match(new RegExp(`.{1,${width}}`, 'g'))!;
+const splitIntoLines = (encoded: string, width: number): string[] =>
+  encoded.match(new RegExp(`.{1,${width}}`, 'g'))!;
 
 const MSH = 'MSH|^~\\&|LAB|A|HIS|B|20260101||ORU^R01|1|P|2.5\r';
 const obx = (data: string, id = 'DOC'): string => `OBX|1|ED|${id}||^application^gzip^Base64^${data}||||||F\r`;
@@ -27,7 +28,7 @@ const xdt = (...fields: string[]): string =>
 /** Gzip has a checksum, so a single wrong byte shows. */
 const gzippedText = (seed: number): Buffer =>
   gzipSync(
-    `${noise(seed, 900 + seed)
+    `${pseudoRandomBytes(seed, 900 + seed)
       .toString('hex')
       .replace(/.{8}/g, '$& ')}\ndischarge letter ${seed}`,
   );
@@ -37,34 +38,41 @@ describe('a file in base64', () => {
     'an OBX segment': (encoded) => MSH + obx(encoded),
     'several OBX segments': (encoded) =>
       MSH +
-      lines(encoded, 250)
+      splitIntoLines(encoded, 250)
         .map((data) => obx(data))
         .join(''),
     'OBX segments that were encoded separately': (_, bytes) =>
       MSH + obx(base64(bytes.subarray(0, 500))) + obx(base64(bytes.subarray(500))),
-    'an ADD segment': (encoded) => `${MSH}OBX|1|ED|DOC||^^^Base64^${lines(encoded, 900).join('\rADD|')}\r`,
-    'HL7 line breaks': (encoded) => MSH + obx(lines(encoded, 76).join('\\.br\\')),
-    'HL7 hexadecimal line breaks': (encoded) => MSH + obx(lines(encoded, 76).join('\\X0D\\\\X0A\\')),
+    'an ADD segment': (encoded) =>
+      `${MSH}OBX|1|ED|DOC||^^^Base64^${splitIntoLines(encoded, 900).join('\rADD|')}\r`,
+    'HL7 line breaks': (encoded) => MSH + obx(splitIntoLines(encoded, 76).join('\\.br\\')),
+    'HL7 hexadecimal line breaks': (encoded) => MSH + obx(splitIntoLines(encoded, 76).join('\\X0D\\\\X0A\\')),
     'HL7 hexadecimal data': (_, bytes) => `${MSH}OBX|1|ED|DOC||^^^Hex^${bytes.toString('hex')}\r`,
     JSON: (encoded) =>
-      JSON.stringify({ data: lines(encoded, 76).join('\r\n') })
+      JSON.stringify({ data: splitIntoLines(encoded, 76).join('\r\n') })
         .replaceAll('/', '\\/')
         .replaceAll('+', '\\u002B'),
     'JSON in JSON': (encoded) =>
       JSON.stringify({
-        body: JSON.stringify({ data: lines(encoded, 64).join('\n') }).replaceAll('/', '\\/'),
+        body: JSON.stringify({ data: splitIntoLines(encoded, 64).join('\n') }).replaceAll('/', '\\/'),
       }),
     'the URL alphabet': (_, bytes) => `{"raw":"${bytes.toString('base64url')}"}`,
     'a data URL': (encoded) => `[letter](data:application/gzip;base64,${encoded})`,
     LDT: (encoded) =>
-      xdt('80008205', '8002Obj_0068', ...lines(encoded, 60).map((line) => `6329${line}`), '8003Obj_0068'),
+      xdt(
+        '80008205',
+        '8002Obj_0068',
+        ...splitIntoLines(encoded, 60).map((line) => `6329${line}`),
+        '8003Obj_0068',
+      ),
     CSV: (encoded) => `link,file,size\nhttps://example.org/1,${encoded},3\n`,
-    'a letter': (encoded) => `Attachment0123456789\n${lines(encoded, 76).join('\n')}\nKind regards`,
-    'a quoted reply': (encoded) => `> ${lines(encoded, 72).join('\r\n> ')}\r\n`,
-    HTML: (encoded) => `<html><p>${lines(encoded, 76).join('<br>\n')}</p></html>`,
-    XML: (encoded) => `<?xml version="1.0"?><a>\n    ${lines(encoded, 70).join('&#13;\n    ')}\n</a>`,
+    'a letter': (encoded) => `Attachment0123456789\n${splitIntoLines(encoded, 76).join('\n')}\nKind regards`,
+    'a quoted reply': (encoded) => `> ${splitIntoLines(encoded, 72).join('\r\n> ')}\r\n`,
+    HTML: (encoded) => `<html><p>${splitIntoLines(encoded, 76).join('<br>\n')}</p></html>`,
+    XML: (encoded) =>
+      `<?xml version="1.0"?><a>\n    ${splitIntoLines(encoded, 70).join('&#13;\n    ')}\n</a>`,
     'HL7 in XML': (encoded) => `<?xml version="1.0"?><a><![CDATA[${MSH}${obx(encoded)}]]></a>`,
-    RTF: (encoded) => `{\\rtf1 ${lines(encoded, 76).join('\\par ')}}`,
+    RTF: (encoded) => `{\\rtf1 ${splitIntoLines(encoded, 76).join('\\par ')}}`,
     'base64 again': (encoded) => base64(MSH + obx(encoded)),
   };
   for (const [name, form] of Object.entries(FORMS))
@@ -86,7 +94,7 @@ describe('a file in base64', () => {
     const files = Array.from({ length: 12 }, (_, seed) => gzippedText(seed));
     for (const source of [
       files.map(base64).join('\n'),
-      files.map((bytes) => lines(base64(bytes), 76).join('\n')).join('\n\n'),
+      files.map((bytes) => splitIntoLines(base64(bytes), 76).join('\n')).join('\n\n'),
       files.map((bytes) => obx(base64(bytes))).join(''),
     ])
       assert.deepEqual(decodeEmbeddedContent(source).files, files);
@@ -99,7 +107,7 @@ describe('a file in base64', () => {
 
   it('is unreadable if it is cut off, or of a type that is not read', async () => {
     assert.deepEqual((await read(obx(base64(gzippedText(1)).slice(0, 400)))).causes, ['damaged']);
-    const rar = Buffer.concat([latin1('Rar!\x1a\x07\x01\0'), noise(1, 300)]);
+    const rar = Buffer.concat([latin1('Rar!\x1a\x07\x01\0'), pseudoRandomBytes(1, 300)]);
     assert.deepEqual((await read(`{"data":"${base64(rar)}"}`)).causes, ['unsupported']);
   });
 });
@@ -121,17 +129,20 @@ describe('base64 in a message', () => {
   });
 
   it('is harmless as a key, a hash, a token or a link', async () => {
-    const salted = Buffer.concat([latin1('Salted__'), noise(0, 200)]);
+    const salted = Buffer.concat([latin1('Salted__'), pseudoRandomBytes(0, 200)]);
     const claims = (n: number): string =>
       Buffer.from(`{"sub":"user ${n}","scope":"read"}`).toString('base64url');
     const body = [
       generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ type: 'spki', format: 'pem' }),
-      `https://example.org/click?state=${gzipSync(noise(0, 300)).toString('base64url')}`,
+      `https://example.org/click?state=${gzipSync(pseudoRandomBytes(0, 300)).toString('base64url')}`,
       `token: ${base64(salted)}`,
       ...['\x85\x01\x0c\x03', '\xff\xfb'].map(
-        (start) => `key: ${base64(Buffer.concat([latin1(start), noise(0, 254)]))}`,
+        (start) => `key: ${base64(Buffer.concat([latin1(start), pseudoRandomBytes(0, 254)]))}`,
       ),
-      ...Array.from({ length: 6_000 }, (_, n) => `${claims(n)}.${noise(n, 32).toString('base64url')};`),
+      ...Array.from(
+        { length: 6_000 },
+        (_, n) => `${claims(n)}.${pseudoRandomBytes(n, 32).toString('base64url')};`,
+      ),
     ];
     assert.deepEqual(await findings(text(body.join('\r\n')), noProcess), []);
   });

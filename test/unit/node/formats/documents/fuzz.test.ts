@@ -134,8 +134,8 @@ async function unzip(file: Buffer): Promise<Record<string, Buffer>> {
   return parts;
 }
 
-/** By default, any result within the limits is right. */
-const run = (options: Partial<FuzzOptions> & Pick<FuzzOptions, 'corpus'>): Promise<void> =>
+/** By default, any result within the limits passes. */
+const fuzzReader = (options: Partial<FuzzOptions> & Pick<FuzzOptions, 'corpus'>): Promise<void> =>
   fuzz({
     cases: 150,
     share: 1 / RUNS,
@@ -153,7 +153,7 @@ describe(`a mutated document, seed ${SEED}`, () => {
       assert.ok((await readWithinLimits(zip(parts))).text.includes(IBAN));
       const names = Object.keys(parts).filter((part) => MAIN_PART.test(part));
       for (const part of names)
-        await run({
+        await fuzzReader({
           cases: Math.ceil(60 / names.length),
           share: 1 / RUNS / names.length,
           corpus: [parts[part]!],
@@ -177,11 +177,11 @@ describe(`a mutated document, seed ${SEED}`, () => {
       const streams = [...openCompoundFile(file).streams].map(([key, read]) => [key, read()] as const);
       const rebuilt = compoundFile(Object.fromEntries(streams.filter(([, data]) => data.length < 50_000)));
       assert.ok((await readWithinLimits(rebuilt)).text.includes(IBAN));
-      await run({ corpus: [rebuilt] });
+      await fuzzReader({ corpus: [rebuilt] });
     });
 
   it('is read within the limits as an Outlook message, whose thread is found without an error', () =>
-    run({
+    fuzzReader({
       corpus: [OUTLOOK_ITEM],
       async feed(input) {
         await readWithinLimits(input);
@@ -190,18 +190,23 @@ describe(`a mutated document, seed ${SEED}`, () => {
     }));
 
   it('is read within the limits as RTF', () =>
-    run({ corpus: ['letter.rtf', 'scan.rtf'].map(fixture), tokens: RTF_TOKENS, mutators: TEXT_MUTATORS }));
+    fuzzReader({
+      corpus: ['letter.rtf', 'scan.rtf'].map(fixture),
+      tokens: RTF_TOKENS,
+      mutators: TEXT_MUTATORS,
+    }));
 
-  it('is read within the limits as XML, HTML or text', () => run({ corpus: TEXTS, mutators: TEXT_MUTATORS }));
+  it('is read within the limits as XML, HTML or text', () =>
+    fuzzReader({ corpus: TEXTS, mutators: TEXT_MUTATORS }));
 
   it('is read within the limits as DICOM', () =>
-    run({ corpus: Object.values(DICOM_FILES), tokens: toTokens('SQ', 'UN', 'OB', '\xfe\xff\0\xe0') }));
+    fuzzReader({ corpus: Object.values(DICOM_FILES), tokens: toTokens('SQ', 'UN', 'OB', '\xfe\xff\0\xe0') }));
 
   it('is read within the limits as PDF', () =>
-    run({ cases: 10, corpus: [fixture('letter.pdf')], tokens: PDF_TOKENS }));
+    fuzzReader({ cases: 10, corpus: [fixture('letter.pdf')], tokens: PDF_TOKENS }));
 
   it('is read or reported wherever it is truncated', () =>
-    run({
+    fuzzReader({
       corpus: [
         OUTLOOK_ITEM,
         ...[...PACKAGES, ...COMPOUND_FILES, 'letter.rtf', 'letter.fodt', 'letter.pdf'].map(fixture),

@@ -83,8 +83,13 @@ describe('a font without a Unicode map', () => {
     it(`is unreadable as ${name} on a page of other text`, async () =>
       assert.deepEqual((await read(createMappedPdf(characters, PAGE))).causes, ['no-text']));
 
-  for (const text of ['Classi\x1ccation', '★★★★☆☆', '!"#$%&\'()*+,-./0123456789', 'DE89370400440532013000'])
-    it(`is not suspected in ${JSON.stringify(text)} in a font of its own`, async () =>
+  for (const [name, text] of Object.entries({
+    'a word with a ligature': 'Classi\x1ccation',
+    'a star rating': '★★★★☆☆',
+    'a run of punctuation and digits': '!"#$%&\'()*+,-./0123456789',
+    'an IBAN': 'DE89370400440532013000',
+  }))
+    it(`is not suspected in ${name} in a separate font`, async () =>
       assert.deepEqual((await read(createMappedPdf([...text], PAGE))).causes, []));
 
   it('is not suspected in a font that only has the arrows of formulas', async () => {

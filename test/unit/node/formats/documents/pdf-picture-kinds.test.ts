@@ -109,7 +109,7 @@ describe('the kind of a picture in a PDF', () => {
         assert.equal(classifyPicture(place, isInReport, { print, isBlank: false }), kind, `print: ${print}`);
     });
 
-    it(`is the strictest possible until it is decoded: ${name}`, () =>
+    it(`is the strictest possible for ${name} until it is decoded`, () =>
       assert.equal(classifyPicture(place, isInReport), kinds.at(-1)![1]));
   }
 

@@ -67,10 +67,10 @@ END:VCALENDAR
 const EMBEDDED_FILE = 'ATTACH;ENCODING=BASE64;VALUE=BINARY;X-FILENAME=a.txt:dGhlIGZpbmRpbmdz';
 
 /** Returns the text that was found, and whether anything was handed over or reported instead. */
-async function inspect(message: Buffer): Promise<{ found: string; isIncomplete: boolean }> {
+async function inspect(message: Buffer): Promise<{ foundText: string; isIncomplete: boolean }> {
   const octets = toOctets(message);
   const result = parseMime(octets);
-  const outcome = { found: '', isIncomplete: result.kind === 'failed' };
+  const outcome = { foundText: '', isIncomplete: result.kind === 'failed' };
   if (result.kind === 'failed') return outcome;
   const markIncomplete = (): void => {
     outcome.isIncomplete = true;
@@ -79,7 +79,7 @@ async function inspect(message: Buffer): Promise<{ found: string; isIncomplete: 
     places: new Set(['subject', 'body', 'attachments']),
     limits: createMessageLimits(),
     text(content) {
-      outcome.found += `${content}\n`;
+      outcome.foundText += `${content}\n`;
     },
     document: markIncomplete,
     picture: markIncomplete,
@@ -93,7 +93,7 @@ async function inspect(message: Buffer): Promise<{ found: string; isIncomplete: 
 }
 
 async function assertMarkerIsFound(attachment: string): Promise<void> {
-  assert.ok((await inspect(Buffer.from(withFiles(attachment, text(MARKER))))).found.includes(MARKER));
+  assert.ok((await inspect(Buffer.from(withFiles(attachment, text(MARKER))))).foundText.includes(MARKER));
 }
 
 describe(`content inspection, seed ${SEED}`, () => {
@@ -117,8 +117,8 @@ describe(`content inspection, seed ${SEED}`, () => {
       corpus: [meeting],
       mutators: BINARY_MUTATORS,
       async feed(input) {
-        const { found, isIncomplete } = await inspect(outlookMail(input, null));
-        if (input.includes(MARKER)) assert.ok(isIncomplete || found.includes(MARKER), found);
+        const { foundText, isIncomplete } = await inspect(outlookMail(input, null));
+        if (input.includes(MARKER)) assert.ok(isIncomplete || foundText.includes(MARKER), foundText);
       },
     });
   });
@@ -129,7 +129,9 @@ describe(`content inspection, seed ${SEED}`, () => {
     const isRequest = (calendar: Buffer): boolean =>
       isMeetingRequest(toOctets(toMessage(calendar)), parseEntity(toMessage(calendar)));
     const corpus = [INVITATION, INVITATION.replace('UID:1', `UID:1\n${EMBEDDED_FILE}`)].map(mail);
-    assert.deepEqual(corpus.map(isRequest), [true, false]);
+    const [plain, withEmbeddedFile] = corpus;
+    assert.equal(isRequest(plain), true);
+    assert.equal(isRequest(withEmbeddedFile), false);
     return fuzz({
       ...OPTIONS,
       cases: 400,

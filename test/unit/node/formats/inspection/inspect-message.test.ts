@@ -21,12 +21,12 @@ import {
 
 /** Every picture is blank, and there is no OCR. */
 const noProcess: DocumentPort = async ({ task, limits }) => {
-  assert.equal(task.kind, 'picture', 'the confined process was asked');
+  assert.equal(task.kind, 'picture', 'the confined process was called');
   const picture = { isPhoto: false, isAnimated: false, letters: 0 };
   return { unreadable: [], remainingLimits: limits, cpuTimeMs: 0, picture };
 };
-const ONE = 'PAT-0000001';
-const TWO = 'PAT-0000002';
+const FIRST_ID = 'PAT-0000001';
+const SECOND_ID = 'PAT-0000002';
 const html = (body: string): string => part('Content-Type: text/html', body);
 const asAttachment = (message: string): string => part('Content-Type: message/rfc822', message);
 const smime = (cms: Buffer): string =>
@@ -47,7 +47,7 @@ const buildCompressed = (content: Buffer | string): Buffer =>
   cms('060b2a864886f70d0109100109', hex('300d060b2a864886f70d0109100308'), deflateSync(content));
 const ENVELOPED = ber(0x30, hex('06092a864886f70d010703'), Buffer.alloc(64));
 const ARMOUR = '-----BEGIN PGP MESSAGE-----\r\n\r\nhQEMAwAAAAAAAAAA\r\n-----END PGP MESSAGE-----\r\n';
-/** `uuencode` of `ONE` with a line feed. */
+/** `uuencode` of `FIRST_ID` with a line feed. */
 const UUENCODED = 'begin 644 list.txt\r\n,4$%4+3`P,#`P,#$*\r\n`\r\nend\r\n';
 
 function png(width: number, height: number): Buffer {
@@ -76,16 +76,16 @@ const utf8 = (content: string): string => Buffer.from(content).toString('latin1'
 const CYRILLIC = '\xe4\xe8\xe0\xe3\xed\xee\xe7';
 
 const CASES: Record<string, readonly [message: string, ...expected: string[]]> = {
-  'nothing of interest': [withFiles(file('a.txt', 'Hello'), file('empty.bin', ''))],
+  'harmless attachments': [withFiles(file('a.txt', 'Hello'), file('empty.bin', ''))],
   'UTF-7 in the text': [inCharset('utf-7', UTF7), 'body 1'],
   'UTF-7 that HTML declares': [html(`<meta charset="utf-7">${UTF7}`), 'body 1'],
   'UTF-7 in a file name': [withFiles(file(`=?utf-7?B?${btoa(UTF7)}?=`, 'Hello')), 'attachments 1'],
   'big-endian UTF-16': [
-    inCharset('utf-16', Buffer.from(`\ufeff${ONE}`, 'utf16le').swap16().toString('latin1')),
+    inCharset('utf-16', Buffer.from(`\ufeff${FIRST_ID}`, 'utf16le').swap16().toString('latin1')),
     'body 1',
   ],
-  'ASCII under an unknown label': [inCharset('default', ONE), 'body 1'],
-  'an unknown charset': [inCharset('cp850', `${ONE} \x81`), 'body 1', 'body unsupported'],
+  'ASCII under an unknown label': [inCharset('default', FIRST_ID), 'body 1'],
+  'an unknown charset': [inCharset('cp850', `${FIRST_ID} \x81`), 'body 1', 'body unsupported'],
   'Cyrillic that is labelled as UTF-8': [inCharset('utf-8', CYRILLIC), 'body unsupported'],
   'Japanese that is labelled as UTF-8': [
     inCharset('utf-8', '\x90f\x92f\x8f\x91\x82\xf0\x93Y\x95t\x82\xa2\x82\xbd\x82\xb5\x82\xdc\x82\xb7'),
@@ -93,7 +93,7 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
   ],
   'Cyrillic under its own label': [inCharset('windows-1251', CYRILLIC)],
   'Cyrillic in a file without a label': [
-    withFiles(file('a.csv', Buffer.from(`${ONE};${CYRILLIC}`, 'latin1'))),
+    withFiles(file('a.csv', Buffer.from(`${FIRST_ID};${CYRILLIC}`, 'latin1'))),
     'attachments 1',
     'attachments unsupported',
   ],
@@ -115,12 +115,12 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     'subject 1',
   ],
   'Czech and Turkish in a file without a label': [
-    withFiles(file('a.csv', Buffer.from(`${ONE};Krom\xec\xf8\xed\x9e;d\xfc\xfe\xfc\xfe`, 'latin1'))),
+    withFiles(file('a.csv', Buffer.from(`${FIRST_ID};Krom\xec\xf8\xed\x9e;d\xfc\xfe\xfc\xfe`, 'latin1'))),
     'attachments 1',
   ],
-  'ASCII that is labelled as UTF-16': [inCharset('utf-16', ONE), 'body 1'],
+  'ASCII that is labelled as UTF-16': [inCharset('utf-16', FIRST_ID), 'body 1'],
   'UTF-16 that is labelled as Cyrillic': [
-    inCharset('koi8-r', Buffer.from(`\ufeff${ONE}`, 'utf16le').toString('latin1')),
+    inCharset('koi8-r', Buffer.from(`\ufeff${FIRST_ID}`, 'utf16le').toString('latin1')),
     'body 1',
   ],
   'mislabelled Western text with many accents and ornaments': [
@@ -135,24 +135,27 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     withFiles(part("Content-Type: text/plain; name*=cp850''%84.txt", 'Hello')),
     'attachments unsupported',
   ],
-  'an unknown transfer encoding': [part('Content-Transfer-Encoding: base-64', btoa(ONE)), 'body unsupported'],
-  'a misspelt 8bit': [part('Content-Transfer-Encoding: 8-bit', ONE), 'body 1'],
-  'an encoded subject': [`Subject: =?utf-8?B?${btoa(ONE)}?=\r\n${text('')}`, 'subject 1'],
+  'an unknown transfer encoding': [
+    part('Content-Transfer-Encoding: base-64', btoa(FIRST_ID)),
+    'body unsupported',
+  ],
+  'a misspelt 8bit': [part('Content-Transfer-Encoding: 8-bit', FIRST_ID), 'body 1'],
+  'an encoded subject': [`Subject: =?utf-8?B?${btoa(FIRST_ID)}?=\r\n${text('')}`, 'subject 1'],
   'a value in several places, which counts once': [
-    `Subject: ${ONE}\r\n${multipart('mixed', multipart('alternative', text(`${ONE} ${TWO}`), html(TWO)), file('a.txt', `${TWO} PAT-0000003`))}`,
+    `Subject: ${FIRST_ID}\r\n${multipart('mixed', multipart('alternative', text(`${FIRST_ID} ${SECOND_ID}`), html(SECOND_ID)), file('a.txt', `${SECOND_ID} PAT-0000003`))}`,
     'subject 1',
     'body 1',
     'attachments 1',
   ],
-  'alternatives that differ': [multipart('alternative', text(ONE), html(TWO)), 'body 2'],
+  'alternatives that differ': [multipart('alternative', text(FIRST_ID), html(SECOND_ID)), 'body 2'],
   'HTML with references and tags inside a word': [html('<p>P<b>AT</b>&#45;000<span>0001</span>'), 'body 1'],
-  'a file in a data URL': [html(`<a href="data:text/plain;base64,${btoa(ONE)}">x</a>`), 'attachments 1'],
+  'a file in a data URL': [html(`<a href="data:text/plain;base64,${btoa(FIRST_ID)}">x</a>`), 'attachments 1'],
   'UTF-16': [
-    encodedPart('Content-Type: text/plain; charset=utf-16le', Buffer.from(ONE, 'utf16le')),
+    encodedPart('Content-Type: text/plain; charset=utf-16le', Buffer.from(FIRST_ID, 'utf16le')),
     'body 1',
   ],
   'a UTF-16 file that is labelled as UTF-8': [
-    withFiles(file('a.csv', Buffer.from(`\ufeff${ONE}`, 'utf16le'), 'text/csv; charset=utf-8')),
+    withFiles(file('a.csv', Buffer.from(`\ufeff${FIRST_ID}`, 'utf16le'), 'text/csv; charset=utf-8')),
     'attachments 1',
   ],
   'Western text that is labelled as UTF-8': [
@@ -165,33 +168,45 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
   ],
   'a file name without spaces': [withFiles(file('DischargeLetter.txt', 'x')), 'attachments 1'],
   'flowed text': [part('Content-Type: text/plain; format=flowed; delsp=yes', 'PAT-000 \r\n0001'), 'body 1'],
-  'a file name': [withFiles(file(`${ONE}.txt`, 'x')), 'attachments 1'],
-  'a text that is labelled as a picture': [withFiles(file('logo.png', ONE, 'image/png')), 'attachments 1'],
+  'a file name': [withFiles(file(`${FIRST_ID}.txt`, 'x')), 'attachments 1'],
+  'a text that is labelled as a picture': [
+    withFiles(file('logo.png', FIRST_ID, 'image/png')),
+    'attachments 1',
+  ],
   'binary data after a text': [
     withFiles(file('a.txt', `${'text '.repeat(1000)}${'\x01\x02'.repeat(500)}`)),
     'attachments unsupported',
   ],
-  'an epilogue': [`${withFiles()}${ONE}\r\n`, 'body 1'],
-  'a part after the closing delimiter': [`${withFiles()}${file('a.txt', ONE)}`, 'body damaged'],
-  'an attached message': [withFiles(asAttachment(`Subject: ${ONE}\r\n${text(TWO)}`)), 'attachments 2'],
-  'an encoded attached message': [withFiles(file('a.dat', withFiles(file('a.txt', ONE)))), 'attachments 1'],
+  'an epilogue': [`${withFiles()}${FIRST_ID}\r\n`, 'body 1'],
+  'a part after the closing delimiter': [`${withFiles()}${file('a.txt', FIRST_ID)}`, 'body damaged'],
+  'an attached message': [
+    withFiles(asAttachment(`Subject: ${FIRST_ID}\r\n${text(SECOND_ID)}`)),
+    'attachments 2',
+  ],
+  'an encoded attached message': [
+    withFiles(file('a.dat', withFiles(file('a.txt', FIRST_ID)))),
+    'attachments 1',
+  ],
   'a calendar with a folded line and a file': [
-    calendar('DESCRIPTION:See\\nPAT-00', ' 00001', `ATTACH;ENCODING=BASE64;VALUE=BINARY:${btoa(TWO)}`),
+    calendar('DESCRIPTION:See\\nPAT-00', ' 00001', `ATTACH;ENCODING=BASE64;VALUE=BINARY:${btoa(SECOND_ID)}`),
     'body 1',
     'attachments 1',
   ],
-  uuencode: [text(`${TWO}\r\n${UUENCODED}Bye`), 'body 1', 'attachments 1'],
+  uuencode: [text(`${SECOND_ID}\r\n${UUENCODED}Bye`), 'body 1', 'attachments 1'],
   'uuencode without its end': [text(UUENCODED.replace('end', '')), 'body unsupported'],
   'prose that resembles uuencode': [text('begin 2024 with a plan\r\nand carry on\r\n')],
   'winmail.dat': [
-    withFiles(winmail(simpleTnef(ONE, [{ title: 'a.txt', content: Buffer.from(TWO) }]))),
+    withFiles(winmail(simpleTnef(FIRST_ID, [{ title: 'a.txt', content: Buffer.from(SECOND_ID) }]))),
     'body 1',
     'attachments 1',
   ],
-  'winmail.dat under another name': [withFiles(file('ATT0001.bin', simpleTnef(ONE, []))), 'attachments 1'],
+  'winmail.dat under another name': [
+    withFiles(file('ATT0001.bin', simpleTnef(FIRST_ID, []))),
+    'attachments 1',
+  ],
   'winmail.dat with an OLE object': [withFiles(winmail(writeTnef({ objects: 1 }))), 'body unsupported'],
   'ASCII in an unknown code page': [
-    withFiles(winmail(writeTnef({ codePage: 850, text: Buffer.from(ONE) }))),
+    withFiles(winmail(writeTnef({ codePage: 850, text: Buffer.from(FIRST_ID) }))),
     'body 1',
   ],
   'other text in an unknown code page': [
@@ -206,20 +221,20 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     withFiles(winmail(writeTnef({ rtf: Buffer.from("{\\rtf1\\ansicpg850 \\'81}") }))),
     'body unsupported',
   ],
-  'a truncated winmail.dat': [withFiles(winmail(simpleTnef(ONE, []).subarray(0, -9))), 'body damaged'],
+  'a truncated winmail.dat': [withFiles(winmail(simpleTnef(FIRST_ID, []).subarray(0, -9))), 'body damaged'],
   'opaque-signed S/MIME': [
-    smime(buildSigned(multipart('mixed', text(ONE), file('a.txt', TWO)))),
+    smime(buildSigned(multipart('mixed', text(FIRST_ID), file('a.txt', SECOND_ID)))),
     'body 1',
     'attachments 1',
   ],
-  'compressed and signed S/MIME': [smime(buildCompressed(smime(buildSigned(text(ONE))))), 'body 1'],
-  'a signed file': [withFiles(file('a.txt.p7m', buildSigned(ONE))), 'attachments 1'],
+  'compressed and signed S/MIME': [smime(buildCompressed(smime(buildSigned(text(FIRST_ID))))), 'body 1'],
+  'a signed file': [withFiles(file('a.txt.p7m', buildSigned(FIRST_ID))), 'attachments 1'],
   'a detached signature': [
-    multipart('signed', text(ONE), file('smime.p7s', buildSigned(null), 'application/pkcs7-signature')),
+    multipart('signed', text(FIRST_ID), file('smime.p7s', buildSigned(null), 'application/pkcs7-signature')),
     'body 1',
   ],
   'a text in the place of a signature': [
-    multipart('signed', text(''), file('smime.p7s', ONE, 'application/pkcs7-signature')),
+    multipart('signed', text(''), file('smime.p7s', FIRST_ID, 'application/pkcs7-signature')),
     'attachments 1',
   ],
   'encrypted S/MIME': [smime(ENVELOPED), 'body encrypted'],
@@ -231,9 +246,9 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     ),
     'body encrypted',
   ],
-  'inline PGP beside text': [text(`${ONE}\r\n${ARMOUR}`), 'body 1', 'body encrypted'],
+  'inline PGP beside text': [text(`${FIRST_ID}\r\n${ARMOUR}`), 'body 1', 'body encrypted'],
   'an encrypted file with text after it': [
-    withFiles(file('a.asc', `${ARMOUR}${ONE}`)),
+    withFiles(file('a.asc', `${ARMOUR}${FIRST_ID}`)),
     'attachments 1',
     'attachments encrypted',
   ],
@@ -271,7 +286,7 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     withFiles(
       file(
         'a.p7m',
-        Array.from({ length: 10 }).reduce<Buffer>((inner) => buildSigned(inner), Buffer.from(ONE)),
+        Array.from({ length: 10 }).reduce<Buffer>((inner) => buildSigned(inner), Buffer.from(FIRST_ID)),
       ),
     ),
     'attachments too-deep',
@@ -280,17 +295,18 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
 
 describe('inspecting a message', () => {
   for (const [name, [message, ...expected]] of Object.entries(CASES))
-    it(name, async () => assert.deepEqual(await findings(message, noProcess), expected));
+    it(`reports ${expected.join(', ') || 'nothing'} for ${name}`, async () =>
+      assert.deepEqual(await findings(message, noProcess), expected));
 
   it('reads only the places that a query names', async () => {
-    const message = `Subject: ${ONE}\r\n${multipart('mixed', text(`${ONE} ${TWO}`), file('a.pdf', '%PDF-1.7'))}`;
+    const message = `Subject: ${FIRST_ID}\r\n${multipart('mixed', text(`${FIRST_ID} ${SECOND_ID}`), file('a.pdf', '%PDF-1.7'))}`;
     assert.deepEqual(await findings(message, noProcess, ['subject']), ['subject 1']);
     assert.deepEqual(await findings(message, noProcess, ['body']), ['body 2']);
   });
 
   it('counts text that was decrypted into an attachment as the body too', async () => {
     const attachedAs = (name: string): string =>
-      withFiles(file(name, `\ufeff${ONE}`, 'application/x-octet-stream'));
+      withFiles(file(name, `\ufeff${FIRST_ID}`, 'application/x-octet-stream'));
     for (const name of ['decrypted-message.txt', 'decrypted-message-2.html'])
       for (const place of ['body', 'attachments'] as const)
         assert.deepEqual(await findings(attachedAs(name), noProcess, [place]), [`${place} 1`]);
@@ -312,24 +328,24 @@ describe('inspecting a message', () => {
 
   it('shares one allowance of time between the documents of a message', async () => {
     const timeouts: number[] = [];
-    const slow: DocumentPort = async ({ timeoutMs, limits }) => {
+    const slowReader: DocumentPort = async ({ timeoutMs, limits }) => {
       timeouts.push(timeoutMs);
       return { unreadable: [], remainingLimits: limits, cpuTimeMs: timeoutMs };
     };
     const message = withFiles(...Array.from({ length: 5 }, () => file('a.pdf', '%PDF-1.7')));
-    assert.deepEqual(await findings(message, slow), ['attachments too-large']);
+    assert.deepEqual(await findings(message, slowReader), ['attachments too-large']);
     assert.deepEqual(timeouts, [20_000, 20_000, 5_000]);
   });
 });
 
 describe('detecting the types of attachments', () => {
-  async function typesIn(message: string): Promise<string[]> {
+  async function listDetectedTypes(message: string): Promise<string[]> {
     const octets = toOctets(Buffer.from(message));
     const files = await detectFiles(octets, parseEntity(octets), noProcess);
     return files.map(({ name, detectedType }) => `${name}: ${detectedType}`);
   }
 
-  it('goes by content, also in attached messages and winmail.dat, and ignores pictures in the text', async () => {
+  it('uses the content, also in attached messages and winmail.dat, and ignores pictures in the text', async () => {
     const packed = winmail(simpleTnef('', [{ title: 'b.txt', content: png(1, 1) }]));
     const message = multipart(
       'mixed',
@@ -337,7 +353,7 @@ describe('detecting the types of attachments', () => {
       asAttachment(withFiles(file('a.jpg', '%PDF-1.7', 'image/jpeg'))),
       packed,
     );
-    assert.deepEqual(await typesIn(message), [
+    assert.deepEqual(await listDetectedTypes(message), [
       ': message/rfc822',
       'a.jpg: application/pdf',
       'b.txt: image/png',
@@ -345,13 +361,15 @@ describe('detecting the types of attachments', () => {
   });
 
   it('marks a wrapper that cannot be opened', async () => {
-    assert.deepEqual(await typesIn(withFiles(winmail(simpleTnef(ONE, []).subarray(0, -9)))), [': ']);
+    assert.deepEqual(await listDetectedTypes(withFiles(winmail(simpleTnef(FIRST_ID, []).subarray(0, -9)))), [
+      ': ',
+    ]);
   });
 });
 
 describe('several queries', () => {
   it('share a search, and each gets the counts that it would get alone', async () => {
-    const body = `Diagnosis for ${ONE}, case K-12. BSN 111222333, DE89 3704 0044 0532 0130 00.`;
+    const body = `Diagnosis for ${FIRST_ID}, case K-12. BSN 111222333, DE89 3704 0044 0532 0130 00.`;
     const octets = toOctets(Buffer.from(`Subject: Diagnosis\r\n${text(body)}`));
     const wordList = (name: string | null, ...entries: string[]) => [{ name, entries }];
     const queries: ScopedQuery[] = [
@@ -371,11 +389,11 @@ describe('several queries', () => {
     ];
     const results = await inspectMessage(octets, parseEntity(octets), queries, { documents: noProcess });
     assert.deepEqual(
-      results.map(({ counts }) => [counts.subject, counts.body]),
+      results.map(({ counts }) => ({ subject: counts.subject, body: counts.body })),
       [
-        [{ words: 1 }, { words: 1, 'pattern:1': 1, iban: 1 }],
-        [{}, { words: 1 }],
-        [{ 'list:terms': 1 }, { 'pattern:2': 1, 'nl-bsn': 1 }],
+        { subject: { words: 1 }, body: { words: 1, 'pattern:1': 1, iban: 1 } },
+        { subject: {}, body: { words: 1 } },
+        { subject: { 'list:terms': 1 }, body: { 'pattern:2': 1, 'nl-bsn': 1 } },
       ],
     );
   });

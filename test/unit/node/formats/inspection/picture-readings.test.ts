@@ -91,7 +91,7 @@ describe('reading pictures', () => {
     assert.equal(examined.length, 3);
   });
 
-  it('judges pictures without OCR for a while longer', async () => {
+  it('examines pictures without OCR for a while after the time for OCR has run out', async () => {
     const { read } = createReader(15_000);
     const message = (...sizes: number[]): string =>
       multipart('mixed', ...sizes.map((n) => withInlinePicture(logo(n))));

@@ -8,7 +8,7 @@ import { blankPicture } from '#test/support/node/formats/inspection/pictures.ts'
 const LINE = { left: 20, top: 20, right: 420, bottom: 52, letters: 20 };
 
 /** Each response is one line of words with their confidence, and each word covers the whole sheet. */
-async function read(phrase: SheetPhrase, ...responses: Record<string, number>[]) {
+async function recognise(phrase: SheetPhrase, ...responses: Record<string, number>[]) {
   const { recognised } = await recogniseSheet(
     { ...blankPicture(500, 500), phrases: [phrase] },
     async ({ width, height }) => {
@@ -24,25 +24,25 @@ async function read(phrase: SheetPhrase, ...responses: Record<string, number>[])
 
 describe('recognising a sheet', () => {
   it('reads a skipped line again, and keeps it doubtful if that fails', async () => {
-    assert.deepEqual(await read(LINE, {}, { 'www.example.org': 90 }), {
+    assert.deepEqual(await recognise(LINE, {}, { 'www.example.org': 90 }), {
       text: 'www.example.org\n',
       doubtfulLetters: 0,
       hasDoubtfulNumber: false,
     });
-    assert.equal((await read(LINE, {}, { scribble: 40 })).doubtfulLetters, 20);
+    assert.equal((await recognise(LINE, {}, { scribble: 40 })).doubtfulLetters, 20);
   });
 
-  it('excuses a few very large letters, but not as many small ones', async () => {
-    assert.equal((await read({ ...LINE, bottom: 140, letters: 10 }, {})).doubtfulLetters, 0);
-    assert.equal((await read({ ...LINE, letters: 10 }, {})).doubtfulLetters, 10);
+  it('does not doubt a few very large letters, but doubts as many small ones', async () => {
+    assert.equal((await recognise({ ...LINE, bottom: 140, letters: 10 }, {})).doubtfulLetters, 0);
+    assert.equal((await recognise({ ...LINE, letters: 10 }, {})).doubtfulLetters, 10);
   });
 
   it('does not shrink a block of several lines', async () => {
-    assert.equal((await read({ ...LINE, bottom: 420, letters: 200 }, {})).doubtfulLetters, 200);
+    assert.equal((await recognise({ ...LINE, bottom: 420, letters: 200 }, {})).doubtfulLetters, 200);
   });
 
   it('doubts a number with one uncertain group, but not a few stray digits', async () => {
-    assert.equal((await read(LINE, { '4O1': 50, '023': 90, '2137': 90 })).hasDoubtfulNumber, true);
-    assert.equal((await read(LINE, { Clinic: 90, '275': 50 })).hasDoubtfulNumber, false);
+    assert.equal((await recognise(LINE, { '4O1': 50, '023': 90, '2137': 90 })).hasDoubtfulNumber, true);
+    assert.equal((await recognise(LINE, { Clinic: 90, '275': 50 })).hasDoubtfulNumber, false);
   });
 });

@@ -6,7 +6,7 @@ import { importedPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
 import { readPages } from '#node/formats/pdf/read/read-pages.ts';
 
 /** A PDF as Chromium writes it, with a cross-reference table and uncompressed objects. */
-function pdf(objects: readonly string[], trailer = ''): Buffer {
+function buildPdf(objects: readonly string[], trailer = ''): Buffer {
   let text = '%PDF-1.4\n';
   const offsets: number[] = [];
   objects.forEach((object, i) => {
@@ -34,20 +34,20 @@ const OBJECTS = [
 
 describe('a PDF from Chromium', () => {
   it('yields its pages in order, with their resources and without active content', () => {
-    const read = readPages(pdf(OBJECTS), 10)!;
-    assert.deepEqual(importedPagesSchema.parse(read), read, 'it survives the schema of the socket');
-    const [page] = read.pages;
+    const imported = readPages(buildPdf(OBJECTS), 10)!;
+    assert.deepEqual(importedPagesSchema.parse(imported), imported, 'it survives the schema of the socket');
+    const [page] = imported.pages;
     assert.equal(page?.width, 200);
     assert.equal(page?.height, 300);
     assert.equal(Buffer.from(page!.content).toString().trim(), CONTENT);
-    assert.deepEqual(read.structure, [
+    assert.deepEqual(imported.structure, [
       { tag: 'Document', alt: null, kids: [{ tag: 'Figure', alt: 'é', kids: [{ page: 0, mark: 0 }] }] },
     ]);
     assert.deepEqual(
-      read.objects.map(({ number }) => number),
+      imported.objects.map(({ number }) => number),
       [5],
     );
-    assert.deepEqual(read.objects[0]?.value, {
+    assert.deepEqual(imported.objects[0]?.value, {
       entries: [
         ['Type', { name: 'Font' }],
         ['Name', { text: Buffer.from('a)A\n') }],
@@ -61,10 +61,10 @@ describe('a PDF from Chromium', () => {
 
   it('is rejected if it is encrypted, or has too many pages, cycles or inconsistent streams', () => {
     const assertRefused = (objects: readonly string[], trailer = ''): void =>
-      assert.equal(readPages(pdf(objects, trailer), 10), null);
+      assert.equal(readPages(buildPdf(objects, trailer), 10), null);
     assertRefused(OBJECTS, '/Encrypt 9 0 R');
     assertRefused(OBJECTS, '/Prev 1');
-    assert.equal(readPages(pdf(OBJECTS), 0), null);
+    assert.equal(readPages(buildPdf(OBJECTS), 0), null);
     assertRefused(OBJECTS.with(1, '<</Type /Pages /Kids [2 0 R] /MediaBox [0 0 1 1]>>'));
     assertRefused(OBJECTS.with(3, '<</Length 99999>> stream\nx\nendstream'));
     assertRefused(OBJECTS.with(3, '<</Length 3 /Filter /FlateDecode>> stream\nxxx\nendstream'));
@@ -75,13 +75,13 @@ describe('a PDF from Chromium', () => {
   });
 
   it('never causes an exception, however it is modified', async () => {
-    const whole = pdf(OBJECTS);
+    const intact = buildPdf(OBJECTS);
     await fc.assert(
       fc.property(
-        fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 6 }),
-        fc.nat(whole.length),
+        fc.array(fc.tuple(fc.nat(intact.length - 1), fc.nat(255)), { maxLength: 6 }),
+        fc.nat(intact.length),
         (changes, length) => {
-          const mutated = Buffer.from(whole);
+          const mutated = Buffer.from(intact);
           for (const [offset, byte] of changes) mutated[offset] = byte;
           readPages(mutated, 10);
           readPages(mutated.subarray(0, length), 10);

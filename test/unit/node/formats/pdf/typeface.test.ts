@@ -14,7 +14,7 @@ it('has ticks, boxes and mathematical signs in bold text', () => {
   for (const character of '✔✓☐★👍≤∑') assert.ok(cache.findFace(character.codePointAt(0)!, BOLD), character);
 });
 
-it('has in bold every character that it has in regular type', () => {
+it('covers the same characters in bold as in regular type', () => {
   for (let codePoint = 0; codePoint < CODE_POINT_END; codePoint += STEP) {
     const isCovered = (style: typeof REGULAR) => cache.findFace(codePoint, style) !== null;
     assert.equal(isCovered(BOLD), isCovered(REGULAR), codePoint.toString(16));

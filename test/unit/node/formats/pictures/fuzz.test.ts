@@ -92,10 +92,11 @@ describe(`a mutated picture, seed ${SEED}`, () => {
     }));
 
   it('has its size and its text read without an error', () => {
-    assert.deepEqual(
-      UNDECODED.map((file) => readDimensions(file)?.width ?? readMetafileText(file)),
-      [72, 72, '\ntext\tmore\n', '\ntext\n'],
-    );
+    const [tiff, webp, wmf, emf] = UNDECODED;
+    for (const file of [tiff, webp]) assert.equal(readDimensions(file)?.width, 72);
+    for (const file of [wmf, emf]) assert.equal(readDimensions(file)?.width, undefined);
+    assert.equal(readMetafileText(wmf), '\ntext\tmore\n');
+    assert.equal(readMetafileText(emf), '\ntext\n');
     return fuzz({
       ...OPTIONS,
       cases: 2_000,

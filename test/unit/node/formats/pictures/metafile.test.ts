@@ -38,11 +38,16 @@ describe('the text of a WMF file', () => {
   });
 
   it('is read up to where the file is cut off', () => {
+    const firstTextEnd = 46;
     for (let length = 0; length < TABLE.length; length += 1)
-      assert.equal(readMetafileText(TABLE.subarray(0, length)).includes('Renée'), length >= 46, `${length}`);
+      assert.equal(
+        readMetafileText(TABLE.subarray(0, length)).includes('Renée'),
+        length >= firstTextEnd,
+        `${length}`,
+      );
   });
 
-  it('stays within its record, and follows records of no size', () => {
+  it('stays within its record, and skips empty records', () => {
     const overlong = record(0x0a32, uint16s(1, 1, 0xffff, 0), padToEven('ab'));
     const file = Buffer.concat([HEADER, Buffer.alloc(12), overlong, textOut(2, 'cd')]);
     assert.equal(readMetafileText(file), '\nab\ncd\n');

@@ -18,10 +18,10 @@ const LETTERHEAD: Letterhead = {
   mailText: '',
 };
 
-function getSummary(language: Language, kind: Notice['kind'], content: Notice['content']) {
+function summariseNotice(language: Language, kind: Notice['kind'], content: Notice['content']) {
   const envelope = { from: 'gateway@example.org', to: 'alice@example.org', messageId: '<1@example.org>' };
-  const pieces = buildNotice({ ...envelope, language, kind, content, letterhead: LETTERHEAD, nowMs: 0 });
-  return summarise(Buffer.concat(pieces));
+  const chunks = buildNotice({ ...envelope, language, kind, content, letterhead: LETTERHEAD, nowMs: 0 });
+  return summarise(Buffer.concat(chunks));
 }
 
 for (const language of LANGUAGES) {
@@ -42,14 +42,14 @@ for (const language of LANGUAGES) {
       subjectPasswordProblem: null,
       recipients,
     });
-    const summary = getSummary(language, 'acknowledge', content);
+    const summary = summariseNotice(language, 'acknowledge', content);
     assert.equal(summary.kind, 'password');
     assert.deepEqual(summary.passwords, passwords);
   });
 
   it(`finds the code in ${language}`, () => {
     const content = codeNotice(language, { site: 'message', code: '12345678', minutes: 10 });
-    const { kind, code } = getSummary(language, 'signInCode', content);
+    const { kind, code } = summariseNotice(language, 'signInCode', content);
     assert.equal(kind, 'code');
     assert.equal(code, '1234 5678');
   });

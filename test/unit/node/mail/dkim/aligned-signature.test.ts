@@ -12,6 +12,7 @@ const buildMessage = (preamble = ''): string =>
   `From: bob@${DOMAIN}\r\nTo: a@example.org\r\nSubject: s\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n` +
   `${preamble}--x\r\n\r\nhello\r\n--x--\r\n`;
 
+/** Returns the signing domain, or the fault. A null `record` makes the DNS lookup fail. */
 async function checkSignature(mail: string, record: string | null = DKIM_RECORD): Promise<string> {
   const octets = toOctets(Buffer.from(mail));
   const parsed = parseMime(octets);
@@ -30,14 +31,14 @@ it('accepts the From domain or a parent, and no other', async () => {
     assert.equal(await checkSignature(await withDkim(buildMessage(), domain)), 'dkim-not-aligned');
 });
 
-it('does not believe the results of other servers', async () => {
+it('ignores the authentication results of other servers', async () => {
   assert.equal(
     await checkSignature(`Authentication-Results: mx; dkim=pass header.d=${DOMAIN}\r\n${buildMessage()}`),
     'dkim-missing',
   );
 });
 
-it('tells a modified message or a testing key from a DNS failure', async () => {
+it('distinguishes a modified message or a testing key from a DNS failure', async () => {
   const signed = await withDkim(buildMessage(), DOMAIN);
   assert.equal(await checkSignature(signed.replace('hello', 'other')), 'dkim-failed');
   assert.equal(await checkSignature(signed, `${DKIM_RECORD}; t=y`), 'dkim-failed');

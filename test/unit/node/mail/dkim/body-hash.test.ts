@@ -60,10 +60,14 @@ describe('the relaxed body hash', () => {
 
   it('notices one irregular byte anywhere among lines of base64', () => {
     const lines = BASE64_LINE.repeat(8);
-    for (let at = 0; at < lines.length; at += 1) {
+    for (let offset = 0; offset < lines.length; offset += 1) {
       for (const byte of '\n\r \t') {
-        const body = lines.slice(0, at) + byte + lines.slice(at + 1);
-        assert.equal(hashInChunks(body, [body.length]), hashByRfc(body), JSON.stringify({ at, byte }));
+        const body = lines.slice(0, offset) + byte + lines.slice(offset + 1);
+        assert.equal(
+          hashInChunks(body, [body.length]),
+          hashByRfc(body),
+          JSON.stringify({ at: offset, byte }),
+        );
       }
     }
   });

@@ -19,31 +19,35 @@ function receivedMessage(
   return { header, octets };
 }
 
-const dns = (records: Readonly<Record<string, string>>): Pick<FetchPort, 'resolveRecords'> => ({
+const dnsWith = (records: Readonly<Record<string, string>>): Pick<FetchPort, 'resolveRecords'> => ({
   resolveRecords: async ({ name, type }): Promise<RecordsResult> => {
     const text = type === 'TXT' ? records[name] : undefined;
     return text === undefined ? { kind: 'none', code: 'ENOTFOUND' } : { kind: 'ok', records: [[text]] };
   },
 });
 const MAIL = 'From: <bob@partner.example>\r\nSubject: x\r\n\r\nHello.\r\n';
-const REJECTS = {
+const REJECT_POLICY = {
   '_dmarc.partner.example': 'v=DMARC1; p=reject',
   'partner.example': 'v=spf1 ip4:8.8.4.4 -all',
 };
 
 describe('the authentication check of an incoming message', () => {
-  it('fails a forgery', async () => {
+  it('fails SPF and DMARC unless the peer is the one that SPF authorises', async () => {
     const { words, results, chain } = await checkMessageAuthentication(
       receivedMessage(MAIL, '8.8.8.8'),
       HOST,
-      dns(REJECTS),
+      dnsWith(REJECT_POLICY),
     );
     assert.deepEqual(words, { spf: 'fail', dkim: 'none', dmarc: 'fail', arc: 'none' });
     assert.match(results, /^gateway\.example\.org;\r\n\t/);
     assert.equal(chain, 'none');
-    const good = await checkMessageAuthentication(receivedMessage(MAIL, '8.8.4.4'), HOST, dns(REJECTS));
-    assert.equal(good.words.spf, 'pass');
-    assert.equal(good.words.dmarc, 'pass');
+    const genuine = await checkMessageAuthentication(
+      receivedMessage(MAIL, '8.8.4.4'),
+      HOST,
+      dnsWith(REJECT_POLICY),
+    );
+    assert.equal(genuine.words.spf, 'pass');
+    assert.equal(genuine.words.dmarc, 'pass');
   });
 
   for (const [from, expected] of [
@@ -77,12 +81,12 @@ describe('the authentication check of an incoming message', () => {
   ])
     it(`reports dmarc=${expected} if other.example sends as ${JSON.stringify(from)}`, async () => {
       const records = {
-        ...REJECTS,
+        ...REJECT_POLICY,
         '_dmarc.other.example': 'v=DMARC1; p=reject',
         'other.example': 'v=spf1 ip4:8.8.8.8 -all',
       };
       const mail = receivedMessage(`From: ${from}\r\n\r\nHello.\r\n`, '8.8.8.8', 'eve@other.example');
-      const { words, results } = await checkMessageAuthentication(mail, HOST, dns(records));
+      const { words, results } = await checkMessageAuthentication(mail, HOST, dnsWith(records));
       assert.equal(words.dmarc, expected);
       assert.equal(/dmarc=(\w+)/.exec(results)?.[1] ?? 'none', expected);
     });
@@ -91,7 +95,7 @@ describe('the authentication check of an incoming message', () => {
     const { words, results } = await checkMessageAuthentication(
       receivedMessage(MAIL, '10.0.0.5'),
       HOST,
-      dns(REJECTS),
+      dnsWith(REJECT_POLICY),
     );
     assert.equal(words.spf, 'none');
     assert.equal(words.dmarc, 'none');
@@ -99,23 +103,23 @@ describe('the authentication check of an incoming message', () => {
   });
 
   it('continues if DNS does not respond, and then adds no seal', async () => {
-    const silent: Pick<FetchPort, 'resolveRecords'> = {
+    const silentDns: Pick<FetchPort, 'resolveRecords'> = {
       resolveRecords: async () => ({ kind: 'timeout', detail: 'no answer' }),
     };
     const signed = `DKIM-Signature: v=1; a=rsa-sha256; d=partner.example; s=s; h=from; bh=eA==; b=eA==\r\n${MAIL}`;
     const { words, chain } = await checkMessageAuthentication(
       receivedMessage(signed, '8.8.8.8'),
       HOST,
-      silent,
+      silentDns,
     );
     assert.equal(words.spf, 'temperror');
     assert.equal(words.dmarc, 'temperror');
     assert.equal(chain, null);
   });
 
-  it('limits its DNS queries, however many signatures there are', async () => {
+  it('limits its DNS queries and the length of its result lines, however many signatures there are', async () => {
     let lookupCount = 0;
-    const counting: Pick<FetchPort, 'resolveRecords'> = {
+    const countingDns: Pick<FetchPort, 'resolveRecords'> = {
       async resolveRecords() {
         lookupCount += 1;
         return { kind: 'none', code: 'ENOTFOUND' };
@@ -128,13 +132,14 @@ describe('the authentication check of an incoming message', () => {
     const { results } = await checkMessageAuthentication(
       receivedMessage(fields.join('') + MAIL, '8.8.8.8'),
       HOST,
-      counting,
+      countingDns,
     );
-    assert.ok(lookupCount <= 80, `${lookupCount} questions`);
-    assert.ok(Math.max(...results.split('\r\n').map((line) => line.length)) <= 998);
+    assert.ok(lookupCount <= 80, `${lookupCount} queries`);
+    const longestLine = Math.max(...results.split('\r\n').map((line) => line.length));
+    assert.ok(longestLine <= 998, 'a line exceeds the limit of RFC 5322 §2.1.1');
   });
 
-  it('writes no line break from untrusted input, and never rejects', async () => {
+  it('writes no line break from untrusted input, and never throws', async () => {
     const malformed = [
       'From: <a@x.example>, <b@y.example>\r\nFrom: c\r\n\r\n',
       '\r\n',
@@ -144,7 +149,7 @@ describe('the authentication check of an incoming message', () => {
     ];
     for (const text of malformed) {
       const mail = receivedMessage(text, '8.8.8.8', '"a;b\r\nX-Evil: 1"@partner.example');
-      const { results } = await checkMessageAuthentication(mail, HOST, dns(REJECTS));
+      const { results } = await checkMessageAuthentication(mail, HOST, dnsWith(REJECT_POLICY));
       for (const line of results.split('\r\n').slice(1)) assert.match(line, /^\t[\x20-\x7e]{0,998}$/);
     }
   });

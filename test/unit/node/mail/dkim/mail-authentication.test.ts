@@ -5,14 +5,14 @@ import { createMailAuthentication } from '#node/mail/dkim/mail-authentication.ts
 
 /** Whether the message gets as far as the configuration of the checks, which is the first step. */
 async function isConsidered(listener: string, authenticatedAs: string | null): Promise<boolean> {
-  let isAsked = false;
+  let wasConfigurationRead = false;
   const signing = () => {
-    isAsked = true;
+    wasConfigurationRead = true;
     return { checks: { listeners: [] } };
   };
   const mail = { header: { session: { zone: 'outside', listener, authenticatedAs } } };
   await createMailAuthentication({ signing } as never).check(mail as never);
-  return isAsked;
+  return wasConfigurationRead;
 }
 
 it('skips messages that were written in a browser', async () => {

@@ -28,7 +28,7 @@ const summarise = ({ results }: Pick<DKIMVerifyResult, 'results'>): unknown[] =>
 
 it('agrees with mailauth on intact and modified messages, in chunks of any size', async () => {
   const text = fc.string({ unit: fc.constantFrom('\r\n', '\n', '\r', ' ', '\t', 'word'), maxLength: 20 });
-  const seen = new Set<string>();
+  const distinctResults = new Set<string>();
   const property = fc.asyncProperty(
     text,
     text,
@@ -41,12 +41,12 @@ it('agrees with mailauth on intact and modified messages, in chunks of any size'
           summarise(verified),
           summarise(await dkimVerify(message, { resolver, strict: true })),
         );
-        for (const { status } of verified.results) seen.add(status.result);
+        for (const { status } of verified.results) distinctResults.add(status.result);
       }
     },
   );
   await fc.assert(property, { seed: 6376, numRuns: 40 });
-  assert.ok(seen.has('pass') && seen.size > 1, [...seen].join());
+  assert.ok(distinctResults.has('pass') && distinctResults.size > 1, [...distinctResults].join());
 });
 
 it('uses our body hash for relaxed signatures without a length limit', async () => {

@@ -14,9 +14,9 @@ function startWatching(untilMs: number | null) {
   const ledger = { offline: { status: async () => ({ untilMs }) } } as never;
   const watch = watchGateways({ follow }, ledger, () => nowMs);
   return {
-    see: (...others: object[]) =>
+    publishView: (...others: object[]) =>
       onView({ self: 'a', quorum: true, members: [{ node: 'a', alive: true }, ...others] } as never),
-    after(ms: number) {
+    expectsChangesAfter(ms: number) {
       nowMs += ms;
       return watch.mayHaveUnmergedChanges();
     },
@@ -26,22 +26,22 @@ function startWatching(untilMs: number | null) {
 const standby = (alive: boolean) => ({ node: 'b', role: 'standby', alive });
 
 it('expects changes while a gateway is unreachable, and for two minutes after its return or a start', async () => {
-  const { see, after } = startWatching(1);
+  const { publishView, expectsChangesAfter } = startWatching(1);
   for (let outage = 0; outage < 2; outage++) {
-    assert.equal(await after(86_400_000), true);
-    see(standby(true));
-    assert.equal(await after(119_000), true);
-    see(standby(true));
-    assert.equal(await after(1000), false);
-    see(standby(false));
+    assert.equal(await expectsChangesAfter(86_400_000), true);
+    publishView(standby(true));
+    assert.equal(await expectsChangesAfter(119_000), true);
+    publishView(standby(true));
+    assert.equal(await expectsChangesAfter(1000), false);
+    publishView(standby(false));
   }
 });
 
 it('expects none from a witness, or if offline operation is off', async () => {
-  const alone = startWatching(1);
-  alone.see({ node: 'w', role: 'witness', alive: false });
-  assert.equal(await alone.after(0), false);
-  const off = startWatching(null);
-  off.see(standby(false));
-  assert.equal(await off.after(0), false);
+  const withWitness = startWatching(1);
+  withWitness.publishView({ node: 'w', role: 'witness', alive: false });
+  assert.equal(await withWitness.expectsChangesAfter(0), false);
+  const disabled = startWatching(null);
+  disabled.publishView(standby(false));
+  assert.equal(await disabled.expectsChangesAfter(0), false);
 });

@@ -39,10 +39,10 @@ import { factsAbout } from '#test/support/node/mail/pipeline/known-users.ts';
 
 const fromChoices = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
 const HOSPITAL = fromChoices({ content: ['health'] });
-const ALWAYS = ruleSetTemplate('everything-or-pdf');
+const ALWAYS_ENCRYPT = ruleSetTemplate('everything-or-pdf');
 const RULE_SETS = [
   HOSPITAL,
-  ALWAYS,
+  ALWAYS_ENCRYPT,
   ruleSetTemplate('where-possible'),
   fromChoices({ withoutKey: 'bounce' }),
 ];
@@ -146,7 +146,7 @@ describe('a bounce', () => {
   });
 
   it('loses its subject if exceptions may have left the conversation unmarked', async () => {
-    const ruleSet = { ...ALWAYS, conversationExceptions: ['*@partner.example'] };
+    const ruleSet = { ...ALWAYS_ENCRYPT, conversationExceptions: ['*@partner.example'] };
     assert.doesNotMatch((await send(ruleSet, BOUNCES.Postfix!)).sent, PROTECTED_TEXT);
   });
 
@@ -157,7 +157,7 @@ describe('a bounce', () => {
     assert.match(sent, /^Original-Recipient: rfc822; alice@example.org\r\nFinal-Recipient:/m);
   });
 
-  it('is not assumed of a file from the postmaster', async () => {
+  it('is distinguished from a file that the postmaster sends', async () => {
     const text =
       'From: postmaster@example.org\nContent-Type: application/gzip\nContent-Disposition: attachment; filename=r.xml.gz\n\ndata\n';
     assert.equal((await send(HOSPITAL, { sender: null, text })).method, 'hold');
@@ -218,7 +218,7 @@ describe('an out-of-office reply', () => {
         assert.ok(sent.includes(AWAY), sent);
         assert.ok(sent.includes(SUBJECT), sent);
       }
-      assert.ok((await send(ALWAYS, reply)).sent.endsWith(`\r\n\r\n${AWAY}\r\n`));
+      assert.ok((await send(ALWAYS_ENCRYPT, reply)).sent.endsWith(`\r\n\r\n${AWAY}\r\n`));
       const toPartner = await send(HOSPITAL, reply, {
         to: 'bob@partner.example',
         marks: CONVERSATION_MARK.encrypted,
@@ -226,13 +226,13 @@ describe('an out-of-office reply', () => {
       assert.equal(toPartner.method, 'smime');
     });
 
-  it('loses its text if that quotes, is no absence notice, or is what a rule protects', async () => {
+  it('loses a text that quotes the original, announces no absence, or matches a content rule', async () => {
     for (const [ruleSet, content] of [
-      [ALWAYS, `${AWAY}\n\n> ${BODY}`],
-      [ALWAYS, `${AWAY}\n\nOn Monday you wrote: ${BODY}`],
-      [ALWAYS, BODY],
-      [ALWAYS, 'We are pleased to say that your test is back, and is not positive.'],
-      [ALWAYS, 'Hiermit genehmige ich Ihren Antrag auf Elternzeit. Der positive Befund liegt vor.'],
+      [ALWAYS_ENCRYPT, `${AWAY}\n\n> ${BODY}`],
+      [ALWAYS_ENCRYPT, `${AWAY}\n\nOn Monday you wrote: ${BODY}`],
+      [ALWAYS_ENCRYPT, BODY],
+      [ALWAYS_ENCRYPT, 'We are pleased to say that your test is back, and is not positive.'],
+      [ALWAYS_ENCRYPT, 'Hiermit genehmige ich Ihren Antrag auf Elternzeit. Der positive Befund liegt vor.'],
       [HOSPITAL, `${AWAY} ${BODY}, NHS number 943 476 5919`],
     ] as const) {
       const { method, sent } = await send(ruleSet, sieveReply(content));
@@ -247,20 +247,20 @@ describe('an out-of-office reply', () => {
     assert.match(trace, /content are left out, and only a standard notice is sent.*NHS number × 1/s);
   });
 
-  it('from an Exchange server that does not name its source is known by its subject', async () => {
+  it('from an Exchange server that does not name its source is recognised by its subject', async () => {
     const withSubject = (subject: string) => ({
       sender: null,
       text: `From: alice@example.org\nSubject: ${subject}\nAuto-Submitted: auto-generated\n\nI am away.\n`,
     });
-    assert.equal((await send(ALWAYS, withSubject('Automatic reply: Offer'))).method, null);
-    assert.notEqual((await send(ALWAYS, withSubject('Your appointment'))).method, null);
+    assert.equal((await send(ALWAYS_ENCRYPT, withSubject('Automatic reply: Offer'))).method, null);
+    assert.notEqual((await send(ALWAYS_ENCRYPT, withSubject('Your appointment'))).method, null);
   });
 
-  it('is not assumed of a message that has a sender or does not claim to reply', async () => {
+  it('is distinguished from a message that has a sender or does not claim to reply', async () => {
     const reply = sieveReply(`${AWAY} ${BODY}`);
     const generated = { ...reply, text: reply.text.replace('auto-replied', 'auto-generated') };
     for (const sample of [{ ...reply, sender: 'alice@example.org' }, generated]) {
-      const { method, sent } = await send(ALWAYS, sample);
+      const { method, sent } = await send(ALWAYS_ENCRYPT, sample);
       assert.equal(method, 'pdf');
       assert.ok(sent.includes(BODY));
     }
@@ -271,21 +271,21 @@ describe('an out-of-office reply', () => {
 
     it('needs no password, and has its own text only when encrypted', async () => {
       for (const marks of [0, ...PROTECTED_MARKS]) {
-        const { method, sent } = await send(ALWAYS, reply, { marks });
+        const { method, sent } = await send(ALWAYS_ENCRYPT, reply, { marks });
         assert.equal(method, null);
         assert.match(sent, /alice@example.org is away/);
         assert.ok(!sent.includes(AWAY), sent);
         assert.ok(!sent.includes(SUBJECT), sent);
       }
-      const { method, sent } = await send(ALWAYS, reply, { to: 'bob@partner.example' });
+      const { method, sent } = await send(ALWAYS_ENCRYPT, reply, { to: 'bob@partner.example' });
       assert.equal(method, 'smime');
       assert.ok(sent.includes(AWAY));
     });
 
-    it('is not assumed of another inbox rule’s reply, or of a redirected message', async () => {
+    it('is distinguished from another inbox rule’s reply and from a redirected message', async () => {
       const template = { ...reply, text: reply.text.replace(AWAY, BODY) };
       for (const sample of [template, { ...reply, sender: 'carol@example.org' }])
-        assert.equal((await send(ALWAYS, sample)).method, 'pdf');
+        assert.equal((await send(ALWAYS_ENCRYPT, sample)).method, 'pdf');
     });
   });
 
@@ -297,7 +297,7 @@ describe('an out-of-office reply', () => {
         { actions: [{ do: 'encrypt', methods: ['tls'], otherwise: 'back-to-sender', headers: 'copied' }] },
       ],
     };
-    const ruleSet = { ...ALWAYS, rules: [partners, ...ALWAYS.rules] };
+    const ruleSet = { ...ALWAYS_ENCRYPT, rules: [partners, ...ALWAYS_ENCRYPT.rules] };
     assert.equal((await send(ruleSet, sieveReply(AWAY), { hasVerifiedTls: true })).method, 'tls');
     for (const sample of [sieveReply(AWAY), BOUNCES.Postfix!]) {
       const { sent } = await send(ruleSet, sample);
@@ -349,7 +349,7 @@ it('a header field alone neither exempts a message from encryption nor removes i
     { sender: null, text: message('Auto-Submitted: auto-generated') },
   ];
   for (const sample of forged) {
-    const results = [await send(HOSPITAL, sample), await send(ALWAYS, sample)];
+    const results = [await send(HOSPITAL, sample), await send(ALWAYS_ENCRYPT, sample)];
     assert.deepEqual(
       results.map(({ method }) => method),
       ['webmail', 'pdf'],

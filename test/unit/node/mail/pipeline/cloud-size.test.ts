@@ -7,8 +7,8 @@ import type { Protector } from '#node/mail/pipeline/contracts/rewritten-mail.ts'
 import { withCloudSizeLimit } from '#node/mail/pipeline/protect/protect.ts';
 
 const MEGABYTE = 1024 * 1024;
-const done = { chunks: [], sevenBit: true };
-const protector: Protector = async () => done;
+const protectedCopy = { chunks: [], sevenBit: true };
+const protector: Protector = async () => protectedCopy;
 const buildMessage = (megabytes: number) =>
   ({ octets: { sizeBytes: megabytes * MEGABYTE } }) as MessageVersion;
 const group = {
@@ -17,10 +17,10 @@ const group = {
 } as unknown as CopyGroup;
 
 it("the size limit for a message routed through a cloud is a third below the cloud's own", async () => {
-  const bounded = withCloudSizeLimit(protector, { in: {}, out: 'contoso' });
-  assert.equal(await bounded(buildMessage(80), group, []), done);
-  const refused = await bounded(buildMessage(83), group, []);
-  assert.equal('failure' in refused && refused.failure, 'message-too-large');
+  const viaCloud = withCloudSizeLimit(protector, { in: {}, out: 'contoso' });
+  assert.equal(await viaCloud(buildMessage(80), group, []), protectedCopy);
+  const tooLarge = await viaCloud(buildMessage(83), group, []);
+  assert.equal('failure' in tooLarge && tooLarge.failure, 'message-too-large');
   const direct = withCloudSizeLimit(protector, { in: { 'alice@contoso.example': 'contoso' }, out: null });
-  assert.equal(await direct(buildMessage(83), group, []), done);
+  assert.equal(await direct(buildMessage(83), group, []), protectedCopy);
 });

@@ -5,7 +5,7 @@ import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { composeNotice } from '#node/mail/pipeline/notify/compose-notice.ts';
 
-function compose(code: string): Promise<Uint8Array[]> {
+function composeWithKeyError(code: string): Promise<Uint8Array[]> {
   const callMain = async (method: string) => {
     if (method === 'signingKeys') throw Object.assign(new Error(code), { code });
     return buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en');
@@ -22,6 +22,6 @@ function compose(code: string): Promise<Uint8Array[]> {
 }
 
 it("sends a notification unsigned if its sender's keys cannot be recorded, but waits for an ordered certificate", async () => {
-  assert.match(Buffer.concat(await compose('no-quorum')).toString(), /^Subject: A message/m);
-  await assert.rejects(compose('certificate-pending'), { code: 'certificate-pending' });
+  assert.match(Buffer.concat(await composeWithKeyError('no-quorum')).toString(), /^Subject: A message/m);
+  await assert.rejects(composeWithKeyError('certificate-pending'), { code: 'certificate-pending' });
 });

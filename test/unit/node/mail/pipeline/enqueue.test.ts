@@ -27,7 +27,7 @@ after(async () => {
   }
 });
 
-function gateway() {
+function createGateway() {
   const folder = sendFolder();
   folders.push(folder);
   const { layout, writer } = folder;
@@ -51,62 +51,80 @@ function enqueue(message: ProtectedMail, isRetry: boolean, ports: PipelinePorts)
   return enqueueMessage({ ...message, outgoing }, isRetry, ports);
 }
 
-const rcpt = (name: string) => ({ address: `${name}@o.example` });
+const toRecipient = (name: string) => ({ address: `${name}@o.example` });
 
-function mail(ends: { leave?: string[]; hold?: [string, string][]; back?: string[] }): ProtectedMail {
+function buildMessage(ends: {
+  deliver?: string[];
+  hold?: [name: string, reason: string][];
+  bounce?: string[];
+}): ProtectedMail {
   const octets = toOctets(Buffer.from('From: a@x.example\r\n\r\nhello\r\n'));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const names = [...(ends.leave ?? []), ...(ends.hold ?? []).map(([name]) => name), ...(ends.back ?? [])];
+  const names = [...(ends.deliver ?? []), ...(ends.hold ?? []).map(([name]) => name), ...(ends.bounce ?? [])];
   const header = {
     v: 1,
     spoolId: 'gateway-1.1.0123456789ABCDEFGHJKMNPQRS',
-    envelope: { sender: 'a@x.example', recipients: names.map(rcpt), body: '7BIT', smtpUtf8: false, dsn: {} },
+    envelope: {
+      sender: 'a@x.example',
+      recipients: names.map(toRecipient),
+      body: '7BIT',
+      smtpUtf8: false,
+      dsn: {},
+    },
     session: { zone: 'inside', receivedAtMs: 0 },
   } as unknown as SpoolHeader;
-  const outgoing = (ends.leave ?? []).map(
+  const outgoing = (ends.deliver ?? []).map(
     (name, index) =>
       ({
         index,
-        recipients: [rcpt(name)],
-        originalRecipients: [rcpt(name).address],
-        copy: { deliverTo: rcpt(name).address, untouched: true, protection: { sign: null, encrypt: null } },
+        recipients: [toRecipient(name)],
+        originalRecipients: [toRecipient(name).address],
+        copy: {
+          deliverTo: toRecipient(name).address,
+          untouched: true,
+          protection: { sign: null, encrypt: null },
+        },
         zone: 'outside',
         sevenBit: true,
         chunks: octets.chunks(),
       }) as unknown as OutgoingMail,
   );
-  const whole = {
+  const original = {
     header,
     octets,
     entity: parsed.value,
     facts: { zone: 'inside', subject: '' },
     recipientFacts: new Map(),
     outgoing,
-    bounced: (ends.back ?? []).map((name) => ({
-      recipient: rcpt(name),
+    bounced: (ends.bounce ?? []).map((name) => ({
+      recipient: toRecipient(name),
       failure: 'recipient-key-missing',
       text: '',
     })),
-    quarantined: (ends.hold ?? []).map(([name, reason]) => ({ recipient: rcpt(name), reason, waitsFor: [] })),
+    quarantined: (ends.hold ?? []).map(([name, reason]) => ({
+      recipient: toRecipient(name),
+      reason,
+      waitsFor: [],
+    })),
     notices: [],
     plans: [],
   };
-  return whole as unknown as ProtectedMail;
+  return original as unknown as ProtectedMail;
 }
 
 describe('an additional copy', () => {
   it('requests no delivery reports, because the sender does not know about it', async () => {
-    const { ports } = gateway();
+    const { ports } = createGateway();
     const headers: QueueHeader[] = [];
     const queue = { write: async (copies: QueueCopy[]) => headers.push(...copies.map((c) => c.header)) };
-    const whole = mail({ leave: ['b', 'archive'] });
-    const outgoing = whole.outgoing.map((copy, i) => ({
+    const original = buildMessage({ deliver: ['b', 'archive'] });
+    const outgoing = original.outgoing.map((copy, i) => ({
       ...copy,
       recipients: copy.recipients.map((r) => ({ ...r, notify: ['SUCCESS', 'FAILURE'] as const })),
       ...(i === 1 && { isExtraCopy: true as const }),
     }));
-    await enqueue({ ...whole, outgoing }, false, { ...ports, queue } as unknown as PipelinePorts);
+    await enqueue({ ...original, outgoing }, false, { ...ports, queue } as unknown as PipelinePorts);
     const notifyOptions = headers.map(({ kind, envelope }) => [kind, envelope.recipients[0]?.notify]);
     assert.deepEqual(notifyOptions, [
       ['mail', ['SUCCESS', 'FAILURE']],
@@ -117,14 +135,14 @@ describe('an additional copy', () => {
 
 describe('the copy of a portal reply', () => {
   it('gets a DKIM signature, unlike other mail that comes from outside and leaves again', async () => {
-    const { ports } = gateway();
+    const { ports } = createGateway();
     const copies: OutgoingCopy[] = [];
     const queue = { write: async (written: OutgoingCopy[]) => copies.push(...written) };
-    const whole = mail({ leave: ['b'] });
-    const facts = { ...whole.facts, zone: 'outside' } as const;
+    const original = buildMessage({ deliver: ['b'] });
+    const facts = { ...original.facts, zone: 'outside' } as const;
     const portalCopy = { sender: 'a@x.example', recipient: 'b@o.example', writer: 'a@x.example' };
-    for (const header of [{ ...whole.header, portalCopy }, whole.header])
-      await enqueue({ ...whole, facts, header }, false, {
+    for (const header of [{ ...original.header, portalCopy }, original.header])
+      await enqueue({ ...original, facts, header }, false, {
         ...ports,
         queue,
       } as unknown as PipelinePorts);
@@ -137,8 +155,8 @@ describe('the copy of a portal reply', () => {
 
 describe('recipients who share a queue entry', () => {
   it('are each reported with their own address, so that one delivery does not count for all', async () => {
-    const whole = mail({ leave: ['b', 'c'] });
-    const [b, c] = whole.outgoing as [OutgoingMail, OutgoingMail];
+    const original = buildMessage({ deliver: ['b', 'c'] });
+    const [b, c] = original.outgoing as [OutgoingMail, OutgoingMail];
     const shared = {
       ...b,
       recipients: [...b.recipients, ...c.recipients],
@@ -151,9 +169,9 @@ describe('recipients who share a queue entry', () => {
       end: {},
     }));
     const { recipients } = await enqueue(
-      { ...whole, outgoing: [shared], plans } as unknown as ProtectedMail,
+      { ...original, outgoing: [shared], plans } as unknown as ProtectedMail,
       false,
-      gateway().ports,
+      createGateway().ports,
     );
     assert.deepEqual(
       recipients.map(({ copies }) => copies.map(({ deliverTo }) => deliverTo)),
@@ -164,21 +182,21 @@ describe('recipients who share a queue entry', () => {
 
 describe('a message that is quarantined for some recipients', () => {
   it('is not sent to the others if quarantining fails, because each retry would send it again', async () => {
-    const { folder, ports } = gateway();
+    const { folder, ports } = createGateway();
     mkdirSync(dirname(folder.layout.spoolQuarantine), { recursive: true });
     writeFileSync(folder.layout.spoolQuarantine, 'in the way');
-    await assert.rejects(enqueue(mail({ leave: ['b'], hold: [['c', 'x']] }), false, ports));
+    await assert.rejects(enqueue(buildMessage({ deliver: ['b'], hold: [['c', 'x']] }), false, ports));
     assert.deepEqual(folder.queued(), []);
   });
 
   it('is stored once for all recipients with the same reason', async () => {
-    const { folder, ports } = gateway();
+    const { folder, ports } = createGateway();
     const hold: [string, string][] = [
       ['b', 'no key'],
       ['c', 'no key'],
       ['d', 'by rule'],
     ];
-    for (let run = 0; run < 2; run++) await enqueue(mail({ hold }), false, ports);
+    for (let run = 0; run < 2; run++) await enqueue(buildMessage({ hold }), false, ports);
     const { spoolQuarantine } = folder.layout;
     const files = readdirSync(spoolQuarantine).filter((name) => name.endsWith('.sgf'));
     const recipients = files.map((name) => {
@@ -192,22 +210,22 @@ describe('a message that is quarantined for some recipients', () => {
 
 describe('a retried message', () => {
   it('clears the quarantine entries of recipients it can now be sent to, and no others', async () => {
-    const { folder, ports } = gateway();
+    const { folder, ports } = createGateway();
     const { spoolQuarantine } = folder.layout;
     const countQuarantined = (): number =>
       readdirSync(spoolQuarantine).filter((name) => name.endsWith('.sgf')).length;
-    await enqueue(mail({ hold: [['z', 'of an earlier part']] }), false, ports);
-    const full = { write: () => Promise.reject(new Error('the queue is full')) };
-    const first = mail({
-      leave: ['b'],
+    await enqueue(buildMessage({ hold: [['z', 'of an earlier part']] }), false, ports);
+    const fullQueue = { write: () => Promise.reject(new Error('the queue is full')) };
+    const first = buildMessage({
+      deliver: ['b'],
       hold: [
         ['c', 'no key'],
         ['d', 'by rule'],
       ],
     });
-    await assert.rejects(enqueue(first, false, { ...ports, queue: full } as unknown as PipelinePorts));
+    await assert.rejects(enqueue(first, false, { ...ports, queue: fullQueue } as unknown as PipelinePorts));
     assert.equal(countQuarantined(), 3);
-    await enqueue(mail({ leave: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
+    await enqueue(buildMessage({ deliver: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
     assert.equal(countQuarantined(), 2);
     assert.equal(folder.queued().length, 2);
   });
@@ -215,48 +233,51 @@ describe('a retried message', () => {
 
 describe('a bounced message', () => {
   it('is reported for all recipients if its second run bounces more of them', async () => {
-    const { folder, ports } = gateway();
-    await enqueue(mail({ back: ['b'] }), false, ports);
-    await enqueue(mail({ back: ['b'] }), false, ports);
+    const { folder, ports } = createGateway();
+    await enqueue(buildMessage({ bounce: ['b'] }), false, ports);
+    await enqueue(buildMessage({ bounce: ['b'] }), false, ports);
     assert.equal(folder.queued().length, 1);
-    await enqueue(mail({ back: ['b', 'c'] }), false, ports);
+    await enqueue(buildMessage({ bounce: ['b', 'c'] }), false, ports);
     assert.equal(folder.queued().length, 2);
   });
 });
 
 describe('a message whose attachments go to webmail', () => {
-  const split = (): ProtectedMail => {
-    const whole = mail({ leave: ['mia', 'mia'] });
-    const [text, mailboxCopy] = whole.outgoing as [OutgoingMail, OutgoingMail];
+  const buildSplitMessage = (): ProtectedMail => {
+    const original = buildMessage({ deliver: ['mia', 'mia'] });
+    const [text, mailboxCopy] = original.outgoing as [OutgoingMail, OutgoingMail];
     const mailbox = { servers: ['dmz'], delivery: { record: {} }, headerBytes: 0, notification: null };
     return {
-      ...whole,
+      ...original,
       outgoing: [
         { ...text, mailboxCopyIndex: 1 },
         { ...mailboxCopy, mailbox },
       ],
     };
   };
-  const run = async (left: (copies: readonly QueueCopy[]) => string[]): Promise<readonly OutgoingCopy[]> => {
-    const ports = { ...gateway().ports, keys: { mac: async () => new Uint8Array(32) } as never };
+  /** Queues the message twice, and returns what the retry writes once the picked entries were sent. */
+  const queueAgain = async (
+    pickSentIds: (copies: readonly QueueCopy[]) => string[],
+  ): Promise<readonly OutgoingCopy[]> => {
+    const ports = { ...createGateway().ports, keys: { mac: async () => new Uint8Array(32) } as never };
     const written: OutgoingCopy[] = [];
     const queue = { write: async (copies: readonly OutgoingCopy[]) => void written.push(...copies) };
-    await enqueue(split(), false, { ...ports, queue });
-    const again = new Set(left(written));
+    await enqueue(buildSplitMessage(), false, { ...ports, queue });
+    const sentIds = new Set(pickSentIds(written));
     written.length = 0;
-    await enqueue(split(), true, { ...ports, queue, progressEntries: again });
+    await enqueue(buildSplitMessage(), true, { ...ports, queue, progressEntries: sentIds });
     return written;
   };
 
   it('is queued to follow the attachments', async () => {
-    const [mailboxCopy, ...others] = await run(() => []);
+    const [mailboxCopy, ...others] = await queueAgain(() => []);
     assert.equal(others.length, 0);
     assert.equal(mailboxCopy?.header.webmail?.server, 'dmz');
     assert.equal(mailboxCopy?.followedBy?.length, 1);
   });
 
   it('is not lost with a gateway that has sent only the files', async () => {
-    const [next, ...others] = await run(([mailboxCopy]) => [mailboxCopy?.header.queueId ?? '']);
+    const [next, ...others] = await queueAgain(([mailboxCopy]) => [mailboxCopy?.header.queueId ?? '']);
     assert.equal(others.length, 0);
     assert.equal(next?.header.webmail, undefined);
     assert.match(Buffer.concat([...(next?.chunks ?? [])]).toString(), /hello/);

@@ -27,8 +27,8 @@ function outcome(copies, { encrypt = 'smime', header = {}, ...rest } = {}) {
   return { header, recipients: [{ plan, queued, ...rest }] };
 }
 
-const listUnfinished = (outcomes, ...left) =>
-  filterUnfinishedOutcomes(outcomes, new Set([BOB]), new Set(left))
+const listUnfinished = (outcomes, ...sentIds) =>
+  filterUnfinishedOutcomes(outcomes, new Set([BOB]), new Set(sentIds))
     .flatMap(({ recipients }) => recipients)
     .flatMap(({ queued, held }) => [
       ...queued.flatMap(({ queueIds }) => queueIds),

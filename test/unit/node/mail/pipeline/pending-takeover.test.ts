@@ -15,11 +15,11 @@ it('stops waiting for a takeover that does not come, and raises an alert', async
   let nowMs = Date.now();
   const store = openMarkStore(conversations, () => nowMs);
   const alerts = conversationCatchUpAlerts({ conversations });
-  const observe = async () => [store.state(), (await alerts(nowMs)).length];
+  const observe = async () => ({ state: store.state(), alertCount: (await alerts(nowMs)).length });
 
-  assert.deepEqual(await observe(), ['complete', 0]);
+  assert.deepEqual(await observe(), { state: 'complete', alertCount: 0 });
   writeFileSync(takeoverFlagPath(conversations), '');
-  assert.deepEqual(await observe(), ['pending', 0]);
+  assert.deepEqual(await observe(), { state: 'pending', alertCount: 0 });
   nowMs += HOUR_MS;
-  assert.deepEqual(await observe(), ['incomplete', 1]);
+  assert.deepEqual(await observe(), { state: 'incomplete', alertCount: 1 });
 });

@@ -5,7 +5,7 @@ import type { OutgoingMail } from '#domain/mail/stages.ts';
 import { indexRecipientResults } from '#node/mail/pipeline/contracts/report.ts';
 
 describe("a recipient's outcome", () => {
-  it('is the first quarantine or bounce, and each copy once, in order', () => {
+  it('lists each of their copies once and in order, with their first quarantine or bounce', () => {
     const copies = [['a', 'b', 'a'], ['b'], ['a']];
     const outgoing = copies.map(
       (originalRecipients, index) => ({ index, originalRecipients }) as unknown as OutgoingMail,
@@ -18,15 +18,15 @@ describe("a recipient's outcome", () => {
     const bounced = [{ recipient: { address: 'b' }, failure: 'recipient-key-missing', text: '' } as const];
     const results = ['a', 'b', 'c'].map(indexRecipientResults({ outgoing, quarantined, bounced }));
     assert.deepEqual(
-      results.map((result) => [
-        result.copies.map(({ index }) => index),
-        result.quarantined?.reason,
-        result.bounced?.failure,
-      ]),
+      results.map((result) => ({
+        copies: result.copies.map(({ index }) => index),
+        quarantineReason: result.quarantined?.reason,
+        failure: result.bounced?.failure,
+      })),
       [
-        [[0, 2], undefined, undefined],
-        [[0, 1], undefined, 'recipient-key-missing'],
-        [[], 'first', undefined],
+        { copies: [0, 2], quarantineReason: undefined, failure: undefined },
+        { copies: [0, 1], quarantineReason: undefined, failure: 'recipient-key-missing' },
+        { copies: [], quarantineReason: 'first', failure: undefined },
       ],
     );
   });

@@ -6,28 +6,28 @@ import { unsentCopies } from '#node/mail/pipeline/enqueue/unsent-copies.ts';
 
 const copy = (queueId: string, followedBy?: OutgoingCopy[]): OutgoingCopy =>
   ({ header: { queueId }, chunks: [], ...(followedBy && { followedBy }) }) as unknown as OutgoingCopy;
-const notification = copy('told');
+const notification = copy('notification');
 const copies = [copy('one', [notification]), copy('two', [notification]), copy('notice')];
-const getIds = (...left: string[]): string[] =>
-  unsentCopies(copies, new Set(left)).map(
+const listUnsentIds = (...sentIds: string[]): string[] =>
+  unsentCopies(copies, new Set(sentIds)).map(
     ({ header, followedBy = [] }) => header.queueId + followedBy.map((next) => `+${next.header.queueId}`),
   );
 
 describe('what remains to be sent of a message', () => {
   it("is everything for one of the gateway's own messages", () => {
-    assert.deepEqual(getIds(), ['one+told', 'two+told', 'notice']);
+    assert.deepEqual(listUnsentIds(), ['one+notification', 'two+notification', 'notice']);
   });
   it('is only the notification if the message is already in the mailbox', () => {
-    assert.deepEqual(getIds('one', 'two', 'notice'), ['told']);
+    assert.deepEqual(listUnsentIds('one', 'two', 'notice'), ['notification']);
   });
   it('requests no proof of delivery for the notification about a message that has bounced', () => {
-    const proved = { header: { queueId: 'note', proof: { mailbox: {} } } } as OutgoingCopy;
-    const hasProof = (...left: string[]): boolean =>
-      'proof' in unsentCopies([copy('one', [proved])], new Set(left))[0]!.header;
+    const withProof = { header: { queueId: 'note', proof: { mailbox: {} } } } as OutgoingCopy;
+    const hasProof = (...sentIds: string[]): boolean =>
+      'proof' in unsentCopies([copy('one', [withProof])], new Set(sentIds))[0]!.header;
     assert.equal(hasProof('one'), true);
     assert.equal(hasProof('one', 'one.f1.0'), false);
   });
   it('is never a second notification', () => {
-    assert.deepEqual(getIds('one', 'told'), ['two', 'notice']);
+    assert.deepEqual(listUnsentIds('one', 'notification'), ['two', 'notice']);
   });
 });

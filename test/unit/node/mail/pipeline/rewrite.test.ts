@@ -11,12 +11,16 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/pipeline/rewrite/rewrite-version.ts';
 
-async function stamp(
+interface Options {
+  readonly untouched?: boolean;
+  readonly allRecipientsInternal?: boolean;
+  readonly subjectMarkers?: SubjectMarkers;
+}
+
+async function rewrite(
   zone: 'inside' | 'outside',
   text: string,
-  untouched = false,
-  allRecipientsInternal = false,
-  subjectMarkers?: SubjectMarkers,
+  { untouched = false, allRecipientsInternal = false, subjectMarkers }: Options = {},
 ): Promise<string> {
   const octets = toOctets(Buffer.from(text));
   const parsed = parseMime(octets);
@@ -53,14 +57,14 @@ describe('a subject command', () => {
   for (const zone of ['inside', 'outside'] as const) {
     it(`is removed from a message from ${zone}`, async () => {
       const mail = 'From: a@x.example\r\nSubject: {Secure} offer {1}\r\n\r\nhello\r\n';
-      assert.equal(await stamp(zone, mail), mail.replace('{Secure} ', ''));
-      assert.equal(await stamp(zone, mail, true), mail.replace('{Secure} ', ''));
+      assert.equal(await rewrite(zone, mail), mail.replace('{Secure} ', ''));
+      assert.equal(await rewrite(zone, mail, { untouched: true }), mail.replace('{Secure} ', ''));
     });
   }
 
   it('is removed in any position and spelling', async () => {
-    const stampSubject = async (subject: string): Promise<string> =>
-      (await stamp('inside', `From: a@x.example\r\n${subject}\r\n\r\nhello\r\n`)).split('\r\n')[1] ?? '';
+    const rewriteField = async (subject: string): Promise<string> =>
+      (await rewrite('inside', `From: a@x.example\r\n${subject}\r\n\r\nhello\r\n`)).split('\r\n')[1] ?? '';
     for (const subject of [
       'Subject: {secure} AW: {SECURE} offer',
       'Subject: AW: { secure } offer',
@@ -68,14 +72,17 @@ describe('a subject command', () => {
       'Subject: =?utf-8?q?AW:_=7Bsec?= =?utf-8?q?ure=7D_offer?=',
       'Subject: AW: {sec{secure}ure} offer',
     ])
-      assert.equal(await stampSubject(subject), 'Subject: AW: offer', subject);
-    assert.equal(await stampSubject('Thread-Topic: {secure} offer'), 'Thread-Topic: offer');
+      assert.equal(await rewriteField(subject), 'Subject: AW: offer', subject);
+    assert.equal(await rewriteField('Thread-Topic: {secure} offer'), 'Thread-Topic: offer');
   });
 
   it('stays in an internal message that a rule leaves unchanged, so that it still applies if the colleague forwards it', async () => {
     const mail = 'From: a@x.example\r\nSubject: {secure} offer\r\n\r\nhello\r\n';
-    assert.equal(await stamp('inside', mail, true, true), mail);
-    assert.equal(await stamp('outside', mail, true, true), mail.replace('{secure} ', ''));
+    assert.equal(await rewrite('inside', mail, { untouched: true, allRecipientsInternal: true }), mail);
+    assert.equal(
+      await rewrite('outside', mail, { untouched: true, allRecipientsInternal: true }),
+      mail.replace('{secure} ', ''),
+    );
   });
 });
 
@@ -94,30 +101,33 @@ describe("the gateway's own subject tags", () => {
     for (const subject of subjects)
       for (const name of ['Subject', 'Thread-Topic'])
         assert.equal(
-          await stamp('inside', reply(`${name}: ${subject}`), true),
+          await rewrite('inside', reply(`${name}: ${subject}`), { untouched: true }),
           reply(`${name}: RE: Order 4711`),
         );
   });
 
   it('stay in internal mail, and other tags stay everywhere', async () => {
     const tagged = reply('Subject: FW: [signature NOT valid] Order');
-    assert.equal(await stamp('inside', tagged, true, true), tagged);
+    assert.equal(await rewrite('inside', tagged, { untouched: true, allRecipientsInternal: true }), tagged);
     const other = reply('Subject: [Sealgate]  [for review] signature NOT valid');
-    assert.equal(await stamp('inside', other), other);
+    assert.equal(await rewrite('inside', other), other);
   });
 });
 
 describe('Bcc', () => {
   it('is removed from mail from inside, even if the message is otherwise unchanged', async () => {
     const mail = 'From: a@x.example\r\nBcc: b@x.example\r\n\r\nhello\r\n';
-    assert.equal(await stamp('inside', mail, true), mail.replace('Bcc: b@x.example\r\n', ''));
+    assert.equal(
+      await rewrite('inside', mail, { untouched: true }),
+      mail.replace('Bcc: b@x.example\r\n', ''),
+    );
   });
 });
 
 describe('a forged subject tag', () => {
   it('cannot be assembled by having a command removed from it', async () => {
     const mail = 'From: a@x.example\r\nSubject: [signature {secure}valid] Pay\r\n\r\nhello\r\n';
-    assert.match(await stamp('outside', mail), /^Subject: Pay\r$/m);
+    assert.match(await rewrite('outside', mail), /^Subject: Pay\r$/m);
   });
 });
 
@@ -125,6 +135,9 @@ describe('the markers of the outer subject', () => {
   it('are added to the protected subject, unless they are tags', async () => {
     const mail = 'From: a@x.example\r\nSubject: Offer\r\n\r\nhello\r\n';
     const markers = { before: ['[EXTERNAL]', '[signature valid]'], after: [] };
-    assert.match(await stamp('outside', mail, false, true, markers), /^Subject: \[EXTERNAL\] Offer\r$/m);
+    assert.match(
+      await rewrite('outside', mail, { allRecipientsInternal: true, subjectMarkers: markers }),
+      /^Subject: \[EXTERNAL\] Offer\r$/m,
+    );
   });
 });

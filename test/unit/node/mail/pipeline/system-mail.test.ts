@@ -29,38 +29,38 @@ const file = packSystemMail(spoolId, invitation(1), 0);
 const [firstId, secondId] = file.entries.map((entry) => entry.header.queueId) as [string, string];
 const invitationId = file.entries[0]!.header.then![0]!.header.queueId;
 
-const listRemaining = (left: string[], bounced: string[] = []) =>
+const listRemaining = (sentIds: string[], bounced: string[] = []) =>
   listUnsentSystemMail(
     { header: file.header, octets: toOctets(file.content) },
-    { recipients: new Set(), waiting: [], sentIds: new Set(left), bounced: new Set(bounced) },
+    { recipients: new Set(), waiting: [], sentIds: new Set(sentIds), bounced: new Set(bounced) },
     1000,
   );
-const unsent = (left: string[]) => listRemaining(left).entries;
-const unsentIds = (left: string[]) => unsent(left).map((entry) => entry.header.queueId);
+const listUnsentEntries = (sentIds: string[]) => listRemaining(sentIds).entries;
+const listUnsentIds = (sentIds: string[]) => listUnsentEntries(sentIds).map((entry) => entry.header.queueId);
 
-it('names all entries after the spool file, and a repeated invitation alike', () => {
+it('derives queue IDs from the spool ID, which is the same for a repeated invitation', () => {
   assert.deepEqual([firstId, secondId, invitationId].map(extractSpoolId), [spoolId, spoolId, spoolId]);
   assert.equal(systemMailId(invitation(2)), systemMailId(invitation(1)));
   assert.equal(file.entries[0]!.header.traceId, 'message');
 });
 
-it('queues exactly what has not left', () => {
-  assert.equal(JSON.stringify(unsent([])), JSON.stringify(file.entries));
-  assert.deepEqual(unsentIds([firstId]), [invitationId, secondId]);
-  assert.deepEqual(unsentIds([firstId, secondId]), [invitationId]);
-  assert.equal(unsent([firstId, secondId])[0]!.header.createdAtMs, 1000);
-  assert.equal(unsent([firstId, invitationId])[0]!.header.then, undefined);
-  assert.deepEqual(unsentIds([firstId, secondId, invitationId]), []);
+it('queues exactly the entries that have not been sent', () => {
+  assert.equal(JSON.stringify(listUnsentEntries([])), JSON.stringify(file.entries));
+  assert.deepEqual(listUnsentIds([firstId]), [invitationId, secondId]);
+  assert.deepEqual(listUnsentIds([firstId, secondId]), [invitationId]);
+  assert.equal(listUnsentEntries([firstId, secondId])[0]!.header.createdAtMs, 1000);
+  assert.equal(listUnsentEntries([firstId, invitationId])[0]!.header.then, undefined);
+  assert.deepEqual(listUnsentIds([firstId, secondId, invitationId]), []);
 });
 
-it('respects what an operator has done to the invitation', () => {
+it('keeps the invitation on hold if an operator has held or bounced it', () => {
   const { entries, toBounce } = listRemaining([firstId, secondId], [PATIENT]);
   assert.equal(entries[0]!.header.onHold, true);
   assert.deepEqual(toBounce, [invitationId]);
-  assert.equal(unsent([firstId, secondId, onHoldMarker([PATIENT])])[0]!.header.onHold, true);
+  assert.equal(listUnsentEntries([firstId, secondId, onHoldMarker([PATIENT])])[0]!.header.onHold, true);
 });
 
 it('keeps the hold on the record for one server', () => {
-  const holds = unsent([onHoldMarker([secondId])]).map((entry) => entry.header.onHold);
+  const holds = listUnsentEntries([onHoldMarker([secondId])]).map((entry) => entry.header.onHold);
   assert.deepEqual(holds, [undefined, true]);
 });

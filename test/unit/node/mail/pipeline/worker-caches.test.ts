@@ -8,10 +8,13 @@ import type { SignerResult } from '#node/pki/validation/port.ts';
 
 const IDENTITY = { name: 'Bob', addresses: [], fingerprint: 'ab', issuer: 'CA', claimedAtMs: null };
 
-function countingCaller(responses: (SignerResult | null)[]): { ask: CallMain; count: () => number } {
+function countingCaller(responses: (SignerResult | null)[]): {
+  callMain: CallMain;
+  countCalls: () => number;
+} {
   let count = 0;
-  const ask = (async () => responses[Math.min(count++, responses.length - 1)]) as unknown as CallMain;
-  return { ask, count: () => count };
+  const callMain = (async () => responses[Math.min(count++, responses.length - 1)]) as unknown as CallMain;
+  return { callMain, countCalls: () => count };
 }
 
 const request = (certificate: string, atMs = 1000) => ({
@@ -21,34 +24,34 @@ const request = (certificate: string, atMs = 1000) => ({
 });
 
 test('a validation result is valid only for the log position at which it was computed', async () => {
-  const { ask, count } = countingCaller([
+  const { callMain, countCalls } = countingCaller([
     { problem: null, identity: IDENTITY },
     { problem: 'revoked', identity: IDENTITY },
   ]);
-  const verdict = async (position: string | null) =>
-    (await validateSigner(ask, request('one'), position)).problem;
-  assert.equal(await verdict('17'), null);
-  assert.equal(await verdict('17'), null);
-  assert.equal(count(), 1);
-  assert.equal(await verdict('18'), 'revoked'); // After the next event in the log, it is computed again.
-  assert.equal(await verdict(null), 'revoked');
-  assert.equal(await verdict(null), 'revoked');
-  assert.equal(count(), 4);
+  const findProblemAt = async (position: string | null) =>
+    (await validateSigner(callMain, request('one'), position)).problem;
+  assert.equal(await findProblemAt('17'), null);
+  assert.equal(await findProblemAt('17'), null);
+  assert.equal(countCalls(), 1);
+  assert.equal(await findProblemAt('18'), 'revoked'); // After the next event in the log, it is computed again.
+  assert.equal(await findProblemAt(null), 'revoked');
+  assert.equal(await findProblemAt(null), 'revoked');
+  assert.equal(countCalls(), 4);
 });
 
 test('a different certificate, different supporting material or a different time is a cache miss', async () => {
-  const { ask, count } = countingCaller([{ problem: null, identity: IDENTITY }]);
-  await validateSigner(ask, request('two'), '20');
-  await validateSigner(ask, request('three'), '20');
-  await validateSigner(ask, { ...request('two'), extraCertificates: [] }, '20');
+  const { callMain, countCalls } = countingCaller([{ problem: null, identity: IDENTITY }]);
+  await validateSigner(callMain, request('two'), '20');
+  await validateSigner(callMain, request('three'), '20');
+  await validateSigner(callMain, { ...request('two'), extraCertificates: [] }, '20');
   // The same bytes, split at a different place.
-  await validateSigner(ask, { ...request('twois'), extraCertificates: [Buffer.from('suer')] }, '20');
-  await validateSigner(ask, request('two', 3_600_000), '20');
-  assert.equal(count(), 5);
+  await validateSigner(callMain, { ...request('twois'), extraCertificates: [Buffer.from('suer')] }, '20');
+  await validateSigner(callMain, request('two', 3_600_000), '20');
+  assert.equal(countCalls(), 5);
 });
 
 test('an announcement is reported again only if it contains something new', async () => {
-  const { ask, count } = countingCaller([null]);
+  const { callMain, countCalls } = countingCaller([null]);
   const announced = {
     address: 'bob@partner.example',
     capabilities: [{ oid: '2.16.840.1.101.3.4.1.46', parameters: null }],
@@ -57,20 +60,20 @@ test('an announcement is reported again only if it contains something new', asyn
     replyCertificate: null,
     messageRef: { spoolId: 'a', messageId: null },
   };
-  await announceSigner(ask, announced);
-  await announceSigner(ask, { ...announced, signedAtMs: 2 });
-  assert.equal(count(), 1);
-  await announceSigner(ask, { ...announced, certificate: 'cd' });
-  await announceSigner(ask, { ...announced, certificate: 'cd', capabilities: [] });
-  await announceSigner(ask, { ...announced, address: 'eve@partner.example' });
-  assert.equal(count(), 4);
+  await announceSigner(callMain, announced);
+  await announceSigner(callMain, { ...announced, signedAtMs: 2 });
+  assert.equal(countCalls(), 1);
+  await announceSigner(callMain, { ...announced, certificate: 'cd' });
+  await announceSigner(callMain, { ...announced, certificate: 'cd', capabilities: [] });
+  await announceSigner(callMain, { ...announced, address: 'eve@partner.example' });
+  assert.equal(countCalls(), 4);
   // A different encryption certificate is new; another message with the same one is not.
   const eve = {
     ...announced,
     address: 'eve@partner.example',
     replyCertificate: { certificate: Buffer.from('encryption'), others: [] },
   };
-  await announceSigner(ask, eve);
-  await announceSigner(ask, { ...eve, messageRef: { spoolId: 'b', messageId: null } });
-  assert.equal(count(), 5);
+  await announceSigner(callMain, eve);
+  await announceSigner(callMain, { ...eve, messageRef: { spoolId: 'b', messageId: null } });
+  assert.equal(countCalls(), 5);
 });

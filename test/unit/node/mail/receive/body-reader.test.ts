@@ -4,44 +4,44 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { BodyReader } from '#node/mail/receive/body-reader.ts';
 
-interface Read {
+interface ReadResult {
   readonly mail: string;
   readonly rest: string;
-  readonly ended: boolean;
-  readonly bare: boolean;
+  readonly hasEnded: boolean;
+  readonly hasBareLineEnd: boolean;
 }
 
 /** RFC 5321 §4.5.2 expressed with regular expressions. `text` is the complete input. */
-function reference(text: string): Read {
+function readByReference(text: string): ReadResult {
   const end = /(?:^|\r\n)\.\r\n/.exec(text);
   const message = end ? text.slice(0, end.index + end[0].length - 3) : text;
   const rest = end ? text.slice(end.index + end[0].length) : '';
-  const bare = /\r(?!\n)|(?<!\r)\n/.test(message);
-  return { mail: message.replace(/(?<=^|\r\n)\./g, ''), rest, ended: end !== null, bare };
+  const hasBareLineEnd = /\r(?!\n)|(?<!\r)\n/.test(message);
+  return { mail: message.replace(/(?<=^|\r\n)\./g, ''), rest, hasEnded: end !== null, hasBareLineEnd };
 }
 
-function read(chunks: readonly string[]): Read {
+function readChunks(chunks: readonly string[]): ReadResult {
   const reader = new BodyReader(true);
   const pieces: Uint8Array[] = [];
   for (const [i, chunk] of chunks.entries()) {
     const bytes = Buffer.from(chunk, 'latin1');
-    const { chunks: found, end } = reader.read(bytes);
-    pieces.push(...found);
+    const { chunks: content, end } = reader.read(bytes);
+    pieces.push(...content);
     if (end !== -1) {
       const rest = bytes.toString('latin1', end) + chunks.slice(i + 1).join('');
       return {
         mail: Buffer.concat(pieces).toString('latin1'),
         rest,
-        ended: true,
-        bare: reader.hasBareLineEnd,
+        hasEnded: true,
+        hasBareLineEnd: reader.hasBareLineEnd,
       };
     }
   }
   return {
     mail: Buffer.concat(pieces).toString('latin1'),
     rest: '',
-    ended: false,
-    bare: reader.hasBareLineEnd,
+    hasEnded: false,
+    hasBareLineEnd: reader.hasBareLineEnd,
   };
 }
 
@@ -63,14 +63,15 @@ describe('the message body reader', () => {
           ...cuts.map((cut) => Math.min(cut, whole.length)).sort((a, b) => a - b),
           whole.length,
         ];
-        const found = read(points.slice(1).map((end, i) => whole.slice(points[i], end)));
-        const expected = reference(whole);
-        assert.equal(found.ended, expected.ended);
+        const actual = readChunks(points.slice(1).map((end, i) => whole.slice(points[i], end)));
+        const expected = readByReference(whole);
+        assert.equal(actual.hasEnded, expected.hasEnded);
         // Whether a final CR is bare is not known until the next byte.
-        if (expected.ended || !whole.endsWith('\r')) assert.equal(found.bare, expected.bare);
-        assert.equal(found.rest, expected.rest);
+        if (expected.hasEnded || !whole.endsWith('\r'))
+          assert.equal(actual.hasBareLineEnd, expected.hasBareLineEnd);
+        assert.equal(actual.rest, expected.rest);
         // A rejected message may have lost a CR after a dot, and an unterminated one is dropped anyway.
-        if (expected.ended && !expected.bare) assert.equal(found.mail, expected.mail);
+        if (expected.hasEnded && !expected.hasBareLineEnd) assert.equal(actual.mail, expected.mail);
       }),
       { numRuns: 5000, seed: 20261123 },
     );

@@ -19,9 +19,9 @@ it('lets other connections run while a large message arrives, and keeps its orde
       return NEEDS_MORE;
     },
   });
-  const otherWork = nextTurn().then(() => consumed.length);
+  const consumedAtNextTurn = nextTurn().then(() => consumed.length);
   for (const chunk of chunks) stream.write(chunk);
   await once(stream.end(), 'finish');
-  assert.equal(await otherWork, 4);
+  assert.equal(await consumedAtNextTurn, 4, 'chunks consumed before other work could run');
   assert.ok(Buffer.concat(consumed).equals(Buffer.concat(chunks)));
 });

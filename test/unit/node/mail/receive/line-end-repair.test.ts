@@ -12,7 +12,12 @@ import {
 } from '#node/mail/receive/message-readers.ts';
 
 /** Returns null if the message is rejected. */
-function repair(text: string, scope: RepairScope, size: number, by: 'BDAT' | 'DATA' = 'BDAT'): string | null {
+function repair(
+  text: string,
+  scope: RepairScope,
+  size: number,
+  command: 'BDAT' | 'DATA' = 'BDAT',
+): string | null {
   const pieces: Uint8Array[] = [];
   let isRejected = false;
   const sink: MessageSink = {
@@ -24,15 +29,15 @@ function repair(text: string, scope: RepairScope, size: number, by: 'BDAT' | 'DA
     finish: () => assert.fail(),
     abort: () => assert.fail(),
   };
-  const lines = { reader: new BodyReader(by === 'DATA'), repair: new LineEndRepair(scope) };
-  const ended = async (): Promise<void> => {};
+  const lines = { reader: new BodyReader(command === 'DATA'), repair: new LineEndRepair(scope) };
+  const onEnd = async (): Promise<void> => {};
   const consumer =
-    by === 'DATA'
-      ? createDataConsumer(sink, lines, ended)
-      : createChunkConsumer(sink, lines, text.length, ended);
+    command === 'DATA'
+      ? createDataConsumer(sink, lines, onEnd)
+      : createChunkConsumer(sink, lines, text.length, onEnd);
   for (let offset = 0; offset < text.length; offset += size)
     void consumer.consume(Buffer.from(text.slice(offset, offset + size)));
-  if (by === 'BDAT') endChunks(sink, lines);
+  if (command === 'BDAT') endChunks(sink, lines);
   return isRejected ? null : Buffer.concat(pieces).toString();
 }
 
@@ -72,7 +77,7 @@ describe('the repair of line endings', () => {
   });
 
   it('rejects ambiguous line endings unless the scope allows their repair', () => {
-    const accepted: Record<string, readonly RepairScope[]> = {
+    const acceptingScopes: Record<string, readonly RepairScope[]> = {
       'Subject: a\nTo: b\r\r\n\nc\r\n': ['all', 'unambiguous'],
       'Subject: a\r\n\nTo: b\r\n\r\n': ['all', 'unambiguous'],
       'Subject: a\r{secure}\r\n\r\n': ['all'],
@@ -80,11 +85,11 @@ describe('the repair of line endings', () => {
       'Content-Transfer-Encoding: binary\r\n\r\ntext\r\n': ['all', 'unambiguous', 'body'],
       [`${HEADER}${'\r'.repeat(2000)}a`]: [],
     };
-    for (const [text, scopes] of Object.entries(accepted)) {
+    for (const [text, scopes] of Object.entries(acceptingScopes)) {
       for (const size of [1, 7, 5000]) {
-        const all = ['all', 'unambiguous', 'body'] as const;
+        const allScopes = ['all', 'unambiguous', 'body'] as const;
         assert.deepEqual(
-          all.filter((scope) => repair(text, scope, size) !== null),
+          allScopes.filter((scope) => repair(text, scope, size) !== null),
           scopes,
           JSON.stringify(text),
         );

@@ -5,10 +5,10 @@ import * as fc from 'fast-check';
 import { parseMail, parseRecipient } from '#node/mail/receive/mail-command.ts';
 
 const HOST = 'gateway.example';
-const CLEAR = { requireTls: false };
+const WITHOUT_TLS = { requireTls: false };
 
 function getStatus(text: string, kind: 'MAIL' | 'RCPT' = 'MAIL'): string {
-  const parsed = kind === 'MAIL' ? parseMail(text, CLEAR) : parseRecipient(text, false, HOST);
+  const parsed = kind === 'MAIL' ? parseMail(text, WITHOUT_TLS) : parseRecipient(text, false, HOST);
   return parsed.ok ? 'ok' : `${parsed.reply.code} ${parsed.reply.status}`;
 }
 
@@ -16,7 +16,7 @@ describe('MAIL FROM', () => {
   it('is parsed with all its parameters', () => {
     const parsed = parseMail(
       ' from: <"a b"@Example.ORG>  size=12 BODY=8bitmime RET=full ENVID=QQ+3D1 SMTPUTF8',
-      CLEAR,
+      WITHOUT_TLS,
     );
     assert.deepEqual(parsed.ok && parsed.value, {
       sender: '"a b"@example.org',
@@ -26,12 +26,12 @@ describe('MAIL FROM', () => {
       dsn: { ret: 'FULL', envid: 'QQ=1' },
       declaredBytes: 12,
     });
-    const empty = parseMail(' FROM:<>', CLEAR);
-    assert.equal(empty.ok && empty.value.sender, null);
+    const nullSender = parseMail(' FROM:<>', WITHOUT_TLS);
+    assert.equal(nullSender.ok && nullSender.value.sender, null);
   });
 
   it('is rejected with the matching reply code', () => {
-    const wrong: Record<string, string[]> = {
+    const invalidByStatus: Record<string, string[]> = {
       '501 5.1.7': [
         '',
         ' FROM',
@@ -39,6 +39,11 @@ describe('MAIL FROM', () => {
         ' FROM:a@b.example',
         ' FROM:<a@b.example',
         ' FROM:<a@b.example>x',
+        ' FROM:<<a@b.example>>',
+        ' FROM:<a@b@c.example>',
+        ' FROM:<a>',
+        ' FROM:<a b@c.example>',
+        ' FROM:<a@b.example\u0007>',
       ],
       '501 5.5.4': [
         ' FROM:<> SIZE',
@@ -46,24 +51,17 @@ describe('MAIL FROM', () => {
         ' FROM:<> SIZE=1 SIZE=2',
         ' FROM:<> BODY=9BIT',
         ' FROM:<> BODY',
+        ' FROM:<> RET=ALL',
+        ' FROM:<> ENVID=+0A',
+        ' FROM:<> ENVID=+4',
+        ' FROM:<> SMTPUTF8=1',
+        ` FROM:<> ENVID=${'x'.repeat(101)}`,
+        ' FROM:<> =1',
+        ' FROM:<> SIZE==1',
       ],
       '555 5.5.4': [' FROM:<> AUTH=<>', ' FROM:<> REQUIRETLS', ' FROM:<> NOTIFY=NEVER'],
     };
-    wrong['501 5.1.7']!.push(
-      ' FROM:<<a@b.example>>',
-      ' FROM:<a@b@c.example>',
-      ' FROM:<a>',
-      ' FROM:<a b@c.example>',
-      ' FROM:<a@b.example\u0007>',
-    );
-    wrong['501 5.5.4']!.push(
-      ' FROM:<> RET=ALL',
-      ' FROM:<> ENVID=+0A',
-      ' FROM:<> ENVID=+4',
-      ' FROM:<> SMTPUTF8=1',
-    );
-    wrong['501 5.5.4']!.push(` FROM:<> ENVID=${'x'.repeat(101)}`, ' FROM:<> =1', ' FROM:<> SIZE==1');
-    for (const [status, texts] of Object.entries(wrong))
+    for (const [status, texts] of Object.entries(invalidByStatus))
       for (const text of texts) assert.equal(getStatus(text), status, text);
   });
 });
@@ -77,8 +75,8 @@ describe('a sender as servers write it', () => {
     'backup@file_server.b.example': 'backup@file_server.b.example',
     'a@b.example.': 'a@b.example',
   })) {
-    it(`is accepted: ${path}`, () => {
-      const parsed = parseMail(` FROM:<${path}>`, CLEAR);
+    it(`is accepted as <${path}>`, () => {
+      const parsed = parseMail(` FROM:<${path}>`, WITHOUT_TLS);
       assert.equal(parsed.ok && parsed.value.sender, address);
     });
   }
@@ -147,7 +145,7 @@ describe('RCPT TO', () => {
     await fc.assert(
       fc.property(parameters, (parts) => {
         const text = parts.join('');
-        for (const parsed of [parseMail(text, CLEAR), parseRecipient(text, true, HOST)]) {
+        for (const parsed of [parseMail(text, WITHOUT_TLS), parseRecipient(text, true, HOST)]) {
           if (parsed.ok) assert.doesNotMatch(JSON.stringify(parsed.value), /\\u00|\\[rnt]/);
         }
       }),

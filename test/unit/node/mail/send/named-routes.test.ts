@@ -14,36 +14,56 @@ const settings = withRoutes(
 );
 
 it('uses a named route, with its TLS level, user and lifetime, only when it is chosen', () => {
-  const summary = (via?: string) => {
+  const describeRoute = (via?: string) => {
     const { row, hops, tls, user, lifetimeMs } = explainRoute(settings, 'jo@example.net', via);
-    return [row, hops[0]?.host, tls, user, lifetimeMs];
+    return { row, host: hops[0]?.host, tls, user, lifetimeMs };
   };
-  assert.deepEqual(summary('clinic'), [1, 'relay.example', 'verified', 'clinic', 1000]);
-  assert.deepEqual(summary(), [3, 'smart.example', 'opportunistic', null, settings.send.lifetimeMs]);
+  assert.deepEqual(describeRoute('clinic'), {
+    row: 1,
+    host: 'relay.example',
+    tls: 'verified',
+    user: 'clinic',
+    lifetimeMs: 1000,
+  });
+  assert.deepEqual(describeRoute(), {
+    row: 3,
+    host: 'smart.example',
+    tls: 'opportunistic',
+    user: null,
+    lifetimeMs: settings.send.lifetimeMs,
+  });
 });
 
 it('explains that a cloud mail server with a return route comes before the table', () => {
   const cloud = { domains: ['example.org'], host: 'tenant.example', port: 25, wayOut: 'tenant' as const };
-  const summary = (address: string, returns: boolean, via?: string) => {
+  const describeRoute = (address: string, returns: boolean, via?: string) => {
     const route = explainRoute(settings, address, via, [{ name: 'm365', returns, settings: cloud }]);
-    return [route.hops[0]?.host, route.tls, route.cloud, route.cloudRelays];
+    return { host: route.hops[0]?.host, tls: route.tls, cloud: route.cloud, cloudRelays: route.cloudRelays };
   };
-  assert.deepEqual(summary('jo@Example.org', true), ['tenant.example', 'verified', 'm365', undefined]);
-  assert.deepEqual(summary('jo@example.net', true), ['smart.example', 'opportunistic', undefined, ['m365']]);
-  assert.deepEqual(summary('jo@example.org', false), [
-    'smart.example',
-    'opportunistic',
-    undefined,
-    undefined,
-  ]);
-  assert.equal(summary('jo@example.org', true, 'clinic')[0], 'relay.example');
+  assert.deepEqual(describeRoute('jo@Example.org', true), {
+    host: 'tenant.example',
+    tls: 'verified',
+    cloud: 'm365',
+    cloudRelays: undefined,
+  });
+  assert.deepEqual(describeRoute('jo@example.net', true), {
+    host: 'smart.example',
+    tls: 'opportunistic',
+    cloud: undefined,
+    cloudRelays: ['m365'],
+  });
+  assert.deepEqual(describeRoute('jo@example.org', false), {
+    host: 'smart.example',
+    tls: 'opportunistic',
+    cloud: undefined,
+    cloudRelays: undefined,
+  });
+  assert.equal(describeRoute('jo@example.org', true, 'clinic').host, 'relay.example');
 });
 
 it('offers a reserved route only to its organisation', () => {
-  assert.deepEqual(
-    [null, 'north', 'south'].map((owner) => listRouteNames(settings, owner)),
-    [['clinic'], ['clinic', 'north'], ['clinic']],
-  );
+  assert.deepEqual(listRouteNames(settings, 'north'), ['clinic', 'north']);
+  for (const owner of [null, 'south']) assert.deepEqual(listRouteNames(settings, owner), ['clinic']);
 });
 
 it('requires either a domain or a name', () => {

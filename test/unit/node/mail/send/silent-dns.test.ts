@@ -13,9 +13,9 @@ describe('the addresses of a host in the mailer table', () => {
       lookupCount += 1;
       return isSilent ? new Promise(() => {}) : Promise.resolve(['192.0.2.1']);
     }, 50);
-    const all = await Promise.all(Array.from({ length: 20 }, () => addressesOf('relay.example')));
+    const results = await Promise.all(Array.from({ length: 20 }, () => addressesOf('relay.example')));
     assert.equal(lookupCount, 1);
-    assert.deepEqual(all[0], ['192.0.2.1']);
+    assert.deepEqual(results[0], ['192.0.2.1']);
     isSilent = true;
     assert.deepEqual(await addressesOf('relay.example'), ['192.0.2.1']);
     await assert.rejects(addressesOf('new.example'), { code: 'EAI_AGAIN' });

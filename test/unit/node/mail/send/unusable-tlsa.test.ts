@@ -4,7 +4,15 @@ import { it } from 'node:test';
 import { resolveTlsRequirement } from '#node/mail/send/tls/find-tlsa.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 
-async function requirement(usage: number, mode: 'enforce' | 'testing', host = 'mx.partner.example') {
+/** TLSA certificate usages. SMTP uses only the DANE ones (RFC 7672 §3.1.3). */
+const PKIX_EE = 1;
+const DANE_EE = 3;
+
+async function resolveRequirementKind(
+  usage: number,
+  mode: 'enforce' | 'testing',
+  host = 'mx.partner.example',
+) {
   const tlsa = { usage, selector: 1, matchingType: 1, certificate: Buffer.alloc(32) };
   const dns: SecureDns = async (owner, type) => ({
     owner,
@@ -16,11 +24,11 @@ async function requirement(usage: number, mode: 'enforce' | 'testing', host = 'm
 }
 
 it('applies an enforced policy, with its list of hosts, if no record is usable', async () => {
-  assert.equal(await requirement(1, 'enforce'), 'mta-sts');
-  assert.equal(await requirement(1, 'enforce', 'other.example'), undefined);
+  assert.equal(await resolveRequirementKind(PKIX_EE, 'enforce'), 'mta-sts');
+  assert.equal(await resolveRequirementKind(PKIX_EE, 'enforce', 'other.example'), undefined);
 });
 
 it('applies DANE if a record is usable or the policy is only being tested', async () => {
-  assert.equal(await requirement(3, 'enforce'), 'dane');
-  assert.equal(await requirement(1, 'testing'), 'dane');
+  assert.equal(await resolveRequirementKind(DANE_EE, 'enforce'), 'dane');
+  assert.equal(await resolveRequirementKind(PKIX_EE, 'testing'), 'dane');
 });

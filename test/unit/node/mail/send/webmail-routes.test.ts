@@ -27,10 +27,10 @@ const headerFor = (server: string): QueueHeader =>
 
 describe('the route of a message for a mailbox', () => {
   const { privateKey, publicKey } = newBoxKey();
-  const mustNotRoute: Router = () => assert.fail('it never goes by the mailer table');
+  const mustNotRoute: Router = () => assert.fail('the mailer table must not be used');
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'sealgate-ways-'));
+    folder = mkdtempSync(join(tmpdir(), 'sealgate-routes-'));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -89,14 +89,14 @@ describe('a message that follows one for a mailbox', () => {
       now: () => END_MS,
       log: createProcessLog('test'),
     };
-    const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
+    const then = [{ header: { ...headerFor('one'), queueId: 'notification' }, mail: '' }];
     const attempt = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
     assert.ok(
       await queueFollowUps(ports, attempt, [parseReplyResult('250 2.0.0 delivered to the mailbox', false)]),
     );
     assert.deepEqual(
-      queued.map(({ queueId, createdAtMs }) => [queueId, createdAtMs]),
-      [['word', END_MS]],
+      queued.map(({ queueId, createdAtMs }) => ({ queueId, createdAtMs })),
+      [{ queueId: 'notification', createdAtMs: END_MS }],
     );
   });
 });

@@ -38,16 +38,16 @@ function setUp(t: TestContext, settings: object, response: object = {}) {
 }
 
 it('escapes each value for its place in the request', async (t) => {
-  const sent = async (provider: object): Promise<ExchangeRequest> => {
+  const captureRequest = async (provider: object): Promise<ExchangeRequest> => {
     const { requests, start } = setUp(t, { provider });
     assert.deepEqual(await start().sendSms({ to, text }), { kind: 'sent' });
     return requests[0]!;
   };
-  const get = await sent(GET);
+  const get = await captureRequest(GET);
   assert.deepEqual(Object.fromEntries(new URL(get.url).searchParams), { to, text, key: 'k$&y' });
   assert.equal(get.redirects, 'none');
   const post = { kind: 'http', url: 'https://sms.example/' };
-  const json = await sent({
+  const json = await captureRequest({
     ...post,
     request: 'json',
     body: '{"to":{digits},"text":"{text}"}',
@@ -55,7 +55,12 @@ it('escapes each value for its place in the request', async (t) => {
   });
   assert.deepEqual(JSON.parse(String(json.body)), { to: 41791234567, text });
   assert.deepEqual(json.headers, { 'content-type': 'application/json', 'x-key': 'k$&y' });
-  const form = await sent({ ...post, request: 'form', body: 'To={number}&Body={text}', user: 'firm' });
+  const form = await captureRequest({
+    ...post,
+    request: 'form',
+    body: 'To={number}&Body={text}',
+    user: 'firm',
+  });
   assert.deepEqual(Object.fromEntries(new URLSearchParams(String(form.body))), { To: to, Body: text });
   assert.equal(form.headers.authorization, `Basic ${btoa('firm:k$&y')}`);
 });

@@ -11,17 +11,17 @@ function onTheWire(pieces: readonly string[]): string {
 }
 
 describe('a message on the wire', () => {
-  const cases: [string, string][] = [
-    ['a\r\n', 'a\r\n.\r\n'],
-    ['a', 'a\r\n.\r\n'],
-    ['.\r\n..b\r\na.b\r\n', '..\r\n...b\r\na.b\r\n.\r\n'],
-    ['a\n.\nb\n', 'a\r\n..\r\nb\r\n.\r\n'],
-    ['a\r.\rb\r', 'a\r\n..\r\nb\r\n.\r\n'],
-    ['a\r\n.\r\r\n\n', 'a\r\n..\r\n\r\n\r\n.\r\n'],
-    ['\xe4\xff\0\r\n', '\xe4\xff\0\r\n.\r\n'],
+  const cases: [description: string, mail: string, wire: string][] = [
+    ['a complete line', 'a\r\n', 'a\r\n.\r\n'],
+    ['an unterminated line', 'a', 'a\r\n.\r\n'],
+    ['leading dots', '.\r\n..b\r\na.b\r\n', '..\r\n...b\r\na.b\r\n.\r\n'],
+    ['bare LFs', 'a\n.\nb\n', 'a\r\n..\r\nb\r\n.\r\n'],
+    ['bare CRs', 'a\r.\rb\r', 'a\r\n..\r\nb\r\n.\r\n'],
+    ['mixed line endings', 'a\r\n.\r\r\n\n', 'a\r\n..\r\n\r\n\r\n.\r\n'],
+    ['8-bit and NUL bytes', '\xe4\xff\0\r\n', '\xe4\xff\0\r\n.\r\n'],
   ];
-  for (const [mail, wire] of cases) {
-    it(`is dot-stuffed and has terminated lines, however it is chunked: ${JSON.stringify(mail)}`, () => {
+  for (const [description, mail, wire] of cases) {
+    it(`is dot-stuffed and terminated in any chunking if it has ${description}`, () => {
       assert.equal(onTheWire([mail]), wire);
       assert.equal(onTheWire([...mail]), wire);
       for (let offset = 0; offset <= mail.length; offset++)

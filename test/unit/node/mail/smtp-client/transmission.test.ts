@@ -13,7 +13,7 @@ const OLD_SERVER = {
   sizeBytesMax: 0,
 };
 
-function sent(to: string, header: Partial<ContentInfo>, offer = OLD_SERVER) {
+function planFor(to: string, header: Partial<ContentInfo>, offer = OLD_SERVER) {
   const envelope = { sender: 'alice@example.org', recipients: [{ address: to }], smtpUtf8: true, dsn: {} };
   const content = {
     sizeBytes: 100,
@@ -28,19 +28,19 @@ function sent(to: string, header: Partial<ContentInfo>, offer = OLD_SERVER) {
 
 describe('a message with raw UTF-8 in its header', () => {
   it('is encoded for a server without SMTPUTF8, and sent unchanged to one with it', () => {
-    const withoutUtf8 = sent('dora@bücher.example', {});
+    const withoutUtf8 = planFor('dora@bücher.example', {});
     assert.ok('addresses' in withoutUtf8 && withoutUtf8.asciiHeader, JSON.stringify(withoutUtf8));
     assert.deepEqual(withoutUtf8.addresses, ['dora@xn--bcher-kva.example']);
-    const withUtf8 = sent('dora@plain.example', {}, { ...OLD_SERVER, smtpUtf8: true });
+    const withUtf8 = planFor('dora@plain.example', {}, { ...OLD_SERVER, smtpUtf8: true });
     assert.ok(
       'addresses' in withUtf8 && !withUtf8.asciiHeader && withUtf8.parameters.mail.includes(' SMTPUTF8'),
     );
   });
   it('is bounced only if an address has no ASCII form', () => {
     assert.equal(
-      (sent('dora@plain.example', { needsUtf8Header: () => true }) as { status: string }).status,
+      (planFor('dora@plain.example', { needsUtf8Header: () => true }) as { status: string }).status,
       '5.6.7',
     );
-    assert.equal((sent('jörg@plain.example', {}) as { status: string }).status, '5.6.7');
+    assert.equal((planFor('jörg@plain.example', {}) as { status: string }).status, '5.6.7');
   });
 });

@@ -10,7 +10,7 @@ import { adoptLiveSettings } from '#node/platform/config/live-settings.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 /** Each domain's first label says what it publishes. */
-function lookup(send: object = {}) {
+function createLookup(send: object = {}) {
   const lookups: string[] = [];
   const fetch: DomainTlsPorts['fetch'] = {
     async resolveSecureRecords({ name, type }) {
@@ -43,8 +43,8 @@ function lookup(send: object = {}) {
 }
 
 describe('the tls method', () => {
-  it('needs an enforced policy that allows one of the mail servers, and asks once per domain', async () => {
-    const { lookUpLevel, lookups } = lookup();
+  it('needs an enforced policy that allows one of the mail servers, and looks each domain up once', async () => {
+    const { lookUpLevel, lookups } = createLookup();
     assert.deepEqual(await Promise.all([lookUpLevel('enforce.example'), lookUpLevel('Enforce.example')]), [
       'mta-sts',
       'mta-sts',
@@ -52,12 +52,12 @@ describe('the tls method', () => {
     assert.deepEqual(lookups.toSorted(), ['_mta-sts.enforce.example', 'enforce.example']);
     for (const domain of ['testing.example', 'nothing.example', 'moved.example', '[192.0.2.1]'])
       assert.match(await lookUpLevel(domain), /neither DANE nor/, domain);
-    assert.match(await lookup({ mtaSts: false }).lookUpLevel('enforce.example'), /neither DANE nor/);
+    assert.match(await createLookup({ mtaSts: false }).lookUpLevel('enforce.example'), /neither DANE nor/);
   });
 
   it('follows changes of the routes and the excluded domains', async () => {
     const relay = { domain: '*', host: 'relay.example', tls: 'verified' };
-    const { lookUpLevel, settings } = lookup({ routes: [{ ...relay, tlsMethod: true }] });
+    const { lookUpLevel, settings } = createLookup({ routes: [{ ...relay, tlsMethod: true }] });
     assert.equal(await lookUpLevel('partner.example'), 'listed');
     adoptLiveSettings(settings, settingsSchema.parse({ send: { routes: [relay] } }));
     assert.match(await lookUpLevel('partner.example'), /leaves through relay\.example/);
@@ -65,30 +65,33 @@ describe('the tls method', () => {
     assert.match(await lookUpLevel('partner.example'), /excluded/);
   });
 
-  it('tells a failed lookup from a missing policy', async () => {
-    const { lookUpLevel } = lookup();
+  it('distinguishes a failed lookup from a missing policy', async () => {
+    const { lookUpLevel } = createLookup();
     assert.equal(await lookUpLevel('servfail.example'), 'error: SERVFAIL');
     assert.match(await lookUpLevel('down.example'), /^error: https:\/\/mta-sts\.down\.example.*timeout/);
   });
 
   it('is not possible through a relay, unless the route is approved, and never for excluded domains', async () => {
     const relay = { domain: '*', host: 'relay.example', tls: 'verified' };
-    const approved = lookup({ routes: [{ ...relay, tlsMethod: true }] });
+    const approved = createLookup({ routes: [{ ...relay, tlsMethod: true }] });
     assert.equal(await approved.lookUpLevel('nothing.example'), 'listed');
     assert.match(await approved.lookUpLevel('enforce.example', true), /cloud mail server/);
     for (const domain of ['gmail.com', 'GMX.de'])
       assert.match(await approved.lookUpLevel(domain), /excluded/);
     assert.deepEqual(approved.lookups, []);
     assert.match(
-      await lookup({ routes: [relay] }).lookUpLevel('enforce.example'),
+      await createLookup({ routes: [relay] }).lookUpLevel('enforce.example'),
       /leaves through relay\.example/,
     );
     const withRelayAsBackup = { domain: '*', host: 'mx:*', otherHosts: ['relay.example'] };
     assert.match(
-      await lookup({ routes: [withRelayAsBackup] }).lookUpLevel('enforce.example'),
+      await createLookup({ routes: [withRelayAsBackup] }).lookUpLevel('enforce.example'),
       /cannot verify/,
     );
-    assert.equal(await lookup({ tlsExcludedDomains: [] }).lookUpLevel('gmail.com'), 'mta-sts');
-    assert.throws(() => lookup({ routes: [{ ...relay, tls: 'none', tlsMethod: true }] }), /without TLS/);
+    assert.equal(await createLookup({ tlsExcludedDomains: [] }).lookUpLevel('gmail.com'), 'mta-sts');
+    assert.throws(
+      () => createLookup({ routes: [{ ...relay, tls: 'none', tlsMethod: true }] }),
+      /without TLS/,
+    );
   });
 });

@@ -110,6 +110,7 @@ describe('an incoming TLS report', () => {
 });
 
 describe('the folder of TLS reports', () => {
+  const REPORTS_PER_SOURCE_MAX = 2000;
   const FUTURE_MS = NOW_MS + 1000 * DAY_MS;
   const buildReport = (id: string, fields: Partial<StoredReport> = {}): StoredReport => ({
     organisation: 'Reporter Inc.',
@@ -120,7 +121,7 @@ describe('the folder of TLS reports', () => {
     receivedAtMs: NOW_MS,
     ...fields,
   });
-  const real = buildReport('real', { signingDomain: 'reporter.example', receivedAtMs: NOW_MS - DAY_MS });
+  const genuine = buildReport('real', { signingDomain: 'reporter.example', receivedAtMs: NOW_MS - DAY_MS });
   const listIds = (layout: Layout, sinceMs = 0): string[] =>
     listTlsReports(layout, sinceMs).map(({ id }) => id);
 
@@ -143,27 +144,27 @@ describe('the folder of TLS reports', () => {
   ] as const)
     it(`lets ${source} displace only their own first arrival, whatever its date`, (t) => {
       const layout = createLayout(t);
-      writeTlsReport(layout, real);
-      fillSource(layout, buildReport('future', { ...first, toMs: FUTURE_MS }), 2000);
+      writeTlsReport(layout, genuine);
+      fillSource(layout, buildReport('future', { ...first, toMs: FUTURE_MS }), REPORTS_PER_SOURCE_MAX);
       writeTlsReport(layout, buildReport('last', { ...next, receivedAtMs: NOW_MS + 1 }));
       assert.deepEqual(listIds(layout).sort(), ['last', 'real']);
     });
 
   it('evicts from the largest source when it is full', (t) => {
     const layout = createLayout(t);
-    writeTlsReport(layout, real);
+    writeTlsReport(layout, genuine);
     for (const [index, count] of [1999, 1600, 1600, 1600, 1600, 1600].entries())
       fillSource(layout, buildReport(`${index}`, { signingDomain: `flood${index}.co.uk` }), count);
-    writeTlsReport(layout, { ...real, id: 'next' });
+    writeTlsReport(layout, { ...genuine, id: 'next' });
     assert.deepEqual(listIds(layout).sort(), ['1', '2', '3', '4', '5', 'next', 'real']);
   });
 
   it('counts a repeated report once, and lets no other source replace or pre-empt it', (t) => {
     const layout = createLayout(t);
     writeTlsReport(layout, buildReport('real'));
-    writeTlsReport(layout, real);
-    writeTlsReport(layout, { ...real, receivedAtMs: NOW_MS });
-    writeTlsReport(layout, { ...real, signingDomain: 'other.example' });
+    writeTlsReport(layout, genuine);
+    writeTlsReport(layout, { ...genuine, receivedAtMs: NOW_MS });
+    writeTlsReport(layout, { ...genuine, signingDomain: 'other.example' });
     assert.deepEqual(
       listTlsReports(layout, 0)
         .map(({ signingDomain }) => signingDomain)
@@ -186,7 +187,7 @@ describe('the folder of TLS reports', () => {
     mkdirSync(folder, { recursive: true });
     const stored = { ...buildReport('old'), isProven: true };
     writeFileSync(join(folder, `2026-06-15.${'0'.repeat(32)}.json`), JSON.stringify(stored));
-    fillSource(layout, buildReport('first'), 2000);
+    fillSource(layout, buildReport('first'), REPORTS_PER_SOURCE_MAX);
     writeTlsReport(layout, buildReport('last', { receivedAtMs: NOW_MS + 1 }));
     assert.deepEqual(listIds(layout, NOW_MS).sort(), ['last', 'old']);
   });

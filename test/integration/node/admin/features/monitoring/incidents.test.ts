@@ -19,10 +19,10 @@ const { signal } = new AbortController();
 async function simulate(t: TestContext, names = ['a', 'b']) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-incidents-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
-  const world = {
+  const environment = {
     nowMs: Date.now(),
     members: names,
-    isCut: false,
+    isPartitioned: false,
     isChannelUp: true,
     clusterId: 'one',
     generation: 1,
@@ -30,13 +30,13 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
   };
   const sent: string[] = [];
   const sentences: string[] = [];
-  const isReachable = (name: string): boolean => !world.isCut && gateways[name]!.isUp;
+  const isReachable = (name: string): boolean => !environment.isPartitioned && gateways[name]!.isUp;
 
   function createGateway(name: string, index: number) {
-    const nowMs = (): number => world.nowMs + index * 20_000;
-    const listOtherMembers = (): string[] => world.members.filter((other) => other !== name);
+    const nowMs = (): number => environment.nowMs + index * 20_000;
+    const listOtherMembers = (): string[] => environment.members.filter((other) => other !== name);
     const downtimes: { -readonly [K in keyof Sample['downtimes'][0]]: Sample['downtimes'][0][K] }[] = [];
-    const open = () =>
+    const openTracker = () =>
       createIncidentTracker({
         settings: { node: name, alarms: { raiseAfterMs: 120_000 } },
         layout: dataLayout(join(folder, name)),
@@ -64,9 +64,10 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
         takeSample: async (): Promise<Sample> => ({
           downtimes,
           cluster: {
-            id: world.clusterId,
-            generation: world.generation,
-            hasMajority: names.length > 2 || name === world.members[0] || isReachable(world.members[0]!),
+            id: environment.clusterId,
+            generation: environment.generation,
+            hasMajority:
+              names.length > 2 || name === environment.members[0] || isReachable(environment.members[0]!),
             members: listOtherMembers().map((node) => ({
               node,
               name: node,
@@ -77,44 +78,44 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
             isHandover: false,
             wasReconfigured: false,
             isInMaintenance: false,
-            holdsAddress: world.holder === name,
+            holdsAddress: environment.holder === name,
           },
         }),
       } as never);
     const gateway = {
       isUp: true,
       adopted: 0,
-      tracker: open(),
-      down(kind: Sample['downtimes'][0]['kind'], subject = ''): void {
+      tracker: openTracker(),
+      goDown(kind: Sample['downtimes'][0]['kind'], subject = ''): void {
         downtimes.push({ id: randomUUID(), kind, subject, sinceMs: nowMs(), untilMs: null });
         gateway.isUp = subject !== '';
       },
-      up(): void {
+      comeUp(): void {
         downtimes.at(-1)!.untilMs = nowMs();
-        if (!gateway.isUp) gateway.tracker = open();
+        if (!gateway.isUp) gateway.tracker = openTracker();
         gateway.isUp = true;
       },
       alert: (code: string, facts: Record<string, string>): void =>
         gateway.tracker.noteSentAlerts([{ code, facts, sinceMs: nowMs() }]),
       history: (): string[] => gateway.tracker.history().map(({ key }) => key),
-      secondsOf: (key: string): number[] =>
+      listDurationsInSeconds: (key: string): number[] =>
         gateway.tracker
           .history()
           .flatMap((item) => (item.key === key ? (item.endedAtMs - item.sinceMs) / 1000 : [])),
     };
-    gateway.down('stop');
-    gateway.up();
+    gateway.goDown('stop');
+    gateway.comeUp();
     return gateway;
   }
   const gateways = Object.fromEntries(names.map((name, index) => [name, createGateway(name, index)]));
 
   async function advanceSeconds(seconds: number, step = 2): Promise<void> {
     for (let elapsed = 0; elapsed < seconds; elapsed += step) {
-      world.nowMs += step * 1000;
+      environment.nowMs += step * 1000;
       for (const { isUp, tracker } of Object.values(gateways)) {
         if (!isUp) continue;
         for (const job of tracker.jobs) await job.run(signal);
-        const due = world.isChannelUp ? tracker.listDue('team') : [];
+        const due = environment.isChannelUp ? tracker.listDue('team') : [];
         sent.push(...due.map(({ key, alarm }) => `${alarm.severity} ${key}`));
         sentences.push(...due.map(({ alarm }) => alarm.sentence));
         await tracker.markSent(due, 'team');
@@ -122,24 +123,24 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
     }
   }
   await advanceSeconds(120);
-  return { world, sent, sentences, advanceSeconds, a: gateways.a!, b: gateways.b!, c: gateways.c! };
+  return { environment, sent, sentences, advanceSeconds, a: gateways.a!, b: gateways.b!, c: gateways.c! };
 }
 
 it('reports a power loss once with its effects, also after restarts, and keeps it on both gateways', async (t) => {
-  const { world, sent, sentences, advanceSeconds, a, b } = await simulate(t);
-  a.down('crash');
+  const { environment, sent, sentences, advanceSeconds, a, b } = await simulate(t);
+  a.goDown('crash');
   await advanceSeconds(6);
-  world.holder = 'b';
+  environment.holder = 'b';
   b.adopted = 3;
   await advanceSeconds(40);
-  a.up();
+  a.comeUp();
   await advanceSeconds(4);
-  world.holder = 'a';
+  environment.holder = 'a';
   await advanceSeconds(60);
   for (const gateway of [a, b]) {
-    gateway.down('stop');
+    gateway.goDown('stop');
     await advanceSeconds(20);
-    gateway.up();
+    gateway.comeUp();
     await advanceSeconds(300);
   }
   assert.deepEqual(sent, ['red gateway-crashed a']);
@@ -149,11 +150,11 @@ it('reports a power loss once with its effects, also after restarts, and keeps i
 
 it('sends nothing about a planned stop, and keeps its takeover in the history', async (t) => {
   const { sent, advanceSeconds, a, b } = await simulate(t);
-  b.down('stop');
+  b.goDown('stop');
   await advanceSeconds(20);
   a.adopted = 1;
   await advanceSeconds(40);
-  b.up();
+  b.comeUp();
   await advanceSeconds(300);
   assert.deepEqual(sent, []);
   assert.ok(b.history().includes('takeover a'));
@@ -165,11 +166,11 @@ it('reports an outage of the whole cluster once, whichever gateway starts first'
     [a, b],
     [b, a],
   ] as const) {
-    for (const gateway of [a, b]) gateway.down('crash');
+    for (const gateway of [a, b]) gateway.goDown('crash');
     await advanceSeconds(30);
-    first.up();
+    first.comeUp();
     await advanceSeconds(60);
-    second.up();
+    second.comeUp();
     await advanceSeconds(300);
   }
   assert.deepEqual(sent, ['red cluster-outage a, b', 'red cluster-outage a, b']);
@@ -177,51 +178,51 @@ it('reports an outage of the whole cluster once, whichever gateway starts first'
 
 it('dates an outage of the whole cluster from the last failure to the first return', async (t) => {
   const { advanceSeconds, a, b } = await simulate(t);
-  b.down('stop');
+  b.goDown('stop');
   await advanceSeconds(60);
-  a.down('crash');
+  a.goDown('crash');
   await advanceSeconds(50);
-  b.up();
+  b.comeUp();
   await advanceSeconds(280);
-  a.up();
+  a.comeUp();
   await advanceSeconds(300);
-  assert.deepEqual(a.secondsOf('cluster-outage a'), [50]);
+  assert.deepEqual(a.listDurationsInSeconds('cluster-outage a'), [50]);
 
-  b.down('crash');
+  b.goDown('crash');
   await advanceSeconds(10);
-  a.down('crash');
+  a.goDown('crash');
   await advanceSeconds(30);
-  a.up();
+  a.comeUp();
   await advanceSeconds(60);
-  b.up();
+  b.comeUp();
   await advanceSeconds(300);
-  assert.deepEqual(a.secondsOf('cluster-outage a, b'), [30]);
+  assert.deepEqual(a.listDurationsInSeconds('cluster-outage a, b'), [30]);
 });
 
 it('reports each lost link once, and a move of the address that nothing explains', async (t) => {
-  const { world, sent, advanceSeconds } = await simulate(t);
+  const { environment, sent, advanceSeconds } = await simulate(t);
   for (const seconds of [8, 60]) {
-    world.isCut = true;
+    environment.isPartitioned = true;
     await advanceSeconds(seconds);
-    world.isCut = false;
+    environment.isPartitioned = false;
     await advanceSeconds(30);
   }
-  world.holder = 'b';
+  environment.holder = 'b';
   await advanceSeconds(300);
   assert.deepEqual(sent, ['red contact-lost a, b', 'red contact-lost a, b', 'amber address-moved b']);
 });
 
 it('sends no incident for a crash that a lasting alert covers, but reports another crash meanwhile', async (t) => {
   const { sent, advanceSeconds, a, b, c } = await simulate(t, ['a', 'b', 'c']);
-  c.down('crash');
+  c.goDown('crash');
   await advanceSeconds(120);
   a.alert('gateway-gone', { names: 'c' });
   await advanceSeconds(600, 10);
-  b.down('crash');
+  b.goDown('crash');
   await advanceSeconds(20);
-  b.up();
+  b.comeUp();
   await advanceSeconds(60);
-  c.up();
+  c.comeUp();
   await advanceSeconds(300);
   assert.deepEqual(sent, ['amber gateway-crashed b']);
   assert.ok(a.history().includes('gateway-crashed c'));
@@ -230,9 +231,9 @@ it('sends no incident for a crash that a lasting alert covers, but reports anoth
 it('combines a crash loop, and counts every crash', async (t) => {
   const { sent, sentences, advanceSeconds, a } = await simulate(t, ['a']);
   for (let crash = 0; crash < 40; crash++) {
-    a.down('process-crash', 'send');
+    a.goDown('process-crash', 'send');
     await advanceSeconds(2);
-    a.up();
+    a.comeUp();
     await advanceSeconds(30);
   }
   assert.equal(sent.length, 3);
@@ -242,29 +243,29 @@ it('combines a crash loop, and counts every crash', async (t) => {
 });
 
 it('does not repeat what a gateway sent just before it was lost', async (t) => {
-  const { world, sent, advanceSeconds, a, b } = await simulate(t);
-  world.isChannelUp = false;
-  a.down('process-crash', 'web');
-  a.up();
+  const { environment, sent, advanceSeconds, a, b } = await simulate(t);
+  environment.isChannelUp = false;
+  a.goDown('process-crash', 'web');
+  a.comeUp();
   await advanceSeconds(60);
   await a.tracker.markSent(a.tracker.listDue('team'), 'team');
-  a.down('crash');
-  Object.assign(world, { members: ['b'], isChannelUp: true });
+  a.goDown('crash');
+  Object.assign(environment, { members: ['b'], isChannelUp: true });
   await advanceSeconds(60);
   assert.deepEqual(sent, []);
   assert.equal(b.history().includes('process-crashed a web'), true);
 });
 
 it('sends what a lost gateway could not send, and the recovery', async (t) => {
-  const { world, sent, advanceSeconds, a, b } = await simulate(t);
-  world.isChannelUp = false;
-  a.down('process-crash', 'web');
-  a.up();
+  const { environment, sent, advanceSeconds, a, b } = await simulate(t);
+  environment.isChannelUp = false;
+  a.goDown('process-crash', 'web');
+  a.comeUp();
   await advanceSeconds(60);
-  a.down('crash');
+  a.goDown('crash');
   await advanceSeconds(120);
   b.alert('pair-apart', { names: 'a' });
-  Object.assign(world, { members: ['b'], generation: 2, isChannelUp: true });
+  Object.assign(environment, { members: ['b'], generation: 2, isChannelUp: true });
   await advanceSeconds(300);
   assert.deepEqual(sent, ['amber process-crashed a web', 'red cluster-recovered 2 one']);
 });
@@ -272,60 +273,63 @@ it('sends what a lost gateway could not send, and the recovery', async (t) => {
 it('reports seven power losses in ten minutes seven times', async (t) => {
   const { sent, advanceSeconds, b } = await simulate(t);
   for (let loss = 0; loss < 7; loss++) {
-    b.down('crash');
+    b.goDown('crash');
     await advanceSeconds(40);
-    b.up();
+    b.comeUp();
     await advanceSeconds(44);
   }
   assert.deepEqual(sent, Array(7).fill('amber gateway-crashed b'));
 });
 
 it('reports each crash of a gateway that fails twice while the other is down', async (t) => {
-  for (const [twice, once] of [
+  for (const [failsTwice, failsOnce] of [
     ['a', 'b'],
     ['b', 'a'],
   ] as const) {
     const cluster = await simulate(t);
-    cluster[once].down('crash');
+    cluster[failsOnce].goDown('crash');
     for (let loss = 0; loss < 2; loss++) {
-      cluster[twice].down('crash');
+      cluster[failsTwice].goDown('crash');
       await cluster.advanceSeconds(10);
-      cluster[twice].up();
+      cluster[failsTwice].comeUp();
       await cluster.advanceSeconds(10);
     }
-    cluster[once].up();
+    cluster[failsOnce].comeUp();
     await cluster.advanceSeconds(300);
-    assert.deepEqual(cluster.sent.sort(), ['red cluster-outage a, b', `red cluster-outage ${twice}`].sort());
+    assert.deepEqual(
+      cluster.sent.sort(),
+      ['red cluster-outage a, b', `red cluster-outage ${failsTwice}`].sort(),
+    );
   }
 });
 
 it('names every gateway when they fail one after another', async (t) => {
   const { sent, advanceSeconds, a, b, c } = await simulate(t, ['a', 'b', 'c']);
   for (const gateway of [a, b, c]) {
-    gateway.down('crash');
+    gateway.goDown('crash');
     await advanceSeconds(24);
   }
-  for (const gateway of [a, b, c]) gateway.up();
+  for (const gateway of [a, b, c]) gateway.comeUp();
   await advanceSeconds(300);
   assert.deepEqual(sent, ['amber gateway-crashed a, b', 'red cluster-outage c']);
 });
 
 it('sends nothing when the address arrives some time after a planned start', async (t) => {
-  const { world, sent, advanceSeconds, b } = await simulate(t);
-  b.down('stop');
+  const { environment, sent, advanceSeconds, b } = await simulate(t);
+  b.goDown('stop');
   await advanceSeconds(20);
-  b.up();
+  b.comeUp();
   await advanceSeconds(30);
-  world.holder = 'b';
+  environment.holder = 'b';
   await advanceSeconds(300);
   assert.deepEqual(sent, []);
 });
 
 it('reports the recovery of a new cluster that has reached the same generation', async (t) => {
-  const { world, sent, advanceSeconds } = await simulate(t);
+  const { environment, sent, advanceSeconds } = await simulate(t);
   for (const clusterId of ['one', 'two']) {
     for (const generation of [1, 2]) {
-      Object.assign(world, { clusterId, generation });
+      Object.assign(environment, { clusterId, generation });
       await advanceSeconds(30);
     }
   }
@@ -335,18 +339,18 @@ it('reports the recovery of a new cluster that has reached the same generation',
 it('reports a crash at once if the gateway starts with a wrong clock, whenever that is corrected', async (t) => {
   for (const errorMs of [2 * HOUR_MS, -400 * DAY_MS]) {
     for (const secondsUntilCorrected of [4, 60]) {
-      const { world, sent, advanceSeconds, a } = await simulate(t, ['a']);
-      world.nowMs += errorMs;
-      world.isChannelUp = false;
-      a.down('crash');
-      a.up();
+      const { environment, sent, advanceSeconds, a } = await simulate(t, ['a']);
+      environment.nowMs += errorMs;
+      environment.isChannelUp = false;
+      a.goDown('crash');
+      a.comeUp();
       await advanceSeconds(secondsUntilCorrected);
-      world.nowMs -= errorMs;
-      world.isChannelUp = true;
+      environment.nowMs -= errorMs;
+      environment.isChannelUp = true;
       await advanceSeconds(30);
       assert.equal(sent.length, 1, `${errorMs} ms wrong for ${secondsUntilCorrected} s`);
-      a.down('crash');
-      a.up();
+      a.goDown('crash');
+      a.comeUp();
       await advanceSeconds(30);
       assert.equal(sent.length, 2);
     }

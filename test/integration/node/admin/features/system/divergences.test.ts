@@ -59,7 +59,7 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 
 const SENDER = 'alice@example.org';
 const POLICY = pdfPolicySetting.initialState;
-const FORMER = 'before-join-2027-01-01T00-00-00-000Z';
+const FORMER_FOLDER = 'before-join-2027-01-01T00-00-00-000Z';
 const user = (name: string): string => `${name}@example.org`;
 const client = (name: string): string => `${name}@clients.example`;
 
@@ -68,7 +68,7 @@ let old: Side;
 let current: Side;
 let service: ReturnType<typeof divergencesService>;
 let id: string;
-let from: bigint;
+let firstDivergedPosition: bigint;
 /** The fingerprints, passwords and spool IDs that the setup has created, by name. */
 const created: Record<string, string> = {};
 
@@ -91,17 +91,17 @@ function toSide(stage: RealParts) {
     pdfKeys,
     asActor,
     /** Returns the fingerprint of the encryption certificate. */
-    async smime(address: string): Promise<string> {
+    async createSmimeKeys(address: string): Promise<string> {
       await ca.enrol(person(address), asActor());
       await awaitReadModels(deps);
       return models.users.findEnrolled(address)!.smime!.encryption.certificate;
     },
-    async openPgp(address: string): Promise<string> {
+    async createOpenPgpKey(address: string): Promise<string> {
       await provisionOpenPgpKey(deps, person(address), asActor());
       await awaitReadModels(deps);
       return models.users.findEnrolled(address)!.openPgp!.fingerprint;
     },
-    async pdf(recipient: string): Promise<string> {
+    async createPdfPassword(recipient: string): Promise<string> {
       const { stream, password } = await ensurePassword(
         deps,
         POLICY,
@@ -111,7 +111,7 @@ function toSide(stage: RealParts) {
       );
       return pdfKeys.pdfPassword({ stream, version: password.version });
     },
-    async webmail(address: string): Promise<string> {
+    async openWebmailAccount(address: string): Promise<string> {
       const message = { spoolId: 's', sender: SENDER, invitedUntil: null };
       await openAccount(deps, { address, suffix: '' }, { ...POLICY, isShort: true }, message, asActor());
       return pdfKeys.webmailPassword({ stream: webmailAccountStream(address), version: 1 });
@@ -129,18 +129,18 @@ function toSide(stage: RealParts) {
 async function rejoin(): Promise<void> {
   const { layout, ledger, nowMs } = current.deps;
   for (const name of ['ledger', 'keys'] as const)
-    cpSync(old.deps.layout[name], join(layout.root, FORMER, name), { recursive: true });
+    cpSync(old.deps.layout[name], join(layout.root, FORMER_FOLDER, name), { recursive: true });
   const { node } = await old.deps.ledger.identity();
-  const events = Number((await old.deps.ledger.head()).position - from) + 1;
+  const events = Number((await old.deps.ledger.head()).position - firstDivergedPosition) + 1;
   const found = {
     type: 'DivergenceFound',
     node,
     generation: 1,
-    from: String(from),
+    from: String(firstDivergedPosition),
     events,
     at: nowMs(),
   } as const;
-  const meta = current.stage.asActor('cli', `kept in /moved/since/${FORMER}/ledger`);
+  const meta = current.stage.asActor('cli', `kept in /moved/since/${FORMER_FOLDER}/ledger`);
   await ledger.append([toNewEvent(clusterDecider, CLUSTER_STREAM, found, meta, 0)], 'any');
   const log = {
     async *read(position: bigint) {
@@ -232,20 +232,20 @@ before(async () => {
   old = toSide(await realParts());
   await old.stage.addOperator('root', 'administrator');
   await old.stage.addOperator('leaver', 'auditor');
-  for (const name of ['revoked-there', 'revoked-here']) created[name] = await old.smime(user(name));
-  for (const name of ['renewed', 'compromised']) created[name] = await old.openPgp(user(name));
-  await old.pdf(client('erased-there'));
-  await old.webmail(client('reset'));
+  for (const name of ['revoked-there', 'revoked-here']) created[name] = await old.createSmimeKeys(user(name));
+  for (const name of ['renewed', 'compromised']) created[name] = await old.createOpenPgpKey(user(name));
+  await old.createPdfPassword(client('erased-there'));
+  await old.openWebmailAccount(client('reset'));
   current = toSide(await realParts(null, old.deps.layout));
   service = divergencesService(current.deps);
-  from = (await old.deps.ledger.head()).position + 1n;
+  firstDivergedPosition = (await old.deps.ledger.head()).position + 1n;
 
   // The old side also replaces the cluster key, as after removing the standby.
   const { keys, ledger } = old.deps;
   const holders = [{ node: (await ledger.identity()).node, nodeKey: await keys.nodeKey({}) }];
   await keys.rotateClusterKey({ replacement: 'after-1', keyVersion: 1, holders });
   await old.deps.ca.revoke(created['revoked-there']!, 'keyCompromise', old.asActor());
-  created.replacement = await old.smime(user('revoked-there'));
+  created.replacement = await old.createSmimeKeys(user('revoked-there'));
   await revokeOpenPgp(old.deps, created.compromised!, 'keyCompromise', old.asActor());
   await renewOpenPgpKey(
     old.deps,
@@ -253,27 +253,28 @@ before(async () => {
     old.asActor(),
   );
   await old.deps.ca.revoke(created['revoked-here']!, 'superseded', old.asActor());
-  created.successor = await old.smime(user('revoked-here'));
-  for (const name of ['both', 'erased-here']) created[name] = await old.smime(user(name));
+  created.successor = await old.createSmimeKeys(user('revoked-here'));
+  for (const name of ['both', 'erased-here']) created[name] = await old.createSmimeKeys(user(name));
   await old.stage.parts.ca.createIssuingCa('people', old.asActor());
-  created.domain = await old.smime(domainKeysAddress('example.org'));
-  created.openPgp = await old.openPgp(user('new'));
+  created.domain = await old.createSmimeKeys(domainKeysAddress('example.org'));
+  created.openPgp = await old.createOpenPgpKey(user('new'));
   for (const name of ['only-there', 'both', 'erased-later'])
-    created[`pdf ${name}`] = await old.pdf(client(name));
-  for (const name of ['only-there', 'both']) created[`webmail ${name}`] = await old.webmail(client(name));
+    created[`pdf ${name}`] = await old.createPdfPassword(client(name));
+  for (const name of ['only-there', 'both'])
+    created[`webmail ${name}`] = await old.openWebmailAccount(client(name));
   const reset = { by: 'operator', spoolId: '', sender: '', reopen: false } as const;
   await resetPassword(old.deps, client('reset'), { ...POLICY, isShort: true }, reset, old.asActor());
-  await old.pdf(client('unknown-here'));
+  await old.createPdfPassword(client('unknown-here'));
   for (const name of ['erased-there', 'unknown-here']) await old.erase(client(name));
   await old.stage.addOperator('intruder', 'administrator');
   await createOperatorsService(old.deps).setEnabled({ id: 'leaver', enabled: false }, old.asActor());
 
-  created.currentBoth = await current.smime(user('both'));
+  created.currentBoth = await current.createSmimeKeys(user('both'));
   await current.deps.ca.revoke(created['revoked-here']!, 'keyCompromise', current.asActor());
-  await current.openPgp(user('erased-here'));
+  await current.createOpenPgpKey(user('erased-here'));
   await current.erase(user('erased-here'));
-  created.currentPdf = await current.pdf(client('both'));
-  await current.webmail(client('both'));
+  created.currentPdf = await current.createPdfPassword(client('both'));
+  await current.openWebmailAccount(client('both'));
   for (const name of ['deleted', 'delivered']) await actOnMessage(name, ['HeldMailDropped']);
   await actOnMessage('erased sender', ['HeldMailDropped'], user('erased-here'));
   await actOnMessage('bounced', ['HeldMailReturned']);
@@ -291,7 +292,7 @@ after(async () => {
 
 describe('diverged events', () => {
   it('replace the old log, and are listed without the addresses that either side erased', async () => {
-    assert.equal(existsSync(join(current.deps.layout.root, FORMER, 'ledger', 'log')), false);
+    assert.equal(existsSync(join(current.deps.layout.root, FORMER_FOLDER, 'ledger', 'log')), false);
     const { rows, total } = await service.events({ id, search: '', page: 0, pageRows: 1000 });
     assert.equal(total, (await service.list())[0]!.events);
     assert.equal(rows.find(({ kind }) => kind === 'OperatorAdded')?.state, 'not-merged');
@@ -350,12 +351,13 @@ describe('the merge', () => {
   });
 
   it('reports the secrets that it cannot open, and takes them when it is repeated', async () => {
-    const keys = join(current.deps.layout.root, FORMER, 'keys');
+    const keys = join(current.deps.layout.root, FORMER_FOLDER, 'keys');
     renameSync(keys, `${keys}.away`);
     const failed = await service.merge({ id }, current.stage.asActor('root'));
     assert.equal(listRequests().length, 1, 'the approvals were used');
     await requireApprovals([]);
-    assert.ok(getCount(failed.pending, 'private-key') > 0 && failed.problems.length > 0);
+    assert.ok(getCount(failed.pending, 'private-key') > 0);
+    assert.ok(failed.problems.length > 0);
     assert.equal(getCount(failed.merged, 'private-key'), 0);
     assert.equal(getCount(failed.merged, 'erasure'), 2);
     renameSync(`${keys}.away`, keys);
@@ -388,8 +390,8 @@ describe('the merge', () => {
     assert.equal(isBeingReleased(current.deps.layout, getHoldId('bounced')), true);
     assert.equal(isBeingReleased(current.deps.layout, getHoldId('released')), false);
     assert.deepEqual(
-      followUp.alerts().map(({ code, facts }) => [code, facts.gateway, facts.ids]),
-      [['removed-but-delivered', id, created.delivered]],
+      followUp.alerts().map(({ code, facts }) => ({ code, gateway: facts.gateway, ids: facts.ids })),
+      [{ code: 'removed-but-delivered', gateway: id, ids: created.delivered }],
     );
   });
 
@@ -464,10 +466,10 @@ describe('the merge', () => {
 
   it('applies the revocations of both sides', () => {
     const { certificates, ownKeys, operators } = current.models;
-    const states = ['revoked-there', 'replacement', 'successor'].map(
-      (name) => certificates.get(created[name]!)?.status,
-    );
-    assert.deepEqual(states, ['revoked', 'known', 'revoked']);
+    const getStatus = (name: string) => certificates.get(created[name]!)?.status;
+    assert.equal(getStatus('revoked-there'), 'revoked');
+    assert.equal(getStatus('replacement'), 'known');
+    assert.equal(getStatus('successor'), 'revoked');
     assert.equal(ownKeys.findByFingerprint(created.compromised!)?.status, 'revoked');
     assert.equal(operators.get('leaver')?.status, 'disabled');
     assert.equal(operators.get('intruder'), null);
@@ -482,20 +484,27 @@ describe('the merge', () => {
   });
 
   it('lets PDF passwords open their own PDFs only', async () => {
-    const texts = async (recipient: string, passwords: readonly { version: number }[]) =>
+    const readPasswords = async (recipient: string, passwords: readonly { version: number }[]) =>
       Promise.all(
         passwords.map(({ version }) =>
           current.pdfKeys.pdfPassword({ stream: pdfPairStream(SENDER, recipient), version }),
         ),
       );
-    const alone = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('only-there') });
-    assert.deepEqual(await texts(client('only-there'), replyPasswords(alone, alone.passwords[0]!.since)), [
-      created['pdf only-there'],
+    const oldSideOnly = await readPair(current.deps.ledger, {
+      sender: SENDER,
+      recipient: client('only-there'),
+    });
+    assert.deepEqual(
+      await readPasswords(client('only-there'), replyPasswords(oldSideOnly, oldSideOnly.passwords[0]!.since)),
+      [created['pdf only-there']],
+    );
+    assert.equal(currentPassword(oldSideOnly, current.deps.nowMs()), null);
+    const bothSides = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('both') });
+    assert.deepEqual(await readPasswords(client('both'), bothSides.passwords), [
+      created['pdf both'],
+      created.currentPdf,
     ]);
-    assert.equal(currentPassword(alone, current.deps.nowMs()), null);
-    const both = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('both') });
-    assert.deepEqual(await texts(client('both'), both.passwords), [created['pdf both'], created.currentPdf]);
-    assert.equal(await current.pdf(client('both')), created.currentPdf);
+    assert.equal(await current.createPdfPassword(client('both')), created.currentPdf);
   });
 
   it('keeps a webmail account readable, and sends it nothing new', async () => {

@@ -44,19 +44,19 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   const issued = [...models.certificates.all()].map(({ facts }) => facts.sha256);
   await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, async () => issued, asActor('olga'));
   await awaitReadModels(parts);
-  const getKeys = (address: string) => [
-    models.ownKeys.listByAddress(address),
-    models.certificates.listByAddress(address),
-  ];
+  const getKeys = (address: string) => ({
+    keys: models.ownKeys.listByAddress(address),
+    certificates: models.certificates.listByAddress(address),
+  });
   const listKeptKeys = () => ['ann@acme.example', 'own@example.org'].map(getKeys);
   const before = listKeptKeys();
-  assert.ok(before.flat().every(({ length }) => length > 0));
+  assert.ok(before.flatMap(Object.values).every(({ length }) => length > 0));
   assert.deepEqual(findSampleUsers(models), [DEMO_USER]);
   assert.deepEqual(findSamplePartners(models), [DEMO_PARTNER_PGP]);
 
   await removeSampleData(parts, findSampleUsers(models), asActor('olga'));
 
-  assert.deepEqual(getKeys(DEMO_USER), [[], []]);
+  assert.deepEqual(getKeys(DEMO_USER), { keys: [], certificates: [] });
   assert.equal(models.users.findEnrolled(DEMO_USER), null);
   assert.deepEqual(listKeptKeys(), before);
   assert.deepEqual(
@@ -66,8 +66,8 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   const cluster = { view: async () => ({ members: [] }) } as never;
   const authorities = await authoritiesService({ ...parts, cluster, queryGateways: async () => [] }).list();
   assert.deepEqual(
-    authorities.map(({ name, revoked }) => [name.startsWith('Acme Mail CA'), revoked]),
-    Array(3).fill([true, false]),
+    authorities.map(({ name, revoked }) => ({ hasNewName: name.startsWith('Acme Mail CA'), revoked })),
+    Array(3).fill({ hasNewName: true, revoked: false }),
   );
   const request = { search: '', page: 0, pageRows: 50, technology: null };
   const { rows } = await certificates.list({ ...request, kind: 'authority' });

@@ -18,14 +18,14 @@ import { type UserSearch, usersService } from '#node/admin/features/users/users/
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const ALL = { search: '', page: 0, pageRows: 50, state: null };
-let real: RealParts;
+let gateway: RealParts;
 
 async function importStaff(csv: string): Promise<void> {
   const file = { bytes: Buffer.from(csv), list: '', isPartial: false, encoding: null, columns: [] };
-  await directoryService(real.parts as never).import({ ...file, confirmed: true }, real.asActor('cli'));
+  await directoryService(gateway.parts as never).import({ ...file, confirmed: true }, gateway.asActor('cli'));
 }
 
-const staff = (department: string): string => `mail;proxyAddresses;department;groups
+const buildStaffCsv = (department: string): string => `mail;proxyAddresses;department;groups
 anna@example.org;smtp:a.muster@example.org;Radiology;Doctors
 zoe@example.org;;${department};Nurses
 tom@town.example;;Archive;
@@ -33,8 +33,8 @@ guest@elsewhere.example;;Radiology;
 `;
 
 before(async () => {
-  real = await realParts();
-  const { parts, asActor } = real;
+  gateway = await realParts();
+  const { parts, asActor } = gateway;
   const users = usersService(parts);
   const certificates = certificatesService(parts);
   await createOrganisationsService(parts).add({ name: 'town' }, asActor('cli'));
@@ -49,45 +49,50 @@ before(async () => {
     { fileName: 'lea.asc', bytes: Buffer.from(publicKey), password: '' },
     asActor('cli'),
   );
-  await importStaff(staff('Admissions'));
+  await importStaff(buildStaffCsv('Admissions'));
 });
-after(() => real?.stop());
+after(() => gateway?.stop());
 
 describe('the table of users', () => {
-  const addresses = async (request: Partial<UserSearch>, users = usersService(real.parts).search) =>
+  const searchAddresses = async (request: Partial<UserSearch>, users = usersService(gateway.parts).search) =>
     (await users({ ...ALL, ...request })).rows.map(({ address }) => address);
 
   it('has one row for each person in our domains, and none for aliases or domain keys', async () => {
-    const { rows } = await usersService(real.parts).search(ALL);
+    const { rows } = await usersService(gateway.parts).search(ALL);
     assert.deepEqual(
-      rows.map(({ address, state, department, keys }) => [address, state, department, keys]),
+      rows.map(({ address, state, department, keys }) => ({ address, state, department, keys })),
       [
-        ['anna@example.org', 'active', 'Radiology', ['openpgp']],
-        ['joanna@example.org', 'active', null, ['openpgp']],
-        ['tom@town.example', 'on-demand', 'Archive', []],
-        ['zoe@example.org', 'on-demand', 'Admissions', []],
+        { address: 'anna@example.org', state: 'active', department: 'Radiology', keys: ['openpgp'] },
+        { address: 'joanna@example.org', state: 'active', department: null, keys: ['openpgp'] },
+        { address: 'tom@town.example', state: 'on-demand', department: 'Archive', keys: [] },
+        { address: 'zoe@example.org', state: 'on-demand', department: 'Admissions', keys: [] },
       ],
     );
     assert.deepEqual(rows[0]?.aliases, ['a.muster@example.org']);
-    await importStaff(staff('Anaesthesia'));
-    assert.deepEqual(await addresses({ search: 'anaes' }), ['zoe@example.org'], 'after a new import');
+    await importStaff(buildStaffCsv('Anaesthesia'));
+    assert.deepEqual(await searchAddresses({ search: 'anaes' }), ['zoe@example.org'], 'after a new import');
   });
 
   it('is searched and sorted across pages', async () => {
     for (const search of ['radio', 'doctors', 'a.muster'])
-      assert.deepEqual(await addresses({ search }), ['anna@example.org'], search);
-    assert.deepEqual(await addresses({ order: 'department', pageRows: 1 }), ['zoe@example.org']);
-    assert.deepEqual(await addresses({ order: '-groups', pageRows: 2 }), [
+      assert.deepEqual(await searchAddresses({ search }), ['anna@example.org'], search);
+    assert.deepEqual(await searchAddresses({ order: 'department', pageRows: 1 }), ['zoe@example.org']);
+    assert.deepEqual(await searchAddresses({ order: '-groups', pageRows: 2 }), [
       'zoe@example.org',
       'anna@example.org',
     ]);
-    assert.deepEqual(await addresses({ order: '-department', page: 3, pageRows: 1 }), ['joanna@example.org']);
-    assert.deepEqual(await addresses({ state: 'active' }), ['anna@example.org', 'joanna@example.org']);
+    assert.deepEqual(await searchAddresses({ order: '-department', page: 3, pageRows: 1 }), [
+      'joanna@example.org',
+    ]);
+    assert.deepEqual(await searchAddresses({ state: 'active' }), ['anna@example.org', 'joanna@example.org']);
   });
 
   it("shows an organisation's operators only their own users and domains", async () => {
-    const town = scopedUsers(usersService(real.parts), createOrganisationScope(real.parts.models, 'town'));
-    assert.deepEqual(await addresses({}, town.search), ['tom@town.example']);
+    const town = scopedUsers(
+      usersService(gateway.parts),
+      createOrganisationScope(gateway.parts.models, 'town'),
+    );
+    assert.deepEqual(await searchAddresses({}, town.search), ['tom@town.example']);
     assert.equal((await town.search({ ...ALL, search: 'radio' })).total, 0);
     await assert.rejects(town.get({ address: 'anna@example.org' }), { code: 'unknown' });
     assert.equal((await town.locate({ name: 'anna@example.org' }))?.isOurs, false);
@@ -97,7 +102,7 @@ describe('the table of users', () => {
 });
 
 it('lists external users only from the sources that the caller may read', async () => {
-  const { list } = externalUsersService(real.parts);
+  const { list } = externalUsersService(gateway.parts);
   assert.deepEqual((await list({ ...ALL, having: null, sources: EXTERNAL_SOURCES })).rows, [
     { address: 'lea@liberty.example', smime: 0, openpgp: 1, pdf: 0, webmail: null },
   ]);
@@ -106,14 +111,14 @@ it('lists external users only from the sources that the caller may read', async 
 });
 
 it('finds the keys of exactly one address or domain, including assigned ones', async () => {
-  const certificates = certificatesService(real.parts);
+  const certificates = certificatesService(gateway.parts);
   const listAddressesByOwner = async (owner: string) =>
     (await certificates.listByOwner({ owner })).flatMap((row) => row.addresses);
   assert.deepEqual(await listAddressesByOwner('Anna@example.org'), ['anna@example.org']);
   assert.equal((await certificates.listByOwner({ owner: 'example.org' })).length, 1);
   assert.deepEqual(await listAddressesByOwner('max@liberty.example'), []);
   const [key] = await certificates.listByOwner({ owner: 'lea@liberty.example' });
-  await certificates.assign({ id: key?.id ?? '', to: 'liberty.example' }, real.asActor('cli'));
+  await certificates.assign({ id: key?.id ?? '', to: 'liberty.example' }, gateway.asActor('cli'));
   for (const owner of ['max@liberty.example', 'liberty.example'])
     assert.deepEqual(await listAddressesByOwner(owner), ['lea@liberty.example'], owner);
 });
@@ -150,7 +155,7 @@ it('finds a group member by display name within a full export', async () => {
 });
 
 it('has the history of a domain', async () => {
-  const { history } = createAuditService(real.parts.ledger, real.parts.models);
+  const { history } = createAuditService(gateway.parts.ledger, gateway.parts.models);
   const kinds = (await history({ of: 'domain', id: 'Town.example' })).map(({ kind }) => kind);
   assert.deepEqual(kinds, ['MailDomainAdded', 'OrganisationChosen']);
 });

@@ -43,16 +43,16 @@ after(async () => {
 
 const asActor = (name: string) => serverA.asActor(name === 'cli' ? name : `operator/${name}`);
 
-const createToken = (scope: string[], maker = 'anna', organisation: string | null = null) =>
-  tokensService(serverA.deps).create({ name: 'test', scope, days: 30, organisation }, asActor(maker));
+const createToken = (scope: string[], creator = 'anna', organisation: string | null = null) =>
+  tokensService(serverA.deps).create({ name: 'test', scope, days: 30, organisation }, asActor(creator));
 
 async function call(
   token: string,
   path: string,
   input?: unknown,
-  { key = '', at = serverA as Pick<WebServer, 'url'> } = {},
+  { key = '', server = serverA as Pick<WebServer, 'url'> } = {},
 ) {
-  const response = await fetch(`${at.url}/api/v1/${path}`, {
+  const response = await fetch(`${server.url}/api/v1/${path}`, {
     method: 'POST',
     headers: {
       authorization: `Bearer ${token}`,
@@ -62,46 +62,54 @@ async function call(
     body: JSON.stringify(input),
   });
   const body = JSON.parse(await response.text());
-  return { body, headers: response.headers, end: response.ok ? 'done' : `${response.status} ${body.code}` };
+  return {
+    body,
+    headers: response.headers,
+    outcome: response.ok ? 'done' : `${response.status} ${body.code}`,
+  };
 }
-const callForOutcome = async (...args: Parameters<typeof call>): Promise<string> => (await call(...args)).end;
-const events = () => serverA.deps.ledger.read(1n, 1000);
-const wholeLog = async (): Promise<string> =>
-  (await events()).map(({ payload }) => Buffer.from(payload)).join();
-const count = async (kind: string): Promise<number> =>
-  (await events()).filter((event) => event.kind === kind).length;
+const callForOutcome = async (...args: Parameters<typeof call>): Promise<string> =>
+  (await call(...args)).outcome;
+const readEvents = () => serverA.deps.ledger.read(1n, 1000);
+const readLogText = async (): Promise<string> =>
+  (await readEvents()).map(({ payload }) => Buffer.from(payload)).join();
+const countEvents = async (kind: string): Promise<number> =>
+  (await readEvents()).filter((event) => event.kind === kind).length;
 const userInput = (name: string) => ({ address: `${name}@example.org`, name });
 
 it('names the gateways that lack a change in a header, but not after a dry run or a failure', async (t) => {
   const { services, deps } = serverA;
   const connectionRules = { setRules: async () => null } as never;
-  const at = await serveServices(deps, { ...services, connectionRules }, deps, async (run) => ({
+  const server = await serveServices(deps, { ...services, connectionRules }, deps, async (run) => ({
     result: await run(),
     findUnconfirmed: async () => ({ gateways: ['gw-2', 'gw-3'], stopsMessages: false }),
   }));
-  t.after(() => at.stop());
+  t.after(() => server.stop());
   const { token } = await createToken(['door.setRules']);
-  async function setRules(input: object): Promise<unknown[]> {
-    const { end, headers } = await call(token, 'door/setRules', { reason: 'test', ...input }, { at });
-    return [end, headers.get('x-sealgate-unconfirmed')];
+  async function setRules(input: object): Promise<object> {
+    const { outcome, headers } = await call(token, 'door/setRules', { reason: 'test', ...input }, { server });
+    return { outcome, unconfirmed: headers.get('x-sealgate-unconfirmed') };
   }
-  assert.deepEqual(await setRules({ source: '' }), ['done', 'gw-2, gw-3']);
-  assert.deepEqual(await setRules({ source: '', dryRun: true }), ['done', null]);
-  assert.deepEqual(await setRules({ source: 1 }), ['400 invalid-input', null]);
+  assert.deepEqual(await setRules({ source: '' }), { outcome: 'done', unconfirmed: 'gw-2, gw-3' });
+  assert.deepEqual(await setRules({ source: '', dryRun: true }), { outcome: 'done', unconfirmed: null });
+  assert.deepEqual(await setRules({ source: 1 }), { outcome: '400 invalid-input', unconfirmed: null });
 });
 
 describe('a token', () => {
   it('can call what its scope allows, and the log names it and its creator without containing it', async () => {
     const { token, id } = await createToken(['people.enroll', 'people:read']);
     assert.equal((await call(token, 'people/enroll', userInput('alice'))).body, null);
-    assert.equal((await call(token, 'people/list', undefined, { at: serverB })).body.rows[0].name, 'alice');
+    assert.equal(
+      (await call(token, 'people/list', undefined, { server: serverB })).body.rows[0].name,
+      'alice',
+    );
     assert.equal(
       await callForOutcome(token, 'people/withdraw', { address: 'alice@example.org', reason: 'left' }),
       '403 out-of-scope',
     );
     assert.equal(await callForOutcome(token, 'operators/list'), '403 out-of-scope');
-    assert.equal((await events()).at(-1)?.actor, `token/${id} of operator/anna`);
-    assert.ok(!(await wholeLog()).includes(token.slice(4)));
+    assert.equal((await readEvents()).at(-1)?.actor, `token/${id} of operator/anna`);
+    assert.ok(!(await readLogText()).includes(token.slice(4)));
   });
 
   it('with the scope "all" cannot impersonate anyone or do anything dangerous', async () => {
@@ -174,7 +182,7 @@ describe('a token', () => {
     const request = { id, password: 'export password', reason: 'new laptop' };
     const exportPrivateKey = () => call(token, 'certificates/exportPrivate', request, { key: 'export' });
     const pendingExport = await exportPrivateKey();
-    assert.equal(pendingExport.end, '412 needs-consent');
+    assert.equal(pendingExport.outcome, '412 needs-consent');
     const approval = {
       id: /request (\w+)/.exec(pendingExport.body.detail)?.[1] ?? '',
       decision: 'approve',
@@ -184,7 +192,7 @@ describe('a token', () => {
     const ofOtto = { ...asActor('otto'), actor: 'token/x of operator/otto' };
     await assert.rejects(approvals.decide(approval, ofOtto), /identify yourself/);
     await approvals.decide(approval, asActor('otto'));
-    assert.equal((await exportPrivateKey()).end, 'done');
+    assert.equal((await exportPrivateKey()).outcome, 'done');
     assert.equal(
       await callForOutcome((await createToken(scope, 'cli')).token, 'certificates/exportPrivate', request),
       '412 not-allowed',
@@ -231,19 +239,19 @@ describe('an idempotency key', () => {
   it('makes a change once and replays its response, even on another gateway', async () => {
     const base64 = Buffer.from('mail,name\ndora@example.org,Dora\n').toString('base64');
     const first = await call(token, 'people/enrollList', { base64, reason: 'list' }, { key: 'a' });
-    const length = (await events()).length;
+    const length = (await readEvents()).length;
     const again = await call(
       token,
       'people/enrollList',
       { reason: 'list', base64 },
-      { key: '"a"', at: serverB },
+      { key: '"a"', server: serverB },
     );
     assert.equal(first.body[0].outcome, 'enrolled');
     assert.deepEqual(again.body, first.body);
     assert.equal(again.headers.get('idempotent-replayed'), 'true');
-    assert.equal((await events()).length, length);
+    assert.equal((await readEvents()).length, length);
     assert.equal(
-      await callForOutcome(token, 'people/enroll', userInput('emil'), { key: 'a', at: serverB }),
+      await callForOutcome(token, 'people/enroll', userInput('emil'), { key: 'a', server: serverB }),
       '422 key-reused',
     );
     assert.equal(
@@ -268,33 +276,33 @@ describe('an idempotency key', () => {
       }),
       'done',
     );
-    const requestNewPassword = (at: Pick<WebServer, 'url'>) =>
-      call(token, 'devices/newPassword', { name: 'scanner', reason: 'lost' }, { key: 'c', at });
+    const requestNewPassword = (server: Pick<WebServer, 'url'>) =>
+      call(token, 'devices/newPassword', { name: 'scanner', reason: 'lost' }, { key: 'c', server });
     const first = await requestNewPassword(serverA);
-    assert.equal(first.end, 'done');
-    const eventCount = await count('DevicePasswordSet');
-    assert.match(Buffer.from((await events()).at(-1)!.payload).toString(), /"answer":null/);
+    assert.equal(first.outcome, 'done');
+    const eventCount = await countEvents('DevicePasswordSet');
+    assert.match(Buffer.from((await readEvents()).at(-1)!.payload).toString(), /"answer":null/);
     assert.deepEqual((await requestNewPassword(serverA)).body, first.body);
-    assert.equal((await requestNewPassword(serverB)).end, '409 answer-not-kept');
-    assert.equal(await count('DevicePasswordSet'), eventCount);
+    assert.equal((await requestNewPassword(serverB)).outcome, '409 answer-not-kept');
+    assert.equal(await countEvents('DevicePasswordSet'), eventCount);
   });
 
   it('makes the second of two gateways wait', async () => {
-    const inside = Promise.withResolvers<void>();
-    const mayGoOn = Promise.withResolvers<void>();
+    const hasEntered = Promise.withResolvers<void>();
+    const mayContinue = Promise.withResolvers<void>();
     enrolHooks = {
       before() {
-        inside.resolve();
-        return mayGoOn.promise;
+        hasEntered.resolve();
+        return mayContinue.promise;
       },
     };
     const first = callForOutcome(token, 'people/enroll', userInput('gina'), { key: 'd' });
-    await inside.promise;
+    await hasEntered.promise;
     assert.equal(
-      await callForOutcome(token, 'people/enroll', userInput('gina'), { key: 'd', at: serverB }),
+      await callForOutcome(token, 'people/enroll', userInput('gina'), { key: 'd', server: serverB }),
       '409 under-way',
     );
-    mayGoOn.resolve();
+    mayContinue.resolve();
     assert.equal(await first, 'done');
   });
 
@@ -313,7 +321,7 @@ describe('an idempotency key', () => {
       );
       enrolHooks = {};
       assert.equal(
-        await callForOutcome(token, 'people/enroll', userInput(when), { key: when, at: serverB }),
+        await callForOutcome(token, 'people/enroll', userInput(when), { key: when, server: serverB }),
         expectedOutcome,
       );
     }
@@ -325,7 +333,7 @@ describe('the validity of a token', () => {
     const revoked = await createToken(['read']);
     const expiring = await createToken(['read']);
     await tokensService(serverA.deps).revoke({ id: revoked.id }, asActor('otto'));
-    assert.match((await call(revoked.token, 'people/list', {}, { at: serverB })).body.detail, /revoked/);
+    assert.match((await call(revoked.token, 'people/list', {}, { server: serverB })).body.detail, /revoked/);
     serverA.advance(29 * DAY_MS);
     assert.equal(await callForOutcome(expiring.token, 'people/list'), 'done');
     serverA.advance(DAY_MS);
@@ -334,7 +342,7 @@ describe('the validity of a token', () => {
 });
 
 describe('a file over the size limit', () => {
-  for (const [megabytes, end] of [
+  for (const [megabytes, outcome] of [
     [11, '400 invalid-input'],
     [30, '413 too-large'],
   ] as const) {
@@ -342,7 +350,7 @@ describe('a file over the size limit', () => {
       const { token } = await createToken(['all']);
       const base64 = Buffer.alloc(megabytes * 1024 * 1024).toString('base64');
       const response = await call(token, 'certificates/import', { fileName: 'large.pem', base64 });
-      assert.equal(response.end, end);
+      assert.equal(response.outcome, outcome);
       assert.match(response.body.detail, /larger than 10 MB/);
     });
   }

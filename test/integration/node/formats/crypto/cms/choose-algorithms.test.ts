@@ -16,60 +16,72 @@ import { CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 const rsa = users.person('rsa-2048').certificate;
-const list = (...capabilities: DerNode[]) =>
+const toCapabilities = (...capabilities: DerNode[]) =>
   capabilities.map((capability) => readAlgorithm(new BerCursor(encodeDer(capability))));
-const plain = (...oids: string[]) => list(...oids.map((dotted) => algorithm(dotted, 'absent')));
-const chooseFor = (capabilities: ReturnType<typeof plain> | null) => {
+const announce = (...oids: string[]) => toCapabilities(...oids.map((dotted) => algorithm(dotted, 'absent')));
+const chooseFor = (capabilities: ReturnType<typeof announce> | null) => {
   const { algorithm: content, recipients } = chooseEncryptionAlgorithms([{ certificate: rsa, capabilities }]);
-  return [content, recipients[0]?.transport];
+  return { content, transport: recipients[0]?.transport };
 };
 
 describe('the choice of algorithms (RFC 8551 §2.7)', () => {
   it('uses the most compatible algorithms for unknown recipients', () => {
-    assert.deepEqual(chooseFor(null), ['aes-256-cbc', 'rsa-pkcs1']);
-    assert.deepEqual(chooseFor([]), ['aes-256-cbc', 'rsa-pkcs1']);
+    assert.deepEqual(chooseFor(null), { content: 'aes-256-cbc', transport: 'rsa-pkcs1' });
+    assert.deepEqual(chooseFor([]), { content: 'aes-256-cbc', transport: 'rsa-pkcs1' });
   });
 
   it('is never weakened by a list with no strong algorithm', () => {
-    assert.deepEqual(chooseFor(plain(OID.rc2Cbc, OID.tripleDesCbc)), ['aes-256-cbc', 'rsa-pkcs1']);
+    assert.deepEqual(chooseFor(announce(OID.rc2Cbc, OID.tripleDesCbc)), {
+      content: 'aes-256-cbc',
+      transport: 'rsa-pkcs1',
+    });
   });
 
   it('uses stronger algorithms if they were announced', () => {
-    assert.deepEqual(chooseFor(plain(OID.aes256Gcm, OID.aes256Cbc)), ['aes-256-gcm', 'rsa-pkcs1']);
-    assert.deepEqual(chooseFor(plain(OID.aes128Gcm)), ['aes-128-gcm', 'rsa-pkcs1']);
-    assert.deepEqual(chooseFor(plain(OID.aes128Cbc, OID.rsaOaep)), ['aes-128-cbc', 'rsa-oaep-sha1']);
+    assert.deepEqual(chooseFor(announce(OID.aes256Gcm, OID.aes256Cbc)), {
+      content: 'aes-256-gcm',
+      transport: 'rsa-pkcs1',
+    });
+    assert.deepEqual(chooseFor(announce(OID.aes128Gcm)), { content: 'aes-128-gcm', transport: 'rsa-pkcs1' });
+    assert.deepEqual(chooseFor(announce(OID.aes128Cbc, OID.rsaOaep)), {
+      content: 'aes-128-cbc',
+      transport: 'rsa-oaep-sha1',
+    });
     const sha256 = algorithm(OID.sha256, 'null');
     const oaep = sequence(explicit(0, sha256), explicit(1, algorithm(OID.mgf1, sha256)));
-    assert.deepEqual(chooseFor(list(algorithm(OID.rsaOaep, oaep))), ['aes-256-cbc', 'rsa-oaep-sha256']);
+    assert.deepEqual(chooseFor(toCapabilities(algorithm(OID.rsaOaep, oaep))), {
+      content: 'aes-256-cbc',
+      transport: 'rsa-oaep-sha256',
+    });
   });
 
   it('is GCM only if all recipients of the message announced it', () => {
-    const both = chooseEncryptionAlgorithms([
-      { certificate: rsa, capabilities: plain(OID.aes256Gcm) },
+    const choice = chooseEncryptionAlgorithms([
+      { certificate: rsa, capabilities: announce(OID.aes256Gcm) },
       { certificate: rsa, capabilities: null },
     ]);
-    assert.equal(both.algorithm, 'aes-256-cbc');
+    assert.equal(choice.algorithm, 'aes-256-cbc');
   });
 
   it('reads our own list as an external user would', () => {
-    assert.deepEqual(chooseFor(readCapabilities(readBer(encodeAnnouncedCapabilities()))), [
-      'aes-256-gcm',
-      'rsa-oaep-sha1',
-    ]);
+    assert.deepEqual(chooseFor(readCapabilities(readBer(encodeAnnouncedCapabilities()))), {
+      content: 'aes-256-gcm',
+      transport: 'rsa-oaep-sha1',
+    });
   });
 
   it('is post-quantum if all announced both ML-KEM and ML-DSA, as we do', () => {
     const announced = readCapabilities(readBer(encodeAnnouncedCapabilities()));
     assert.equal(allSupportPostQuantum([announced]), true);
     assert.equal(allSupportPostQuantum([announced, null]), false);
-    assert.equal(allSupportPostQuantum([plain(OID.mlDsa65, OID.mlDsa87)]), false);
+    assert.equal(allSupportPostQuantum([announce(OID.mlDsa65, OID.mlDsa87)]), false);
     assert.equal(allSupportPostQuantum([]), false);
     assert.equal(allSupportPostQuantum([PROFILE_CAPABILITIES['post-quantum']]), true);
   });
 
   it('signs according to the key, with PSS if all announced it', () => {
     assert.deepEqual(chooseScheme(rsa, [null]), { scheme: 'rsa-pkcs1', hash: 'sha256' });
-    assert.deepEqual(chooseScheme(rsa, [plain(OID.rsaPss)]), {
+    assert.deepEqual(chooseScheme(rsa, [announce(OID.rsaPss)]), {
       scheme: 'rsa-pss',
       hash: 'sha256',
       saltBytes: 32,

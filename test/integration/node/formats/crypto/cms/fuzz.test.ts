@@ -49,7 +49,7 @@ function seededRandom(seed: number): (below: number) => number {
   };
 }
 
-const INTERESTING = [0x00, 0x01, 0x7f, 0x80, 0x81, 0x84, 0x88, 0xff, 0x30, 0x31, 0x24, 0xa0, 0x05];
+const BOUNDARY_BYTES = [0x00, 0x01, 0x7f, 0x80, 0x81, 0x84, 0x88, 0xff, 0x30, 0x31, 0x24, 0xa0, 0x05];
 
 function mutate(original: Buffer, other: Buffer, random: (below: number) => number): Buffer {
   let bytes = Buffer.from(original);
@@ -61,7 +61,7 @@ function mutate(original: Buffer, other: Buffer, random: (below: number) => numb
         bytes[offset] = (bytes[offset] as number) ^ (1 << random(8));
         break;
       case 1:
-        bytes[offset] = INTERESTING[random(INTERESTING.length)] as number;
+        bytes[offset] = BOUNDARY_BYTES[random(BOUNDARY_BYTES.length)] as number;
         break;
       case 2:
         bytes = bytes.subarray(0, offset);
@@ -110,7 +110,7 @@ function buildCompressed(): Buffer {
   return encodeDer(sequence(oid(OID.compressedData), explicit(0, body)));
 }
 
-function corpus(): Buffer[] {
+function buildCorpus(): Buffer[] {
   users.person('rsa-1024');
   users.person('p-256');
   const sign = 'cms -sign -binary -in mail -outform DER -signer';
@@ -146,7 +146,7 @@ async function feed(cms: Buffer, pieceBytes: number): Promise<void> {
 
 describe('CMS parsers', () => {
   it(`survive mutated input, seed ${SEED}`, async () => {
-    const messages = corpus();
+    const messages = buildCorpus();
     const random = seededRandom(SEED);
     const pick = () => messages[random(messages.length)] as Buffer;
     for (const n of fuzzCases(CASES)) {
@@ -163,6 +163,6 @@ describe('CMS parsers', () => {
   });
 
   it('parse the corpus itself one byte at a time', async () => {
-    for (const cms of corpus()) await feed(cms, 1);
+    for (const cms of buildCorpus()) await feed(cms, 1);
   });
 });

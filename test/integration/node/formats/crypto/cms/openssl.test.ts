@@ -126,9 +126,9 @@ describe('signatures made by openssl', () => {
       assert.ok(detached.signers[0]?.algorithms.includes(text), detached.signers[0]?.algorithms.join());
       // OpenSSL 3.0 cannot write PSS parameters while streaming.
       const streamed = options.includes('pss') ? [] : ['-nodetach -stream', '-nodetach -stream -indef'];
-      for (const more of ['-nodetach', ...streamed]) {
-        const opaque = read(users.openssl(`${sign} ${more}`));
-        assert.equal(opaque.problem, null, more);
+      for (const formOptions of ['-nodetach', ...streamed]) {
+        const opaque = read(users.openssl(`${sign} ${formOptions}`));
+        assert.equal(opaque.problem, null, formOptions);
         assert.deepEqual(opaque.content, MAIL);
       }
     });
@@ -233,34 +233,13 @@ describe('messages encrypted by openssl', () => {
   for (const [kind, options, algorithms, weak] of OPENSSL_ENCRYPT) {
     it(`are decrypted here: ${kind} ${options}`, async () => {
       const user = users.person(kind);
-      const command =
-        options.includes('-keyopt') || options.includes('-keyid') ? `-recip ${kind}.pem` : `${kind}.pem`;
       const [cipher, ...others] = options.split(' ');
-      const args = command.startsWith('-recip')
-        ? [
-            'cms',
-            '-encrypt',
-            '-binary',
-            '-in',
-            'mail',
-            '-outform',
-            'DER',
-            cipher as string,
-            ...command.split(' '),
-            ...others,
-          ]
-        : [
-            'cms',
-            '-encrypt',
-            '-binary',
-            '-in',
-            'mail',
-            '-outform',
-            'DER',
-            cipher as string,
-            ...others,
-            command,
-          ];
+      // Options for a recipient must follow `-recip`.
+      const hasRecipientOptions = options.includes('-keyopt') || options.includes('-keyid');
+      const recipient = hasRecipientOptions
+        ? ['-recip', `${kind}.pem`, ...others]
+        : [...others, `${kind}.pem`];
+      const args = ['cms', '-encrypt', '-binary', '-in', 'mail', '-outform', 'DER', cipher, ...recipient];
       const decrypted = await open(users, user, users.run(args));
       assert.equal(decrypted.outcome, 'opened');
       assert.deepEqual(decrypted.content, MAIL);
@@ -278,7 +257,7 @@ describe('messages encrypted by openssl', () => {
     ['-des', 'DES'],
     ['-rc4', 'RC4'],
   ] as const) {
-    it(`are decrypted only if legacy ciphers are enabled: ${cipher}`, async () => {
+    it(`are decrypted only if legacy ciphers are enabled: ${name}`, async () => {
       const user = users.person('rsa-2048');
       const legacy = ['-provider', 'legacy', '-provider', 'default'];
       const args = ['cms', '-encrypt', '-binary', '-in', 'mail', '-outform', 'DER', cipher, ...legacy];

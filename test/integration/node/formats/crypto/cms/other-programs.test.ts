@@ -70,7 +70,7 @@ describe('gpgsm', () => {
       if (tries === 5) throw error;
     }
   }
-  const withSecret = (...args: string[]) =>
+  const gpgsmWithPassphrase = (...args: string[]) =>
     run('gpgsm', [...options, ...loopback, ...args], { env, input: 'secret\n' });
   after(() => run('gpgconf', ['--homedir', home, '--kill', 'all']));
 
@@ -82,10 +82,10 @@ describe('gpgsm', () => {
     assert.deepEqual(readFileSync(users.path('out')), MAIL);
   });
 
-  it('signs what is verified here, detached and opaque', () => {
-    withSecret('--output', 'p7s', '--detach-sign', 'mail');
+  it('makes detached and opaque signatures that are verified here', () => {
+    gpgsmWithPassphrase('--output', 'p7s', '--detach-sign', 'mail');
     assert.equal(read(readFileSync(users.path('p7s')), MAIL).problem, null);
-    withSecret('--output', 'p7m', '--sign', 'mail');
+    gpgsmWithPassphrase('--output', 'p7m', '--sign', 'mail');
     const opaque = read(readFileSync(users.path('p7m')));
     assert.equal(opaque.problem, null);
     assert.deepEqual(opaque.content, MAIL);
@@ -94,7 +94,7 @@ describe('gpgsm', () => {
   for (const algorithm of CIPHERS) {
     it(`decrypts what was encrypted here, and vice versa: ${algorithm}`, async () => {
       writeFileSync(users.path('p7m'), buildEnveloped(algorithm));
-      withSecret('--output', 'out', '--decrypt', 'p7m');
+      gpgsmWithPassphrase('--output', 'out', '--decrypt', 'p7m');
       assert.deepEqual(readFileSync(users.path('out')), MAIL);
       const cipher = algorithm.slice(0, 7).replaceAll('-', '').toUpperCase();
       gpgsm(
@@ -131,7 +131,7 @@ describe('NSS cmsutil', () => {
     assert.deepEqual(readFileSync(users.path('out')), MAIL);
   });
 
-  it('signs what is verified here, detached and opaque, and announces its capabilities', () => {
+  it('makes detached and opaque signatures that are verified here, and announces its capabilities', () => {
     for (const hash of ['SHA256', 'SHA512']) {
       cmsutil('-S', '-N', 'alice', '-H', hash, '-G', '-P', '-Y', 'alice', '-i', 'mail', '-o', 'p7m');
       const opaque = read(readFileSync(users.path('p7m')));

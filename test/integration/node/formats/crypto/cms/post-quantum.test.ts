@@ -28,12 +28,12 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { keyEventRef, runningKeys } from '#test/support/node/pki/keys/running-keys.ts';
 
-const top = root();
+const rootCa = root();
 const KEMS = ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024'] as const;
 const kemRecipient = (type: (typeof KEMS)[number]): TestCertificate =>
   makeCertificate({
     name: 'Alice',
-    issuer: top,
+    issuer: rootCa,
     key: generateKeyPairSync(type as 'ml-kem-512').privateKey,
     usage: ['keyEncipherment'],
   });
@@ -42,7 +42,7 @@ async function decrypt(
   cms: Uint8Array,
   { certificate, key }: TestCertificate,
 ): Promise<Omit<EnvelopeDecryptionReport, 'content'> & { text: string }> {
-  const mustNotBeCalled = () => Promise.reject(new Error('not asked for'));
+  const mustNotBeCalled = () => Promise.reject(new Error('must not be called'));
   const port: UnwrapPort = {
     unwrapRsa: mustNotBeCalled,
     deriveSharedSecret: mustNotBeCalled,
@@ -84,16 +84,16 @@ describe('a message to an ML-KEM key', () => {
       } as const,
     ];
     const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
-    const whole = await decrypt(cms, recipient);
+    const intactReport = await decrypt(cms, recipient);
     const ciphertextOffset = cms.length - MAIL.length - 400; // Within the KEM ciphertext.
     for (const offset of [ciphertextOffset, cms.length - MAIL.length - 70]) {
       const altered = Uint8Array.from(cms);
       altered[offset] = (altered[offset] as number) ^ 1;
       const report = await decrypt(altered, recipient);
-      assert.deepEqual(report, { ...whole, outcome: 'failed', text: '' });
+      assert.deepEqual(report, { ...intactReport, outcome: 'failed', text: '' });
     }
     const another = { ...kemRecipient('ml-kem-768'), certificate: recipient.certificate };
-    assert.deepEqual(await decrypt(cms, another), { ...whole, outcome: 'failed', text: '' });
+    assert.deepEqual(await decrypt(cms, another), { ...intactReport, outcome: 'failed', text: '' });
   });
 
   it('wraps its content key as in the test vectors of RFC 9936 appendix C', () => {
@@ -118,7 +118,7 @@ describe('the keys process', () => {
   it('decrypts and signs with imported keys of both kinds', async () => {
     const { keys, stop } = await runningKeys();
     try {
-      const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768');
+      const generatePair = (type: string) => generateKeyPairSync(type as 'ml-kem-768');
       const importKey = async (key: KeyObject, keyId: string): Promise<void> => {
         const pkcs8 = key.export({ format: 'der', type: 'pkcs8' });
         await keys.importPrivateKey({
@@ -127,14 +127,14 @@ describe('the keys process', () => {
           eventRef: keyEventRef(keyId),
         });
       };
-      const kem = pair('ml-kem-768');
+      const kem = generatePair('ml-kem-768');
       await importKey(kem.privateKey, 'kem');
       const { sharedKey, ciphertext } = encapsulate(kem.publicKey);
       assert.deepEqual(Buffer.from(await keys.decapsulate({ keyId: 'kem', ciphertext })), sharedKey);
       await assert.rejects(keys.decapsulate({ keyId: 'kem', ciphertext: ciphertext.subarray(1) }), {
         code: 'malformed',
       });
-      const dsa = pair('ml-dsa-65');
+      const dsa = generatePair('ml-dsa-65');
       await importKey(dsa.privateKey, 'dsa');
       const signature = await keys.sign({ keyId: 'dsa', scheme: { scheme: 'ml-dsa', set: 65 }, tbs: MAIL });
       assert.equal(verify(null, MAIL, dsa.publicKey, signature), true);
@@ -150,16 +150,16 @@ describe('a signature by an ML-DSA key', () => {
   for (const set of [44, 65, 87] as const) {
     it(`verifies, and fails if a bit changes: ML-DSA-${set}`, async () => {
       const scheme = { scheme: 'ml-dsa', set } as const;
-      const pair = () => generateKeyPairSync(`ml-dsa-${set}` as 'ml-dsa-44').privateKey;
-      const authority = root({ key: pair(), scheme });
+      const generatePair = () => generateKeyPairSync(`ml-dsa-${set}` as 'ml-dsa-44').privateKey;
+      const ca = root({ key: generatePair(), scheme });
       const signer = makeCertificate({
         name: 'Alice',
-        issuer: authority,
-        key: pair(),
+        issuer: ca,
+        key: generatePair(),
         scheme,
         usage: ['digitalSignature'],
       });
-      assert.equal(signer.certificate.isSignedBy(authority.certificate), true);
+      assert.equal(signer.certificate.isSignedBy(ca.certificate), true);
       assert.equal(signer.certificate.signatureAlgorithm.name, `ML-DSA-${set}`);
       const cms = await signDetached([MAIL], {
         certificate: signer.certificate,

@@ -14,11 +14,11 @@ import { chunkedContent, MAIL } from '#test/support/node/formats/crypto/cms/mess
 import { type CmsUser, CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
-const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => users.person(kind));
+const addressees = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => users.person(kind));
 const stranger = users.person('p-384');
 
 function buildEnveloped(identifierType: EnvelopeRecipient['identifierType']): Buffer {
-  const recipients = named.map(
+  const recipients = addressees.map(
     ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', identifierType }) as const,
   );
   return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
@@ -36,16 +36,19 @@ describe('a message that was already parsed for another recipient', () => {
       const cms: Buffer = buildEnveloped(namedBy);
       const cache: RecipientCache = {};
       const results: unknown[] = [];
-      for (const recipient of [...named, stranger])
-        results.push([
-          (await decrypt(cms, recipient, cache)).keyId,
-          cache.list?.findEntries([recipient.decryption]).length,
-        ]);
-      assert.deepEqual(results, [...named.map(({ name }) => [name, 1]), [null, 0]]);
+      for (const recipient of [...addressees, stranger])
+        results.push({
+          keyId: (await decrypt(cms, recipient, cache)).keyId,
+          entryCount: cache.list?.findEntries([recipient.decryption]).length,
+        });
+      assert.deepEqual(results, [
+        ...addressees.map(({ name }) => ({ keyId: name, entryCount: 1 })),
+        { keyId: null, entryCount: 0 },
+      ]);
     });
 
   it('is decrypted if the sender computed the key identifier from the public key', async () => {
-    const [user] = named as [CmsUser];
+    const [user] = addressees as [CmsUser];
     const { spki, publicKey, extensions } = user.certificate;
     const keyBits = publicKey?.export({ type: 'pkcs1', format: 'der' }) ?? assert.fail();
     const outcomes: string[] = [];
@@ -67,20 +70,20 @@ describe('a message that was already parsed for another recipient', () => {
   });
 
   it('fails as it would for each recipient alone if an entry is damaged', async () => {
-    const whole = buildEnveloped('issuer-and-serial');
-    let differing = 0;
-    for (const { certificate } of named) {
-      const cms = Buffer.from(whole);
+    const intact = buildEnveloped('issuer-and-serial');
+    let differingCount = 0;
+    for (const { certificate } of addressees) {
+      const cms = Buffer.from(intact);
       cms[cms.indexOf(certificate.serialOctets) - 2] = 0x04; // Not an INTEGER.
       const cache: RecipientCache = {};
       const outcomes = new Set<string>();
-      for (const recipient of [...named, stranger, ...named]) {
+      for (const recipient of [...addressees, stranger, ...addressees]) {
         const report = await decrypt(cms, recipient, cache);
         assert.deepEqual(report, await decrypt(cms, recipient, {}));
         outcomes.add(report.outcome);
       }
-      if (outcomes.size > 1) differing += 1;
+      if (outcomes.size > 1) differingCount += 1;
     }
-    assert.ok(differing > 0, 'some damaged entries change the result');
+    assert.ok(differingCount > 0, 'some damaged entries change the result');
   });
 });

@@ -41,7 +41,7 @@ writeFileSync(users.path('mail'), MAIL);
 const alice = users.person('rsa-2048');
 const bob = users.person('p-256');
 const RSA: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
-const BIG = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]);
+const LARGE_MAIL = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]);
 
 function buildEnveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, user: CmsUser = alice): Buffer {
   const recipients = [
@@ -65,7 +65,7 @@ describe('altered ciphertext', () => {
     assert.notDeepEqual(decrypted.content, MAIL);
   });
 
-  it('in GCM mode includes the authenticated attributes, and leaves no plaintext stored', async () => {
+  it('in GCM mode is detected in the authenticated attributes too, and leaves no plaintext stored', async () => {
     const cipher = newSendCipher('aes-256-gcm');
     const attribute = (type: string) => sequence(oid(OID.contentType), set(oid(type)));
     const encrypting = (cipher.createCipher() as CipherGCM).setAAD(encodeDer(set(attribute(OID.data))));
@@ -83,33 +83,36 @@ describe('altered ciphertext', () => {
         ...attributes.map((attribute) => tlv(constructedTag(1), attribute)),
         octetString(encrypting.getAuthTag()),
       );
-      let stores = 0;
+      let openStores = 0;
       const { content } = await decryptEnvelopedData({
         cms: () => [encodeDer(sequence(oid(OID.authEnvelopedData), explicit(0, body)))],
         keys: [alice.decryption],
         port: users.port,
         newStore() {
-          stores += 1;
-          return { ...createSealedScratch(users.path('scratch')), close: () => void stores-- };
+          openStores += 1;
+          return { ...createSealedScratch(users.path('scratch')), close: () => void openStores-- };
         },
         weakCiphers: [],
       });
-      return [content && toBuffer(content), stores];
+      return { content: content && toBuffer(content), openStores };
     };
-    assert.deepEqual(await decryptWithAttributes(attribute(OID.data)), [MAIL, 1]);
-    assert.deepEqual(await decryptWithAttributes(attribute(OID.signedData)), [null, 0]);
-    assert.deepEqual(await decryptWithAttributes(), [null, 0]);
+    assert.deepEqual(await decryptWithAttributes(attribute(OID.data)), { content: MAIL, openStores: 1 });
+    assert.deepEqual(await decryptWithAttributes(attribute(OID.signedData)), {
+      content: null,
+      openStores: 0,
+    });
+    assert.deepEqual(await decryptWithAttributes(), { content: null, openStores: 0 });
   });
 
   for (const [name, content] of [
     ['small', MAIL],
-    ['large', BIG],
+    ['large', LARGE_MAIL],
   ] as const) {
     it(`in GCM mode releases nothing at all: ${name}`, async () => {
       const cms = buildEnveloped('aes-256-gcm', content);
-      const right = await open(users, alice, cms, { pieceBytes: 50_000 });
-      assert.equal(right.outcome, 'opened');
-      assert.equal(Buffer.compare(right.content, content), 0);
+      const intact = await open(users, alice, cms, { pieceBytes: 50_000 });
+      assert.equal(intact.outcome, 'opened');
+      assert.equal(Buffer.compare(intact.content, content), 0);
       for (const offset of [cms.length - 1, cms.length - 20, cms.length - MAIL.length]) {
         const decrypted = await open(users, alice, flipBit(cms, offset), { pieceBytes: 50_000 });
         assert.equal(decrypted.outcome, 'failed');
@@ -119,10 +122,10 @@ describe('altered ciphertext', () => {
   }
 });
 
-describe('tricks with signers', () => {
+describe('a signature is not valid', () => {
   const sign = 'cms -sign -binary -in mail -outform DER -signer rsa-2048.pem -inkey rsa-2048.key';
 
-  it('several signers: all are listed, and none is verified', () => {
+  it('with several signers, who are all listed', () => {
     const cms = users.openssl(`${sign} -signer p-256.pem -inkey p-256.key -nodetach`);
     const report = read(cms);
     assert.equal(report.problem, 'several-signers');
@@ -130,12 +133,15 @@ describe('tricks with signers', () => {
       report.signers.map(({ problem }) => problem),
       ['several-signers', 'several-signers'],
     );
-    const who = report.signers.map(({ certificate }) => certificate?.sha256);
-    assert.deepEqual(new Set(who), new Set([alice.certificate.sha256, bob.certificate.sha256]));
+    const signerFingerprints = report.signers.map(({ certificate }) => certificate?.sha256);
+    assert.deepEqual(
+      new Set(signerFingerprints),
+      new Set([alice.certificate.sha256, bob.certificate.sha256]),
+    );
     assert.deepEqual(report.content, MAIL);
   });
 
-  it('no signer', () => {
+  it('without a signer', () => {
     const cms = users.openssl('crl2pkcs7 -nocrl -certfile rsa-2048.pem -certfile ca.pem -outform DER');
     const report = read(cms);
     assert.equal(report.problem, 'no-signer');
@@ -144,17 +150,17 @@ describe('tricks with signers', () => {
     assert.equal(read(cms, MAIL).problem, 'no-signer');
   });
 
-  it('embedded and detached content together, even if both are correct', async () => {
+  it('with both embedded and detached content, even if both are correct', async () => {
     const cms = toBuffer(await signOpaque(chunkedContent(MAIL), request(alice, RSA)));
     assert.equal(read(cms).problem, null);
     assert.equal(read(cms, MAIL).problem, 'embedded-and-detached');
   });
 
-  it('a detached signature where embedded content is expected', async () => {
+  it('if it is detached where embedded content is expected', async () => {
     assert.equal(read(await signDetached([MAIL], request(alice, RSA))).problem, 'malformed');
   });
 
-  it('a signer without a certificate, unless it is known here', () => {
+  it("without the signer's certificate, unless that is known here", () => {
     const cms = users.openssl(`${sign} -nocerts`);
     assert.equal(read(cms, MAIL).problem, 'signer-certificate-missing');
     const known = readSigned({ cms: [cms], detached: [MAIL], findCertificate: () => alice.certificate.der });
@@ -163,35 +169,35 @@ describe('tricks with signers', () => {
     assert.notEqual(other.problem, null);
   });
 
-  it('a certificate other than the one that the signature names (RFC 5035)', async () => {
+  it('with a certificate other than the one that the signature names (RFC 5035)', async () => {
     const signRequest = request(alice, RSA);
     const certificate = Object.create(alice.certificate, { sha256: { value: bob.certificate.sha256 } });
     const cms = await signDetached([MAIL], { ...signRequest, certificate });
     assert.equal(read(cms, MAIL).problem, 'signer-certificate-missing');
   });
 
-  it('altered bytes in the content, attributes or signature value', async () => {
+  it('with altered bytes in the content, attributes or signature value', async () => {
     const cms = await signDetached([MAIL], request(alice, RSA));
     assert.equal(read(cms, MAIL).problem, null);
     assert.equal(read(cms, flipBit(MAIL, 5)).problem, 'bytes-altered');
     assert.equal(read(cms, MAIL.subarray(1)).problem, 'bytes-altered');
     assert.equal(read(flipBit(cms, cms.length - 1), MAIL).problem, 'bytes-altered');
-    const digestAt = cms.lastIndexOf(encodeDer(oid(OID.messageDigest)));
-    assert.equal(read(flipBit(cms, digestAt + 20), MAIL).problem, 'bytes-altered');
+    const digestOffset = cms.lastIndexOf(encodeDer(oid(OID.messageDigest)));
+    assert.equal(read(flipBit(cms, digestOffset + 20), MAIL).problem, 'bytes-altered');
     // The last digit of the seconds, so that it stays a valid time on any date.
-    const secondsAt = cms.indexOf(encodeDer(oid(OID.signingTime))) + 26;
-    assert.match(cms.toString('latin1', secondsAt - 11, secondsAt + 2), /^\d{12}Z$/);
-    assert.equal(read(flipBit(cms, secondsAt), MAIL).problem, 'bytes-altered');
+    const secondsOffset = cms.indexOf(encodeDer(oid(OID.signingTime))) + 26;
+    assert.match(cms.toString('latin1', secondsOffset - 11, secondsOffset + 2), /^\d{12}Z$/);
+    assert.equal(read(flipBit(cms, secondsOffset), MAIL).problem, 'bytes-altered');
   });
 
-  it('no signed attributes', () => {
+  it('without signed attributes', () => {
     assert.equal(read(users.openssl(`${sign} -noattr`), MAIL).problem, 'unsupported');
   });
 
-  it('a content type other than the signed one', async () => {
+  it('with a content type other than the signed one', async () => {
     const cms = toBuffer(await signOpaque(chunkedContent(MAIL), request(alice, RSA)));
-    const typeAt = cms.indexOf(encodeDer(oid(OID.data)));
-    assert.equal(read(flipBit(cms, typeAt + 10)).problem, 'bytes-altered');
+    const typeOffset = cms.indexOf(encodeDer(oid(OID.data)));
+    assert.equal(read(flipBit(cms, typeOffset + 10)).problem, 'bytes-altered');
   });
 });
 
@@ -314,9 +320,9 @@ describe('CompressedData', () => {
 
 describe('failures after a key is used are indistinguishable', () => {
   const buildDamagedVariants = (cms: Buffer): [string, Buffer][] => {
-    const keyAt = cms.indexOf(encodeDer(oid(OID.rsaEncryption))) + 30;
+    const keyOffset = cms.indexOf(encodeDer(oid(OID.rsaEncryption))) + 30;
     return [
-      ['key octets altered', flipBit(cms, keyAt)],
+      ['key octets altered', flipBit(cms, keyOffset)],
       ['last octet altered', flipBit(cms, cms.length - 1)],
       ['content altered', flipBit(cms, cms.length - 40)],
       ['cut off', cms.subarray(0, cms.length - 20)],
@@ -343,10 +349,10 @@ describe('failures after a key is used are indistinguishable', () => {
 
   it('key agreement: a wrong wrapped key and a point off the curve look like wrong content', async () => {
     const cms = buildEnveloped('aes-256-gcm', MAIL, bob);
-    const pointAt = cms.indexOf(Buffer.from('034200', 'hex')) + 3;
-    const wrappedAt = cms.indexOf(Buffer.from('0428', 'hex'), pointAt + 65) + 10;
+    const pointOffset = cms.indexOf(Buffer.from('034200', 'hex')) + 3;
+    const wrappedKeyOffset = cms.indexOf(Buffer.from('0428', 'hex'), pointOffset + 65) + 10;
     const reports = [];
-    for (const offset of [pointAt + 5, wrappedAt, cms.length - 1]) {
+    for (const offset of [pointOffset + 5, wrappedKeyOffset, cms.length - 1]) {
       reports.push(await open(users, bob, flipBit(cms, offset)));
     }
     for (const report of reports) assert.deepEqual(report, reports[0]);
@@ -378,8 +384,8 @@ describe('messages that are not addressed to us, or to anyone', () => {
       assert.equal(report.reason, 'malformed');
       assert.equal(read(broken).complete, false);
       assert.equal(read(broken).problem, 'malformed');
-      assert.equal(detectCmsType([Buffer.alloc(1000, 0x30)]), 'other');
     }
+    assert.equal(detectCmsType([Buffer.alloc(1000, 0x30)]), 'other');
   });
 
   it('a certificate that cannot encrypt is rejected when sending', () => {

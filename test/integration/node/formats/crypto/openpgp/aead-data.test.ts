@@ -10,7 +10,7 @@ import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { type OurKey, OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MODES = { OCB: enums.aead.ocb, GCM: enums.aead.gcm, EAX: enums.aead.eax };
-const CHUNK = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 describe('SEIPDv2 interoperability with the library', () => {
   let ourSide: OurSide;
@@ -50,7 +50,7 @@ describe('SEIPDv2 interoperability with the library', () => {
   }
 
   it('writes what OpenPGP.js can read, across chunk boundaries', async () => {
-    for (const size of [0, 1, CHUNK - 20, CHUNK, 2 * CHUNK + 1]) {
+    for (const size of [0, 1, CHUNK_BYTES - 20, CHUNK_BYTES, 2 * CHUNK_BYTES + 1]) {
       const content = randomBytes(size);
       const request = {
         content,
@@ -72,15 +72,15 @@ describe('SEIPDv2 interoperability with the library', () => {
 
 describe('SEIPDv2 data', () => {
   const key = randomBytes(32);
-  const plain = randomBytes(3 * CHUNK + 100);
+  const plain = randomBytes(3 * CHUNK_BYTES + 100);
   const suite = { cipher: enums.symmetric.aes256, aead: enums.aead.ocb };
   const sealed = Buffer.concat([
     ...encryptAead(new ChunkReader([plain]), plain.length, suite, createSecretKey(key)),
   ]);
   const decrypt = (body: Buffer, sessionKey: Buffer): Buffer =>
     Buffer.concat([...decryptAead(new ChunkReader([body]), body.length, createSecretKey(sessionKey))]);
-  const head = 36; // Version, cipher, AEAD mode, chunk size and 32 bytes of salt.
-  const sealedChunk = CHUNK + 16; // With its authentication tag.
+  const headerBytes = 36; // Version, cipher, AEAD mode, chunk size and 32 bytes of salt.
+  const sealedChunkBytes = CHUNK_BYTES + 16; // With its authentication tag.
 
   it('survives a round trip', () => {
     assert.ok(decrypt(sealed, key).equals(plain));
@@ -88,13 +88,13 @@ describe('SEIPDv2 data', () => {
 
   it('is not released at all if it is truncated, reordered, extended or modified', () => {
     const chunk = (index: number): Buffer =>
-      sealed.subarray(head + index * sealedChunk, head + (index + 1) * sealedChunk);
-    const tail = sealed.subarray(head + 3 * sealedChunk);
-    const start = sealed.subarray(0, head);
+      sealed.subarray(headerBytes + index * sealedChunkBytes, headerBytes + (index + 1) * sealedChunkBytes);
+    const tail = sealed.subarray(headerBytes + 3 * sealedChunkBytes);
+    const start = sealed.subarray(0, headerBytes);
     const changes: Record<string, Buffer> = {
       'without the last tag': sealed.subarray(0, sealed.length - 16),
-      'cut in the middle': sealed.subarray(0, head + sealedChunk + 100),
-      'cut at a chunk': sealed.subarray(0, head + 2 * sealedChunk),
+      'cut in the middle': sealed.subarray(0, headerBytes + sealedChunkBytes + 100),
+      'cut at a chunk': sealed.subarray(0, headerBytes + 2 * sealedChunkBytes),
       'without a chunk': Buffer.concat([start, chunk(0), chunk(2), tail]),
       'chunks swapped': Buffer.concat([start, chunk(1), chunk(0), chunk(2), tail]),
       'a chunk twice': Buffer.concat([start, chunk(0), chunk(0), chunk(1), chunk(2), tail]),
@@ -107,8 +107,8 @@ describe('SEIPDv2 data', () => {
       changed[offset] = (changed[offset] as number) ^ 1;
       changes[`octet ${offset}`] = changed;
     }
-    for (const [what, bytes] of Object.entries(changes)) {
-      assert.throws(() => decrypt(bytes, key), { code: 'malformed' }, what);
+    for (const [change, bytes] of Object.entries(changes)) {
+      assert.throws(() => decrypt(bytes, key), { code: 'malformed' }, change);
     }
     assert.throws(() => decrypt(sealed, randomBytes(32)));
     assert.throws(() => decrypt(sealed, key.subarray(0, 16)));

@@ -64,14 +64,17 @@ describe('a key that we certify', () => {
     gpg.mustRun(['--quick-revoke-uid', 'carol@example.org', 'Carol <old@example.org>']);
     const key = gpg.mustRun(['--export', 'carol@example.org']);
     const foreign = [packet(TAG.userId, Buffer.from('Eve <eve@example.org>'))];
-    const whole = await certify(Buffer.concat([key, ...foreign]), 'public');
-    const signed = splitKeyParts(whole).map(({ tag, signatures }) => [tag, signatures.length]);
-    const before = splitKeyParts(key).map(({ signatures }) => signatures.length);
-    assert.deepEqual(signed, [
-      [TAG.publicKey, before[0]],
-      [TAG.userId, before[1]! + 1],
-      [TAG.userId, before[2]],
-      [TAG.userId, 0],
+    const certified = await certify(Buffer.concat([key, ...foreign]), 'public');
+    const counts = splitKeyParts(certified).map(({ tag, signatures }) => ({
+      tag,
+      signatureCount: signatures.length,
+    }));
+    const [onKey, onValidId, onRevokedId] = splitKeyParts(key).map(({ signatures }) => signatures.length);
+    assert.deepEqual(counts, [
+      { tag: TAG.publicKey, signatureCount: onKey },
+      { tag: TAG.userId, signatureCount: onValidId + 1 },
+      { tag: TAG.userId, signatureCount: onRevokedId },
+      { tag: TAG.userId, signatureCount: 0 },
     ]);
   });
 

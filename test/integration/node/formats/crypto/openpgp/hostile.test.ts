@@ -84,35 +84,37 @@ describe('a hostile OpenPGP message', () => {
 
   it('without integrity protection is never released (EFAIL)', async () => {
     const layer = assertNotDecrypted(await decrypt(await encryptPacket(literalPacket(MAIL), 'unprotected')));
-    assert.ok(layer.kind === 'encrypted' && layer.outcome === 'failed' && !layer.authenticated);
+    assert.ok(layer.kind === 'encrypted');
+    assert.equal(layer.outcome, 'failed');
+    assert.ok(!layer.authenticated);
   });
 
   it('with one byte changed anywhere in its data is never released', async () => {
-    const good = await encryptPacket(literalPacket(MAIL));
-    assert.equal((await decrypt(good)).kind, 'opened');
-    for (const back of [1, 10, 21, 22, 23, 40, 60, 100]) {
-      const bad = Buffer.from(good);
-      bad[bad.length - back] = (bad[bad.length - back] as number) ^ 1;
-      assertNotDecrypted(await decrypt(bad));
+    const intact = await encryptPacket(literalPacket(MAIL));
+    assert.equal((await decrypt(intact)).kind, 'opened');
+    for (const offsetFromEnd of [1, 10, 21, 22, 23, 40, 60, 100]) {
+      const altered = Buffer.from(intact);
+      altered[altered.length - offsetFromEnd] = (altered[altered.length - offsetFromEnd] as number) ^ 1;
+      assertNotDecrypted(await decrypt(altered));
     }
-    assertNotDecrypted(await decrypt(good.subarray(0, good.length - 22))); // without its end
+    assertNotDecrypted(await decrypt(intact.subarray(0, intact.length - 22))); // without its end
   });
 
   it('turned from protected to unprotected by its packet tag is not released', async () => {
-    const good = await encryptPacket(literalPacket(MAIL));
-    const body = good.subarray(sessionKeyPackets.length + 7);
+    const intact = await encryptPacket(literalPacket(MAIL));
+    const body = intact.subarray(sessionKeyPackets.length + 7);
     assertNotDecrypted(
       await decrypt(Buffer.concat([sessionKeyPackets, packet(TAG.symmetricallyEncrypted, body)])),
     );
   });
 
   it('with a session key packet that does not decrypt fails like a damaged one', async () => {
-    const good = await encryptPacket(literalPacket(MAIL));
-    const bad = Buffer.from(good);
-    bad[100] = (bad[100] as number) ^ 1; // in the RSA block
-    const damaged = Buffer.from(good);
+    const intact = await encryptPacket(literalPacket(MAIL));
+    const altered = Buffer.from(intact);
+    altered[100] = (altered[100] as number) ^ 1; // in the RSA block
+    const damaged = Buffer.from(intact);
     damaged[damaged.length - 5] = (damaged[damaged.length - 5] as number) ^ 1;
-    assert.deepEqual(assertNotDecrypted(await decrypt(bad)), assertNotDecrypted(await decrypt(damaged)));
+    assert.deepEqual(assertNotDecrypted(await decrypt(altered)), assertNotDecrypted(await decrypt(damaged)));
   });
 
   it('cannot decompress to more than the budget for the whole message', async () => {
@@ -145,19 +147,22 @@ describe('a hostile OpenPGP message', () => {
   });
 
   it('with data after the encrypted packet is not released', async () => {
-    const good = await encryptPacket(literalPacket(MAIL));
-    assertNotDecrypted(await decrypt(Buffer.concat([good, literalPacket(Buffer.from('more'))])));
-    assertNotDecrypted(await decrypt(Buffer.concat([good, good])));
+    const intact = await encryptPacket(literalPacket(MAIL));
+    assertNotDecrypted(await decrypt(Buffer.concat([intact, literalPacket(Buffer.from('more'))])));
+    assertNotDecrypted(await decrypt(Buffer.concat([intact, intact])));
   });
 
   it('of arbitrary bytes neither throws nor decrypts (fuzz)', async () => {
-    const good = await encryptPacket(literalPacket(MAIL));
-    const changes = fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
+    const intact = await encryptPacket(literalPacket(MAIL));
+    const changes = fc.array(fc.tuple(fc.nat(intact.length - 1), fc.nat(255)), {
+      minLength: 1,
+      maxLength: 4,
+    });
     await fc.assert(
       fc.property(changes, async (list) => {
-        const bad = Buffer.from(good);
-        for (const [offset, value] of list) bad[offset] = value;
-        const result = await decrypt(bad);
+        const altered = Buffer.from(intact);
+        for (const [offset, value] of list) altered[offset] = value;
+        const result = await decrypt(altered);
         // Unauthenticated parts (packet headers, key IDs) may change without affecting the content.
         if (result.kind === 'opened') assert.deepEqual(Buffer.from(result.content), MAIL);
       }),
@@ -186,12 +191,12 @@ describe('a hostile OpenPGP message', () => {
 describe('a hostile OpenPGP signature', () => {
   let ourSide: OurSide;
   let ourKey: OurKey;
-  let other: PrivateKey;
+  let evesKey: PrivateKey;
   const request = { content: MAIL, atMs: Date.now(), whole: true };
   before(async () => {
     ourSide = await OurSide.start();
     ourKey = await ourSide.make('curve25519');
-    ({ privateKey: other } = await generateKey({
+    ({ privateKey: evesKey } = await generateKey({
       userIDs: [{ email: 'eve@example.net' }],
       format: 'object',
     }));
@@ -205,8 +210,8 @@ describe('a hostile OpenPGP signature', () => {
 
   it('is not verified if there is a second one, whichever is correct', async () => {
     const message = await createMessage({ binary: new Uint8Array(MAIL) });
-    const eve = await sign({ message, signingKeys: other, detached: true, format: 'binary' });
-    const keys = [trustedKey(ourKey.publicKey), trustedKey(other.toPublic().write())];
+    const eve = await sign({ message, signingKeys: evesKey, detached: true, format: 'binary' });
+    const keys = [trustedKey(ourKey.publicKey), trustedKey(evesKey.toPublic().write())];
     for (const pair of [
       [await binarySignature(), eve as Uint8Array],
       [eve as Uint8Array, await binarySignature()],
@@ -238,7 +243,7 @@ describe('a hostile OpenPGP signature', () => {
     });
     assert.equal(report.problem, 'not-trusted');
     assert.deepEqual(report.signer?.addresses, ['alice@example.org']);
-    const wrongKey = trustedKey(other.toPublic().write());
+    const wrongKey = trustedKey(evesKey.toPublic().write());
     const wrong = await verifyDetached({
       ...request,
       signature: signaturePacket,
@@ -249,14 +254,14 @@ describe('a hostile OpenPGP signature', () => {
 
   it('that is empty, not a signature, or a flood of signatures is malformed', async () => {
     const findSigners = knownSigners(trustedKey(ourKey.publicKey));
-    const bad = [
+    const invalidSignatures = [
       Buffer.alloc(0),
       Buffer.from('no packets'),
       literalPacket(MAIL),
       Buffer.alloc(1_000_000, 0x88),
     ];
-    for (const made of bad) {
-      const report = await verifyDetached({ ...request, signature: made, findSigners });
+    for (const invalidSignature of invalidSignatures) {
+      const report = await verifyDetached({ ...request, signature: invalidSignature, findSigners });
       assert.equal(report.outcome, 'not-verified');
       assert.equal(report.problem, 'malformed');
     }
@@ -270,13 +275,13 @@ describe('a hostile OpenPGP signature', () => {
       format: 'object',
     });
     const message = await createMessage({ binary: new Uint8Array(MAIL) });
-    const during = new Date(Date.now() - 7000_000);
+    const whileValid = new Date(Date.now() - 7000_000);
     const detached = (await sign({
       message,
       signingKeys: privateKey,
       detached: true,
       format: 'binary',
-      date: during,
+      date: whileValid,
     })) as Uint8Array;
     const valid = trustedKey(privateKey.toPublic().write());
     const expired = await verifyDetached({

@@ -99,33 +99,31 @@ describe('a large OpenPGP message', () => {
   });
 
   it('has a valid signature only if it is unchanged, apart from the line ends of a text', async () => {
-    const outcomes = async (
-      signature: Uint8Array,
-      contents: Buffer[],
-      keys = partners,
-    ): Promise<unknown[]> => {
+    async function verify(signature: Uint8Array, content: Buffer, keys = partners): Promise<string> {
       const request = { signature, findSigners: knownSigners(...keys), atMs: Date.now(), whole: true };
-      const reports = await Promise.all(contents.map((content) => verifyDetached({ ...request, content })));
-      return reports.map(({ outcome, problem }) => problem ?? outcome);
-    };
+      const { outcome, problem } = await verifyDetached({ ...request, content });
+      return problem ?? outcome;
+    }
     const text = Buffer.from(MAIL).fill('\r\n', BLOCK_BYTES_MAX - 1, BLOCK_BYTES_MAX + 1);
-    const forms = [
-      text,
-      Buffer.from(text.toString().replaceAll('\r', '')),
-      Buffer.from(text).fill('!', 9, 10),
-    ];
+    const withBareLf = Buffer.from(text.toString().replaceAll('\r', ''));
+    const altered = Buffer.from(text).fill('!', 9, 10);
+    const verifyForms = async (signature: Uint8Array, keys = partners) => ({
+      original: await verify(signature, text, keys),
+      withBareLf: await verify(signature, withBareLf, keys),
+      altered: await verify(signature, altered, keys),
+    });
+    const onlyOriginalValid = { original: 'valid', withBareLf: 'bytes-altered', altered: 'bytes-altered' };
     for (const name of Object.keys(KEYS)) {
       const signDetached = (...mode: string[]): Buffer =>
         gpg.mustRun(['-b', '-u', `${name}@example.net`, ...mode], text);
-      assert.deepEqual(await outcomes(signDetached(), forms), ['valid', 'bytes-altered', 'bytes-altered']);
-      assert.deepEqual(await outcomes(signDetached('--textmode'), forms), [
-        'valid',
-        'valid',
-        'bytes-altered',
-      ]);
+      assert.deepEqual(await verifyForms(signDetached()), onlyOriginalValid);
+      assert.deepEqual(await verifyForms(signDetached('--textmode')), {
+        ...onlyOriginalValid,
+        withBareLf: 'valid',
+      });
       const forged = signDetached();
       forged[forged.length - 1]! ^= 1; // The two octets of the digest in the packet still match.
-      assert.deepEqual(await outcomes(forged, [text]), ['bytes-altered']);
+      assert.equal(await verify(forged, text), 'bytes-altered');
     }
     const config = { v6Keys: true, preferredHashAlgorithm: enums.hash.sha3_512 };
     const { privateKey } = await generateKey({
@@ -137,11 +135,7 @@ describe('a large OpenPGP message', () => {
     const message = await createMessage({ binary: new Uint8Array(text) });
     const salted = await sign({ message, signingKeys: privateKey, detached: true, format: 'binary', config });
     const keys = [trustedKey(privateKey.toPublic().write())];
-    assert.deepEqual(await outcomes(salted as Uint8Array, forms, keys), [
-      'valid',
-      'bytes-altered',
-      'bytes-altered',
-    ]);
+    assert.deepEqual(await verifyForms(salted as Uint8Array, keys), onlyOriginalValid);
   });
 
   it('is inflated up to the end of its deflate stream, and only within the budget', async () => {
@@ -161,19 +155,19 @@ describe('a large OpenPGP message', () => {
     const changed = Buffer.from(message);
     changed[changed.length - 1]! ^= 1;
     assert.equal((await decryptOpenPgp({ ...ourSide.opening(ourKey), message: changed })).kind, 'not-opened');
-    for (const [sent, failing] of [
+    for (const [sent, failingScratchNumber] of [
       [message, 2],
       [signAndEncrypt(Buffer.alloc(IN_MEMORY_BYTES_MAX), '-z 0'), 1],
     ] as const) {
       let producedCount = 0;
-      let closed = 0;
+      let closedCount = 0;
       const write = (): never => {
         throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
       };
       const newScratch = () => ({
         ...createMemoryScratch(),
-        close: () => void closed++,
-        ...(++producedCount === failing && { write }),
+        close: () => void closedCount++,
+        ...(++producedCount === failingScratchNumber && { write }),
       });
       await assert.rejects(
         decryptAndVerifyToScratch({ ...ourSide.opening(ourKey), message: sent }, newScratch),
@@ -181,7 +175,7 @@ describe('a large OpenPGP message', () => {
           code: 'ENOSPC',
         },
       );
-      assert.equal(closed, producedCount);
+      assert.equal(closedCount, producedCount);
     }
   });
 });

@@ -16,22 +16,22 @@ const ED25519 = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Subkey-Type: ECDH', '
 const DAY_MS = 86_400_000;
 
 let gpg: Gnupg;
-let first: Buffer;
+let knownKey: Buffer;
 let fingerprint: string;
 before(async () => {
   gpg = new Gnupg('gpg');
-  first = gpg.makeKey(bob, ED25519);
-  ({ fingerprint } = await describeKey(first, Date.now()));
+  knownKey = gpg.makeKey(bob, ED25519);
+  ({ fingerprint } = await describeKey(knownKey, Date.now()));
   gpg.mustRun(['--quick-set-expire', fingerprint, '10d']);
   gpg.mustRun(['--quick-set-expire', fingerprint, '10d', '*']);
-  first = exportKey();
+  knownKey = exportKey();
 });
 after(() => gpg.close());
 
 const exportKey = (): Buffer => gpg.mustRun(['--export', bob]);
 const mergeAndDescribe = async (
   copy: Uint8Array,
-  known: Uint8Array = first,
+  known: Uint8Array = knownKey,
 ): Promise<OpenPgpKeyDescription | null> => {
   const merged = await mergeKey(known, copy, Date.now());
   return merged && describeKey(merged, Date.now());
@@ -39,7 +39,7 @@ const mergeAndDescribe = async (
 
 describe('a newer copy of a known key', () => {
   it('adds nothing when it is the same, an older one, or written by another program', async () => {
-    assert.equal(await mergeAndDescribe(first), null);
+    assert.equal(await mergeAndDescribe(knownKey), null);
     assert.equal(
       await mergeAndDescribe(gpg.mustRun(['--export-options', 'export-minimal', '--export', bob])),
       null,
@@ -53,7 +53,7 @@ describe('a newer copy of a known key', () => {
     const key = await mergeAndDescribe(newer);
     assert.ok((key?.expiresAtMs ?? 0) > Date.now() + 300 * DAY_MS);
     assert.deepEqual(key?.usages, ['sign', 'encrypt']);
-    assert.equal(await mergeAndDescribe(first, newer), null);
+    assert.equal(await mergeAndDescribe(knownKey, newer), null);
   });
 
   it('adds a subkey', async () => {
@@ -85,17 +85,20 @@ describe('a copy that someone else has modified', () => {
   const concatPackets = (...packets: Uint8Array[]): Buffer => Buffer.concat(packets);
 
   it('adds nothing: neither a subkey, nor a revocation, nor a later binding', async () => {
-    const bobParts = splitKeyParts(first);
+    const bobParts = splitKeyParts(knownKey);
     const eveParts = splitKeyParts(eve);
     const foreign = eveParts.at(-1)!;
-    assert.equal(await mergeAndDescribe(concatPackets(first, foreign.packet, ...foreign.signatures)), null);
+    assert.equal(
+      await mergeAndDescribe(concatPackets(knownKey, foreign.packet, ...foreign.signatures)),
+      null,
+    );
     const binding = Buffer.from(bobParts.at(-1)!.signatures[0]!);
     binding[binding.length - 1] ^= 1;
-    assert.equal(await mergeAndDescribe(concatPackets(first, binding)), null);
+    assert.equal(await mergeAndDescribe(concatPackets(knownKey, binding)), null);
     const revocation = packet(TAG.signature, Buffer.from('0420160800060502', 'hex'), Buffer.alloc(60));
     assert.equal(
       await mergeAndDescribe(
-        concatPackets(bobParts[0]!.packet, revocation, first.subarray(bobParts[0]!.packet.length)),
+        concatPackets(bobParts[0]!.packet, revocation, knownKey.subarray(bobParts[0]!.packet.length)),
       ),
       null,
     );

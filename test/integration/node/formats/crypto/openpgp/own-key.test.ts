@@ -30,10 +30,10 @@ describe('our own OpenPGP key', () => {
   });
 
   it('is rejected if it is not a key, is public only, or has mismatched public and private parts', async () => {
-    const make = async () =>
+    const generatePrivateKey = async () =>
       (await generateKey({ userIDs: [{ email: 'alice@example.org' }], format: 'object' })).privateKey;
-    const keyA = await make();
-    const keyB = await make();
+    const keyA = await generatePrivateKey();
+    const keyB = await generatePrivateKey();
     await assert.rejects(ourSide.import(randomBytes(50)), { code: 'malformed' });
     await assert.rejects(ourSide.import(keyA.toPublic().write()), { code: 'malformed' });
     const packets = keyA.toPacketList();
@@ -73,11 +73,9 @@ describe('our own OpenPGP key', () => {
     await ourSide.gateway.restart();
     const { signature } = await signDetached(Buffer.from('x'), ourSide.signer(key), Date.now());
     assert.ok(signature.length > 0);
-    assert.ok(
-      await readPrivateKey({ binaryKey: new Uint8Array(key.publicKey) }).then(
-        () => false,
-        () => true,
-      ),
+    await assert.rejects(
+      readPrivateKey({ binaryKey: new Uint8Array(key.publicKey) }),
+      'the public key has no private part',
     );
   });
 });
@@ -99,15 +97,23 @@ describe('the session key in an RSA block', () => {
   });
 
   it('is not found when any part is wrong', () => {
-    const good = block(filledBuffer(218), Buffer.from([9]), key, checksum);
-    for (const offset of [0, 1, 2 + 218, good.length - 1, good.length - 2, good.length - 10, 2 + 218 + 1]) {
-      const bad = Buffer.from(good);
-      bad[offset] = (bad[offset] as number) ^ 0x41;
-      assert.equal(unpadSessionKey(bad, false), null, `octet ${offset}`);
+    const validBlock = block(filledBuffer(218), Buffer.from([9]), key, checksum);
+    for (const offset of [
+      0,
+      1,
+      2 + 218,
+      validBlock.length - 1,
+      validBlock.length - 2,
+      validBlock.length - 10,
+      2 + 218 + 1,
+    ]) {
+      const altered = Buffer.from(validBlock);
+      altered[offset] = (altered[offset] as number) ^ 0x41;
+      assert.equal(unpadSessionKey(altered, false), null, `octet ${offset}`);
     }
-    const zero = Buffer.from(good);
-    zero[100] = 0;
-    assert.equal(unpadSessionKey(zero, false), null);
+    const withZeroInPadding = Buffer.from(validBlock);
+    withZeroInPadding[100] = 0;
+    assert.equal(unpadSessionKey(withZeroInPadding, false), null);
     assert.equal(unpadSessionKey(block(filledBuffer(4), Buffer.from([9]), key, checksum), false), null);
   });
 });

@@ -14,7 +14,7 @@ import { cpuMs } from '#test/support/cpu-clock.ts';
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const HOUR_MS = 3600_000;
-const now = { atMs: Date.now() + 1000, selfSignaturesOnly: false };
+const importOptions = { atMs: Date.now() + 1000, selfSignaturesOnly: false };
 
 async function generateTestKey(
   options: Partial<Parameters<typeof generateKey>[0]> = {},
@@ -53,7 +53,7 @@ describe('public OpenPGP keys', () => {
       [armourKeys([a]).subarray(0, 200), 0, ['malformed']],
     ];
     for (const [file, count, reasons] of files) {
-      const { keys, refused } = await importPublicKeys(file, now);
+      const { keys, refused } = await importPublicKeys(file, importOptions);
       assert.equal(keys.length, count);
       assert.deepEqual(
         refused.map(({ reason }) => reason),
@@ -73,7 +73,7 @@ describe('public OpenPGP keys', () => {
 
   it('report their properties and capabilities', async () => {
     const key = await generateTestKey({ type: 'rsa', rsaBits: 2048, keyExpirationTime: 3600 });
-    const description = await describeKey(toPublicKeyBytes(key), now.atMs);
+    const description = await describeKey(toPublicKeyBytes(key), importOptions.atMs);
     assert.equal(description.fingerprint, key.getFingerprint());
     assert.equal(description.keyIds.length, 2);
     assert.equal(description.algorithm, 'RSA-2048');
@@ -82,7 +82,7 @@ describe('public OpenPGP keys', () => {
     assert.deepEqual(description.addresses, ['alice@example.net']);
     assert.equal(description.status, 'valid');
     assert.equal(description.expiresAtMs, key.getCreationTime().getTime() + HOUR_MS);
-    const later = await describeKey(toPublicKeyBytes(key), now.atMs + 2 * HOUR_MS);
+    const later = await describeKey(toPublicKeyBytes(key), importOptions.atMs + 2 * HOUR_MS);
     assert.equal(later.status, 'expired');
     assert.deepEqual(later.usages, []);
   });
@@ -97,14 +97,14 @@ describe('public OpenPGP keys', () => {
       revocationCertificate,
       format: 'object',
     });
-    assert.equal((await describeKey(revoked.write(), now.atMs)).status, 'revoked');
+    assert.equal((await describeKey(revoked.write(), importOptions.atMs)).status, 'revoked');
     const expired = toPublicKeyBytes(
       await generateTestKey({ keyExpirationTime: 10, date: new Date(Date.now() - HOUR_MS) }),
     );
     const signingOnly = toPublicKeyBytes(await generateTestKey({ subkeys: [] }));
-    assert.deepEqual((await describeKey(signingOnly, now.atMs)).usages, ['sign']);
+    assert.deepEqual((await describeKey(signingOnly, importOptions.atMs)).usages, ['sign']);
     for (const publicKey of [revoked.write(), expired, signingOnly]) {
-      const request = { content: Buffer.from('x'), signer: null, atMs: now.atMs };
+      const request = { content: Buffer.from('x'), signer: null, atMs: importOptions.atMs };
       await assert.rejects(encryptOpenPgp({ ...request, recipients: [{ publicKey, hidden: false }] }), {
         code: 'recipient-key-unusable',
       });
@@ -123,8 +123,8 @@ describe('public OpenPGP keys', () => {
     ]);
     const swapped = Buffer.from(key);
     swapped.set(Buffer.from('Mallo <mallo@example.net>'), userId.bodyStart);
-    for (const bad of [forged, swapped]) {
-      const { keys } = await importPublicKeys(bad, now);
+    for (const altered of [forged, swapped]) {
+      const { keys } = await importPublicKeys(altered, importOptions);
       for (const { addresses } of keys)
         assert.ok(addresses.every((address) => address === 'alice@example.net'));
     }
@@ -140,14 +140,14 @@ describe('public OpenPGP keys', () => {
       const packets = [...scanPackets(key)];
       const index = packets.findIndex(({ tag }) => tag === TAG.signature);
       const cut = packets[index]?.end as number;
-      const many = Array.from({ length: count }, () => foreignPacket);
-      return Buffer.concat([key.subarray(0, cut), ...many, key.subarray(cut)]);
+      const flood = Array.from({ length: count }, () => foreignPacket);
+      return Buffer.concat([key.subarray(0, cut), ...flood, key.subarray(cut)]);
     };
     const file = floodWithSignatures(KEY_SIGNATURES_MAX + 1);
     const started = cpuMs();
-    assert.equal((await importPublicKeys(file, now)).refused[0]?.reason, 'too-large');
+    assert.equal((await importPublicKeys(file, importOptions)).refused[0]?.reason, 'too-large');
     const large = floodWithSignatures(Math.ceil(KEY_BYTES_MAX / foreignPacket.length) * 3);
-    const { keys } = await importPublicKeys(large, { ...now, selfSignaturesOnly: true });
+    const { keys } = await importPublicKeys(large, { ...importOptions, selfSignaturesOnly: true });
     assert.deepEqual(Buffer.from(keys[0]?.publicKey as Uint8Array), Buffer.from(key));
     assert.deepEqual(keys[0]?.usages, ['sign', 'encrypt']);
     assert.ok(cpuMs() - started < 5_000);
@@ -165,9 +165,9 @@ describe('a file of public keys, mangled in any way (fuzz)', () => {
       });
       await fc.assert(
         fc.property(changes, fc.nat(file.length), fc.boolean(), async (list, cut, selfSignaturesOnly) => {
-          const bad = Buffer.from(cut % 3 === 0 ? file.subarray(0, cut) : file);
-          for (const [index, value] of list) if (index < bad.length) bad[index] = value;
-          const { keys } = await importPublicKeys(bad, { ...now, selfSignaturesOnly });
+          const altered = Buffer.from(cut % 3 === 0 ? file.subarray(0, cut) : file);
+          for (const [index, value] of list) if (index < altered.length) altered[index] = value;
+          const { keys } = await importPublicKeys(altered, { ...importOptions, selfSignaturesOnly });
           for (const { addresses } of keys) assert.ok(addresses.every((a) => a === 'alice@example.net'));
         }),
         { numRuns: 250, seed: seed + 1 },

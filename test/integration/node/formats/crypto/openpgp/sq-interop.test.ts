@@ -41,7 +41,7 @@ describe('OpenPGP with sq', () => {
   });
 
   for (const suite of ['cv25519', 'rsa3k', 'rsa4k']) {
-    it(`both directions: ${suite}`, async () => {
+    it(`exchanges signed and encrypted messages in both directions with a ${suite} key`, async () => {
       const secret = join(folder, `${suite}.pgp`);
       mustRun('sq', ['key', 'generate', '-c', suite, '-u', `Sq <${suite}@example.net>`, '-e', secret]);
       const cert = mustRun('sq', ['key', 'extract-cert', secret]);
@@ -80,8 +80,14 @@ describe('OpenPGP with sq', () => {
         whole: true,
       });
       assert.equal(report.outcome, 'valid');
-      const made = await signDetached(MAIL, ourSide.signer(ourKey), Date.now());
-      const verifyArgs = ['verify', '--signer-cert', ourKeyFile, '--detached', file('sig', made.signature)];
+      const ourSignature = await signDetached(MAIL, ourSide.signer(ourKey), Date.now());
+      const verifyArgs = [
+        'verify',
+        '--signer-cert',
+        ourKeyFile,
+        '--detached',
+        file('sig', ourSignature.signature),
+      ];
       mustRun('sq', [...verifyArgs, file('mail', MAIL)]);
     });
   }
@@ -95,7 +101,7 @@ describe('RFC 9580 OpenPGP', () => {
   after(() => ourSide.gateway.stop());
 
   for (const type of ['curve25519', 'curve448', 'rsa'] as const) {
-    it(`version 6 keys with SEIPDv2, both directions: ${type}`, async () => {
+    it(`signs, encrypts with SEIPDv2, decrypts and verifies with a version 6 ${type} key`, async () => {
       const { privateKey } = await generateKey({
         type,
         userIDs: [{ name: 'Six', email: 'six@example.net' }],

@@ -9,11 +9,11 @@ import { readPkcs12 } from '#node/formats/crypto/pkcs12/read-pkcs12.ts';
 
 const PASSWORD = ' Grüße 2026!';
 const MODERN: string[] = [];
-const OLD = ['-keypbe', 'PBE-SHA1-3DES', '-certpbe', 'PBE-SHA1-3DES', '-macalg', 'sha1'];
+const LEGACY = ['-keypbe', 'PBE-SHA1-3DES', '-certpbe', 'PBE-SHA1-3DES', '-macalg', 'sha1'];
 let folder: string;
 
 /** OpenSSL uses the bytes of the password file unchanged. */
-function p12(password: Buffer, options: readonly string[]): Buffer {
+function exportPkcs12(password: Buffer, options: readonly string[]): Buffer {
   writeFileSync(join(folder, 'password'), password);
   const files = ['-in', 'cert.pem', '-inkey', 'key.pem', '-passout', 'file:password'];
   return execFileSync('openssl', ['pkcs12', '-export', ...files, ...options], { cwd: folder });
@@ -30,20 +30,21 @@ describe('a password with umlauts opens a file', () => {
   const console850 = Buffer.from(' Gr\x81\xe1e 2026!', 'latin1');
   const octetsAsCharacters = Buffer.from(Buffer.from(PASSWORD).toString('latin1'));
   const written: readonly (readonly [string, Buffer, string[]])[] = [
-    ['as the standard requires (Windows, OpenSSL with UTF-8)', Buffer.from(PASSWORD), OLD],
+    ['as the standard requires (Windows, OpenSSL with UTF-8)', Buffer.from(PASSWORD), LEGACY],
     ['by OpenSSL 3 with UTF-8', Buffer.from(PASSWORD), MODERN],
     ['by OpenSSL 3 in a Latin-1 terminal', Buffer.from(PASSWORD, 'latin1'), MODERN],
     ['by OpenSSL on the command line of Windows', console850, MODERN],
-    ['by an old program on the command line of Windows', console850, OLD],
-    ['by OpenSSL 1.0 with UTF-8', octetsAsCharacters, OLD],
+    ['by an old program on the command line of Windows', console850, LEGACY],
+    ['by OpenSSL 1.0 with UTF-8', octetsAsCharacters, LEGACY],
     ['on a Mac', Buffer.from(PASSWORD.normalize('NFD')), MODERN],
   ];
-  for (const [how, bytes, options] of written) {
-    it(how, () => assert.equal(readPkcs12(p12(bytes, options), PASSWORD).keys.length, 1));
+  for (const [origin, bytes, options] of written) {
+    it(`that was written ${origin}`, () =>
+      assert.equal(readPkcs12(exportPkcs12(bytes, options), PASSWORD).keys.length, 1));
   }
 
-  it('but not another file', () => {
-    const other = p12(Buffer.from('Gruesse'), MODERN);
+  it('unless that has another password', () => {
+    const other = exportPkcs12(Buffer.from('Gruesse'), MODERN);
     assert.throws(() => readPkcs12(other, PASSWORD), { code: 'wrong-password' });
   });
 });

@@ -24,7 +24,7 @@ function stampOver(data: Uint8Array, policy?: string): Uint8Array {
 }
 
 describe('a time stamp', () => {
-  const text = Buffer.from('what was there');
+  const text = Buffer.from('the stamped content');
   it('is requested and parsed as openssl does it', () => {
     const stamp = readTimeStamp(stampOver(text), text);
     assert.ok(stamp);
@@ -70,24 +70,24 @@ describe('a time stamp', () => {
 
 describe('a signature with a time stamp', () => {
   it('carries it over the signature value, as openssl verifies', async () => {
-    let value: Uint8Array = new Uint8Array(0);
+    let signatureValue: Uint8Array = new Uint8Array(0);
     const cms = await signDetached([MAIL], {
       ...request(users.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
       requestTimeStamp: async (signature) => {
-        value = signature;
+        signatureValue = signature;
         return stampOver(signature);
       },
     });
     const report = read(cms, MAIL);
     assert.equal(report.problem, null);
     const [signer] = report.signers;
-    assert.deepEqual(Buffer.from(signer?.signature ?? []), Buffer.from(value));
+    assert.deepEqual(Buffer.from(signer?.signature ?? []), Buffer.from(signatureValue));
     assert.equal(signer?.timeStamps.length, 1);
     const token = signer?.timeStamps[0] ?? new Uint8Array(0);
-    assert.ok(readTimeStamp(token, value));
+    assert.ok(readTimeStamp(token, signatureValue));
 
     writeFileSync(`${tsa.folder}/token`, token);
-    writeFileSync(`${tsa.folder}/value`, value);
+    writeFileSync(`${tsa.folder}/value`, signatureValue);
     const check = ['ts', '-verify', '-data', 'value', '-in', 'token', '-token_in', '-CAfile', 'root.pem'];
     assert.match(tsa.run(check).toString(), /OK/);
     writeFileSync(users.path('p7s'), cms);

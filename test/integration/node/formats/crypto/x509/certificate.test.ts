@@ -58,7 +58,7 @@ describe('the addresses of a certificate', () => {
     assert.deepEqual(listBoundAddresses(withAltNames(rfc822('d\u00e9@example.org'))), []);
   });
   it('bind nothing if they are malformed in any way', () => {
-    for (const odd of [
+    for (const malformed of [
       ' alice@example.org',
       'alice@example.org ',
       'alice@example.org\0',
@@ -74,7 +74,7 @@ describe('the addresses of a certificate', () => {
       '@example.org',
       '',
     ]) {
-      assert.deepEqual(listBoundAddresses({ mail: [odd] }), [], JSON.stringify(odd));
+      assert.deepEqual(listBoundAddresses({ mail: [malformed] }), [], JSON.stringify(malformed));
     }
   });
   it('include a valid address next to a malformed one', () => {
@@ -184,7 +184,7 @@ describe('a certificate', () => {
   });
 });
 
-const bundleIn = (bytes: Uint8Array) =>
+const readBundle = (bytes: Uint8Array) =>
   readCertificateBundle(
     readKeyFile(bytes).flatMap((part) => (part.kind === 'certificates' ? [part.octets] : [])),
   );
@@ -192,13 +192,13 @@ const bundleIn = (bytes: Uint8Array) =>
 describe('a bundle of certificates', () => {
   const ca = root();
   const alice = userCertificate(ca);
-  const both = [ca.certificate.sha256, alice.certificate.sha256];
+  const fingerprints = [ca.certificate.sha256, alice.certificate.sha256];
   const listBundleEntries = (bytes: Uint8Array): string[] =>
-    bundleIn(bytes).map((entry) => (entry.ok ? entry.certificate.sha256 : `bad ${entry.entry}`));
+    readBundle(bytes).map((entry) => (entry.ok ? entry.certificate.sha256 : `bad ${entry.entry}`));
   it('is PEM, with anything between the blocks', () => {
     const text = `subject=x\n${pem(ca.certificate.der)}\r\nfoo: bar\n${pem(alice.certificate.der)}`;
-    assert.deepEqual(listBundleEntries(Buffer.from(text)), both);
-    assert.deepEqual(listBundleEntries(Buffer.from(text.replaceAll('\n', '\r\n'))), both);
+    assert.deepEqual(listBundleEntries(Buffer.from(text)), fingerprints);
+    assert.deepEqual(listBundleEntries(Buffer.from(text.replaceAll('\n', '\r\n'))), fingerprints);
   });
   it('is DER', () => assert.deepEqual(listBundleEntries(alice.certificate.der), [alice.certificate.sha256]));
   it('is P7B, binary or PEM, as OpenSSL writes it', () => {
@@ -207,18 +207,18 @@ describe('a bundle of certificates', () => {
       writeFileSync(path('all.pem'), pem(ca.certificate.der) + pem(alice.certificate.der));
       for (const form of ['DER', 'PEM']) {
         openssl('crl2pkcs7', '-nocrl', '-certfile', path('all.pem'), '-outform', form, '-out', path('p7b'));
-        assert.deepEqual(listBundleEntries(readFileSync(path('p7b'))), both);
+        assert.deepEqual(listBundleEntries(readFileSync(path('p7b'))), fingerprints);
       }
     });
   });
   it('reports each bad entry and keeps the good ones', () => {
     const text = pem(ca.certificate.der) + pem(Buffer.from('garbage')) + pem(alice.certificate.der);
-    assert.deepEqual(listBundleEntries(Buffer.from(text)), [both[0], 'bad 2', both[1]]);
+    assert.deepEqual(listBundleEntries(Buffer.from(text)), [fingerprints[0], 'bad 2', fingerprints[1]]);
   });
   it('is empty if there are none', () => {
     const key = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
-    for (const none of ['', 'hello', key as string]) {
-      assert.deepEqual(listBundleEntries(Buffer.from(none)), [], JSON.stringify(none));
+    for (const text of ['', 'hello', key as string]) {
+      assert.deepEqual(listBundleEntries(Buffer.from(text)), [], JSON.stringify(text));
     }
     const notSigned = encodeDer(sequence(octetString(Buffer.from('x'))));
     assert.deepEqual(listBundleEntries(notSigned), ['bad 1']);
@@ -236,7 +236,7 @@ describe('hostile input', () => {
       (bytes: Uint8Array) => certificateAddresses(readCertificate(bytes)),
       (bytes: Uint8Array) =>
         readCrl(bytes).find({ serialOctets: Buffer.from([0x4a]), issuer: ca.certificate.subject }),
-      (bytes: Uint8Array) => bundleIn(bytes),
+      (bytes: Uint8Array) => readBundle(bytes),
     ];
     const change = fc.record({ at: fc.nat(), octet: fc.nat(255), cut: fc.nat(3) });
     const property = fc.property(

@@ -57,8 +57,8 @@ const issue = (entries: readonly RevokedSerial[], thisUpdateMs = NOW, number = 1
   );
 const verifyCrls = (...ders: readonly Uint8Array[]): VerifiedCrl[] =>
   ders.map((der) => toVerifiedCrl(readCrl(der), ca.certificate) ?? assert.fail('not signed by the CA'));
-const checkStatus = (lists: readonly VerifiedCrl[], who = alice, atMs = NOW) =>
-  checkCrlStatus(lists, who.certificate, atMs).kind;
+const checkStatus = (lists: readonly VerifiedCrl[], owner = alice, atMs = NOW) =>
+  checkCrlStatus(lists, owner.certificate, atMs).kind;
 
 const getEntry = (crl: Crl, serial: string, issuer = ca.certificate) =>
   crl.find({ serialOctets: Buffer.from(serial, 'hex'), issuer: issuer.subject });
@@ -201,31 +201,31 @@ crl_extensions = e
 authorityKeyIdentifier = keyid
 `;
 
-describe('what CRLs say about a certificate', () => {
-  it('good, revoked, or unknown without a CRL', async () => {
+describe('the status of a certificate according to CRLs', () => {
+  it('is revoked if it is listed, good if not, and unknown without a CRL', async () => {
     assert.equal(checkStatus([]), 'unknown');
     const lists = verifyCrls(await issue([revokedEntry(alice.certificate.serial)]));
     assert.equal(checkStatus(lists, alice), 'revoked');
     assert.equal(checkStatus(lists, bob), 'good');
   });
-  it('an outdated CRL leaves it unknown, but its revocations still apply', async () => {
+  it('is unknown with an outdated CRL, whose revocations still apply', async () => {
     const lists = verifyCrls(await issue([revokedEntry(alice.certificate.serial)]));
     assert.equal(checkStatus(lists, bob, NOW + 8 * DAY), 'unknown');
     assert.equal(checkStatus(lists, alice, NOW + 8 * DAY), 'revoked');
     assert.equal(checkStatus(lists, bob, NOW - DAY), 'unknown');
   });
-  it('the later CRL wins, in whatever order they arrive', async () => {
+  it('follows the later CRL, in whatever order they arrive', async () => {
     const before = await issue([revokedEntry(alice.certificate.serial)], NOW - DAY, 1);
     const after = await issue([], NOW, 2);
     assert.equal(checkStatus(verifyCrls(before, after)), 'good');
     assert.equal(checkStatus(verifyCrls(after, before)), 'good');
   });
-  it('a CRL signed by another key, or by a CA that may not sign CRLs, is ignored', async () => {
+  it('ignores a CRL signed by another key, or by a CA that may not sign CRLs', async () => {
     const list = readCrl(await issue([]));
     assert.equal(toVerifiedCrl(list, root().certificate), null);
     assert.equal(toVerifiedCrl(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
   });
-  it('a CRL with a limited scope says nothing outside it', () => {
+  it("is unknown outside a CRL's scope", () => {
     const scope = (...fields: DerNode[]) =>
       extension(OID.issuingDistributionPoint, sequence(...fields), true);
     const verdict = (...extensions: ReturnType<typeof extension>[]) =>
@@ -239,7 +239,7 @@ describe('what CRLs say about a certificate', () => {
   });
 });
 
-/** Signed by `ca`, with the given extensions and no entries. */
+/** Signed by `ca`, with the given extensions and, by default, no entries. */
 function bareCrl(extensions: readonly ReturnType<typeof extension>[], entries?: Uint8Array): Uint8Array {
   const algorithm = writeSignatureAlgorithm({ scheme: 'ecdsa', hash: 'sha256' });
   const tbs = encodeDer(

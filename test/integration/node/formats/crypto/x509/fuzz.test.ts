@@ -37,7 +37,7 @@ const tokens = [
   '06092a86',
 ].map((hex) => Buffer.from(hex, 'hex'));
 
-function onlyDocumented(read: () => unknown): void {
+function ignoreDocumentedErrors(read: () => unknown): void {
   try {
     read();
   } catch (error) {
@@ -47,12 +47,12 @@ function onlyDocumented(read: () => unknown): void {
 
 describe('certificate parsers', () => {
   it(`survive mutated input, seed ${SEED}`, async () => {
-    const top = root();
-    const issuing = intermediateCa(top, 'Issuing');
+    const rootCa = root();
+    const issuing = intermediateCa(rootCa, 'Issuing');
     const leaf = userCertificate(issuing, { mail: ['a@x.example'] });
     const entries = [{ serial: '0a', reason: 'keyCompromise', revokedAt: NOW, notAfter: NOW + 1 }] as const;
     const times = { number: 1, thisUpdateMs: NOW, nextUpdateMs: NOW + 1_000_000 };
-    const crl = await issueCrl({ issuer: top.certificate, entries, ...times }, softwareSigner(top.key));
+    const crl = await issueCrl({ issuer: rootCa.certificate, entries, ...times }, softwareSigner(rootCa.key));
     const p12 = inFolder((folder) => {
       const pathTo = (name: string): string => join(folder, name);
       writeFileSync(pathTo('c.pem'), pem(leaf.certificate.der));
@@ -61,16 +61,16 @@ describe('certificate parsers', () => {
       openssl('pkcs12', '-export', ...files, '-passout', 'pass:x', '-iter', '1', '-maciter', '-nomac');
       return readFileSync(pathTo('f.p12'));
     });
-    const certificates = [top, issuing, leaf].map(({ certificate }) => Buffer.from(certificate.der));
+    const certificates = [rootCa, issuing, leaf].map(({ certificate }) => Buffer.from(certificate.der));
     const feed = (input: Buffer): void => {
-      onlyDocumented(() => {
+      ignoreDocumentedErrors(() => {
         const certificate = readCertificate(input);
         certificateAddresses(certificate);
         allowsMailUsage(certificate, 'sign');
-        certificate.isSignedBy(top.certificate);
+        certificate.isSignedBy(rootCa.certificate);
       });
-      onlyDocumented(() => readCrl(input));
-      onlyDocumented(() => readPkcs12(input, 'x'));
+      ignoreDocumentedErrors(() => readCrl(input));
+      ignoreDocumentedErrors(() => readPkcs12(input, 'x'));
     };
     const corpus = [...certificates, Buffer.from(crl), p12];
     await fuzz({ cases: CASES, seed: SEED, corpus, tokens, feed });

@@ -64,7 +64,7 @@ const request = (issuer: X509Certificate, change: Partial<MailCertificateRequest
   ...change,
 });
 
-const text = (certificate: X509Certificate): string =>
+const dumpWithOpenssl = (certificate: X509Certificate): string =>
   inFolder((folder) => {
     const file = join(folder, 'c.pem');
     writeFileSync(file, pem(certificate.der));
@@ -122,8 +122,8 @@ describe('the built-in CA', () => {
     const atMs = Date.now();
     const issue = (usage: 'sign' | 'encrypt') =>
       issueMailCertificate(request(ca, { usage, atMs }), softwareSigner(keys.rsa!));
-    const signs = await issue('sign');
-    const encrypts = await issue('encrypt');
+    const signingCertificate = await issue('sign');
+    const encryptionCertificate = await issue('encrypt');
     inFolder((folder) => {
       const certutil = (...args: readonly string[]): string =>
         execFileSync('certutil', ['-d', folder, ...args], {
@@ -133,8 +133,8 @@ describe('the built-in CA', () => {
       certutil('-N', '--empty-password');
       for (const [name, { der }, trust] of [
         ['ca', ca, ',C,'],
-        ['signs', signs, ',,'],
-        ['encrypts', encrypts, ',,'],
+        ['signs', signingCertificate, ',,'],
+        ['encrypts', encryptionCertificate, ',,'],
       ] as const) {
         writeFileSync(join(folder, 'c.der'), der);
         certutil('-A', '-n', name, '-t', trust, '-i', join(folder, 'c.der'));
@@ -146,7 +146,7 @@ describe('the built-in CA', () => {
   });
 
   it('is self-signed, confined to certificates and CRLs', async () => {
-    const output = text(await createRoot(keys.rsa!));
+    const output = dumpWithOpenssl(await createRoot(keys.rsa!));
     assert.match(output, /Issuer: CN=Example Mail CA,O=Example Ltd,C=NL\n/);
     assert.match(output, /Subject: CN=Example Mail CA,O=Example Ltd,C=NL\n/);
     assert.match(output, /Basic Constraints: critical\s+CA:TRUE\s/);
@@ -157,7 +157,7 @@ describe('the built-in CA', () => {
   it('issues what the S/MIME profile requires', async () => {
     const ca = await createRoot(keys.rsa!);
     const leaf = await issueMailCertificate(request(ca), softwareSigner(keys.rsa!));
-    const output = text(leaf);
+    const output = dumpWithOpenssl(leaf);
     assert.match(output, /Version: 3 /);
     assert.match(output, /Subject: CN=alice@example.org\n/);
     assert.match(output, /Key Usage: critical\s+Digital Signature\s/);
@@ -178,15 +178,15 @@ describe('the built-in CA', () => {
 
   it('separates signature and encryption', async () => {
     const ca = await createRoot(keys['P-256']!);
-    const usage = async (change: Partial<MailCertificateRequest>) => {
+    const listKeyUsage = async (change: Partial<MailCertificateRequest>) => {
       const issued = await issueMailCertificate(request(ca, change), softwareSigner(keys['P-256']!));
       return [...(issued.extensions.keyUsage ?? [])];
     };
-    assert.deepEqual(await usage({ usage: 'sign' }), ['digitalSignature']);
-    assert.deepEqual(await usage({ usage: 'encrypt' }), ['keyEncipherment']);
+    assert.deepEqual(await listKeyUsage({ usage: 'sign' }), ['digitalSignature']);
+    assert.deepEqual(await listKeyUsage({ usage: 'encrypt' }), ['keyEncipherment']);
     const publicKey = publicDer(keys['P-384']!);
-    assert.deepEqual(await usage({ usage: 'encrypt', publicKey }), ['keyAgreement']);
-    assert.deepEqual(await usage({ usage: 'both', publicKey }), ['digitalSignature', 'keyAgreement']);
+    assert.deepEqual(await listKeyUsage({ usage: 'encrypt', publicKey }), ['keyAgreement']);
+    assert.deepEqual(await listKeyUsage({ usage: 'both', publicKey }), ['digitalSignature', 'keyAgreement']);
   });
 
   it('binds an internationalised address with SmtpUTF8Mailbox (RFC 9598)', async () => {
@@ -208,7 +208,7 @@ describe('the built-in CA', () => {
         }),
         softwareSigner(keys['P-256']!),
       );
-    const output = text(await issue({}));
+    const output = dumpWithOpenssl(await issue({}));
     assert.match(output, /Subject: CN=alice@example.org,.*NTRNL-12345678,O=Example Ltd,C=NL\n/);
     assert.match(output, /Policy: 2.23.140.1.5.2.3\s/);
     for (const [change, reason] of [
@@ -226,7 +226,7 @@ describe('the built-in CA', () => {
     const ca = await createRoot(keys['P-256']!);
     const address = `${'a'.repeat(60)}@example.org`;
     const leaf = await issueMailCertificate(request(ca, { address }), softwareSigner(keys['P-256']!));
-    assert.match(text(leaf), /Subject: \n[\s\S]*Subject Alternative Name: critical\s/);
+    assert.match(dumpWithOpenssl(leaf), /Subject: \n[\s\S]*Subject Alternative Name: critical\s/);
     assert.equal(opensslVerdict({ leaf, roots: [ca], strict: true }), 'OK');
   });
 
@@ -239,14 +239,14 @@ describe('the built-in CA', () => {
 
   it('refuses to issue what breaks the profile, before anything is signed', async () => {
     const ca = await createRoot(keys['P-256']!);
-    let signatures = 0;
+    let signatureCount = 0;
     const countingSigner = async () => {
-      signatures += 1;
+      signatureCount += 1;
       return new Uint8Array(1);
     };
     const weak = generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey;
     const brainpool = generateKeyPairSync('ec', { namedCurve: 'brainpoolP256r1' }).privateKey;
-    const bad: [Partial<MailCertificateRequest>, RegExp][] = [
+    const violatingRequests: [Partial<MailCertificateRequest>, RegExp][] = [
       [{ validityDays: 826 }, /more than 825 days/],
       [{ address: 'alice' }, /no mail address/],
       [{ address: 'Alice <alice@example.org>' }, /no mail address/],
@@ -258,7 +258,7 @@ describe('the built-in CA', () => {
       [{ publicKey: publicDer(keys.ed25519!), usage: 'encrypt' }, /does not fit the key/],
       [{ atMs: ca.notAfterMs + 7_200_000 }, /expired before it is issued/],
     ];
-    for (const [change, reason] of bad) {
+    for (const [change, reason] of violatingRequests) {
       const issued = issueMailCertificate(request(ca, change), countingSigner);
       await assert.rejects(issued, (error: Error & { code: string }) => {
         assert.equal(error.code, 'profile-violation');
@@ -266,7 +266,7 @@ describe('the built-in CA', () => {
         return true;
       });
     }
-    assert.equal(signatures, 0);
+    assert.equal(signatureCount, 0);
   });
 
   it('does not return a certificate that another key has signed', async () => {

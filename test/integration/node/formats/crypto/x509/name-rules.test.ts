@@ -28,10 +28,10 @@ import { type Chain, type Row, testChains } from './chain-validators.ts';
 
 const dns = (name: string): DerNode => implicit(2, ia5String(name));
 const uri = (text: string): DerNode => implicit(6, ia5String(text));
-const ip = (...sizeBytes: number[]): DerNode => implicit(7, octetString(Buffer.from(sizeBytes)));
+const ip = (...octets: number[]): DerNode => implicit(7, octetString(Buffer.from(octets)));
 const directory = (name: string): DerNode => explicit(4, writeName([{ oid: OID.commonName, value: name }]));
 
-const top = root();
+const rootCa = root();
 
 /** A chain under a CA with these permitted and excluded names. */
 function constrainedChain(
@@ -40,23 +40,31 @@ function constrainedChain(
   names: readonly DerNode[],
   shape: CertificateShape = {},
 ): Chain {
-  const ca = intermediateCa(top, 'Constrained', { more: [constraints(permitted, excluded)] });
+  const ca = intermediateCa(rootCa, 'Constrained', { more: [constraints(permitted, excluded)] });
   const more = names.length > 0 ? [extension(OID.subjectAltName, sequence(...names))] : [];
-  return { leaf: makeCertificate({ name: 'Alice', issuer: ca, more, ...shape }), others: [ca], anchor: top };
+  return {
+    leaf: makeCertificate({ name: 'Alice', issuer: ca, more, ...shape }),
+    others: [ca],
+    anchor: rootCa,
+  };
 }
 const permits = (base: DerNode, ...names: DerNode[]): Chain => constrainedChain([base], [], names);
 const excludes = (base: DerNode, ...names: DerNode[]): Chain => constrainedChain([], [base], names);
 const withMinimum = (minimum: number): Chain => {
-  const ca = intermediateCa(top, 'Constrained', {
+  const ca = intermediateCa(rootCa, 'Constrained', {
     more: [constraints([rfc822('example.org')], [], minimum)],
   });
-  return { leaf: userCertificate(ca), others: [ca], anchor: top };
+  return { leaf: userCertificate(ca), others: [ca], anchor: rootCa };
 };
-const NO = 'name-constraints';
+const VIOLATED = 'name-constraints';
 
 const MAIL: readonly Row[] = [
   ['a host permits its mailboxes', 'ok', permits(rfc822('example.org'), rfc822('a@Example.ORG'))],
-  ['a host does not permit its subdomains', NO, permits(rfc822('example.org'), rfc822('a@sub.example.org'))],
+  [
+    'a host does not permit its subdomains',
+    VIOLATED,
+    permits(rfc822('example.org'), rfc822('a@sub.example.org')),
+  ],
   [
     'a domain with a leading dot permits its subdomains',
     'ok',
@@ -64,35 +72,35 @@ const MAIL: readonly Row[] = [
   ],
   [
     'a domain with a leading dot does not permit its own mailboxes',
-    NO,
+    VIOLATED,
     permits(rfc822('.example.org'), rfc822('a@example.org')),
   ],
   [
     'a domain does not permit another with the same suffix',
-    NO,
+    VIOLATED,
     permits(rfc822('.example.org'), rfc822('a@badexample.org')),
   ],
   ['a mailbox permits itself', 'ok', permits(rfc822('a@example.org'), rfc822('a@example.org'))],
   [
     'a mailbox does not permit another mailbox',
-    NO,
+    VIOLATED,
     permits(rfc822('a@example.org'), rfc822('b@example.org')),
   ],
   [
     'each name must be permitted',
-    NO,
+    VIOLATED,
     permits(rfc822('example.org'), rfc822('a@example.org'), rfc822('b@x.example')),
   ],
-  ['an address at an excluded host', NO, excludes(rfc822('example.org'), rfc822('a@example.org'))],
+  ['an address at an excluded host', VIOLATED, excludes(rfc822('example.org'), rfc822('a@example.org'))],
   [
     'an address at a host that is not excluded',
     'ok',
     excludes(rfc822('example.net'), rfc822('a@example.org')),
   ],
-  ['an excluded mailbox', NO, excludes(rfc822('a@example.org'), rfc822('a@example.org'))],
+  ['an excluded mailbox', VIOLATED, excludes(rfc822('a@example.org'), rfc822('a@example.org'))],
   [
     'an excluded mailbox in a different letter case',
-    NO,
+    VIOLATED,
     excludes(rfc822('ceo@example.org'), rfc822('CEO@example.org')),
     {
       openssl:
@@ -101,12 +109,12 @@ const MAIL: readonly Row[] = [
   ],
   [
     'an address that is both permitted and excluded',
-    NO,
+    VIOLATED,
     constrainedChain([rfc822('example.org')], [rfc822('a@example.org')], [rfc822('a@example.org')]),
   ],
   [
     'a forbidden address in the subject, without a subjectAltName',
-    NO,
+    VIOLATED,
     constrainedChain([rfc822('example.org')], [], [], { email: 'a@x.example' }),
   ],
   [
@@ -125,29 +133,33 @@ const MAIL: readonly Row[] = [
     'ok',
     permits(rfc822('example.org'), smtpUtf8('ü@example.org')),
   ],
-  ['an international address of another host', NO, permits(rfc822('example.org'), smtpUtf8('ü@example.net'))],
+  [
+    'an international address of another host',
+    VIOLATED,
+    permits(rfc822('example.org'), smtpUtf8('ü@example.net')),
+  ],
   [
     'an international host that is excluded by its A-label',
-    NO,
+    VIOLATED,
     excludes(rfc822('xn--exmple-cua.org'), smtpUtf8('ü@exämple.org')),
   ],
 ];
 
 const OTHERS: readonly Row[] = [
   ['directory names: within the permitted subtree', 'ok', permits(directory('ALICE'))],
-  ['directory names: outside the permitted subtree', NO, permits(directory('Mallory'))],
-  ['directory names: excluded', NO, excludes(directory('Alice'))],
+  ['directory names: outside the permitted subtree', VIOLATED, permits(directory('Mallory'))],
+  ['directory names: excluded', VIOLATED, excludes(directory('Alice'))],
   [
     'DNS: the permitted name and its subdomains',
     'ok',
     permits(dns('example.org'), dns('example.org'), dns('www.example.org')),
   ],
-  ['DNS: another domain with the same suffix', NO, permits(dns('example.org'), dns('badexample.org'))],
-  ['DNS: excluded', NO, excludes(dns('example.org'), dns('www.example.org'))],
+  ['DNS: another domain with the same suffix', VIOLATED, permits(dns('example.org'), dns('badexample.org'))],
+  ['DNS: excluded', VIOLATED, excludes(dns('example.org'), dns('www.example.org'))],
   ['URI: the permitted host', 'ok', permits(uri('example.org'), uri('https://example.org/x'))],
   [
     'URI: a subdomain of the permitted host',
-    NO,
+    VIOLATED,
     permits(uri('example.org'), uri('https://www.example.org/x')),
   ],
   [
@@ -155,22 +167,26 @@ const OTHERS: readonly Row[] = [
     'ok',
     permits(uri('.example.org'), uri('https://www.example.org/x')),
   ],
-  ['URI: excluded', NO, excludes(uri('example.org'), uri('https://example.org:443/x'))],
+  ['URI: excluded', VIOLATED, excludes(uri('example.org'), uri('https://example.org:443/x'))],
   [
     'URI: an IP address instead of a host name cannot be compared',
-    NO,
+    VIOLATED,
     excludes(uri('example.org'), uri('https://10.1.2.3/')),
     { openssl: 'compares it as a name; RFC 5280 §4.2.1.10 requires rejection' },
   ],
-  ['URI: one without a host cannot be compared', NO, excludes(uri('example.org'), uri('urn:example:x'))],
+  [
+    'URI: one without a host cannot be compared',
+    VIOLATED,
+    excludes(uri('example.org'), uri('urn:example:x')),
+  ],
   ['IP: within the range', 'ok', permits(ip(10, 0, 0, 0, 255, 0, 0, 0), ip(10, 1, 2, 3))],
-  ['IP: outside the range', NO, permits(ip(10, 0, 0, 0, 255, 0, 0, 0), ip(11, 1, 2, 3))],
+  ['IP: outside the range', VIOLATED, permits(ip(10, 0, 0, 0, 255, 0, 0, 0), ip(11, 1, 2, 3))],
   ['a subtree with an explicit minimum of 0', 'ok', withMinimum(0)],
-  ['a subtree with a minimum other than 0', NO, withMinimum(1)],
+  ['a subtree with a minimum other than 0', VIOLATED, withMinimum(1)],
   ['a name form that is not constrained', 'ok', permits(dns('example.org'), rfc822('a@x.example'))],
   [
     'a constraint on an unsupported name form',
-    NO,
+    VIOLATED,
     excludes(implicit(8, octetString(Buffer.from([42]))), implicit(8, octetString(Buffer.from([42, 3])))),
   ],
 ];

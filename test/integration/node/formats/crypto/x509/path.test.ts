@@ -30,7 +30,7 @@ function validatePath(
   options: PathOptions = {},
 ) {
   const pool = (certificates: readonly TestCertificate[]) =>
-    new CertificatePool(certificates.map((m) => m.certificate));
+    new CertificatePool(certificates.map((item) => item.certificate));
   const { usage = 'sign', atMs = NOW } = options;
   const request = { anchors: pool(roots), intermediates: pool(others), usage, atMs } as const;
   return findPath(leaf.certificate, request);
@@ -45,7 +45,7 @@ function verifyWithOpenssl(
   const purpose = { sign: 'smimesign', encrypt: 'smimeencrypt' } as const;
   const { usage = 'sign', atMs = NOW } = options;
   const certificates = (certificates: readonly TestCertificate[]): X509Certificate[] =>
-    certificates.map((m) => m.certificate);
+    certificates.map((item) => item.certificate);
   return opensslVerdict({
     leaf: leaf.certificate,
     roots: certificates(roots),
@@ -78,16 +78,16 @@ function assertInvalid(
   assert.notEqual(verifyWithOpenssl(leaf, roots, others, options), 'OK');
 }
 
-const top = root();
-const middle = intermediateCa(top, 'Middle');
+const rootCa = root();
+const middle = intermediateCa(rootCa, 'Middle');
 const issuing = intermediateCa(middle, 'Issuing');
 const alice = userCertificate(issuing);
 const chain = [middle, issuing];
 
 describe('a path to a trust anchor', () => {
   it('goes through intermediates', () => {
-    assertValid(alice, [top], chain);
-    const result = validatePath(alice, [top], chain);
+    assertValid(alice, [rootCa], chain);
+    const result = validatePath(alice, [rootCa], chain);
     const names = result.ok ? result.path.map((c) => c.subject.rdns[0]?.[0]?.value) : [];
     assert.deepEqual(names, ['Alice', 'Issuing', 'Middle', 'Test Root']);
   });
@@ -95,7 +95,7 @@ describe('a path to a trust anchor', () => {
     assert.equal(validatePath(alice, [middle], [issuing]).ok, true);
   });
   it('is not found when a link or the anchor is missing', () => {
-    assertInvalid('no-path', alice, [top], [middle]);
+    assertInvalid('no-path', alice, [rootCa], [middle]);
     assertInvalid('no-path', alice, [root({ name: 'Other Root' })], chain);
   });
   it('needs a valid signature, not just a matching name', () => {
@@ -103,24 +103,29 @@ describe('a path to a trust anchor', () => {
       { certificate: issuing.certificate, key: makeCertificate({}).key },
       { keyIds: false },
     );
-    assertInvalid('bad-signature', forged, [top], chain);
-    assertInvalid('bad-signature', userCertificate(issuing, { signature: new Uint8Array(70) }), [top], chain);
+    assertInvalid('bad-signature', forged, [rootCa], chain);
+    assertInvalid(
+      'bad-signature',
+      userCertificate(issuing, { signature: new Uint8Array(70) }),
+      [rootCa],
+      chain,
+    );
   });
   it('finds the right one of two CAs with the same name', () => {
-    const twin = intermediateCa(top, 'Issuing', { notAfter: NOW - DAY });
-    assertValid(alice, [top], [twin, middle, issuing]);
-    assertValid(userCertificate(issuing, { keyIds: false }), [top], [twin, middle, issuing]);
+    const twin = intermediateCa(rootCa, 'Issuing', { notAfter: NOW - DAY });
+    assertValid(alice, [rootCa], [twin, middle, issuing]);
+    assertValid(userCertificate(issuing, { keyIds: false }), [rootCa], [twin, middle, issuing]);
   });
   it('terminates quickly in a mesh with loops', () => {
-    const a = intermediateCa(top, 'A');
+    const a = intermediateCa(rootCa, 'A');
     const b = intermediateCa(a, 'B');
     const mesh = [a, b];
     for (let i = 0; i < 60; i++) {
       mesh.push(intermediateCa(b, 'A', { key: a.key }), intermediateCa(a, 'B', { key: b.key }));
     }
-    const lost = root({ name: 'Nobody' });
+    const unrelatedRoot = root({ name: 'Nobody' });
     const started = cpuMs();
-    assert.equal(validatePath(userCertificate(b), [lost], mesh).ok, false);
+    assert.equal(validatePath(userCertificate(b), [unrelatedRoot], mesh).ok, false);
     assert.ok(cpuMs() - started < 2_000);
   });
 });
@@ -128,34 +133,44 @@ describe('a path to a trust anchor', () => {
 describe('validity', () => {
   it('lasts through the second of notAfter (RFC 5280 §4.1.2.5)', () => {
     const end = alice.certificate.notAfterMs;
-    assert.equal(validatePath(alice, [top], chain, { atMs: end + 999 }).ok, true);
-    assertInvalid('expired', alice, [top], chain, { atMs: end + 1_000 });
-    assertInvalid('not-yet-valid', alice, [top], chain, { atMs: alice.certificate.notBeforeMs - 1_000 });
+    assert.equal(validatePath(alice, [rootCa], chain, { atMs: end + 999 }).ok, true);
+    assertInvalid('expired', alice, [rootCa], chain, { atMs: end + 1_000 });
+    assertInvalid('not-yet-valid', alice, [rootCa], chain, { atMs: alice.certificate.notBeforeMs - 1_000 });
   });
   it('is checked for each certificate', () => {
-    const old = intermediateCa(top, 'Old', { notAfter: NOW - DAY });
-    assertInvalid('expired', userCertificate(old), [top], [old]);
+    const old = intermediateCa(rootCa, 'Old', { notAfter: NOW - DAY });
+    assertInvalid('expired', userCertificate(old), [rootCa], [old]);
     const oldRoot = root({ name: 'Old Root', notAfter: NOW - DAY });
     assertInvalid('expired', userCertificate(oldRoot), [oldRoot]);
   });
 });
 
 describe('usage for mail (RFC 8550 §4.4)', () => {
-  const encrypts = userCertificate(issuing, { usage: ['keyEncipherment'] });
+  const encryptionOnly = userCertificate(issuing, { usage: ['keyEncipherment'] });
   it('separates signature and encryption', () => {
-    assertInvalid('wrong-usage', alice, [top], chain, { usage: 'encrypt' });
-    assertInvalid('wrong-usage', encrypts, [top], chain, { usage: 'sign' });
-    assertValid(encrypts, [top], chain, { usage: 'encrypt' });
-    assert.equal(validatePath(encrypts, [top], chain, { usage: null }).ok, true);
+    assertInvalid('wrong-usage', alice, [rootCa], chain, { usage: 'encrypt' });
+    assertInvalid('wrong-usage', encryptionOnly, [rootCa], chain, { usage: 'sign' });
+    assertValid(encryptionOnly, [rootCa], chain, { usage: 'encrypt' });
+    assert.equal(validatePath(encryptionOnly, [rootCa], chain, { usage: null }).ok, true);
   });
   it('is unrestricted if the certificate does not specify it', () => {
-    const free = makeCertificate({ name: 'Free', issuer: issuing, ca: 'absent', mail: ['a@example.org'] });
-    assertValid(free, [top], chain, { usage: 'sign' });
-    assertValid(free, [top], chain, { usage: 'encrypt' });
+    const unrestricted = makeCertificate({
+      name: 'Free',
+      issuer: issuing,
+      ca: 'absent',
+      mail: ['a@example.org'],
+    });
+    assertValid(unrestricted, [rootCa], chain, { usage: 'sign' });
+    assertValid(unrestricted, [rootCa], chain, { usage: 'encrypt' });
   });
   it('needs emailProtection or any', () => {
-    assertInvalid('wrong-usage', userCertificate(issuing, { extendedUsage: [OID.serverAuth] }), [top], chain);
+    assertInvalid(
+      'wrong-usage',
+      userCertificate(issuing, { extendedUsage: [OID.serverAuth] }),
+      [rootCa],
+      chain,
+    );
     const any = userCertificate(issuing, { extendedUsage: [OID.anyExtendedKeyUsage] });
-    assert.equal(validatePath(any, [top], chain).ok, true);
+    assert.equal(validatePath(any, [rootCa], chain).ok, true);
   });
 });

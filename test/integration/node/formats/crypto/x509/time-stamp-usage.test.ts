@@ -16,7 +16,7 @@ import {
   type TestCertificate,
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
-const top = root();
+const rootCa = root();
 const usage = (critical: boolean, ...types: readonly string[]) =>
   extension(OID.extendedKeyUsage, sequence(...types.map(oid)), critical);
 
@@ -29,46 +29,49 @@ const tsaCertificate = (issuer: TestCertificate, shape: CertificateShape = {}): 
     ...shape,
   });
 
-/** `otherwise`: OpenSSL's verdict, if it differs from ours. */
+/** `opensslOverride` is OpenSSL's verdict, if it differs from ours. */
 function verdictFor(
   leaf: TestCertificate,
   others: readonly TestCertificate[] = [],
-  otherwise?: 'OK',
+  opensslOverride?: 'OK',
 ): string {
   const pool = (certificates: readonly TestCertificate[]) =>
-    new CertificatePool(certificates.map((m) => m.certificate));
+    new CertificatePool(certificates.map((item) => item.certificate));
   const found = findPath(leaf.certificate, {
     usage: 'time-stamp',
     atMs: NOW,
-    anchors: pool([top]),
+    anchors: pool([rootCa]),
     intermediates: pool(others),
   });
   const opensslResult = opensslVerdict({
     leaf: leaf.certificate,
-    roots: [top.certificate],
-    others: others.map((m) => m.certificate),
+    roots: [rootCa.certificate],
+    others: others.map((item) => item.certificate),
     purpose: 'timestampsign',
   });
-  assert.equal(opensslResult === 'OK', otherwise === 'OK' || found.ok, opensslResult);
+  assert.equal(opensslResult === 'OK', opensslOverride === 'OK' || found.ok, opensslResult);
   return found.ok ? 'ok' : found.problem;
 }
 
 describe('a time-stamping certificate', () => {
   it('has no other purpose, in a critical extension', () => {
-    assert.equal(verdictFor(tsaCertificate(top)), 'ok');
-    assert.equal(verdictFor(tsaCertificate(top, { more: [usage(false, OID.timeStamping)] })), 'wrong-usage');
-    const mail = usage(true, OID.timeStamping, OID.emailProtection);
-    assert.equal(verdictFor(tsaCertificate(top, { more: [mail] })), 'wrong-usage');
-    assert.equal(verdictFor(tsaCertificate(top, { more: [] })), 'wrong-usage');
+    assert.equal(verdictFor(tsaCertificate(rootCa)), 'ok');
     assert.equal(
-      verdictFor(tsaCertificate(top, { usage: ['digitalSignature', 'keyEncipherment'] })),
+      verdictFor(tsaCertificate(rootCa, { more: [usage(false, OID.timeStamping)] })),
+      'wrong-usage',
+    );
+    const mail = usage(true, OID.timeStamping, OID.emailProtection);
+    assert.equal(verdictFor(tsaCertificate(rootCa, { more: [mail] })), 'wrong-usage');
+    assert.equal(verdictFor(tsaCertificate(rootCa, { more: [] })), 'wrong-usage');
+    assert.equal(
+      verdictFor(tsaCertificate(rootCa, { usage: ['digitalSignature', 'keyEncipherment'] })),
       'wrong-usage',
     );
   });
   it('comes from a CA that is not restricted to other purposes', () => {
-    const timeStampingCa = intermediateCa(top, 'Clocks', { extendedUsage: [OID.timeStamping] });
+    const timeStampingCa = intermediateCa(rootCa, 'Clocks', { extendedUsage: [OID.timeStamping] });
     assert.equal(verdictFor(tsaCertificate(timeStampingCa), [timeStampingCa]), 'ok');
-    const mail = intermediateCa(top, 'Mail', { extendedUsage: [OID.emailProtection] });
+    const mail = intermediateCa(rootCa, 'Mail', { extendedUsage: [OID.emailProtection] });
     assert.equal(verdictFor(tsaCertificate(mail), [mail], 'OK'), 'wrong-usage'); // As for mail, and as browsers do.
   });
 });

@@ -25,7 +25,7 @@ const event = (stream: string, kind: string, fields: object) => ({
 });
 
 /** A member whose status says that it is writable. `majorityHead` is null if the majority does not respond. */
-function find({
+function findMissing({
   events = [] as ReturnType<typeof event>[],
   changes = 0,
   layout = dataLayout('/nonexistent'),
@@ -60,11 +60,11 @@ function find({
 }
 
 it('finds nothing on a healthy gateway', async () => {
-  assert.deepEqual(await find({}), []);
+  assert.deepEqual(await findMissing({}), []);
 });
 
 it('notices a lost majority before the status does, and counts the offline changes', async () => {
-  assert.deepEqual(await find({ majorityHead: null, changes: 3 }), [
+  assert.deepEqual(await findMissing({ majorityHead: null, changes: 3 }), [
     { kind: 'no-majority', sinceMs: 1234 },
     { kind: 'offline-changes', count: 3 },
   ]);
@@ -74,11 +74,11 @@ it('counts a pending event of a kind that it does not know', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'sealgate-missing-'));
   const layout = dataLayout(folder.path);
   leavePendingEvent(layout, { name: 'new', owner: 'web', schema: z.string(), key: (id) => id }, 'a');
-  assert.deepEqual(await find({ layout }), [{ kind: 'pending-records', count: 1 }]);
+  assert.deepEqual(await findMissing({ layout }), [{ kind: 'pending-records', count: 1 }]);
 });
 
 it('counts the events that the gateway has not received', async () => {
-  assert.deepEqual(await find({ majorityHead: 9n }), [{ kind: 'behind', count: 4 }]);
+  assert.deepEqual(await findMissing({ majorityHead: 9n }), [{ kind: 'behind', count: 4 }]);
 });
 
 /** A writable gateway whose offline journal has these sizes in turn. The last one stays. */
@@ -92,14 +92,14 @@ function otherGateway(...sizes: number[]) {
 }
 
 it('counts what another running gateway has not merged, unless it arrives in a moment', async () => {
-  assert.deepEqual(await find({ respond: otherGateway(4) }), [
+  assert.deepEqual(await findMissing({ respond: otherGateway(4) }), [
     { kind: 'other-gateway', node: 'b', count: 4 },
   ]);
-  assert.deepEqual(await find({ respond: otherGateway(4, 0) }), []);
+  assert.deepEqual(await findMissing({ respond: otherGateway(4, 0) }), []);
 });
 
 it('names a running gateway that does not know the request', async () => {
-  assert.deepEqual(await find({ respond: createPeerRequestDispatcher([]) }), [
+  assert.deepEqual(await findMissing({ respond: createPeerRequestDispatcher([]) }), [
     { kind: 'absent-gateway', node: 'b' },
   ]);
 });
@@ -107,9 +107,11 @@ it('names a running gateway that does not know the request', async () => {
 it('names diverged events until they are dismissed', async () => {
   const divergence = { node: 'b', generation: 1, from: '3', events: 11 };
   const found = event(CLUSTER_STREAM, 'DivergenceFound', divergence);
-  assert.deepEqual(await find({ events: [found] }), [{ kind: 'diverged-events', node: 'b', count: 11 }]);
+  assert.deepEqual(await findMissing({ events: [found] }), [
+    { kind: 'diverged-events', node: 'b', count: 11 },
+  ]);
   const dismissed = event(divergenceStream(divergenceId(divergence)), 'DivergenceDismissed', {
     isForced: false,
   });
-  assert.deepEqual(await find({ events: [found, dismissed] }), []);
+  assert.deepEqual(await findMissing({ events: [found, dismissed] }), []);
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { parseNumberTable } from '#node/admin/features/partners/sms/number-table.ts';
 
-const read = (text: string): string[] =>
+const parseRows = (text: string): string[] =>
   parseNumberTable(Buffer.from(text)).map(({ line, address, number }) => `${line} ${address} ${number}`);
 
 it('finds the columns among others, and below a title', () => {
@@ -14,10 +14,10 @@ it('finds the columns among others, and below a title', () => {
     'Mobile numbers;\nMay 2026;\n\nE-Mail;Handy\nmia@x.example;079': 5,
   };
   for (const [text, line] of Object.entries(tables))
-    assert.deepEqual(read(text), [`${line} mia@x.example 079`], text);
+    assert.deepEqual(parseRows(text), [`${line} mia@x.example 079`], text);
 });
 
 it('does not guess which column has the mobile number', () => {
   for (const text of ['mia@x.example,044,079', 'email,fax\nmia@x.example,044', ''])
-    assert.throws(() => read(text), /needs a heading/, text);
+    assert.throws(() => parseRows(text), /needs a heading/, text);
 });

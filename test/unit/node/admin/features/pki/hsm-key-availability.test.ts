@@ -26,7 +26,7 @@ const residentOn = (...nodes: string[]) =>
   Object.fromEntries(nodes.map((node) => [node, 'pkcs11:token=shared']));
 
 /** By default a signing key of Anna's that only gateway `a` has. */
-const key = (keyId: string, change: Partial<KeyDetails> = {}, at = 1): TestEvent => ({
+const keyEvent = (keyId: string, change: Partial<KeyDetails> = {}, at = 1): TestEvent => ({
   key: keyId,
   event: {
     type: 'KeyGenerated',
@@ -50,10 +50,10 @@ const risksAcceptedEvent = (change: Partial<AcceptedKeyRisks>): TestEvent => ({
   event: { type: 'AcceptedKeyRisksSet', kinds: [], keyIds: [], lostKeyIds: [], ...change, at: 3 },
 });
 
-function ca(authorityId: string, notAfter: number, resident = residentOn('a')): TestEvent[] {
+function caEvents(authorityId: string, notAfter: number, resident = residentOn('a')): TestEvent[] {
   const certificate = { der: 'MAA', sha256: authorityId, subject: '', crlUrl: '', notAfter };
   return [
-    key(authorityId, { usage: 'authority', owner: { kind: 'authority', id: authorityId }, resident }),
+    keyEvent(authorityId, { usage: 'authority', owner: { kind: 'authority', id: authorityId }, resident }),
     {
       authority: authorityId,
       event: {
@@ -109,8 +109,8 @@ function assessKeys(events: readonly TestEvent[], members: Record<string, number
 describe('the availability of an HSM key', () => {
   it('is fine on two gateways that share a token, and on the only gateway', () => {
     for (const { alerts, obstacles } of [
-      assessKeys([key('k', { resident: residentOn('a', 'b') })]),
-      assessKeys([key('k')], { a: 1 }),
+      assessKeys([keyEvent('k', { resident: residentOn('a', 'b') })]),
+      assessKeys([keyEvent('k')], { a: 1 }),
     ]) {
       assert.deepEqual(alerts, []);
       assert.deepEqual(obstacles, []);
@@ -119,8 +119,8 @@ describe('the availability of an HSM key', () => {
 
   it('counts only current members', () => {
     const events = [
-      key('single', { resident: residentOn('a', 'removed') }),
-      key('lost', { resident: residentOn('removed') }),
+      keyEvent('single', { resident: residentOn('a', 'removed') }),
+      keyEvent('lost', { resident: residentOn('removed') }),
     ];
     assert.deepEqual(assessKeys(events).states, { single: 'single', lost: 'lost' });
     assert.deepEqual(assessKeys(events, { a: 1 }).states, { single: 'available', lost: 'lost' });
@@ -129,10 +129,15 @@ describe('the availability of an HSM key', () => {
   it('matters for an old key only if it decrypts', () => {
     const { states } = assessKeys(
       [
-        [key('retired'), retiredEvent('retired'), key('revoked', { resident: {} }), revokedEvent('revoked')],
-        [key('decrypts', { usage: 'encrypt' }), retiredEvent('decrypts')],
-        [key('both', { usage: 'both', resident: {} }), revokedEvent('both')],
-        [key('superseded', { usage: 'both', technology: 'openpgp' }), retiredEvent('superseded')],
+        [
+          keyEvent('retired'),
+          retiredEvent('retired'),
+          keyEvent('revoked', { resident: {} }),
+          revokedEvent('revoked'),
+        ],
+        [keyEvent('decrypts', { usage: 'encrypt' }), retiredEvent('decrypts')],
+        [keyEvent('both', { usage: 'both', resident: {} }), revokedEvent('both')],
+        [keyEvent('superseded', { usage: 'both', technology: 'openpgp' }), retiredEvent('superseded')],
       ].flat(),
     );
     assert.deepEqual(states, { retired: 'unused', revoked: 'unused', decrypts: 'single', both: 'lost' });
@@ -142,7 +147,7 @@ describe('the availability of an HSM key', () => {
     const publicKeySha256 = hash('sha256', fromBase64Url('MAA'));
     const assessWithExpiry = (notAfter: number) =>
       assessKeys([
-        key('k'),
+        keyEvent('k'),
         certificateImported('c', { addresses: [ANNA], publicKeySha256, notAfter }, 'operator'),
       ]);
     assert.equal(assessWithExpiry(NOW + 1).states.k, 'single');
@@ -151,9 +156,9 @@ describe('the availability of an HSM key', () => {
 
   it('matters for a replaced CA until it expires', () => {
     const { states, status } = assessKeys([
-      ...ca('expired', NOW - 1),
-      ...ca('old', NOW + 1),
-      ...ca('new', NOW + 1),
+      ...caEvents('expired', NOW - 1),
+      ...caEvents('old', NOW + 1),
+      ...caEvents('new', NOW + 1),
     ]);
     assert.deepEqual(states, { expired: 'unused', old: 'single', new: 'single' });
     assert.deepEqual(
@@ -167,7 +172,7 @@ describe('the availability of an HSM key', () => {
       const keys = [{ algorithm: 'rsa-sha256', selector: name, keyId: name, publicKey: 'MAA' }] as const;
       const begun: TestEvent = { dkimOf: 'example.org', event: { type: 'DkimSigningBegun', name, at: 1 } };
       return [
-        key(name, { owner: { kind: 'authority', id: 'dkim-example.org' } }),
+        keyEvent(name, { owner: { kind: 'authority', id: 'dkim-example.org' } }),
         { dkimOf: 'example.org', event: { type: 'DkimKeysMade', name, keys, at: 1 } },
         ...(signs ? [begun] : []),
       ];
@@ -184,18 +189,22 @@ describe('the availability of an HSM key', () => {
 describe('the alerts about HSM keys', () => {
   it('name the remedy for each case, show on the Cluster page and stop the drill, but not mail', () => {
     const cases: [events: TestEvent[], severity: string, remedy: RegExp][] = [
-      [[key('k', { wrappable: true })], 'amber', /sealgate hsm trust on gw-a/],
-      [[key('k')], 'amber', /token of gw-a.*--replicate, then sealgate hsm replace-keys.*hsm accept/],
-      [[key('k', { secret: SEALED })], 'amber', /sealed copy/],
+      [[keyEvent('k', { wrappable: true })], 'amber', /sealgate hsm trust on gw-a/],
+      [[keyEvent('k')], 'amber', /token of gw-a.*--replicate, then sealgate hsm replace-keys.*hsm accept/],
+      [[keyEvent('k', { secret: SEALED })], 'amber', /sealed copy/],
       [
-        [key('k', { secret: SEALED }), { key: 'k', event: { type: 'KeySecretErased', at: 2 } }],
+        [keyEvent('k', { secret: SEALED }), { key: 'k', event: { type: 'KeySecretErased', at: 2 } }],
         'amber',
         /replace-keys/,
       ],
-      [[key('k', { usage: 'encrypt' }), retiredEvent('k')], 'amber', /Back up that token.*hsm accept/],
-      [[key('k', { resident: {}, wrappable: true })], 'red', /Restore the token.*hsm replace-keys/],
-      [[key('k', { resident: {}, secret: SEALED })], 'red', /sealed copy.*hsm find-keys/],
-      [[key('k', { resident: {}, usage: 'encrypt' }), retiredEvent('k')], 'amber', /hsm accept with --lost/],
+      [[keyEvent('k', { usage: 'encrypt' }), retiredEvent('k')], 'amber', /Back up that token.*hsm accept/],
+      [[keyEvent('k', { resident: {}, wrappable: true })], 'red', /Restore the token.*hsm replace-keys/],
+      [[keyEvent('k', { resident: {}, secret: SEALED })], 'red', /sealed copy.*hsm find-keys/],
+      [
+        [keyEvent('k', { resident: {}, usage: 'encrypt' }), retiredEvent('k')],
+        'amber',
+        /hsm accept with --lost/,
+      ],
     ];
     for (const [events, severity, remedy] of cases) {
       const { alerts, obstacles, status } = assessKeys(events);
@@ -212,7 +221,7 @@ describe('the alerts about HSM keys', () => {
 
   it('name three owners and count the others', () => {
     const keys = ['a', 'a', 'b', 'c', 'd', 'e'].map((name, index) =>
-      key(`k${index}`, { owner: { kind: 'person', address: `${name}@x.example` } }),
+      keyEvent(`k${index}`, { owner: { kind: 'person', address: `${name}@x.example` } }),
     );
     assert.match(
       assessKeys(keys).alerts[0]!.sentence,
@@ -220,26 +229,26 @@ describe('the alerts about HSM keys', () => {
     );
   });
 
-  it('wait for the others to find a key that was just generated or moved, and so does the drill', () => {
+  it('are not raised for a key that was just generated or moved, although the drill waits for it', () => {
     const movedEvents = (at: number): TestEvent[] => [
-      { key: 'k', event: { ...key('k', { secret: SEALED }).event, resident: undefined } as never },
+      { key: 'k', event: { ...keyEvent('k', { secret: SEALED }).event, resident: undefined } as never },
       { key: 'k', event: { type: 'KeyMovedToHsm', gateway: 'a', uri: 'u', at } },
     ];
-    for (const events of [[key('k', {}, NOW - 5_000)], movedEvents(NOW - 5_000)]) {
+    for (const events of [[keyEvent('k', {}, NOW - 5_000)], movedEvents(NOW - 5_000)]) {
       const { alerts, obstacles } = assessKeys(events);
       assert.deepEqual(alerts, []);
       assert.deepEqual(obstacles, ['keys-pending']);
     }
     for (const events of [
-      [key('k', {}, NOW - MINUTE_MS)],
-      [key('k', {}, NOW + DAY_MS)],
+      [keyEvent('k', {}, NOW - MINUTE_MS)],
+      [keyEvent('k', {}, NOW + DAY_MS)],
       movedEvents(NOW - MINUTE_MS),
     ])
       assert.equal(assessKeys(events).states.k, 'single');
   });
 
   it('are shown but not sent while the only gateway that lacks the keys has just joined', () => {
-    const events = [key('k', { wrappable: true })];
+    const events = [keyEvent('k', { wrappable: true })];
     const { alerts, obstacles } = assessKeys(events, { a: 1, b: NOW - MINUTE_MS });
     assert.equal(alerts[0]?.isEcho, true);
     assert.deepEqual(obstacles, ['hsm-key-single']);
@@ -255,12 +264,12 @@ describe('the alerts about HSM keys', () => {
   });
 
   it('do not promise that mail for a lost key resumes by itself', () => {
-    const sentence = (reason: string) =>
+    const getSentence = (reason: string) =>
       statusAlerts({ ...healthy, line: { ...healthy.line, waits: [{ reason, mails: 1 }] } }, NOW)[0]!
         .sentence;
     const prefix = 'the key is in the HSM of another gateway';
-    assert.match(sentence(`${prefix}: no gateway has a token with it`), /Restore its token.*replace-keys/);
-    assert.match(sentence(`${prefix}: gw-b: timeout`), /resumes automatically/);
+    assert.match(getSentence(`${prefix}: no gateway has a token with it`), /Restore its token.*replace-keys/);
+    assert.match(getSentence(`${prefix}: gw-b: timeout`), /resumes automatically/);
   });
 });
 
@@ -283,11 +292,11 @@ describe('the acceptance of a risk', () => {
   it('covers named keys, and the keys of a kind that cannot be wrapped, but never their loss', () => {
     const { states } = assessKeys([
       risksAcceptedEvent({ kinds: ['signing'], keyIds: ['named', 'named-lost'] }),
-      key('of-kind'),
-      key('wrappable', { wrappable: true }),
-      key('openpgp', { technology: 'openpgp', usage: 'both' }),
-      key('named', { usage: 'encrypt', wrappable: true }),
-      key('named-lost', { resident: {} }),
+      keyEvent('of-kind'),
+      keyEvent('wrappable', { wrappable: true }),
+      keyEvent('openpgp', { technology: 'openpgp', usage: 'both' }),
+      keyEvent('named', { usage: 'encrypt', wrappable: true }),
+      keyEvent('named-lost', { resident: {} }),
     ]);
     assert.deepEqual(states, {
       'of-kind': 'accepted',
@@ -296,17 +305,20 @@ describe('the acceptance of a risk', () => {
       named: 'accepted',
       'named-lost': 'lost',
     });
-    const { alerts, obstacles } = assessKeys([risksAcceptedEvent({ kinds: ['signing'] }), key('k', {}, NOW)]);
+    const { alerts, obstacles } = assessKeys([
+      risksAcceptedEvent({ kinds: ['signing'] }),
+      keyEvent('k', {}, NOW),
+    ]);
     assert.deepEqual(alerts, []);
     assert.deepEqual(obstacles, []);
   });
 
   it('for replaced keys covers neither a key in use nor the key of a requested CA', () => {
     const { plan } = assessKeys([
-      key('old', { usage: 'encrypt' }),
+      keyEvent('old', { usage: 'encrypt' }),
       retiredEvent('old'),
-      key('current', { usage: 'encrypt' }),
-      key('requested', { usage: 'authority', owner: { kind: 'authority', id: 'people-2' } }),
+      keyEvent('current', { usage: 'encrypt' }),
+      keyEvent('requested', { usage: 'authority', owner: { kind: 'authority', id: 'people-2' } }),
       {
         issuing: true,
         event: {
@@ -322,7 +334,7 @@ describe('the acceptance of a risk', () => {
   });
 
   it("for a kind of key does not cover the root CA's key", () => {
-    const caKey = (id) => key(id, { owner: { kind: 'authority', id }, usage: 'sign' });
+    const caKey = (id) => keyEvent(id, { owner: { kind: 'authority', id }, usage: 'sign' });
     const { states } = assessKeys([
       risksAcceptedEvent({ kinds: ['dkim'] }),
       caKey('internal'),
@@ -333,12 +345,12 @@ describe('the acceptance of a risk', () => {
 
   it('records kinds and key IDs instead of addresses, and can be withdrawn', () => {
     const before = { kinds: ['dkim', 'signing'], keyIds: ['erased', 'k'], lostKeyIds: [] } as const;
-    assert.deepEqual(assessKeys([key('k')]).plan('single', ANNA, 'DKIM'), {
+    assert.deepEqual(assessKeys([keyEvent('k')]).plan('single', ANNA, 'DKIM'), {
       ...before,
       kinds: ['dkim'],
       keyIds: ['k'],
     });
-    const { plan } = assessKeys([key('k'), risksAcceptedEvent(before)]);
+    const { plan } = assessKeys([keyEvent('k'), risksAcceptedEvent(before)]);
     assert.deepEqual(plan('withdraw', 'dkim'), { ...before, kinds: ['signing'], keyIds: ['k'] });
     assert.deepEqual(plan('withdraw', 'all'), { kinds: [], keyIds: [], lostKeyIds: [] });
     assert.throws(() => plan('single', 'nobody@example.org'), /is not a key or an owner/);
@@ -346,16 +358,16 @@ describe('the acceptance of a risk', () => {
   });
 
   it('applies to a loss only once the key has been replaced', () => {
-    const lost = key('k', { usage: 'encrypt', resident: {} });
+    const lost = keyEvent('k', { usage: 'encrypt', resident: {} });
     assert.throws(() => assessKeys([lost]).plan('lost', 'all'), /anna@example.org is still in use/);
-    assert.throws(() => assessKeys([key('k')]).plan('lost', 'all'), /None of these keys is lost/);
+    assert.throws(() => assessKeys([keyEvent('k')]).plan('lost', 'all'), /None of these keys is lost/);
     const value = assessKeys([lost, retiredEvent('k')]).plan('lost', 'all');
     assert.deepEqual(assessKeys([lost, retiredEvent('k'), risksAcceptedEvent(value)]).alerts, []);
   });
 
   it('is refused if it would not fit into an event', () => {
     const keys = Array.from({ length: ACCEPTED_KEYS_MAX + 1 }, (_, index) =>
-      key(`k${index}`, { owner: { kind: 'authority', id: 'many' } }),
+      keyEvent(`k${index}`, { owner: { kind: 'authority', id: 'many' } }),
     );
     assert.throws(() => assessKeys(keys).plan('single', 'many'), /At most 20000/);
   });
@@ -365,22 +377,22 @@ it('names the keys that only the leaving gateways have, even accepted and new on
   const { judged } = assessKeys(
     [
       risksAcceptedEvent({ keyIds: ['accepted'] }),
-      key('accepted'),
-      key('new', {}, NOW),
-      key('sealed', { secret: SEALED }),
-      key('twice', { resident: residentOn('a', 'b') }),
-      key('already-lost', { resident: {} }),
-      key('unused'),
+      keyEvent('accepted'),
+      keyEvent('new', {}, NOW),
+      keyEvent('sealed', { secret: SEALED }),
+      keyEvent('twice', { resident: residentOn('a', 'b') }),
+      keyEvent('already-lost', { resident: {} }),
+      keyEvent('unused'),
       retiredEvent('unused'),
     ],
     { a: 1, b: 1, c: 1 },
   );
-  const counts = (...leaving: string[]) => {
+  const countLoss = (...leaving: string[]) => {
     const { hasKeys, lost, sealed } = findKeyLoss(judged, leaving);
     return { hasKeys, lost: lost.count, sealed: sealed.count };
   };
-  assert.deepEqual(counts('gw-a'), { hasKeys: true, lost: 2, sealed: 1 });
-  assert.deepEqual(counts('a', 'b'), { hasKeys: true, lost: 3, sealed: 1 });
-  assert.deepEqual(counts('b'), { hasKeys: true, lost: 0, sealed: 0 });
-  assert.deepEqual(counts('c'), { hasKeys: false, lost: 0, sealed: 0 });
+  assert.deepEqual(countLoss('gw-a'), { hasKeys: true, lost: 2, sealed: 1 });
+  assert.deepEqual(countLoss('a', 'b'), { hasKeys: true, lost: 3, sealed: 1 });
+  assert.deepEqual(countLoss('b'), { hasKeys: true, lost: 0, sealed: 0 });
+  assert.deepEqual(countLoss('c'), { hasKeys: false, lost: 0, sealed: 0 });
 });

@@ -34,7 +34,7 @@ import { recordEvents, type TestEvent } from '#test/support/projections/history.
 const ROOTS = Array.from({ length: 11 }, (_, i) =>
   root({ name: `Root ${i}`, notBefore: NOW - (99 - i) * DAY_MS }),
 );
-const TEN = ROOTS.slice(0, 10);
+const TEN_ROOTS = ROOTS.slice(0, 10);
 
 function storeWith(list: RootList) {
   const store = rootStore();
@@ -47,20 +47,28 @@ function storeWith(list: RootList) {
 
 describe('a new list', () => {
   it('applies removals and distrust dates at once, while additions await approval', () => {
-    const { run, update, state } = storeWith(toRootList(...TEN));
+    const { run, update, state } = storeWith(toRootList(...TEN_ROOTS));
     run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
     const next = toRootList({ ...ROOTS[1]!, distrustAfter: NOW }, ...ROOTS.slice(2));
     assert.equal(update(next), 1);
     assert.deepEqual(
-      state().roots.map((item) => [item.subject, item.distrustAfter, item.needsApproval]),
-      ROOTS.slice(1).map((_, i) => [`CN=Root ${i + 1}`, i === 0 ? NOW : null, i === 9]),
+      state().roots.map((item) => ({
+        subject: item.subject,
+        distrustAfter: item.distrustAfter,
+        needsApproval: item.needsApproval,
+      })),
+      ROOTS.slice(1).map((_, i) => ({
+        subject: `CN=Root ${i + 1}`,
+        distrustAfter: i === 0 ? NOW : null,
+        needsApproval: i === 9,
+      })),
     );
     assert.equal(update(next), 0, 'repeating it records nothing');
   });
 
   it('does not add a removed or very old root without approval', () => {
-    const { update, state } = storeWith(toRootList(...TEN));
-    update(toRootList(...TEN.slice(1)));
+    const { update, state } = storeWith(toRootList(...TEN_ROOTS));
+    update(toRootList(...TEN_ROOTS.slice(1)));
     update(toRootList(...ROOTS, root({ name: 'Old', notBefore: NOW - 4000 * DAY_MS })));
     const pending = state().roots.filter(({ needsApproval }) => needsApproval);
     assert.deepEqual(
@@ -70,16 +78,16 @@ describe('a new list', () => {
   });
 
   it('is refused if it looks truncated or older, unless it is forced, and is always refused if it is empty', () => {
-    const dated = { ...TEN[0]!, distrustAfter: NOW };
+    const dated = { ...TEN_ROOTS[0]!, distrustAfter: NOW };
     const earlier = toRootList(dated, ...ROOTS.slice(1));
     const cases: [RootList, string][] = [
-      [toRootList(...TEN.slice(3)), 'much-shorter'],
-      [toRootList(dated, ...TEN.slice(1, 9)), 'older'],
-      [toRootList(...TEN), 'older'],
+      [toRootList(...TEN_ROOTS.slice(3)), 'much-shorter'],
+      [toRootList(dated, ...TEN_ROOTS.slice(1, 9)), 'older'],
+      [toRootList(...TEN_ROOTS), 'older'],
       [{ ...earlier, origin: { ...earlier.origin, asOf: NOW - 1 } }, 'older'],
     ];
     for (const [list, concern] of cases) {
-      const { update, state } = storeWith(toRootList(dated, ...TEN.slice(1)));
+      const { update, state } = storeWith(toRootList(dated, ...TEN_ROOTS.slice(1)));
       assert.deepEqual(findListConcerns(state(), list), [concern]);
       assert.equal(update(list), 'doubtful-root-list');
       assert.equal(update({ ...list, roots: [] }, true), 'malformed');
@@ -88,8 +96,8 @@ describe('a new list', () => {
   });
 
   it('treats two times on one day as the same distrust date', () => {
-    const { update } = storeWith(toRootList({ ...TEN[0]!, distrustAfter: NOW }));
-    assert.equal(update(toRootList({ ...TEN[0]!, distrustAfter: NOW + DAY_MS - 1000 })), 0);
+    const { update } = storeWith(toRootList({ ...TEN_ROOTS[0]!, distrustAfter: NOW }));
+    assert.equal(update(toRootList({ ...TEN_ROOTS[0]!, distrustAfter: NOW + DAY_MS - 1000 })), 0);
   });
 });
 
@@ -104,19 +112,24 @@ function createMaintenanceJob(
   mayDownload = true,
   purpose: RootPurpose = 'smime',
 ) {
-  const world = { nowMs: NOW, leads: true, response: reportResponse(TEN), requests: [] as string[] };
+  const environment = {
+    nowMs: NOW,
+    isLeading: true,
+    response: reportResponse(TEN_ROOTS),
+    requests: [] as string[],
+  };
   const { job, alerts } = createRootMaintenance(
     {
       ...store,
       mayDownload,
       waitForCatchUp: async () => {},
       log: { warn() {} },
-      nowMs: () => world.nowMs,
-      isLeader: async () => world.leads,
+      nowMs: () => environment.nowMs,
+      isLeader: async () => environment.isLeading,
       fetch: {
         async get({ url, redirects }) {
-          world.requests.push(`${url} ${redirects}`);
-          return world.response;
+          environment.requests.push(`${url} ${redirects}`);
+          return environment.response;
         },
       },
     },
@@ -124,39 +137,39 @@ function createMaintenanceJob(
   );
   /** Runs the job every hour, and returns the alerts at the end. */
   async function advanceTime(ms: number): Promise<string[]> {
-    for (const endMs = world.nowMs + ms; world.nowMs < endMs; world.nowMs += HOUR_MS)
+    for (const endMs = environment.nowMs + ms; environment.nowMs < endMs; environment.nowMs += HOUR_MS)
       await job.run(new AbortController().signal);
-    return (await alerts(world.nowMs)).map(({ code }) => code);
+    return (await alerts(environment.nowMs)).map(({ code }) => code);
   }
-  return { world, advanceTime };
+  return { environment, advanceTime };
 }
 
 describe('the background job', () => {
   it('writes, fetches and reports nothing on an upgraded gateway', async () => {
     const store = rootStore();
-    const { world, advanceTime } = createMaintenanceJob(store);
+    const { environment, advanceTime } = createMaintenanceJob(store);
     assert.deepEqual(await advanceTime(3 * DAY_MS), []);
-    assert.deepEqual(world.requests, []);
+    assert.deepEqual(environment.requests, []);
     assert.deepEqual(store.events, []);
   });
 
   it('downloads daily, and records an unchanged list once a month', async () => {
-    const store = storeWith(toRootList(...TEN));
-    const { world, advanceTime } = createMaintenanceJob(store);
+    const store = storeWith(toRootList(...TEN_ROOTS));
+    const { environment, advanceTime } = createMaintenanceJob(store);
     assert.deepEqual(await advanceTime(65 * DAY_MS), []);
-    assert.deepEqual(world.requests, Array(65).fill(`${CCADB_URL} no-downgrade`));
-    assert.equal(store.events.length, 2 + 2);
-    world.response = reportResponse(ROOTS.slice(1));
+    assert.deepEqual(environment.requests, Array(65).fill(`${CCADB_URL} no-downgrade`));
+    assert.equal(store.events.length, 2 + 2, 'two from the setup, and one for each month');
+    environment.response = reportResponse(ROOTS.slice(1));
     await advanceTime(DAY_MS);
     assert.equal(store.state().roots.at(-1)?.subject, 'CN=Root 10');
   });
 
   it("raises an alert for a week if an update removes the root of an external user's certificate", async () => {
-    const store = storeWith(toRootList(...TEN));
-    const issuing = intermediateCa(TEN[1]!, 'Issuing');
+    const store = storeWith(toRootList(...TEN_ROOTS));
+    const issuing = intermediateCa(TEN_ROOTS[1]!, 'Issuing');
     const bob = userCertificate(issuing);
-    const pinned = userCertificate(TEN[0]!);
-    const imported = [issuing, bob, pinned, userCertificate(TEN[2]!)].map(
+    const pinned = userCertificate(TEN_ROOTS[0]!);
+    const imported = [issuing, bob, pinned, userCertificate(TEN_ROOTS[2]!)].map(
       ({ certificate }): TestEvent => ({
         certificate: certificate.sha256,
         event: {
@@ -172,30 +185,33 @@ describe('the background job', () => {
       event: { type: 'CertificateTrusted', at: NOW },
     };
     for (const event of recordEvents(...imported, trusted)) store.models.applyProvisional(event);
-    assert.equal(countLosingTrust(store.models, toRootList(...TEN.slice(3)), NOW), 2);
-    const { world, advanceTime } = createMaintenanceJob(store);
-    world.response = reportResponse(TEN.slice(1));
+    assert.equal(countLosingTrust(store.models, toRootList(...TEN_ROOTS.slice(3)), NOW), 2);
+    const { environment, advanceTime } = createMaintenanceJob(store);
+    environment.response = reportResponse(TEN_ROOTS.slice(1));
     assert.deepEqual(await advanceTime(2 * HOUR_MS), []);
-    world.response = reportResponse(TEN.slice(2));
+    environment.response = reportResponse(TEN_ROOTS.slice(2));
     assert.deepEqual(await advanceTime(2 * DAY_MS), ['public-roots-removed']);
     const restarted = createMaintenanceJob(store, false);
-    restarted.world.nowMs = world.nowMs;
-    restarted.world.leads = false;
+    restarted.environment.nowMs = environment.nowMs;
+    restarted.environment.isLeading = false;
     assert.deepEqual(await restarted.advanceTime(HOUR_MS), ['public-roots-removed']);
     assert.deepEqual(await advanceTime(7 * DAY_MS), []);
   });
 
-  it('downloads nothing on other gateways of a cluster, in demo mode, or without a URL', async () => {
-    const stores = [0, 1, 2].map(() => storeWith(toRootList(...TEN)));
-    stores[2]!.run({ type: 'ConfigurePublicRoots', url: null, at: NOW });
-    for (const [index, store] of stores.entries()) {
-      const { world, advanceTime } = createMaintenanceJob(store, index !== 1);
-      world.leads = index !== 0;
+  for (const { situation, isLeading = true, mayDownload = true, hasUrl = true } of [
+    { situation: 'on a gateway that is not the leader', isLeading: false },
+    { situation: 'in demo mode', mayDownload: false },
+    { situation: 'without a URL', hasUrl: false },
+  ])
+    it(`downloads nothing ${situation}, and reports the list after 180 days`, async () => {
+      const store = storeWith(toRootList(...TEN_ROOTS));
+      if (!hasUrl) store.run({ type: 'ConfigurePublicRoots', url: null, at: NOW });
+      const { environment, advanceTime } = createMaintenanceJob(store, mayDownload);
+      environment.isLeading = isLeading;
       assert.deepEqual(await advanceTime(179 * DAY_MS), []);
       assert.deepEqual(await advanceTime(2 * DAY_MS), ['public-roots-stale']);
-      assert.deepEqual(world.requests, []);
-    }
-  });
+      assert.deepEqual(environment.requests, []);
+    });
 
   it('keeps the list and raises an alert after a bad download, until a good one', async () => {
     const empty = { ...reportResponse([]), bytes: new Uint8Array() };
@@ -203,25 +219,25 @@ describe('the background job', () => {
       [{ kind: 'timeout', detail: 'no response' }, 8],
       [empty, 8],
       [reportResponse([]), 8],
-      [reportResponse(TEN.slice(5)), 1],
+      [reportResponse(TEN_ROOTS.slice(5)), 1],
     ];
     for (const [response, days] of cases) {
-      const store = storeWith(toRootList(...TEN));
-      const { world, advanceTime } = createMaintenanceJob(store);
-      world.response = response;
+      const store = storeWith(toRootList(...TEN_ROOTS));
+      const { environment, advanceTime } = createMaintenanceJob(store);
+      environment.response = response;
       if (days > 1) assert.deepEqual(await advanceTime(6 * DAY_MS), []);
       assert.deepEqual(await advanceTime(2 * DAY_MS), ['public-roots-not-updated']);
       assert.equal(store.events.length, 2);
-      world.response = reportResponse(TEN);
+      environment.response = reportResponse(TEN_ROOTS);
       assert.deepEqual(await advanceTime(DAY_MS), []);
     }
   });
 
   it('reports roots that await approval until they are decided', async () => {
-    const store = storeWith(toRootList(...TEN));
+    const store = storeWith(toRootList(...TEN_ROOTS));
     store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
-    const { world, advanceTime } = createMaintenanceJob(store);
-    world.response = reportResponse(ROOTS);
+    const { environment, advanceTime } = createMaintenanceJob(store);
+    environment.response = reportResponse(ROOTS);
     assert.deepEqual(await advanceTime(DAY_MS), ['public-roots-pending']);
     store.run({ type: 'DistrustPublicRoot', sha256: ROOTS[10]!.certificate.sha256, at: NOW });
     assert.deepEqual(await advanceTime(DAY_MS), []);
@@ -231,9 +247,9 @@ describe('the background job', () => {
     const shipped = await loadShippedList();
     for (const [offset, count] of [
       [-1, shipped.roots.length],
-      [1, TEN.length],
+      [1, TEN_ROOTS.length],
     ] as const) {
-      const list = toRootList(...TEN);
+      const list = toRootList(...TEN_ROOTS);
       const store = storeWith({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf + offset } });
       await createMaintenanceJob(store, false).advanceTime(HOUR_MS);
       assert.equal(store.state().roots.length, count);
@@ -243,10 +259,10 @@ describe('the background job', () => {
   it('does not put the snapshot back over an older file that an operator has forced', async () => {
     const shipped = await loadShippedList();
     const store = storeWith(shipped);
-    const list = toRootList(...TEN);
+    const list = toRootList(...TEN_ROOTS);
     store.update({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf - 1 } }, true);
     await createMaintenanceJob(store, false).advanceTime(HOUR_MS);
-    assert.equal(store.state().roots.length, TEN.length);
+    assert.equal(store.state().roots.length, TEN_ROOTS.length);
   });
 
   it('gives a new gateway two days to replace an old snapshot', async () => {
@@ -262,7 +278,7 @@ describe('the background job', () => {
 describe('a root that Mozilla has removed', () => {
   async function outdatedList(): Promise<RootList> {
     const { asOf, removed } = await loadShippedSummary('smime');
-    const { origin, roots } = toRootList(...TEN);
+    const { origin, roots } = toRootList(...TEN_ROOTS);
     return {
       origin: { ...origin, asOf: asOf + DAY_MS },
       roots: roots.with(0, { ...roots[0]!, sha256: removed[0]! }),
@@ -302,38 +318,38 @@ describe('a root that Mozilla has removed', () => {
     assert.deepEqual(await advanceTime(HOUR_MS), ['public-roots-pending']);
     store.run({ type: 'TrustPublicRoot', sha256: list.roots[0]!.sha256, at: NOW });
     assert.deepEqual(await advanceTime(HOUR_MS), []);
-    assert.equal(store.state().roots.length, TEN.length);
+    assert.equal(store.state().roots.length, TEN_ROOTS.length);
   });
 });
 
 describe('the background job for TLS', () => {
   it('reports an old list, but writes and fetches nothing, while the S/MIME roots are off', async () => {
     const store = rootStore();
-    const { world, advanceTime } = createMaintenanceJob(store, true, 'tls');
-    world.nowMs = (await loadShippedSummary('tls')).asOf + 179 * DAY_MS;
+    const { environment, advanceTime } = createMaintenanceJob(store, true, 'tls');
+    environment.nowMs = (await loadShippedSummary('tls')).asOf + 179 * DAY_MS;
     assert.deepEqual(await advanceTime(HOUR_MS), []);
     assert.deepEqual(await advanceTime(DAY_MS), ['tls-roots-stale']);
-    assert.deepEqual(world.requests, []);
+    assert.deepEqual(environment.requests, []);
     assert.deepEqual(store.events, []);
   });
 
   it('compares the first download with the shipped list, and follows the shared settings', async () => {
-    const store = storeWith(toRootList(...TEN));
+    const store = storeWith(toRootList(...TEN_ROOTS));
     store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
-    const { world, advanceTime } = createMaintenanceJob(store, true, 'tls');
+    const { environment, advanceTime } = createMaintenanceJob(store, true, 'tls');
     const shipped = (await loadShippedList('tls')).roots.map(({ der, distrustAfter }) => ({
       distrustAfter: distrustAfter === null ? '' : new Date(distrustAfter).toISOString().slice(0, 10),
       certificate: Buffer.from(der, 'base64url'),
     }));
     const serve = (report: string): void => {
-      world.response = { kind: 'ok', mediaType: 'text/csv', bytes: Buffer.from(report) };
+      environment.response = { kind: 'ok', mediaType: 'text/csv', bytes: Buffer.from(report) };
     };
     serve(ccadbTlsReport(...shipped.slice(0, 9)));
     assert.deepEqual(await advanceTime(2 * HOUR_MS), ['tls-roots-not-updated']);
-    assert.deepEqual(world.requests, [`${CCADB_TLS_URL} no-downgrade`]);
+    assert.deepEqual(environment.requests, [`${CCADB_TLS_URL} no-downgrade`]);
     serve(ccadbTlsReport(...shipped.slice(1), { certificate: ROOTS[10]!.certificate.der }));
     assert.deepEqual(await advanceTime(DAY_MS), ['tls-roots-pending']);
     assert.equal(store.models.tlsRoots.store.removed.length, 1);
-    assert.equal(store.state().roots.length, TEN.length);
+    assert.equal(store.state().roots.length, TEN_ROOTS.length);
   });
 });

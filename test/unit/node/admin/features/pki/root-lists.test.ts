@@ -17,10 +17,11 @@ const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name })) as [
   TestCertificate,
   TestCertificate,
 ];
-const read = (text: string) => readRoots(Buffer.from(text)).map((item) => [item.subject, item.distrustAfter]);
+const read = (text: string) =>
+  readRoots(Buffer.from(text)).map((item) => ({ subject: item.subject, distrustAfter: item.distrustAfter }));
 const EXPECTED = [
-  ['CN=A', null],
-  ['CN=B', Date.UTC(2024, 10, 30, 23, 59, 59)],
+  { subject: 'CN=A', distrustAfter: null },
+  { subject: 'CN=B', distrustAfter: Date.UTC(2024, 10, 30, 23, 59, 59) },
 ];
 
 const CERTDATA = `BEGINDATA\n${certdataObjects(c, 'MUST_VERIFY_TRUST')}${certdataObjects(a, 'TRUSTED_DELEGATOR')}${certdataObjects(b, 'TRUSTED_DELEGATOR', '241130235959Z')}`;
@@ -49,7 +50,7 @@ it('reads only the roots and distrust dates for the purpose', () => {
   assert.deepEqual(read(REPORT.replace('for S/MIME After Date', 'After Date (SMIME)')), EXPECTED);
 });
 
-it('rejects other lists, ambiguous dates and certificates that are no CAs', () => {
+it('rejects other lists, ambiguous dates and certificates that are not CAs', () => {
   assert.throws(() => read(REPORT.replace('S/MIME', 'TLS')), /neither certdata.txt nor/);
   assert.throws(() => read(pem(a.certificate.der)), /neither certdata.txt nor/);
   assert.throws(() => read('<html>Maintenance</html>'), /neither certdata.txt nor/);
@@ -72,7 +73,7 @@ it('never drops a distrust date or invents a root when a file is cut short', () 
   }
 });
 
-it('answers damaged files with a list or a refusal', () => {
+it('either reads or rejects a damaged file, and never crashes', () => {
   const random = seededRandom(34);
   for (let round = 0; round < 1000; round++) {
     const bytes = Buffer.from(round % 2 === 0 ? CERTDATA : REPORT);

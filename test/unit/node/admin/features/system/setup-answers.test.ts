@@ -120,7 +120,7 @@ describe('routes that differ from the answers', () => {
     await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, createMeta());
   }
 
-  async function listKept(routes: object[]): Promise<string[]> {
+  async function listKeptDomains(routes: object[]): Promise<string[]> {
     const history = await readRouteHistory(ledger, GATEWAY);
     return findEditedRoutes(toRouteTargets(routes), run, ['acme.example', 'later.example'], history);
   }
@@ -128,33 +128,33 @@ describe('routes that differ from the answers', () => {
   it('are replaced if the answers were never applied, whatever else has changed', async () => {
     const routes = [...OLD, { domain: 'partner.example', host: 'mx.partner.example' }];
     await recordChange(OLD, routes);
-    assert.deepEqual(await listKept(routes), []);
+    assert.deepEqual(await listKeptDomains(routes), []);
   });
 
   it('are kept after the answers were applied, unless that was rolled back', async () => {
     await recordChange(OLD, ANSWERED);
-    assert.deepEqual(await listKept(OLD), ['acme.example', '*']);
+    assert.deepEqual(await listKeptDomains(OLD), ['acme.example', '*']);
     const command = { type: 'RollBackSettings', problem: 'port in use', at: 2 } as const;
     await execute(ledger, settingsDecider, settingsStream(GATEWAY.node), command, createMeta());
-    assert.deepEqual(await listKept(OLD), []);
+    assert.deepEqual(await listKeptDomains(OLD), []);
   });
 
   it('are kept if the answers only confirmed what the file said before it was edited', async () => {
     await recordChange(ANSWERED, OLD, settingsFileStream);
-    assert.deepEqual(await listKept(OLD), ['acme.example', '*']);
+    assert.deepEqual(await listKeptDomains(OLD), ['acme.example', '*']);
   });
 
   it('are kept for a domain that got its own route later', async () => {
     await recordChange(OLD, ANSWERED);
     const added = { domain: 'later.example', host: 'other.example' };
-    assert.deepEqual(await listKept([added, ...ANSWERED]), ['later.example']);
+    assert.deepEqual(await listKeptDomains([added, ...ANSWERED]), ['later.example']);
   });
 
   it('are compared only with the shared routes that apply to this gateway', async () => {
     await shareAnsweredRoutes('gateway:gateway-2', 0);
-    assert.deepEqual(await listKept(OLD), []);
+    assert.deepEqual(await listKeptDomains(OLD), []);
     await shareAnsweredRoutes('cluster', 1);
-    assert.deepEqual(await listKept(OLD), ['acme.example', '*']);
+    assert.deepEqual(await listKeptDomains(OLD), ['acme.example', '*']);
   });
 });
 
@@ -178,19 +178,23 @@ describe('a gateway that may not open ports below 1024', () => {
     web: { crl: { port: 8088 } },
     ca: { crlUrl: 'http://gw.acme.example/crl/internal.crl' },
   });
-  const tasks = (answers: object, url: string): string[] =>
+  const listForwardings = (answers: object, url: string): string[] =>
     findForwardedPorts(settings, answersSchema.parse(answers), url, UNPRIVILEGED).map(
       ({ name, detail }) => `${name} > ${detail}`,
     );
 
   it('names each port to forward, once', () => {
     const answers = { inbound: { kind: 'internet' }, webmail: { kind: 'acme', agreesToTerms: true } };
-    assert.deepEqual(tasks(answers, 'https://gw.acme.example/'), ['25 > 2526', '443 > 8445', '80 > 8088']);
-    assert.deepEqual(tasks(answers, 'https://gw.acme.example:8445/'), ['25 > 2526', '80 > 8088']);
+    assert.deepEqual(listForwardings(answers, 'https://gw.acme.example/'), [
+      '25 > 2526',
+      '443 > 8445',
+      '80 > 8088',
+    ]);
+    assert.deepEqual(listForwardings(answers, 'https://gw.acme.example:8445/'), ['25 > 2526', '80 > 8088']);
   });
 
   it('names the URLs that a reverse proxy must pass on', () => {
-    assert.deepEqual(tasks({ webmail: { kind: 'proxy' } }, 'https://gw.acme.example/'), [
+    assert.deepEqual(listForwardings({ webmail: { kind: 'proxy' } }, 'https://gw.acme.example/'), [
       'https://gw.acme.example/ > 8445',
       'http://gw.acme.example/crl/internal.crl > 8088',
     ]);

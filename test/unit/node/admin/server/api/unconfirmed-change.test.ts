@@ -6,7 +6,7 @@ import { createChangeWatcher, markMessageStopped } from '#node/admin/server/api/
 import { createOtherGateways } from '#node/cluster/requests/other-gateways.ts';
 
 /** This gateway is `self`. `slow` has stored position 10, `down` does not respond, and `fine` has everything. */
-async function watch(
+async function findUnconfirmedAfter(
   quorum: boolean,
   run: (ledger: { head: bigint; quorumHead: bigint; changes: number }) => void,
 ) {
@@ -41,27 +41,34 @@ async function watch(
 }
 
 it('names nobody after a call that changes nothing', async () => {
-  assert.deepEqual((await watch(true, () => {})).gateways, []);
+  assert.deepEqual((await findUnconfirmedAfter(true, () => {})).gateways, []);
 });
 
 it('names the gateways that have not stored the event', async () => {
-  assert.deepEqual(await watch(true, (ledger) => ledger.head++), {
+  assert.deepEqual(await findUnconfirmedAfter(true, (ledger) => ledger.head++), {
     gateways: ['slow', 'down'],
     stopsMessages: false,
   });
 });
 
 it('names all others after a change that was made offline', async () => {
-  assert.deepEqual((await watch(false, (ledger) => ledger.changes++)).gateways, ['fine', 'slow', 'down']);
+  assert.deepEqual((await findUnconfirmedAfter(false, (ledger) => ledger.changes++)).gateways, [
+    'fine',
+    'slow',
+    'down',
+  ]);
 });
 
 it('covers a message that another gateway has deleted, and a hold that could not be recorded', async () => {
-  const deleted = await watch(true, (ledger) => {
+  const deleted = await findUnconfirmedAfter(true, (ledger) => {
     ledger.quorumHead++;
     markMessageStopped();
   });
   assert.deepEqual(deleted, { gateways: ['slow', 'down'], stopsMessages: true });
-  assert.deepEqual(await watch(false, markMessageStopped), { gateways: ['down'], stopsMessages: true });
+  assert.deepEqual(await findUnconfirmedAfter(false, markMessageStopped), {
+    gateways: ['down'],
+    stopsMessages: true,
+  });
 });
 
 /** A pair whose ledger head advances each time it is read. The reads numbered in `failing` throw instead. */

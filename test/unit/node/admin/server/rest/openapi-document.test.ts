@@ -11,9 +11,9 @@ const text = JSON.stringify(describeApi());
 const document = JSON.parse(text);
 
 it('lists each procedure that a token may call, with a unique ID', () => {
-  const open = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => `/${name.replaceAll('.', '/')}`);
-  assert.deepEqual(Object.keys(document.paths), open);
-  assert.equal(new Set(open.map((path) => document.paths[path].post.operationId)).size, open.length);
+  const paths = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => `/${name.replaceAll('.', '/')}`);
+  assert.deepEqual(Object.keys(document.paths), paths);
+  assert.equal(new Set(paths.map((path) => document.paths[path].post.operationId)).size, paths.length);
 });
 
 it('gives the scopes as a plain list, which scripts read', () => {

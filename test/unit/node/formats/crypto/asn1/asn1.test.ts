@@ -92,7 +92,7 @@ describe('the DER writer', () => {
 
 describe('the BER reader', () => {
   it('reads back what the writer writes', () => {
-    const at = Date.UTC(2026, 10, 23, 19, 0, 1);
+    const timeMs = Date.UTC(2026, 10, 23, 19, 0, 1);
     const fields = readBer(
       encodeDer(
         sequence(
@@ -101,8 +101,8 @@ describe('the BER reader', () => {
           utf8String('Größe'),
           printableString('DE'),
           ia5String('a@example.org'),
-          time(at),
-          generalizedTime(at),
+          time(timeMs),
+          generalizedTime(timeMs),
           bitString(Uint8Array.of(0xf0), 4),
           algorithm(OID.sha256, 'absent'),
           algorithm(OID.rsaEncryption, 'null'),
@@ -115,8 +115,8 @@ describe('the BER reader', () => {
     assert.equal(fields.next().text(), 'Größe');
     assert.equal(fields.next().text(), 'DE');
     assert.equal(fields.next().text(), 'a@example.org');
-    assert.equal(fields.next().time(), at);
-    assert.equal(fields.next().time(), at);
+    assert.equal(fields.next().time(), timeMs);
+    assert.equal(fields.next().time(), timeMs);
     assert.deepEqual(fields.bits(), { unusedBits: 4, bytes: Buffer.from([0xf0]) });
     assert.deepEqual(readAlgorithm(fields), { oid: OID.sha256, parameters: null });
     assert.deepEqual(readAlgorithm(fields), {
@@ -137,12 +137,12 @@ describe('the BER reader', () => {
   });
 
   it('reads times with offsets and without seconds', () => {
-    const text = (tag: number, value: string) => readBer(encodeDer(tlv(tag, Buffer.from(value)))).time();
-    assert.equal(text(TAG.utcTime, '9912312359Z'), Date.UTC(1999, 11, 31, 23, 59));
-    assert.equal(text(TAG.utcTime, '260101000000+0100'), Date.UTC(2025, 11, 31, 23));
-    assert.equal(text(TAG.generalizedTime, '20260101000000.5Z'), Date.UTC(2026, 0, 1));
-    for (const wrong of ['260230000000Z', '261301000000Z', '260101250000Z', '20260101000000Z', '']) {
-      assert.throws(() => text(TAG.utcTime, wrong), hasErrorCode('malformed'), wrong);
+    const readTime = (tag: number, value: string) => readBer(encodeDer(tlv(tag, Buffer.from(value)))).time();
+    assert.equal(readTime(TAG.utcTime, '9912312359Z'), Date.UTC(1999, 11, 31, 23, 59));
+    assert.equal(readTime(TAG.utcTime, '260101000000+0100'), Date.UTC(2025, 11, 31, 23));
+    assert.equal(readTime(TAG.generalizedTime, '20260101000000.5Z'), Date.UTC(2026, 0, 1));
+    for (const invalid of ['260230000000Z', '261301000000Z', '260101250000Z', '20260101000000Z', '']) {
+      assert.throws(() => readTime(TAG.utcTime, invalid), hasErrorCode('malformed'), invalid);
     }
   });
 
@@ -179,19 +179,21 @@ describe('the BER reader', () => {
           'time',
           'text',
         ] as const) {
-          tolerate(() => element[read]());
+          ignoreAsn1Error(() => element[read]());
         }
-        if (element.constructed) tolerate(() => walk(element.children()));
+        if (element.constructed) ignoreAsn1Error(() => walk(element.children()));
       }
     };
     await fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => tolerate(() => walk(new BerCursor(bytes)))),
+      fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) =>
+        ignoreAsn1Error(() => walk(new BerCursor(bytes))),
+      ),
       { numRuns: 5000, seed: 5280 },
     );
   });
 });
 
-function tolerate(action: () => unknown): void {
+function ignoreAsn1Error(action: () => unknown): void {
   try {
     action();
   } catch (error) {
@@ -213,8 +215,8 @@ describe('object identifiers', () => {
   });
 
   it('are rejected if the encoding is invalid', () => {
-    for (const wrong of ['', '80', '8001', 'ff']) {
-      assert.throws(() => decodeOid(Buffer.from(wrong, 'hex')), hasErrorCode('malformed'));
+    for (const invalid of ['', '80', '8001', 'ff']) {
+      assert.throws(() => decodeOid(Buffer.from(invalid, 'hex')), hasErrorCode('malformed'));
     }
   });
 });

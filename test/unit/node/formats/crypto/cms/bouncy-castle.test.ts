@@ -12,33 +12,33 @@ import { parseAndValidateKey } from '#node/pki/keys/process/pkcs8-keys.ts';
 import { decapsulateWith } from '#node/pki/keys/process/private-operations.ts';
 import { read } from '#test/support/node/formats/crypto/cms/messages.ts';
 
-const file = (name: string): Buffer => readFileSync(`test/support/fixtures/post-quantum/${name}`);
+const readFixture = (name: string): Buffer => readFileSync(`test/support/fixtures/post-quantum/${name}`);
 const TEXT = 'Content-Type: text/plain\r\n\r\nno machine will read this\r\n';
-const authority = readCertificate(file('ca.der'));
+const ca = readCertificate(readFixture('ca.der'));
 
 describe('Bouncy Castle', () => {
   it('its ML-DSA signatures are verified', () => {
-    const report = read(file('signed.p7s'), Buffer.from(TEXT));
+    const report = read(readFixture('signed.p7s'), Buffer.from(TEXT));
     assert.equal(report.problem, null);
     assert.deepEqual(report.signers[0]?.algorithms, ['SHA-512', 'ML-DSA-65']);
-    assert.equal(report.signers[0]?.certificate?.isSignedBy(authority), true);
-    assert.equal(read(file('signed.p7s'), Buffer.from(`${TEXT} `)).problem, 'bytes-altered');
+    assert.equal(report.signers[0]?.certificate?.isSignedBy(ca), true);
+    assert.equal(read(readFixture('signed.p7s'), Buffer.from(`${TEXT} `)).problem, 'bytes-altered');
   });
 
   it('its ML-DSA CRL is accepted', () => {
-    const list = toVerifiedCrl(readCrl(file('list.crl')), authority) ?? assert.fail('not by the authority');
+    const crl = toVerifiedCrl(readCrl(readFixture('list.crl')), ca) ?? assert.fail('not signed by the CA');
     const atMs = Date.UTC(2027, 0, 1);
-    assert.equal(checkCrlStatus([list], readCertificate(file('revoked.der')), atMs).kind, 'revoked');
-    assert.equal(checkCrlStatus([list], readCertificate(file('recipient.der')), atMs).kind, 'good');
+    assert.equal(checkCrlStatus([crl], readCertificate(readFixture('revoked.der')), atMs).kind, 'revoked');
+    assert.equal(checkCrlStatus([crl], readCertificate(readFixture('recipient.der')), atMs).kind, 'good');
   });
 
   it('its ML-KEM messages are decrypted', async () => {
-    const { pkcs8 } = parseAndValidateKey(file('recipient.p8'));
+    const { pkcs8 } = parseAndValidateKey(readFixture('recipient.p8'));
     const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
-    const mustNotBeCalled = () => Promise.reject(new Error('not asked for'));
+    const mustNotBeCalled = () => Promise.reject(new Error('must not be called'));
     const report = await decryptEnvelopedData({
-      cms: () => [file('encrypted.p7m')],
-      keys: [{ keyId: 'one', certificate: readCertificate(file('recipient.der')) }],
+      cms: () => [readFixture('encrypted.p7m')],
+      keys: [{ keyId: 'one', certificate: readCertificate(readFixture('recipient.der')) }],
       port: {
         unwrapRsa: mustNotBeCalled,
         deriveSharedSecret: mustNotBeCalled,

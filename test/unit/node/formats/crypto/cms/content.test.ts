@@ -3,20 +3,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createSizedContent, toBuffer } from '#node/formats/crypto/cms/content.ts';
 
-for (const [pieces, walksWanted] of [
+for (const [sizeKiB, expectedRuns] of [
   [128, 1],
   [129, 2],
 ] as const) {
-  test(`${pieces} KiB of content in borrowed chunks is complete on every read, and is generated ${walksWanted} time(s)`, () => {
-    let walks = 0;
+  test(`${sizeKiB} KiB of content in borrowed chunks is complete on every read, and is generated ${expectedRuns === 1 ? 'only once' : 'for each read'}`, () => {
+    let runs = 0;
     const content = createSizedContent(function* () {
-      walks += 1;
-      const lent = Buffer.alloc(1024);
-      for (let n = 0; n < pieces; n++) yield lent.fill(n);
-    }, pieces * 1024);
-    const wanted = Buffer.concat(Array.from({ length: pieces }, (_, n) => Buffer.alloc(1024, n)));
-    assert.deepEqual(toBuffer(content), wanted);
-    assert.deepEqual(toBuffer(content), wanted);
-    assert.equal(walks, walksWanted);
+      runs += 1;
+      const reused = Buffer.alloc(1024);
+      for (let n = 0; n < sizeKiB; n++) yield reused.fill(n);
+    }, sizeKiB * 1024);
+    const expected = Buffer.concat(Array.from({ length: sizeKiB }, (_, n) => Buffer.alloc(1024, n)));
+    assert.deepEqual(toBuffer(content), expected);
+    assert.deepEqual(toBuffer(content), expected);
+    assert.equal(runs, expectedRuns);
   });
 }

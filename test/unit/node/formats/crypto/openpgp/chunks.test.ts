@@ -83,7 +83,7 @@ describe('armour in pieces', () => {
     );
     const position = fc.oneof(fc.integer({ min: -120, max: 60 }), fc.nat(8000));
     const edits = fc.array(fc.tuple(position, fc.nat(2), tokens), { minLength: 1, maxLength: 2 });
-    let accepted = 0;
+    let acceptedCount = 0;
     await fc.assert(
       fc.property(fc.nat(2), edits, pieceSizes, (extra, list, pieceBytes) => {
         let text = writeArmour('MESSAGE', noise(6000 + extra)).toString();
@@ -97,12 +97,12 @@ describe('armour in pieces', () => {
           assert.ok(error instanceof IrregularArmourError);
           return;
         }
-        accepted += 1;
+        acceptedCount += 1;
         assert.deepEqual(read, dearmour(message));
       }),
       { seed, numRuns: 1500 },
     );
-    assert.ok(accepted > 100);
+    assert.ok(acceptedCount > 100);
   });
 });
 
@@ -150,7 +150,7 @@ describe('SEIPDv1 data in pieces', () => {
 
 describe('packets in pieces', () => {
   const hex = (text: string): Buffer => Buffer.from(text, 'hex');
-  const split = (message: Uint8Array, pieceBytes: number): [number, number][] => {
+  const listTagsAndLengths = (message: Uint8Array, pieceBytes: number): [number, number][] => {
     const found: [number, number][] = [];
     for (const { tag, isStart, octets } of splitPackets(borrowedChunks(message, pieceBytes))) {
       if (isStart) found.push([tag, 0]);
@@ -202,10 +202,11 @@ describe('packets in pieces', () => {
       [2, 3],
       [8, 9],
     ];
-    for (const pieceBytes of [3, 512, 1_000_000]) assert.deepEqual(split(message, pieceBytes), expected);
+    for (const pieceBytes of [3, 512, 1_000_000])
+      assert.deepEqual(listTagsAndLengths(message, pieceBytes), expected);
   });
 
-  it('are those that the parser for whole arrays finds, or malformed for both', async () => {
+  it('are split as the in-memory parser splits them, or are malformed for both', async () => {
     // Data packets in both formats, and octets that are short or partial lengths but begin no packet.
     const parts = fc.constantFrom(
       ...'cb00 cb0101 cbe001 cbe10101 cbff00000001 ac00 ad0001 ae00000000 af 00 01'.split(' '),
@@ -217,14 +218,14 @@ describe('packets in pieces', () => {
         return (error as { code: string }).code ?? assert.fail(error as Error);
       }
     };
-    let accepted = 0;
+    let acceptedCount = 0;
     await fc.assert(
       fc.property(fc.array(parts, { maxLength: 5 }), fc.integer({ min: 1, max: 9 }), (list, pieceBytes) => {
         const message = hex(list.join(''));
         const listPacketStarts = () =>
           [...splitPackets(borrowedChunks(message, pieceBytes))].filter(({ isStart }) => isStart);
         const found = tagsOrCode(listPacketStarts);
-        if (Array.isArray(found)) accepted += 1;
+        if (Array.isArray(found)) acceptedCount += 1;
         assert.deepEqual(
           found,
           tagsOrCode(() => [...scanPackets(message)]),
@@ -232,11 +233,11 @@ describe('packets in pieces', () => {
       }),
       { seed, numRuns: 1000 },
     );
-    assert.ok(accepted > 100);
+    assert.ok(acceptedCount > 100);
   });
 
-  it('are malformed if they are cut off, or partial without being data', () => {
+  it('are malformed if they are cut off, or have a partial length but are not data packets', () => {
     for (const bad of ['55', 'cb', 'cbc5', 'cb0255', 'cbe055', 'cbff0000', '8900', 'c2e05500'])
-      assert.throws(() => split(hex(bad), 1), { code: 'malformed' }, bad);
+      assert.throws(() => listTagsAndLengths(hex(bad), 1), { code: 'malformed' }, bad);
   });
 });

@@ -10,20 +10,20 @@ const dateAt = (seconds: number): Date => new Date(seconds * 1000);
 
 /** A key whose subkeys expire one after another, at the given seconds. */
 function keyWithSubkeys(...endsAt: readonly number[]) {
-  const all = endsAt.map((end) => ({ end, selectedKey: {} as Key }));
-  let readCount = 0;
+  const subkeys = endsAt.map((end) => ({ end, selectedKey: {} as Key }));
+  let lookupCount = 0;
   const find = cachedPerMinute(async (_key, date) => {
-    readCount += 1;
-    const found = all.find(({ end }) => date < dateAt(end));
+    lookupCount += 1;
+    const found = subkeys.find(({ end }) => date < dateAt(end));
     if (!found) throw new Error('no valid part');
     return found;
   });
-  return { find: (seconds: number) => find(key, dateAt(seconds)), looks: () => readCount, all };
+  return { find: (seconds: number) => find(key, dateAt(seconds)), countLookups: () => lookupCount, subkeys };
 }
 
 describe('the selected subkey', () => {
   it('is looked up once a minute', async () => {
-    const { find, looks: countLookups } = keyWithSubkeys(1000);
+    const { find, countLookups } = keyWithSubkeys(1000);
     const first = await find(0);
     await settled();
     const before = countLookups();
@@ -34,11 +34,11 @@ describe('the selected subkey', () => {
   });
 
   it('is not used after it expires', async () => {
-    const { find, all } = keyWithSubkeys(30, 1000);
-    assert.equal(await find(0), all[0]);
+    const { find, subkeys } = keyWithSubkeys(30, 1000);
+    assert.equal(await find(0), subkeys[0]);
     await settled();
-    assert.equal(await find(29), all[0]);
-    assert.equal(await find(30), all[1]);
+    assert.equal(await find(29), subkeys[0]);
+    assert.equal(await find(30), subkeys[1]);
   });
 
   it('is absent once the last one has expired', async () => {
@@ -49,7 +49,7 @@ describe('the selected subkey', () => {
   });
 
   it('is looked up again for an earlier time, at which it may not have existed yet', async () => {
-    const { find, looks: countLookups } = keyWithSubkeys(1000);
+    const { find, countLookups } = keyWithSubkeys(1000);
     await find(100);
     await settled();
     const before = countLookups();

@@ -5,9 +5,14 @@ import { parseUserIdAddress } from '#node/formats/crypto/openpgp/user-id-address
 
 describe('the address in a user ID', () => {
   it('is in angle brackets, or is the whole ID', () => {
-    const bob = ['Bob <bob@a.example>', 'Bob (work) <bob@a.example>', '<bob@a.example>', 'bob@a.example'];
-    const noted = ['Bob <bob@a.example> (old key)', 'Bob <bob@a.example> ', ' bob@a.example '];
-    for (const userId of [...bob, ...noted])
+    const usualForms = [
+      'Bob <bob@a.example>',
+      'Bob (work) <bob@a.example>',
+      '<bob@a.example>',
+      'bob@a.example',
+    ];
+    const withExtraText = ['Bob <bob@a.example> (old key)', 'Bob <bob@a.example> ', ' bob@a.example '];
+    for (const userId of [...usualForms, ...withExtraText])
       assert.equal(parseUserIdAddress(userId), 'bob@a.example', userId);
   });
 

@@ -14,7 +14,7 @@ it('a damaged CertRep is invalid, or says exactly what the CA signed', async () 
   const { certificate, key } = root();
   const transaction = createTransaction(certificate.spki);
   const envelope = Buffer.from('the encrypted certificate');
-  const text = (type: string, value: string) => sequence(oid(type), set(printableString(value)));
+  const textAttribute = (type: string, value: string) => sequence(oid(type), set(printableString(value)));
   const response = await signOpaque(toOctets(envelope), {
     certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },
@@ -23,9 +23,9 @@ it('a damaged CertRep is invalid, or says exactly what the CA signed', async () 
     otherCertificates: [],
     encryptionCertificate: null,
     attributes: [
-      text(SCEP_OID.messageType, '3'),
-      text(SCEP_OID.pkiStatus, '0'),
-      text(SCEP_OID.transactionId, transaction.id),
+      textAttribute(SCEP_OID.messageType, '3'),
+      textAttribute(SCEP_OID.pkiStatus, '0'),
+      textAttribute(SCEP_OID.transactionId, transaction.id),
       sequence(oid(SCEP_OID.recipientNonce), set(octetString(transaction.nonce))),
     ],
   });
@@ -37,8 +37,8 @@ it('a damaged CertRep is invalid, or says exactly what the CA signed', async () 
     corpus: [genuine],
     tokens: [Buffer.of(0x13, 1, 0x32), Buffer.of(0x13, 1, 0x33), Buffer.of(0x30, 0x80), Buffer.of(0, 0)],
     feed(input) {
-      const read = readCertRep(input, transaction, [certificate]);
-      if (read.status !== 'invalid') assert.deepEqual(read, { status: 'success', envelope });
+      const result = readCertRep(input, transaction, [certificate]);
+      if (result.status !== 'invalid') assert.deepEqual(result, { status: 'success', envelope });
     },
   });
 });

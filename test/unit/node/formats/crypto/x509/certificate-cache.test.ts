@@ -7,12 +7,12 @@ import { root } from '#test/support/node/formats/crypto/x509/build-certificate.t
 describe('the certificates of a thousand recipients', () => {
   it('are parsed once for two messages', () => {
     const { der } = root().certificate;
-    const all = Array.from({ length: 1000 }, (_, n) => {
+    const encodings = Array.from({ length: 1000 }, (_, n) => {
       const another = Buffer.from(der);
       another.writeUInt16BE(n, der.length - 2); // Changes the signature, which parsing does not check.
       return another;
     });
-    const first = all.map(readCertificateCached);
-    assert.ok(all.every((der, n) => readCertificateCached(der) === first[n]));
+    const firstResults = encodings.map(readCertificateCached);
+    assert.ok(encodings.every((der, n) => readCertificateCached(der) === firstResults[n]));
   });
 });

@@ -72,7 +72,7 @@ it('replaces a repeated subject that the sender has left outside their own encry
 });
 
 it('lets a rule divert a portal reply unencrypted only to an address of the organisation', async () => {
-  async function causes(deliverTo: string) {
+  async function listQuarantineReasons(deliverTo: string) {
     using pipeline = new CheckedPipeline();
     const passes = [{ deliverTo, actions: [{ do: 'nothing' }] }];
     const decided = await pipeline.decide({
@@ -82,8 +82,8 @@ it('lets a rule divert a portal reply unencrypted only to an address of the orga
     });
     return (await pipeline.protect(decided)).quarantined.map(({ reason }) => reason);
   }
-  assert.deepEqual(await causes('review@example.org'), []);
-  assert.deepEqual(await causes('review@vault.example'), ['below-floor-conversation']);
+  assert.deepEqual(await listQuarantineReasons('review@example.org'), []);
+  assert.deepEqual(await listQuarantineReasons('review@vault.example'), ['below-floor-conversation']);
 });
 
 describe('an encrypted copy', () => {
@@ -140,7 +140,7 @@ describe('an encrypted copy', () => {
     assert.equal(await passesCheck(encryptWith('smime'), pgpMime(`${SECRET}\n`, sessionKey)), false);
   });
 
-  it('is no PDF carrier just because the original has a PDF attached', async () => {
+  it('does not pass as an encrypted PDF just because the original has a PDF attached', async () => {
     const original = withFile('application/pdf', '%PDF-').replace(SUBJECT, 'Hello');
     assert.equal(await passesCheck(encryptWith('pdf'), withText(original)), false);
   });

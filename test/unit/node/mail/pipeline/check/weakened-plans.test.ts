@@ -97,7 +97,7 @@ describe('an unencrypted plan', () => {
 });
 
 describe('a plan', () => {
-  const reasons = async (...args: Parameters<typeof run>): Promise<string[]> => {
+  const listQuarantineReasons = async (...args: Parameters<typeof run>): Promise<string[]> => {
     const { queued, quarantine } = await run(...args);
     assert.deepEqual(queued, []);
     return quarantine.map(({ reason }) => reason);
@@ -105,35 +105,43 @@ describe('a plan', () => {
 
   it('is quarantined if it no longer hides the subject', async () => {
     const scenario = { to: [BOB], passes: [{ actions: [encrypt({ headers: 'hidden' })] }] };
-    const show = (decided: Decided): Decided =>
+    const showSubject = (decided: Decided): Decided =>
       withCopies(decided, ({ protection }) => ({ protection: { ...protection, headers: 'copied' } }));
-    assert.deepEqual(await reasons(scenario, show), ['below-floor-rule']);
+    assert.deepEqual(await listQuarantineReasons(scenario, showSubject), ['below-floor-rule']);
   });
 
   it('is quarantined if it has gained a destination', async () => {
-    const add = (decided: Decided): Decided =>
+    const addDestination = (decided: Decided): Decided =>
       withPlan(decided, ({ copies }) => ({ copies: [...copies, { ...copies[0]!, deliverTo: NOBODY }] }));
-    assert.deepEqual(await reasons({ to: [BOB], passes: ENCRYPTS }, add), ['below-floor-rule']);
+    assert.deepEqual(await listQuarantineReasons({ to: [BOB], passes: ENCRYPTS }, addDestination), [
+      'below-floor-rule',
+    ]);
   });
 
   it('is quarantined if it has no floor', async () => {
-    const forget = (decided: Decided): Decided => ({
+    const removeFloors = (decided: Decided): Decided => ({
       ...decided,
       mail: { ...decided.mail, floors: new Map() },
     });
-    assert.deepEqual(await reasons({ to: [BOB], passes: ENCRYPTS }, forget), ['below-floor-unknown']);
+    assert.deepEqual(await listQuarantineReasons({ to: [BOB], passes: ENCRYPTS }, removeFloors), [
+      'below-floor-unknown',
+    ]);
   });
 
   it('is not also bounced once it is quarantined', async () => {
     const end = { kind: 'back-to-sender', failure: 'no-rule-matches', text: '' } as const;
     const bounce = (decided: Decided): Decided => withPlan(removeEncryption(decided), () => ({ end }));
-    assert.deepEqual(await reasons({ to: [BOB], passes: ENCRYPTS }, bounce), ['below-floor-rule']);
+    assert.deepEqual(await listQuarantineReasons({ to: [BOB], passes: ENCRYPTS }, bounce), [
+      'below-floor-rule',
+    ]);
   });
 
   it('sends no keys once it is quarantined', async () => {
     const addKeys = (decided: Decided): Decided =>
       withPlan(removeEncryption(decided), () => ({ keysApart: ['smime'] }));
-    assert.deepEqual(await reasons({ to: [BOB], passes: ENCRYPTS }, addKeys), ['below-floor-rule']);
+    assert.deepEqual(await listQuarantineReasons({ to: [BOB], passes: ENCRYPTS }, addKeys), [
+      'below-floor-rule',
+    ]);
   });
 });
 
@@ -149,12 +157,12 @@ describe('the other recipients', () => {
       removeEncryption,
     );
     assert.deepEqual(
-      queued.map(({ to, text }) => [to, text.includes(SECRET)]),
+      queued.map(({ to, text }) => ({ to, isReadable: text.includes(SECRET) })),
       [
-        [[ARCHIVE], true],
-        [[NOBODY], true],
-        [[OTHER_BOB], false],
-        [[ALICE], false],
+        { to: [ARCHIVE], isReadable: true },
+        { to: [NOBODY], isReadable: true },
+        { to: [OTHER_BOB], isReadable: false },
+        { to: [ALICE], isReadable: false },
       ],
     );
     assert.deepEqual(
@@ -162,11 +170,11 @@ describe('the other recipients', () => {
       [[BOB]],
     );
     assert.deepEqual(
-      result.recipients.map(({ end, copies }) => [end, copies.length]),
+      result.recipients.map(({ end, copies }) => ({ end, copyCount: copies.length })),
       [
-        ['hold', 0],
-        ['delivered', 2],
-        ['delivered', 2],
+        { end: 'hold', copyCount: 0 },
+        { end: 'delivered', copyCount: 2 },
+        { end: 'delivered', copyCount: 2 },
       ],
     );
     assert.match(queued.at(-1)!.text, /bob@partner\.example\s[^@]*quarantine/);
@@ -192,7 +200,7 @@ describe('a handover', () => {
     const { queued, quarantine } = await pipeline.enqueue(resumed.mail);
     return {
       queued: queued.flatMap(({ to }) => to),
-      quarantine: quarantine.map(({ recipients, reason }) => [recipients, reason]),
+      quarantine: quarantine.map(({ recipients, reason }) => ({ recipients, reason })),
     };
   }
 
@@ -202,7 +210,7 @@ describe('a handover', () => {
     const outcome = await firstRun(pipeline, removeEncryption(decided));
     assert.deepEqual(await resume(decided, outcome), {
       queued: [OTHER_BOB],
-      quarantine: [[[BOB], 'below-floor-rule']],
+      quarantine: [{ recipients: [BOB], reason: 'below-floor-rule' }],
     });
   });
 
@@ -223,7 +231,7 @@ describe('a handover', () => {
     const unbound = { ...outcome, recipients: [{ ...outcome.recipients[0]!, plan: plan! }] };
     assert.deepEqual(await resume(decided, unbound), {
       queued: [],
-      quarantine: [[[BOB], 'below-floor-rule']],
+      quarantine: [{ recipients: [BOB], reason: 'below-floor-rule' }],
     });
   });
 });

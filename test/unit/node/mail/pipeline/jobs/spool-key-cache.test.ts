@@ -18,28 +18,31 @@ import { until } from '#test/support/gateway/until.ts';
 const pair = newBoxKey();
 const privateKey = importBoxPrivateKey(pair.privateKey);
 
-function createCountingCache(keptMs?: number) {
-  let questions = 0;
+/** A position in a box that lies behind its ephemeral public key. */
+const TAMPERED_OFFSET = 60;
+
+function createCountingCache(lifetimeMs?: number) {
+  let callCount = 0;
   const open = createSpoolKeyCache(
     {
       async sealedKeySecret({ box }) {
-        questions += 1;
+        callCount += 1;
         const { shared, recipient } = deriveBoxSecret(privateKey, box);
         return { shared: Uint8Array.from(shared), recipient };
       },
     },
-    keptMs,
+    lifetimeMs,
   );
-  return { open, questions: () => questions };
+  return { open, countCalls: () => callCount };
 }
 
 describe('the keys of spooled messages', () => {
   it('are unsealed with one call for all that were sealed together', async () => {
-    const { open, questions } = createCountingCache();
+    const { open, countCalls } = createCountingCache();
     const keys = Array.from({ length: 20 }, () => randomBytes(32));
     const boxes = keys.map((key) => sealToPublicKey(pair.publicKey, key));
     assert.deepEqual(await Promise.all(boxes.map(open)), keys);
-    assert.equal(questions(), 1);
+    assert.equal(countCalls(), 1);
   });
 
   it('stay sealed if the box was modified or is for another recipient', async () => {
@@ -47,7 +50,7 @@ describe('the keys of spooled messages', () => {
     const box = sealToPublicKey(pair.publicKey, randomBytes(32));
     await open(box);
     const changed = Buffer.from(box);
-    changed[60] = (changed[60] as number) ^ 1;
+    changed[TAMPERED_OFFSET] = (changed[TAMPERED_OFFSET] as number) ^ 1;
     await assert.rejects(open(changed));
     await assert.rejects(open(sealToPublicKey(newBoxKey().publicKey, randomBytes(32))));
     await assert.rejects(open(box.subarray(0, 20)));
@@ -66,13 +69,13 @@ describe('the keys of spooled messages', () => {
       },
     });
     const key = randomBytes(32);
-    const [first, second, whole] = [1, 2, 3].map(() => sealToPublicKey(pair.publicKey, key)) as [
+    const [first, second, intact] = [1, 2, 3].map(() => sealToPublicKey(pair.publicKey, key)) as [
       Buffer,
       Buffer,
       Buffer,
     ];
-    for (const box of [first, second]) box[60] = (box[60] as number) ^ 1;
-    const results = await Promise.allSettled([first, second, whole, whole].map(open));
+    for (const box of [first, second]) box[TAMPERED_OFFSET] = (box[TAMPERED_OFFSET] as number) ^ 1;
+    const results = await Promise.allSettled([first, second, intact, intact].map(open));
     assert.deepEqual(
       results.map(({ status }) => status),
       ['rejected', 'rejected', 'fulfilled', 'fulfilled'],
@@ -96,14 +99,14 @@ describe('the keys of spooled messages', () => {
   });
 
   it('are requested again after the cached result is evicted', async () => {
-    const { open, questions } = createCountingCache(1);
+    const { open, countCalls } = createCountingCache(1);
     const key = randomBytes(32);
     const box = sealToPublicKey(pair.publicKey, key);
     assert.deepEqual(await open(box), key);
     await until(
-      async () => (await open(box)).length === 32 && questions() > 1,
+      async () => (await open(box)).length === 32 && countCalls() > 1,
       5000,
-      () => 'never asked again',
+      () => 'the secret was not requested again',
     );
     assert.deepEqual(await open(box), key);
   });

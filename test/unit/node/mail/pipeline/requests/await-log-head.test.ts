@@ -34,7 +34,7 @@ describe('a message that was accepted after a change', () => {
     await waiting;
   });
 
-  it('costs no call once they have that change', async () => {
+  it('does not wait if the read models already have that change', async () => {
     const { ports, awaited } = portsWith(async () => ({ position: 9n }));
     await awaitLogHead(ports, logHead(7));
     assert.deepEqual(awaited, []);

@@ -96,6 +96,7 @@ const models = {
   directory,
 } as unknown as ReadModels;
 
+/** The sorted key IDs, followed by "unconfirmed" if the delivery history is incomplete. */
 async function readKeys(
   address: string,
   deliveries: Deliveries['deliveries'] = [],
@@ -106,7 +107,9 @@ async function readKeys(
     { models, findDeliveries },
     { address, ciphertext: '' },
   );
-  return [...decryptOpenPgp.map(({ keyId }) => keyId).sort(), ...(isUnconfirmed ? ['?'] : [])].join(' ');
+  return [...decryptOpenPgp.map(({ keyId }) => keyId).sort(), ...(isUnconfirmed ? ['unconfirmed'] : [])].join(
+    ' ',
+  );
 }
 
 describe('the keys for an old message', () => {
@@ -124,7 +127,7 @@ describe('the keys for an old message', () => {
     for (const recipient of ['anna+lab@example.org', maidenName])
       assert.equal(await readKeys(anna, [{ recipient, atMs: 1 }]), 'anna domain maiden');
     assert.equal(await readKeys(anna, [{ recipient: carol, atMs: 1 }]), 'anna maiden');
-    assert.equal(await readKeys(anna, [], false), 'anna maiden ?');
+    assert.equal(await readKeys(anna, [], false), 'anna maiden unconfirmed');
   });
 
   it('include an assigned key, even if someone else has its address now', async () => {

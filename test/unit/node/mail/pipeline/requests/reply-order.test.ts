@@ -83,7 +83,7 @@ it('waits only briefly for other gateways', async () => {
 
 it('defers a message that contains the subject of one in the spool, but not the rest of a mailing', async () => {
   async function mustWait(
-    first: string,
+    originalSubject: string,
     text: string,
     sender = 'ann@a',
     recipient = 'gp@b',
@@ -93,7 +93,7 @@ it('defers a message that contains the subject of one in the spool, but not the 
     order.enter(reply);
     order.identify(reply, { ...identity('<reply@a>'), subject: { text, sender, recipients: [recipient] } });
     const reason = order.reasonToWaitForSubject(reply, listCandidates([text])!);
-    const subject = { text: first, sender: 'ann@a', recipients: ['gp@b'] };
+    const subject = { text: originalSubject, sender: 'ann@a', recipients: ['gp@b'] };
     order.identify(original, { ...identity('<original@a>'), subject });
     return (await reason) !== null;
   }

@@ -20,7 +20,7 @@ import {
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
-const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-wish-')));
+const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-release-')));
 after(() => rmSync(layout.root, { recursive: true, force: true }));
 
 it('bounces a message, or processes it after all if that is requested later', async () => {

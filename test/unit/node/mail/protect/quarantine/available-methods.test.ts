@@ -5,25 +5,25 @@ import { it } from 'node:test';
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { createMethodFinder } from '#node/mail/protect/quarantine/release-watcher.ts';
 
-const methods = (reason: string, sms?: string) =>
+const findMethods = (reason: string, sms?: string) =>
   createMethodFinder({ webmail: { hasServers: () => true } } as never, async () => ({
     recipients: [{ webmail: { unavailableReason: '' }, sms }],
   }))('bob@partner.example', parseQuarantineReason(reason), { sender: 'alice@example.org', heldAtMs: 0 });
 
 it('counts webmail only once the SMS that a message waits for is possible', async () => {
-  assert.deepEqual(await methods('phone-number-missing', 'no-number'), []);
-  assert.deepEqual(await methods('sms-unavailable'), []);
-  assert.deepEqual(await methods('phone-number-missing', 'possible'), ['webmail']);
-  assert.deepEqual(await methods('recipient-key-missing'), ['webmail']);
+  assert.deepEqual(await findMethods('phone-number-missing', 'no-number'), []);
+  assert.deepEqual(await findMethods('sms-unavailable'), []);
+  assert.deepEqual(await findMethods('phone-number-missing', 'possible'), ['webmail']);
+  assert.deepEqual(await findMethods('recipient-key-missing'), ['webmail']);
 });
 
 it('counts only S/MIME for a recipient with a strict profile', async () => {
-  const withKeys = (keys: object) =>
+  const findMethodsWithKeys = (keys: object) =>
     createMethodFinder({ webmail: { hasServers: () => true } } as never, async () => ({
       recipients: [
         { exactProfile: 'edi-energy', webmail: { unavailableReason: '' }, openPgpKey: {}, ...keys },
       ],
     }))('bob@partner.example', 'recipient-key-missing', { sender: 'alice@example.org', heldAtMs: 0 });
-  assert.deepEqual(await withKeys({}), []);
-  assert.deepEqual(await withKeys({ certificate: {} }), ['smime']);
+  assert.deepEqual(await findMethodsWithKeys({}), []);
+  assert.deepEqual(await findMethodsWithKeys({ certificate: {} }), ['smime']);
 });

@@ -34,10 +34,10 @@ describe('a preview', () => {
       multipart('alternative', '\nharmless', `Content-Type: text/html\n\n${html}`),
     );
     assert.deepEqual(
-      parts.map(({ kind, text }) => [kind, text]),
+      parts.map(({ kind, text }) => ({ kind, text })),
       [
-        ['text', 'harmless'],
-        ['html', 'Grüße bank.example\ndiagnosis\n\n<https://evil.example/>'],
+        { kind: 'text', text: 'harmless' },
+        { kind: 'html', text: 'Grüße bank.example\ndiagnosis\n\n<https://evil.example/>' },
       ],
     );
   });
@@ -47,11 +47,11 @@ describe('a preview', () => {
     const signature = 'Content-Type: application/pgp-signature\n\nsignature';
     const { parts } = await preview(multipart('signed', multipart('mixed', '\nouter', attached), signature));
     assert.deepEqual(
-      parts.map(({ kind, depth, name, text }) => [kind, depth, name, text]),
+      parts.map(({ kind, depth, name, text }) => ({ kind, depth, name, text })),
       [
-        ['text', 0, '', 'outer'],
-        ['message', 0, '', 'Subject: inner'],
-        ['attachment', 1, 'a.bin', 'inside'],
+        { kind: 'text', depth: 0, name: '', text: 'outer' },
+        { kind: 'message', depth: 0, name: '', text: 'Subject: inner' },
+        { kind: 'attachment', depth: 1, name: 'a.bin', text: 'inside' },
       ],
     );
   });
@@ -95,10 +95,10 @@ describe('a preview', () => {
       Promise.reject(new Error('cannot start')),
     );
     assert.deepEqual(
-      parts.map(({ text, unreadable }) => [text, unreadable]),
+      parts.map(({ text, unreadable }) => ({ text, unreadable })),
       [
-        ['hello', []],
-        ['', ['skipped']],
+        { text: 'hello', unreadable: [] },
+        { text: '', unreadable: ['skipped'] },
       ],
     );
   });

@@ -16,7 +16,8 @@ interface Step {
 const ACCEPTED_AT_MS = 1000;
 const SPOOL_ID = newSpoolId('a', 1, ACCEPTED_AT_MS);
 const OTTO = 'otto@mail.partner.example';
-const HUNDRED = Array.from({ length: 100 }, (_, index) => `reader-${index}@list.example`);
+/** As many as the record of an action lists, so it may have omitted others. */
+const TRUNCATED_RECIPIENTS = Array.from({ length: 100 }, (_, index) => `reader-${index}@list.example`);
 
 const onMessage = (
   type: string,
@@ -92,15 +93,21 @@ it('dates an invitation by its queue entry', async () => {
 
 it('holds the rest of a message if the record of an action omits recipients', async () => {
   for (const type of ['QueuedMailStopped', 'QueuedMailDeleted', 'QueuedMailReturned', 'HeldMailDropped']) {
-    assert.equal(await isHeld([onMessage(type, HUNDRED)]), true);
-    assert.equal(await isHeld([onMessage(type, HUNDRED)], { kind: 'dsn' }), false);
-    assert.equal(await isHeld([onMessage(type, HUNDRED.slice(1))]), false);
-    assert.equal(await isHeld([onMessage(type, HUNDRED), onMessage('QueuedMailRetried', HUNDRED)]), false);
+    assert.equal(await isHeld([onMessage(type, TRUNCATED_RECIPIENTS)]), true);
+    assert.equal(await isHeld([onMessage(type, TRUNCATED_RECIPIENTS)], { kind: 'dsn' }), false);
+    assert.equal(await isHeld([onMessage(type, TRUNCATED_RECIPIENTS.slice(1))]), false);
+    assert.equal(
+      await isHeld([
+        onMessage(type, TRUNCATED_RECIPIENTS),
+        onMessage('QueuedMailRetried', TRUNCATED_RECIPIENTS),
+      ]),
+      false,
+    );
   }
-  assert.equal(await isHeld([onMessage('HeldMailPreviewed', HUNDRED)]), false);
+  assert.equal(await isHeld([onMessage('HeldMailPreviewed', TRUNCATED_RECIPIENTS)]), false);
 });
 
-it('keeps the message and a notice to its recipient apart', async () => {
+it('does not apply an action on a notice to the message for the same recipient', async () => {
   const notice = buildQueueId(SPOOL_ID, 2, [OTTO, 'notice']);
   assert.equal(await isHeld([onDomain('stop'), onMessage('QueuedMailRetried', [OTTO], notice)]), true);
   assert.equal(await isHeld([onMessage('QueuedMailStopped', [OTTO], notice)]), false);

@@ -69,16 +69,19 @@ describe('a message from a cloud', () => {
       { peers: [peer], isUnverified },
       'gate.example',
     );
-  const id = `X-MS-Exchange-CrossTenant-Id: ${TENANT.toUpperCase()}`;
-  const internal = 'X-MS-Exchange-CrossTenant-AuthAs: Internal';
+  const tenantField = `X-MS-Exchange-CrossTenant-Id: ${TENANT.toUpperCase()}`;
+  const internalField = 'X-MS-Exchange-CrossTenant-AuthAs: Internal';
 
   it('is attributed to the tenant by its ID, and to one of its users only if the cloud says so', () => {
-    assert.deepEqual(identifyTenant(contoso, [id, internal]).origin, { server: 'contoso', by: 'tenant' });
-    assert.equal(identifyTenant(contoso, [id]).origin?.by, 'stranger');
-    assert.equal(identifyTenant(contoso, [id, internal, internal]).origin?.by, 'stranger');
-    assert.equal(identifyTenant(contoso, [id, id, internal]).origin, null);
-    assert.equal(identifyTenant(contoso, [internal]).origin, null);
-    assert.equal(identifyTenant(contoso, [id.replace('A', 'B'), internal]).origin, null);
+    assert.deepEqual(identifyTenant(contoso, [tenantField, internalField]).origin, {
+      server: 'contoso',
+      by: 'tenant',
+    });
+    assert.equal(identifyTenant(contoso, [tenantField]).origin?.by, 'stranger');
+    assert.equal(identifyTenant(contoso, [tenantField, internalField, internalField]).origin?.by, 'stranger');
+    assert.equal(identifyTenant(contoso, [tenantField, tenantField, internalField]).origin, null);
+    assert.equal(identifyTenant(contoso, [internalField]).origin, null);
+    assert.equal(identifyTenant(contoso, [tenantField.replace('A', 'B'), internalField]).origin, null);
   });
 
   it('is attributed to the customer by a valid secret, which is then removed', () => {
@@ -97,7 +100,7 @@ describe('a message from a cloud', () => {
 
   it('is in a loop if it has passed through the gateway too often', () => {
     const received = 'Received: from a.example (a.example)\r\n\tby gate.example with ESMTPS id 1; today';
-    assert.equal(identifyTenant(contoso, [id, ...Array(3).fill(received)]).isLoop, false);
-    assert.equal(identifyTenant(contoso, [id, ...Array(7).fill(received)]).isLoop, true);
+    assert.equal(identifyTenant(contoso, [tenantField, ...Array(3).fill(received)]).isLoop, false);
+    assert.equal(identifyTenant(contoso, [tenantField, ...Array(7).fill(received)]).isLoop, true);
   });
 });

@@ -15,24 +15,24 @@ describe('replies that arrive while a checkpoint is being written', () => {
       new Promise((end) =>
         writes.push({ marked: recipients.filter(({ state }) => state !== 'waiting').length, end }),
       );
-    const mark = createAttemptCheckpointer({ put }, () => 0);
+    const checkpoint = createAttemptCheckpointer({ put }, () => 0);
     const recipients = Array.from({ length: 50 }, (_, n) => `r@outside-${n}.example`);
     const attempt = newAttempt(newCopy({ recipients }, 0).header, null, 1000);
     let resolvedCount = 0;
     const recordReply = (index: number): void => {
       recordResult(attempt, index, localResult('refused', '5.1.1', 'unknown'));
-      void mark(attempt).then(() => resolvedCount++);
+      void checkpoint(attempt).then(() => resolvedCount++);
     };
-    const resolvedAfter = async (write: number): Promise<number> => {
+    const countResolvedAfterWrite = async (write: number): Promise<number> => {
       writes[write]?.end();
       await nextTurn();
       return resolvedCount;
     };
     for (let index = 0; index < 48; index++) recordReply(index);
-    assert.equal(await resolvedAfter(0), 1);
+    assert.equal(await countResolvedAfterWrite(0), 1);
     recordReply(48);
-    assert.equal(await resolvedAfter(1), 48);
-    assert.equal(await resolvedAfter(2), 49);
+    assert.equal(await countResolvedAfterWrite(1), 48);
+    assert.equal(await countResolvedAfterWrite(2), 49);
     recordReply(49);
     assert.deepEqual(
       writes.map(({ marked }) => marked),

@@ -41,7 +41,7 @@ describe('access tokens', () => {
     assert.equal(await getToken(ACCOUNT), 'token-2');
   });
 
-  it('serve until they expire if the provider is down, which is not asked again at once', async () => {
+  it('are used until they expire while the provider is down, and requests to it are throttled', async () => {
     const { state, getToken } = createProvider();
     await getToken(ACCOUNT);
     state.isDown = true;

@@ -63,20 +63,22 @@ describe('the queue state journal', () => {
         envelope: { sender: null, recipients: [{ address: 'mia@client.example' }] } as never,
         ...more,
       });
-      const waits = header('for-second', {
+      const waitingHeader = header('for-second', {
         webmail: { server: 'second', delivery: {}, headerBytes: 0, beside: ['for-first'] },
         // biome-ignore lint/suspicious/noThenProperty: the name in the stored header.
         then: [{ header: header('announcement'), mail: '' }],
       });
       const change = { nextAtMs: 0, held: false, delayNotified: false };
-      await journal.put(toFinalState(newAttempt(waits, null, 1), change));
+      await journal.put(toFinalState(newAttempt(waitingHeader, null, 1), change));
       const others = Array.from({ length: 100_100 }, (_, n) => `mail-${n}`);
       await Promise.all(['for-first', 'announcement', ...others].map((id) => journal.markFinished(id)));
       await journal.markFinished('last');
       await journal.close();
       const reopened = await openStateJournal(layout, createProcessLog('test'), assert.fail);
-      const known = ['for-first', 'announcement', 'mail-0', 'last'].filter((id) => reopened.isFinished(id));
-      assert.deepEqual(known, ['for-first', 'announcement', 'last']);
+      const finished = ['for-first', 'announcement', 'mail-0', 'last'].filter((id) =>
+        reopened.isFinished(id),
+      );
+      assert.deepEqual(finished, ['for-first', 'announcement', 'last']);
       await reopened.close();
     } finally {
       rmSync(folder, { recursive: true, force: true });

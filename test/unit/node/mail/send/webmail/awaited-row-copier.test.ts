@@ -10,21 +10,21 @@ const buildRows = (poll: number) =>
 
 it('copies a row once while it is in progress, and a limited number at a time', async (t) => {
   const confirmations = Promise.withResolvers();
-  const from = { confirmAwaitedRow: () => confirmations.promise };
+  const source = { confirmAwaitedRow: () => confirmations.promise };
   const mergeRows = t.mock.fn(async () => ({ wanted: [] }));
   const copier = new AwaitedRowCopier();
-  async function poll(number: number): Promise<number> {
-    copier.copy(from, [{ mergeRows }], buildRows(number));
+  async function countMergesAfterPoll(number: number): Promise<number> {
+    copier.copy(source, [{ mergeRows }], buildRows(number));
     await nextTurn();
     return mergeRows.mock.callCount();
   }
 
-  assert.equal(await poll(1), 20);
-  assert.equal(await poll(1), 20);
-  for (const number of [2, 3]) await poll(number);
-  assert.equal(await poll(4), AWAITED_ROWS_MAX);
+  assert.equal(await countMergesAfterPoll(1), 20);
+  assert.equal(await countMergesAfterPoll(1), 20);
+  for (const number of [2, 3]) await countMergesAfterPoll(number);
+  assert.equal(await countMergesAfterPoll(4), AWAITED_ROWS_MAX);
 
   confirmations.reject(new Error('no answer in time'));
   await nextTurn();
-  assert.equal(await poll(5), AWAITED_ROWS_MAX + 20);
+  assert.equal(await countMergesAfterPoll(5), AWAITED_ROWS_MAX + 20);
 });

@@ -33,15 +33,15 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const RIGHTS = { roles: ['administrator'], permissions: [], organisation: null } as const;
-const ALL = ACCESS_RULES.allowedProcedures(RIGHTS);
-const NEEDED = { code: 'needs-consent' };
+const ALL_PROCEDURES = ACCESS_RULES.allowedProcedures(RIGHTS);
+const APPROVAL_NEEDED = { code: 'needs-consent' };
 
-let stage: RealParts;
+let gateway: RealParts;
 let services: ReturnType<typeof createServices>;
 const retried: string[] = [];
 
 /** This gateway's IDs begin with `here`, the other's with `there`. The `bad` ones are undeliverable. */
-function twoQueues(): QueueService {
+function createTwoQueues(): QueueService {
   const fakeQueue = (name: string) =>
     ({
       findCandidates: (location: string, input: string) =>
@@ -67,46 +67,46 @@ const createServices = ({ parts }: RealParts) => ({
   guard: createGuardService(parts),
   operators: createOperatorsService(parts),
   users: usersService(parts),
-  queue: withReleaseApproval(twoQueues(), parts),
+  queue: withReleaseApproval(createTwoQueues(), parts),
 });
 
 before(async () => {
-  stage = await realParts();
-  services = createServices(stage);
-  for (const id of ['admin', 'anna']) await stage.addOperator(id, 'administrator');
+  gateway = await realParts();
+  services = createServices(gateway);
+  for (const id of ['admin', 'anna']) await gateway.addOperator(id, 'administrator');
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
-function call(who: string, name: string, input: object, procedures = ALL): Promise<unknown> {
+function call(operator: string, name: string, input: object, procedures = ALL_PROCEDURES): Promise<unknown> {
   const caller = {
-    ...stage.asActor(who),
+    ...gateway.asActor(operator),
     procedures,
     areas: ACCESS_RULES.changeableAreas(RIGHTS),
     organisation: null,
   };
-  const context = { caller, services, access: ACCESS_RULES, log: stage.parts.log };
+  const context = { caller, services, access: ACCESS_RULES, log: gateway.parts.log };
   const procedure = ACCESS_RULES.procedures.find((item) => item.name === name)!;
   return procedure.call(context, name === 'approvals.carryOut' ? input : { ...input, reason: 'a test' });
 }
-const requests = () =>
+const listRequests = () =>
   services.approvals.list({ actor: 'operator/otto', permittedActions: [], canViewAll: true });
-const alerts = async (): Promise<string> =>
-  (await createAccessAlertSource(stage.parts, ACCESS_RULES)(Date.now()))
+const readAlertText = async (): Promise<string> =>
+  (await createAccessAlertSource(gateway.parts, ACCESS_RULES)(Date.now()))
     .map(({ sentence }) => sentence)
     .join('\n');
 async function approveNewest(): Promise<void> {
-  await call('otto', 'approvals.decide', { id: (await requests())[0]?.id, decision: 'approve' });
+  await call('otto', 'approvals.decide', { id: (await listRequests())[0]?.id, decision: 'approve' });
 }
 
 it('lets a retry release an undeliverable message only for callers who may release it alone', async () => {
   async function expectQuarantineKept(procedures: ReadonlySet<string>): Promise<void> {
     retried.length = 0;
-    for (const gateway of ['here', 'there']) {
+    for (const prefix of ['here', 'there']) {
       await assert.rejects(
-        call('anna', 'queue.retry', { queueId: `${gateway}-b` }, procedures),
+        call('anna', 'queue.retry', { queueId: `${prefix}-b` }, procedures),
         /is in quarantine/,
       );
-      const queueIds = [`${gateway}-bad`, `${gateway}-on-hold`];
+      const queueIds = [`${prefix}-bad`, `${prefix}-on-hold`];
       await call('anna', 'queue.actOnQueued', { act: 'retry', queueIds }, procedures);
     }
     assert.deepEqual(retried, ['here-on-hold', 'there-on-hold']);
@@ -115,18 +115,18 @@ it('lets a retry release an undeliverable message only for callers who may relea
   assert.deepEqual(retried, ['there-bad']);
   await expectQuarantineKept(new Set(['queue.retry', 'queue.actOnQueued']));
   await call('anna', 'approvals.setPolicy', { acts: ['release-held-mail'] });
-  await expectQuarantineKept(ALL);
+  await expectQuarantineKept(ALL_PROCEDURES);
 });
 
 it('leaves an approval used after a rejected action if restoring it would raise the log format', async () => {
   const release = () =>
-    withApproval(stage.parts, { kind: 'release-held-mail', about: {} }, stage.asActor('anna'), () =>
+    withApproval(gateway.parts, { kind: 'release-held-mail', about: {} }, gateway.asActor('anna'), () =>
       Promise.reject(new AdminRefusal('unknown', quotedText('gone'))),
     );
-  await assert.rejects(release(), NEEDED);
+  await assert.rejects(release(), APPROVAL_NEEDED);
   await approveNewest();
   await assert.rejects(release(), /gone/);
-  assert.equal((await requests())[0]?.state, 'used');
+  assert.equal((await listRequests())[0]?.state, 'used');
 });
 
 it('does not count an administrator who still has an initial password as the second one', async () => {
@@ -134,10 +134,10 @@ it('does not count an administrator who still has an initial password as the sec
   await assert.rejects(protect(), /needs two administrators/);
   await call('anna', 'operators.create', { id: 'otto', name: '', roles: ['administrator'] });
   await assert.rejects(protect(), /needs two administrators/);
-  const { passwordHash } = stage.parts.models.operators.get('otto')!;
+  const { passwordHash } = gateway.parts.models.operators.get('otto')!;
   await services.operators.setPassword(
     { id: 'otto', passwordHash, mustChange: false },
-    stage.asActor('otto'),
+    gateway.asActor('otto'),
   );
   await protect();
 });
@@ -146,16 +146,16 @@ it("takes a recipient's key out of use at once, and raises the alert", async () 
   const validity = { notBefore: Date.now() - DAY_MS, notAfter: Date.now() + DAY_MS };
   const { certificate } = makeCertificate({ mail: ['bob@partner.example'], ...validity });
   const file = { fileName: 'bob.der', bytes: certificate.der, password: '' };
-  await services.certificates.import(file, stage.asActor('cli'));
+  await services.certificates.import(file, gateway.asActor('cli'));
   const id = `smime/${certificate.sha256}`;
 
   const unknown = { id: `smime/${'0'.repeat(64)}`, trust: 'distrusted' };
   await assert.rejects(call('anna', 'certificates.setTrust', unknown));
-  assert.doesNotMatch(await alerts(), /out of use/);
+  assert.doesNotMatch(await readAlertText(), /out of use/);
 
   await call('anna', 'certificates.setTrust', { id, trust: 'distrusted' });
-  assert.match(await alerts(), /^anna took a key, .* may now be sent unencrypted/);
-  const [row] = await requests();
+  assert.match(await readAlertText(), /^anna took a key, .* may now be sent unencrypted/);
+  const [row] = await listRequests();
   assert.partialDeepStrictEqual(row, {
     act: 'stop-encryption',
     state: 'used',
@@ -164,18 +164,18 @@ it("takes a recipient's key out of use at once, and raises the alert", async () 
   });
   assert.match(row?.about.change ?? '', /Addresses: bob@partner\.example/);
   await call('anna', 'certificates.revoke', { id, why: 'keyCompromise' });
-  assert.match(await alerts(), /^anna took keys, .* 2 times/);
+  assert.match(await readAlertText(), /^anna took keys, .* 2 times/);
 });
 
-it('gives the approval back if the action is rejected, and raises no alert until it succeeds', async () => {
+it('restores the approval if the action is rejected, and raises no alert until it succeeds', async () => {
   const remove = () => call('anna', 'people.removeDomain', { domain: 'new.example' });
   await assert.rejects(remove(), /has to approve/);
   await approveNewest();
   await assert.rejects(remove(), /not one of your mail domains/);
-  assert.doesNotMatch(await alerts(), /used an approval from otto for “Change routes/);
-  await services.users.addDomain({ domain: 'new.example' }, stage.asActor('cli'));
+  assert.doesNotMatch(await readAlertText(), /used an approval from otto for “Change routes/);
+  await services.users.addDomain({ domain: 'new.example' }, gateway.asActor('cli'));
   await remove();
-  assert.match(await alerts(), /anna used an approval from otto for “Change routes/);
+  assert.match(await readAlertText(), /anna used an approval from otto for “Change routes/);
   await assert.rejects(remove(), /has to approve/);
 });
 
@@ -184,28 +184,28 @@ it('keeps the approval used if the action may have had an effect', async () => {
     timeout: () => Promise.reject(new AdminRefusal('unavailable', quotedText('failed'))),
     bug: () => Promise.reject(new Error('failed')),
     async halfway() {
-      await services.users.addDomain({ domain: 'half.example' }, stage.asActor('anna'));
+      await services.users.addDomain({ domain: 'half.example' }, gateway.asActor('anna'));
       throw new AdminRefusal('conflict', quotedText('failed'));
     },
   };
   for (const [name, run] of Object.entries(failures)) {
     const attempt = () =>
-      withApproval(stage.parts, { kind: 'change-keys', about: { name } }, stage.asActor('anna'), run);
-    await assert.rejects(attempt(), NEEDED);
+      withApproval(gateway.parts, { kind: 'change-keys', about: { name } }, gateway.asActor('anna'), run);
+    await assert.rejects(attempt(), APPROVAL_NEEDED);
     await approveNewest();
     await assert.rejects(attempt(), /failed/);
-    await assert.rejects(attempt(), NEEDED, name);
+    await assert.rejects(attempt(), APPROVAL_NEEDED, name);
   }
 });
 
 it('raises the alert for turning previews on, but not for an approved preview', async () => {
   async function requestAndApprove(procedure: string): Promise<string> {
     const action = { kind: 'preview-message', about: { procedure } } as const;
-    const attempt = () => withApproval(stage.parts, action, stage.asActor('anna'), async () => {});
-    await assert.rejects(attempt(), NEEDED);
+    const attempt = () => withApproval(gateway.parts, action, gateway.asActor('anna'), async () => {});
+    await assert.rejects(attempt(), APPROVAL_NEEDED);
     await approveNewest();
     await attempt();
-    return alerts();
+    return readAlertText();
   }
   assert.doesNotMatch(await requestAndApprove('queue.preview'), /Preview a quarantined message/);
   assert.match(await requestAndApprove('queue.setPreview'), /Preview a quarantined message/);
@@ -214,11 +214,14 @@ it('raises the alert for turning previews on, but not for an approved preview', 
 it('raises the alert when the local command line changes an operator or turns protection off', async () => {
   await call('cli', 'operators.create', { id: 'petra', name: '', roles: ['administrator'] });
   assert.match(
-    await alerts(),
+    await readAlertText(),
     /“Change operators, roles or sign-in” was performed on the gateway’s command line/,
   );
   await call('cli', 'approvals.setPolicy', { acts: [] });
-  assert.match(await alerts(), /“Turn off four-eyes approval” was performed on the gateway’s command line/);
+  assert.match(
+    await readAlertText(),
+    /“Turn off four-eyes approval” was performed on the gateway’s command line/,
+  );
 });
 
 it('lets only the requester apply an approved change that may be specific to one gateway of a cluster', async () => {
@@ -227,19 +230,19 @@ it('lets only the requester apply an approved change that may be specific to one
   async function requestAndApprove(kind: 'change-system' | 'change-keys'): Promise<string> {
     const stored = { procedure: 'any', input: '{}' };
     const request = withApproval(
-      stage.parts,
+      gateway.parts,
       { kind, about: {}, call: stored },
-      stage.asActor('anna'),
+      gateway.asActor('anna'),
       async () => {},
     );
-    await assert.rejects(request, NEEDED);
+    await assert.rejects(request, APPROVAL_NEEDED);
     await approveNewest();
-    return (await requests())[0]!.id;
+    return (await listRequests())[0]!.id;
   }
   const asApprover = (id: string) => services.guard.getApprovedCall(id, 'operator/otto', true);
   await assert.rejects(call('anna', 'people.addDomain', { domain }), /has to approve/);
   await approveNewest();
-  const mailFlow = (await requests())[0]!.id;
+  const mailFlow = (await listRequests())[0]!.id;
   const local = [mailFlow, await requestAndApprove('change-system')];
   const shared = await requestAndApprove('change-keys');
   for (const id of local) assert.equal((await asApprover(id)).requester, 'operator/anna');
@@ -261,11 +264,11 @@ it('lets only the requester apply an approved change that may be specific to one
     external: false,
   };
   await perform(
-    stage.parts,
+    gateway.parts,
     clusterDecider,
     CLUSTER_STREAM,
     { type: 'FormCluster', ...cluster },
-    stage.asActor('cli'),
+    gateway.asActor('cli'),
   );
   for (const id of local) {
     await assert.rejects(asApprover(id), /The requester must apply it/);
@@ -273,5 +276,5 @@ it('lets only the requester apply an approved change that may be specific to one
   }
   assert.equal((await asApprover(shared)).requester, 'operator/anna');
   await call('anna', 'approvals.carryOut', { id: mailFlow });
-  assert.ok(stage.parts.models.users.findDomain(`jo@${domain}`));
+  assert.ok(gateway.parts.models.users.findDomain(`jo@${domain}`));
 });

@@ -23,34 +23,34 @@ import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const HOUR_MS = 3_600_000;
-const NEEDED = { code: 'needs-consent' };
+const APPROVAL_NEEDED = { code: 'needs-consent' };
 
-let stage: RealParts;
+let gateway: RealParts;
 let policy: PolicyService;
 let approvals: ApprovalsService;
 
 before(async () => {
-  stage = await realParts();
-  policy = policyService(stage.parts, { run: () => assert.fail('nothing is tried here') });
-  approvals = createApprovalsService(stage.parts, ACCESS_RULES);
-  for (const id of ['paul', 'pia']) await stage.addOperator(id, 'policy-operator', 'network-operator');
+  gateway = await realParts();
+  policy = policyService(gateway.parts, { run: () => assert.fail('no draft is tested here') });
+  approvals = createApprovalsService(gateway.parts, ACCESS_RULES);
+  for (const id of ['paul', 'pia']) await gateway.addOperator(id, 'policy-operator', 'network-operator');
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
 const createRuleSet = (name: string): RuleSet => ({
   ...DEFAULT_RULE_SET,
   rules: [{ ...DEFAULT_RULE_SET.rules[0]!, name }],
 });
 const currentVersion = async () => ({ version: (await policy.state()).version });
-const draft = async (name: string) =>
-  policy.saveDraft({ book: createRuleSet(name), ...(await currentVersion()) }, stage.asActor('paul'));
-const publish = async () => policy.publish(await currentVersion(), stage.asActor('paul'));
+const saveDraft = async (name: string) =>
+  policy.saveDraft({ book: createRuleSet(name), ...(await currentVersion()) }, gateway.asActor('paul'));
+const publish = async () => policy.publish(await currentVersion(), gateway.asActor('paul'));
 const schedule = async (fromMs: number | null) =>
-  policy.schedule({ ...(await currentVersion()), fromMs }, stage.asActor('paul', 'new year'));
-async function names(): Promise<(string | undefined)[]> {
-  await awaitReadModels(stage.parts);
-  const { published, draft: saved } = await policy.state();
-  return [published?.book.rules[0]?.name, saved?.book.rules[0]?.name];
+  policy.schedule({ ...(await currentVersion()), fromMs }, gateway.asActor('paul', 'new year'));
+async function readRuleNames(): Promise<{ published: string | undefined; draft: string | undefined }> {
+  await awaitReadModels(gateway.parts);
+  const { published, draft } = await policy.state();
+  return { published: published?.book.rules[0]?.name, draft: draft?.book.rules[0]?.name };
 }
 async function approveNewest(): Promise<void> {
   const [row] = await approvals.list({
@@ -60,36 +60,36 @@ async function approveNewest(): Promise<void> {
   });
   await approvals.decide(
     { id: row!.id, decision: 'approve', permittedActions: APPROVABLE_ACTIONS },
-    stage.asActor('pia'),
+    gateway.asActor('pia'),
   );
 }
 
 describe('rules', () => {
   it('can be rolled back, which keeps the draft', async () => {
-    await draft('first');
+    await saveDraft('first');
     await publish();
     await assert.rejects(
-      policy.undo(await currentVersion(), stage.asActor('paul')),
+      policy.undo(await currentVersion(), gateway.asActor('paul')),
       /no earlier published rule set/,
     );
-    await draft('second');
+    await saveDraft('second');
     await publish();
-    await draft('third');
+    await saveDraft('third');
     assert.equal((await policy.before({}))?.rules[0]?.name, 'first');
-    await policy.undo(await currentVersion(), stage.asActor('paul'));
-    assert.deepEqual(await names(), ['first', 'third']);
+    await policy.undo(await currentVersion(), gateway.asActor('paul'));
+    assert.deepEqual(await readRuleNames(), { published: 'first', draft: 'third' });
   });
 
   it('are published at the scheduled time, once, unchanged, and in the name of the operator who scheduled them', async () => {
-    await assert.rejects(schedule(stage.parts.nowMs() - 1), /This time is in the past/);
-    await schedule(stage.parts.nowMs() + HOUR_MS);
-    await assert.rejects(draft('slipped in'), /scheduled for publication/);
-    await publishDueDrafts(stage.parts);
-    assert.deepEqual(await names(), ['first', 'third']);
-    stage.advance(HOUR_MS);
+    await assert.rejects(schedule(gateway.parts.nowMs() - 1), /This time is in the past/);
+    await schedule(gateway.parts.nowMs() + HOUR_MS);
+    await assert.rejects(saveDraft('slipped in'), /scheduled for publication/);
+    await publishDueDrafts(gateway.parts);
+    assert.deepEqual(await readRuleNames(), { published: 'first', draft: 'third' });
+    gateway.advance(HOUR_MS);
     const { version } = await currentVersion();
-    await Promise.all([publishDueDrafts(stage.parts), publishDueDrafts(stage.parts)]); // As two gateways would.
-    assert.deepEqual(await names(), ['third', undefined]);
+    await Promise.all([publishDueDrafts(gateway.parts), publishDueDrafts(gateway.parts)]); // As two gateways would.
+    assert.deepEqual(await readRuleNames(), { published: 'third', draft: undefined });
     const { published, version: versionAfter } = await policy.state();
     assert.equal(published?.by, 'operator/paul');
     assert.equal(published?.reason, 'new year');
@@ -97,27 +97,29 @@ describe('rules', () => {
   });
 
   it('remain a draft if the schedule is cancelled', async () => {
-    await draft('fourth');
-    await schedule(stage.parts.nowMs() + HOUR_MS);
+    await saveDraft('fourth');
+    await schedule(gateway.parts.nowMs() + HOUR_MS);
     await schedule(null);
-    stage.advance(2 * HOUR_MS);
-    await publishDueDrafts(stage.parts);
-    assert.deepEqual(await names(), ['third', 'fourth']);
+    gateway.advance(2 * HOUR_MS);
+    await publishDueDrafts(gateway.parts);
+    assert.deepEqual(await readRuleNames(), { published: 'third', draft: 'fourth' });
   });
 });
 
 describe('with four-eyes approval', () => {
-  before(() => approvals.setPolicy({ acts: ['publish-rules', 'release-held-mail'] }, stage.asActor('paul')));
+  before(() =>
+    approvals.setPolicy({ acts: ['publish-rules', 'release-held-mail'] }, gateway.asActor('paul')),
+  );
 
   it('no procedure lets one operator publish rules', async () => {
-    await assert.rejects(publish(), NEEDED);
-    await assert.rejects(schedule(stage.parts.nowMs() + HOUR_MS), NEEDED);
-    await assert.rejects(policy.undo(await currentVersion(), stage.asActor('paul')), NEEDED);
-    assert.deepEqual(await names(), ['third', 'fourth']);
+    await assert.rejects(publish(), APPROVAL_NEEDED);
+    await assert.rejects(schedule(gateway.parts.nowMs() + HOUR_MS), APPROVAL_NEEDED);
+    await assert.rejects(policy.undo(await currentVersion(), gateway.asActor('paul')), APPROVAL_NEEDED);
+    assert.deepEqual(await readRuleNames(), { published: 'third', draft: 'fourth' });
   });
 
   it('each request to publish shows the rules before and after', async () => {
-    await awaitReadModels(stage.parts);
+    await awaitReadModels(gateway.parts);
     const rows = await approvals.list({
       actor: 'operator/pia',
       permittedActions: ['publish-rules'],
@@ -130,15 +132,15 @@ describe('with four-eyes approval', () => {
   });
 
   it('an approval applies only to the draft that was reviewed', async () => {
-    await draft('fifth');
-    await assert.rejects(publish(), NEEDED);
+    await saveDraft('fifth');
+    await assert.rejects(publish(), APPROVAL_NEEDED);
     await approveNewest();
-    await draft('changed afterwards');
-    await assert.rejects(publish(), NEEDED);
+    await saveDraft('changed afterwards');
+    await assert.rejects(publish(), APPROVAL_NEEDED);
     await approveNewest();
-    const saving = draft('at the same moment').catch(() => {});
+    const saving = saveDraft('at the same moment').catch(() => {});
     await Promise.all([saving, publish().catch(() => {})]);
-    assert.notEqual((await names())[0], 'at the same moment');
+    assert.notEqual((await readRuleNames()).published, 'at the same moment');
   });
 
   it('requests are shown to those who could approve them', async () => {
@@ -148,38 +150,38 @@ describe('with four-eyes approval', () => {
   });
 
   it('one operator cannot admit a gateway while key exports need approval, but can admit a witness', async () => {
-    for (const id of ['carl', 'cora']) await stage.addOperator(id, 'ca-operator');
+    for (const id of ['carl', 'cora']) await gateway.addOperator(id, 'ca-operator');
     await approvals.setPolicy(
       { acts: ['export-private-key', 'publish-rules', 'release-held-mail'] },
-      stage.asActor('cli'),
+      gateway.asActor('cli'),
     );
     const cluster = { createToken: async () => assert.fail('the token is made') };
-    const port = clusterService({ ...stage.parts, cluster, peerProxy: {} } as never);
-    await assert.rejects(port.token({ role: 'voter' }, stage.asActor('paul')), NEEDED);
-    await assert.rejects(port.token({ role: 'witness' }, stage.asActor('paul')), /the token is made/);
+    const port = clusterService({ ...gateway.parts, cluster, peerProxy: {} } as never);
+    await assert.rejects(port.token({ role: 'voter' }, gateway.asActor('paul')), APPROVAL_NEEDED);
+    await assert.rejects(port.token({ role: 'witness' }, gateway.asActor('paul')), /the token is made/);
     await approveNewest();
-    await assert.rejects(port.token({ role: 'voter' }, stage.asActor('paul')), /the token is made/);
+    await assert.rejects(port.token({ role: 'voter' }, gateway.asActor('paul')), /the token is made/);
   });
 
   it('quarantined messages are released with one approval for exactly those messages, and bounced without one', async () => {
-    const done: string[] = [];
+    const performed: string[] = [];
     const acting: Pick<QueueService, 'act' | 'actOnMany'> = {
-      act: async ({ action, id }) => void done.push(`${action} ${id}`),
+      act: async ({ action, id }) => void performed.push(`${action} ${id}`),
       actOnMany: async ({ action, ids }) =>
-        ids.map((id) => ({ id, problem: done.push(`${action} ${id}`) ? null : '' })),
+        ids.map((id) => ({ id, problem: performed.push(`${action} ${id}`) ? null : '' })),
     };
-    const queue = withReleaseApproval(acting as QueueService, stage.parts);
+    const queue = withReleaseApproval(acting as QueueService, gateway.parts);
     const actOnMany = (action: 'release' | 'skip-rule', ...ids: string[]) =>
-      queue.actOnMany({ location: 'quarantine', action, ids, text: '' }, stage.asActor('paul'));
-    await queue.act({ location: 'quarantine', action: 'bounce', id: 'c' }, stage.asActor('paul'));
-    await assert.rejects(actOnMany('release', 'a', 'b'), NEEDED);
+      queue.actOnMany({ location: 'quarantine', action, ids, text: '' }, gateway.asActor('paul'));
+    await queue.act({ location: 'quarantine', action: 'bounce', id: 'c' }, gateway.asActor('paul'));
+    await assert.rejects(actOnMany('release', 'a', 'b'), APPROVAL_NEEDED);
     await approveNewest();
-    await assert.rejects(actOnMany('skip-rule', 'a', 'b'), NEEDED);
+    await assert.rejects(actOnMany('skip-rule', 'a', 'b'), APPROVAL_NEEDED);
     await assert.rejects(
-      queue.act({ location: 'quarantine', action: 'release', id: 'd' }, stage.asActor('paul')),
-      NEEDED,
+      queue.act({ location: 'quarantine', action: 'release', id: 'd' }, gateway.asActor('paul')),
+      APPROVAL_NEEDED,
     );
     await actOnMany('release', 'b', 'a');
-    assert.deepEqual(done, ['bounce c', 'release b', 'release a']);
+    assert.deepEqual(performed, ['bounce c', 'release b', 'release a']);
   });
 });

@@ -25,37 +25,40 @@ import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const PASSWORD = 'export password';
-const OFFICER = ['export-private-key', 'take-root-key', 'reissue-certificates'] as const;
-let stage: RealParts;
+const CA_OPERATOR_ACTIONS = ['export-private-key', 'take-root-key', 'reissue-certificates'] as const;
+let gateway: RealParts;
 let certificates: CertificatesService;
 let approvals: ApprovalsService;
-let smime = '';
-let openpgp = '';
+let smimeKeyId = '';
+let openPgpKeyId = '';
 
 before(async () => {
-  stage = await realParts();
-  certificates = certificatesService(stage.parts);
-  approvals = createApprovalsService(stage.parts, ACCESS_RULES);
-  await stage.addOperator('anna', 'ca-operator');
+  gateway = await realParts();
+  certificates = certificatesService(gateway.parts);
+  approvals = createApprovalsService(gateway.parts, ACCESS_RULES);
+  await gateway.addOperator('anna', 'ca-operator');
   const alice = 'alice@example.org';
-  [smime = ''] = await certificates.createKeys(
+  [smimeKeyId = ''] = await certificates.createKeys(
     { address: alice, technology: 'smime' },
-    stage.asActor('anna'),
+    gateway.asActor('anna'),
   );
-  [openpgp = ''] = await certificates.createKeys(
+  [openPgpKeyId = ''] = await certificates.createKeys(
     { address: alice, technology: 'openpgp' },
-    stage.asActor('anna'),
+    gateway.asActor('anna'),
   );
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
-const exportBy = (who: string, id = smime): Promise<ExportedFile> =>
-  certificates.exportPrivate({ id, password: PASSWORD }, stage.asActor(who, 'new mail program'));
-const listFor = (who: string) =>
-  approvals.list({ actor: `operator/${who}`, permittedActions: OFFICER, canViewAll: false });
-const decide = (who: string, id: string, decision: 'approve' | 'decline') =>
-  approvals.decide({ id, decision, permittedActions: OFFICER }, stage.asActor(who, 'spoke with Alice'));
-const NEEDED = { code: 'needs-consent' };
+const exportBy = (operator: string, id = smimeKeyId): Promise<ExportedFile> =>
+  certificates.exportPrivate({ id, password: PASSWORD }, gateway.asActor(operator, 'new mail program'));
+const listRequestsFor = (operator: string) =>
+  approvals.list({ actor: `operator/${operator}`, permittedActions: CA_OPERATOR_ACTIONS, canViewAll: false });
+const decide = (operator: string, id: string, decision: 'approve' | 'decline') =>
+  approvals.decide(
+    { id, decision, permittedActions: CA_OPERATOR_ACTIONS },
+    gateway.asActor(operator, 'spoke with Alice'),
+  );
+const APPROVAL_NEEDED = { code: 'needs-consent' };
 
 describe('without four-eyes approval', () => {
   it('one operator exports a private key, which OpenSSL opens with its chain', async () => {
@@ -71,7 +74,7 @@ describe('without four-eyes approval', () => {
   });
 
   it('one operator exports an OpenPGP key, which GnuPG opens with the password', async () => {
-    const { bytes, fileName } = await exportBy('anna', openpgp);
+    const { bytes, fileName } = await exportBy('anna', openPgpKeyId);
     assert.equal(fileName, 'alice@example.org.secret.asc');
     const home = mkdtempSync(join(tmpdir(), 'sealgate-consent-'));
     const gpg = (...args: string[]): string =>
@@ -93,51 +96,50 @@ describe('without four-eyes approval', () => {
 
   it('is the initial state, and approval cannot be required while nobody could give it', async () => {
     const { demandedFor, persons } = await approvals.policy();
-    assert.deepEqual(
-      { demandedFor, persons: persons['export-private-key'] },
-      { demandedFor: [], persons: 1 },
-    );
-    const demand = approvals.setPolicy({ acts: ['export-private-key'] }, stage.asActor('anna'));
+    assert.deepEqual(demandedFor, []);
+    assert.equal(persons['export-private-key'], 1);
+    const demand = approvals.setPolicy({ acts: ['export-private-key'] }, gateway.asActor('anna'));
     await assert.rejects(demand, /No second operator/);
   });
 });
 
 describe('with four-eyes approval', () => {
   before(async () => {
-    await stage.addOperator('otto', 'ca-operator');
-    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.asActor('anna'));
+    await gateway.addOperator('otto', 'ca-operator');
+    await approvals.setPolicy({ acts: ['export-private-key'] }, gateway.asActor('anna'));
   });
 
   it('the first call creates exactly one request', async () => {
-    await assert.rejects(exportBy('anna'), NEEDED);
-    await assert.rejects(exportBy('anna'), NEEDED);
-    const [request, another] = await listFor('otto');
+    await assert.rejects(exportBy('anna'), APPROVAL_NEEDED);
+    await assert.rejects(exportBy('anna'), APPROVAL_NEEDED);
+    const [request, another] = await listRequestsFor('otto');
     assert.equal(another, undefined);
-    assert.deepEqual(request?.about, { key: smime, owner: 'alice@example.org' });
+    assert.deepEqual(request?.about, { key: smimeKeyId, owner: 'alice@example.org' });
     assert.equal(request?.askedBy, 'operator/anna');
     assert.equal(request?.reason, 'new mail program');
     assert.equal(request?.state, 'waiting');
     assert.equal(request?.mayApprove, true);
-    assert.equal((await listFor('anna'))[0]?.mayApprove, false);
+    assert.equal((await listRequestsFor('anna'))[0]?.mayApprove, false);
   });
 
   it('another operator approves, and the requester can act once', async () => {
-    const id = (await listFor('otto'))[0]?.id ?? '';
+    const id = (await listRequestsFor('otto'))[0]?.id ?? '';
     await assert.rejects(decide('anna', id, 'approve'), /your own request/);
     await decide('otto', id.slice(0, 8), 'approve');
-    await assert.rejects(exportBy('otto'), NEEDED, 'the approval is for another operator');
-    await assert.rejects(exportBy('anna', openpgp), NEEDED, 'it is for another key');
+    await assert.rejects(exportBy('otto'), APPROVAL_NEEDED, 'the approval is for another operator');
+    await assert.rejects(exportBy('anna', openPgpKeyId), APPROVAL_NEEDED, 'it is for another key');
     assert.ok((await exportBy('anna')).bytes.length > 0);
-    await assert.rejects(exportBy('anna'), NEEDED, 'it is used up');
-    const used = (await listFor('anna')).find((row) => row.id === id);
+    await assert.rejects(exportBy('anna'), APPROVAL_NEEDED, 'it is used up');
+    const used = (await listRequestsFor('anna')).find((row) => row.id === id);
     assert.equal(used?.state, 'used');
     assert.equal(used?.decision?.reason, 'spoke with Alice');
   });
 
   it('two concurrent calls use an approval only once', async () => {
-    const id = (await listFor('otto')).find((row) => row.state === 'waiting' && row.mayApprove)?.id ?? '';
+    const id =
+      (await listRequestsFor('otto')).find((row) => row.state === 'waiting' && row.mayApprove)?.id ?? '';
     await decide('otto', id, 'approve');
-    const requestedKey = (await listFor('anna')).find((row) => row.id === id)?.about.key ?? '';
+    const requestedKey = (await listRequestsFor('anna')).find((row) => row.id === id)?.about.key ?? '';
     const results = await Promise.allSettled([
       exportBy('anna', requestedKey),
       exportBy('anna', requestedKey),
@@ -146,21 +148,21 @@ describe('with four-eyes approval', () => {
   });
 
   it('a request expires', async () => {
-    await assert.rejects(exportBy('anna'), NEEDED);
-    const waiting = (await listFor('otto')).filter((row) => row.state === 'waiting');
-    stage.advance(REQUEST_LIFETIME_MS);
+    await assert.rejects(exportBy('anna'), APPROVAL_NEEDED);
+    const waiting = (await listRequestsFor('otto')).filter((row) => row.state === 'waiting');
+    gateway.advance(REQUEST_LIFETIME_MS);
     await assert.rejects(decide('otto', waiting[0]?.id ?? '', 'approve'), /No pending request/);
-    assert.equal((await listFor('otto')).filter((row) => row.state === 'waiting').length, 0);
+    assert.equal((await listRequestsFor('otto')).filter((row) => row.state === 'waiting').length, 0);
   });
 
   it('an approval expires when its approver loses a role or is disabled, but not on gaining a role', async () => {
-    const operators = createOperatorsService(stage.parts);
-    await stage.addOperator('vera', 'ca-operator');
+    const operators = createOperatorsService(gateway.parts);
+    await gateway.addOperator('vera', 'ca-operator');
     const setRoles = (...roles: ('ca-operator' | 'auditor')[]) =>
-      operators.setRoles({ id: 'vera', roles, ownRoles: [] }, stage.asActor('cli'));
+      operators.setRoles({ id: 'vera', roles, ownRoles: [] }, gateway.asActor('cli'));
     async function approvedByVera(): Promise<string> {
-      await assert.rejects(exportBy('anna'), NEEDED);
-      const { id } = (await listFor('anna')).find((row) => row.state === 'waiting')!;
+      await assert.rejects(exportBy('anna'), APPROVAL_NEEDED);
+      const { id } = (await listRequestsFor('anna')).find((row) => row.state === 'waiting')!;
       await decide('vera', id, 'approve');
       return id;
     }
@@ -171,17 +173,17 @@ describe('with four-eyes approval', () => {
     const id = await approvedByVera();
     await setRoles('auditor');
     await setRoles('ca-operator');
-    assert.equal((await listFor('anna')).find((row) => row.id === id)?.state, 'ended');
+    assert.equal((await listRequestsFor('anna')).find((row) => row.id === id)?.state, 'ended');
 
     await approvedByVera();
-    await operators.setEnabled({ id: 'vera', enabled: false }, stage.asActor('cli'));
-    await assert.rejects(exportBy('anna'), NEEDED);
+    await operators.setEnabled({ id: 'vera', enabled: false }, gateway.asActor('cli'));
+    await assert.rejects(exportBy('anna'), APPROVAL_NEEDED);
   });
 
   it('the command line must identify its operator, and the requirement can be lifted alone only on the host', async () => {
     await assert.rejects(exportBy('cli'), /--operator NAME/);
-    await assert.rejects(approvals.setPolicy({ acts: [] }, stage.asActor('anna')), NEEDED);
-    await approvals.setPolicy({ acts: [] }, stage.asActor('cli', 'otto has left'));
+    await assert.rejects(approvals.setPolicy({ acts: [] }, gateway.asActor('anna')), APPROVAL_NEEDED);
+    await approvals.setPolicy({ acts: [] }, gateway.asActor('cli', 'otto has left'));
     assert.ok((await exportBy('anna')).bytes.length > 0);
   });
 });

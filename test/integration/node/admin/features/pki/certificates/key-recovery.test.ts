@@ -21,7 +21,7 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 
 const ALICE = 'alice@example.org';
 const PASSWORD = 'old mail, new laptop';
-let stage: RealParts;
+let gateway: RealParts;
 let certificates: CertificatesService;
 let folder = '';
 const path = (name: string): string => join(folder, name);
@@ -30,45 +30,49 @@ const run = (program: string, ...args: string[]): string =>
 
 before(async () => {
   folder = mkdtempSync(join(tmpdir(), 'sealgate-recovery-'));
-  stage = await realParts();
-  certificates = certificatesService(stage.parts);
-  for (const who of ['anna', 'otto']) await stage.addOperator(who, 'ca-operator');
+  gateway = await realParts();
+  certificates = certificatesService(gateway.parts);
+  for (const operator of ['anna', 'otto']) await gateway.addOperator(operator, 'ca-operator');
 });
 after(async () => {
-  await stage?.stop();
+  await gateway?.stop();
   rmSync(folder, { recursive: true, force: true });
 });
 
-const create = (technology: 'smime' | 'openpgp', address = ALICE): Promise<string[]> =>
-  certificates.createKeys({ address, technology }, stage.asActor('anna'));
+const createKeys = (technology: 'smime' | 'openpgp', address = ALICE): Promise<string[]> =>
+  certificates.createKeys({ address, technology }, gateway.asActor('anna'));
 const listRecoverable = (): Promise<readonly RecoverableKey[]> =>
   certificates.recoverable({ address: ALICE });
-const recover = (keyIds: readonly string[], who = 'anna') =>
-  certificates.recover({ address: ALICE, keyIds, password: PASSWORD }, stage.asActor(who, 'Alice has left'));
+const recover = (keyIds: readonly string[], operator = 'anna') =>
+  certificates.recover(
+    { address: ALICE, keyIds, password: PASSWORD },
+    gateway.asActor(operator, 'Alice has left'),
+  );
 
 describe("a user's decryption keys", () => {
   it('include retired keys and domain keys', async () => {
-    await create('smime');
-    await create('openpgp');
+    await createKeys('smime');
+    await createKeys('openpgp');
     const [first] = await listRecoverable();
     assert.ok(first);
     const retire = { type: 'RetireKey' as const, at: Date.now() };
-    await perform(stage.parts, keyRecordDecider, keyStream(first.keyId), retire, stage.asActor('anna'));
-    await create('smime'); // New keys, because no signing key was left.
-    const [office = ''] = (await create('smime', 'office@example.org')).slice(-1);
-    await certificates.assign({ id: office, to: 'example.org' }, stage.asActor('anna'));
-    await certificates.unassign({ id: office, to: 'example.org' }, stage.asActor('anna'));
+    await perform(gateway.parts, keyRecordDecider, keyStream(first.keyId), retire, gateway.asActor('anna'));
+    await createKeys('smime'); // New keys, because no signing key was left.
+    const [office = ''] = (await createKeys('smime', 'office@example.org')).slice(-1);
+    await certificates.assign({ id: office, to: 'example.org' }, gateway.asActor('anna'));
+    await certificates.unassign({ id: office, to: 'example.org' }, gateway.asActor('anna'));
     const keys = await listRecoverable();
     assert.deepEqual(
-      keys.map(({ id, state, reach, alsoFor }) => [id.split('/')[0], state, reach, alsoFor]),
+      keys.map(({ id, state, reach, alsoFor }) => ({ technology: id.split('/')[0], state, reach, alsoFor })),
       [
-        ['smime', 'retired', 'person', []],
-        ['smime', 'active', 'person', []],
-        ['openpgp', 'active', 'person', []],
-        ['smime', 'active', 'domain', ['office@example.org']],
+        { technology: 'smime', state: 'retired', reach: 'person', alsoFor: [] },
+        { technology: 'smime', state: 'active', reach: 'person', alsoFor: [] },
+        { technology: 'openpgp', state: 'active', reach: 'person', alsoFor: [] },
+        { technology: 'smime', state: 'active', reach: 'domain', alsoFor: ['office@example.org'] },
       ],
     );
-    assert.equal(await certificates.recoverable({ address: 'nobody@example.org' }).then((k) => k.length), 1);
+    const keysOfOtherUser = await certificates.recoverable({ address: 'nobody@example.org' });
+    assert.equal(keysOfOtherUser.length, 1, 'only the domain key');
   });
 
   it('are exported in one file that OpenSSL, NSS and GnuPG can read', async () => {
@@ -126,15 +130,15 @@ describe("a user's decryption keys", () => {
   });
 
   it('need four-eyes approval, if required, for exactly these keys', async () => {
-    const approvals = createApprovalsService(stage.parts, ACCESS_RULES);
-    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.asActor('anna'));
+    const approvals = createApprovalsService(gateway.parts, ACCESS_RULES);
+    await approvals.setPolicy({ acts: ['export-private-key'] }, gateway.asActor('anna'));
     const ids = (await listRecoverable()).map(({ keyId }) => keyId);
     await assert.rejects(recover(ids), { code: 'needs-consent' });
     const permittedActions = ['export-private-key'] as const;
     const [request] = await approvals.list({ actor: 'operator/otto', permittedActions, canViewAll: false });
     await approvals.decide(
       { id: request?.id ?? '', decision: 'approve', permittedActions },
-      stage.asActor('otto'),
+      gateway.asActor('otto'),
     );
     await assert.rejects(recover(ids.slice(1)), { code: 'needs-consent' });
     assert.ok((await recover(ids.toReversed())).bytes.length > 0, 'in any order');

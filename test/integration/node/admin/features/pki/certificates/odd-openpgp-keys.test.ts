@@ -9,25 +9,25 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const DAY_MS = 86_400_000;
-const SIGNS = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Key-Usage: sign'];
-const ENCRYPTS = ['Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];
-let stage: RealParts;
+const SIGNING_KEY = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Key-Usage: sign'];
+const ENCRYPTION_SUBKEY = ['Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];
+let gateway: RealParts;
 let certificates: CertificatesService;
 let gpg: Gnupg;
 
 before(async () => {
-  stage = await realParts();
-  certificates = certificatesService(stage.parts);
+  gateway = await realParts();
+  certificates = certificatesService(gateway.parts);
   gpg = new Gnupg('gpg');
 });
 after(async () => {
   gpg?.close();
-  await stage?.stop();
+  await gateway?.stop();
 });
 
 async function importKeys(bytes: Uint8Array): Promise<readonly ImportEntry[]> {
   const file = { fileName: 'keys.asc', bytes, password: '' };
-  return (await certificates.import(file, stage.asActor('anna'))).entries;
+  return (await certificates.import(file, gateway.asActor('anna'))).entries;
 }
 
 async function importOne(bytes: Uint8Array): Promise<ImportEntry> {
@@ -56,15 +56,15 @@ describe('an import accepts', () => {
   });
 
   it('a key, leaving out its revoked user ID', async () => {
-    const key = 'kim@now.example';
-    gpg.makeKey(key, [...SIGNS, ...ENCRYPTS]);
+    const address = 'kim@now.example';
+    gpg.makeKey(address, [...SIGNING_KEY, ...ENCRYPTION_SUBKEY]);
     const former = 'Kim <kim@before.example>';
-    gpg.mustRun(['--quick-add-uid', key, former]);
-    gpg.mustRun(['--quick-revoke-uid', key, former]);
-    const { outcome, note, about } = await importOne(gpg.mustRun(['--export', key]));
+    gpg.mustRun(['--quick-add-uid', address, former]);
+    gpg.mustRun(['--quick-revoke-uid', address, former]);
+    const { outcome, note, about } = await importOne(gpg.mustRun(['--export', address]));
     assert.equal(outcome, 'imported');
     assert.equal(note, '');
-    assert.deepEqual(about?.addresses, [key]);
+    assert.deepEqual(about?.addresses, [address]);
   });
 
   it('a version 6 key, external or internal', async () => {
@@ -87,27 +87,28 @@ describe('an import accepts', () => {
 describe('an import reports', () => {
   it('when the last encryption subkey expired, and uses another one if there is any', async () => {
     const address = 'ed@ended.example';
-    const before = ['--faked-system-time', `${Math.floor((Date.now() - 9 * DAY_MS) / 1000)}!`];
-    const old = new Gnupg('gpg');
+    const nineDaysAgo = ['--faked-system-time', `${Math.floor((Date.now() - 9 * DAY_MS) / 1000)}!`];
+    const backdatedGpg = new Gnupg('gpg');
     try {
-      old.mustRun([...before, '--quick-gen-key', address, 'ed25519', 'sign', '0']);
-      const id = /^fpr:+(\w+):/m.exec(old.mustRun(['--with-colons', '--list-keys']).toString())?.[1] ?? '';
-      old.mustRun([...before, '--quick-add-key', id, 'cv25519', 'encr', '2d']);
-      const expired = await importOne(old.mustRun(['--export', address]));
+      backdatedGpg.mustRun([...nineDaysAgo, '--quick-gen-key', address, 'ed25519', 'sign', '0']);
+      const id =
+        /^fpr:+(\w+):/m.exec(backdatedGpg.mustRun(['--with-colons', '--list-keys']).toString())?.[1] ?? '';
+      backdatedGpg.mustRun([...nineDaysAgo, '--quick-add-key', id, 'cv25519', 'encr', '2d']);
+      const expired = await importOne(backdatedGpg.mustRun(['--export', address]));
       const day = new Date(Date.now() - 7 * DAY_MS).toISOString().slice(0, 10);
       assert.match(expired.note, new RegExp(`key for encryption expired on ${day}`));
-      old.mustRun(['--quick-add-key', id, 'cv25519', 'encr']);
-      const renewed = await importOne(old.mustRun(['--export', address]));
+      backdatedGpg.mustRun(['--quick-add-key', id, 'cv25519', 'encr']);
+      const renewed = await importOne(backdatedGpg.mustRun(['--export', address]));
       assert.equal(renewed.outcome, 'imported');
       assert.equal(renewed.note, '');
     } finally {
-      old.close();
+      backdatedGpg.close();
     }
   });
 
   it('that a key with only an authentication subkey cannot be used for encryption', async () => {
     const address = 'ssh@auth.example';
-    gpg.makeKey(address, SIGNS);
+    gpg.makeKey(address, SIGNING_KEY);
     gpg.mustRun(['--quick-add-key', getFingerprint(address), 'ed25519', 'auth']);
     const { outcome, note } = await importOne(gpg.mustRun(['--export', address]));
     assert.equal(outcome, 'imported');
@@ -116,7 +117,7 @@ describe('an import reports', () => {
 
   it('that the primary private key is not in the file', async () => {
     const address = 'off@example.org';
-    gpg.makeKey(address, [...SIGNS, ...ENCRYPTS]);
+    gpg.makeKey(address, [...SIGNING_KEY, ...ENCRYPTION_SUBKEY]);
     const { outcome, note } = await importOne(gpg.mustRun(['--export-secret-subkeys', address]));
     assert.equal(outcome, 'imported');
     assert.match(note, /can decrypt but not sign. Its private key for signatures is not in the file/);

@@ -18,7 +18,7 @@ after(() => gateway.stop());
 
 it('a key is renewed and can be revoked while the log refuses `KeyUpdated` events', async () => {
   const { keys, ledger } = gateway.ports;
-  const old: typeof ledger = {
+  const refusingLedger: typeof ledger = {
     readStream: ledger.readStream,
     append: async (batch, expect) => {
       if (batch.some(({ kind }) => kind === 'KeyUpdated'))
@@ -26,7 +26,7 @@ it('a key is renewed and can be revoked while the log refuses `KeyUpdated` event
       return ledger.append(batch, expect);
     },
   };
-  const ports = { keys, ledger: old };
+  const ports = { keys, ledger: refusingLedger };
   const atMs = Date.now();
   const provisioned = await provisionOpenPgpKey(ports, ALICE, meta({ atMs }));
   assert.ok(provisioned.kind === 'done');
@@ -36,8 +36,8 @@ it('a key is renewed and can be revoked while the log refuses `KeyUpdated` event
   for (const event of await gateway.events()) models.apply(event);
   const parts = { ...ports, models, feed: { waitForPosition: async () => {} } };
   const head = async () => ({ position: 0n });
-  const all = { ...parts, ledger: { ...old, head } } as unknown as ServiceDeps;
-  await revokeOpenPgp(all, provisioned.fingerprint, 'keyCompromise', {
+  const deps = { ...parts, ledger: { ...refusingLedger, head } } as unknown as ServiceDeps;
+  await revokeOpenPgp(deps, provisioned.fingerprint, 'keyCompromise', {
     ...meta({ atMs }),
     roles: [],
   } as never);

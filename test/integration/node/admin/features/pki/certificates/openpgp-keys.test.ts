@@ -13,29 +13,29 @@ import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const ALICE = 'alice@example.org';
 const PAUL = 'paul@example.org';
-let stage: RealParts;
+let gateway: RealParts;
 let certificates: CertificatesService;
-let partner: Gnupg;
-let home: Gnupg;
+let partnerGpg: Gnupg;
+let ownerGpg: Gnupg;
 
 before(async () => {
-  stage = await realParts();
-  certificates = certificatesService(stage.parts);
-  partner = new Gnupg('gpg');
-  home = new Gnupg('gpg');
+  gateway = await realParts();
+  certificates = certificatesService(gateway.parts);
+  partnerGpg = new Gnupg('gpg');
+  ownerGpg = new Gnupg('gpg');
 });
 after(async () => {
-  partner?.close();
-  home?.close();
-  await stage?.stop();
+  partnerGpg?.close();
+  ownerGpg?.close();
+  await gateway?.stop();
 });
 
-const publicKey = async (id: string): Promise<Uint8Array> =>
+const exportPublicKey = async (id: string): Promise<Uint8Array> =>
   (await certificates.export({ id, format: 'openpgp-binary' })).bytes;
 
-/** The validity and key ID of each subkey, as the external user's GnuPG sees them. */
-const subkeys = (address: string): string[] =>
-  partner
+/** The validity of each subkey, as the external user's GnuPG sees it. */
+const listSubkeyStates = (address: string): string[] =>
+  partnerGpg
     .mustRun(['--with-colons', '--list-keys', address])
     .toString()
     .split('\n')
@@ -43,7 +43,7 @@ const subkeys = (address: string): string[] =>
 
 async function importKey(bytes: Uint8Array): Promise<ImportEntry> {
   const file = { fileName: 'key.asc', bytes, password: '' };
-  const { entries } = await certificates.import(file, stage.asActor('anna'));
+  const { entries } = await certificates.import(file, gateway.asActor('anna'));
   assert.equal(entries.length, 1, JSON.stringify(entries));
   return entries[0]!;
 }
@@ -52,12 +52,12 @@ describe("a user's OpenPGP key", () => {
   it('is renewed by an operator, is still listed as one key, and is recovered with all its private keys', async () => {
     const [id = ''] = await certificates.createKeys(
       { address: ALICE, technology: 'openpgp' },
-      stage.asActor('anna'),
+      gateway.asActor('anna'),
     );
-    partner.mustRun(['--import'], await publicKey(id));
-    await certificates.renewKey({ id }, stage.asActor('anna'));
-    partner.mustRun(['--import'], await publicKey(id));
-    assert.deepEqual(subkeys(ALICE), ['revoked', 'good']);
+    partnerGpg.mustRun(['--import'], await exportPublicKey(id));
+    await certificates.renewKey({ id }, gateway.asActor('anna'));
+    partnerGpg.mustRun(['--import'], await exportPublicKey(id));
+    assert.deepEqual(listSubkeyStates(ALICE), ['revoked', 'good']);
     const listed = await certificates.list({
       kind: 'own',
       technology: 'openpgp',
@@ -66,76 +66,76 @@ describe("a user's OpenPGP key", () => {
       pageRows: 10,
     });
     assert.deepEqual(
-      listed.rows.map((row) => [row.id, row.usable, row.usage]),
-      [[id, true, ['sign', 'encrypt']]],
+      listed.rows.map((row) => ({ id: row.id, usable: row.usable, usage: row.usage })),
+      [{ id, usable: true, usage: ['sign', 'encrypt'] }],
     );
-    const found = await certificates.recoverable({ address: ALICE });
+    const recoverable = await certificates.recoverable({ address: ALICE });
     assert.deepEqual(
-      found.map((key) => [key.id, key.state]),
-      [[id, 'active']],
+      recoverable.map((key) => ({ id: key.id, state: key.state })),
+      [{ id, state: 'active' }],
     );
     const { bytes } = await certificates.exportPrivate(
       { id, password: 'for the laptop' },
-      stage.asActor('anna'),
+      gateway.asActor('anna'),
     );
-    const secrets = partner.run(['--list-packets'], bytes).stdout.toString();
+    const secrets = partnerGpg.run(['--list-packets'], bytes).stdout.toString();
     assert.equal(secrets.match(/^:secret sub key packet:/gm)?.length, 2);
   });
 
   it('has a revocation certificate that GnuPG accepts, and stays in use until the gateway revokes it', async () => {
     const [id = ''] = await certificates.createKeys(
       { address: ALICE, technology: 'openpgp' },
-      stage.asActor('anna'),
+      gateway.asActor('anna'),
     );
     const isRevoked = (): boolean =>
-      /^pub:r:/m.test(partner.mustRun(['--with-colons', '--list-keys', ALICE]).toString());
-    const { bytes } = await certificates.exportRevocation({ id }, stage.asActor('anna', 'for the safe'));
+      /^pub:r:/m.test(partnerGpg.mustRun(['--with-colons', '--list-keys', ALICE]).toString());
+    const { bytes } = await certificates.exportRevocation({ id }, gateway.asActor('anna', 'for the safe'));
     assert.equal(isRevoked(), false);
-    partner.mustRun(['--trust-model', 'pgp', '--import'], bytes);
+    partnerGpg.mustRun(['--trust-model', 'pgp', '--import'], bytes);
     assert.equal(isRevoked(), true);
     const detail = await certificates.get(id);
     assert.equal(detail?.usable, true);
     assert.equal(detail?.history[0]?.kind, 'RevocationExported');
-    await certificates.revoke({ id, reason: 'keyCompromise' }, stage.asActor('anna'));
+    await certificates.revoke({ id, reason: 'keyCompromise' }, gateway.asActor('anna'));
     assert.equal((await certificates.get(id))?.revoked, true);
-    await assert.rejects(certificates.renewKey({ id }, stage.asActor('anna')), /revoked/);
+    await assert.rejects(certificates.renewKey({ id }, gateway.asActor('anna')), /revoked/);
   });
 });
 
 describe('an OpenPGP key that its owner also keeps elsewhere', () => {
   it('can be imported again with a subkey that was added there', async () => {
-    home.makeKey(PAUL, [
+    ownerGpg.makeKey(PAUL, [
       'Key-Type: EDDSA',
       'Key-Curve: ed25519',
       'Subkey-Type: ECDH',
       'Subkey-Curve: cv25519',
     ]);
-    const secret = (): Buffer => home.mustRun(['--export-secret-keys', PAUL]);
-    const first = await importKey(secret());
+    const exportSecretKeys = (): Buffer => ownerGpg.mustRun(['--export-secret-keys', PAUL]);
+    const first = await importKey(exportSecretKeys());
     assert.equal(first.outcome, 'imported');
-    assert.equal((await importKey(secret())).outcome, 'already-known');
+    assert.equal((await importKey(exportSecretKeys())).outcome, 'already-known');
     const [, fingerprint = ''] = (first.id ?? '').split('/');
-    home.mustRun(['--quick-add-key', fingerprint, 'cv25519', 'encr']);
-    const part = await importKey(home.mustRun(['--export-secret-subkeys', PAUL]));
-    assert.match(part.note, /gpg --export-secret-keys/);
-    assert.equal((await importKey(secret())).outcome, 'imported');
-    partner.mustRun(['--import'], await publicKey(first.id ?? ''));
-    assert.equal(subkeys(PAUL).length, 2);
-    const mail = partner.mustRun(['--encrypt', '--recipient', PAUL], 'x');
-    assert.equal(home.mustRun(['--decrypt'], mail).toString(), 'x');
+    ownerGpg.mustRun(['--quick-add-key', fingerprint, 'cv25519', 'encr']);
+    const subkeysOnly = await importKey(ownerGpg.mustRun(['--export-secret-subkeys', PAUL]));
+    assert.match(subkeysOnly.note, /gpg --export-secret-keys/);
+    assert.equal((await importKey(exportSecretKeys())).outcome, 'imported');
+    partnerGpg.mustRun(['--import'], await exportPublicKey(first.id ?? ''));
+    assert.equal(listSubkeyStates(PAUL).length, 2);
+    const mail = partnerGpg.mustRun(['--encrypt', '--recipient', PAUL], 'x');
+    assert.equal(ownerGpg.mustRun(['--decrypt'], mail).toString(), 'x');
   });
 
   it('can be renewed only where its primary private key is', async () => {
     const address = 'olga@example.org';
-    home.makeKey(address, [
+    ownerGpg.makeKey(address, [
       'Key-Type: EDDSA',
       'Key-Curve: ed25519',
       'Subkey-Type: ECDH',
       'Subkey-Curve: cv25519',
     ]);
-    const { id } = await importKey(home.mustRun(['--export-secret-subkeys', address]));
+    const { id } = await importKey(ownerGpg.mustRun(['--export-secret-subkeys', address]));
     assert.ok(id);
-    await assert.rejects(certificates.renewKey({ id }, stage.asActor('anna')), /kept elsewhere/);
-    await assert.rejects(certificates.exportRevocation({ id }, stage.asActor('anna')), /kept elsewhere/);
+    await assert.rejects(certificates.renewKey({ id }, gateway.asActor('anna')), /kept elsewhere/);
+    await assert.rejects(certificates.exportRevocation({ id }, gateway.asActor('anna')), /kept elsewhere/);
   });
 });

@@ -13,8 +13,8 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 it('reports the AES-GCM cipher of a profile that the recipient has not announced', async (t) => {
-  const stage = await realParts();
-  t.after(() => stage.stop());
+  const gateway = await realParts();
+  t.after(() => gateway.stop());
   async function announce(address: string, ...oids: string[]): Promise<void> {
     const capabilities = oids.map((oid) => ({ oid, parameters: null }));
     const command = {
@@ -24,12 +24,12 @@ it('reports the AES-GCM cipher of a profile that the recipient has not announced
       certificate: 'ab',
       signedAt: 1,
     } as const;
-    await perform(stage.parts, partnerDecider, partnerStream(address), command, stage.asActor('cli'));
+    await perform(gateway.parts, partnerDecider, partnerStream(address), command, gateway.asActor('cli'));
   }
   async function listWarnings(address: string): Promise<Partial<Record<ProfileName, string>>> {
     const warnings: Partial<Record<ProfileName, string>> = {};
     for (const profile of PROFILE_NAMES) {
-      const { unannouncedCipher } = await checkProfile(stage.parts, { address, profile });
+      const { unannouncedCipher } = await checkProfile(gateway.parts, { address, profile });
       if (unannouncedCipher) warnings[profile] = unannouncedCipher;
     }
     return warnings;
@@ -37,12 +37,16 @@ it('reports the AES-GCM cipher of a profile that the recipient has not announced
   await announce('cbc@partner.example', OID.aes256Cbc, OID.aes128Cbc);
   await announce('gcm@partner.example', OID.aes256Gcm, OID.aes128Gcm);
 
-  const both = { strong: 'AES-256-GCM', 'energy-market': 'AES-128-GCM' };
+  const gcmWarnings = { strong: 'AES-256-GCM', 'energy-market': 'AES-128-GCM' };
   for (const target of ['cbc@partner.example', 'new@partner.example', 'partner.example'])
-    assert.deepEqual(await listWarnings(target), both, target);
+    assert.deepEqual(await listWarnings(target), gcmWarnings, target);
   assert.deepEqual(await listWarnings('GCM@partner.example'), {});
 
-  await chooseProfile(stage.parts, { address: 'partner.example', profile: 'strong' }, stage.asActor('cli'));
-  assert.deepEqual(await listWarnings('cbc@partner.example'), { ...both, automatic: 'AES-256-GCM' });
-  assert.deepEqual(await listWarnings('partner.example'), both);
+  await chooseProfile(
+    gateway.parts,
+    { address: 'partner.example', profile: 'strong' },
+    gateway.asActor('cli'),
+  );
+  assert.deepEqual(await listWarnings('cbc@partner.example'), { ...gcmWarnings, automatic: 'AES-256-GCM' });
+  assert.deepEqual(await listWarnings('partner.example'), gcmWarnings);
 });

@@ -14,7 +14,7 @@ import { endPowerDrain, readRunLevel, writeRunLevel } from '#node/platform/level
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 /** The first member is this gateway. A trailing `!` marks one that is down. */
-const cluster = (roles: string) => ({
+const buildCluster = (roles: string) => ({
   self: '0',
   members: roles.split(' ').map((role, index) => ({
     node: String(index),
@@ -26,95 +26,125 @@ const cluster = (roles: string) => ({
 describe('a reboot or shutdown', () => {
   const REBOOT = { action: 'reboot', force: false } as const;
   const origin = { actor: 'operator/sam', reason: 'test' };
-  const idle = async () => 0;
-  let real: RealParts;
-  let done: string[];
-  const level = () => readRunLevel(real.parts.layout)?.level ?? 'running';
+  const noMessagesInProgress = async () => 0;
+  let gateway: RealParts;
+  let powerActions: string[];
+  const currentLevel = () => readRunLevel(gateway.parts.layout)?.level ?? 'running';
   const daemon = {
     trials: async () => ({ trial: null, last: null }),
-    power: async ({ action }: { action: string }) => void done.push(`${action} while ${level()}`),
+    power: async ({ action }: { action: string }) =>
+      void powerActions.push(`${action} while ${currentLevel()}`),
   };
-  const host = (more: Partial<PowerDeps> = {}): PowerDeps => ({
-    ...real.parts,
+  const createDeps = (overrides: Partial<PowerDeps> = {}): PowerDeps => ({
+    ...gateway.parts,
     daemon,
     membership: async () => null,
-    ...more,
+    ...overrides,
   });
   before(async () => {
-    real = await realParts();
+    gateway = await realParts();
   });
   beforeEach(() => {
-    done = [];
-    writeRunLevel(real.parts.layout, { level: 'running', sinceMs: 0, ...origin });
+    powerActions = [];
+    writeRunLevel(gateway.parts.layout, { level: 'running', sinceMs: 0, ...origin });
   });
-  after(() => real.stop());
+  after(() => gateway.stop());
 
   it('is recorded, and waits for the messages in progress', async () => {
     const counts = [1, 0];
-    await changePower(host(), REBOOT, real.asActor('sam', 'new kernel'), async () => counts.shift() ?? 0);
+    await changePower(
+      createDeps(),
+      REBOOT,
+      gateway.asActor('sam', 'new kernel'),
+      async () => counts.shift() ?? 0,
+    );
     assert.deepEqual(counts, []);
-    assert.deepEqual(done, ['reboot while draining']);
-    const event = (await real.parts.ledger.readStream(machineStream(real.parts.settings.node))).at(-1);
+    assert.deepEqual(powerActions, ['reboot while draining']);
+    const event = (await gateway.parts.ledger.readStream(machineStream(gateway.parts.settings.node))).at(-1);
     assert.equal(event?.kind, 'HostPowerRequested');
     assert.equal(event?.reason, 'new kernel');
   });
 
   it('stops draining at the next start, unless an operator has set that level', () => {
     for (const power of ['reboot', undefined] as const) {
-      writeRunLevel(real.parts.layout, { level: 'draining', power, sinceMs: Date.now(), ...origin });
-      endPowerDrain(real.parts.layout);
-      assert.equal(level(), power ? 'running' : 'draining');
+      writeRunLevel(gateway.parts.layout, { level: 'draining', power, sinceMs: Date.now(), ...origin });
+      endPowerDrain(gateway.parts.layout);
+      assert.equal(currentLevel(), power ? 'running' : 'draining');
     }
   });
 
   it('leaves a stopped gateway stopped', async () => {
-    writeRunLevel(real.parts.layout, { level: 'stopped', sinceMs: 1, ...origin });
-    await changePower(host(), { action: 'shutdown', force: false }, real.asActor('sam'), async () => 5);
-    assert.deepEqual([done, readRunLevel(real.parts.layout)?.power], [['shutdown while stopped'], undefined]);
+    writeRunLevel(gateway.parts.layout, { level: 'stopped', sinceMs: 1, ...origin });
+    await changePower(
+      createDeps(),
+      { action: 'shutdown', force: false },
+      gateway.asActor('sam'),
+      async () => 5,
+    );
+    assert.deepEqual(powerActions, ['shutdown while stopped']);
+    assert.equal(readRunLevel(gateway.parts.layout)?.power, undefined);
   });
 
   it('is cancelled by resuming, and resumes if systemd refuses', async () => {
     const resume = () =>
-      runHostAction(real.parts, { act: 'run-level', level: 'running' }, real.asActor('kim')).then(idle);
-    await assert.rejects(changePower(host(), REBOOT, real.asActor('sam'), resume), /changed the run level/);
+      runHostAction(gateway.parts, { act: 'run-level', level: 'running' }, gateway.asActor('kim')).then(
+        noMessagesInProgress,
+      );
+    await assert.rejects(
+      changePower(createDeps(), REBOOT, gateway.asActor('sam'), resume),
+      /changed the run level/,
+    );
     const failing = { ...daemon, power: () => Promise.reject(new Error('Access denied')) };
     await assert.rejects(
-      changePower(host({ daemon: failing }), REBOOT, real.asActor('sam'), idle),
+      changePower(createDeps({ daemon: failing }), REBOOT, gateway.asActor('sam'), noMessagesInProgress),
       /Access denied/,
     );
-    assert.deepEqual([done, level()], [[], 'running']);
+    assert.deepEqual(powerActions, []);
+    assert.equal(currentLevel(), 'running');
   });
 
   it('is neither offered nor accepted without the privileged service', async () => {
     const stopped = { ...daemon, trials: () => Promise.reject(new Error('disconnected')) };
-    assert.deepEqual(await readPowerState(host({ daemon: null })), {});
-    assert.equal((await readPowerState(host({ daemon: stopped }))).power, 'disabled');
+    assert.deepEqual(await readPowerState(createDeps({ daemon: null })), {});
+    assert.equal((await readPowerState(createDeps({ daemon: stopped }))).power, 'disabled');
     await assert.rejects(
-      changePower(host({ daemon: null }), REBOOT, real.asActor('sam'), idle),
+      changePower(createDeps({ daemon: null }), REBOOT, gateway.asActor('sam'), noMessagesInProgress),
       /Debian package/,
     );
     await assert.rejects(
-      changePower(host({ daemon: stopped }), REBOOT, real.asActor('sam'), idle),
+      changePower(createDeps({ daemon: stopped }), REBOOT, gateway.asActor('sam'), noMessagesInProgress),
       /sealgate-network/,
     );
-    assert.equal(level(), 'running');
+    assert.equal(currentLevel(), 'running');
   });
 
   it('is cancelled if another member leaves during the drain', async () => {
-    const views = [cluster('voter voter voter'), cluster('voter voter voter!')];
-    const member = host({ membership: async () => views.shift() ?? 'unknown' });
-    await assert.rejects(changePower(member, REBOOT, real.asActor('sam'), idle), /cancelled.*no majority/);
-    assert.deepEqual([done, level()], [[], 'running']);
+    const views = [buildCluster('voter voter voter'), buildCluster('voter voter voter!')];
+    const member = createDeps({ membership: async () => views.shift() ?? 'unknown' });
+    await assert.rejects(
+      changePower(member, REBOOT, gateway.asActor('sam'), noMessagesInProgress),
+      /cancelled.*no majority/,
+    );
+    assert.deepEqual(powerActions, []);
+    assert.equal(currentLevel(), 'running');
   });
 
   it('must be forced if the cluster would lose its majority', async () => {
     for (const roles of ['voter voter voter!', 'voter standby', 'voter voter witness!'])
-      assert.ok(isNeededForMajority(cluster(roles)), roles);
+      assert.ok(isNeededForMajority(buildCluster(roles)), roles);
     for (const roles of ['voter', 'voter voter witness', 'standby voter', 'gateway voter voter voter!'])
-      assert.ok(!isNeededForMajority(cluster(roles)), roles);
-    const needed = host({ membership: async () => cluster('voter standby') });
-    await assert.rejects(changePower(needed, REBOOT, real.asActor('sam'), idle), /no majority/);
-    await changePower(needed, { ...REBOOT, force: true }, real.asActor('sam'), idle);
-    assert.equal(done.length, 1);
+      assert.ok(!isNeededForMajority(buildCluster(roles)), roles);
+    const neededForMajority = createDeps({ membership: async () => buildCluster('voter standby') });
+    await assert.rejects(
+      changePower(neededForMajority, REBOOT, gateway.asActor('sam'), noMessagesInProgress),
+      /no majority/,
+    );
+    await changePower(
+      neededForMajority,
+      { ...REBOOT, force: true },
+      gateway.asActor('sam'),
+      noMessagesInProgress,
+    );
+    assert.equal(powerActions.length, 1);
   });
 });

@@ -49,7 +49,7 @@ async function gatewayWith(t: TestContext, written: object) {
   return challenges;
 }
 
-async function get(port: number, token: string): Promise<string | number> {
+async function fetchChallenge(port: number, token: string): Promise<string | number> {
   const response = await fetch(`http://${address}:${port}/.well-known/acme-challenge/${token}`);
   const text = await response.text();
   return response.ok ? text : response.status;
@@ -70,11 +70,16 @@ for (const [name, settingsFor] of Object.entries(LISTENERS)) {
     await order.add('own-1.print');
     const request = { ask: 'acme-challenges', id: 'a', port, address: null, answers: ['other_2.print'] };
     assert.deepEqual(await createPeerRequestDispatcher([challenges.peerHandler])(request), { problem: '' });
-    const results = () =>
-      Promise.all(['own-1', 'other_2', 'own', 'own-1.print', ''].map((token) => get(port, token)));
-    assert.deepEqual(await results(), ['own-1.print', 'other_2.print', 404, 404, 404]);
+    async function assertOtherTokensUnchanged(): Promise<void> {
+      assert.equal(await fetchChallenge(port, 'other_2'), 'other_2.print');
+      for (const token of ['own', 'own-1.print', ''])
+        assert.equal(await fetchChallenge(port, token), 404, token);
+    }
+    assert.equal(await fetchChallenge(port, 'own-1'), 'own-1.print');
+    await assertOtherTokensUnchanged();
     await order.close();
-    assert.deepEqual(await results(), [404, 'other_2.print', 404, 404, 404]);
+    assert.equal(await fetchChallenge(port, 'own-1'), 404);
+    await assertOtherTokensUnchanged();
   });
 }
 
@@ -82,14 +87,14 @@ it('opens a port that no listener of ours holds, and reports one that another pr
   const port = await freePort();
   const crlPort = await freePort();
   const challenges = await gatewayWith(t, await LISTENERS['web.crl'](crlPort));
-  const terms = { challengePort: port, challengeAddress: address };
-  const order = await challenges.open(terms);
+  const orderConfig = { challengePort: port, challengeAddress: address };
+  const order = await challenges.open(orderConfig);
   await order.add('token.print');
-  assert.equal(await get(port, 'token'), 'token.print');
-  assert.equal(await get(crlPort, 'token'), 'token.print');
+  assert.equal(await fetchChallenge(port, 'token'), 'token.print');
+  assert.equal(await fetchChallenge(crlPort, 'token'), 'token.print');
   await order.close();
   const other = createServer().listen(port, address);
   t.after(() => other.close());
   await once(other, 'listening');
-  await assert.rejects(challenges.open(terms), /EADDRINUSE/);
+  await assert.rejects(challenges.open(orderConfig), /EADDRINUSE/);
 });

@@ -29,14 +29,14 @@ let startMs = 1000;
 
 const edit = (text: string): void => writeFileSync(file, text);
 
-function start(name: string): void {
+function startProcess(name: string): void {
   const holder = { sinceMs: ++startMs, settingsVersion: loadSettings(file, undefined).fileVersion };
   writeFileSync(join(ledger.layout.processLocks, `${name}.json`), JSON.stringify(holder));
 }
 
 function reportRestart(outcome: Partial<RestartReport>): void {
-  const nothing = { restarted: [], stopped: [], failed: [], undone: false, webFollows: false };
-  lastRestart = { kind: 'done', atMs: Date.now(), ...nothing, ...outcome };
+  const defaults = { restarted: [], stopped: [], failed: [], undone: false, webFollows: false };
+  lastRestart = { kind: 'done', atMs: Date.now(), ...defaults, ...outcome };
 }
 
 async function pollEdits(pseudonymize: AddressReplacer = () => null): Promise<ChangedEntry[][]> {
@@ -48,7 +48,7 @@ async function pollEdits(pseudonymize: AddressReplacer = () => null): Promise<Ch
 const changeThroughGateway = (before: string, after: string): Promise<void> =>
   withOwnEdit(deps, { before, after }, async () => {
     edit(after);
-    start('send');
+    startProcess('send');
     reportRestart({ webFollows: true });
   });
 
@@ -61,7 +61,7 @@ beforeEach(async () => {
   signIn = { logFormat: 3 };
   lastRestart = null;
   deps = { settings: loadSettings(file, layout.root), layout, ledger: ledger.client(), models: { signIn } };
-  start('web');
+  startProcess('web');
   assert.deepEqual(await pollEdits(), []);
 });
 afterEach(() => ledger.dispose());
@@ -69,16 +69,16 @@ afterEach(() => ledger.dispose());
 it('records an edit only when a process has loaded it, and only once', async () => {
   edit(SECOND);
   assert.deepEqual(await pollEdits(), []);
-  start('send');
+  startProcess('send');
   assert.deepEqual(await pollEdits(), [FIRST_TO_SECOND]);
   edit(`# A comment.\nhostname:   "b.example"\n`);
-  start('protect');
+  startProcess('protect');
   assert.deepEqual(await pollEdits(), [FIRST_TO_SECOND]);
 });
 
 it('reports a version that was loaded, but replaced before it could be compared', async () => {
   edit(SECOND);
-  start('send');
+  startProcess('send');
   edit(FIRST);
   const [[entry] = []] = await pollEdits();
   assert.match(entry?.after ?? '', /Unknown/);
@@ -87,10 +87,10 @@ it('reports a version that was loaded, but replaced before it could be compared'
 it('reports a loaded and then replaced version each time that it is loaded', async () => {
   for (const count of [1, 2]) {
     edit(SECOND);
-    start('send');
+    startProcess('send');
     edit(FIRST);
     assert.equal((await pollEdits()).length, count);
-    start('send');
+    startProcess('send');
     assert.equal((await pollEdits()).length, count);
   }
 });
@@ -103,7 +103,7 @@ send:
     - { domain: one.example, host: "smtp://u:hunter/hunter@c.example" }
     - { domain: two.example, host: "u:hunter@hunter@d.example" }
 `);
-  start('send');
+  startProcess('send');
   const recorded = JSON.stringify(await pollEdits());
   assert.doesNotMatch(recorded, /hunter/);
   assert.deepEqual(recorded.match(/\b[a-d]\.example/g)?.sort(), [
@@ -116,15 +116,15 @@ send:
 
 it("records neither the gateway's own change nor its rollback", async () => {
   await changeThroughGateway(FIRST, SECOND);
-  start('web');
+  startProcess('web');
   assert.deepEqual(await pollEdits(), []);
   edit(FIRST);
-  start('web');
+  startProcess('web');
   assert.deepEqual(await pollEdits(), []);
   reportRestart({ undone: true });
   assert.deepEqual(await pollEdits(), []);
   edit(SECOND);
-  start('send');
+  startProcess('send');
   assert.deepEqual(await pollEdits(), [FIRST_TO_SECOND]);
 });
 
@@ -132,7 +132,7 @@ it("records an edit that undoes the gateway's own change, even before that has s
   await changeThroughGateway(FIRST, SECOND);
   lastRestart = null;
   edit(FIRST);
-  start('web');
+  startProcess('web');
   assert.deepEqual(await pollEdits(), [SECOND_TO_FIRST]);
 });
 
@@ -148,12 +148,12 @@ it('waits rather than raise the log format, and keeps no password or erased addr
   edit(
     `${FIRST}receive: { postmaster: ann@example.org }\nalarms: { pageUrl: "https://u:hunter2@example.org/" }\n`,
   );
-  start('send');
+  startProcess('send');
   assert.deepEqual(await pollEdits((address) => (address === 'ann@example.org' ? 'erased' : null)), []);
   assert.doesNotMatch(readFileSync(ledger.layout.settingsFileRecord, 'utf8'), /ann@|hunter2/);
   signIn.logFormat = 3;
   edit(`${readFileSync(file, 'utf8')}timeZone: UTC\n`);
-  start('send');
+  startProcess('send');
   assert.deepEqual(await pollEdits(), [
     [
       { name: 'receive.postmaster', before: '', after: 'erased' },
@@ -167,10 +167,10 @@ it('names the changed item of a list that is too long for an event', async () =>
   const routes = (count: number): string =>
     `send:\n  routes:\n${Array.from({ length: count }, (_, n) => `    - { domain: ${'d'.repeat(60)}${n}.example, host: ${'h'.repeat(60)}.example }\n`).join('')}`;
   edit(routes(600));
-  start('send');
+  startProcess('send');
   await pollEdits();
   edit(routes(601));
-  start('send');
+  startProcess('send');
   const [entry] = (await pollEdits()).at(-1) ?? [];
   assert.deepEqual(entry?.after.match(/\d+\.example/g), ['600.example']);
 });

@@ -12,7 +12,7 @@ import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
-async function stage(t: TestContext) {
+async function setUp(t: TestContext) {
   const { parts, asActor, stop } = await realParts();
   t.after(stop);
   await parts.ca.ensure(asActor('cli'));
@@ -21,14 +21,14 @@ async function stage(t: TestContext) {
 }
 
 it('counts the CA as unused only while the traces reach back to its creation', async (t) => {
-  const { deps } = await stage(t);
+  const { deps } = await setUp(t);
   assert.equal(await findCaUse(deps), null);
   const nowMs = () => Date.now() + (deps.settings.protect.tracesKeptDays + 1) * DAY_MS;
   assert.equal((await findCaUse({ ...deps, nowMs }))?.code, 'ca-may-be-known');
 });
 
 it('counts an OpenPGP key that the company key has certified as a use of the CA', async (t) => {
-  const { deps, asActor } = await stage(t);
+  const { deps, asActor } = await setUp(t);
   const address = 'ann@acme.example';
   await usersService(deps).addDomain({ domain: 'acme.example' }, asActor('olga'));
   await certificatesService(deps).createKeys({ address, technology: 'openpgp' }, asActor('olga'));
@@ -36,7 +36,7 @@ it('counts an OpenPGP key that the company key has certified as a use of the CA'
 });
 
 it('counts device certificates as a use of the CA, and revokes more of them than fit into one append', async (t) => {
-  const { deps, asActor } = await stage(t);
+  const { deps, asActor } = await setUp(t);
   for (let number = 0; number < BATCH_EVENTS_MAX; number++)
     await issueDeviceCertificate(deps, `scanner-${number}.acme.example`, asActor('olga'));
   assert.match((await findCaUse(deps))?.name ?? '', /scanner-0\.acme\.example.* \(\+97\)$/);

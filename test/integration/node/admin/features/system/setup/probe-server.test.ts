@@ -7,10 +7,10 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { testCa } from '#test/support/node/mail/send/test-ca.ts';
 
-it('reports an untrusted certificate without advice about Node.js', async (test) => {
+it('reports an untrusted certificate without advice about Node.js', async (t) => {
   const ca = testCa();
   const hop = await nextHop({ tls: createSecureContext(ca.issue('DNS:localhost')) });
-  test.after(async () => {
+  t.after(async () => {
     await hop.close();
     ca.remove();
   });

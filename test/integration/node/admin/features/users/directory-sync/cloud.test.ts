@@ -36,14 +36,14 @@ const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 type Provider = 'entra' | 'google';
 
-let stage: RealParts;
+let gateway: RealParts;
 let cloud: CloudDirectoryServer;
 let directories: DirectoriesService;
 
 const deps = () => ({
-  ...stage.parts,
+  ...gateway.parts,
   readScheduler: createReadScheduler(),
-  pause: async (ms: number) => stage.advance(ms),
+  pause: async (ms: number) => gateway.advance(ms),
   fetch: {
     searchDirectory: () => assert.fail('LDAP is not used here'),
     modifyDirectory: () => assert.fail('LDAP is not used here'),
@@ -55,11 +55,11 @@ const deps = () => ({
 });
 
 before(async () => {
-  cloud = await cloudDirectoryServer(() => stage.parts.nowMs());
+  cloud = await cloudDirectoryServer(() => gateway.parts.nowMs());
 });
 after(() => cloud?.close());
 beforeEach(async () => {
-  stage = await realParts();
+  gateway = await realParts();
   directories = directoriesService(deps());
   Object.assign(cloud, { intercept: null, isSecretExpired: false, denied: new Set(), requests: [] });
   cloud.users = [
@@ -76,9 +76,9 @@ beforeEach(async () => {
     { id: 'g3', name: 'Empty', members: [] },
   ];
 });
-afterEach(() => stage?.stop());
+afterEach(() => gateway?.stop());
 
-function settings(provider: Provider, connection: object = {}, more: object = {}) {
+function settings(provider: Provider, connection: object = {}, overrides: object = {}) {
   const own =
     provider === 'entra'
       ? { tenant: TENANT, clientId: CLIENT_ID, secret: cloud.clientSecret }
@@ -87,23 +87,23 @@ function settings(provider: Provider, connection: object = {}, more: object = {}
     name: 'Cloud',
     authority: cloud.trust,
     seats: {},
-    ...more,
+    ...overrides,
     cloud: { provider, signInUrl: cloud.url, apiUrl: cloud.url, ...own, ...connection },
   });
 }
-const set = (...given: Parameters<typeof settings>) =>
-  directories.set({ settings: settings(...given) }, stage.asActor('uwe'));
-const sync = (confirmed = false) => directories.sync({ name: 'Cloud', confirmed }, stage.asActor('uwe'));
-const connect = (...given: Parameters<typeof settings>) => set(...given).then(() => sync(true));
-const testConnection = async (...given: Parameters<typeof settings>): Promise<string> => {
-  const [server] = (await directories.test({ settings: settings(...given) })).servers;
+const saveSettings = (...args: Parameters<typeof settings>) =>
+  directories.set({ settings: settings(...args) }, gateway.asActor('uwe'));
+const sync = (confirmed = false) => directories.sync({ name: 'Cloud', confirmed }, gateway.asActor('uwe'));
+const connect = (...args: Parameters<typeof settings>) => saveSettings(...args).then(() => sync(true));
+const testConnection = async (...args: Parameters<typeof settings>): Promise<string> => {
+  const [server] = (await directories.test({ settings: settings(...args) })).servers;
   return `${server?.finding}: ${server?.detail}`;
 };
-const getUserFacts = (address: string) => stage.parts.models.directory.getUserFacts([address]);
-const seats = (): string[] =>
-  [...stage.parts.models.users.listEnrolledUsers()].map(({ address }) => address.split('@')[0]!).sort();
+const getUserFacts = (address: string) => gateway.parts.models.directory.getUserFacts([address]);
+const listSeats = (): string[] =>
+  [...gateway.parts.models.users.listEnrolledUsers()].map(({ address }) => address.split('@')[0]!).sort();
 const user = (id: string) => cloud.users.find((account) => account.id === id)!;
-const EVERYBODY = ['anna.berg', 'bert', 'carl', 'dora', 'emil'];
+const ALL_SEATS = ['anna.berg', 'bert', 'carl', 'dora', 'emil'];
 const isLaterPage = (url: URL): boolean => /skiptoken|pageToken/.test(url.search);
 const isMembers = (url: URL): boolean => url.pathname.endsWith('/g2/members');
 
@@ -113,16 +113,16 @@ function replyFirst(matches: (url: URL) => boolean, ...replies: (CloudReply | 'l
 }
 
 for (const provider of ['entra', 'google'] as const)
-  describe(provider, () => {
+  describe(`a directory in ${provider === 'entra' ? 'Entra ID' : 'Google Workspace'}`, () => {
     it('supplies users, aliases, attributes and nested groups after a confirmed preview', async () => {
-      await set(provider, {}, { seats: { groups: ['Staff'] }, columns: ['mobile'] });
+      await saveSettings(provider, {}, { seats: { groups: ['Staff'] }, columns: ['mobile'] });
       const preview = await directories.preview({ name: 'Cloud' });
       assert.equal(preview.seats?.given.count, 4);
       assert.equal(preview.groups?.problems.count, 0);
-      assert.deepEqual(seats(), []);
+      assert.deepEqual(listSeats(), []);
       await assert.rejects(sync(), /has not been synchronised before/);
       await sync(true);
-      assert.deepEqual(seats(), ['anna.berg', 'bert', 'carl', 'dora']);
+      assert.deepEqual(listSeats(), ['anna.berg', 'bert', 'carl', 'dora']);
       const { groups, attributes } = getUserFacts('ab@example.org');
       assert.deepEqual(groups, ['Board, R&D; Köln', 'Staff']);
       assert.deepEqual(attributes.department, ['Ärzte']);
@@ -130,7 +130,7 @@ for (const provider of ['entra', 'google'] as const)
       for (const address of ['board@example.org', 'guest@partner.example'])
         assert.deepEqual(getUserFacts(address).groups, groups);
       for (const address of ['login-anna@example.org', 'login-admin@example.org', 'visitor@partner.example'])
-        assert.equal(stage.parts.models.directory.findPrimaryAddress(address), null);
+        assert.equal(gateway.parts.models.directory.findPrimaryAddress(address), null);
     });
 
     it('follows leavers and new addresses, and halts before it removes many', async () => {
@@ -142,7 +142,7 @@ for (const provider of ['entra', 'google'] as const)
       assert.deepEqual(changes?.retired.first, ['carl@example.org']);
       cloud.users = [user('anna')];
       await assert.rejects(sync(), /would remove too much/);
-      assert.deepEqual(seats(), ['anna.berg', 'bert.new', 'dora', 'emil']);
+      assert.deepEqual(listSeats(), ['anna.berg', 'bert.new', 'dora', 'emil']);
     });
 
     it('resolves nested members despite another group of the same name, and through a group outside the filter', async () => {
@@ -169,14 +169,14 @@ for (const provider of ['entra', 'google'] as const)
         },
         { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
       ];
-      const read = parseRuleSet({ version: 1, rules });
-      assert.ok('ruleSet' in read);
-      const at = stage.parts.nowMs();
+      const parsed = parseRuleSet({ version: 1, rules });
+      assert.ok('ruleSet' in parsed);
+      const at = gateway.parts.nowMs();
       for (const command of [
-        { type: 'SaveRuleSetDraft', book: read.ruleSet, at },
+        { type: 'SaveRuleSetDraft', book: parsed.ruleSet, at },
         { type: 'PublishRuleSetDraft', at },
       ] as const)
-        await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.asActor('uwe'));
+        await perform(gateway.parts, ruleSetDecider, RULE_SET_STREAM, command, gateway.asActor('uwe'));
       await connect(provider);
       const team = { id: 'team', name: 'Chess', members: ['emil'] };
       cloud.groups.push(team);
@@ -186,7 +186,7 @@ for (const provider of ['entra', 'google'] as const)
         await assert.rejects(sync(), /has halted: group (Staff|Ward 7) would gain members/);
         assert.deepEqual(getUserFacts('emil@example.org').groups, ['Chess']);
       }
-      const [problem] = findDirectoryProblems(stage.parts.models.directories.all(), 0);
+      const [problem] = findDirectoryProblems(gateway.parts.models.directories.all(), 0);
       assert.equal(problem?.code, 'directory-namesake');
       assert.equal(problem?.why, 'Ward 7');
       await sync(true);
@@ -223,7 +223,7 @@ for (const provider of ['entra', 'google'] as const)
         cloud.intercept = (url) => (isLaterPage(url) && url.pathname.endsWith(where) ? failure : null);
         await assert.rejects(sync(true), /could not be read/);
       }
-      assert.deepEqual(seats(), EVERYBODY);
+      assert.deepEqual(listSeats(), ALL_SEATS);
       assert.deepEqual(getUserFacts('dora@example.org').groups, ['Staff']);
     });
 
@@ -237,10 +237,10 @@ for (const provider of ['entra', 'google'] as const)
     });
 
     it('renews its token when that expires or is revoked during a read', async () => {
-      const events = [() => stage.advance(56 * MINUTE_MS), () => {}, cloud.revokeTokens];
+      const events = [() => gateway.advance(56 * MINUTE_MS), () => {}, cloud.revokeTokens];
       cloud.intercept = (url) => void (url.pathname.endsWith('/users') && events.shift()?.());
       await connect(provider);
-      assert.deepEqual(seats(), EVERYBODY);
+      assert.deepEqual(listSeats(), ALL_SEATS);
       assert.equal(cloud.requests.filter(({ url }) => url.pathname.endsWith('/token')).length, 3);
     });
 
@@ -250,25 +250,25 @@ for (const provider of ['entra', 'google'] as const)
       await assert.rejects(sync(), /has expired.*enter a new one/);
       assert.match(await testConnection(provider, { secret: '' }), /^secret-expired/);
       assert.match(
-        findDirectoryProblems(stage.parts.models.directories.all(), 0)[0]?.why ?? '',
+        findDirectoryProblems(gateway.parts.models.directories.all(), 0)[0]?.why ?? '',
         /has expired/,
       );
-      assert.deepEqual(seats(), EVERYBODY);
+      assert.deepEqual(listSeats(), ALL_SEATS);
     });
 
     it('never returns the secret, and reuses it only for the same endpoints', async () => {
       await connect(provider);
-      const stored = stage.parts.models.directories.find('Cloud')?.settings.cloud?.secret ?? '';
+      const stored = gateway.parts.models.directories.find('Cloud')?.settings.cloud?.secret ?? '';
       assert.doesNotMatch(Buffer.from(stored, 'base64url').toString() + stored, /\.secret|PRIVATE KEY/);
       assert.equal((await directories.list())[0]?.settings.cloud?.secret, '');
-      await set(provider, { secret: '' }, { everyMinutes: 15 });
+      await saveSettings(provider, { secret: '' }, { everyMinutes: 15 });
       await sync();
       for (const field of ['signInUrl', 'apiUrl'])
         await assert.rejects(
           testConnection(provider, { secret: '', [field]: 'https://other.invalid' }),
           /Enter the secret/,
         );
-      await assert.rejects(set(provider, { secret: '' }, { authority: null }), /Enter the secret/);
+      await assert.rejects(saveSettings(provider, { secret: '' }, { authority: null }), /Enter the secret/);
     });
   });
 
@@ -277,18 +277,18 @@ describe('Entra ID', () => {
     cloud.users.push({ id: 'shared', mail: 'shared@example.org', isDisabled: true, mailbox: 'shared' });
     await connect('entra');
     const job = createDirectorySyncJob({ ...deps(), isLeader: async () => true });
-    const names = () =>
-      ['bert', 'shared'].map((id) => findPersonalName(getUserFacts(`${id}@example.org`).attributes));
+    const findName = (id: string) => findPersonalName(getUserFacts(`${id}@example.org`).attributes);
+    const readNames = () => ({ user: findName('bert'), sharedMailbox: findName('shared') });
     const changeIssuer = (command: object) =>
       perform(
-        stage.parts,
+        gateway.parts,
         externalIssuersDecider,
         EXTERNAL_ISSUERS_STREAM,
         { domain: '*', ...command },
-        stage.asActor('uwe'),
+        gateway.asActor('uwe'),
       );
     await job();
-    assert.deepEqual(names(), [null, null]);
+    assert.deepEqual(readNames(), { user: null, sharedMailbox: null });
     const account = { user: null, secret: 'sealed', product: 'secure_email_sponsor', organisationId: '1' };
     await changeIssuer({
       type: 'SetExternalIssuer',
@@ -298,10 +298,10 @@ describe('Entra ID', () => {
       ...account,
     });
     await job();
-    assert.deepEqual(names(), [{ givenName: 'User', surname: 'bert' }, null]);
+    assert.deepEqual(readNames(), { user: { givenName: 'User', surname: 'bert' }, sharedMailbox: null });
     await changeIssuer({ type: 'RemoveExternalIssuer' });
     await sync();
-    assert.deepEqual(names(), [null, null]);
+    assert.deepEqual(readNames(), { user: null, sharedMailbox: null });
   });
 
   it('gives seats to shared, room and equipment mailboxes, but not to guests', async () => {
@@ -312,7 +312,7 @@ describe('Entra ID', () => {
     }
     user('guest').mail = 'guest@example.org';
     assert.deepEqual((await connect('entra')).warnings, []);
-    assert.deepEqual(seats(), [...EVERYBODY, ...kinds]);
+    assert.deepEqual(listSeats(), [...ALL_SEATS, ...kinds]);
     assert.deepEqual(getUserFacts('bert@example.org').attributes, { extensionAttribute2: ['ward 3'] });
 
     for (const [id, mailbox] of Object.entries({ shared: 503, room: 401, left: 403 }))
@@ -322,12 +322,12 @@ describe('Entra ID', () => {
     assert.equal(warning?.names.count, 3);
     cloud.denied.add('MailboxSettings.Read');
     await assert.rejects(sync(true), /MailboxSettings\.Read/);
-    assert.deepEqual(seats(), [...EVERYBODY, ...kinds]);
+    assert.deepEqual(listSeats(), [...ALL_SEATS, ...kinds]);
 
-    await set('entra', { readsMailboxes: false });
+    await saveSettings('entra', { readsMailboxes: false });
     await assert.rejects(sync(), /confirm/);
     await sync(true);
-    assert.deepEqual(seats(), EVERYBODY);
+    assert.deepEqual(listSeats(), ALL_SEATS);
   });
 
   it('names groups whose members are hidden', async () => {
@@ -336,8 +336,8 @@ describe('Entra ID', () => {
     assert.deepEqual(warning, { kind: 'hidden-groups', names: { count: 1, first: ['Board, R&D; Köln'] } });
   });
 
-  it('follows no link to another server, or in a circle', async () => {
-    await set('entra');
+  it('follows no link to another server, or back to the same page', async () => {
+    await saveSettings('entra');
     const links = {
       'https://other.invalid/v1.0/users': /another server/,
       [`${cloud.url}/v1.0/users`]: /same page/,
@@ -353,30 +353,28 @@ describe('Entra ID', () => {
     await connect('entra');
     replyFirst(isLaterPage, apiError(429, 'TooManyRequests', { 'retry-after': '1800' }));
     const job = createDirectorySyncJob({ ...deps(), isLeader: async () => true });
-    const requestsAfter = async (minutes: number): Promise<number> => {
-      stage.advance(minutes * MINUTE_MS);
+    const countRequestsAfter = async (minutes: number): Promise<number> => {
+      gateway.advance(minutes * MINUTE_MS);
       cloud.requests = [];
       await job();
       return cloud.requests.length;
     };
-    assert.equal(await requestsAfter(0), 3);
-    assert.equal(await requestsAfter(25), 0);
-    assert.ok((await requestsAfter(6)) > 3);
+    assert.equal(await countRequestsAfter(0), 3);
+    assert.equal(await countRequestsAfter(25), 0);
+    assert.ok((await countRequestsAfter(6)) > 3);
   });
 
   it('accepts a certificate, and raises alerts as it expires', async () => {
     await connect('entra', { secret: cloud.identity });
-    const codesIn = (days: number) =>
-      findDirectoryProblems(stage.parts.models.directories.all(), Date.now() + days * DAY_MS).map(
+    const listProblemCodesIn = (days: number) =>
+      findDirectoryProblems(gateway.parts.models.directories.all(), Date.now() + days * DAY_MS).map(
         ({ code }) => code,
       );
-    assert.deepEqual([-12, 0, 22].map(codesIn), [
-      [],
-      ['directory-secret-expiring'],
-      ['directory-secret-expired'],
-    ]);
-    await set('entra', { expiresOn: '2099-01-01' });
-    assert.deepEqual(codesIn(22), []);
+    assert.deepEqual(listProblemCodesIn(-12), []);
+    assert.deepEqual(listProblemCodesIn(0), ['directory-secret-expiring']);
+    assert.deepEqual(listProblemCodesIn(22), ['directory-secret-expired']);
+    await saveSettings('entra', { expiresOn: '2099-01-01' });
+    assert.deepEqual(listProblemCodesIn(22), []);
     await sync();
   });
 
@@ -408,7 +406,7 @@ describe('Google Workspace', () => {
   it('expands the member that stands for all users', async () => {
     cloud.groups[2]!.members = ['*'];
     await connect('google', {}, { seats: { groups: ['Empty'] } });
-    assert.deepEqual(seats(), EVERYBODY);
+    assert.deepEqual(listSeats(), ALL_SEATS);
   });
 
   it('explains each mistake in its set-up', async () => {

@@ -43,36 +43,36 @@ import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const bob = 'bob@partner.example';
 const nina = 'nina@example.org';
-const married = 'nina.berg@example.org';
+const marriedAddress = 'nina.berg@example.org';
 const omar = 'omar@example.org';
 
-let stage: SendingStage;
+let sending: SendingStage;
 let slapd: Slapd;
 let partner: OpensslPartner;
 let directories: DirectoriesService;
 let requests = 0;
 /** Per response that contains certificates. */
 let certificateBytesMax = Number.POSITIVE_INFINITY;
-let tooLarge = 0;
+let tooLargeCount = 0;
 
 before(async () => {
-  [stage, slapd] = await Promise.all([sendingStage(), startSlapd()]);
+  [sending, slapd] = await Promise.all([sendingStage(), startSlapd()]);
   partner = opensslPartner(bob);
-  await stage.importCertificate(partner.certificate);
-  const { keys } = stage.gateway.ports;
-  const head = async () => ({ position: BigInt((await stage.gateway.events()).length) });
-  const ledger = { ...stage.gateway.ports.ledger, head } as unknown as LedgerPort;
+  await sending.importCertificate(partner.certificate);
+  const { keys } = sending.gateway.ports;
+  const head = async () => ({ position: BigInt((await sending.gateway.events()).length) });
+  const ledger = { ...sending.gateway.ports.ledger, head } as unknown as LedgerPort;
   directories = directoriesService({
     ledger,
     keys,
-    models: stage.models,
+    models: sending.models,
     readScheduler: createReadScheduler(),
     nowMs: Date.now,
-    layout: stage.gateway.layout,
+    layout: sending.gateway.layout,
     settings: settingsSchema.parse({}),
     log: pino({ level: 'silent' }),
     feed: {
-      waitForPosition: () => stage.refresh(),
+      waitForPosition: () => sending.refresh(),
       done: new Promise(() => {}),
       stop: async () => {},
       fork: () => assert.fail(),
@@ -84,7 +84,7 @@ before(async () => {
         const limit = search.attributes.includes('userCertificate') ? certificateBytesMax : search.bytesMax;
         const bytesMax = Math.min(limit, search.bytesMax);
         const result = await searchDirectory({ ...search, bytesMax }, parseAllowedRanges(['127.0.0.0/8']));
-        if (result.kind === 'too-large') tooLarge += 1;
+        if (result.kind === 'too-large') tooLargeCount += 1;
         return result;
       },
     },
@@ -93,7 +93,7 @@ before(async () => {
 after(async () => {
   partner?.remove();
   await slapd?.stop();
-  await stage?.stop();
+  await sending?.stop();
 });
 
 const asActor = () => ({
@@ -108,19 +108,24 @@ const addUser = (uid: string): void =>
   slapd.add(
     `dn: ${getDn(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n`,
   );
-const staff = (change: string): void =>
+const changeStaffGroup = (change: string): void =>
   slapd.modify(`dn: cn=Staff,${LDAP_BASE}\nchangetype: modify\n${change}\n`);
 
 /** A reply from an external user whose mail client remembers the certificate from her first message. */
-function toHer(subject: string, address: string, sha256: string): string {
-  partner.file('nina.der', Buffer.from(fromBase64Url(stage.models.certificates.get(sha256)!.facts.der)));
+function encryptReply(subject: string, address: string, sha256: string): string {
+  partner.file('nina.der', Buffer.from(fromBase64Url(sending.models.certificates.get(sha256)!.facts.der)));
   partner.run(['x509', '-inform', 'DER', '-in', 'nina.der', '-out', 'nina.pem']);
   const args = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', address, '-subject', subject, 'nina.pem'];
   return partner.run(args, 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n').toString('latin1');
 }
 
-async function read(subject: string, address: string, sha256: string): Promise<Record<string, string>> {
-  const { mails } = await stage.send(toHer(subject, address, sha256), [address], bob, 'outside');
+/** Returns the text that each recipient of the reply gets. */
+async function deliverReply(
+  subject: string,
+  address: string,
+  sha256: string,
+): Promise<Record<string, string>> {
+  const { mails } = await sending.send(encryptReply(subject, address, sha256), [address], bob, 'outside');
   const texts = readByPython(mails.map(({ bytes }) => bytes)).map(({ texts }) => texts.join());
   return Object.fromEntries(mails.map(({ to }, n) => [to, texts[n] ?? '']));
 }
@@ -138,48 +143,59 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
   await sync(true);
 
   addUser('nina');
-  staff(`add: member\nmember: ${getDn('nina')}`);
+  changeStaffGroup(`add: member\nmember: ${getDn('nina')}`);
   await sync();
   const messageFrom = (from: string) =>
     `From: ${from}\nTo: ${bob}\nSubject: [encrypt] plan\n\nthe first draft\n`;
-  const first = await stage.send(messageFrom(nina), [bob], nina);
+  const first = await sending.send(messageFrom(nina), [bob], nina);
   const decrypted = partner.run(
     ['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'],
     first.mails[0]!.bytes,
   );
   assert.match(decrypted.toString(), /the first draft/);
-  const certificate = stage.models.users.findEnrolled(nina)!.smime!.encryption.certificate;
+  const certificate = sending.models.users.findEnrolled(nina)!.smime!.encryption.certificate;
 
-  slapd.modify(`dn: ${getDn('nina')}\nchangetype: modify\nreplace: mail\nmail: ${married}\n`);
+  slapd.modify(`dn: ${getDn('nina')}\nchangetype: modify\nreplace: mail\nmail: ${marriedAddress}\n`);
   await sync();
-  assert.match((await read('to the new name', married, certificate))[married]!, /the secret plan/);
-  assert.match((await read('to the old name', nina, certificate))[nina]!, /the secret plan/);
+  assert.match(
+    (await deliverReply('to the new name', marriedAddress, certificate))[marriedAddress]!,
+    /the secret plan/,
+  );
+  assert.match((await deliverReply('to the old name', nina, certificate))[nina]!, /the secret plan/);
 
-  staff(`delete: member\nmember: ${getDn('nina')}`);
+  changeStaffGroup(`delete: member\nmember: ${getDn('nina')}`);
   await sync();
-  const last = await stage.send(messageFrom(married), [bob], married);
-  assert.equal(stage.models.users.findEnrolled(married), null, 'she is no longer enrolled for certificates');
+  const last = await sending.send(messageFrom(marriedAddress), [bob], marriedAddress);
+  assert.equal(
+    sending.models.users.findEnrolled(marriedAddress),
+    null,
+    'she is no longer enrolled for certificates',
+  );
   assert.ok(
     last.mails.every(({ to }) => to !== bob),
     'no message is sent in her name',
   );
-  await stage.appointDeputy({ address: married, deputy: omar, keepsMail: false });
-  assert.deepEqual(Object.keys(await read('after she left', married, certificate)), [omar]);
-  assert.match((await read('once more', married, certificate))[omar]!, /the secret plan/);
+  await sending.appointDeputy({ address: marriedAddress, deputy: omar, keepsMail: false });
+  assert.deepEqual(Object.keys(await deliverReply('after she left', marriedAddress, certificate)), [omar]);
+  assert.match((await deliverReply('once more', marriedAddress, certificate))[omar]!, /the secret plan/);
 });
 
 describe('mail client certificates in the directory', () => {
   const paula = 'paula@example.org';
-  const valid = { notBefore: Date.now() - 2 * DAY, notAfter: Date.now() + DAY };
+  const validity = { notBefore: Date.now() - 2 * DAY, notAfter: Date.now() + DAY };
   const createCertificate = (address: string, shape: CertificateShape = {}) =>
-    makeCertificate({ ...valid, mail: [address], usage: ['keyAgreement'], ...shape });
+    makeCertificate({ ...validity, mail: [address], usage: ['keyAgreement'], ...shape });
   const createCertificateDer = (address: string, shape: CertificateShape = {}): Uint8Array =>
     createCertificate(address, shape).certificate.der;
-  const write = (uid: string, values: readonly Uint8Array[], attribute = 'userCertificate;binary'): void => {
+  const writeCertificates = (
+    uid: string,
+    values: readonly Uint8Array[],
+    attribute = 'userCertificate;binary',
+  ): void => {
     const lines = values.map((value) => `${attribute}:: ${Buffer.from(value).toString('base64')}\n`);
     slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: ${attribute}\n${lines.join('')}`);
   };
-  const read = (readsCertificates: boolean): Promise<void> => {
+  const setReadsCertificates = (readsCertificates: boolean): Promise<void> => {
     const given = { name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, readsCertificates };
     return directories.set({ settings: directorySchema.parse(given) }, asActor());
   };
@@ -187,13 +203,19 @@ describe('mail client certificates in the directory', () => {
   /** Null if there is no key to encrypt to. */
   async function sendAndReceive(address: string, from = bob): Promise<Buffer | null> {
     const mail = `From: ${from}\nTo: ${address}\nSubject: plan\n\nthe secret plan\n`;
-    const { mails } = await stage.send(mail, [address], from, from === bob ? 'outside' : 'inside');
+    const { mails } = await sending.send(mail, [address], from, from === bob ? 'outside' : 'inside');
     return mails.find(({ to }) => to === address)?.bytes ?? null;
   }
   async function distrust(sha256: string): Promise<void> {
     const command = { type: 'DistrustCertificate', at: Date.now() } as const;
-    await execute(stage.gateway.ports.ledger, certificateDecider, certificateStream(sha256), command, meta());
-    await stage.refresh();
+    await execute(
+      sending.gateway.ports.ledger,
+      certificateDecider,
+      certificateStream(sha256),
+      command,
+      meta(),
+    );
+    await sending.refresh();
   }
   let mailClient: OpensslPartner;
   let clientCertificate: Buffer;
@@ -203,9 +225,9 @@ describe('mail client certificates in the directory', () => {
   before(async () => {
     mailClient = opensslPartner(paula);
     clientCertificate = new X509Certificate(mailClient.certificate).raw;
-    await stage.send(`From: ${omar}\nTo: ${bob}\nSubject: [encrypt] hello\n\nhello\n`, [bob], omar);
+    await sending.send(`From: ${omar}\nTo: ${bob}\nSubject: [encrypt] hello\n\nhello\n`, [bob], omar);
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
-    await stage.publish({
+    await sending.publish({
       rules: [
         {
           name: 'in',
@@ -221,22 +243,22 @@ describe('mail client certificates in the directory', () => {
   after(() => mailClient?.remove());
 
   it("are imported only after an operator has enabled and previewed that, for all of the user's addresses", async () => {
-    write('paula', [clientCertificate]);
+    writeCertificates('paula', [clientCertificate]);
     assert.equal((await sync()).certificates, null);
-    await read(true);
+    await setReadsCertificates(true);
     assert.deepEqual((await previewCertificates())?.taken.first, [paula]);
     await assert.rejects(sync(), /Review the preview/);
     assert.equal(await sendAndReceive(paula), null);
     await sync(true);
     for (const address of [paula, 'p.roth@example.org'])
       assert.match(decrypt(await sendAndReceive(address)), /the secret plan/);
-    const { position } = stage.models;
+    const { position } = sending.models;
     await sync();
-    assert.equal(stage.models.position, position, 'nothing is recorded again');
+    assert.equal(sending.models.position, position, 'nothing is recorded again');
   });
 
   it('stop being used when they are removed, and are used again in the format that Outlook writes', async () => {
-    write('paula', []);
+    writeCertificates('paula', []);
     assert.deepEqual((await sync()).certificates?.gone.first, [paula]);
     assert.equal(await sendAndReceive(paula), null);
     const signed = [
@@ -250,25 +272,25 @@ describe('mail client certificates in the directory', () => {
       '-inkey',
       'key.pem',
     ];
-    write('paula', [mailClient.run(signed, 'x')], 'userSMIMECertificate');
+    writeCertificates('paula', [mailClient.run(signed, 'x')], 'userSMIMECertificate');
     await sync();
     assert.match(decrypt(await sendAndReceive(paula)), /the secret plan/);
   });
 
   it("exclude the gateway's own and unusable certificates, and the preview says why", async () => {
-    const published = stage.models.users.findEnrolled(omar)!.smime!.encryption.certificate;
-    write('omar', [fromBase64Url(stage.models.certificates.get(published)!.facts.der)]);
-    write('quinn', [
+    const published = sending.models.users.findEnrolled(omar)!.smime!.encryption.certificate;
+    writeCertificates('omar', [fromBase64Url(sending.models.certificates.get(published)!.facts.der)]);
+    writeCertificates('quinn', [
       createCertificateDer(paula),
       createCertificateDer('quinn@example.org', { usage: ['digitalSignature'] }),
       createCertificateDer('quinn@example.org', { notAfter: Date.now() - DAY }),
       createCertificateDer('quinn@example.org', {
         key: generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey,
-        issuer: root(valid),
+        issuer: root(validity),
       }),
-      root(valid).certificate.der,
+      root(validity).certificate.der,
     ]);
-    write('quinn', [randomBytes(200)], 'userSMIMECertificate');
+    writeCertificates('quinn', [randomBytes(200)], 'userSMIMECertificate');
     const { size, passedOver } = (await sync()).certificates!;
     assert.equal(size, 1);
     assert.deepEqual(passedOver.first.map(({ why }) => why).toSorted(), [
@@ -289,13 +311,13 @@ describe('mail client certificates in the directory', () => {
       mail: [rosa, omar, carl],
       usage: ['keyAgreement', 'digitalSignature'],
     });
-    write('rosa', [certificate.der]);
+    writeCertificates('rosa', [certificate.der]);
     await sync();
     assert.ok(await sendAndReceive(rosa));
     assert.equal(await sendAndReceive(omar), null);
     assert.equal(await sendAndReceive(carl, omar), null);
-    assert.deepEqual(listUndecidedKeys(stage.models, Date.now()), []);
-    assert.deepEqual(stage.models.certificates.listAddressesByKey(certificate.publicKeySha256), []);
+    assert.deepEqual(listUndecidedKeys(sending.models, Date.now()), []);
+    assert.deepEqual(sending.models.certificates.listAddressesByKey(certificate.publicKeySha256), []);
     mailClient.file(
       'rosa.pem',
       `${new X509Certificate(certificate.der)}${key.export({ format: 'pem', type: 'pkcs8' })}`,
@@ -304,25 +326,25 @@ describe('mail client certificates in the directory', () => {
       ['cms', '-sign', '-signer', 'rosa.pem', '-from', carl, '-to', omar],
       'hello',
     );
-    const { published } = stage.models.policy;
-    await stage.publish({
+    const { published } = sending.models.policy;
+    await sending.publish({
       rules: [{ name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'verify' }] }] }],
     });
-    const { mails } = await stage.send(signed.toString('latin1'), [omar], carl, 'outside');
+    const { mails } = await sending.send(signed.toString('latin1'), [omar], carl, 'outside');
     assert.match(mails[0]!.bytes.toString(), /not-trusted/);
-    await stage.publish(published!.book);
+    await sending.publish(published!.book);
     await distrust(certificate.sha256);
     assert.equal(await sendAndReceive(rosa), null, 'the change by an operator takes effect at once');
   });
 
   it('are read in batches if one response cannot hold them, and a mass removal needs confirmation', async () => {
     const uids = ['rosa', 'sam', '_tim'];
-    for (const uid of uids) write(uid, [createCertificateDer(`${uid}@example.org`)]);
+    for (const uid of uids) writeCertificates(uid, [createCertificateDer(`${uid}@example.org`)]);
     certificateBytesMax = 5000;
     assert.equal((await sync()).certificates?.size, 4);
-    assert.equal(tooLarge, 1);
+    assert.equal(tooLargeCount, 1);
     certificateBytesMax = Number.POSITIVE_INFINITY;
-    for (const uid of uids) write(uid, []);
+    for (const uid of uids) writeCertificates(uid, []);
     await assert.rejects(sync(), /certificates Office: 4 → 1/);
     assert.ok(await sendAndReceive('sam@example.org'));
     await sync(true);
@@ -330,9 +352,9 @@ describe('mail client certificates in the directory', () => {
   });
 
   it('stop being used when an operator distrusts their CA', async () => {
-    const issuer = root({ ...valid, name: 'Outer gateway' });
-    write('sam', [createCertificateDer('sam@example.org', { issuer })]);
-    await stage.importCertificate(issuer.certificate.der);
+    const issuer = root({ ...validity, name: 'Outer gateway' });
+    writeCertificates('sam', [createCertificateDer('sam@example.org', { issuer })]);
+    await sending.importCertificate(issuer.certificate.der);
     assert.deepEqual((await sync()).certificates?.taken.first, ['sam@example.org']);
     await distrust(issuer.certificate.sha256);
     assert.deepEqual((await sync()).certificates?.gone.first, ['sam@example.org']);
@@ -341,7 +363,7 @@ describe('mail client certificates in the directory', () => {
   describe('and their owners', () => {
     const change = (uid: string, lines: string): void =>
       slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\n${lines}\n`);
-    const enter = (uid: string, addresses: readonly string[], der?: Uint8Array): void =>
+    const addEntry = (uid: string, addresses: readonly string[], der?: Uint8Array): void =>
       slapd.add(
         [
           `dn: ${getDn(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}`,
@@ -354,14 +376,14 @@ describe('mail client certificates in the directory', () => {
     it('stay with a group member throughout a change of her primary address', async () => {
       const before = 'ute@example.org';
       const later = 'ute.falk@example.org';
-      enter('ute', [before], createCertificateDer(before));
-      staff(`add: member\nmember: ${getDn('ute')}`);
+      addEntry('ute', [before], createCertificateDer(before));
+      changeStaffGroup(`add: member\nmember: ${getDn('ute')}`);
       await sync(true);
-      const { position } = stage.models;
+      const { position } = sending.models;
       change('ute', `replace: mail\nmail: ${later}\nmail: ${before}`);
       await sync(true);
       const models = new ReadModels();
-      for (const event of await stage.gateway.events()) {
+      for (const event of await sending.gateway.events()) {
         models.apply(event);
         if (event.position < position) continue;
         assert.equal(models.clientCertificates.listByAddress(before, models.directory).length, 1, event.kind);
@@ -374,8 +396,8 @@ describe('mail client certificates in the directory', () => {
     it('are not used for a colleague who shares a team address with their owner', async () => {
       const team = 'desk@example.org';
       const vera = 'vera@example.org';
-      enter('vera', [team, vera]);
-      enter('trainee', [team], createCertificateDer(team));
+      addEntry('vera', [team, vera]);
+      addEntry('trainee', [team], createCertificateDer(team));
       const named = (await sync(true)).certificates?.passedOver.first.filter(
         ({ address }) => address === team,
       );
@@ -391,29 +413,29 @@ describe('mail client certificates in the directory', () => {
         at: Date.now(),
       } as const;
       await execute(
-        stage.gateway.ports.ledger,
+        sending.gateway.ports.ledger,
         keyAssignmentDecider,
         keyAssignmentStream('example.org'),
         mark,
         meta(),
       );
       const marie = 'paula-marie@example.org';
-      enter('marie', [marie]);
+      addEntry('marie', [marie]);
       await sync(true);
       assert.match(decrypt(await sendAndReceive('paula-news@example.org')), /the secret plan/);
       assert.equal(await sendAndReceive(marie), null);
-      write('marie', [createCertificateDer(marie)]);
+      writeCertificates('marie', [createCertificateDer(marie)]);
       await sync(true);
-      const hers = await sendAndReceive(marie);
-      assert.ok(hers);
-      assert.throws(() => decrypt(hers));
+      const toMarie = await sendAndReceive(marie);
+      assert.ok(toMarie);
+      assert.throws(() => decrypt(toMarie));
     });
 
     it('are not exported as certificates of the external users that they name', async () => {
       const dora = 'dora@partner.example';
-      enter('wim', ['wim@example.org'], createCertificateDer(dora, { mail: ['wim@example.org', dora] }));
+      addEntry('wim', ['wim@example.org'], createCertificateDer(dora, { mail: ['wim@example.org', dora] }));
       await sync(true);
-      const parts = { models: stage.models } as ServiceDeps;
+      const parts = { models: sending.models } as ServiceDeps;
       await assert.rejects(
         exportMany(parts, { search: dora, kind: 'partner' }, Date.now()),
         /No usable certificate/,
@@ -421,10 +443,10 @@ describe('mail client certificates in the directory', () => {
     });
 
     it('do not hide the certificate that a directory contact sends with his own mail', async () => {
-      const { models, gateway, refresh } = stage;
+      const { models, gateway, refresh } = sending;
       const address = 'xaver@partner.example';
       const { certificate } = createCertificate(address);
-      enter('xaver', [address, 'xaver@example.org'], certificate.der);
+      addEntry('xaver', [address, 'xaver@example.org'], certificate.der);
       await sync(true);
       const { position } = models;
       assert.deepEqual(models.certificates.listByAddress(address), []);
@@ -457,7 +479,7 @@ describe('mail client certificates in the directory', () => {
     });
 
     it('do not give a user the seat and keys of a colleague whose entry he refers to in his own', async () => {
-      const { models } = stage;
+      const { models } = sending;
       const text = (value: string): Uint8Array[] => [Buffer.from(value)];
       const entries: DirectoryEntry[] = [
         { dn: getDn('yara'), attributes: { mail: text('yara@example.org') } },
@@ -482,10 +504,10 @@ describe('mail client certificates in the directory', () => {
   });
 
   it('stop being used when the import is turned off or the directory is disconnected', async () => {
-    await read(false);
+    await setReadsCertificates(false);
     assert.ok((await sync(true)).certificates?.gone.first.includes(paula));
     assert.equal(await sendAndReceive(paula), null);
-    await read(true);
+    await setReadsCertificates(true);
     await sync(true);
     assert.ok(await sendAndReceive(paula));
     await directories.remove({ name: 'Office' }, asActor());

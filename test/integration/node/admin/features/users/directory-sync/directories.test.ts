@@ -22,9 +22,9 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const STAFF = 30;
+const STAFF_COUNT = 30;
 
-let stage: RealParts;
+let gateway: RealParts;
 let slapd: Slapd;
 let directories: DirectoriesService;
 let files: DirectoryService;
@@ -54,13 +54,13 @@ const settings = () =>
     user: LDAP_ADMIN,
     seats: { groups: ['Mail'] },
   });
-const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.asActor('uwe'));
-const headNow = async () => (await stage.parts.ledger.head()).position;
-const findUser = (address: string) => stage.parts.models.users.findEnrolled(address);
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, gateway.asActor('uwe'));
+const readHeadPosition = async () => (await gateway.parts.ledger.head()).position;
+const findUser = (address: string) => gateway.parts.models.users.findEnrolled(address);
 
 before(async () => {
-  [stage, slapd] = await Promise.all([realParts(), startSlapd()]);
-  const staff = Array.from({ length: STAFF }, (_, n) => `p${n}`);
+  [gateway, slapd] = await Promise.all([realParts(), startSlapd()]);
+  const staff = Array.from({ length: STAFF_COUNT }, (_, n) => `p${n}`);
   slapd.add(
     [
       ou('People'),
@@ -74,20 +74,20 @@ before(async () => {
   const fetch = {
     modifyDirectory: () => assert.fail('nothing is written here'),
     exchange: () => assert.fail('only LDAP is used here'),
-    async searchDirectory(wanted: DirectorySearch) {
+    async searchDirectory(search: DirectorySearch) {
       network.searches += 1;
-      if (!network.isFetchReachable) throw new Error('fetch is not there');
+      if (!network.isFetchReachable) throw new Error('fetch is unreachable');
       if (!network.isUp) return { kind: 'timeout', detail: 'no answer' } as const;
-      return searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8']));
+      return searchDirectory(search, parseAllowedRanges(['127.0.0.0/8']));
     },
   };
-  const parts = { ...stage.parts, fetch, readScheduler: createReadScheduler(), isLeader: async () => true };
+  const parts = { ...gateway.parts, fetch, readScheduler: createReadScheduler(), isLeader: async () => true };
   directories = directoriesService(parts);
   poll = createDirectorySyncJob(parts);
-  files = directoryService({ ...stage.parts, fetch, directoryCache: createDirectoryCache(parts) });
+  files = directoryService({ ...gateway.parts, fetch, directoryCache: createDirectoryCache(parts) });
 });
 after(async () => {
-  await stage?.stop();
+  await gateway?.stop();
   await slapd?.stop();
 });
 
@@ -114,7 +114,7 @@ describe('a company directory', () => {
     const classes = 'objectClass: referral\nobjectClass: extensibleObject';
     slapd.add(`dn: ou=Berlin,${LDAP_BASE}\n${classes}\nou: Berlin\n${reference}\n`);
     assert.deepEqual((await directories.test({ settings: settings() })).notAsked, ['127.0.0.1:1']);
-    await directories.set({ settings: settings() }, stage.asActor('uwe'));
+    await directories.set({ settings: settings() }, gateway.asActor('uwe'));
     assert.deepEqual((await directories.preview({ name: 'Office' })).notAsked, ['127.0.0.1:1']);
     const follow = ['127.0.0.1:1'];
     const { servers } = await directories.test({ settings: { ...settings(), follow } });
@@ -127,20 +127,20 @@ describe('a company directory', () => {
   it('names the groups with members in a domain that it does not read', async () => {
     const member = `member: cn=Ida,dc=child,${LDAP_BASE}`;
     slapd.add(`dn: cn=Forest,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Forest\n${member}\n`);
-    await directories.set({ settings: settings() }, stage.asActor('uwe'));
+    await directories.set({ settings: settings() }, gateway.asActor('uwe'));
     const { warnings } = await directories.preview({ name: 'Office' });
     assert.deepEqual(
-      warnings.map(({ kind, names }) => [kind, names.count]),
-      [['other-domains', 1]],
+      warnings.map(({ kind, names }) => ({ kind, count: names.count })),
+      [{ kind: 'other-domains', count: 1 }],
     );
   });
 
   it('changes no user before an operator has previewed the changes', async () => {
-    await directories.set({ settings: settings() }, stage.asActor('uwe'));
+    await directories.set({ settings: settings() }, gateway.asActor('uwe'));
     const { people, seats, isStarted } = await directories.preview({ name: 'office' });
     assert.equal(isStarted, false);
-    assert.equal(people.size, STAFF + 1);
-    assert.equal(seats?.given.count, STAFF);
+    assert.equal(people.size, STAFF_COUNT + 1);
+    assert.equal(seats?.given.count, STAFF_COUNT);
     await directories.set(
       {
         settings: {
@@ -149,12 +149,12 @@ describe('a company directory', () => {
           seats: { groups: ['Mail', 'Mial'], takesOver: false },
         },
       },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
     const beside = (await directories.preview({ name: 'Office' })).seats;
-    assert.equal(beside?.given.count, STAFF, 'the groups are outside the search base for users');
+    assert.equal(beside?.given.count, STAFF_COUNT, 'the groups are outside the search base for users');
     assert.deepEqual(beside?.emptyGroups, ['Mial'], 'the groups are outside the search base for users');
-    await directories.set({ settings: settings() }, stage.asActor('uwe'));
+    await directories.set({ settings: settings() }, gateway.asActor('uwe'));
     await poll();
     await assert.rejects(sync(), /not been synchronised before/);
     assert.equal(findUser('p0@example.org'), null);
@@ -163,33 +163,33 @@ describe('a company directory', () => {
     assert.equal(findUser('p9@example.org')?.name, 'p9', 'a member through a nested group');
     assert.equal(findUser('guest@example.org'), null);
     const [row] = await directories.list();
-    assert.equal(row?.seats, STAFF);
+    assert.equal(row?.seats, STAFF_COUNT);
     assert.deepEqual(row?.settings.user, { dn: LDAP_ADMIN.dn, password: '' });
   });
 
   it('records nothing when nothing has changed', async () => {
-    const before = await headNow();
+    const before = await readHeadPosition();
     await sync();
     await poll();
-    assert.equal(await headNow(), before);
+    assert.equal(await readHeadPosition(), before);
   });
 
   it('retires a user who leaves the group, restores the same user later, and keeps seats that operators assigned', async () => {
-    await usersService(stage.parts).enroll(
+    await usersService(gateway.parts).enroll(
       { address: 'guest@example.org', name: 'Guest' },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
     changeMember('add', 'guest');
     changeMember('delete', 'p0');
     assert.deepEqual((await sync()).seats?.operators.first, ['guest@example.org']);
     assert.equal(findUser('p0@example.org'), null);
-    assert.equal(stage.parts.models.users.mayHaveSeat('p0@example.org'), false);
+    assert.equal(gateway.parts.models.users.mayHaveSeat('p0@example.org'), false);
     changeMember('delete', 'guest');
     changeMember('add', 'p0');
     await sync();
     assert.ok(findUser('p0@example.org'));
     assert.ok(findUser('guest@example.org'));
-    await usersService(stage.parts).withdraw({ address: 'p0@example.org' }, stage.asActor('uwe'));
+    await usersService(gateway.parts).withdraw({ address: 'p0@example.org' }, gateway.asActor('uwe'));
     await sync();
     assert.equal(findUser('p0@example.org'), null, 'the decision of the operator takes precedence');
   });
@@ -204,31 +204,38 @@ describe('a company directory', () => {
       { from: 'p1@example.org', to: 'ann.new@example.org' },
     ]);
     assert.equal(findUser('ann.new@example.org')?.name, 'Ann New');
-    assert.deepEqual([...stage.parts.models.users.formerAddresses()], ['p1@example.org']);
+    assert.deepEqual([...gateway.parts.models.users.formerAddresses()], ['p1@example.org']);
   });
 
   it('does not confuse a user with the previous owner of the address, and keeps seats that operators assigned', async () => {
-    await usersService(stage.parts).enroll(
+    await usersService(gateway.parts).enroll(
       { address: 'boss@example.org', name: 'Boss' },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
     const moves = { p12: 'p13', p13: 'p12', p14: 'p15', p15: 'p15.new', p16: 'boss' };
     for (const [uid, to] of Object.entries(moves))
       slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\nmail: ${to}@example.org\n`);
     await sync();
-    const names = ['p12', 'p13', 'p14', 'p15', 'p15.new', 'p16', 'boss'].map(
-      (uid) => findUser(`${uid}@example.org`)?.name,
-    );
-    assert.deepEqual(names, ['p13', 'p12', undefined, 'p14', 'p15', undefined, 'Boss']);
+    const expectedNames = {
+      p12: 'p13',
+      p13: 'p12',
+      p14: undefined,
+      p15: 'p14',
+      'p15.new': 'p15',
+      p16: undefined,
+      boss: 'Boss',
+    };
+    for (const [localPart, name] of Object.entries(expectedNames))
+      assert.equal(findUser(`${localPart}@example.org`)?.name, name, localPart);
     assert.equal(findUser('boss@example.org')?.link, undefined);
-    const before = await headNow();
+    const before = await readHeadPosition();
     await sync();
-    assert.equal(await headNow(), before);
+    assert.equal(await readHeadPosition(), before);
   });
 
   it('halts if many users would be removed, until an operator confirms', async () => {
     for (let n = 2; n < 12; n++) slapd.modify(`dn: ${getDn(`p${n}`)}\nchangetype: delete\n`);
-    stage.advance(HOUR_MS);
+    gateway.advance(HOUR_MS);
     await poll();
     const [row] = await directories.list();
     const reasons = row?.condition.kind === 'halted' ? row.condition.reasons.map(({ what }) => what) : [];
@@ -245,45 +252,45 @@ describe('a company directory', () => {
     const searchesBefore = network.searches;
     await poll();
     assert.equal(network.searches, searchesBefore);
-    await directories.set({ settings: { ...settings(), patienceHours: 71 } }, stage.asActor('uwe'));
+    await directories.set({ settings: { ...settings(), patienceHours: 71 } }, gateway.asActor('uwe'));
     await poll();
     assert.ok(network.searches > searchesBefore);
-    await directories.set({ settings: settings() }, stage.asActor('uwe'));
+    await directories.set({ settings: settings() }, gateway.asActor('uwe'));
     await poll();
   });
 
   it('loses no data during an outage, and is retried with back-off', async () => {
     network.isUp = false;
-    const before = await headNow();
-    const tries: number[] = [];
+    const before = await readHeadPosition();
+    const attemptMinutes: number[] = [];
     for (let minute = 1; minute <= 240; minute++) {
-      stage.advance(MINUTE_MS);
+      gateway.advance(MINUTE_MS);
       const searchesBefore = network.searches;
       await poll();
-      if (network.searches > searchesBefore) tries.push(minute);
+      if (network.searches > searchesBefore) attemptMinutes.push(minute);
     }
-    const pauses = tries.slice(1).map((minute, n) => minute - tries[n]!);
+    const pauses = attemptMinutes.slice(1).map((minute, n) => minute - attemptMinutes[n]!);
     assert.deepEqual(pauses.slice(0, 7), [1, 2, 4, 8, 16, 32, 60]);
-    assert.equal(await headNow(), before + 1n, 'recorded only once');
+    assert.equal(await readHeadPosition(), before + 1n, 'recorded only once');
     assert.ok(findUser('p20@example.org'));
     const isStale = async () => (await directories.list())[0]?.isStale;
     assert.equal(await isStale(), false);
-    stage.advance(72 * HOUR_MS);
+    gateway.advance(72 * HOUR_MS);
     assert.equal(await isStale(), true);
-    const condition = async () => (await directories.list())[0]?.condition.kind;
+    const readCondition = async () => (await directories.list())[0]?.condition.kind;
     network.isUp = true;
     await poll();
-    assert.equal(await condition(), 'well');
+    assert.equal(await readCondition(), 'well');
     network.isFetchReachable = false;
     for (let hour = 1; hour <= 2; hour++) {
-      stage.advance(HOUR_MS);
+      gateway.advance(HOUR_MS);
       await poll();
     }
-    assert.equal(await condition(), 'silent', 'the same condition for any kind of failure');
+    assert.equal(await readCondition(), 'silent', 'the same condition for any kind of failure');
     network.isFetchReachable = true;
-    stage.advance(HOUR_MS);
+    gateway.advance(HOUR_MS);
     await poll();
-    assert.equal(await condition(), 'well');
+    assert.equal(await readCondition(), 'well');
   });
 
   it('keeps users who share an address separate', async () => {
@@ -301,9 +308,9 @@ describe('imported files alongside a directory', () => {
   const importText = (text: string, list = '') =>
     files.import(
       { bytes: Buffer.from(text), encoding: null, columns: [], list, isPartial: false, confirmed: true },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
-  const getGroups = (address: string) => stage.parts.models.directory.getUserFacts([address]).groups;
+  const getGroups = (address: string) => gateway.parts.models.directory.getUserFacts([address]).groups;
   const members = ['p23', 'p24', 'p25', 'p26'].map((uid) => `Mail;${uid}@example.org\n`);
   const groupsFile = `Group;Member\n${members.join('')}`;
 
@@ -311,9 +318,9 @@ describe('imported files alongside a directory', () => {
     const { list } = await importText('Mail;Groups\np23@example.org;Board\n');
     assert.equal(list, 'people of files');
     await assert.rejects(importText(groupsFile, 'groups'), /The directory Office maintains the list groups/);
-    const before = await headNow();
+    const before = await readHeadPosition();
     await sync();
-    assert.equal(await headNow(), before);
+    assert.equal(await readHeadPosition(), before);
     assert.deepEqual(getGroups('p23@example.org'), ['Board', 'Mail', 'Team']);
   });
 

@@ -50,13 +50,13 @@ const CONFIG = [
   'dynlist-attrset groupOfURLs memberURL member',
 ];
 
-let stage: RealParts;
+let gateway: RealParts;
 let slapd: Slapd;
 let directories: DirectoriesService;
 const fetch = {
   modifyDirectory: () => assert.fail('nothing is written here'),
   exchange: () => assert.fail('only LDAP is used here'),
-  searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8'])),
+  searchDirectory: (search: DirectorySearch) => searchDirectory(search, parseAllowedRanges(['127.0.0.0/8'])),
 };
 
 const entry = (dn: string, kind: string, ...lines: readonly string[]): string =>
@@ -81,12 +81,12 @@ const settings = (overrides: object = {}) =>
     base: STAFF,
     ...overrides,
   });
-const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.asActor('uwe'));
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, gateway.asActor('uwe'));
 async function connect(overrides: object = {}) {
-  await directories.set({ settings: settings(overrides) }, stage.asActor('uwe'));
+  await directories.set({ settings: settings(overrides) }, gateway.asActor('uwe'));
   return sync(true);
 }
-const getGroups = (uid: string) => stage.parts.models.directory.getUserFacts([`${uid}@example.org`]).groups;
+const getGroups = (uid: string) => gateway.parts.models.directory.getUserFacts([`${uid}@example.org`]).groups;
 /** Checks both the synchronised groups and those from an on-demand lookup. */
 async function assertGroups(uid: string, expected: readonly string[], user = LDAP_ADMIN): Promise<void> {
   const address = `${uid}@example.org`;
@@ -101,7 +101,7 @@ async function assertGroups(uid: string, expected: readonly string[], user = LDA
 }
 
 before(async () => {
-  [stage, slapd] = await Promise.all([realParts(), startSlapd(CONFIG)]);
+  [gateway, slapd] = await Promise.all([realParts(), startSlapd(CONFIG)]);
   slapd.add(
     [
       ...[STAFF, GROUPS].map((dn) => entry(dn, 'organizationalUnit')),
@@ -115,10 +115,10 @@ before(async () => {
       group(`cn=Top,${GROUPS}`, `cn=Mid,${GROUPS}`),
     ].join(''),
   );
-  directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
+  directories = directoriesService({ ...gateway.parts, fetch, readScheduler: createReadScheduler() });
 });
 after(async () => {
-  await stage?.stop();
+  await gateway?.stop();
   await slapd?.stop();
 });
 
@@ -189,14 +189,14 @@ it('a linked mailbox has a seat although its account is disabled', async () => {
   );
   slapd.add(entries.join(''));
   await connect({ seats: {} });
-  const { users, directory } = stage.parts.models;
+  const { users, directory } = gateway.parts.models;
   const seated = Object.keys(types).filter((uid) => users.findEnrolled(`${uid}@example.org`));
   assert.deepEqual(seated, ['linked']);
   assert.equal(directory.findPrimaryAddress('folders@example.org'), null);
 });
 
 it('an expired or permanently locked account has no seat', async () => {
-  const soonMs = stage.parts.nowMs() + 2 * DAY_MS;
+  const soonMs = gateway.parts.nowMs() + 2 * DAY_MS;
   const states = {
     off1: 'accountExpires: 132223104000000000', // 2020
     off2: 'pwdAccountLockedTime: 000001010000Z',
@@ -226,17 +226,17 @@ it('an expired or permanently locked account has no seat', async () => {
     'soon1',
     'soon2',
   ]);
-  stage.advance(2 * DAY_MS);
+  gateway.advance(2 * DAY_MS);
   assert.deepEqual(uids((await sync()).seats?.retired.first), ['soon1', 'soon2']);
 });
 
 describe('seats assigned by a group file', () => {
   async function importGroup(name: string, ...uids: readonly string[]): Promise<void> {
-    const parts = { ...stage.parts, fetch };
+    const parts = { ...gateway.parts, fetch };
     const bytes = Buffer.from(`Group;Member\n${uids.map((uid) => `${name};${uid}@example.org\n`).join('')}`);
     await directoryService({ ...parts, directoryCache: createDirectoryCache(parts) }).import(
       { bytes, encoding: null, columns: [], list: 'filed', isPartial: false, confirmed: true },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
   }
   async function rename(uid: string, ...names: readonly string[]): Promise<void> {
@@ -257,10 +257,8 @@ describe('seats assigned by a group file', () => {
     await rename('bea', 'bea.roth');
     assert.equal((await sync()).seats?.size, 2);
     await importGroup('Filed', 'ann.berg');
-    assert.deepEqual(
-      [(await sync()).seats?.retired.first, getGroups('bea.roth')],
-      [['bea.roth@example.org'], []],
-    );
+    assert.deepEqual((await sync()).seats?.retired.first, ['bea.roth@example.org']);
+    assert.deepEqual(getGroups('bea.roth'), []);
   });
 
   it('are not silently removed when the file renames the group', async () => {
@@ -278,7 +276,7 @@ it('a small group with seats halts the synchronisation when it disappears, but n
   await assert.rejects(sync(), /too much: group Mail: 2 → 0\./);
   slapd.add(group(`cn=Mail,${GROUPS}`, `uid=stranger,${GROUPS}`));
   await assert.rejects(sync(), /group Mail: 2 → 0/, 'another group with the same name does not replace it');
-  assert.ok(stage.parts.models.users.findEnrolled('jo@example.org'));
+  assert.ok(gateway.parts.models.users.findEnrolled('jo@example.org'));
   slapd.modify(
     [
       `dn: cn=Mail,${GROUPS}\nchangetype: delete\n`,
@@ -291,29 +289,29 @@ it('a small group with seats halts the synchronisation when it disappears, but n
 
 describe('former addresses', () => {
   const toAddress = (name: string): string => `${name}@example.org`;
-  const mails = (uid: string, ...names: readonly string[]) =>
+  const setAddresses = (uid: string, ...names: readonly string[]) =>
     slapd.modify(
       `dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\n${names.map((name) => `mail: ${toAddress(name)}\n`).join('')}`,
     );
   const appoint = (name: string) =>
-    delegatesService(stage.parts).appoint(
+    delegatesService(gateway.parts).appoint(
       {
         address: toAddress(name),
         deputy: toAddress('jo'),
         keepsMail: false,
         withPrivate: false,
-        fromMs: stage.parts.nowMs(),
-        untilMs: stage.parts.nowMs() + DAY_MS,
+        fromMs: gateway.parts.nowMs(),
+        untilMs: gateway.parts.nowMs() + DAY_MS,
       },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
   /** Returns the names whose mail goes to a delegate. */
   async function listDelegated(...names: readonly string[]): Promise<string[]> {
-    const request = { receivedAtMs: stage.parts.nowMs() } as FactsRequest;
+    const request = { receivedAtMs: gateway.parts.nowMs() } as FactsRequest;
     const scope = { isInternal: () => true } as unknown as PolicyScope;
     const keys = async () => ({}) as RecipientKeys;
     const found = await Promise.all(
-      names.map((name) => findAbsence(stage.parts.models, toAddress(name), request, scope, keys)),
+      names.map((name) => findAbsence(gateway.parts.models, toAddress(name), request, scope, keys)),
     );
     return names.filter((_, n) => found[n] !== undefined);
   }
@@ -322,10 +320,10 @@ describe('former addresses', () => {
     slapd.add(userLdif('hal', 'title: Clerk') + group(`cn=HR,${GROUPS}`, getDn('hal')));
     await connect();
     for (const name of ['hal.b', 'hal.c']) {
-      mails('hal', name);
+      setAddresses('hal', name);
       await sync();
     }
-    const getUserFacts = (name: string) => stage.parts.models.directory.getUserFacts([toAddress(name)]);
+    const getUserFacts = (name: string) => gateway.parts.models.directory.getUserFacts([toAddress(name)]);
     const clerk = { attributes: { title: ['Clerk'] }, groups: ['HR'] };
     assert.deepEqual(['hal', 'hal.b', 'hal.c'].map(getUserFacts), [clerk, clerk, clerk]);
     slapd.add(userLdif('hal2').replace('mail: hal2@', 'mail: hal@'));
@@ -338,20 +336,20 @@ describe('former addresses', () => {
   });
 
   it('lead to the delegate, even for a deleted user, until they are reassigned', async () => {
-    const all = ['eva', 'eva.old', 'eva.first', 'eva.desk'];
+    const evasAddresses = ['eva', 'eva.old', 'eva.first', 'eva.desk'];
     slapd.add(userLdif('eva').replace('mail: eva@', 'mail: eva.first@'));
     await sync();
-    mails('eva', 'eva', 'eva.old', 'eva.desk');
+    setAddresses('eva', 'eva', 'eva.old', 'eva.desk');
     await sync();
     await appoint('eva');
-    assert.deepEqual(await listDelegated(...all), all);
+    assert.deepEqual(await listDelegated(...evasAddresses), evasAddresses);
     slapd.modify(`dn: ${getDn('eva')}\nchangetype: delete\n`);
     await sync();
-    assert.deepEqual(await listDelegated(...all), all);
-    const { layout, models, log } = stage.parts;
-    await usersService(stage.parts).setRecipientCheck(
+    assert.deepEqual(await listDelegated(...evasAddresses), evasAddresses);
+    const { layout, models, log } = gateway.parts;
+    await usersService(gateway.parts).setRecipientCheck(
       { domain: 'example.org', check: 'people' },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
     receiveConfigJob(layout, models, log).publishRecipients();
@@ -360,35 +358,35 @@ describe('former addresses', () => {
       /eva\.first@.*eva\.old@/,
       'the receive policy accepts these addresses',
     );
-    await usersService(stage.parts).enroll(
+    await usersService(gateway.parts).enroll(
       { address: toAddress('eva.desk'), name: 'Desk' },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
-    mails('kim', 'kim', 'eva.old');
+    setAddresses('kim', 'kim', 'eva.old');
     await sync();
-    assert.deepEqual(await listDelegated(...all, 'kim'), ['eva', 'eva.first']);
-    stage.advance(1000);
-    mails('kim', 'kim', 'eva');
+    assert.deepEqual(await listDelegated(...evasAddresses, 'kim'), ['eva', 'eva.first']);
+    gateway.advance(1000);
+    setAddresses('kim', 'kim', 'eva');
     await sync();
-    assert.deepEqual(await listDelegated(...all, 'kim'), []);
+    assert.deepEqual(await listDelegated(...evasAddresses, 'kim'), []);
     await appoint('kim');
     assert.deepEqual(
-      await listDelegated(...all),
+      await listDelegated(...evasAddresses),
       ['eva', 'eva.old'],
       'mail for the previous owner is not delegated',
     );
   });
 
   it('and aliases pass recipient validation, but only for users with a seat', async () => {
-    const { layout, models, log } = stage.parts;
-    const users = usersService(stage.parts);
+    const { layout, models, log } = gateway.parts;
+    const users = usersService(gateway.parts);
     for (const name of ['ivy', 'jon']) {
       slapd.add(userLdif(name));
-      mails(name, name, `${name}.desk`);
+      setAddresses(name, name, `${name}.desk`);
     }
     await sync();
-    await users.enroll({ address: toAddress('ivy'), name: 'Ivy' }, stage.asActor('uwe'));
-    await users.setRecipientCheck({ domain: 'example.org', check: 'people' }, stage.asActor('uwe'));
+    await users.enroll({ address: toAddress('ivy'), name: 'Ivy' }, gateway.asActor('uwe'));
+    await users.setRecipientCheck({ domain: 'example.org', check: 'people' }, gateway.asActor('uwe'));
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
     receiveConfigJob(layout, models, log).publishRecipients();
     const accepted = JSON.parse(readFileSync(layout.receivePolicy, 'utf8')).people;

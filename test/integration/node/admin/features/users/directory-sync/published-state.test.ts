@@ -18,24 +18,26 @@ import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '#test/support/gat
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
-let stage: RealParts;
+let gateway: RealParts;
 let slapd: Slapd;
 let directories: DirectoriesService;
 let poll: () => Promise<void>;
 let isUp = true;
 
 const JO = `uid=jo,${LDAP_BASE}`;
-const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.asActor('uwe'));
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, gateway.asActor('uwe'));
 const listProblemCodes = () =>
-  findDirectoryProblems(stage.parts.models.directories.all(), stage.parts.nowMs()).map(({ code }) => code);
-const rename = (from: string, to: string) =>
+  findDirectoryProblems(gateway.parts.models.directories.all(), gateway.parts.nowMs()).map(
+    ({ code }) => code,
+  );
+const renameGroup = (from: string, to: string) =>
   slapd.modify(`dn: cn=${from},${LDAP_BASE}\nchangetype: modrdn\nnewrdn: cn=${to}\ndeleteoldrdn: 1\n`);
 
 const runListCommand = async (): Promise<string> =>
   (await runWith(() => directories.list(), 'directories')).text;
 
 before(async () => {
-  [stage, slapd] = await Promise.all([realParts(), startSlapd()]);
+  [gateway, slapd] = await Promise.all([realParts(), startSlapd()]);
   slapd.add(
     `dn: ${JO}\nobjectClass: inetOrgPerson\ncn: jo\nsn: jo\nmail: jo@example.org\n\n` +
       `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n\n`,
@@ -43,20 +45,20 @@ before(async () => {
   const fetch = {
     modifyDirectory: () => assert.fail('nothing is written here'),
     exchange: () => assert.fail('only LDAP is used here'),
-    searchDirectory: async (wanted: DirectorySearch) =>
+    searchDirectory: async (search: DirectorySearch) =>
       isUp
-        ? searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8']))
+        ? searchDirectory(search, parseAllowedRanges(['127.0.0.0/8']))
         : ({ kind: 'timeout', detail: 'no answer' } as const),
   };
-  const parts = { ...stage.parts, fetch, readScheduler: createReadScheduler(), isLeader: async () => true };
+  const parts = { ...gateway.parts, fetch, readScheduler: createReadScheduler(), isLeader: async () => true };
   directories = directoriesService(parts);
   poll = createDirectorySyncJob(parts);
   const settings = directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN });
-  await directories.set({ settings }, stage.asActor('uwe'));
+  await directories.set({ settings }, gateway.asActor('uwe'));
   await sync(true);
 });
 after(async () => {
-  await stage?.stop();
+  await gateway?.stop();
   await slapd?.stop();
 });
 
@@ -67,19 +69,19 @@ it('a rule that would match no user must be changed first, and cannot be overrid
     { name: 'Board signs', when, passes },
     { name: 'rest', when: { always: true }, passes },
   ];
-  const read = parseRuleSet({ version: 1, rules });
-  assert.ok('ruleSet' in read);
-  const at = stage.parts.nowMs();
+  const parsed = parseRuleSet({ version: 1, rules });
+  assert.ok('ruleSet' in parsed);
+  const at = gateway.parts.nowMs();
   for (const command of [
-    { type: 'SaveRuleSetDraft', book: read.ruleSet, at },
+    { type: 'SaveRuleSetDraft', book: parsed.ruleSet, at },
     { type: 'PublishRuleSetDraft', at },
   ] as const)
-    await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.asActor('uwe'));
-  rename('Board', 'Directors');
+    await perform(gateway.parts, ruleSetDecider, RULE_SET_STREAM, command, gateway.asActor('uwe'));
+  renameGroup('Board', 'Directors');
   await assert.rejects(sync(), /Board signs.*Change the rule first[^.]*\.$/);
   assert.deepEqual(listProblemCodes(), ['directory-ends-rule']);
   assert.match(await runListCommand(), /halted: .*change the rule first/);
-  rename('Directors', 'Board');
+  renameGroup('Directors', 'Board');
   await sync();
   assert.deepEqual(listProblemCodes(), []);
 });
@@ -90,7 +92,7 @@ it('an outage raises a warning at once, which clears a minute after the director
   await assert.rejects(sync(), /did not respond/);
   assert.deepEqual(listProblemCodes(), ['directory-silent']);
   isUp = true;
-  stage.advance(60_000);
+  gateway.advance(60_000);
   await poll();
   assert.deepEqual(listProblemCodes(), []);
 });
@@ -98,7 +100,7 @@ it('an outage raises a warning at once, which clears a minute after the director
 it('ambiguous members from an hourly synchronisation are counted while there are any', async () => {
   const member = `member: cn=Board,ou=Services,${LDAP_BASE}`;
   slapd.add(`dn: cn=Night,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n${member}\n\n`);
-  stage.advance(3_600_000);
+  gateway.advance(3_600_000);
   await poll();
   assert.match(await runListCommand(), /ok; 1 member in doubt: sealgate directories preview Office/);
   slapd.modify(`dn: cn=Night,${LDAP_BASE}\nchangetype: delete\n`);

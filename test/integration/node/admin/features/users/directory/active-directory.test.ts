@@ -42,7 +42,7 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 import { DAY, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const STAFF = `OU=Staff,${AD_BASE}`;
-const MEMBERS = 350; // Requested 100 at a time; Active Directory returns 1,500 at a time.
+const MEMBER_COUNT = 350; // Requested 100 at a time; Active Directory returns 1,500 at a time.
 const ALICE = 'alice@example.org';
 const FOREIGN = 'S-1-5-21-1-2-3-1105';
 
@@ -62,16 +62,16 @@ const group = (rdn: string, account: string, ...members: string[]): string =>
 
 const addresses = (...all: string[]): string[] => all.map((address) => `proxyAddresses: ${address}`);
 /** Another CA has issued a certificate to Alice. */
-const valid = { notBefore: Date.now() - DAY, notAfter: Date.now() + DAY };
-const OTHER = Buffer.from(
-  userCertificate(root({ name: 'Company CA', ...valid }), {
+const validity = { notBefore: Date.now() - DAY, notAfter: Date.now() + DAY };
+const OTHER_CA_CERTIFICATE = Buffer.from(
+  userCertificate(root({ name: 'Company CA', ...validity }), {
     name: 'Alice',
     mail: [ALICE],
     usage: ['keyAgreement'],
-    ...valid,
+    ...validity,
   }).certificate.der,
 );
-const many = Array.from({ length: MEMBERS }, (_, n) => `c${n}`);
+const memberNames = Array.from({ length: MEMBER_COUNT }, (_, n) => `c${n}`);
 const LDIF = [
   entry(STAFF, 'objectClass: organizationalUnit'),
   user(
@@ -94,36 +94,37 @@ const LDIF = [
     'alice',
     `mail: ${ALICE}`,
     'userAccountControl: 544',
-    `userCertificate:: ${OTHER.toString('base64')}`,
+    `userCertificate:: ${OTHER_CA_CERTIFICATE.toString('base64')}`,
   ),
   user('Reader', 'reader', 'userAccountControl: 512', password('Passw0rd-reader')),
   entry(`CN=PC7,${STAFF}`, 'objectClass: computer', 'sAMAccountName: PC7$', 'mail: pc7@ad.example'),
   entry(`CN=Partner,${STAFF}`, 'objectClass: contact', 'mail: partner@partner.example'),
-  ...many.map((name) => entry(`CN=${name},${STAFF}`, 'objectClass: contact')),
-  group('All', 'all', ...many),
+  ...memberNames.map((name) => entry(`CN=${name},${STAFF}`, 'objectClass: contact')),
+  group('All', 'all', ...memberNames),
   group('Ärzte\\, Süd | Nord\\; (A*)', 'doctors', 'Müller\\, Zoë (R&D \\"7\\" * \\\\ \\; | #1)', 'Partner'),
   group('Clinic', 'clinic', 'Ärzte\\, Süd | Nord\\; (A*)'),
   group('House', 'house', 'Clinic', `<SID=${FOREIGN}>`),
 ].join('');
 
 let samba: Samba;
-let stage: RealParts;
+let gateway: RealParts;
 let directory: DirectoryService;
 before(async () => {
-  [samba, stage] = await Promise.all([startSamba(LDIF), realParts()]);
-  const fetch = { searchDirectory: search, modifyDirectory: change };
+  [samba, gateway] = await Promise.all([startSamba(LDIF), realParts()]);
+  const fetch = { searchDirectory: search, modifyDirectory: modify };
   directory = directoryService({
-    ...stage.parts,
+    ...gateway.parts,
     fetch,
-    directoryCache: createDirectoryCache({ ...stage.parts, fetch }),
+    directoryCache: createDirectoryCache({ ...gateway.parts, fetch }),
   });
 });
-after(() => Promise.all([samba?.stop(), stage?.stop()]));
+after(() => Promise.all([samba?.stop(), gateway?.stop()]));
 
 const loopback = parseAllowedRanges(['127.0.0.0/8']);
-const search = (wanted: DirectorySearch): Promise<DirectoryResult> => searchDirectory(wanted, loopback);
-const change = (wanted: DirectoryModifyRequest): Promise<DirectoryChangeResult> =>
-  modifyDirectory(wanted, loopback);
+const search = (ldapRequest: DirectorySearch): Promise<DirectoryResult> =>
+  searchDirectory(ldapRequest, loopback);
+const modify = (ldapRequest: DirectoryModifyRequest): Promise<DirectoryChangeResult> =>
+  modifyDirectory(ldapRequest, loopback);
 
 const buildRequest = (overrides: Partial<ServerRequest> = {}): ServerRequest => ({
   server: samba.secureUrl,
@@ -139,10 +140,10 @@ const buildRequest = (overrides: Partial<ServerRequest> = {}): ServerRequest => 
 });
 
 async function readAndImport(overrides: Partial<ServerRequest> = {}): Promise<ImportPreview> {
-  const wanted = buildRequest(overrides);
-  const { file: bytes } = await directory.read(wanted);
-  const file = { bytes, encoding: null, columns: wanted.columns };
-  return directory.import({ ...file, list: '', isPartial: false, confirmed: true }, stage.asActor('uwe'));
+  const ldapRequest = buildRequest(overrides);
+  const { file: bytes } = await directory.read(ldapRequest);
+  const file = { bytes, encoding: null, columns: ldapRequest.columns };
+  return directory.import({ ...file, list: '', isPartial: false, confirmed: true }, gateway.asActor('uwe'));
 }
 
 describe('an Active Directory domain', () => {
@@ -174,7 +175,7 @@ describe('an Active Directory domain', () => {
     assert.deepEqual(found, ['Clinic', 'Domain Users', 'House', 'Ärzte, Süd | Nord; (A*)']);
     const other = `mail,objectSid\nana@forest.example,${FOREIGN}\n`;
     const list = { bytes: Buffer.from(other), encoding: null, columns: [], list: 'forest', isPartial: false };
-    await directory.import({ ...list, confirmed: false }, stage.asActor('uwe'));
+    await directory.import({ ...list, confirmed: false }, gateway.asActor('uwe'));
     assert.deepEqual((await readAndImport(groups)).problems.first, []);
     assert.deepEqual((await directory.about({ address: 'ana@forest.example' })).groups, ['House']);
   });
@@ -203,7 +204,7 @@ describe('an Active Directory domain', () => {
     });
     assert.ok(all.kind === 'ok', JSON.stringify(all));
     const sizes = all.entries.map(({ attributes }) => new Set(attributes.member?.map(String)).size);
-    assert.deepEqual(new Set(sizes), new Set([1, MEMBERS]));
+    assert.deepEqual(new Set(sizes), new Set([1, MEMBER_COUNT]));
     const below = '(memberOf:1.2.840.113556.1.4.1941:=CN=House,OU=Staff,DC=ad,DC=example)';
     const inside = await search({ ...common, filter: `(&(mail=zoe*)${below})`, attributes: ['mail'] });
     assert.equal(inside.kind === 'ok' && inside.entries.length, 1, JSON.stringify(inside));
@@ -242,7 +243,7 @@ describe('Exchange mailboxes', () => {
       result.kind === 'ok' ? result.entries : [],
       'people',
       [],
-      stage.parts.models.directory,
+      gateway.parts.models.directory,
     );
     const preview = await directory.preview({
       bytes: file,
@@ -259,7 +260,7 @@ describe('Exchange mailboxes', () => {
 describe("users' certificates in Active Directory", () => {
   const keys = { openToken: async () => Buffer.from(AD_ADMIN.password) };
   /** Looks Alice up as a gateway or Outlook would. Returns how many certificates are from the other CA, and how many from ours. */
-  async function searchKeys(): Promise<number[]> {
+  async function countPublishedCertificates(): Promise<{ otherCa: number; ours: number }> {
     const { server, authority } = buildRequest();
     const user = { dn: AD_ADMIN.dn, password: 'token' };
     const source = keySourceSchema.parse({ name: 'ad', kind: 'ldap', server, authority, user });
@@ -267,14 +268,14 @@ describe("users' certificates in Active Directory", () => {
     const result = await querySource(source, keys, { fetch, address: ALICE, timeoutMs: 10_000 });
     assert.equal(result.kind, 'success');
     const certificates = result.kind === 'success' ? result.found.certificates : [];
-    const gatewayFiles = certificates.filter((file) => !OTHER.equals(file));
-    return [
-      certificates.length - gatewayFiles.length,
-      gatewayFiles.flatMap((file) => readCertificateFile(file)).length,
-    ];
+    const gatewayFiles = certificates.filter((file) => !OTHER_CA_CERTIFICATE.equals(file));
+    return {
+      otherCa: certificates.length - gatewayFiles.length,
+      ours: gatewayFiles.flatMap((file) => readCertificateFile(file)).length,
+    };
   }
   function gatewayCertificate(): Uint8Array {
-    const { users, certificates } = stage.parts.models;
+    const { users, certificates } = gateway.parts.models;
     return fromBase64Url(
       certificates.get(users.findEnrolled(ALICE)!.smime!.encryption.certificate)!.facts.der,
     );
@@ -283,23 +284,34 @@ describe("users' certificates in Active Directory", () => {
     ...buildRequest(overrides),
     alsoSmime: false,
   });
-  const counts = ({ added, removed, refused }: CertificatesPreview) =>
-    [added, removed, refused].map(({ count }) => count);
+  const counts = ({ added, removed, refused }: CertificatesPreview) => ({
+    added: added.count,
+    removed: removed.count,
+    refused: refused.count,
+  });
 
   it('are previewed, written once and found there, and other certificates are kept', async () => {
-    await certificatesService(stage.parts).createKeys(
+    await certificatesService(gateway.parts).createKeys(
       { address: ALICE, technology: 'smime' },
-      stage.asActor('uwe'),
+      gateway.asActor('uwe'),
     );
     assert.deepEqual((await directory.certificates(request())).added.first, [ALICE]);
-    assert.deepEqual(await searchKeys(), [1, 0]);
+    assert.deepEqual(await countPublishedCertificates(), { otherCa: 1, ours: 0 });
     const reader = { dn: 'reader@ad.example', password: 'Passw0rd-reader' };
-    const refused = await directory.writeCertificates(request({ user: reader }), stage.asActor('uwe'));
+    const refused = await directory.writeCertificates(request({ user: reader }), gateway.asActor('uwe'));
     assert.match(refused.refused.first.join(), /alice@example.org: this user has insufficient access rights/);
-    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.asActor('uwe'))), [1, 0, 0]);
-    assert.deepEqual(await searchKeys(), [1, 1]);
-    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.asActor('uwe'))), [0, 0, 0]);
-    const events = await stage.parts.ledger.readStream('directory-certificates');
+    assert.deepEqual(counts(await directory.writeCertificates(request(), gateway.asActor('uwe'))), {
+      added: 1,
+      removed: 0,
+      refused: 0,
+    });
+    assert.deepEqual(await countPublishedCertificates(), { otherCa: 1, ours: 1 });
+    assert.deepEqual(counts(await directory.writeCertificates(request(), gateway.asActor('uwe'))), {
+      added: 0,
+      removed: 0,
+      refused: 0,
+    });
+    const events = await gateway.parts.ledger.readStream('directory-certificates');
     assert.deepEqual(
       events.map(({ kind }) => kind),
       ['DirectoryCertificatesWritten'],
@@ -307,52 +319,64 @@ describe("users' certificates in Active Directory", () => {
   });
 
   it('are also written to the attribute that Outlook prefers, with their chain', async () => {
-    const both = { ...request(), alsoSmime: true };
-    assert.deepEqual(counts(await directory.writeCertificates(both, stage.asActor('uwe'))), [1, 0, 0]);
-    assert.deepEqual(counts(await directory.writeCertificates(both, stage.asActor('uwe'))), [0, 0, 0]);
-    assert.ok((await searchKeys())[1]! > 2);
+    const withSmimeAttribute = { ...request(), alsoSmime: true };
+    assert.deepEqual(counts(await directory.writeCertificates(withSmimeAttribute, gateway.asActor('uwe'))), {
+      added: 1,
+      removed: 0,
+      refused: 0,
+    });
+    assert.deepEqual(counts(await directory.writeCertificates(withSmimeAttribute, gateway.asActor('uwe'))), {
+      added: 0,
+      removed: 0,
+      refused: 0,
+    });
+    assert.ok((await countPublishedCertificates()).ours > 2);
   });
 
   it('are written at each synchronisation, and never read back as mail client certificates', async () => {
-    const { models } = stage.parts;
-    const fetch = { searchDirectory: search, modifyDirectory: change, exchange: () => assert.fail() };
-    const directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
+    const { models } = gateway.parts;
+    const fetch = { searchDirectory: search, modifyDirectory: modify, exchange: () => assert.fail() };
+    const directories = directoriesService({ ...gateway.parts, fetch, readScheduler: createReadScheduler() });
     const { server, authority } = buildRequest();
     const set = (overrides: object) => {
       const given = { name: 'AD', servers: [server], authority, user: AD_ADMIN, readsCertificates: true };
       const settings = directorySchema.parse({ ...given, publishes: 'outlook', ...overrides });
-      return directories.set({ settings }, stage.asActor('uwe'));
+      return directories.set({ settings }, gateway.asActor('uwe'));
     };
-    const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.asActor('uwe'));
+    const sync = () => directories.sync({ name: 'AD', confirmed: true }, gateway.asActor('uwe'));
     const listProblemCodes = () =>
       findDirectoryProblems(models.directories.all(), Date.now()).map(({ code }) => code);
     const values = [{ attribute: 'userCertificate', add: [], remove: [gatewayCertificate()] }];
-    await change({ ...toDirectoryServer(buildRequest()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
+    await modify({ ...toDirectoryServer(buildRequest()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
     await assert.rejects(set({ servers: [samba.url] }), /requires a bind user and either ldaps/);
     await set({ user: { dn: 'reader@ad.example', password: 'Passw0rd-reader' } });
     assert.deepEqual((await directories.preview({ name: 'AD' })).published?.added.first, [ALICE]);
-    assert.deepEqual(counts((await sync()).published!), [1, 0, 1]);
+    assert.deepEqual(counts((await sync()).published!), { added: 1, removed: 0, refused: 1 });
     assert.deepEqual(listProblemCodes(), ['directory-unwritten']);
     await set({});
-    assert.deepEqual(counts((await sync()).published!), [1, 0, 0]);
+    assert.deepEqual(counts((await sync()).published!), { added: 1, removed: 0, refused: 0 });
     assert.deepEqual(listProblemCodes(), []);
     const { published, certificates } = await sync();
-    assert.deepEqual(counts(published!), [0, 0, 0]);
+    assert.deepEqual(counts(published!), { added: 0, removed: 0, refused: 0 });
     assert.equal(certificates?.passedOver.count, 0);
     assert.deepEqual(models.clientCertificates.listByAddress(ALICE, models.directory), [
-      readCertificate(OTHER).sha256,
+      readCertificate(OTHER_CA_CERTIFICATE).sha256,
     ]);
   });
 
   it('are removed when they have expired', async () => {
-    stage.advance(5 * 365 * DAY);
-    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.asActor('uwe'))), [0, 1, 0]);
-    assert.deepEqual(await searchKeys(), [1, 0]);
+    gateway.advance(5 * 365 * DAY);
+    assert.deepEqual(counts(await directory.writeCertificates(request(), gateway.asActor('uwe'))), {
+      added: 0,
+      removed: 1,
+      refused: 0,
+    });
+    assert.deepEqual(await countPublishedCertificates(), { otherCa: 1, ours: 0 });
   });
 
   it('are never written without TLS', async () => {
     const { server: _, ...rest } = buildRequest();
-    const result = await change({
+    const result = await modify({
       ...rest,
       server: samba.url,
       changes: [],

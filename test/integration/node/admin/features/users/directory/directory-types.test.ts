@@ -18,19 +18,19 @@ import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '#test/support/gateway/slapd.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
-let stage: RealParts;
+let gateway: RealParts;
 let directory: DirectoryService;
 before(async () => {
-  stage = await realParts();
+  gateway = await realParts();
   const fetch = {
-    searchDirectory: (wanted: DirectorySearch) =>
-      searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8'])),
+    searchDirectory: (search: DirectorySearch) =>
+      searchDirectory(search, parseAllowedRanges(['127.0.0.0/8'])),
     modifyDirectory: async () => assert.fail(),
   };
-  const directoryCache = createDirectoryCache({ ...stage.parts, fetch });
-  directory = directoryService({ ...stage.parts, fetch, directoryCache });
+  const directoryCache = createDirectoryCache({ ...gateway.parts, fetch });
+  directory = directoryService({ ...gateway.parts, fetch, directoryCache });
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
 const request = (text: string, overrides: { list?: string; isPartial?: boolean } = {}) => ({
   bytes: Buffer.from(text),
@@ -43,20 +43,21 @@ const request = (text: string, overrides: { list?: string; isPartial?: boolean }
 const importText = (
   text: string,
   overrides: { list?: string; isPartial?: boolean; confirmed?: boolean } = {},
-) => directory.import({ confirmed: false, ...request(text, overrides), ...overrides }, stage.asActor('uwe'));
+) =>
+  directory.import({ confirmed: false, ...request(text, overrides), ...overrides }, gateway.asActor('uwe'));
 const readGroups = async (address: string) => (await directory.about({ address })).groups;
 
-const staff = (department: string, who = 'jo') =>
-  `mail;department;memberOf\n${who}@example.org;${department};${department} team\n${Array.from({ length: 20 }, (_, n) => `p${n}@example.org;IT;IT team`).join('\n')}\n`;
+const buildStaffCsv = (department: string, uid = 'jo') =>
+  `mail;department;memberOf\n${uid}@example.org;${department};${department} team\n${Array.from({ length: 20 }, (_, n) => `p${n}@example.org;IT;IT team`).join('\n')}\n`;
 
 describe('the user directory', () => {
   it('previews the changes of a file, and makes none until it is imported', async () => {
-    const preview = await directory.preview(request(staff('HR')));
+    const preview = await directory.preview(request(buildStaffCsv('HR')));
     assert.equal(preview.added.count, 21);
     assert.equal(preview.size, 21);
     assert.equal(preview.mustConfirm, false);
     assert.deepEqual(await directory.about({ address: 'jo@example.org' }), { attributes: {}, groups: [] });
-    await importText(staff('HR'));
+    await importText(buildStaffCsv('HR'));
     assert.deepEqual(await directory.about({ address: 'Jo@Example.org' }), {
       attributes: { department: ['HR'] },
       groups: ['HR team'],
@@ -74,10 +75,10 @@ describe('the user directory', () => {
     assert.deepEqual(await readGroups('jo@example.org'), ['Board', 'Everybody', 'HR team']);
     assert.deepEqual(await readGroups('ceo@example.org'), ['Board', 'Everybody']);
     assert.deepEqual(
-      (await directory.lists()).lists.map(({ name, size }) => [name, size]),
+      (await directory.lists()).lists.map(({ name, size }) => ({ name, size })),
       [
-        ['people', 21],
-        ['groups', 4],
+        { name: 'people', size: 21 },
+        { name: 'groups', size: 4 },
       ],
     );
   });
@@ -99,9 +100,9 @@ describe('the user directory', () => {
       { type: 'SaveRuleSetDraft', book: ruleSet, at },
       { type: 'PublishRuleSetDraft', at },
     ] as const)
-      await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.asActor('uwe'));
-    await assert.rejects(importText(staff('Sales')), /Staff matters/);
-    const { changed, idleRules } = await directory.preview(request(staff('Sales')));
+      await perform(gateway.parts, ruleSetDecider, RULE_SET_STREAM, command, gateway.asActor('uwe'));
+    await assert.rejects(importText(buildStaffCsv('Sales')), /Staff matters/);
+    const { changed, idleRules } = await directory.preview(request(buildStaffCsv('Sales')));
     assert.deepEqual(changed.first, [
       { name: 'jo@example.org', what: 'department: HR → Sales; + Sales team; − HR team' },
     ]);
@@ -109,37 +110,37 @@ describe('the user directory', () => {
   });
 
   it('requires confirmation before many users lose data, and keeps other entries on request', async () => {
-    const few = 'mail;department;memberOf\njo@example.org;HR;HR team\n';
-    await assert.rejects(importText(few), /more than 10%/);
-    assert.equal((await importText(few, { isPartial: true })).gone.count, 0);
+    const oneUser = 'mail;department;memberOf\njo@example.org;HR;HR team\n';
+    await assert.rejects(importText(oneUser), /more than 10%/);
+    assert.equal((await importText(oneUser, { isPartial: true })).gone.count, 0);
     await assert.rejects(
       importText('Group,Member\nA,b@example.org\n', { list: 'People' }),
       /another list name/,
     );
-    assert.equal((await importText(few, { confirmed: true })).size, 1);
+    assert.equal((await importText(oneUser, { confirmed: true })).size, 1);
     assert.deepEqual(await readGroups('p1@example.org'), []);
   });
 
   it('records nothing for the same file again, and one batch for 20,000 users', async () => {
-    const many = `mail,department,title,memberOf\n${Array.from(
+    const manyUsers = `mail,department,title,memberOf\n${Array.from(
       { length: 20_000 },
       (_, n) =>
         `partner.${n}@partner.example,Dept ${n % 40},Title ${n % 500},"CN=Team ${n % 200},OU=Groups,DC=partner,DC=example;CN=All,OU=Groups,DC=partner,DC=example"`,
     ).join('\n')}\n`;
-    await importText(many, { list: 'partners' });
+    await importText(manyUsers, { list: 'partners' });
     assert.deepEqual(await readGroups('partner.19999@partner.example'), ['All', 'Team 199']);
-    const { position } = await stage.parts.ledger.head();
-    await importText(many, { list: 'partners' });
-    assert.equal((await stage.parts.ledger.head()).position, position);
+    const { position } = await gateway.parts.ledger.head();
+    await importText(manyUsers, { list: 'partners' });
+    assert.equal((await gateway.parts.ledger.head()).position, position);
   });
 
   it('counts seats against their limit', async () => {
-    await recordSetting(stage.parts, seatLimitSetting, 5, stage.asActor('uwe'));
+    await recordSetting(gateway.parts, seatLimitSetting, 5, gateway.asActor('uwe'));
     assert.deepEqual(await directory.seats(), { taken: 0, limit: 5 });
   });
 
   it('forgets a removed list', async () => {
-    await directory.remove({ list: 'partners' }, stage.asActor('uwe'));
+    await directory.remove({ list: 'partners' }, gateway.asActor('uwe'));
     assert.deepEqual(await readGroups('partner.1@partner.example'), []);
   });
 });
@@ -206,20 +207,20 @@ describe('users from an LDAP server', () => {
       for (const what of ['people', 'groups'] as const) {
         const { file: bytes } = await directory.read({ ...readRequest, what });
         const overrides = { list: `staff ${what}`, confirmed: false };
-        const done = await directory.import(
+        const result = await directory.import(
           { ...request(''), bytes, columns: ['roomNumber'], ...overrides },
-          stage.asActor('uwe'),
+          gateway.asActor('uwe'),
         );
         assert.deepEqual(
-          done.problems.first.map(({ message }) => message),
+          result.problems.first.map(({ message }) => message),
           what === 'people'
             ? []
             : [`no user is known as cn=Clinic,ou=People,${LDAP_BASE}; the group Clinic is a different entry`],
         );
-        assert.equal(done.size, what === 'people' ? USER_COUNT + 4 : 6);
+        assert.equal(result.size, what === 'people' ? USER_COUNT + 4 : 6);
       }
-      for (const who of ['p1', 'al', 'bo'])
-        assert.deepEqual(await readGroups(`${who}@staff.example`), ['Night']);
+      for (const uid of ['p1', 'al', 'bo'])
+        assert.deepEqual(await readGroups(`${uid}@staff.example`), ['Night']);
       assert.deepEqual(await readGroups('eve@staff.example'), []);
       assert.deepEqual(await readGroups('physicians@staff.example'), ['Clinic', 'Physicians']);
       for (const overrides of [{ server: slapd.secureUrl }, { startTls: true }])

@@ -9,11 +9,11 @@ import { toEnrolledEntries } from '#node/admin/features/users/users/import-rows.
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
-let stage: RealParts;
+let gateway: RealParts;
 before(async () => {
-  stage = await realParts();
+  gateway = await realParts();
 });
-after(() => stage?.stop());
+after(() => gateway?.stop());
 
 const buildListFile = (text: string, list = '') => ({
   bytes: Buffer.from(text),
@@ -22,15 +22,15 @@ const buildListFile = (text: string, list = '') => ({
   list,
   isPartial: false,
 });
-const commit = (confirmed = false) => ({ actor: stage.asActor('cli'), confirmed });
-const getName = (address: string) => stage.parts.models.users.findEnrolled(address)?.name;
+const commit = (confirmed = false) => ({ actor: gateway.asActor('cli'), confirmed });
+const getName = (address: string) => gateway.parts.models.users.findEnrolled(address)?.name;
 
 describe('a file of users', () => {
   it('has a result for each row, which the preview predicts', async () => {
-    const users = usersService(stage.parts);
-    await users.enroll({ address: 'ida@example.org', name: 'Ida K?hn' }, stage.asActor('cli'));
-    await users.enroll({ address: 'rex@example.org', name: 'Rex' }, stage.asActor('cli'));
-    await users.withdraw({ address: 'rex@example.org' }, stage.asActor('cli'));
+    const users = usersService(gateway.parts);
+    await users.enroll({ address: 'ida@example.org', name: 'Ida K?hn' }, gateway.asActor('cli'));
+    await users.enroll({ address: 'rex@example.org', name: 'Rex' }, gateway.asActor('cli'));
+    await users.withdraw({ address: 'rex@example.org' }, gateway.asActor('cli'));
     const text = `UPN;mail;Name;Enabled;Groups
 e1@example.org;jo@example.org;Jo Doe;True;Board
 e2@example.org;off@example.org;Off;False;Board
@@ -44,9 +44,9 @@ e3@example.org;;Service;True;
 ;long@example.org;${'n'.repeat(65)};True;
 ;jo@example.org;Jo Doe;True;IT`;
     const request = { ...buildListFile(text, 'staff'), seats: true, allRows: true };
-    const { position } = stage.parts.models;
-    const preview = await importFile(stage.parts, request, null);
-    assert.equal((await stage.parts.ledger.head()).position, position);
+    const { position } = gateway.parts.models;
+    const preview = await importFile(gateway.parts, request, null);
+    assert.equal((await gateway.parts.ledger.head()).position, position);
     assert.deepEqual(
       preview.rows.map(({ line, outcome, seat }) => `${line} ${outcome} ${seat}`),
       [
@@ -63,15 +63,16 @@ e3@example.org;;Service;True;
         '12 new repeated',
       ],
     );
-    assert.deepEqual(await importFile(stage.parts, request, commit()), preview);
-    const names = ['jo', 'off', 'e1', 'e3', 'ida', 'rex', 'long'].map(
-      (user) => getName(`${user}@example.org`) ?? '-',
-    );
-    assert.deepEqual(names, ['Jo Doe', '-', '-', '-', 'Ida Kühn', 'Rex', '-']);
-    assert.deepEqual(stage.parts.models.directory.getUserFacts(['jo@example.org']).groups, ['Board', 'IT']);
-    const imported = stage.parts.models.position;
-    const again = await importFile(stage.parts, request, commit());
-    assert.equal(stage.parts.models.position, imported);
+    assert.deepEqual(await importFile(gateway.parts, request, commit()), preview);
+    assert.equal(getName('jo@example.org'), 'Jo Doe');
+    assert.equal(getName('ida@example.org'), 'Ida Kühn');
+    assert.equal(getName('rex@example.org'), 'Rex');
+    for (const user of ['off', 'e1', 'e3', 'long'])
+      assert.equal(getName(`${user}@example.org`), undefined, user);
+    assert.deepEqual(gateway.parts.models.directory.getUserFacts(['jo@example.org']).groups, ['Board', 'IT']);
+    const imported = gateway.parts.models.position;
+    const again = await importFile(gateway.parts, request, commit());
+    assert.equal(gateway.parts.models.position, imported);
     assert.equal(again.rows[0]?.outcome, 'unchanged');
     assert.deepEqual(
       toEnrolledEntries(again)
@@ -82,17 +83,21 @@ e3@example.org;;Service;True;
   });
 
   it("gives an organisation's operator only seats in that organisation", async () => {
-    const scope = createOrganisationScope(stage.parts.models, 'town');
-    const town = scopedImport(directoryService(stage.parts as never), scope);
+    const scope = createOrganisationScope(gateway.parts.models, 'town');
+    const town = scopedImport(directoryService(gateway.parts as never), scope);
     const file = {
       ...buildListFile('mail,name\nnew@example.org,New\nnew@unknown.example,New'),
       seats: true,
       confirmed: true,
     };
     await assert.rejects(town.preview(file), /whole gateway/);
-    await assert.rejects(town.import(file, stage.asActor('cli')), /whole gateway/);
-    const { rows, list } = await town.import({ ...file, forRules: false }, stage.asActor('cli'));
-    assert.deepEqual([list, ...rows.map(({ seat }) => seat)], ['', 'external', 'external']);
+    await assert.rejects(town.import(file, gateway.asActor('cli')), /whole gateway/);
+    const { rows, list } = await town.import({ ...file, forRules: false }, gateway.asActor('cli'));
+    assert.equal(list, '');
+    assert.deepEqual(
+      rows.map(({ seat }) => seat),
+      ['external', 'external'],
+    );
     assert.equal(getName('new@example.org'), undefined);
   });
 
@@ -101,19 +106,19 @@ e3@example.org;;Service;True;
     const aliases = (n: number): string =>
       Array.from({ length: 15 }, (_, i) => `${i}${'x'.repeat(190)}${n}`).join('|');
     const text = `mail;uid\n${Array.from({ length: count }, (_, n) => `u${n}@customer.example;${aliases(n)}`).join('\n')}`;
-    const { ledger, models } = stage.parts;
+    const { ledger, models } = gateway.parts;
     let appends = 0;
     const append: typeof ledger.append = (...call) =>
       ++appends > 2
         ? Promise.reject(Object.assign(new Error('no majority'), { code: 'no-quorum' }))
         : ledger.append(...call);
-    const failing = { ...stage.parts, ledger: { ...ledger, append } };
+    const failing = { ...gateway.parts, ledger: { ...ledger, append } };
     await assert.rejects(
       importFile(failing, buildListFile(text, 'large'), commit()),
       /Only part of the file.*no majority/,
     );
     const { added, sizeBefore, rows, rowCount } = await importFile(
-      stage.parts,
+      gateway.parts,
       buildListFile(text, 'large'),
       commit(),
     );
@@ -122,7 +127,7 @@ e3@example.org;;Service;True;
     assert.equal(rows.length, 5);
     assert.equal(rowCount, count);
     assert.equal(models.directory.list('large')?.entries.size, count);
-    await importFile(stage.parts, buildListFile('mail\nlast@customer.example', 'large'), commit(true));
+    await importFile(gateway.parts, buildListFile('mail\nlast@customer.example', 'large'), commit(true));
     assert.deepEqual([...(models.directory.list('large')?.entries.keys() ?? [])], ['last@customer.example']);
   });
 });

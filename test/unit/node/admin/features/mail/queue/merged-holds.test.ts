@@ -12,12 +12,12 @@ import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-c
 import { newSpoolId, unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
 import { OfflineMergesProjection } from '#projections/offline-merges.ts';
 
-const AT = 1_000_000;
+const ACTION_MS = 1_000_000;
 const OFFLINE = formatOfflineReason('gw-2', 'misaddressed');
 
 function createMessage(
   address: string,
-  acceptedAtMs = AT - 1,
+  acceptedAtMs = ACTION_MS - 1,
   spoolId = newSpoolId('gw-2', 1, acceptedAtMs),
 ) {
   // An adopted message is queued again later.
@@ -25,29 +25,35 @@ function createMessage(
     queueId: `${spoolId}.0.${address.length}`,
     spoolId,
     waiting: [address],
-    queuedAtMs: AT + 5,
-    nextAttemptMs: AT,
+    queuedAtMs: ACTION_MS + 5,
+    nextAttemptMs: ACTION_MS,
   };
 }
 
-const forPart = (type: string, part: string) => ({ type, part, sender: null, recipients: [], at: AT });
+const forPart = (type: string, part: string) => ({ type, part, sender: null, recipients: [], at: ACTION_MS });
 const forDomain = (act: string, domain: string) => ({
   type: 'DomainQueueActed',
   act,
   domain,
   mails: 0,
-  at: AT,
+  at: ACTION_MS,
 });
 
 function merge(messages, offlineActions, laterActions = []) {
   const projection = new OfflineMergesProjection();
   const record = (decider, event, reason: string): void =>
-    projection.apply({ ...encodeEvent(decider, event), stream: 'mail/x', position: 1n, atMs: AT, reason });
+    projection.apply({
+      ...encodeEvent(decider, event),
+      stream: 'mail/x',
+      position: 1n,
+      atMs: ACTION_MS,
+      reason,
+    });
   for (const action of offlineActions) record(messageActionsDecider, action, OFFLINE);
-  record(offlineMergeDecider, { type: 'OfflineChangesMerged', gateway: 'gw-2', at: AT }, '');
+  record(offlineMergeDecider, { type: 'OfflineChangesMerged', gateway: 'gw-2', at: ACTION_MS }, '');
   for (const action of laterActions) record(messageActionsDecider, action, 'checked');
 
-  const clock = { nowMs: AT };
+  const clock = { nowMs: ACTION_MS };
   const queue = {
     isDown: false,
     commands: 0,
@@ -67,7 +73,7 @@ function merge(messages, offlineActions, laterActions = []) {
     nowMs: () => clock.nowMs,
     queue,
   });
-  const [merged = { holdChanges: [], laterReleases: [] }] = projection.listRecent(AT);
+  const [merged = { holdChanges: [], laterReleases: [] }] = projection.listRecent(ACTION_MS);
   return {
     queue,
     holds,
@@ -81,10 +87,10 @@ function merge(messages, offlineActions, laterActions = []) {
       return conflicts.alerts().map(({ code }) => code);
     },
     recount: () => holds.recount(merged),
-    /** Applies the holds, and returns for each message whether it is on hold. */
-    async apply(): Promise<boolean[]> {
+    /** Applies the holds, and returns the state of each message. */
+    async apply(): Promise<('held' | 'queued')[]> {
       await holds.apply(merged, {});
-      return messages.map(({ nextAttemptMs }) => nextAttemptMs === null);
+      return messages.map(({ nextAttemptMs }) => (nextAttemptMs === null ? 'held' : 'queued'));
     },
   };
 }
@@ -92,26 +98,26 @@ function merge(messages, offlineActions, laterActions = []) {
 describe('holds after a merge', () => {
   it('cover every part of a message that was put on hold, and no other message', async () => {
     const message = createMessage('a@one.example');
-    const sibling = createMessage('bb@two.example', AT, message.spoolId);
+    const sibling = createMessage('bb@two.example', ACTION_MS, message.spoolId);
     const actions = [forPart('QueuedMailStopped', message.queueId)];
     assert.deepEqual(await merge([message, sibling, createMessage('a@one.example')], actions).apply(), [
-      true,
-      true,
-      false,
+      'held',
+      'held',
+      'queued',
     ]);
   });
 
   it('end with a release of the same part or of its domain, but not of another part', async () => {
-    for (const [release, isOnHold] of [
-      [({ queueId }) => forPart('QueuedMailRetried', queueId), false],
-      [({ spoolId }) => forPart('QueuedMailRetried', unprocessedQueueId(spoolId)), false],
-      [() => forDomain('resume', 'one.example'), false],
-      [() => forDomain('retry', 'one.example'), true],
-      [({ spoolId }) => forPart('QueuedMailRetried', `${spoolId}.1.other`), true],
+    for (const [release, state] of [
+      [({ queueId }) => forPart('QueuedMailRetried', queueId), 'queued'],
+      [({ spoolId }) => forPart('QueuedMailRetried', unprocessedQueueId(spoolId)), 'queued'],
+      [() => forDomain('resume', 'one.example'), 'queued'],
+      [() => forDomain('retry', 'one.example'), 'held'],
+      [({ spoolId }) => forPart('QueuedMailRetried', `${spoolId}.1.other`), 'held'],
     ]) {
       const message = createMessage('a@one.example');
       const actions = [forPart('QueuedMailStopped', message.queueId), release(message)];
-      assert.deepEqual(await merge([message], actions).apply(), [isOnHold], String(release));
+      assert.deepEqual(await merge([message], actions).apply(), [state], String(release));
     }
   });
 
@@ -119,26 +125,26 @@ describe('holds after a merge', () => {
     for (const act of ['stop', 'remove', 'giveBack']) {
       const messages = [
         createMessage('a@One.example'),
-        createMessage('a@one.example', AT + 1),
+        createMessage('a@one.example', ACTION_MS + 1),
         createMessage('a@sub.one.example'),
         createMessage('a@sub.two.example'),
       ];
       const actions = [forDomain(act, 'one.example'), forDomain(act, '.two.example')];
-      assert.deepEqual(await merge(messages, actions).apply(), [true, false, false, true], act);
+      assert.deepEqual(await merge(messages, actions).apply(), ['held', 'queued', 'queued', 'held'], act);
     }
   });
 
   it('keep a deleted domain on hold despite a release on the side that no longer had its messages', async () => {
     const actions = [forDomain('remove', 'one.example'), forDomain('resume', 'one.example')];
-    assert.deepEqual(await merge([createMessage('a@one.example')], actions).apply(), [true]);
+    assert.deepEqual(await merge([createMessage('a@one.example')], actions).apply(), ['held']);
   });
 
   it('are not repeated after a restart if an operator has resumed the message', async () => {
     const messages = [createMessage('a@one.example'), createMessage('b@one.example')];
     const later = [forPart('QueuedMailRetried', messages[0].queueId)];
     assert.deepEqual(await merge(messages, [forDomain('remove', 'one.example')], later).apply(), [
-      false,
-      true,
+      'queued',
+      'held',
     ]);
   });
 
@@ -147,20 +153,20 @@ describe('holds after a merge', () => {
     const { apply, recount, holds } = merge([message], [forDomain('stop', 'one.example')]);
     await apply();
     assert.deepEqual(holds.listIds(), [message.queueId]);
-    message.nextAttemptMs = AT;
+    message.nextAttemptMs = ACTION_MS;
     await recount();
     assert.deepEqual(holds.listIds(), []);
-    assert.deepEqual(await apply(), [false]);
+    assert.deepEqual(await apply(), ['queued']);
   });
 
   it('are still listed for one part after another has been resumed', async () => {
     const message = createMessage('a@one.example');
-    const sibling = createMessage('bb@two.example', AT, message.spoolId);
+    const sibling = createMessage('bb@two.example', ACTION_MS, message.spoolId);
     const actions = [forPart('QueuedMailStopped', message.queueId)];
     const { apply, record, recount, holds } = merge([message, sibling], actions);
     await apply();
     record(forPart('QueuedMailRetried', message.queueId));
-    message.nextAttemptMs = AT;
+    message.nextAttemptMs = ACTION_MS;
     await recount();
     assert.deepEqual(holds.listIds(), [sibling.queueId]);
   });
@@ -169,14 +175,14 @@ describe('holds after a merge', () => {
     const messages = [createMessage('a@one.example')];
     const { apply } = merge(messages, [forPart('QueuedMailStopped', messages[0].queueId)]);
     await apply();
-    messages[0] = createMessage('sender@ours.example', AT, messages[0].spoolId);
-    assert.deepEqual(await apply(), [false]);
+    messages[0] = createMessage('sender@ours.example', ACTION_MS, messages[0].spoolId);
+    assert.deepEqual(await apply(), ['queued']);
   });
 
   it('are not repeated after a restart if an operator has resumed a notification', async () => {
-    const notice = { ...createMessage('a@one.example', AT, 'gw-1.0.pdf-code'), queuedAtMs: AT };
+    const notice = { ...createMessage('a@one.example', ACTION_MS, 'gw-1.0.pdf-code'), queuedAtMs: ACTION_MS };
     const later = [forPart('QueuedMailRetried', notice.queueId)];
-    assert.deepEqual(await merge([notice], [forDomain('stop', 'one.example')], later).apply(), [false]);
+    assert.deepEqual(await merge([notice], [forDomain('stop', 'one.example')], later).apply(), ['queued']);
   });
 
   it('are applied to an unprocessed message however long `protect` is down', async () => {

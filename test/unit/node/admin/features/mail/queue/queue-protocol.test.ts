@@ -12,7 +12,7 @@ const ACTOR = { actor: 'cli', reason: 'test', requestId: 'r1', atMs: 1 };
 const ID = 'message-1';
 
 /** Two gateways, of which only the other has a message. */
-function twoGateways() {
+function createTwoGateways() {
   const sent: { where?: string; request?: object }[] = [];
   const applied: string[] = [];
   const localQueue: Partial<LocalQueue> = {
@@ -52,7 +52,7 @@ describe('an action for another gateway', () => {
     ['quarantine', 'held', 'sendBack'],
   ] as const)
     it(`bounces a message in its ${location} as ${act}`, async () => {
-      const { queue, sent, applied } = twoGateways();
+      const { queue, sent, applied } = createTwoGateways();
       await queue.act({ location, action: 'bounce', id: ID, text: 'No' }, ACTOR);
       assert.equal(sent[0]?.where, where);
       assert.deepEqual(sent[1]?.request, { act, id: ID, text: 'No' });
@@ -60,7 +60,7 @@ describe('an action for another gateway', () => {
     });
 
   it('releases the messages for a domain as resume', async () => {
-    const { queue, sent, applied } = twoGateways();
+    const { queue, sent, applied } = createTwoGateways();
     await queue.actOnDomain({ action: 'release', domain: 'partner.example' }, ACTOR);
     assert.deepEqual(sent[0]?.request, { act: 'resume', domain: 'partner.example' });
     assert.deepEqual(applied, ['release partner.example']);

@@ -53,7 +53,8 @@ describe('a message file', () => {
 
   it('may begin with a UTF-8 byte-order mark', () => {
     const file = read('\ufeffFrom: jo@example.org\nTo: a@x.example\n\nx');
-    assert.ok(file.text.startsWith('From: ') && file.sender === 'jo@example.org');
+    assert.match(file.text, /^From: /);
+    assert.equal(file.sender, 'jo@example.org');
   });
 
   it('may begin with an mbox separator line', () => {
@@ -69,8 +70,8 @@ describe('a message file', () => {
     ['an Outlook file', Buffer.from('d0cf11e0a1b11ae10000', 'hex'), /Outlook.*\.eml/],
     ['a PDF', '%PDF-1.7\n%\n1 0 obj\n', /not a message file/],
     ['a picture', Buffer.from('89504e470d0a1a0a', 'hex'), /not a message file/],
-    ['notes', 'Buy: milk\n\nand bread', /not a message file/],
-    ['with an endless header', `From: a@x.example\n${'X-A: b\n'.repeat(60_000)}\n`, /too long/],
+    ['a plain text file', 'Buy: milk\n\nand bread', /not a message file/],
+    ['a message with an oversized header', `From: a@x.example\n${'X-A: b\n'.repeat(60_000)}\n`, /too long/],
   ] as const) {
     it(`is rejected with the reason if it is ${name}`, () => {
       const refused = readMessageFile(Buffer.from(file));

@@ -23,8 +23,8 @@ function createGateway() {
     guard: {
       isGuarded: () => true,
       protectsContent: () => false,
-      withApproval({ kind: act }: { kind: string }, _by: unknown, run: () => Promise<unknown>) {
-        approvals.push(act);
+      withApproval({ kind }: { kind: string }, _by: unknown, run: () => Promise<unknown>) {
+        approvals.push(kind);
         return run();
       },
     },
@@ -46,8 +46,8 @@ it('reads the initial value, and records a change once, with its actor and reaso
   await api.certificates.chooseOwnerNotices({ wanted: false });
   assert.deepEqual(await api.certificates.ownerNotices(), { wanted: false });
   assert.deepEqual(
-    events.map(({ stream, kind, actor, reason }) => [stream, kind, actor, reason]),
-    [['owner-notice', 'OwnerNoticesChosen', 'cli', 'too many emails']],
+    events.map(({ stream, kind, actor, reason }) => ({ stream, kind, actor, reason })),
+    [{ stream: 'owner-notice', kind: 'OwnerNoticesChosen', actor: 'cli', reason: 'too many emails' }],
   );
 });
 
@@ -71,7 +71,8 @@ it("needs approval unless only harmless fields change, and calls the setting's o
   const { api, approvals, handled } = createGateway();
   const policy = { ...DEFAULT_WEBMAIL_POLICY, keepDays: 7 };
   await api.webmail.setPolicy({ policy });
-  assert.deepEqual({ approvals, handled }, { approvals: [], handled: [{ policy }] });
+  assert.deepEqual(approvals, []);
+  assert.deepEqual(handled, [{ policy }]);
   await api.webmail.setPolicy({ policy: { ...policy, url: 'https://mail.example.org' } });
   assert.deepEqual(approvals, ['change-password-delivery']);
 });

@@ -50,7 +50,7 @@ function createGateway(text = ROUTES) {
     requests: 0,
   };
   const nextActor = () => ({ actor: 'admin', reason: 'test', requestId: `${state.requests++}`, atMs: 1 });
-  const current = () => loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
+  const loadShared = () => loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
   const applier = {
     isBusy: () => false,
     runExclusive: (work: () => unknown) => work(),
@@ -93,7 +93,7 @@ function createGateway(text = ROUTES) {
   const initCluster = createClusterInit(deps as never, applier as never, { follower } as never, sharing);
 
   async function record(values: readonly SharedValue[], setAsDefault = false): Promise<void> {
-    const { revision } = await current();
+    const { revision } = await loadShared();
     const fields = { gateway: settings.node, revision, values, setAsDefault, at: 1 };
     const command = { type: 'ChangeSharedSettings', ...fields } as const;
     await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, nextActor());
@@ -109,16 +109,16 @@ function createGateway(text = ROUTES) {
     state,
     layout,
     follower,
-    current,
+    loadShared,
     record,
     formCluster,
     init: (keepSettings = false, form = formCluster) => initCluster({ keepSettings }, nextActor(), form),
     hasRoutesInFile: () => readFileSync(file, 'utf8').includes('relay.example'),
-    names: async () => (await current()).values.map(({ name }) => name),
+    listSharedNames: async () => (await loadShared()).values.map(({ name }) => name),
     alerts: async () =>
-      failoverAlerts(settings, (await current()).values, await loadUnrecordedDefaults(ledger)),
+      failoverAlerts(settings, (await loadShared()).values, await loadUnrecordedDefaults(ledger)),
     async rollBack(): Promise<void> {
-      const { revision } = await current();
+      const { revision } = await loadShared();
       const command = { type: 'RollBackSharedSettings', revision, problem: 'slow', at: 2 } as const;
       await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, nextActor());
     },
@@ -132,7 +132,7 @@ it('says that the cluster exists if the file cannot be rewritten, and rewrites i
     gateway.init(),
     /The cluster is created. The settings are shared, but .*No space left/,
   );
-  assert.deepEqual(await gateway.names(), ['send.routes', TAKEOVER, OFFLINE]);
+  assert.deepEqual(await gateway.listSharedNames(), ['send.routes', TAKEOVER, OFFLINE]);
   await gateway.follower.poll();
   gateway.state.isDiskFull = false;
   await gateway.init();
@@ -149,7 +149,7 @@ it('keeps the file if an earlier request created the cluster without sharing', a
   await gateway.follower.poll();
   assert.equal(await gateway.init(), null, 'repeating the command does not share them either');
   assert.equal(gateway.hasRoutesInFile(), true);
-  assert.deepEqual(await gateway.names(), [TAKEOVER, OFFLINE]);
+  assert.deepEqual(await gateway.listSharedNames(), [TAKEOVER, OFFLINE]);
 });
 
 it('is refused once another member has joined', async () => {
@@ -165,14 +165,14 @@ it('never rolls back the failover settings, and reports that they are not in eff
   gateway.state.startProblem = 'protect: it crashes';
   await gateway.follower.poll();
   await gateway.follower.poll();
-  assert.deepEqual(await gateway.names(), [TAKEOVER, OFFLINE]);
+  assert.deepEqual(await gateway.listSharedNames(), [TAKEOVER, OFFLINE]);
   assert.equal(gateway.follower.problem(), 'protect: it crashes');
 });
 
 it('asks for the restart again if the admin server was killed after saving the settings', async () => {
   const gateway = createGateway();
   await gateway.init(true);
-  const { revision, values } = await gateway.current();
+  const { revision, values } = await gateway.loadShared();
   writeDurable(gateway.layout.sharedSettings, formatSharedFile({ revision, values, needsReload: true }));
   assert.equal((await gateway.follower.progress()).state, 'restarting');
   await gateway.follower.poll();
@@ -184,7 +184,7 @@ it('asks for the restart again if the admin server was killed after saving the s
 it('does not call the settings applied if that restart fails', async () => {
   const gateway = createGateway();
   await gateway.init(true);
-  const { revision, values } = await gateway.current();
+  const { revision, values } = await gateway.loadShared();
   writeDurable(gateway.layout.sharedSettings, formatSharedFile({ revision, values, needsReload: true }));
   gateway.state.startProblem = 'The port is in use.';
   await gateway.follower.poll();
@@ -215,7 +215,7 @@ it("leaves an operator's choice alone, and raises no alert for it", async () => 
   await gateway.record([never, { scope: 'cluster', name: OFFLINE, value: '' }]);
   assert.deepEqual(await gateway.alerts(), []);
   await gateway.init(true);
-  assert.deepEqual((await gateway.current()).values, [never]);
+  assert.deepEqual((await gateway.loadShared()).values, [never]);
 });
 
 it('says in a dry run that the file is edited, and that older gateways cannot join', async () => {

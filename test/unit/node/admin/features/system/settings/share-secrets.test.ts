@@ -68,12 +68,12 @@ function createCluster(clusterId = 'first') {
       layout,
       settings,
       poll,
-      enter(password: string, atSeconds?: number) {
+      enterPassword(password: string, atSeconds?: number) {
         writeDurable(storedFile(), password);
         if (atSeconds) utimesSync(storedFile(), atSeconds, atSeconds);
       },
-      password: () => readIfThere(withStoredPasswords(settings)[0]!.passwordFile!),
-      cas: () => readIfThere(layout.sendCas),
+      password: () => readIfExists(withStoredPasswords(settings)[0]!.passwordFile!),
+      readCas: () => readIfExists(layout.sendCas),
     };
   }
   return { entries, errors, state, start };
@@ -81,18 +81,18 @@ function createCluster(clusterId = 'first') {
 
 type Gateway = ReturnType<ReturnType<typeof createCluster>['start']>;
 
-const readIfThere = (path: string): string | null => (existsSync(path) ? readFileSync(path, 'utf8') : null);
+const readIfExists = (path: string): string | null => (existsSync(path) ? readFileSync(path, 'utf8') : null);
 
 async function settle(...gateways: Gateway[]): Promise<void> {
   for (let round = 0; round < 3; round++) for (const gateway of gateways) await gateway.poll();
 }
 
-function compare(...gateways: Gateway[]) {
+function listDifferences(...gateways: Gateway[]) {
   const reports = gateways.map(({ settings }, i) => {
     const report = buildSettingsReport(settings, [], { revision: 0, state: 'applied', problem: '' });
     return { name: `gw-${i + 1}`, site: '', isDown: false, report };
   });
-  return findDifferences(reports, 0).map(({ name, missingOn }) => [name, missingOn]);
+  return findDifferences(reports, 0).map(({ name, missingOn }) => ({ name, missingOn }));
 }
 
 it('takes over the newer of two passwords that an earlier version stored, in either order', async () => {
@@ -101,19 +101,19 @@ it('takes over the newer of two passwords that an earlier version stored, in eit
     const outdated = start(ROUTE);
     const current = start(ROUTE);
     const replacement = start(ROUTE);
-    outdated.enter('old', 1000);
-    current.enter('new', 2000);
-    assert.deepEqual(compare(current, replacement), [
-      ['send.routes password (gw, relay.example:587)', ['gw-2']],
+    outdated.enterPassword('old', 1000);
+    current.enterPassword('new', 2000);
+    assert.deepEqual(listDifferences(current, replacement), [
+      { name: 'send.routes password (gw, relay.example:587)', missingOn: ['gw-2'] },
     ]);
-    assert.equal(compare(current, outdated).length, 1);
+    assert.equal(listDifferences(current, outdated).length, 1);
     const all = [...(isNewerFirst ? [current, outdated] : [outdated, current]), replacement];
     await settle(...all);
     assert.deepEqual(
       all.map(({ password }) => password()),
       ['new', 'new', 'new'],
     );
-    assert.deepEqual(compare(...all), []);
+    assert.deepEqual(listDifferences(...all), []);
     const { writes } = state;
     await settle(...all);
     assert.equal(state.writes, writes);
@@ -124,10 +124,10 @@ it('keeps a password that is entered without a majority, and shares it afterward
   const { start, state, errors } = createCluster();
   const one = start(ROUTE);
   const two = start(ROUTE);
-  one.enter('old');
+  one.enterPassword('old');
   await settle(one, two);
   state.hasMajority = false;
-  two.enter('new');
+  two.enterPassword('new');
   await settle(one, two);
   assert.equal(one.password(), 'old');
   assert.equal(two.password(), 'new');
@@ -141,11 +141,11 @@ it('does not let a restored copy of an outdated password win', async () => {
   const { start } = createCluster();
   const one = start(ROUTE);
   const two = start(ROUTE);
-  one.enter('old', 1000);
+  one.enterPassword('old', 1000);
   await settle(one, two);
-  one.enter('new');
+  one.enterPassword('new');
   await settle(one);
-  two.enter('old', Date.now() / 1000 + 3600);
+  two.enterPassword('old', Date.now() / 1000 + 3600);
   await settle(start(ROUTE, {}, two.folder), one);
   assert.equal(one.password(), 'new');
   assert.equal(two.password(), 'new');
@@ -155,15 +155,15 @@ it('orders passwords by the time at which they were entered, also if the gateway
   const { start } = createCluster();
   const one = start(ROUTE);
   const two = start(ROUTE);
-  one.enter('first', 1000);
+  one.enterPassword('first', 1000);
   await settle(one, two);
-  two.enter('second', 2000);
-  one.enter('third', 3000);
+  two.enterPassword('second', 2000);
+  one.enterPassword('third', 3000);
   await settle(one);
   await settle(start(ROUTE, {}, two.folder), one);
   assert.equal(one.password(), 'third');
   assert.equal(two.password(), 'third');
-  two.enter('entered with a slow clock', 500);
+  two.enterPassword('entered with a slow clock', 500);
   await settle(start(ROUTE, {}, two.folder), one);
   assert.equal(one.password(), 'entered with a slow clock');
 });
@@ -172,13 +172,13 @@ it("keeps the cluster's password and CAs when a gateway joins with other files",
   const { start } = createCluster();
   const text = `send: { tlsCaFile: ca.pem, routes: [{ ${RELAY}, passwordFile: secret }] }`;
   const member = start(ROUTE);
-  member.enter('current', 1000);
+  member.enterPassword('current', 1000);
   await settle(member, start(CA_FILE, { 'ca.pem': CA }));
   const joiner = start(text, { secret: 'outdated', 'ca.pem': rootCertificates[1]! });
   await settle(joiner, member);
   assert.equal(member.password(), 'current');
-  assert.equal(member.cas(), CA);
-  assert.equal(compare(member, joiner).length, 2);
+  assert.equal(member.readCas(), CA);
+  assert.equal(listDifferences(member, joiner).length, 2);
   writeFileSync(join(joiner.folder, 'secret'), 'changed');
   await settle(joiner, member);
   assert.equal(member.password(), 'changed');
@@ -191,10 +191,10 @@ it('shares a large bundle of CAs, and leaves none of it in the vault when it is 
   const two = start('');
   await settle(one, two);
   assert.deepEqual(errors, []);
-  assert.equal(two.cas(), bundle);
+  assert.equal(two.readCas(), bundle);
   writeFileSync(join(one.folder, 'ca.pem'), CA);
   await settle(one, two);
-  assert.equal(two.cas(), CA);
+  assert.equal(two.readCas(), CA);
   assert.equal(entries.size, 1);
 });
 
@@ -204,15 +204,15 @@ it('undoes an edit of the received CAs instead of sharing it', async () => {
   await settle(...all);
   writeFileSync(all[1]!.layout.sendCas, rootCertificates[1]!);
   await settle(...all);
-  assert.equal(all[1]!.cas(), CA);
-  assert.equal(all[2]!.cas(), CA);
+  assert.equal(all[1]!.readCas(), CA);
+  assert.equal(all[2]!.readCas(), CA);
 });
 
 it('records what it receives and from whom, without the password', async () => {
   const { start } = createCluster();
   const one = start(`node: one\nsend: { tlsCaFile: ca.pem, routes: [{ ${RELAY} }] }`, { 'ca.pem': CA });
   const two = start(ROUTE);
-  one.enter('sesame');
+  one.enterPassword('sesame');
   await settle(one, two);
   await settle(start('node: one', {}, one.folder), two);
   const pending = openPendingEdits(two.layout).list();
@@ -221,15 +221,15 @@ it('records what it receives and from whom, without the password', async () => {
   assert.deepEqual(
     pending
       .flatMap(({ entries }) => entries)
-      .map(({ name, before, after }) => [
+      .map(({ name, before, after }) => ({
         name,
-        before.includes(fingerprint256),
-        after.includes(fingerprint256),
-      ]),
+        hadCa: before.includes(fingerprint256),
+        hasCa: after.includes(fingerprint256),
+      })),
     [
-      ['send.routes password (gw, relay.example:587)', false, false],
-      ['send.tlsCaFile', false, true],
-      ['send.tlsCaFile', true, false],
+      { name: 'send.routes password (gw, relay.example:587)', hadCa: false, hasCa: false },
+      { name: 'send.tlsCaFile', hadCa: false, hasCa: true },
+      { name: 'send.tlsCaFile', hadCa: true, hasCa: false },
     ],
   );
   assert.doesNotMatch(JSON.stringify(pending), /sesame/);
@@ -247,7 +247,7 @@ it('shares a password file only for the same server, and follows its changes', a
     [...all, ...others].map(({ password }) => password()),
     ['first', 'first', 'first', null, null],
   );
-  assert.deepEqual(compare(...all), []);
+  assert.deepEqual(listDifferences(...all), []);
   assert.ok(!existsSync(all[0]!.layout.routePasswords), 'a gateway needs no copy of its own file');
   writeFileSync(join(all[0]!.folder, 'secret'), 'second');
   await settle(...all);
@@ -263,14 +263,14 @@ it("leaves a gateway's own password file in use, and reports that it differs", a
     all.map(({ password }) => password()),
     ['one', 'two'],
   );
-  assert.equal(compare(...all).length, 1);
+  assert.equal(listDifferences(...all).length, 1);
 });
 
 it("rejects an entry that was moved to another server's name", async () => {
   const { start, entries, errors } = createCluster();
   const one = start(ROUTE);
   const other = start(ROUTE.replace('relay', 'other'));
-  one.enter('secret');
+  one.enterPassword('secret');
   await settle(one);
   const file = storedPasswordFile(other.settings.data, other.settings.send.routes[0]!);
   entries.set(`shared-secret/${file.slice(other.layout.root.length + 1)}`, [...entries.values()][0]!);
@@ -288,15 +288,15 @@ scan: { scanners: [{ type: rspamd, server: "http://scan.example"${file} }] }`;
   followSharedSecrets(two.layout, console);
   const proxy = two.settings.fetch.proxy!;
   assert.throws(() => proxyCredentials(proxy), /no proxy password/);
-  assert.equal(compare(one, two).length, 2);
+  assert.equal(listDifferences(one, two).length, 2);
   await settle(one, two);
   assert.deepEqual(proxyCredentials(proxy), { 'proxy-authorization': `Basic ${btoa('gw:sesame')}` });
   assert.throws(() => proxyCredentials({ ...proxy, url: 'http://other.example' }), /no proxy password/);
   assert.equal(
-    readIfThere(storedScannerPasswordFile(two.layout, two.settings.scan.scanners[0]!)),
+    readIfExists(storedScannerPasswordFile(two.layout, two.settings.scan.scanners[0]!)),
     'sesame\n',
   );
-  assert.deepEqual(compare(one, two), []);
+  assert.deepEqual(listDifferences(one, two), []);
 });
 
 it('shares only the certificates of a CA file, until no gateway names it', async () => {
@@ -305,17 +305,17 @@ it('shares only the certificates of a CA file, until no gateway names it', async
   const one = start(CA_FILE, files);
   const two = start(CA_FILE, files);
   const three = start('');
-  assert.deepEqual(compare(one, three), [['send.tlsCaFile', ['gw-2']]]);
+  assert.deepEqual(listDifferences(one, three), [{ name: 'send.tlsCaFile', missingOn: ['gw-2'] }]);
   await settle(one, two, three);
-  assert.equal(three.cas(), CA);
-  assert.deepEqual(compare(one, two, three), []);
+  assert.equal(three.readCas(), CA);
+  assert.deepEqual(listDifferences(one, two, three), []);
   const restarted = start('', {}, one.folder);
   await settle(restarted, two, three);
-  assert.equal(three.cas(), CA);
+  assert.equal(three.readCas(), CA);
   await settle(restarted, start('', {}, two.folder), three);
-  assert.equal(one.cas(), '');
-  assert.equal(two.cas(), '');
-  assert.equal(three.cas(), '');
+  assert.equal(one.readCas(), '');
+  assert.equal(two.readCas(), '');
+  assert.equal(three.readCas(), '');
 });
 
 it("lets a gateway from another cluster neither bring its CAs along nor replace the new cluster's password", async () => {
@@ -323,14 +323,14 @@ it("lets a gateway from another cluster neither bring its CAs along nor replace 
   const mover = earlier.start(ROUTE);
   const next = createCluster('second');
   const member = next.start(ROUTE);
-  member.enter('production', 1000);
-  mover.enter('test');
+  member.enterPassword('production', 1000);
+  mover.enterPassword('test');
   await settle(earlier.start(CA_FILE, { 'ca.pem': CA }), mover);
-  assert.equal(mover.cas(), CA);
+  assert.equal(mover.readCas(), CA);
   await settle(member, next.start(ROUTE, {}, mover.folder));
   assert.equal(mover.password(), 'production');
-  assert.equal(mover.cas(), '');
-  assert.equal(member.cas(), null);
+  assert.equal(mover.readCas(), '');
+  assert.equal(member.readCas(), null);
 });
 
 it('never lets an emptied file replace a password', async () => {
@@ -340,11 +340,13 @@ it('never lets an emptied file replace a password', async () => {
   await settle(...all);
   for (const blank of ['', '\n', '\ufeff\r\n']) {
     writeFileSync(join(withFile.folder, 'secret'), blank);
-    all[1]!.enter(blank);
+    all[1]!.enterPassword(blank);
     await settle(...all);
     assert.equal(all[1]!.password(), 'sesame');
     assert.equal(all[2]!.password(), 'sesame');
-    assert.deepEqual(compare(...all), [['send.routes password (gw, relay.example:587)', ['gw-1']]]);
+    assert.deepEqual(listDifferences(...all), [
+      { name: 'send.routes password (gw, relay.example:587)', missingOn: ['gw-1'] },
+    ]);
   }
 });
 
@@ -354,9 +356,9 @@ it('does not bring back the password that a password file had replaced', async (
     const { start } = createCluster();
     const other = start(ROUTE);
     const before = start(ROUTE);
-    if (isUpgrade) before.enter('old');
+    if (isUpgrade) before.enterPassword('old');
     else {
-      other.enter('old', 1000);
+      other.enterPassword('old', 1000);
       await settle(other, before);
     }
     const owner = start(withFile, { secret: 'new' }, before.folder);
@@ -375,7 +377,7 @@ it('shares a password that is entered to replace a password file', async () => {
   const owner = start(`send: { routes: [{ ${RELAY}, passwordFile: secret }] }`, { secret: 'old' });
   const other = start(ROUTE);
   await settle(owner, other);
-  owner.enter('new');
+  owner.enterPassword('new');
   await settle(owner, other);
   await settle(start(ROUTE, {}, owner.folder), other);
   assert.equal(other.password(), 'new');

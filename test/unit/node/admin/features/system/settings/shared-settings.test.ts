@@ -26,7 +26,7 @@ import { formatSharedFile } from '#node/platform/config/shared-file.ts';
 const root = mkdtempSync(join(tmpdir(), 'sealgate-shared-'));
 after(() => rmSync(root, { recursive: true }));
 
-const forAll = (name: string, value: string): SharedValue => ({ scope: 'cluster', name, value });
+const clusterValue = (name: string, value: string): SharedValue => ({ scope: 'cluster', name, value });
 
 const buildState = (values: readonly SharedValue[], isDefault = true): SharedSettings => ({
   ...sharedSettingsDecider.initialState,
@@ -36,7 +36,7 @@ const buildState = (values: readonly SharedValue[], isDefault = true): SharedSet
 });
 
 /** A cluster member with this file and these shared values. */
-function gateway(text: string, values: readonly SharedValue[] = []): Settings {
+function loadMemberSettings(text: string, values: readonly SharedValue[] = []): Settings {
   const folder = mkdtempSync(join(root, 'gateway-'));
   const layout = dataLayout(join(folder, 'data'));
   for (const path of [layout.levels, layout.cluster]) mkdirSync(path, { recursive: true });
@@ -47,7 +47,7 @@ function gateway(text: string, values: readonly SharedValue[] = []): Settings {
 }
 
 const RELAY = 'host: relay.example, port: 587, tls: verified, user: gw';
-const SHARED_RELAY = [forAll('send.routes', `[{ domain: "*", ${RELAY} }]`)];
+const SHARED_RELAY = [clusterValue('send.routes', `[{ domain: "*", ${RELAY} }]`)];
 const CREDENTIALS = `send: { credentials: [{ ${RELAY}, passwordFile: /secret }] }`;
 
 describe('the merged settings', () => {
@@ -55,7 +55,7 @@ describe('the merged settings', () => {
     const values = [
       { scope: 'gateway:a', name: 'send.lifetimeMs', value: '1s' },
       { scope: 'site:north', name: 'send.lifetimeMs', value: '2s' },
-      forAll('send.lifetimeMs', '3s'),
+      clusterValue('send.lifetimeMs', '3s'),
     ];
     const files = [
       'node: a\ncluster: { site: north }',
@@ -63,13 +63,13 @@ describe('the merged settings', () => {
       'cluster: { site: south }',
     ];
     const lifetimes = [...files, 'node: a\nsend: { lifetimeMs: 4s }'].map(
-      (text) => gateway(text, values).send.lifetimeMs,
+      (text) => loadMemberSettings(text, values).send.lifetimeMs,
     );
     assert.deepEqual(lifetimes, [1000, 2000, 3000, 4000]);
   });
 
   it('give a route only the password that is listed for exactly its server', () => {
-    assert.equal(gateway(CREDENTIALS, SHARED_RELAY).send.routes[0]?.passwordFile, '/secret');
+    assert.equal(loadMemberSettings(CREDENTIALS, SHARED_RELAY).send.routes[0]?.passwordFile, '/secret');
     for (const [from, to] of [
       ['relay.example', 'other.example'],
       ['verified', 'none'],
@@ -77,7 +77,7 @@ describe('the merged settings', () => {
       ['user', 'otherHosts: [other.example], user'],
     ] as const) {
       const values = SHARED_RELAY.map((shared) => ({ ...shared, value: shared.value.replace(from, to) }));
-      const { send, ignored = [] } = gateway(CREDENTIALS, values);
+      const { send, ignored = [] } = loadMemberSettings(CREDENTIALS, values);
       assert.equal(send.routes.length, 1, to);
       assert.equal(send.routes[0]?.passwordFile, undefined, to);
       assert.equal(ignored[0]?.place, 'shared setting send.routes.0.user');
@@ -85,9 +85,9 @@ describe('the merged settings', () => {
   });
 
   it("never combine a shared proxy with the file's password", () => {
-    const values = [forAll('fetch.proxy', 'url: http://other.example')];
+    const values = [clusterValue('fetch.proxy', 'url: http://other.example')];
     assert.throws(
-      () => gateway('fetch: { proxy: { user: a, passwordFile: b } }', values),
+      () => loadMemberSettings('fetch: { proxy: { user: a, passwordFile: b } }', values),
       /fetch\.proxy\.url/,
     );
   });
@@ -95,9 +95,12 @@ describe('the merged settings', () => {
   it('allow a load balancer in front of an inside listener only with peers', () => {
     const text = (more: string): string =>
       `receive: { listeners: [{ name: a, port: 25, proxyProtocol: [127.0.0.1], ${more} }] }`;
-    assert.throws(() => gateway(text('zone: inside')), /proxyProtocol: anyone could send mail .* in peers/);
+    assert.throws(
+      () => loadMemberSettings(text('zone: inside')),
+      /proxyProtocol: anyone could send mail .* in peers/,
+    );
     for (const more of ['zone: outside', 'zone: inside, peers: [10.0.0.25]'])
-      assert.deepEqual(gateway(text(more)).receive.listeners[0]?.proxyProtocol, ['127.0.0.1']);
+      assert.deepEqual(loadMemberSettings(text(more)).receive.listeners[0]?.proxyProtocol, ['127.0.0.1']);
   });
 
   it('take no file or program from the copy of the shared settings, whoever wrote it', () => {
@@ -109,25 +112,27 @@ describe('the merged settings', () => {
       ['fetch.proxy', '{ url: "http://p.example", user: a, passwordFile: /b }', 'fetch.proxy.passwordFile'],
       ['send.routes', `[{ domain: "*", ${RELAY}, passwordFile: /b }]`, 'send.routes.0.passwordFile'],
     ] as const)
-      assert.throws(() => gateway('', [forAll(name, value)]), {
+      assert.throws(() => loadMemberSettings('', [clusterValue(name, value)]), {
         message: `shared setting ${entry}: only sealgate.yaml can set this`,
       });
   });
 
   it('open no shared listener in demo mode', () => {
-    const values = [forAll('receive.listeners', '[{ name: mx, address: 0.0.0.0, port: 25, zone: outside }]')];
-    assert.equal(gateway('', values).receive.listeners[0]?.address, '0.0.0.0');
-    assert.equal(gateway('tryOut: true', values).receive.listeners[0]?.address, '127.0.0.1');
+    const values = [
+      clusterValue('receive.listeners', '[{ name: mx, address: 0.0.0.0, port: 25, zone: outside }]'),
+    ];
+    assert.equal(loadMemberSettings('', values).receive.listeners[0]?.address, '0.0.0.0');
+    assert.equal(loadMemberSettings('tryOut: true', values).receive.listeners[0]?.address, '127.0.0.1');
   });
 
   it("ignore the cluster's webmail settings on a demo gateway", () => {
-    const values = [forAll('webmail', '{ builtIn: true, address: 0.0.0.0, port: 443 }')];
-    assert.equal(gateway('', values).webmail?.builtIn, true);
-    assert.equal(gateway('tryOut: true', values).webmail, undefined);
+    const values = [clusterValue('webmail', '{ builtIn: true, address: 0.0.0.0, port: 443 }')];
+    assert.equal(loadMemberSettings('', values).webmail?.builtIn, true);
+    assert.equal(loadMemberSettings('tryOut: true', values).webmail, undefined);
   });
 
   it('are part of a backup, and are not skipped if their file is damaged', () => {
-    const { file, data } = gateway('', SHARED_RELAY);
+    const { file, data } = loadMemberSettings('', SHARED_RELAY);
     const layout = dataLayout(data);
     assert.ok([...listDataFiles(layout)].includes(layout.sharedSettings));
     writeFileSync(layout.sharedSettings, '{');
@@ -138,18 +143,18 @@ describe('the merged settings', () => {
 describe('a change', () => {
   const mtaSts = { path: ['send', 'mtaSts'], value: false };
 
-  it('goes to the cluster if that has the setting, or shares by default and the file does not have it', () => {
+  it('is shared if the setting already is, or if sharing is the default and the file lacks the setting', () => {
     const getScope = (text: string, shared: SharedSettings): string =>
-      planChange(gateway(text, shared.values), shared, [mtaSts]).difference[0]?.scope ?? 'file';
+      planChange(loadMemberSettings(text, shared.values), shared, [mtaSts]).difference[0]?.scope ?? 'file';
     const written = 'send: { mtaSts: true }';
     assert.equal(getScope('', buildState([], false)), 'file');
     assert.equal(getScope('', buildState([])), 'cluster');
     assert.equal(getScope(written, buildState([])), 'file');
-    assert.equal(getScope(written, buildState([forAll('send.mtaSts', 'true')], false)), 'cluster');
+    assert.equal(getScope(written, buildState([clusterValue('send.mtaSts', 'true')], false)), 'cluster');
   });
 
   it('from the setup wizard goes to where the value comes from', () => {
-    const shared = buildState([forAll('send.mtaSts', 'true'), ...SHARED_RELAY]);
+    const shared = buildState([clusterValue('send.mtaSts', 'true'), ...SHARED_RELAY]);
     const text = 'send: { mtaSts: true }';
     const changes = [
       mtaSts,
@@ -160,7 +165,7 @@ describe('a change', () => {
       changes,
       createValueLookup(text, shared.values),
       shared,
-      gateway(text, shared.values),
+      loadMemberSettings(text, shared.values),
     );
     assert.deepEqual(
       scoped.map(({ scope }) => scope),
@@ -169,7 +174,7 @@ describe('a change', () => {
   });
 
   it('is validated even if it does not apply to this gateway', () => {
-    const running = gateway('');
+    const running = loadMemberSettings('');
     for (const [name, value, problem] of [
       ['send.lifetimeMs', '5', /5 means 5 ms/],
       ['send.routes', '[{ domain: "*", host: a.example, port: x }]', /: send\.routes\.0\.port: /],
@@ -198,21 +203,25 @@ describe('a change', () => {
   });
 
   it('cannot make every gateway listen on the virtual address, which only one has', () => {
-    const running = gateway('service: { addresses: [192.0.2.10/24] }');
+    const running = loadMemberSettings('service: { addresses: [192.0.2.10/24] }');
     const change = { path: ['web', 'address'], value: '192.0.2.10' };
     assert.throws(() => planChange(running, buildState([]), [change]), /only one gateway can listen/);
   });
 
   it('can replace a shared value with which this gateway cannot start', () => {
     const change = { path: ['protect', 'workers'], value: 4 };
-    const { values } = planChange(gateway(''), buildState([forAll('protect.workers', 'many')]), [change]);
-    assert.deepEqual(values, [forAll('protect.workers', '4')]);
+    const { values } = planChange(
+      loadMemberSettings(''),
+      buildState([clusterValue('protect.workers', 'many')]),
+      [change],
+    );
+    assert.deepEqual(values, [clusterValue('protect.workers', '4')]);
   });
 
   it('is refused if it is based on an older revision, and rolled back only once', () => {
     const { decide, evolve } = sharedSettingsDecider;
-    const before = buildState([forAll('send.mtaSts', 'true')]);
-    const values = [forAll('send.mtaSts', 'false'), forAll('protect.workers', '4')];
+    const before = buildState([clusterValue('send.mtaSts', 'true')]);
+    const values = [clusterValue('send.mtaSts', 'false'), clusterValue('protect.workers', '4')];
     const change = {
       type: 'ChangeSharedSettings',
       gateway: 'a',
@@ -233,7 +242,7 @@ describe('a change', () => {
   });
 });
 
-const FIRST = `
+const FIRST_GATEWAY_FILE = `
 node: a
 hostname: a.example.org
 receive:
@@ -249,12 +258,13 @@ web: { address: 0.0.0.0, tlsCertificate: /web.pem, tlsKey: /web.key }
 portal: { address: 0.0.0.0, filesMax: 5, tlsCertificate: /portal.pem, tlsKey: /portal.key }
 `;
 
-const shareFirst = () => planShare(gateway(FIRST), buildState([], false), { isFirstToShare: true });
+const shareFirst = () =>
+  planShare(loadMemberSettings(FIRST_GATEWAY_FILE), buildState([], false), { isFirstToShare: true });
 
 function listDifferences(...gateways: readonly (readonly [string, readonly SharedValue[]])[]): string[] {
   const progress = { revision: 1, state: 'applied', problem: '' } as const;
   const reports = gateways.map(([text, values]) => {
-    const running = gateway(text, values);
+    const running = loadMemberSettings(text, values);
     return {
       name: running.node,
       site: '',
@@ -277,22 +287,25 @@ describe('sharing the settings of a gateway', () => {
       portal: { tlsCertificate: '/portal.pem', tlsKey: '/portal.key' },
     });
     assert.doesNotMatch(JSON.stringify(values), /secret|\.pem|10\.0\.0\.1/);
-    const behaviour = ({ receive, send, portal }: Settings) => [
-      receive.listeners,
-      receive.sizeBytesMax,
-      send.routes,
+    const behaviour = ({ receive, send, portal }: Settings) => ({
+      listeners: receive.listeners,
+      sizeBytesMax: receive.sizeBytesMax,
+      routes: send.routes,
       portal,
-    ];
-    assert.deepEqual(behaviour(gateway(draft.after, values)), behaviour(gateway(FIRST)));
+    });
     assert.deepEqual(
-      planShare(gateway(draft.after, values), buildState(values), { isFirstToShare: false }).rows,
+      behaviour(loadMemberSettings(draft.after, values)),
+      behaviour(loadMemberSettings(FIRST_GATEWAY_FILE)),
+    );
+    assert.deepEqual(
+      planShare(loadMemberSettings(draft.after, values), buildState(values), { isFirstToShare: false }).rows,
       [],
     );
   });
 
   it('gives a new gateway the same TLS policy, and reports the parts that it lacks', () => {
     const { draft, values } = shareFirst();
-    const { send, web, receive } = gateway('node: b', values);
+    const { send, web, receive } = loadMemberSettings('node: b', values);
     assert.deepEqual(
       send.routes.map(({ tls }) => tls),
       ['mandatory', 'verified'],
@@ -318,12 +331,15 @@ describe('sharing the settings of a gateway', () => {
 
   it('drops equal values on the second gateway, and records others only on request', () => {
     const { values } = shareFirst();
-    const text = `${FIRST.replace('node: a', 'node: b').replace('10.0.0.1', '10.0.0.2').replace('mandatory', 'none')}protect: { workers: 8 }`;
+    const text = `${FIRST_GATEWAY_FILE.replace('node: a', 'node: b').replace('10.0.0.1', '10.0.0.2').replace('mandatory', 'none')}protect: { workers: 8 }`;
     const plan = (target?: 'gateway') =>
-      planShare(gateway(text, values), buildState(values), { isFirstToShare: false, differing: target });
-    const left = plan().rows.filter(({ action }) => action !== 'dropped');
+      planShare(loadMemberSettings(text, values), buildState(values), {
+        isFirstToShare: false,
+        differing: target,
+      });
+    const notDropped = plan().rows.filter(({ action }) => action !== 'dropped');
     assert.deepEqual(
-      left.map(({ name, action }) => `${name} ${action}`),
+      notDropped.map(({ name, action }) => `${name} ${action}`),
       ['protect.workers differs', 'send.routes differs'],
     );
     assert.deepEqual(plan().values, []);
@@ -336,14 +352,22 @@ describe('sharing the settings of a gateway', () => {
   it('keeps an address of this machine, and shares a copy of a proxy without its password file', () => {
     const text =
       'web: { address: 10.0.0.1 }\nfetch: { proxy: { url: "http://p.example", user: a, passwordFile: b } }';
-    const { rows, draft, values } = planShare(gateway(text), buildState([], false), { isFirstToShare: true });
+    const { rows, draft, values } = planShare(loadMemberSettings(text), buildState([], false), {
+      isFirstToShare: true,
+    });
     assert.deepEqual(
       rows.map(({ action }) => action),
       ['kept', 'shared'],
     );
     assert.equal(draft.after, text);
-    assert.deepEqual(gateway('', values).fetch.proxy, { url: 'http://p.example', user: 'a', except: [] });
-    const again = planShare(gateway(text, values), buildState(values, true), { isFirstToShare: false });
+    assert.deepEqual(loadMemberSettings('', values).fetch.proxy, {
+      url: 'http://p.example',
+      user: 'a',
+      except: [],
+    });
+    const again = planShare(loadMemberSettings(text, values), buildState(values, true), {
+      isFirstToShare: false,
+    });
     assert.equal(again.rows.length, 1);
     assert.deepEqual(again.values, []);
   });

@@ -46,8 +46,9 @@ function importGroups(users: DirectoryProjection, groups: DirectoryEntry[] | str
   const lists = withList(users, 'groups', entries);
   return {
     lists,
-    told: problems.map(({ message }) => message).join('\n'),
-    of: (...uids: string[]) => uids.map((uid) => lists.getUserFacts([`${uid}@example.org`]).groups.join()),
+    problemText: problems.map(({ message }) => message).join('\n'),
+    groupsOf: (...uids: string[]) =>
+      uids.map((uid) => lists.getUserFacts([`${uid}@example.org`]).groups.join()),
   };
 }
 
@@ -69,7 +70,10 @@ describe('a name that a user has chosen', () => {
   ]) {
     it(`neither removes nor grants groups as ${JSON.stringify(name)}`, () => {
       const eve = userEntry('eve', { displayname: [name], cn: [name] });
-      assert.deepEqual(importGroups(buildList(userEntry('jo'), eve), groups).of('jo', 'eve'), ['A,B', '']);
+      assert.deepEqual(importGroups(buildList(userEntry('jo'), eve), groups).groupsOf('jo', 'eve'), [
+        'A,B',
+        '',
+      ]);
     });
   }
 
@@ -79,9 +83,9 @@ describe('a name that a user has chosen', () => {
       userEntry('ann', { memberof: ['cn=HR,o=x'] }),
       userEntry('eve', { cn: ['jo', 'HR'] }),
     );
-    const { of, told } = importGroups(users, 'Group,Member\nA,jo\nA,HR\n');
-    assert.deepEqual(of('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
-    assert.match(told, /^HR is both a group and a user/);
+    const { groupsOf, problemText } = importGroups(users, 'Group,Member\nA,jo\nA,HR\n');
+    assert.deepEqual(groupsOf('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
+    assert.match(problemText, /^HR is both a group and a user/);
   });
 
   it('identifies a user in a file, and is reported if several have it', () => {
@@ -90,30 +94,31 @@ describe('a name that a user has chosen', () => {
       userEntry('eve', { displayname: ['Jo Doe'] }),
       userEntry('ann', { cn: ['Ann Lee'] }),
     );
-    const { of, told } = importGroups(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
-    assert.deepEqual(of('jo', 'eve', 'ann'), ['', '', 'A']);
-    assert.match(told, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
+    const { groupsOf, problemText } = importGroups(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
+    assert.deepEqual(groupsOf('jo', 'eve', 'ann'), ['', '', 'A']);
+    assert.match(problemText, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
   });
 
-  it('for a group does not displace a user', () => {
+  it('does not displace a user when it is the display name of a group', () => {
     const file = 'DN;cn;displayName;member\ncn=A,o=x;A;uid=jo,o=x;\ncn=B,o=x;B;;uid=jo,o=x\n';
-    assert.deepEqual(importGroups(buildList(userEntry('jo')), file).of('jo'), ['B']);
+    assert.deepEqual(importGroups(buildList(userEntry('jo')), file).groupsOf('jo'), ['B']);
   });
 });
 
 describe('a member', () => {
   it('whose account name several users share means all of them, and is reported', () => {
-    const { of, told } = importGroups(buildList(userEntry('jo'), userEntry('jo2', { uid: ['jo'] })), [
-      group('A', { memberuid: ['jo'] }),
-    ]);
-    assert.deepEqual(of('jo', 'jo2'), ['A', 'A']);
-    assert.match(told, /several users match uid=jo/);
+    const { groupsOf, problemText } = importGroups(
+      buildList(userEntry('jo'), userEntry('jo2', { uid: ['jo'] })),
+      [group('A', { memberuid: ['jo'] })],
+    );
+    assert.deepEqual(groupsOf('jo', 'jo2'), ['A', 'A']);
+    assert.match(problemText, /several users match uid=jo/);
   });
 
   it('is found in a list that preserves all names as written', () => {
     const jo = { name: 'jo@example.org', also: ['uid=jo,o=x', 'jo', 'jo doe'], attributes: {}, groups: [] };
     const file = 'Group;Member;memberUid\nA;uid=jo,o=x;\nB;Jo Doe;\nC;;jo\n';
-    assert.deepEqual(importGroups(withList(emptyDirectory, 'people', [jo]), file).of('jo'), ['A,B,C']);
+    assert.deepEqual(importGroups(withList(emptyDirectory, 'people', [jo]), file).groupsOf('jo'), ['A,B,C']);
   });
 
   for (const dn of [
@@ -125,16 +130,19 @@ describe('a member', () => {
   ]) {
     it(`is found as ${dn}, which is not an address`, () => {
       const users = buildList(userEntry('jo', {}, dn), userEntry('ann', { uid: ['a@b'] }));
-      const { of, told, lists } = importGroups(users, [group('A', { memberuid: ['a@b'], member: [dn] })]);
-      assert.deepEqual(of('jo', 'ann'), ['A', 'A']);
-      assert.equal(told, '');
+      const { groupsOf, problemText, lists } = importGroups(users, [
+        group('A', { memberuid: ['a@b'], member: [dn] }),
+      ]);
+      assert.deepEqual(groupsOf('jo', 'ann'), ['A', 'A']);
+      assert.equal(problemText, '');
       assert.deepEqual([...new Set(lists.listAddresses('jo@example.org'))], ['jo@example.org']);
     });
   }
 
   it('stays intact next to others in a cell', () => {
     const names = ['HR', 'jo@example.org', 'employeeNumber=7,ou=P,dc=x', 'mail=a@b,ou=P,dc=x'];
-    for (const between of [';', ' | ', '\n']) assert.deepEqual(parseCellNames(names.join(between)), names);
+    for (const separator of [';', ' | ', '\n'])
+      assert.deepEqual(parseCellNames(names.join(separator)), names);
     assert.deepEqual(parseCellNames(names.slice(2).join()), names.slice(2));
   });
 
@@ -142,15 +150,20 @@ describe('a member', () => {
 
   it("that merely has a group's name is not that group", () => {
     const admins = group('Admins', { member: ['cn=Board,ou=Services,o=x'] });
-    const { of, told } = importGroups(board, [group('Board', { member: ['uid=jo,o=x'] }), admins]);
-    assert.deepEqual(of('jo'), ['Board']);
-    assert.match(told, /ou=Services,o=x; the group Board is a different entry/);
+    const { groupsOf, problemText } = importGroups(board, [
+      group('Board', { member: ['uid=jo,o=x'] }),
+      admins,
+    ]);
+    assert.deepEqual(groupsOf('jo'), ['Board']);
+    assert.match(problemText, /ou=Services,o=x; the group Board is a different entry/);
   });
 
   it('may be a group that is not imported, which is reported', () => {
-    const { of, told } = importGroups(board, [group('All', { member: ['cn=Board,ou=Groups,o=x'] })]);
-    assert.deepEqual(of('jo'), ['All,Board']);
-    assert.match(told, /was matched to the group Board by name only/);
+    const { groupsOf, problemText } = importGroups(board, [
+      group('All', { member: ['cn=Board,ou=Groups,o=x'] }),
+    ]);
+    assert.deepEqual(groupsOf('jo'), ['All,Board']);
+    assert.match(problemText, /was matched to the group Board by name only/);
   });
 });
 
@@ -160,12 +173,12 @@ describe('the address of a group', () => {
 
   it('belongs to the group and its parents, from a server and from a file', () => {
     const groups = [group('Board', { ...addresses, member: ['uid=jo,o=x'] }), all];
-    assert.deepEqual(importGroups(buildList(userEntry('jo')), groups).of('board', 'chiefs'), [
+    assert.deepEqual(importGroups(buildList(userEntry('jo')), groups).groupsOf('board', 'chiefs'), [
       'All,Board',
       'All,Board',
     ]);
     const file = 'Group,Mail,Member\nBoard,board@example.org,jo@example.org\nAll,,board@example.org\n';
-    assert.deepEqual(importGroups(emptyDirectory, file).of('board', 'jo'), ['All,Board', 'All,Board']);
+    assert.deepEqual(importGroups(emptyDirectory, file).groupsOf('board', 'jo'), ['All,Board', 'All,Board']);
   });
 
   it('does not hide that the group has become empty', () => {
@@ -179,7 +192,7 @@ describe('the address of a group', () => {
 
   it('does not add a user who shares the address to the group', () => {
     const users = buildList(userEntry('jo', { mail: ['jo@example.org', 'board@example.org'] }));
-    assert.deepEqual(importGroups(users, [group('Board', addresses), all]).of('jo', 'board'), [
+    assert.deepEqual(importGroups(users, [group('Board', addresses), all]).groupsOf('jo', 'board'), [
       '',
       'All,Board',
     ]);

@@ -17,9 +17,9 @@ const userEntry = (rdn: string, uid: string, more = {}) =>
   entry(`${rdn},ou=People,o=x`, { uid: [uid], mail: [`${uid}@example.org`], ...more });
 const group = (name: string, values = {}) => entry(`cn=${name},ou=Groups,o=x`, { cn: [name], ...values });
 
-const nobody: KnownNames = { findUsersByName: () => [], isGroup: () => false };
+const NO_KNOWN_NAMES: KnownNames = { findUsersByName: () => [], isGroup: () => false };
 const toUserList = (users: DirectoryEntry[], columns: string[] = []) =>
-  readRows(entriesToTable(users, 'people', columns, nobody), columns, nobody).entries;
+  readRows(entriesToTable(users, 'people', columns, NO_KNOWN_NAMES), columns, NO_KNOWN_NAMES).entries;
 
 /** Returns `member group` pairs, which must be the same for a connected directory and for an import. */
 function getMembers(users: DirectoryEntry[], groups: DirectoryEntry[]): string[] {

@@ -15,7 +15,8 @@ const read = (content: string | Buffer, choices: Partial<ListFile> = {}) =>
       isGroup: () => false,
     }),
   );
-const rowsIn = async (content: string | Buffer, choices: Partial<ListFile> = {}) =>
+/** Each row as "line kind address name". */
+const readRows = async (content: string | Buffer, choices: Partial<ListFile> = {}) =>
   (await read(content, choices)).rows.map(({ line, kind, address, name }) =>
     `${line} ${kind} ${address} ${name}`.trim(),
   );
@@ -84,7 +85,7 @@ describe('an export of users', () => {
       ]);
       const workbook = await buildWorkbook({ Staff: buildSheet(table) });
       for (const file of [...files, workbook, gzipSync(workbook)]) {
-        assert.deepEqual(await rowsIn(file), [
+        assert.deepEqual(await readRows(file), [
           '2 user zoe@example.org Zoë de Wit',
           '3 disabled piet@example.org Piet Bos',
         ]);
@@ -96,7 +97,7 @@ describe('an export of users', () => {
     });
   }
 
-  it('has every proxy address, however they are joined', async () => {
+  it('yields the SMTP proxy addresses, whatever separates them', async () => {
     const values = [
       'SIP:jo@example.org',
       'X400:C=DE;A= ;S=Doe;',
@@ -116,7 +117,7 @@ describe('an export of users', () => {
   });
 
   it('takes the mail column rather than an alias that comes first', async () => {
-    assert.deepEqual(await rowsIn('Aliases,Mail\nj@example.org,jo@example.org'), ['2 user jo@example.org']);
+    assert.deepEqual(await readRows('Aliases,Mail\nj@example.org,jo@example.org'), ['2 user jo@example.org']);
   });
 
   it('keeps shared mailboxes active, and never gives a guest their sign-in name', async () => {
@@ -124,14 +125,14 @@ describe('an export of users', () => {
 s@example.org,ward@example.org,True,SharedMailbox
 svc@example.org,,False,
 g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
-    assert.deepEqual(await rowsIn(text), [
+    assert.deepEqual(await readRows(text), [
       '2 user ward@example.org',
       '3 sign-in-name svc@example.org',
       '4 no-address',
     ]);
   });
 
-  it("knows Microsoft's attributes, but keeps a name that rules already use", async () => {
+  it("has Microsoft's attribute names normalised, except one that rules already use", async () => {
     const text = 'mail,companyName,officeLocation,Country/Region\njo@example.org,Clinic,B2,NL';
     assert.deepEqual((await read(text)).attributes, ['company', 'office', 'country']);
     assert.deepEqual((await read(text, { columns: ['companyName'] })).attributes, [
@@ -147,12 +148,12 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
     );
     assert.equal(kind, 'groups');
     assert.deepEqual(
-      entries.map(({ name, groups }) => [name, groups]),
-      [['jo@example.org', ['it@example.org']]],
+      entries.map(({ name, groups }) => ({ name, groups })),
+      [{ name: 'jo@example.org', groups: ['it@example.org'] }],
     );
   });
 
-  it('has the same rows and line numbers in every part of a long file', async () => {
+  it('keeps its rows and line numbers in a long CSV file, in every encoding', async () => {
     const count = 3000;
     const lines = Array.from(
       { length: count },
@@ -160,7 +161,7 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
     );
     const csv = `sep=;\r\nMail;Groups;Name\r\n${lines.join('')}z@example.org;;Zoë\r\n`;
     for (const file of [gzipSync(csv), Buffer.from(csv, 'latin1'), Buffer.from(`\ufeff${csv}`, 'utf16le')]) {
-      const rows = await rowsIn(file);
+      const rows = await readRows(file);
       assert.equal(rows.length, count + 1);
       assert.equal(rows.at(-1), `${2 * count + 3} user z@example.org Zoë`);
     }
@@ -169,7 +170,14 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
       Buffer.from('y@example.org;;Zoë', 'latin1'),
     ]);
     await assert.rejects(read(mixed), new RegExp(`line ${2 * count + 4}: .*not UTF-8`));
-    const ldif = lines.map((_, n) => `dn: uid=u${n},o=x\nmail: u${n}@exa\n mple.org\n\n`).join('');
+  });
+
+  it('keeps its rows and line numbers in a long LDIF file', async () => {
+    const count = 3000;
+    const ldif = Array.from(
+      { length: count },
+      (_, n) => `dn: uid=u${n},o=x\nmail: u${n}@exa\n mple.org\n\n`,
+    ).join('');
     const { rows, problems } = await read(`${ldif}dn: uid=z,o=x\ncn: Z\nmail: z@example.org`);
     assert.equal(rows.length, count + 1);
     assert.equal(rows.at(-1)?.line, 4 * count + 1);
@@ -179,13 +187,13 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
 });
 
 describe('a quotation mark', () => {
-  for (const [what, rows] of [
+  for (const [problem, rows] of [
     ['is never closed', 'b@example.org,"IT\nc@example.org,HR'],
     ['is closed by a later cell', 'b@example.org,"IT\nc@example.org,HR\nd@example.org,"Sales"'],
     ['is closed by a later stray one', 'b@example.org,"IT\nc@example.org,Disks 5"'],
     ['is closed by the next cell', '"b@example.org,"IT"\n"c@example.org","HR"'],
   ])
-    it(`that ${what} is refused with its line`, () =>
+    it(`that ${problem} is refused with its line`, () =>
       assert.rejects(read(`mail,department\na@example.org,"A\nB"\n\n${rows}\n`), /line 5: a quotation mark/));
 
   it('is text within a cell', async () => {
@@ -198,29 +206,46 @@ describe('a quotation mark', () => {
   });
 });
 
-describe('a guess or doubt', () => {
-  for (const [text, warning] of [
-    ['mail,Name\njo@example.org,J?rg', /Line 2: “J\?rg”.*-Encoding UTF8/],
-    ['mail;memberOf\njo@example.org;CN=?rzte,DC=x', /“\?rzte”/],
-    ['mail,Name\njo@example.org,JÃ¶rg', /wrong encoding/],
-    ['UPN,Name\njo@example.org,Jo', /sign-in name in UPN/],
+describe('an ambiguous file', () => {
+  for (const [cause, text, warning] of [
+    ['a name that has lost a letter', 'mail,Name\njo@example.org,J?rg', /Line 2: “J\?rg”.*-Encoding UTF8/],
+    ['a group that has lost a letter', 'mail;memberOf\njo@example.org;CN=?rzte,DC=x', /“\?rzte”/],
+    ['text that was encoded twice', 'mail,Name\njo@example.org,JÃ¶rg', /wrong encoding/],
+    ['a sign-in name used as the address', 'UPN,Name\njo@example.org,Jo', /sign-in name in UPN/],
     [
+      'two address columns',
       'E-Mail,Work email,Name\njo@home.example,jo@example.org,Jo',
       /jo@home\.example is the primary address.*Work email/,
     ],
-    ['Contact,Name\njo@example.org,Jo', /column Contact is used/],
-    ['Jo\tjo@example.org', /column #2 is used.*\n.*column #1 is used as the name/],
-    ['mail,Name\njo@example.org,Jo\nJO@example.org,Jo', /Line 3 repeats/],
-    ['mail,Name,Status\njo@example.org,Jo,on leave', /“on leave” in Status/],
-    ['mail,Name,Groups\njo@example.org,J', /Line 2 has fewer cells/],
-    ['a@example.org,A\nmail,Name\njo@example.org,Jo', /Line 1 contains an email address/],
-    ['mail\njo@example.org', /without a name/],
-    ['dn: uid=jo\ncn: Jo\nmail: jo@example.org\nmail j@example.org', /Line 4 is not LDIF/],
+    [
+      'an address column with an unknown heading',
+      'Contact,Name\njo@example.org,Jo',
+      /column Contact is used/,
+    ],
+    [
+      'columns without headings',
+      'Jo\tjo@example.org',
+      /column #2 is used.*\n.*column #1 is used as the name/,
+    ],
+    ['a repeated address', 'mail,Name\njo@example.org,Jo\nJO@example.org,Jo', /Line 3 repeats/],
+    ['an unknown status', 'mail,Name,Status\njo@example.org,Jo,on leave', /“on leave” in Status/],
+    ['a row with too few cells', 'mail,Name,Groups\njo@example.org,J', /Line 2 has fewer cells/],
+    [
+      'an address above the headings',
+      'a@example.org,A\nmail,Name\njo@example.org,Jo',
+      /Line 1 contains an email address/,
+    ],
+    ['a user without a name', 'mail\njo@example.org', /without a name/],
+    [
+      'a malformed LDIF line',
+      'dn: uid=jo\ncn: Jo\nmail: jo@example.org\nmail j@example.org',
+      /Line 4 is not LDIF/,
+    ],
   ] as const)
-    it(`is reported: ${warning.source}`, async () =>
+    it(`causes a warning for ${cause}`, async () =>
       assert.match(await readWarnings(text, { seats: true }), warning));
 
-  it('is settled by a mapping', async () => {
+  it('is read without warnings once its columns are mapped', async () => {
     const text = 'Staff\nE-Mail,Dienstlich,Wer,Station\njo@home.example,jo@example.org,Jo,B2';
     const mapping = { '#1': 'ignore', dienstlich: 'address', Wer: 'name', Station: 'attribute:Abteilung' };
     const { entries, file } = await read(text, { mapping });
@@ -237,7 +262,7 @@ describe('a guess or doubt', () => {
 });
 
 it('does not take a table for LDIF because its title names a version', async () => {
-  assert.deepEqual(await rowsIn('Version: 1.2;\nMail;Name\njo@example.org;Jo\n'), [
+  assert.deepEqual(await readRows('Version: 1.2;\nMail;Name\njo@example.org;Jo\n'), [
     '3 user jo@example.org Jo',
   ]);
 });
@@ -248,7 +273,7 @@ it('warns of the letters that "CSV (MS-DOS)" loses', async () => {
 });
 
 describe('a workbook', () => {
-  it('has shared, rich and inline strings, numbers, formulas and gaps', async () => {
+  it('may have shared, rich and inline strings, numbers, formulas and gaps', async () => {
     const strings = [
       '<t>Mail</t>',
       '<t>Name</t>',
@@ -264,21 +289,23 @@ describe('a workbook', () => {
       { Staff: sheet, Old: buildSheet([['Mail'], ['old@example.org']]) },
       strings,
     );
-    assert.deepEqual(await rowsIn(file), ["7 disabled jo@example.org Jo O'Doe"]);
+    assert.deepEqual(await readRows(file), ["7 disabled jo@example.org Jo O'Doe"]);
     assert.deepEqual((await read(file)).entries[0]?.attributes, { costCenter: ['4711'] });
     assert.match(await readWarnings(file), /also has: Old.*\nRow 7 is hidden.*\nThe cells D7:D8/);
-    assert.deepEqual(await rowsIn(file, { sheet: 'old' }), ['2 user old@example.org']);
+    assert.deepEqual(await readRows(file, { sheet: 'old' }), ['2 user old@example.org']);
     await assert.rejects(read(file, { sheet: 'New' }), /It has: Staff, Old/);
   });
 
-  it('has numbers as Excel shows them, and causes warnings for formulas that failed or never ran', async () => {
-    const fileWith = (cell: string) =>
-      buildWorkbook({
-        Staff: buildSheet([['Mail', 'Department'], ['jo@example.org']]).replace(
-          '</row></sheetData>',
-          `${cell}$&`,
-        ),
-      });
+  /** A workbook in which `cell` is Jo's department. */
+  const fileWith = (cell: string) =>
+    buildWorkbook({
+      Staff: buildSheet([['Mail', 'Department'], ['jo@example.org']]).replace(
+        '</row></sheetData>',
+        `${cell}$&`,
+      ),
+    });
+
+  it('yields numbers as Excel shows them', async () => {
     for (const [stored, shown] of [
       ['4711.1000000000004', '4711.1'],
       ['4.91711234567E+11', '491711234567'],
@@ -287,6 +314,9 @@ describe('a workbook', () => {
       const { entries } = await read(await fileWith(`<c><v>${stored}</v></c>`));
       assert.deepEqual(entries[0]?.attributes, { department: [shown] });
     }
+  });
+
+  it('causes a warning for a formula that failed or was never calculated', async () => {
     const failed = await fileWith('<c t="e"><f>VLOOKUP(A2,D:E,2)</f><v>#N/A</v></c>');
     assert.match(await readWarnings(failed), /Line 2 has the formula error #N\/A in the column Department/);
     assert.match(await readWarnings('Mail;Gruppen\njo@example.org;#NV\n'), /formula error #NV/);
@@ -296,18 +326,23 @@ describe('a workbook', () => {
 
   it('is refused if it is damaged, too large or something else', async () => {
     const file = await buildWorkbook({ Staff: buildSheet([['Mail'], ['jo@example.org']]) });
-    const withField = (offset: number, value: number): Buffer => {
+    const withDirectoryField = (offset: number, value: number): Buffer => {
       const copy = Buffer.from(file);
       copy.writeUInt32LE(value, copy.lastIndexOf('PK\x01\x02') + offset);
       return copy;
     };
-    const checksum = 16;
-    const unpackedSize = 24;
-    for (const damaged of [file.subarray(0, -30), withField(checksum, 1), withField(unpackedSize, 10)])
+    const checksumOffset = 16;
+    const unpackedSizeOffset = 24;
+    for (const damaged of [
+      file.subarray(0, -30),
+      withDirectoryField(checksumOffset, 1),
+      withDirectoryField(unpackedSizeOffset, 10),
+    ])
       await assert.rejects(read(damaged), /it is damaged/);
-    await assert.rejects(read(withField(unpackedSize, 2 ** 30)), /larger than 200 MB/);
+    await assert.rejects(read(withDirectoryField(unpackedSizeOffset, 2 ** 30)), /larger than 200 MB/);
     await assert.rejects(read(await buildZip({ 'content.xml': '' })), /not an Excel workbook/);
-    await assert.rejects(read(Buffer.from('d0cf11e0a1b11ae1', 'hex')), /\.xls file or a password-protected/);
+    const compoundFileSignature = Buffer.from('d0cf11e0a1b11ae1', 'hex');
+    await assert.rejects(read(compoundFileSignature), /\.xls file or a password-protected/);
   });
 });
 
@@ -321,12 +356,12 @@ it('warns of rows that a spreadsheet has moved into a cell, but not of a cell wi
 });
 
 it('warns of a shared address that is only a name', async () => {
-  const file = (values: string): string => `Email,Sign as\njo@example.org,${values}`;
+  const fileSigningAs = (values: string): string => `Email,Sign as\njo@example.org,${values}`;
   assert.match(
-    await readWarnings(file('lab@example.org|Radiology')),
+    await readWarnings(fileSigningAs('lab@example.org|Radiology')),
     /^Line 2: “Radiology” is not an email address/,
   );
-  assert.equal(await readWarnings(file('lab@example.org|Ward@example.org')), '');
+  assert.equal(await readWarnings(fileSigningAs('lab@example.org|Ward@example.org')), '');
 });
 
 it('removes invisible characters from groups and attributes, but keeps the joiners of Persian', async () => {
@@ -358,7 +393,7 @@ it("warns of an alias that is another row's primary address", async () => {
 it('reads a quoted cell that follows a space', async () => {
   for (const separator of [',', ';', '\t']) {
     const text = 'mail, title, name, department\njo@example.org,, "Doe, Jo"\n \nal@example.org, , Al, IT';
-    assert.deepEqual(await rowsIn(text.replaceAll(',', separator)), [
+    assert.deepEqual(await readRows(text.replaceAll(',', separator)), [
       `2 user jo@example.org Doe${separator === '\t' ? ' ' : separator} Jo`,
       '4 user al@example.org Al',
     ]);

@@ -5,8 +5,8 @@ import { gzipSync } from 'node:zlib';
 import type { KnownNames } from '#node/admin/features/users/directory/known-names.ts';
 import { parseListFile } from '#node/admin/features/users/directory/read-file.ts';
 
-const nobody: KnownNames = { findUsersByName: () => [], isGroup: () => false };
-const read = (text: string | Buffer, { columns = [] as string[], known = nobody } = {}) =>
+const NO_KNOWN_NAMES: KnownNames = { findUsersByName: () => [], isGroup: () => false };
+const read = (text: string | Buffer, { columns = [] as string[], known = NO_KNOWN_NAMES } = {}) =>
   parseListFile({ bytes: Buffer.from(text as string), encoding: null, columns }, async () => known);
 const readUsers = async (text: string | Buffer) =>
   (await read(text)).entries.map(({ name, attributes, groups }) => ({ name, ...attributes, groups }));
@@ -15,7 +15,7 @@ const jo = { name: 'jo@example.org', department: ['Geschäftsführung'], groups:
 const ann = { name: 'ann@example.org', department: ['HR'], groups: [] };
 
 describe('a user list', () => {
-  for (const [what, text] of [
+  for (const [product, text] of [
     [
       'Excel in English',
       'Name,Email Address,Department,Groups\r\nJo,jo@example.org,Geschäftsführung,"Board, Köln"\r\nAnn,ann@example.org,HR,\r\n',
@@ -45,12 +45,12 @@ describe('a user list', () => {
       'Group;Abteilung;Mail\nBoard;Geschäftsführung;jo@example.org\nKöln;Geschäftsführung;jo@example.org\n;HR;mailto:ann@example.org\n',
     ],
   ] as const) {
-    it(`is read as ${what} writes it, in every encoding`, async () => {
-      const wanted = [jo, ann];
-      assert.deepEqual(await readUsers(text), wanted);
-      assert.deepEqual(await readUsers(`\ufeff${text}`), wanted);
-      assert.deepEqual(await readUsers(Buffer.from(`\ufeff${text}`, 'utf16le')), wanted);
-      assert.deepEqual(await readUsers(gzipSync(text)), wanted);
+    it(`is read as ${product} writes it, in every encoding`, async () => {
+      const expected = [jo, ann];
+      assert.deepEqual(await readUsers(text), expected);
+      assert.deepEqual(await readUsers(`\ufeff${text}`), expected);
+      assert.deepEqual(await readUsers(Buffer.from(`\ufeff${text}`, 'utf16le')), expected);
+      assert.deepEqual(await readUsers(gzipSync(text)), expected);
       const ansi = await read(Buffer.from(text, 'latin1'));
       assert.deepEqual(ansi.entries, (await read(text)).entries);
       assert.equal(
@@ -71,7 +71,7 @@ describe('a user list', () => {
 
   it('needs no addresses other than those from Exchange', async () => {
     const file = 'dn: CN=Jo,DC=example,DC=org\nproxyAddresses: SMTP:jo@example.org\n';
-    assert.equal([...(await readUsers(file))].length, 1);
+    assert.equal((await readUsers(file)).length, 1);
     assert.equal(
       (await read('Name,EmailAddresses\nJo,SMTP:jo@example.org\n')).entries[0]?.name,
       'jo@example.org',
@@ -80,10 +80,9 @@ describe('a user list', () => {
 
   it('imports the usual attributes, and others only on request', async () => {
     const text = 'Mail,Department,Birthday,Clearance\njo@example.org,HR,1970-01-01,high\n';
-    assert.deepEqual(
-      [(await read(text)).attributes, (await read(text)).leftOut],
-      [['department'], ['Birthday', 'Clearance']],
-    );
+    const { attributes, leftOut } = await read(text);
+    assert.deepEqual(attributes, ['department']);
+    assert.deepEqual(leftOut, ['Birthday', 'Clearance']);
     const { entries } = await read(text, { columns: ['clearance'] });
     assert.deepEqual(entries[0]?.attributes, { department: ['HR'], Clearance: ['high'] });
   });
@@ -148,8 +147,8 @@ describe('a directory export', () => {
   });
 
   it('separates entries even if the empty line between them has a space or is missing', async () => {
-    for (const between of ['\n \n', '\n'])
-      assert.equal((await read(`${userLdif('jo').trim()}${between}${userLdif('ann')}`)).entries.length, 2);
+    for (const separator of ['\n \n', '\n'])
+      assert.equal((await read(`${userLdif('jo').trim()}${separator}${userLdif('ann')}`)).entries.length, 2);
   });
 
   it('is rejected if ldapsearch marks it as incomplete, or if it has change records', async () => {
@@ -166,43 +165,46 @@ describe('a directory export', () => {
 });
 
 describe('a group list', () => {
-  const membersIn = async (text: string, known = nobody) => {
+  const readMemberships = async (text: string, known = NO_KNOWN_NAMES) => {
     const { kind, entries, problems } = await read(text, { known });
     assert.equal(kind, 'groups');
-    return [entries.map(({ name, groups }) => [name, ...groups]), problems.map(({ line }) => line)];
+    return {
+      memberships: entries.map(({ name, groups }) => [name, ...groups]),
+      problemLines: problems.map(({ line }) => line),
+    };
   };
   it('has one or more members per line, users or groups', async () => {
     assert.deepEqual(
-      await membersIn(
+      await readMemberships(
         'Gruppe;Mitglieder\nBoard;"jo@example.org, ann@example.org"\nManagement;Board; \nManagement;Bob <bob@example.org>\nManagement;Carl\n',
       ),
-      [
-        [
+      {
+        memberships: [
           ['jo@example.org', 'Board'],
           ['ann@example.org', 'Board'],
           ['Board', 'Management'],
           ['bob@example.org', 'Management'],
         ],
-        [5],
-      ],
+        problemLines: [5],
+      },
     );
-    assert.deepEqual(await membersIn('Group,Mail\nBoard,jo@example.org\n'), [
-      [['jo@example.org', 'Board']],
-      [],
-    ]);
+    assert.deepEqual(await readMemberships('Group,Mail\nBoard,jo@example.org\n'), {
+      memberships: [['jo@example.org', 'Board']],
+      problemLines: [],
+    });
   });
   it('is read as csvde writes it, using the names from a user list', async () => {
     const addressesByDn: Record<string, string[]> = { 'cn=jo doe,ou=staff,dc=x': ['jo@example.org'] };
     const known = { findUsersByName: (key: string) => addressesByDn[key] ?? [], isGroup: () => false };
     const text =
       'DN,cn,member,memberOf\n"CN=Board,OU=G,DC=x",Board,"CN=Jo Doe,OU=Staff,DC=x;CN=HR,OU=G,DC=x","CN=All,OU=G,DC=x"\n"CN=HR,OU=G,DC=x",HR,"CN=Nobody,DC=x",\n';
-    assert.deepEqual(await membersIn(text, known), [
-      [
+    assert.deepEqual(await readMemberships(text, known), {
+      memberships: [
         ['Board', 'All'],
         ['jo@example.org', 'Board'],
         ['HR', 'Board'],
       ],
-      [3],
-    ]);
+      problemLines: [3],
+    });
   });
 });

@@ -25,32 +25,32 @@ import {
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 import { recordEvents } from '#test/support/projections/history.ts';
 
-const at = Date.now();
+const startMs = Date.now();
 const address = 'bob@partner.example';
-const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
-const top = root({ name: 'Root', ...years });
-const issuing = makeCertificate({ name: 'Issuing', ca: true, issuer: top, ...years });
-const forger = root({ name: 'Issuing', ...years });
-const leaf = (issuer: typeof top, notBefore = years.notBefore) =>
+const validity = { notBefore: startMs - 900 * DAY, notAfter: startMs + 900 * DAY };
+const rootCa = root({ name: 'Root', ...validity });
+const issuing = makeCertificate({ name: 'Issuing', ca: true, issuer: rootCa, ...validity });
+const forger = root({ name: 'Issuing', ...validity });
+const issueUserCertificate = (issuer: typeof rootCa, notBefore = validity.notBefore) =>
   userCertificate(issuer, {
     mail: [address],
     usage: ['digitalSignature', 'keyAgreement'],
-    ...years,
+    ...validity,
     notBefore,
   });
-const bob = leaf(issuing);
+const bob = issueUserCertificate(issuing);
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-inactive-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
-let files = 0;
+let fileCount = 0;
 const newLayout = () => ({
-  inactiveCertificates: join(folder, `${++files}.json`),
-  historyCopies: join(folder, `${files}-history`),
+  inactiveCertificates: join(folder, `${++fileCount}.json`),
+  historyCopies: join(folder, `${fileCount}-history`),
 });
 
-function gateway(layout = newLayout()) {
+function createGateway(layout = newLayout()) {
   const models = new ReadModels();
-  const state = { nowMs: at, isWritable: true, imported: [] as string[], learnt: [] as string[] };
+  const state = { nowMs: startMs, isWritable: true, imported: [] as string[], learnt: [] as string[] };
   const nowMs = (): number => state.nowMs;
   const record = async ({ command }: Fact) => {
     if (state.isWritable && 'sha256' in command) state.imported.push(command.sha256);
@@ -74,7 +74,7 @@ function gateway(layout = newLayout()) {
     models,
     state,
     run: () => activation.job.run(new AbortController().signal),
-    signed(signer: typeof bob, chain: readonly (typeof bob)[], oid = '1.1') {
+    receiveSigned(signer: typeof bob, chain: readonly (typeof bob)[], oid = '1.1') {
       const untrustedSigner = signer.certificate.der;
       const message = {
         signedAtMs: state.nowMs,
@@ -93,56 +93,56 @@ function gateway(layout = newLayout()) {
       );
     },
     trustRoot() {
-      const { sha256, der, notAfterMs: notAfter } = top.certificate;
+      const { sha256, der, notAfterMs: notAfter } = rootCa.certificate;
       const event = {
         type: 'TrustAnchorAdded',
         sha256,
         der: toBase64Url(der),
         subject: '',
         notAfter,
-        at,
+        at: startMs,
       } as const;
       for (const stored of recordEvents({ anchor: sha256, event })) models.apply(stored);
     },
   };
 }
 
-const REAL = [issuing.certificate.sha256, bob.certificate.sha256];
+const GENUINE_CHAIN = [issuing.certificate.sha256, bob.certificate.sha256];
 
 it('imports the certificate once, with its intermediate and capabilities, when the root is trusted after a restart', async () => {
   const layout = newLayout();
-  const first = gateway(layout);
-  first.signed(bob, [bob, issuing]);
+  const first = createGateway(layout);
+  first.receiveSigned(bob, [bob, issuing]);
   await first.run();
   first.stop();
   assert.deepEqual(first.state.imported, []);
   assert.deepEqual(first.state.learnt, []);
-  const second = gateway(layout);
+  const second = createGateway(layout);
   second.trustRoot();
   await Promise.all([second.activateFor(['Bob+offers@partner.example']), second.run()]);
   await second.run();
-  assert.deepEqual(second.state.imported, REAL);
+  assert.deepEqual(second.state.imported, GENUINE_CHAIN);
   assert.deepEqual(second.state.learnt, ['1.1']);
 });
 
 it('keeps the real certificate and capabilities despite forgeries and replays', async () => {
-  const { signed, trustRoot, run, state } = gateway();
-  signed(bob, [bob, issuing]);
+  const { receiveSigned, trustRoot, run, state } = createGateway();
+  receiveSigned(bob, [bob, issuing]);
   state.nowMs += 1000;
-  const forged = leaf(forger, at - DAY);
-  signed(forged, [forged, forger], '6.6');
-  signed(forged, [bob, issuing], '6.6');
-  const older = leaf(issuing, years.notBefore - DAY);
-  signed(older, [older, issuing], '6.6');
+  const forged = issueUserCertificate(forger, startMs - DAY);
+  receiveSigned(forged, [forged, forger], '6.6');
+  receiveSigned(forged, [bob, issuing], '6.6');
+  const older = issueUserCertificate(issuing, validity.notBefore - DAY);
+  receiveSigned(older, [older, issuing], '6.6');
   trustRoot();
   await run();
-  assert.deepEqual(state.imported, REAL);
+  assert.deepEqual(state.imported, GENUINE_CHAIN);
   assert.deepEqual(state.learnt, ['1.1']);
 });
 
 it('defers a message to the owner of the certificate while the log is not writable, and tries again', async () => {
-  const { signed, trustRoot, activateFor, state } = gateway();
-  signed(bob, [bob, issuing]);
+  const { receiveSigned, trustRoot, activateFor, state } = createGateway();
+  receiveSigned(bob, [bob, issuing]);
   state.isWritable = false;
   await activateFor([address]);
   trustRoot();
@@ -150,12 +150,12 @@ it('defers a message to the owner of the certificate while the log is not writab
   await assert.rejects(activateFor([address]), { code: 'unavailable' });
   state.isWritable = true;
   await activateFor([address]);
-  assert.deepEqual(state.imported, REAL);
+  assert.deepEqual(state.imported, GENUINE_CHAIN);
 });
 
 it('drops the certificate after 90 days without a message', async () => {
-  const { signed, trustRoot, run, state } = gateway();
-  signed(bob, [bob, issuing]);
+  const { receiveSigned, trustRoot, run, state } = createGateway();
+  receiveSigned(bob, [bob, issuing]);
   state.nowMs += 91 * DAY;
   trustRoot();
   await run();
@@ -164,7 +164,7 @@ it('drops the certificate after 90 days without a message', async () => {
 
 it('limits inactive certificates in total and per CA, and evicts nothing that was seen in the last 14 days', () => {
   const inactive = new InactiveCertificates(newLayout());
-  const keep = (name: string, issuer: string, lastAtMs = at): boolean =>
+  const addInactive = (name: string, issuer: string, lastAtMs = startMs): boolean =>
     inactive.add({
       address: `${name}@x.example`,
       sha256: name,
@@ -176,25 +176,27 @@ it('limits inactive certificates in total and per CA, and evicts nothing that wa
       announced: null,
       reason: '',
     });
-  assert.ok(keep('real', 'real'));
-  for (let n = 0; n < INACTIVE_MAX; n++) keep(`a${n}`, 'one');
+  assert.ok(addInactive('real', 'real'));
+  for (let n = 0; n < INACTIVE_MAX; n++) addInactive(`a${n}`, 'one');
   assert.equal(inactive.all().length, 1 + PER_CHAIN_MAX);
-  for (let n = 0; n < INACTIVE_MAX; n++) keep(`b${n}`, `own ${n}`, at + 13 * DAY);
+  for (let n = 0; n < INACTIVE_MAX; n++) addInactive(`b${n}`, `own ${n}`, startMs + 13 * DAY);
   assert.equal(inactive.all().length, INACTIVE_MAX);
-  assert.ok(keep('real', 'real', at + 13 * DAY));
-  assert.ok(keep('late', 'late', at + 15 * DAY));
-  const counts = ['real', 'a0', 'a1'].map((name) => inactive.findByAddress(`${name}@x.example`).length);
+  assert.ok(addInactive('real', 'real', startMs + 13 * DAY));
+  assert.ok(addInactive('late', 'late', startMs + 15 * DAY));
+  const countFor = (name: string): number => inactive.findByAddress(`${name}@x.example`).length;
   assert.equal(inactive.all().length, INACTIVE_MAX);
-  assert.deepEqual(counts, [1, 0, 1]);
-  assert.equal(keep('x'.repeat(20_000), 'large', at + 99 * DAY), false);
+  assert.equal(countFor('real'), 1);
+  assert.equal(countFor('a0'), 0, 'the oldest is evicted');
+  assert.equal(countFor('a1'), 1);
+  assert.equal(addInactive('x'.repeat(20_000), 'large', startMs + 99 * DAY), false);
 });
 
 it('does not import another encoding of a stored certificate', async () => {
-  const { models, signed, trustRoot, run, state } = gateway();
+  const { models, receiveSigned, trustRoot, run, state } = createGateway();
   const facts = toCertificateDetails(bob.certificate, null);
-  const event = { type: 'CertificateImported', origin: 'signed-mail', ...facts, at } as const;
+  const event = { type: 'CertificateImported', origin: 'signed-mail', ...facts, at: startMs } as const;
   for (const stored of recordEvents({ certificate: facts.sha256, event })) models.applyProvisional(stored);
-  signed(bob, [reencode(bob), issuing]);
+  receiveSigned(bob, [reencode(bob), issuing]);
   trustRoot();
   await run();
   assert.deepEqual(state.imported, [issuing.certificate.sha256]);

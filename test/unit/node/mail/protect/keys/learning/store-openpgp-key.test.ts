@@ -23,7 +23,7 @@ const importedEvent = (fingerprint: string, address = bob, atMs = 1000): TestEve
   atMs,
   event: { type: 'PartnerKeyImported', fingerprint, origin: 'mail', ...facts(address), at: atMs },
 });
-const sent = (change: Partial<ReceivedOpenPgpKey> = {}): ReceivedOpenPgpKey => ({
+const receivedKey = (change: Partial<ReceivedOpenPgpKey> = {}): ReceivedOpenPgpKey => ({
   address: bob,
   fingerprint: 'b0b',
   origin: 'autocrypt',
@@ -35,57 +35,57 @@ const sent = (change: Partial<ReceivedOpenPgpKey> = {}): ReceivedOpenPgpKey => (
   ...change,
 });
 
-const listKept = (key: ReceivedOpenPgpKey, ...history: TestEvent[]): string[] =>
-  listKeptKeys([key], ...history);
+const listStored = (key: ReceivedOpenPgpKey, ...history: TestEvent[]): string[] =>
+  listStoredOfAll([key], ...history);
 
-function listKeptKeys(keys: readonly ReceivedOpenPgpKey[], ...history: TestEvent[]): string[] {
+function listStoredOfAll(keys: readonly ReceivedOpenPgpKey[], ...history: TestEvent[]): string[] {
   const models = new ReadModels();
   for (const event of recordEvents(...history)) models.apply(event);
-  const kept: string[] = [];
+  const stored: string[] = [];
   const record = async (fact: Fact): Promise<'recorded'> => {
-    kept.push(fact.of === 'partner-key' ? `${fact.command.fingerprint} ${fact.meta.reason}` : fact.of);
+    stored.push(fact.of === 'partner-key' ? `${fact.command.fingerprint} ${fact.meta.reason}` : fact.of);
     return 'recorded';
   };
   const log = pino({ level: 'silent' });
   const pendingImports = new Map<string, Promise<void>>();
   const ports = { models, outbox: { record }, pendingImports, node: 'n', log, nowMs: () => 3000 };
-  const keep = createOpenPgpKeyImporter(ports);
-  for (const key of keys) keep(key);
-  return kept;
+  const importKey = createOpenPgpKeyImporter(ports);
+  for (const key of keys) importKey(key);
+  return stored;
 }
 
 describe('a key received in a message', () => {
   it('is stored, and the log names the message', () => {
-    assert.deepEqual(listKept(sent()), ['b0b came with the message s']);
-    assert.deepEqual(listKept(sent({ signed: true })), ['b0b came with the signed message s']);
+    assert.deepEqual(listStored(receivedKey()), ['b0b came with the message s']);
+    assert.deepEqual(listStored(receivedKey({ signed: true })), ['b0b came with the signed message s']);
   });
 
   it('is ignored if it is unsigned and another key is known, and stored next to that key if it is signed', () => {
-    assert.deepEqual(listKept(sent(), importedEvent('01d')), []);
-    assert.equal(listKept(sent({ signed: true }), importedEvent('01d')).length, 1);
+    assert.deepEqual(listStored(receivedKey(), importedEvent('01d')), []);
+    assert.equal(listStored(receivedKey({ signed: true }), importedEvent('01d')).length, 1);
   });
 
   it('is ignored if an old message brings it again', () => {
-    assert.deepEqual(listKept(sent({ signed: true, sentAtMs: 500 }), importedEvent('01d')), []);
+    assert.deepEqual(listStored(receivedKey({ signed: true, sentAtMs: 500 }), importedEvent('01d')), []);
   });
 
   it('is ignored if it is unusable', () => {
     for (const change of [{ revoked: true }, { facts: { ...facts(), usages: [] } }])
-      assert.deepEqual(listKept(sent({ signed: true, ...change })), []);
-    assert.deepEqual(listKept(sent({ facts: { ...facts(), usages: ['sign'] } })), []);
+      assert.deepEqual(listStored(receivedKey({ signed: true, ...change })), []);
+    assert.deepEqual(listStored(receivedKey({ facts: { ...facts(), usages: ['sign'] } })), []);
   });
 
   it('is updated at most once a day and only if trusted, but a revocation is always recorded', () => {
-    const copy = (publicKey: string): ReceivedOpenPgpKey => sent({ facts: { ...facts(), publicKey } });
+    const copy = (publicKey: string): ReceivedOpenPgpKey => receivedKey({ facts: { ...facts(), publicKey } });
     const trusted: TestEvent = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
-    assert.deepEqual(listKeptKeys([copy('AAAB'), copy('AAAC')], importedEvent('b0b')), []);
-    assert.equal(listKeptKeys([copy('AAAB'), copy('AAAC')], importedEvent('b0b'), trusted).length, 1);
-    assert.equal(listKept({ ...copy('AAAB'), revoked: true }, importedEvent('b0b')).length, 1);
+    assert.deepEqual(listStoredOfAll([copy('AAAB'), copy('AAAC')], importedEvent('b0b')), []);
+    assert.equal(listStoredOfAll([copy('AAAB'), copy('AAAC')], importedEvent('b0b'), trusted).length, 1);
+    assert.equal(listStored({ ...copy('AAAB'), revoked: true }, importedEvent('b0b')).length, 1);
   });
 
   it('cannot crowd out signed keys if it is unsigned', () => {
     const flood = Array.from({ length: 100 }, (_, i) => importedEvent(`f${i}`, `x${i}@evil.example`));
-    assert.deepEqual(listKept(sent(), ...flood), []);
-    assert.equal(listKept(sent({ signed: true }), ...flood).length, 1);
+    assert.deepEqual(listStored(receivedKey(), ...flood), []);
+    assert.equal(listStored(receivedKey({ signed: true }), ...flood).length, 1);
   });
 });

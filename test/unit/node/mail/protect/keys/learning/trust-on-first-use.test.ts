@@ -24,21 +24,21 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 
-const at = Date.now();
+const startMs = Date.now();
 const bob = 'bob@partner.example';
-const partnerRoot = root({ name: 'Theirs', notBefore: at - DAY, notAfter: at + 900 * DAY });
+const partnerRoot = root({ name: 'Theirs', notBefore: startMs - DAY, notAfter: startMs + 900 * DAY });
 const createCertificate = (mail = [bob], days = 30): TestCertificate =>
   userCertificate(partnerRoot, {
     mail,
     usage: ['digitalSignature', 'keyAgreement'],
-    notBefore: at - DAY,
-    notAfter: at + days * DAY,
+    notBefore: startMs - DAY,
+    notAfter: startMs + days * DAY,
   });
 
-function gateway() {
+function createGateway() {
   const models = new ReadModels();
   const state = {
-    nowMs: at,
+    nowMs: startMs,
     hasMajority: true,
     status: { kind: 'unknown', why: 'down', noSource: false } as CertificateStatus,
   };
@@ -66,7 +66,7 @@ function gateway() {
   };
   const validator = createCertificateValidator(models, validate, nowMs);
   const feed = { waitForPosition: async () => {} };
-  const handle = createFirstUseHandler({
+  const handleFirstUse = createFirstUseHandler({
     node: 'a',
     models,
     ledger,
@@ -84,7 +84,7 @@ function gateway() {
       address = bob,
       signingDomain = 'partner.example',
     ) =>
-      handle({
+      handleFirstUse({
         address,
         signingDomain,
         key: { technology: 'smime', fingerprint: sha256, certificate: der },
@@ -97,27 +97,28 @@ function gateway() {
   };
 }
 
-const meta = (requestId: string) => ({ requestId, actor: 'operator/anna', reason: '', atMs: at });
+const meta = (requestId: string) => ({ requestId, actor: 'operator/anna', reason: '', atMs: startMs });
 
 it('accepts one of two certificates that arrive at once', async () => {
-  const { offer, isUsed } = gateway();
+  const { offer, isUsed } = createGateway();
   const both = [createCertificate(), createCertificate()];
   assert.deepEqual(await Promise.all(both.map((candidate) => offer(candidate))), ['accepted', 'has-key']);
-  assert.deepEqual(await Promise.all(both.map(isUsed)), [true, false]);
+  assert.equal(await isUsed(both[0]), true);
+  assert.equal(await isUsed(both[1]), false);
 });
 
 it('a certificate is used while its revocation status is unknown, and not once its CA revokes it', async () => {
-  const { offer, isUsed, state } = gateway();
+  const { offer, isUsed, state } = createGateway();
   const first = createCertificate();
   await offer(first);
   assert.ok(await isUsed(first));
-  state.status = { kind: 'revoked', atMs: at, reason: 'keyCompromise' };
+  state.status = { kind: 'revoked', atMs: startMs, reason: 'keyCompromise' };
   state.nowMs += 600_000;
   assert.equal(await isUsed(first), false);
 });
 
 it('a certificate is not used once its CA is distrusted', async () => {
-  const { offer, isUsed, ledger } = gateway();
+  const { offer, isUsed, ledger } = createGateway();
   const first = createCertificate();
   await offer(first);
   const facts = toCertificateDetails(partnerRoot.certificate, null);
@@ -126,16 +127,16 @@ it('a certificate is not used once its CA is distrusted', async () => {
     ledger,
     certificateDecider,
     stream,
-    { type: 'ImportCertificate', origin: 'operator', keyKnownFor: [], ...facts, at },
+    { type: 'ImportCertificate', origin: 'operator', keyKnownFor: [], ...facts, at: startMs },
     meta('1'),
   );
   assert.ok(await isUsed(first));
-  await execute(ledger, certificateDecider, stream, { type: 'DistrustCertificate', at }, meta('2'));
+  await execute(ledger, certificateDecider, stream, { type: 'DistrustCertificate', at: startMs }, meta('2'));
   assert.equal(await isUsed(first), false);
 });
 
 it('a certificate is not replaced when it expires, and at most three successors await review', async () => {
-  const { offer, isUsed, state, models } = gateway();
+  const { offer, isUsed, state, models } = createGateway();
   const first = createCertificate();
   const second = createCertificate([bob], 90);
   await offer(first);
@@ -152,15 +153,15 @@ it('a certificate is not replaced when it expires, and at most three successors 
 });
 
 it('a certificate is not used once its owner is erased', async () => {
-  const { offer, isUsed, ledger } = gateway();
+  const { offer, isUsed, ledger } = createGateway();
   const first = createCertificate();
   await offer(first);
-  await execute(ledger, partnerDecider, partnerStream(bob), { type: 'ErasePartner', at }, meta('1'));
+  await execute(ledger, partnerDecider, partnerStream(bob), { type: 'ErasePartner', at: startMs }, meta('1'));
   assert.equal(await isUsed(first), false);
 });
 
 it('records nothing for a certificate with other addresses, a webmail user, or without a majority', async (t) => {
-  const { offer, models, state } = gateway();
+  const { offer, models, state } = createGateway();
   assert.equal(await offer(createCertificate([bob, 'ceo@bank.example'])), 'other-addresses');
   state.hasMajority = false;
   assert.equal(await offer(createCertificate()), 'log-unavailable');
@@ -171,7 +172,7 @@ it('records nothing for a certificate with other addresses, a webmail user, or w
 });
 
 it('limits what one domain can record in a day', async () => {
-  const { offer, state } = gateway();
+  const { offer, state } = createGateway();
   const offerFrom = (address: string) => offer(createCertificate([address]), address, address.split('@')[1]);
   for (let n = 0; n < PER_DOMAIN_MAX; n++) assert.equal(await offerFrom(`${n}@flood.example`), 'accepted');
   assert.equal(await offerFrom('more@flood.example'), 'rate-limited');

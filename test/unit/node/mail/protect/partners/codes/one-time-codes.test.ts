@@ -10,12 +10,12 @@ import { sendSignInCode, verifySignInCode } from '#node/mail/protect/partners/po
 import { ReadModels } from '#projections/read-models.ts';
 import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
-function gateway() {
+function createPorts() {
   const pdfKeys = { signInSecret: async () => Buffer.alloc(32, 1) };
   return { ledger: memoryLedger(), pdfKeys, node: 'gateway-1', nowMs: Date.now };
 }
 
-async function issue(ports: ReturnType<typeof gateway>): Promise<string> {
+async function issue(ports: ReturnType<typeof createPorts>): Promise<string> {
   const issued = await issueCode(ports, 'mia');
   return issued.kind === 'issued' ? issued.code : assert.fail();
 }
@@ -26,8 +26,8 @@ async function concurrently<T>(count: number, attempt: () => Promise<T>): Promis
   return settled.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
 }
 
-it('tells only five of many concurrent guesses that they are wrong', async () => {
-  const ports = gateway();
+it('checks only five of many concurrent guesses, and then expires the code', async () => {
+  const ports = createPorts();
   const code = await issue(ports);
   const results = await concurrently(30, () => verifyCode(ports, 'mia', '0'));
   assert.equal(results.filter((result) => result === 'wrong').length, 5);
@@ -35,7 +35,7 @@ it('tells only five of many concurrent guesses that they are wrong', async () =>
 });
 
 it('accepts a code once, even if it is entered concurrently, and does not record it', async () => {
-  const ports = gateway();
+  const ports = createPorts();
   const code = await issue(ports);
   const results = await concurrently(3, () => verifyCode(ports, 'mia', code));
   assert.deepEqual(results.sort(), ['correct', 'expired', 'expired']);
@@ -47,7 +47,7 @@ it('accepts a code once, even if it is entered concurrently, and does not record
 });
 
 it('refuses the right short password after 100 wrong guesses', async () => {
-  const ports = gateway();
+  const ports = createPorts();
   const guess = (typed: string) => verifyShortPassword(ports, 'mia', typed, '1234567890');
   assert.ok(await guess('12345 67890'));
   for (let i = 0; i < 25; i++) await concurrently(4, () => guess('0'));
@@ -64,7 +64,7 @@ it("refuses a portal code once the recipient's number has been replaced", async 
       return { kind: 'sent' };
     },
   };
-  const deps = { ...gateway(), models: new ReadModels(), sms } as never;
+  const deps = { ...createPorts(), models: new ReadModels(), sms } as never;
   const link = { writer: 'alice@example.org', recipient: 'mia@client.example' } as never;
   await sendSignInCode(deps, link, 'sms', 'en');
   number = '+41780000000';

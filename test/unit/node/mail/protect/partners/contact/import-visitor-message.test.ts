@@ -49,7 +49,7 @@ describe("a visitor's message", () => {
     await assert.rejects(importWith(token), /spooled from mia@client.example to office@example.org$/);
   });
 
-  it('is refused without a permit for this very message', async () => {
+  it('is refused without a permit for exactly this message', async () => {
     const others = [
       { kind: 'ticket', ...parties },
       { ...permit, id: id.replace('S2', 'S3') },

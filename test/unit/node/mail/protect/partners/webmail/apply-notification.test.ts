@@ -21,7 +21,7 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
   );
   const webmail = { policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' } };
   const emails: SystemMessage[] = [];
-  const handle = createNotificationHandler({
+  const handleNotification = createNotificationHandler({
     node: 'gateway-1',
     hostname: 'gateway.example.org',
     nowMs: () => atMs,
@@ -32,7 +32,7 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => box },
     write: async (mail: SystemMessage) => void emails.push(mail),
   } as never);
-  for (const [note, item, more] of notes) {
+  for (const [note, item, overrides] of notes) {
     const metadata = {
       v: 1,
       item,
@@ -41,10 +41,10 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
       messageId: '',
       atMs,
       receipt: 'by-policy',
-      ...more,
+      ...overrides,
     };
     const about = Buffer.from(JSON.stringify(metadata)).toString('base64url');
-    await handle({ note, item, about, mailbox: 'a', atMs, endsAtMs: atMs } as Note, account);
+    await handleNotification({ note, item, about, mailbox: 'a', atMs, endsAtMs: atMs } as Note, account);
   }
   return emails;
 }

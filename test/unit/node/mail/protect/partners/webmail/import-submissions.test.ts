@@ -48,7 +48,7 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     10_000,
     () => listSealedFiles().join(' '),
   );
-  deepEqual(requests.slice(0, 3), ['closed', 'language', 'code'], 'one that waits does not block the next');
+  deepEqual(requests.slice(0, 3), ['closed', 'language', 'code'], 'a waiting note does not block the next');
   isLogUnavailable = false;
   await until(
     () => listSealedFiles().length === 0,
@@ -61,9 +61,9 @@ it('sends sign-in codes while the log accepts no changes', async () => {
 
 it('sets aside only submissions that are themselves invalid', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
-  const getName = (id: string): string => `a.${id.repeat(26)}.${'0'.repeat(32)}.sgf`;
-  mkdirSync(join(folder, getName('1'))); // Reading it fails as it would on a bad disk.
-  writeFileSync(join(folder, getName('2')), 'no sealed file');
+  const submissionName = (id: string): string => `a.${id.repeat(26)}.${'0'.repeat(32)}.sgf`;
+  mkdirSync(join(folder, submissionName('1'))); // Reading it fails as it would on a bad disk.
+  writeFileSync(join(folder, submissionName('2')), 'no sealed file');
   const log = pino({ level: 'silent' });
   const stop = startSubmissionImport({
     layout: { webmailSubmissions: folder },
@@ -76,6 +76,6 @@ it('sets aside only submissions that are themselves invalid', async () => {
     () => listFiles().join(' '),
   );
   await stop();
-  deepEqual(listFiles(), [getName('1'), `${getName('2')}.refused`]);
+  deepEqual(listFiles(), [submissionName('1'), `${submissionName('2')}.refused`]);
   rmSync(folder, { recursive: true });
 });
