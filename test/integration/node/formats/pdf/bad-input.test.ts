@@ -264,8 +264,9 @@ describe('texts', () => {
   });
 
   it('with lone surrogates, controls and unassigned characters are shown to their end', () => {
-    const html = '<p>a&#xD800;b&#0;c&#x1F;d\u0007e\u202Ef\u{10ffff}g\u{e0041}h Samarkand</p>';
-    assertContains(renderAndInspect(textMail('Odd', html, HTML)).text, /Samarkand/);
+    const html = '<p>a&#xD800;b&#0;c&#x1F;d\u0007e\u202Ef\u{10ffff}g\u{e0041}h racecar</p>';
+    // A palindrome, because U+202E may reverse the rest of the line.
+    assertContains(renderAndInspect(textMail('Odd', html, HTML)).text, /racecar/);
   });
 });
 
