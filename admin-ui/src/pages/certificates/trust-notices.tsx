@@ -82,7 +82,7 @@ export function OtherPendingNotices() {
 export function PublicRootsNotice({ onlyIfNotSetUp = false }: { onlyIfNotSetUp?: boolean }) {
   const { t } = useTranslation();
   const { data } = useQuery(
-    trpc.publicRoots.list.queryOptions(undefined, { enabled: useCan()('publicRoots.list') }),
+    trpc.publicRoots.status.queryOptions(undefined, { enabled: useCan()('publicRoots.status') }),
   );
   if (!data || (onlyIfNotSetUp && data.isSetUp)) return null;
   return (

@@ -36,6 +36,8 @@ const purpose = z.enum(ROOT_PURPOSES).optional();
 const readStore = readCas.input(z.strictObject({ purpose }).default({}));
 
 export const publicRootsRouter = router({
+  status: readStore.query(({ ctx, input }) => ctx.services.publicRoots.status(input.purpose)),
+
   list: readStore.query(({ ctx, input }) => ctx.services.publicRoots.list(input.purpose)),
 
   history: readStore.query(({ ctx, input }) => ctx.services.publicRoots.history(input.purpose)),

@@ -53,9 +53,12 @@ export interface PublicRootRow {
   readonly state: 'trusted' | 'pending' | 'distrusted' | 'expired' | 'off';
 }
 
-export interface PublicRootStore extends PublicRootSettings {
-  /** False until a list has been recorded. `roots` is then the list that ships with this release. */
+export interface PublicRootStatus extends PublicRootSettings {
+  /** False until a list has been recorded. The store then shows the list that ships with this release. */
   readonly isSetUp: boolean;
+}
+
+export interface PublicRootStore extends PublicRootStatus {
   /** The URL of the CCADB's report. */
   readonly defaultUrl: string;
   readonly origin: RootListOrigin;
@@ -177,7 +180,14 @@ export function publicRootsService(deps: PublicRootsDeps) {
     return downloadList(deps.fetch, url, purpose, nowMs()).catch(throwRefusal);
   }
 
+  function getStatus(purpose: RootPurpose = 'smime'): PublicRootStatus {
+    const { settings, origin } = getRecordedStore(models, purpose);
+    return { ...settings, isSetUp: origin !== null };
+  }
+
   return {
+    status: getStatus,
+
     async list(purpose: RootPurpose = 'smime'): Promise<PublicRootStore> {
       const store = await loadEffectiveStore(models, purpose);
       const distrusted = getDistrustedKeys(models, purpose);
@@ -195,8 +205,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
         state: rootState(root),
       }));
       return {
-        ...store.settings,
-        isSetUp: getRecordedStore(models, purpose).origin !== null,
+        ...getStatus(purpose),
         defaultUrl: purpose === 'tls' ? CCADB_TLS_URL : CCADB_URL,
         origin: toOriginRow(store.origin!),
         roots: rows,
