@@ -5,6 +5,8 @@ import type { Attachment } from '#test/support/clients/draft.ts';
 import type { DisplayedMessage } from '#test/support/clients/thunderbird.ts';
 
 export const SUBJECT = 'Angebot für Zürich';
+/** Once the gateway has hidden a subject, it hides it in later messages too, so the other tests must not use it. */
+export const HIDDEN_SUBJECT = 'Geheimes Angebot für Köln';
 export const TEXT = 'Wir bieten 4711 € für die Prüfung.';
 export const LINK = 'https://shop.example/offer';
 export const HTML = `<p>Wir bieten <b>4711 €</b> für die Prüfung.</p><p><a href="${LINK}">Details</a></p>`;
@@ -95,12 +97,18 @@ export function assertIncludes(text: string, expected: string): void {
 }
 
 /** Asserts that Thunderbird shows the whole offer, and nothing else. */
-export function assertOffer(displayed: DisplayedMessage, icons: Icons): void {
+export function assertOffer(displayed: DisplayedMessage, icons: Icons, expectedSubject = SUBJECT): void {
   const { subject, text, links, imageWidths, attachments } = displayed;
   assertIcons(displayed, icons);
   assert.deepEqual(
     { subject, text, links, imageWidths, attachments },
-    { subject: SUBJECT, text: `${TEXT}\n\nDetails`, links: [LINK], imageWidths: [1], attachments: [PDF] },
+    {
+      subject: expectedSubject,
+      text: `${TEXT}\n\nDetails`,
+      links: [LINK],
+      imageWidths: [1],
+      attachments: [PDF],
+    },
   );
 }
 

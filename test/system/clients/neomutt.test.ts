@@ -5,7 +5,7 @@ import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
 import { type Neomutt, type NeomuttDraft, neomutt } from '#test/support/clients/neomutt.ts';
 import { ENCRYPT, HIDE, OPAQUE, SIGN } from './actions.ts';
-import { assertIncludes, assertStatus, PDF, SUBJECT, TEXT, textPart } from './messages.ts';
+import { assertIncludes, assertStatus, HIDDEN_SUBJECT, PDF, SUBJECT, TEXT, textPart } from './messages.ts';
 import { ALICE, type ClientStage, clientStage } from './stage.ts';
 
 const NED = 'ned@partner.example';
@@ -36,12 +36,12 @@ after(async () => {
 });
 
 /** A hidden subject appears below the header. */
-function assertSubject(screen: string): void {
-  assert.equal(/^Subject: (?!\[\.{3}\])(.*)/m.exec(screen)?.[1], SUBJECT);
+function assertSubject(screen: string, subject = SUBJECT): void {
+  assert.equal(/^Subject: (?!\[\.{3}\])(.*)/m.exec(screen)?.[1], subject);
 }
 
-function assertContent(screen: string): void {
-  assertSubject(screen);
+function assertContent(screen: string, subject = SUBJECT): void {
+  assertSubject(screen, subject);
   assertIncludes(screen, TEXT);
   assertIncludes(screen, `: ${PDF.name} --]`);
   assertIncludes(screen, hash('sha256', PDF.content));
@@ -56,8 +56,9 @@ function assertSigner(screen: string, address: string | null): void {
 function itShowsTheOffer(name: string, to: string, outgoing: readonly Action[], banner: string): void {
   it(name, async () => {
     await stage.publishRules({ outgoing });
-    const screen = await client.show(await stage.sendOut({ to }));
-    assertContent(screen);
+    const subject = outgoing.includes(HIDE) ? HIDDEN_SUBJECT : SUBJECT;
+    const screen = await client.show(await stage.sendOut({ to, subject }));
+    assertContent(screen, subject);
     assertIncludes(screen, banner);
     assertSigner(screen, outgoing.some((action) => action.do === 'sign') ? ALICE : null);
   });

@@ -9,6 +9,7 @@ import {
   assertIcons,
   assertIncludes,
   assertOffer,
+  HIDDEN_SUBJECT,
   type Icons,
   OPENPGP_BOTH,
   OPENPGP_ENCRYPTED,
@@ -17,7 +18,6 @@ import {
   SMIME_BOTH,
   SMIME_ENCRYPTED,
   SMIME_SIGNED,
-  SUBJECT,
   TEXT,
   textPart,
 } from './messages.ts';
@@ -65,10 +65,13 @@ describe('S/MIME', () => {
   ] as const)
     it(`with a hidden subject repeats it above ${form}`, async (t) => {
       await stage.publishRules({ outgoing: [SIGN, HIDE] });
-      const displayed = await stage.show(t, await stage.sendOut({ to: SAM, content }));
+      const displayed = await stage.show(
+        t,
+        await stage.sendOut({ to: SAM, subject: HIDDEN_SUBJECT, content }),
+      );
       assertIcons(displayed, SMIME_BOTH);
       assert.equal(displayed.subject, '[...]');
-      assert.match(displayed.text, new RegExp(`^Subject: ${SUBJECT}\\s+${TEXT}`));
+      assert.match(displayed.text, new RegExp(`^Subject: ${HIDDEN_SUBJECT}\\s+${TEXT}`));
       assert.deepEqual(displayed.attachments, content ? [] : [PDF]);
     });
 
@@ -132,9 +135,9 @@ describe('OpenPGP', () => {
 
   it('with a hidden subject shows the subject once', async (t) => {
     await stage.publishRules({ outgoing: [SIGN, HIDE] });
-    const message = await stage.sendOut({ to: PAT });
+    const message = await stage.sendOut({ to: PAT, subject: HIDDEN_SUBJECT });
     assertIncludes(message.toString(), '\r\nSubject: [...]\r\n');
-    assertOffer(await stage.show(t, message), OPENPGP_BOTH);
+    assertOffer(await stage.show(t, message), OPENPGP_BOTH, HIDDEN_SUBJECT);
   });
 
   it('to an RSA key', async (t) => {
