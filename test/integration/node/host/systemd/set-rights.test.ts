@@ -20,7 +20,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { assertRootOwnedProgram, runAsFolderOwner } from '#node/admin/cli/core/guard-root.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
@@ -119,9 +119,10 @@ describe('the data folder of a single-user version', {
   });
 
   it('lets each process that keeps a trace write it', () => {
-    const traceWriters = globSync('node/*/*/start.ts')
-      .filter((path) => readFileSync(path, 'utf8').includes('openJournal(layout.trace'))
-      .map((path) => basename(dirname(path)).replace('server', 'web') as Principal);
+    const traceWriters = globSync('node/**/*.ts').flatMap(
+      (path) =>
+        (/openJournal\(layout\.trace, '(\w+)'/.exec(readFileSync(path, 'utf8'))?.[1] ?? []) as Principal,
+    );
     assert.ok(traceWriters.length >= 4);
     assert.deepEqual(
       traceWriters.filter((principal) => !canCreate(principal, join(layout.trace, `${principal}.1.jsonl`))),
