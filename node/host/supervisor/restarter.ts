@@ -1,3 +1,4 @@
+/** Works out which processes new settings affect, and restarts or reloads them. */
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { readLockHolder } from './process-lock.ts';

@@ -1,3 +1,11 @@
+/**
+ * The `send` process: delivers sealed messages from the on-disk queue by SMTP.
+ *
+ * It holds only the queue key and serves no calls. It watches the queue folder for new messages, and receives commands
+ * as files. In a cluster it reports progress to `peer`, and starts deliveries only while the fence is open
+ * (node/cluster/shadow/clients/delivery-fence.ts).
+ */
+
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
