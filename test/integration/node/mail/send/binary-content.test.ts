@@ -7,7 +7,12 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { empty, type RunningSend, routeTo, runningSend } from '#test/support/node/mail/send/running-send.ts';
+import {
+  type RunningSend,
+  routeTo,
+  runningSend,
+  waitUntilEmpty,
+} from '#test/support/node/mail/send/running-send.ts';
 
 /** Sequences that end a message on some servers, a command after them, and every byte value. */
 const END_OF_DATA_LOOKALIKES = Buffer.concat([
@@ -41,7 +46,7 @@ async function deliverToHop(
   hops.push(hop);
   send = await runningSend([routeTo(hop.port)]);
   await send.queue({ raw, envelope: { body } });
-  await empty(send);
+  await waitUntilEmpty(send);
   return hop;
 }
 
@@ -111,7 +116,7 @@ describe('binary content', () => {
       const body = raw.subarray(raw.indexOf('\r\n\r\n'));
       assert.ok(mail!.raw.subarray(-body.length).equals(body));
       assert.ok(hop.lines.some((line) => line.includes(` SIZE=${mail!.raw.length} `)));
-      await empty(send);
+      await waitUntilEmpty(send);
     });
   }
 
@@ -134,7 +139,7 @@ describe('8-bit content', () => {
     hops.push(hop);
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ raw: 'Subject: Gr\u00fc\u00dfe\r\n\r\nSch\u00f6n\r\n', envelope: { smtpUtf8: true } });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.match(hop.mails[0]!.raw.toString(), /^Subject: =\?utf-8\?[^\r]+\r\n\r\nSch\u00f6n\r\n$/i);
   });
 

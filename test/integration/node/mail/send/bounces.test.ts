@@ -6,12 +6,12 @@ import { runQueueCommand, submitQueueCommand } from '#node/storage/queue/queue-c
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   MAIL,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 /** A failed attempt is first retried after a minute. */
@@ -57,7 +57,7 @@ describe('a message with a forged sender', () => {
     assert.deepEqual(send.queued(), [queueId]);
     hop.script = {};
     submitQueueCommand(send.layout, { command: 'release', queueId, by: 'cli' }, send.clock.nowMs);
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(
       hop.mails.map(({ to }) => to),
       [['no@inside.example']],
@@ -158,11 +158,11 @@ describe('a message from outside with an unverified sender', () => {
     for (const reply of replies) {
       rejectWith(reply);
       await send.queue(unverified);
-      await empty(send);
+      await waitUntilEmpty(send);
     }
     rejectWith('554 5.7.1 Spam message rejected');
     await send.queue({ ...unverified, header: { zone: 'inside' } });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(listBounces().length, replies.length + 1);
   });
 });
@@ -170,7 +170,7 @@ describe('a message from outside with an unverified sender', () => {
 describe('a domain without a mail server in DNS', () => {
   it('bounces, unless it is one of ours: then the message waits for a route', async () => {
     await send.queue({ recipients: ['bob@nowhere.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.match(hop.mails[0]?.raw.toString() ?? '', /Status: 5\.1\.2/);
     await send.queue({ recipients: ['bob@nowhere.example'], header: { zone: 'inside' } });
     await waitForAttempt(1);
@@ -182,7 +182,7 @@ describe('a domain without a mail server in DNS', () => {
 describe('a bounce that may return the full message', () => {
   async function bounceAndRead(raw: string): Promise<string> {
     await send.queue({ raw, recipients: ['no@outside.example'], header: { returnsContent: true } });
-    await empty(send);
+    await waitUntilEmpty(send);
     return hop.mails.at(-1)?.raw.toString() ?? '';
   }
 

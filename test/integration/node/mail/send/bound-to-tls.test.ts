@@ -13,13 +13,13 @@ import { listFallbackRequestFiles, readFallbackRequest } from '#node/storage/que
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   newCopy,
   type Route,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -75,7 +75,7 @@ async function queueBoundMessage(level: VerifiedTlsLevel, ...recipients: string[
 const listFallbackRequests = () => listFallbackRequestFiles(send.layout).map(readFallbackRequest);
 
 async function assertFallsBack(error: RegExp): Promise<void> {
-  await empty(send);
+  await waitUntilEmpty(send);
   assert.match(listFallbackRequests()[0]?.error ?? '', error);
   assert.equal(hop.mails.length, 0);
 }
@@ -84,9 +84,9 @@ describe('a message that is bound to verified TLS', () => {
   it('is delivered with a proof, except to a recipient whose policy has disappeared', async () => {
     await startHopAndSend(verifiedServer);
     await send.queue({ recipients: ['eve@gone.example'] }); // Leaves an unverified connection open.
-    await empty(send);
+    await waitUntilEmpty(send);
     const queueId = await queueBoundMessage('mta-sts', 'bob@o.example', 'pat@gone.example');
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     assert.deepEqual(
       hop.mails.map(({ to }) => to.length),
@@ -160,7 +160,7 @@ describe('a message that is bound to verified TLS', () => {
       await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === n, 'deferred');
       send.clock.nowMs += HOUR_MS;
     }
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
     assert.deepEqual(listFallbackRequests(), []);
   });
@@ -171,7 +171,7 @@ describe('a message with REQUIRETLS', () => {
     await startHopAndSend({ ...verifiedServer, ehlo: ['8BITMIME', 'REQUIRETLS'] });
     const recipients = ['policy@hosted.example', 'own-name@mx.o.example', 'forged@elsewhere.example'];
     await send.queue({ recipients, envelope: { requireTls: true } });
-    await empty(send);
+    await waitUntilEmpty(send);
     const wasOffered = (address: string) => hop.lines.some((line) => line.startsWith(`RCPT TO:<${address}>`));
     assert.deepEqual(recipients.filter(wasOffered), ['policy@hosted.example', 'own-name@mx.o.example']);
     const mails = hop.mails.map(({ raw }) => raw.toString()).join();

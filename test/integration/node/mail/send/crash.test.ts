@@ -10,7 +10,6 @@ import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   newCopy,
   type RunningSend,
   routeTo,
@@ -18,6 +17,7 @@ import {
   type SendFolder,
   sendFolder,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type SendChild, sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
@@ -84,7 +84,7 @@ describe('a sender that is killed under load', () => {
     }
     await queueing;
     child = await sendChild(folder, settings);
-    await empty(folder);
+    await waitUntilEmpty(folder);
     assert.equal(arrivals.size, MESSAGE_COUNT, `lost messages, seed ${seed}`);
     for (const [id, times] of arrivals) {
       if (times.length === 1) continue;
@@ -103,7 +103,7 @@ describe('a sender that is killed under load', () => {
     folder = sendFolder();
     await folder.queue();
     child = await sendChild(folder, writeSettings(folder, [routeTo(hop.port)]));
-    await empty(folder);
+    await waitUntilEmpty(folder);
     assert.equal(await child.kill('SIGTERM'), '0');
     assert.equal(hop.mails.length, 1);
   });
@@ -117,11 +117,11 @@ describe('a message that the pipeline queues again after a crash', () => {
     running = send;
     const copy = newCopy({}, send.clock.nowMs);
     await send.writer.write([copy]);
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.writer.write([copy]);
     await send.stop();
     await send.start();
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     assert.equal(hop.mails.length, 1);
   });

@@ -16,10 +16,10 @@ import { dnsRecord, tlsaFor } from '#test/support/node/mail/send/dns-records.ts'
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
 import {
-  empty,
   type RunningSend,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -141,7 +141,7 @@ async function waitUntilDeferred(reason: RegExp): Promise<void> {
 }
 
 async function waitForProof(): Promise<string | undefined> {
-  await empty(send);
+  await waitUntilEmpty(send);
   await send.stop();
   const delivered = send.trace().find(({ event }) => event === 'delivered');
   assert.match(delivered?.tls ?? '', /^TLSv1/);
@@ -168,10 +168,10 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
   it('shares a connection while the records stay the same, in whatever order they come', async () => {
     const server = await sendToNewHop(`bob@rolling.${ZONE}`, { tls: tlsContext(currentCertificate) });
     for (let count = 0; count < 5; count++) {
-      await empty(send);
+      await waitUntilEmpty(send);
       await send.queue({ recipients: [`bob@rolling.${ZONE}`] });
     }
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(server.mails.length, 6);
     assert.equal(server.sessions, 1);
   });
@@ -179,7 +179,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
   it('is not sent on a connection from before the records were published', async () => {
     hidesTlsa = true;
     const server = await sendToNewHop(`bob@own.${ZONE}`, { tls: tlsContext(nextCertificate) });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(server.mails.splice(0).length, 1);
     hidesTlsa = false;
     await send.queue({ recipients: [`bob@own.${ZONE}`] });
@@ -198,7 +198,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
 
   it('continues through a certificate rollover', async () => {
     const server = await sendToNewHop(`bob@rolling.${ZONE}`, { tls: tlsContext(currentCertificate) });
-    await empty(send);
+    await waitUntilEmpty(send);
     await server.close();
     await send.stop();
     send.remove();
@@ -270,7 +270,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
 describe('mail to a domain', () => {
   it('without DNSSEC is sent as usual, whatever its TLSA records say', async () => {
     await sendToNewHop('bob@own.plain.example', {});
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop?.mails.length, 1);
   });
 

@@ -4,12 +4,12 @@ import { afterEach, describe, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   MAIL,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 /** A failed attempt is first retried after a minute. */
@@ -36,7 +36,7 @@ describe('a queued message', () => {
     send = await runningSend([routeTo(hop.port)]);
     const raw = Buffer.from('Subject: dots\r\n\r\n.\r\n..two\r\n.x\r\n\xe4\xff\r\nend\r\n', 'latin1');
     await send.queue({ raw, envelope: { body: '8BITMIME' } });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(hop.mails[0]?.raw, raw);
     assert.deepEqual(hop.mails[0]?.to, ['bob@outside.example']);
     assert.ok(
@@ -50,7 +50,7 @@ describe('a queued message', () => {
     await send.stop();
     await send.queue();
     await send.start();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
   });
 
@@ -59,7 +59,7 @@ describe('a queued message', () => {
     send = await runningSend([routeTo(hop.port)]);
     const smuggled = 'Subject: x\r\n\r\na\n.\nMAIL FROM:<evil@x.example>\r.\rb\r\n.\n\r\n';
     await send.queue({ raw: smuggled });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
     assert.doesNotMatch(hop.mails[0]?.raw.toString('latin1') ?? '', /\r(?!\n)|(?<!\r)\n/);
     assert.equal(hop.lines.filter((line) => line.startsWith('MAIL')).length, 1);
@@ -75,7 +75,7 @@ describe('a queued message', () => {
       routeTo(fallback.port, '*'),
     ]);
     await send.queue({ recipients: ['a@ONE.example', 'b@sub.one.example', 'c@two.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(exact.mails[0]?.to, ['a@ONE.example']);
     assert.deepEqual(subdomains.mails[0]?.to, ['b@sub.one.example']);
     assert.deepEqual(fallback.mails[0]?.to, ['c@two.example']);
@@ -85,7 +85,7 @@ describe('a queued message', () => {
     const hop = await startHop();
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: Array.from({ length: 250 }, (_, i) => `r${i}@outside.example`) });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(
       hop.mails.map((mail) => mail.to.length),
       [100, 100, 50],
@@ -103,7 +103,7 @@ describe('a queued message', () => {
         'z@outside.example',
       ],
     });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.ok(
       hop.lines.some((l) => /^MAIL FROM:.* RET=HDRS ENVID=a\+2Bb\+3Dc\+20d( |$)/.test(l)),
       hop.lines.join('\n'),
@@ -120,7 +120,7 @@ describe('a queued message', () => {
     const hop = await startHop();
     send = await runningSend([routeTo(hop.port)], { perDestinationMax: 3 });
     for (let i = 0; i < 50; i++) await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 50);
     assert.ok(hop.openMax <= 3 && hop.sessions <= 3, `${hop.sessions} sessions, ${hop.openMax} at once`);
   });
@@ -131,10 +131,10 @@ describe('a queued message', () => {
     });
     send = await runningSend([routeTo(hop.port)], { perDestinationMax: 1 });
     await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     hop.script = { on: (line, session) => (session === 1 && line.startsWith('MAIL') ? 'drop' : undefined) };
     await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 2);
     await send.stop();
     assert.equal(send.trace().filter((record) => record.event === 'deferred').length, 0);
@@ -172,7 +172,7 @@ describe('recipients with different outcomes', () => {
 
     hop.script = {};
     send.clock.nowMs += PAST_FIRST_RETRY_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     const copies = hop.mails.filter((mail) => mail.from !== '');
     assert.deepEqual(
       copies.map((mail) => mail.to),
@@ -202,7 +202,7 @@ describe('recipients with different outcomes', () => {
     hop.script = {};
     send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await send.start();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(
       hop.mails.map((mail) => mail.to),
       [['yes@o.example'], ['later@o.example']],
@@ -217,7 +217,7 @@ describe('recipients with different outcomes', () => {
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: ['no@o.example', 'no@p.example'] });
     await send.queue({ recipients: ['yes@o.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     const reports = hop.mails.map((mail) => mail.raw.toString());
     assert.equal(reports.length, 2);
     const reportForBoth = reports.find((text) => text.includes('no@p.example'));
@@ -235,7 +235,7 @@ describe('reports', () => {
     const hop = await startHop({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: [{ address: 'no@o.example', notify: ['NEVER'] }] });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 0);
     await send.stop();
     assert.equal(send.trace().filter((record) => record.event === 'bounced').length, 1);
@@ -257,7 +257,7 @@ describe('reports', () => {
     await send.queue({ recipients: ['no@o.example'], header: { kind: 'notice', expiresAtMs } });
     await waitUntil(() => listQueue(send.layout).deferred[0]?.held === true, 'held');
     send.clock.nowMs = expiresAtMs + 1;
-    await empty(send);
+    await waitUntilEmpty(send);
   });
 
   it('reveal nothing about our servers or the message to an external sender', async () => {
@@ -271,7 +271,7 @@ describe('reports', () => {
       raw: MAIL.replace('hello', 'the secret subject'),
       header: { zone: 'inside' },
     });
-    await empty(send);
+    await waitUntilEmpty(send);
     const text = hop.mails[0]?.raw.toString() ?? '';
     assert.match(text, /Status: 5\.1\.1/);
     assert.doesNotMatch(text, /internal-host-7|Remote-MTA|127\.0\.0\.1|secret subject|Hello/);
@@ -281,7 +281,7 @@ describe('reports', () => {
     const hop = await startHop({ ...refusing, ehlo: ['8BITMIME'] });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: [{ address: 'yes@o.example', notify: ['SUCCESS'] }] });
-    await empty(send);
+    await waitUntilEmpty(send);
     await waitUntil(() => hop.mails.length === 2, 'mail and report');
     assert.match(hop.mails[1]?.raw.toString() ?? '', /Action: relayed/);
   });
@@ -318,7 +318,7 @@ describe('a next hop that cannot accept a message', () => {
       const hop = await startHop(script);
       send = await runningSend([routeTo(hop.port)]);
       await send.queue(mail);
-      await empty(send);
+      await waitUntilEmpty(send);
       assert.equal(hop.mails.length, 1);
       assert.match(
         hop.mails[0]?.raw.toString() ?? '',
@@ -331,7 +331,7 @@ describe('a next hop that cannot accept a message', () => {
     const hop = await startHop({ ehlo: [] });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: ['bob@b\u00fccher.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(hop.mails[0]?.to, ['bob@xn--bcher-kva.example']);
   });
 });

@@ -9,11 +9,11 @@ import {
   type ReceivedMail,
 } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 /** A failed attempt is first retried after a minute. */
@@ -72,7 +72,7 @@ describe('faulty next hops', () => {
     assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', /lost connection|Timeout/);
     hop.script = {};
     send.clock.nowMs += PAST_FIRST_RETRY_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
   });
 
@@ -83,7 +83,7 @@ describe('faulty next hops', () => {
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     hop.script = {};
     send.clock.nowMs += PAST_FIRST_RETRY_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(hop.mails.map(getId), ['a']);
   });
 
@@ -92,7 +92,7 @@ describe('faulty next hops', () => {
     const hop = await startHop({ greeting: () => (++open > 2 ? '421 4.7.0 too many' : '220 hop') });
     send = await runningSend([routeTo(hop.port)]);
     for (let i = 0; i < 100; i++) await send.queue({ raw: numberedMessage(i) });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(new Set(hop.mails.map(getId)).size, 100);
     assert.equal(hop.mails.length, 100);
   });
@@ -144,7 +144,7 @@ describe('faulty next hops', () => {
     await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'tried again');
     hop.script = {};
     send.clock.nowMs += PAST_SUSPENSION_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
   });
 });
@@ -167,7 +167,7 @@ for (const pipelining of [['PIPELINING'], []]) {
             envelope: { body },
             recipients: recipients.toReversed(),
           });
-          await empty(send);
+          await waitUntilEmpty(send);
           const { mails = [], bounces = [] } = Object.groupBy(hop.mails, ({ from }) =>
             from ? 'mails' : 'bounces',
           );
@@ -188,7 +188,7 @@ for (const pipelining of [['PIPELINING'], []]) {
         const hop = await startHop({ ehlo, ...replyingTo('QUIT', reply) });
         send = await runningSend([routeTo(hop.port)]);
         await send.queue({ recipients, envelope: { body: 'BINARYMIME' } });
-        await empty(send);
+        await waitUntilEmpty(send);
         assert.equal(hop.mails.filter(({ from }) => from).length, 1);
       });
     }
@@ -235,7 +235,7 @@ describe('a clean shutdown', () => {
     assert.equal(hop.mails.length, 1);
     assert.equal(send.queued().length, 1);
     await send.start();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 2);
   });
 });

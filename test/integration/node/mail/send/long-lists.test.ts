@@ -5,11 +5,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
@@ -63,7 +63,7 @@ describe('a list of recipients', () => {
     it(`continues at once in the next transaction after ${how}`, async () => {
       await startHopAndSend(acceptingAtMost(10, refusal));
       await send.queue({ recipients: makeRecipients(35) });
-      await empty(send); // The test's clock stands still, so nothing was deferred.
+      await waitUntilEmpty(send); // The test's clock stands still, so nothing was deferred.
       assertEachDeliveredOnce(35);
       assert.equal(hop.mails.length, 4, 'transactions of 10, 10, 10 and 5 recipients');
     });
@@ -82,7 +82,7 @@ describe('a list of recipients', () => {
         },
       });
       await send.queue({ recipients: makeRecipients(250) });
-      await empty(send); // The test's clock stands still, so nothing was deferred.
+      await waitUntilEmpty(send); // The test's clock stands still, so nothing was deferred.
       assertEachDeliveredOnce(250);
       assert.equal(hop.mails.length, 3, 'transactions of 100, 100 and 50 recipients');
     });
@@ -95,7 +95,7 @@ describe('a list of recipients', () => {
     assert.equal(hop.mails.length, 1);
     hop.script = {};
     send.clock.nowMs += PAST_FIRST_RETRY_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assertEachDeliveredOnce(5);
   });
 
@@ -105,7 +105,7 @@ describe('a list of recipients', () => {
       { idleTimeoutMs: 2000 },
     );
     await send.queue({ recipients: makeRecipients(60) });
-    await empty(send);
+    await waitUntilEmpty(send);
     assertEachDeliveredOnce(60);
     assert.equal(hop.sessions, 1);
   });
@@ -142,7 +142,7 @@ describe('a list of recipients', () => {
     hop.script = {};
     send.clock.nowMs = Date.now();
     await send.start();
-    await empty(send);
+    await waitUntilEmpty(send);
     assertEachDeliveredOnce(150);
   });
 });

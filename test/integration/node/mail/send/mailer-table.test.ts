@@ -10,12 +10,12 @@ import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type Route,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const MINUTE_MS = 60_000;
@@ -91,7 +91,7 @@ describe('a row of the mailer table', () => {
     await first.close();
     const running = await startSend([{ ...routeTo(first.port), otherHosts: [`127.0.0.1:${second.port}`] }]);
     await running.queue();
-    await empty(running);
+    await waitUntilEmpty(running);
     assert.equal(second.mails.length, 1);
   });
 
@@ -109,7 +109,7 @@ describe('a row of the mailer table', () => {
     };
     const running = await startSend([row]);
     for (let n = 0; n < 40; n++) await running.queue();
-    await empty(running);
+    await waitUntilEmpty(running);
     assert.equal(first.mails.length + second.mails.length, 40);
     assert.ok(first.mails.length > 0 && second.mails.length > 0);
     assert.ok(first.openMax + second.openMax <= 2);
@@ -157,7 +157,7 @@ describe('a destination with limits', () => {
       if (before < 10) await waitUntil(() => slow.mails.length > before, `second ${second}`);
       assert.ok(slow.mails.length <= before + 1);
     }
-    await empty(running);
+    await waitUntilEmpty(running);
   });
 
   it('gets no connection for a message that has to wait', async () => {

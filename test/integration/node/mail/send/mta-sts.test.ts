@@ -13,10 +13,10 @@ import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { formatUtcDay, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -159,7 +159,7 @@ describe('mail to a domain with a policy', () => {
 
   it('is sent with verified TLS', async () => {
     await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     assert.match(send.trace()[0]?.tls ?? '', /^TLSv1\.[23]/);
   });
@@ -183,9 +183,9 @@ describe('mail to a domain with a policy', () => {
 
   it('reuses a connection only until the domain enforces a policy that it does not meet', async () => {
     await sendUnderPolicy({}, 'testing');
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.queue({ recipients: ['bob@o.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.splice(0).length, 2);
     assert.equal(hop.sessions, 1);
     published = { id: 'second', mode: 'enforce' };
@@ -196,13 +196,13 @@ describe('mail to a domain with a policy', () => {
 
   it('is sent as usual in testing mode, and what would have stopped it is counted', async () => {
     await sendUnderPolicy({}, 'testing');
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
     const { port } = hop;
     await hop.close();
     hop = await nextHop({ tls: ca.server('DNS:other.example') }, port);
     await send.queue({ recipients: ['bob@o.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     const [results] = readTlsResults(send.layout, formatUtcDay(send.clock.nowMs))['o.example'] ?? [];
     assert.deepEqual(results?.lines, [
@@ -217,7 +217,7 @@ describe('mail to a domain with a policy', () => {
 
   it('has its policy refreshed while no mail is sent, so that it does not expire', async () => {
     await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
-    await empty(send);
+    await waitUntilEmpty(send);
     for (let n = 0; n < 3; n++) {
       send.clock.nowMs += 13 * HOUR_MS;
       await policies?.renew();
@@ -232,18 +232,18 @@ describe('mail to a domain with a policy', () => {
 
   it('does not wait for a silent policy server once a policy is cached', async () => {
     await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
-    await empty(send);
+    await waitUntilEmpty(send);
     isSilent = true;
     send.clock.nowMs += 13 * HOUR_MS;
     await send.queue({ recipients: ['bob@o.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     isSilent = false;
     assert.equal(hop.mails.length, 2);
   });
 
   it('is still protected when DNS and policy server fall silent, also after a restart', async () => {
     await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
-    await empty(send);
+    await waitUntilEmpty(send);
     published = null;
     hop.script = {};
     await send.stop();
@@ -253,7 +253,7 @@ describe('mail to a domain with a policy', () => {
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.equal(hop.mails.length, 1);
     send.clock.nowMs += 24 * HOUR_MS; // The policy has expired, and there is no new one.
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 2);
   });
 
@@ -266,7 +266,7 @@ describe('mail to a domain with a policy', () => {
     assert.equal(requestCount, 1);
     published = { id: 'second', mode: 'none' };
     send.clock.nowMs += HOUR_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(requestCount, 2);
   });
 });

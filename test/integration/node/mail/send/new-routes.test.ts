@@ -6,11 +6,11 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -51,7 +51,7 @@ it('an unencrypted connection is not reused once its route requires TLS', async 
   const hop = await startHop(t);
   const send = await startSend(t, [routeTo(hop.port, '*', 'opportunistic')]);
   await send.queue();
-  await empty(send);
+  await waitUntilEmpty(send);
   await send.changeRoutes([routeTo(hop.port, '*', 'mandatory')]);
   await send.queue();
   assert.match(await waitForDeferralReason(send), /offers no TLS/);
@@ -77,7 +77,7 @@ it('the message in transfer completes, and those that wait behind it take the ne
   await send.changeRoutes([routeTo(first.port, 'a.example'), routeTo(second.port)]);
   await waitUntil(() => send.queued().length === 1, 'only the message in transfer is left');
   delayed.reply('250 2.0.0 Ok');
-  await empty(send);
+  await waitUntilEmpty(send);
   assert.deepEqual([previous, first, second].map(recipientsAt), [
     ['early@a.example'],
     ['ann@a.example'],
@@ -92,7 +92,7 @@ it('a message whose connection breaks after the change is not repeated on the pr
   const [previous, next] = await Promise.all([startHop(t), startHop(t)]);
   const send = await startSend(t, [routeTo(previous.port)]);
   await send.queue({ recipients: ['early@a.example'] });
-  await empty(send);
+  await waitUntilEmpty(send);
   previous.script = {
     on(line, session) {
       if (session > 1 || !line.startsWith('MAIL')) return undefined;
@@ -104,7 +104,7 @@ it('a message whose connection breaks after the change is not repeated on the pr
   await mailCommand.promise;
   await send.changeRoutes([routeTo(next.port)]);
   breakOff.resolve('drop');
-  await empty(send);
+  await waitUntilEmpty(send);
   assert.deepEqual([previous, next].map(recipientsAt), [['early@a.example'], ['late@a.example']]);
 });
 
@@ -118,7 +118,7 @@ it('a deferred message takes the new route at its next attempt, although the pre
   assert.match(await waitForDeferralReason(send), /closed/);
   await send.changeRoutes([routeTo(next.port)]);
   send.clock.nowMs += HOUR_MS;
-  await empty(send);
+  await waitUntilEmpty(send);
   assert.equal(next.mails.length, 1);
 });
 

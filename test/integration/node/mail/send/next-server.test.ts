@@ -11,12 +11,12 @@ import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type Route,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const hops: NextHop[] = [];
@@ -72,7 +72,7 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
     const mx = await startHop({ ehlo: ['AUTH PLAIN'] });
     send = await runningSend([{ ...routeVia(relay, mx), user: 'gateway', passwordFile }], {}, dial);
     await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     const countLogins = ({ lines }: NextHop): number =>
       lines.filter((line) => line.startsWith('AUTH')).length;
     assert.equal(countLogins(relay), 1);
@@ -84,7 +84,7 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
     const relay = await startHop();
     send = await runningSend([{ ...routeVia(relay, await startHop()), connectionsMax: 1 }], {}, dial);
     for (let n = 0; n < 15; n++) await send.queue({ recipients: [`a@d${n}.example`] });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(relay.mails.length, 15);
     assert.ok(relay.openMax <= 2, 'one session, and the previous one while it closes');
   });
@@ -119,7 +119,7 @@ describe('a server that defers', () => {
       createDial({ resolveRecords, blockLocalAddresses: false, policies: null, dns: null }),
     );
     await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(first.sessions, 1);
     assert.equal(second.mails.length, 1);
   });
@@ -129,7 +129,7 @@ describe('a server that defers', () => {
     const second = await startHop();
     send = await runningSend([{ ...routeToBoth(first, second), connectionsMax: 1 }]);
     for (let n = 0; n < 10; n++) await send.queue({ recipients: ['full@o.example', `r${n}@o.example`] });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(
       second.mails.flatMap(({ to }) => to),
       Array(10).fill('full@o.example'),

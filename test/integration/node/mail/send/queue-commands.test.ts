@@ -7,11 +7,11 @@ import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const BY_OPERATOR = { by: 'cli', reason: 'test' };
@@ -81,7 +81,7 @@ describe('messages that wait at a silent server', () => {
     greet();
     await send.start();
     await send.queue({ recipients: ['later@slow.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(
       slow.mails.map(({ to }) => to),
       [['later@slow.example']],
@@ -108,7 +108,7 @@ describe('messages that wait at a silent server', () => {
     });
     await waitForListed(1);
     assert.deepEqual(await runForDomain('return'), { done: 1 });
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     const bounced = send.trace().filter(({ event }) => event === 'bounced');
     assert.deepEqual(
@@ -131,7 +131,7 @@ describe('messages that wait at a silent server', () => {
     assert.equal(listQueue(send.layout).deferred.filter(({ held }) => held).length, 7);
     assert.deepEqual(await runForDomain('release'), { done: 7 });
     greet();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(slow.mails.length, 7);
   });
 
@@ -197,7 +197,7 @@ describe('a command during an SMTP transaction', () => {
     assert.deepEqual(await runCommand({ command: 'delete', queueId, ...BY_OPERATOR }), { 'in-progress': 1 });
     assert.equal(listQueue(send.layout).journaled[0]?.cancellations?.[0]?.act, 'delete');
     reply('451 4.3.0 later\r\n');
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     assert.deepEqual(tracedEvents(), ['removed']);
   });
@@ -206,7 +206,7 @@ describe('a command during an SMTP transaction', () => {
     const { queueId, reply } = await startTransaction();
     assert.deepEqual(await runCommand({ command: 'delete', queueId, ...BY_OPERATOR }), { 'in-progress': 1 });
     reply('250 2.0.0 ok\r\n');
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(await runCommand({ command: 'delete', queueId, ...BY_OPERATOR }), { 'too-late': 1 });
     await send.stop();
     assert.deepEqual(tracedEvents(), ['delivered']);
@@ -235,7 +235,7 @@ describe('commands that were given while the process was down', () => {
     submitCommand({ command: 'each', act: 'delete', domain: 'slow.example', ...BY_OPERATOR });
     await send.queue({ recipients: ['newer@slow.example'] });
     await send.start();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(
       [...slow.mails, ...other.mails].map(({ to }) => to),
       [['newer@slow.example'], ['resumed@other.example']],

@@ -13,11 +13,11 @@ import {
   smtpSink,
 } from '#test/support/node/mail/send/real-servers.ts';
 import {
-  empty,
   newCopy,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 /** A destination that fails is suspended for five minutes at most. */
@@ -37,7 +37,7 @@ describe('Postfix as the next hop', () => {
       const raw = `Subject: n\r\nX-Id: ${i}\r\nFrom: a@inside.example\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMessage-ID: <${i}@x>\r\n\r\n${body}`;
       await send.queue({ raw, recipients: ['bob@postfix.example'], envelope: { body: '8BITMIME' } });
     }
-    await empty(send);
+    await waitUntilEmpty(send);
     await waitUntil(() => server.delivered().length === 30, 'all delivered by Postfix');
     const ids = server.delivered().map((mail) => /^X-Id: (\d+)/m.exec(mail)?.[1]);
     assert.equal(new Set(ids).size, 30);
@@ -52,7 +52,7 @@ describe('Postfix as the next hop', () => {
     const content = 'a\n.\nMAIL FROM:<evil@x.example>\r\n.\r\n\0\r';
     const raw = `Subject: binary\r\nMIME-Version: 1.0\r\nContent-Type: application/x-test\r\nContent-Transfer-Encoding: binary\r\n\r\n${content}`;
     await send.queue({ raw, recipients: ['bob@postfix.example'], envelope: { body: 'BINARYMIME' } });
-    await empty(send);
+    await waitUntilEmpty(send);
     const findDelivered = (): string | undefined =>
       server.delivered().find((mail) => mail.includes('Subject: binary'));
     await waitUntil(() => findDelivered() !== undefined, 'delivered by Postfix');
@@ -70,7 +70,7 @@ describe('Postfix as the next hop', () => {
       recipients: [{ address: 'bob@postfix.example', notify: ['SUCCESS'], orcpt: 'rfc822;first@o.example' }],
       envelope: { dsn: { ret: 'HDRS', envid: 'envelope+1' } },
     });
-    await empty(send);
+    await waitUntilEmpty(send);
     await waitUntil(
       () => server.delivered().some((mail) => mail.includes('Action: delivered')),
       'report by Postfix',
@@ -139,7 +139,7 @@ describe('smtp-sink as the next hop', () => {
     for (let i = 0; i < 1000; i += 50) {
       await send.writer.write(Array.from({ length: 50 }, () => newCopy({}, send.clock.nowMs)));
     }
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     const delivered = send.trace().filter((record) => record.event === 'delivered');
     assert.equal(delivered.length, 1000);

@@ -12,11 +12,11 @@ import {
   POSTFIX,
 } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 /** A failed attempt is first retried after a minute. */
@@ -73,7 +73,7 @@ describe('a next hop that rejects MAIL temporarily', () => {
       );
       hop.script = {};
       send.clock.nowMs += PAST_SUSPENSION_MS;
-      await empty(send);
+      await waitUntilEmpty(send);
       assert.deepEqual(
         hop.mails.map((mail) => mail.to),
         [['bob@o.example', 'eve@o.example']],
@@ -91,7 +91,7 @@ describe('a next hop that rejects MAIL permanently', () => {
     it(`is quoted with its own reason: ${status}`, async () => {
       await startHopAndSend(rejectingSender(reply, disorder, 'ann@'));
       await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
-      await empty(send);
+      await waitUntilEmpty(send);
       assert.ok(reportText().includes(reply), reportText());
       assert.match(reportText(), new RegExp(`Status: ${status.replaceAll('.', '\\.')}\r\n`));
       assert.doesNotMatch(reportText(), /\b503\b|\b554 5\.5\.1\b/);
@@ -111,7 +111,7 @@ describe('a rejected report', () => {
     await waitUntil(() => listDeferred().some((state) => state.kind === 'dsn'), 'the report waits');
     hop.script = {};
     send.clock.nowMs += PAST_FIRST_RETRY_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.match(reportText(), /550 5\.1\.1 unknown/);
   });
 
@@ -128,7 +128,7 @@ describe('a rejected report', () => {
 
     hop.script = {};
     submitQueueCommand(send.layout, { command: 'retry', queueId: state?.queueId ?? '', by: 'cli' }, 1);
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.match(reportText(), /550 5\.7\.1 no sender, no mail/);
     await send.stop();
     const events = send.trace().filter((record) => record.queueId === state?.queueId);
@@ -159,7 +159,7 @@ describe('a rejected report', () => {
     send.clock.nowMs += 4 * DAY_MS;
     await waitUntil(() => listDeferred().some((state) => state.held), 'the message is still on hold');
     send.clock.nowMs += 2 * DAY_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     assert.equal(send.trace().at(-1)?.event, 'removed');
     assert.match(send.trace().at(-1)?.reply ?? '', /550 5\.1\.8/);

@@ -14,11 +14,11 @@ import { type QueueCommand, submitQueueCommand } from '#node/storage/queue/queue
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const MINUTE_MS = 60_000;
@@ -62,7 +62,7 @@ describe('a deferred message', () => {
     ]);
     hop.script = {};
     send.clock.nowMs += HOUR_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
   });
 
@@ -82,7 +82,7 @@ describe('a deferred message', () => {
       send.clock.nowMs += HOUR_MS;
       if (n === 2) await waitUntil(() => hop.mails.length === 1, 'delay notice');
     }
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 2);
     const [delayed, failed] = hop.mails.map((mail) => mail.raw.toString());
     assert.match(delayed ?? '', /Action: delayed\r\nStatus: 4\.7\.1\r\n[\s\S]*Will-Retry-Until: /);
@@ -103,7 +103,7 @@ describe('a deferred message', () => {
     await waitUntil(() => countAttempts() === 2, 'deferred again');
     assert.equal(hop.mails.length, 0);
     send.clock.nowMs += 5 * HOUR_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.match(hop.mails[0]?.raw.toString() ?? '', /Action: failed/);
   });
 
@@ -115,7 +115,7 @@ describe('a deferred message', () => {
     await waitUntil(() => countAttempts() === 1, 'deferred');
     hop.script = {};
     send.clock.nowMs -= 400 * 24 * HOUR_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
   });
 });
@@ -137,7 +137,7 @@ describe('an unreachable destination', () => {
       'deferred, too',
     );
     send.clock.nowMs += 6 * MINUTE_MS;
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 31);
   });
 });
@@ -167,7 +167,7 @@ describe('operators', () => {
     send.clock.nowMs += HOUR_MS;
     submitCommand({ command: 'flush', domain: 'two.example', by: 'cli' });
     submitCommand({ command: 'release', queueId: second, by: 'cli' });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(
       hop.mails.map((mail) => mail.to[0]),
       ['a@one.example', 'a@three.example', 'a@two.example'],
@@ -177,7 +177,7 @@ describe('operators', () => {
     const fourth = await send.queue();
     await waitUntil(() => listDeferredIds().join() === fourth, 'deferred');
     submitCommand({ command: 'delete', queueId: fourth, by: 'operator/root' });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 3);
     await waitUntil(
       () => send.trace().some((r) => r.event === 'removed' && r.by === 'operator/root'),

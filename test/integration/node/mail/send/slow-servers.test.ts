@@ -5,11 +5,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -62,7 +62,7 @@ describe('a slow next hop', () => {
       20_000,
     );
     await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     assert.match(send.trace().find((record) => record.event === 'delivered')?.tls ?? '', /^TLSv1/);
     assert.equal(hop.sessions, 1);
@@ -100,7 +100,7 @@ describe('a slow next hop', () => {
   it('may take longer than the reply timeout to reply to the end of data', async () => {
     await startHopAndSend({ body: () => pause(4500, '250 2.0.0 Ok: scanned') }, 3000);
     await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
     await send.stop();
     assert.deepEqual(
@@ -127,7 +127,7 @@ describe('a next hop with broken TLS', () => {
         await assertDeferredBeforeMail();
         send.clock.nowMs += PAST_FIRST_RETRY_MS;
       }
-      await empty(send);
+      await waitUntilEmpty(send);
       assert.equal(hop.mails.length, 1);
       await send.stop();
       await hop.close();

@@ -9,11 +9,11 @@ import { createSecureContext } from 'node:tls';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   routeTo,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -51,7 +51,7 @@ async function waitForDeferralReason(): Promise<string> {
 }
 
 async function waitForDeliveryTls(): Promise<string | null | undefined> {
-  await empty(send);
+  await waitUntilEmpty(send);
   await send.stop();
   return send.trace().find((record) => record.event === 'delivered')?.tls;
 }
@@ -187,7 +187,7 @@ describe('TLS levels of a route', () => {
     for (const script of [{}, { tls: ca.server('IP:127.0.0.1') }, { tls: ca.server('DNS:other.example') }]) {
       await startAtLevel('opportunistic', { ...script, ehlo: script.tls ? ['8BITMIME'] : ['REQUIRETLS'] });
       await send.queue({ envelope: { requireTls: true } });
-      await empty(send);
+      await waitUntilEmpty(send);
       const [report, ...others] = hop.mails;
       assert.equal(others.length, 0);
       assert.match(report?.raw.toString() ?? '', /Status: 5\.7\.30/);
@@ -214,7 +214,7 @@ describe('plaintext received before the TLS handshake', () => {
   it('is dropped even when it is half a line', async () => {
     await startAtLevel('verified', { tls: ca.server('IP:127.0.0.1'), injected: '550 evil' });
     await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 1);
   });
 });
@@ -234,7 +234,7 @@ describe('credentials of a route', () => {
     send.settings.send.routes.push({ ...routeTo(hop.port, '*', 'mandatory'), user: 'gate', passwordFile });
     await send.start();
     await send.queue();
-    await empty(send);
+    await waitUntilEmpty(send);
     const auth = hop.lines.find((line) => line.startsWith('AUTH PLAIN ')) ?? '';
     assert.equal(Buffer.from(auth.slice('AUTH PLAIN '.length), 'base64').toString(), '\0gate\0geheim');
   });

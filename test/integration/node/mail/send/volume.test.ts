@@ -8,13 +8,13 @@ import { journalPath, type QueuedState } from '#node/storage/queue/queue-state.t
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { smtpSink } from '#test/support/node/mail/send/real-servers.ts';
 import {
-  empty,
   newCopy,
   routeTo,
   runningSend,
   type SendFolder,
   sendFolder,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type SendChild, sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
@@ -43,7 +43,7 @@ describe('messages of 50 MB', () => {
         const { header, chunks } = newCopy({}, Date.now());
         await folder.writer.write([{ header, chunks: [...chunks, ...Array<Buffer>(megabytes).fill(block)] }]);
       }
-      await empty(folder);
+      await waitUntilEmpty(folder);
     }
     child = await sendChild(folder, writeSettings(folder, [routeTo(sink.port)]));
     await sendFourMessages(1);

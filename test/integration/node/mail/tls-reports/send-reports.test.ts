@@ -14,10 +14,10 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
-  empty,
   type RunningSend,
   runningSend,
   waitUntil,
+  waitUntilEmpty,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -171,7 +171,7 @@ describe('a TLS report', () => {
   it('is sent over HTTPS, once, and then not by email', async () => {
     await startHopAndSend({ tls: ca.server('DNS:mx.o.example') });
     await send.queue({ recipients: ['bob@o.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     await send.start();
     await reportTo('https://o.example/tls,mailto:tls-reports@o.example');
@@ -181,7 +181,7 @@ describe('a TLS report', () => {
       'total-successful-session-count': 1,
       'total-failure-session-count': 0,
     });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.deepEqual(
       hop.mails.map(({ to }) => to),
       [['bob@o.example']],
@@ -191,11 +191,11 @@ describe('a TLS report', () => {
   it('is sent by email, once, if the HTTPS request fails', async () => {
     await startHopAndSend({ tls: ca.server('DNS:mx.o.example') });
     await send.queue({ recipients: ['bob@o.example'] });
-    await empty(send);
+    await waitUntilEmpty(send);
     await send.stop();
     await send.start();
     await reportTo('https://o.example/tls,mailto:tls-reports@o.example', { acceptsPosts: false });
-    await empty(send);
+    await waitUntilEmpty(send);
     assert.equal(posted.length, 1);
     assert.deepEqual(
       hop.mails.map(({ to }) => to),

@@ -148,6 +148,6 @@ export function waitUntil(condition: () => boolean | Promise<boolean>, what: str
   return until(condition, WAIT_MS, () => what);
 }
 
-export function empty(folder: SendFolder): Promise<void> {
+export function waitUntilEmpty(folder: SendFolder): Promise<void> {
   return waitUntil(() => folder.queued().length === 0, 'the queue is empty');
 }
