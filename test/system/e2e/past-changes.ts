@@ -153,6 +153,7 @@ async function changeSettings(context: ChangeContext, certificate: string): Prom
     `timestamps set http://127.0.0.1:${port}/`,
     `roots update ${fileWith(context, 'roots.csv', ccadbReport({ certificate: root().certificate.der }))} --force`,
     `certs import ${fileWith(context, 'partner-ca.pem', pem(root().certificate.der))}`,
+    'roots set --additions approved',
     'audit stamps --every 60',
     `pdf set-template ${fileWith(context, 'template.yaml', 'company: Example\n')} --domain example.org`,
     `pdf set-policy ${fileWith(context, 'pdf.yaml', 'bits: 100\n')}`,
