@@ -25,12 +25,12 @@ const recordedResults = new WeakMap<object, Map<string, unknown>>();
 export function recordingFacts<Facts extends object>(facts: Facts): Facts {
   const recording = { ...facts } as Record<string, unknown>;
   for (const [name, fact] of Object.entries(facts)) {
-    if (typeof fact === 'function') recording[name] = recordingFunction(fact as FactLookup);
+    if (typeof fact === 'function') recording[name] = recordingLookup(fact as FactLookup);
   }
   return recording as Facts;
 }
 
-function recordingFunction(lookup: FactLookup): FactLookup {
+function recordingLookup(lookup: FactLookup): FactLookup {
   const results = new Map<string, unknown>();
   const recording: FactLookup = (name) => {
     if (!results.has(name)) results.set(name, lookup(name));
@@ -119,13 +119,13 @@ function decode(value: unknown): unknown {
     case '$object':
       return Object.fromEntries(decode(content) as [string, unknown][]);
     case '$byName':
-      return recordedFunction(new Map(decode(content) as [string, unknown][]));
+      return replayingLookup(new Map(decode(content) as [string, unknown][]));
     default:
       throw new TypeError(`unknown type marker: ${marker}`);
   }
 }
 
-const recordedFunction =
+const replayingLookup =
   (results: ReadonlyMap<string, unknown>): FactLookup =>
   (name) => {
     if (!results.has(name)) throw new NotRecordedError(name);

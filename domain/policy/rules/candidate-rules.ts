@@ -55,10 +55,15 @@ export function firstMatchDecides(
 ): boolean {
   if (hasUnknownFacts(ruleSet, mail, recipient)) return false;
   const first = ruleSet.testsRequests && chooseRule(ruleSet, mail, recipient, overriddenRules);
-  return !first || !isRequested(first, mail, recipient);
+  return !first || !isRequestedByMessage(first, mail, recipient);
 }
 
-const isRequested = ({ requests }: CompiledRule, mail: MailFacts, recipient: RecipientFacts): boolean =>
+/** Whether the message asks for the rule's protection, for example with a subject command. */
+const isRequestedByMessage = (
+  { requests }: CompiledRule,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+): boolean =>
   mail.zone === 'inside' && !mail.isFirstMatchOnly && requests.some((test) => test(mail, recipient));
 
 const hasUnknownFacts = (ruleSet: CompiledRuleSet, mail: MailFacts, recipient: RecipientFacts): boolean =>
@@ -93,25 +98,19 @@ export function findCandidateRules(
       isBeforeAuthentication,
     });
     if (result === 'never') return 'never';
-    // An operator has released the message from the quarantine that this uncertainty caused.
-    const isReleased =
-      ruleSearches.length === 0
-        ? overriddenRules.includes(rule.rule.name)
-        : overriddenRules.includes(OVERRIDES.unreadable) &&
-          stopsMessage(rule) &&
-          ruleSearches.every(({ key }) => facts.content?.[key]);
+    const isReleased = isReleasedByOperator(rule, ruleSearches, facts, overriddenRules);
     if (result === 'perhaps' && unknownParties.size === 0 && isReleased) return 'continue';
     undecidedSearches.push(...ruleSearches);
     const combined = requested ? combineRules(requested, rule) : rule;
-    const isRequest = isRequested(rule, mail, facts);
+    const isRequested = isRequestedByMessage(rule, mail, facts);
     rules.push(...possiblyRequested.map((earlier) => combineRules(earlier, rule)));
     if (result === 'perhaps') {
       // An operator overrides the uncertain match by this rule's name.
       rules.push({ ...combined, searches: rule.searches, rule: { ...combined.rule, name: rule.rule.name } });
-      if (isRequest) possiblyRequested.push(combined);
-    } else if (isRequest) requested = combined;
+      if (isRequested) possiblyRequested.push(combined);
+    } else if (isRequested) requested = combined;
     else rules.push(combined);
-    return result === 'always' && !isRequest ? 'stop' : 'continue';
+    return result === 'always' && !isRequested ? 'stop' : 'continue';
   });
   if (!decidingRule && requested) rules.push(requested);
   return {
@@ -120,6 +119,21 @@ export function findCandidateRules(
     unknownParties,
     undecidedSearches,
   };
+}
+
+/** Whether an operator has released the message from the quarantine that an uncertain match of this rule caused. */
+function isReleasedByOperator(
+  rule: CompiledRule,
+  undecidedSearches: readonly ContentSearch[],
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[],
+): boolean {
+  if (undecidedSearches.length === 0) return overriddenRules.includes(rule.rule.name);
+  return (
+    overriddenRules.includes(OVERRIDES.unreadable) &&
+    stopsMessage(rule) &&
+    undecidedSearches.every(({ key }) => recipient.content?.[key])
+  );
 }
 
 const stopsMessage = ({ rule }: CompiledRule): boolean =>
@@ -137,11 +151,9 @@ export function evaluateRule(
 ): Pick<CandidateRules, 'unknownParties' | 'undecidedSearches'> & { readonly match: PartialMatch } {
   const unknownParties = new Set<Party>();
   const undecidedSearches: ContentSearch[] = [];
+  const evaluate = getEvaluator(ruleSet, rule);
   return {
-    match: getEvaluator(
-      ruleSet,
-      rule,
-    )({ mail, recipient, unknownParties, undecidedSearches, isBeforeAuthentication }),
+    match: evaluate({ mail, recipient, unknownParties, undecidedSearches, isBeforeAuthentication }),
     unknownParties,
     undecidedSearches,
   };
@@ -173,8 +185,8 @@ function compileEvaluator(condition: Condition, definitions: Definitions): Evalu
   if ('all' in condition) return compileGroup(condition.all, definitions, 'never', 'always');
   if ('any' in condition) return compileGroup(condition.any, definitions, 'always', 'never');
   if ('attachment' in condition) {
-    const result = compileAttachmentMatch(condition.attachment, definitions);
-    return ({ mail, recipient }) => result(mail, recipient);
+    const match = compileAttachmentMatch(condition.attachment, definitions);
+    return ({ mail, recipient }) => match(mail, recipient);
   }
   if ('content' in condition) {
     const { search, match } = getContentTest(condition.content, definitions);

@@ -28,7 +28,7 @@ export function combineRules(requested: CompiledRule, later: CompiledRule): Comp
 
 function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
   const combinedRules = [...(requested.combinedRules ?? [requested.rule.name]), later.rule.name];
-  // One command must not cancel another, as in `{sign} {secure}`.
+  // In `{sign} {secure}`, the command that only signs must not cancel the one that encrypts.
   if (
     !recipientAction(requested.rule, 'encrypt') &&
     later.requests.length > 0 &&
@@ -37,6 +37,7 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
     const rule = { ...later.rule, passes: withChecks(later.rule.passes, [requested.rule]) };
     return { ...later, rule, combinedRules };
   }
+  // The later rule's demands are binding, unless the requested rule is a deliberate exception to it.
   const isBinding = !isExceptionTo(requested.rule.when, later.rule.when);
   const passes = withChecks(combinedPasses(requested.rule, later.rule, isBinding), [
     requested.rule,
@@ -53,12 +54,12 @@ const isDeepEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === J
 function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[] {
   // A command that does not encrypt is ignored altogether if it would remove protection (planning/variants.ts).
   if (!recipientAction(requested, 'encrypt')) return requested.passes;
-  const changeOwnPasses = (change: (actions: Action[]) => Action[]): Pass[] =>
+  const changeRecipientPasses = (change: (actions: Action[]) => Action[]): Pass[] =>
     requested.passes.map((pass) =>
       isRecipientPass(pass) ? { ...pass, actions: change(pass.actions) } : pass,
     );
   if (deliversToRecipient(later))
-    return changeOwnPasses((actions) => [
+    return changeRecipientPasses((actions) => [
       ...actions.flatMap((action) => tighten(action, later, isBinding)),
       ...(isBinding ? missingActions(actions, later) : []),
     ]);
@@ -69,7 +70,7 @@ function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[
     ...later.passes.flatMap(({ deliverTo }) => deliverTo ?? []),
     ...findActions(later.passes, 'forward').flatMap((action) => action.to),
   ];
-  return changeOwnPasses((actions) => [
+  return changeRecipientPasses((actions) => [
     ...actions.filter((action) => action.do !== 'forward'),
     { do: 'forward', to, instead: true },
   ]);

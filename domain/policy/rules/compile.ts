@@ -16,7 +16,7 @@ export interface CompiledRule {
   /** The index among the enabled rules. */
   readonly position: number;
   readonly matches: Test;
-  /** Whether a keyword or content that the rule encrypts is present. Null if it tests for none. */
+  /** Whether the message has a keyword or content for which the rule encrypts. Null if the rule tests for neither. */
   readonly isConfidential: Test | null;
   /** The searches that its content conditions need. */
   readonly searches: readonly ContentSearch[];
@@ -28,7 +28,6 @@ export interface CompiledRule {
 }
 
 export interface CompiledRuleSet {
-  /** The source rule set. */
   readonly source: RuleSet;
   /** The enabled rules, except those in monitor mode. */
   readonly rules: readonly CompiledRule[];

@@ -1,6 +1,6 @@
 /**
- * The option `stripAutomaticMessages`. A bounce or read receipt works only as an unwrapped report, and nobody signs in to
- * read an out-of-office reply. Where a rule would encrypt one, the gateway sends it without the sensitive content
+ * The option `stripAutomaticMessages`. A bounce or read receipt works only as an unwrapped report, and an out-of-office
+ * reply is not worth a webmail sign-in. Where a rule would encrypt one, the gateway sends it without the sensitive content
  * (domain/mail/stripped-message.ts). Pure.
  */
 import type { Action, Pass } from '../actions.ts';
@@ -37,6 +37,7 @@ export const isReleasableBounce = (pass: Pass, mail: MailFacts, recipient: Recip
   !recipient.exactProfile &&
   isRecipientPass(pass);
 
+/** `reasons` collects the explanation of the decision. */
 export function handleAutomaticMessage(pass: Pass, context: Context, reasons: Reason[]): Handling {
   const { ruleSet, mail, recipient, overrides } = context;
   const encrypt = pass.actions.find((action) => action.do === 'encrypt');

@@ -19,7 +19,7 @@ import { chooseTls } from './verified-tls.ts';
 
 type EncryptAction = Extract<Action, { do: 'encrypt' }>;
 
-/** See `Protection`. */
+/** The fields have the same meaning as in `Protection`. */
 export interface Encryption {
   readonly method: Method | null;
   readonly preferred?: readonly Method[];
@@ -38,6 +38,7 @@ export interface EncryptionFailure {
 
 type EncryptionChoice = Encryption | EncryptionFailure;
 
+/** `reasons` collects the explanation of the decision. */
 export function chooseEncryption(
   pass: Pass,
   mail: MailFacts,

@@ -1,6 +1,7 @@
 /**
- * Adds encryption to a pass that could send a message below its floor (planning/floor.ts): a reply to a message written in
- * one of our web portals, which usually quotes it, or a message that repeats a hidden subject. Pure.
+ * Adds encryption to a pass that could send a message with less than its minimum protection (planning/floor.ts). This
+ * concerns a reply to a message written in one of our web portals, which usually quotes it, and a message that repeats a
+ * hidden subject. Pure.
  */
 import type { Pass } from '../actions.ts';
 import type { MailFacts, Method, RecipientFacts } from '../facts.ts';
@@ -18,7 +19,10 @@ const WITH_KEYS_ONLY: Encrypt = {
   headers: 'copied',
 };
 
-/** `forHiddenSubject` is from `subjectHidingAction`, if the rules alone would reveal the subject. */
+/**
+ * `forHiddenSubject` is the result of `subjectHidingAction` if the rules alone would reveal the subject. `reasons` collects the
+ * explanation of the decision.
+ */
 export function protectReply(
   pass: Pass,
   { isVisitorReply, conversation }: MailFacts,
@@ -56,8 +60,8 @@ function withPortalMethods(
 }
 
 /**
- * How the site protects confidential mail: as its rule for conversations does, or else as one that hides subjects, preferably
- * for a keyword or content. Without such a rule, no method is used that would need a new password or mailbox.
+ * An `encrypt` action that hides the subject. It is copied from the rule for protected conversations, or else from a rule that
+ * hides subjects, preferably one that tests a keyword or content. Without such a rule, only S/MIME and OpenPGP are used.
  */
 export function subjectHidingAction({ rules }: CompiledRuleSet): Encrypt {
   const mandatory = rules.flatMap(({ rule, isConfidential }) => {

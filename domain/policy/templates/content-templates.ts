@@ -1,7 +1,7 @@
 /** Ready-made content rules for health, finance and legal mail, which can be added to any rule set. Pure. */
 import type { Action } from '../actions.ts';
 import { encryptsBounces, protectionLosses } from '../analysis/weakened-rules.ts';
-import { referencedCommands } from '../conditions/condition.ts';
+import { type Condition, referencedCommands } from '../conditions/condition.ts';
 import { isProtective } from '../rules/protection-downgrades.ts';
 import { appliesOnlyOnRequest } from '../rules/protection-requests.ts';
 import type { Rule } from '../rules/rule.ts';
@@ -37,7 +37,7 @@ export function withContentTemplate(
   template: ContentTemplate,
   options: TemplateOptions = {},
 ): RuleSet | null {
-  const { encryptUnreadable = true, monitor = true } = options;
+  const { encryptUnreadable = true } = options;
   const { rules, ...rest } = ruleSet;
   const name = options.name ?? defaultName(rules, template);
   const lists = { ...ruleSet.lists };
@@ -56,7 +56,17 @@ export function withContentTemplate(
       rules: withUpdatedRules(ruleSet, template, { name: options.name, unreadable: choice }),
     };
   }
-  const condition = templateCondition(template, unreadable);
+  const rule = createContentRule(name, templateCondition(template, unreadable), rules, options);
+  return { ...rest, lists, rules: rules.toSpliced(contentRulePosition(ruleSet, rule), 0, rule) };
+}
+
+function createContentRule(
+  name: string,
+  condition: Condition,
+  rules: readonly Rule[],
+  options: TemplateOptions,
+): Rule {
+  const { monitor = true } = options;
   const outgoing = rulesForOutgoing(rules);
   // The rule takes over mail from those below it, which must still be scanned for viruses.
   const scan = outgoing
@@ -66,13 +76,12 @@ export function withContentTemplate(
   const actions = (options.actions ?? defaultActions(outgoing)).map(
     (action): Action => (action.do === 'encrypt' ? { ...action, headers: 'hidden' } : action),
   );
-  const rule: Rule = {
+  return {
     name,
     monitor: monitor || undefined,
     when: { all: [{ direction: 'outgoing' }, condition] },
     passes: [{ actions: structuredClone([...(scan ? [scan] : []), ...actions]) }],
   };
-  return { ...rest, lists, rules: rules.toSpliced(contentRulePosition(ruleSet, rule), 0, rule) };
 }
 
 /** A disabled rule with the earlier template does not block its successor. */

@@ -1,4 +1,4 @@
-/** Financial data is one person's pay, accounts, debts, loans, taxes or benefits. Talk of money in general is not. */
+/** The indicators of financial data: one person's pay, accounts, debts, loans, taxes or benefits, but not money in general. */
 import type { Indicators } from './indicators.ts';
 import {
   DUNNING_PHRASES,

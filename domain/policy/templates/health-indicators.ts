@@ -1,4 +1,7 @@
-/** Health data is a person plus something medical. The weaker the sign of a person, the more medical words it takes. */
+/**
+ * The indicators of health data: medical terms near a reference to a person. The vaguer that reference, the more medical terms
+ * are required.
+ */
 import type { Indicators } from './indicators.ts';
 import { CLINICAL_WORDS } from './vocabulary/clinical-words.ts';
 import { MEDICAL_CONDITIONS } from './vocabulary/medical-conditions.ts';

@@ -1,4 +1,4 @@
-/** A legal matter is a particular case, or one person's legal affairs. Talk of the law in general is not. */
+/** The indicators of legal matters: a particular case or one person's legal affairs, but not the law in general. */
 import type { Indicators } from './indicators.ts';
 import {
   CASE_PARTIES,

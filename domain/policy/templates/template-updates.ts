@@ -1,5 +1,5 @@
 /**
- * Recognises the ready-made content rules of release 0.3.0 by their word lists, and derives rules with today's templates
+ * Recognises the ready-made content rules of release 0.3.0 by their word lists, and derives rules with the current templates
  * from them. An earlier rule and its lists are never changed. Pure.
  */
 import { type Condition, conditionWarnings, flattenConditions } from '../conditions/condition.ts';
