@@ -4,13 +4,14 @@ import { decodeEvent } from '#domain/kernel/decider.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { type DirectoryNames, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import { findDisplayName, isAddress, isGroupAddress, listEntryIds } from '#domain/users/aliases.ts';
-import { entryKey, type ListEntry, unpackEntries } from '#domain/users/list-entry.ts';
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import {
   findGroupCycles,
   findGroupPaths,
   type GroupPath,
   withAncestorGroups,
 } from '#domain/users/nested-groups.ts';
+import { unpackEntries } from '#domain/users/packed-entries.ts';
 import { type UserList, type UserListEvent, userListDecider } from '#domain/users/user-list.ts';
 import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';

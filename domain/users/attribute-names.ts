@@ -72,7 +72,7 @@ const EXTRA_HEADINGS: Readonly<Record<string, readonly string[]>> = {
   costCenter: ['centredecoût', 'centredecoûts'],
 };
 
-/** `key` is a heading in lower case, without spaces and punctuation. */
+/** Searches only `EXTRA_HEADINGS`. `key` is a heading in lower case, without spaces and punctuation. */
 export const findAttributeByHeading = (key: string): string | null =>
   Object.keys(EXTRA_HEADINGS).find((name) => EXTRA_HEADINGS[name]?.includes(key)) ?? null;
 

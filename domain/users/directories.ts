@@ -19,11 +19,12 @@ import {
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { cloudDirectorySchema, cloudSource } from './cloud-directory.ts';
 
-// Live lookups: which addresses are looked up, how long results are cached, and what happens to a message while the
-// directory is unreachable. Pure.
-
 const PARTNERS_MAX = 200;
 
+/**
+ * Live lookups: which addresses are looked up, how long results are cached, and what happens to a message while the directory
+ * is unreachable.
+ */
 export const directoryLookupSchema = z.strictObject({
   /** External addresses and domains to look up, in addition to our own mail domains. No others are ever looked up. */
   partners: z

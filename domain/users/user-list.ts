@@ -5,7 +5,8 @@
  * Stream `people-list/<name>`, with the name in lower case. Lists neither grant nor remove seats.
  */
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
-import { type ListEntry, type PackedEntries, packEntries } from './list-entry.ts';
+import type { ListEntry } from './list-entry.ts';
+import { type PackedEntries, packEntries } from './packed-entries.ts';
 
 export const userListStream = (list: string): string => `people-list/${list.toLowerCase()}`;
 

@@ -1,4 +1,4 @@
-/** Finds and replaces email addresses and personal names in any text. */
+/** Finds and replaces email addresses and personal names in any text, including the strings within a JSON value. */
 
 import { addressKey, canonicalDomain, getDomain } from '#domain/formats/address/address.ts';
 import { compileRegExp, isRegExp, regExpProblem } from '#domain/formats/patterns/regexp-pattern.ts';

@@ -1,6 +1,6 @@
 /** Removes one person from a recorded import of a list. The other entries keep everything that rules can test. */
 import { isAddress } from '#domain/users/aliases.ts';
-import type { PackedEntries, PackedEntry } from '#domain/users/list-entry.ts';
+import type { PackedEntries, PackedEntry } from '#domain/users/packed-entries.ts';
 import type { DataSubject } from './data-subject.ts';
 
 export type ImportedPart = PackedEntries & {

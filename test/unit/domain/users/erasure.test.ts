@@ -6,7 +6,7 @@ import { nameVariants } from '#domain/users/erasure/mentions.ts';
 import { addressDigest, isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { redactList } from '#domain/users/erasure/redact-list.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import { packEntries, unpackEntries } from '#domain/users/list-entry.ts';
+import { packEntries, unpackEntries } from '#domain/users/packed-entries.ts';
 
 const ann = 'ann@xn--bcher-kva.example';
 const PSEUDONYM = 'erased-0123456789abcdef0123@erased.invalid';

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { diffList, entryKey, type ListEntry, packEntries, unpackEntries } from '#domain/users/list-entry.ts';
+import { diffList, entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { findGroupCycles, withAncestorGroups } from '#domain/users/nested-groups.ts';
+import { packEntries, unpackEntries } from '#domain/users/packed-entries.ts';
 import { seatLimitSetting, seatUsageWarning } from '#domain/users/seats.ts';
 import { type UserListEvent, userListDecider } from '#domain/users/user-list.ts';
 import { specification } from '../specification.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { idKey } from '#domain/users/aliases.ts';
-import { packEntries } from '#domain/users/list-entry.ts';
+import { packEntries } from '#domain/users/packed-entries.ts';
 import { userListDecider } from '#domain/users/user-list.ts';
 import { findEntitledKeys } from '#node/mail/pipeline/requests/entitled-keys.ts';
 import { findAliasOwner, userAddressVariants } from '#node/pki/keyring/user-names.ts';
