@@ -54,27 +54,38 @@ async function renderHelp(args: readonly string[]): Promise<string> {
   return command && !isImplicit ? commandHelp(name, command) : topicHelp(topic, commands);
 }
 
+/** Returns the exit code. */
+function printAndSucceed(text: string): number {
+  console.log(text);
+  return 0;
+}
+
+/** Returns the exit code. */
+function reportUsageError(...lines: string[]): number {
+  console.error(lines.join('\n'));
+  return 2;
+}
+
+const findHint = (input: string): string | null =>
+  COMMAND_HINTS.has(input) ? `\n${COMMAND_HINTS.get(input)}` : null;
+
 export async function runCommandLine(args: readonly string[]): Promise<number> {
   const [first = '--help', ...rest] = args;
-  const print = (text: string): number => {
-    console.log(text);
-    return 0;
-  };
   if (first === 'help')
-    return print(TOPICS.has(rest[0] ?? '') ? await renderHelp(rest) : await fullListing());
+    return printAndSucceed(TOPICS.has(rest[0] ?? '') ? await renderHelp(rest) : await fullListing());
   if ([first, ...rest].some((word) => word === '--help' || word === '-h'))
-    return print(await renderHelp(args));
-  if (['version', '--version', '-v'].includes(first)) return print(VERSION);
+    return printAndSucceed(await renderHelp(args));
+  if (['version', '--version', '-v'].includes(first)) return printAndSucceed(VERSION);
+  return dispatch(args);
+}
 
+/** Runs the command, or reports a usage error with a suggestion. Returns the exit code. */
+async function dispatch(args: readonly string[]): Promise<number> {
+  const [first = ''] = args;
   const { topic, commands, name, argv, isImplicit } = await resolveCommand(args);
   const { suggestName } = await import('./parse.ts');
-  const fail = (...lines: string[]): number => {
-    console.error(lines.join('\n'));
-    return 2;
-  };
-  const findHint = (input: string) => (COMMAND_HINTS.has(input) ? `\n${COMMAND_HINTS.get(input)}` : null);
   if (commands.size === 0)
-    return fail(
+    return reportUsageError(
       `sealgate: unknown command '${first}'${findHint(first) ?? suggestName(first, [...TOPICS.keys(), 'help', 'version'])}`,
       'See: sealgate --help',
     );
@@ -86,7 +97,7 @@ export async function runCommandLine(args: readonly string[]): Promise<number> {
   const formatHint = (): string =>
     word === undefined ? '' : (findHint(`${topic} ${word}`) ?? suggestName(word, subcommands));
   if (!command || (word !== undefined && !command.args))
-    return fail(
+    return reportUsageError(
       `sealgate ${topic}: ${word === undefined ? 'a command is required' : `unknown command '${word}'${formatHint()}`}`,
       `See: sealgate ${topic} --help`,
     );
@@ -95,6 +106,9 @@ export async function runCommandLine(args: readonly string[]): Promise<number> {
     return await runCommand(name, command, argv);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    return fail(`${error.message}${formatHint()}`, `Usage: sealgate ${formatUsage(name, command)}`);
+    return reportUsageError(
+      `${error.message}${formatHint()}`,
+      `Usage: sealgate ${formatUsage(name, command)}`,
+    );
   }
 }

@@ -3,6 +3,7 @@
 import { stringify } from 'yaml';
 import type { Input, Output } from '#node/admin/client/api.ts';
 import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
+import { omitUndefined } from '../core/values.ts';
 import { previewOptions } from './notices.ts';
 import { logoFile } from './pdf.ts';
 
@@ -15,8 +16,6 @@ function toBranding({ page: _, texts, logo, ...rest }: Output<'pdf.templates'>[n
   return { ...rest, logo: logo?.type ?? null, footer: Object.fromEntries(footers) };
 }
 
-const omitUndefined = <T extends object>(values: T): T =>
-  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as T;
 const emptyAsNull = (text: string | undefined): string | null | undefined => (text === '' ? null : text);
 
 export const commands: Commands = {

@@ -2,10 +2,11 @@
 
 import { writeFileSync } from 'node:fs';
 import { ISSUER_PROTOCOLS } from '#domain/pki/certificates/external-issuers.ts';
-import type { Output } from '#node/admin/client/api.ts';
+import type { Input, Output } from '#node/admin/client/api.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import {
   arg,
+  type CommandContext,
   type Commands,
   command,
   flag,
@@ -289,41 +290,15 @@ export const commands: Commands = {
       ),
       reason: reasonRequired('unless --dry-run is given'),
     },
-    async run({ api, print }, { passwordFile: password, caFile: trust, dryRun, reason, ...rest }) {
+    async run(context, { passwordFile: password, caFile: trust, dryRun, reason, ...rest }) {
+      const { api, print } = context;
       const { ordersPerMonth, whilePending, orderFor, autoRevoke, ...input } = rest;
       const policy = { ordersPerMonth, whilePending, orderFor, autoRevoke };
       const { domain, group, protocol, url } = input;
       const forecast = await api.issuers.forecast.query({
         connection: { domain, group, protocol, url, ...policy },
       });
-      if (dryRun && (protocol === 'est' || protocol === 'acme')) {
-        print(
-          forecast,
-          'nothing was tested, saved or ordered',
-          describeForecast(forecast, 'would'),
-          LATER_ORDERS_NOTE,
-        );
-        return true;
-      }
-      if (dryRun) {
-        const result = await api.issuers.test.mutate({ ...input, password, trust });
-        const { problem, choices } = result;
-        print(
-          { ...result, ...forecast },
-          problem === null
-            ? 'the CA responded; nothing was saved or ordered'
-            : `failed: ${printable(problem)}`,
-          choices.length > 0 &&
-            table(choices, {
-              option: (r) => `--${optionName(r.setting)}`,
-              value: (r) => r.id,
-              name: (r) => r.name,
-            }),
-          describeForecast(forecast, 'would'),
-          LATER_ORDERS_NOTE,
-        );
-        return problem === null;
-      }
+      if (dryRun) return testConnection(context, { ...input, password, trust }, forecast);
       await api.issuers.set.mutate({
         ...input,
         ...policy,
@@ -378,3 +353,30 @@ export const commands: Commands = {
     },
   }),
 };
+
+/** The dry run of `ca connect`. EST and ACME connections are not tested. */
+async function testConnection(
+  { api, print }: CommandContext,
+  connection: Input<'issuers.test'>,
+  forecast: Output<'issuers.forecast'>,
+): Promise<boolean> {
+  const forecastLines = [describeForecast(forecast, 'would'), LATER_ORDERS_NOTE];
+  if (connection.protocol === 'est' || connection.protocol === 'acme') {
+    print(forecast, 'nothing was tested, saved or ordered', forecastLines);
+    return true;
+  }
+  const result = await api.issuers.test.mutate(connection);
+  const { problem, choices } = result;
+  print(
+    { ...result, ...forecast },
+    problem === null ? 'the CA responded; nothing was saved or ordered' : `failed: ${printable(problem)}`,
+    choices.length > 0 &&
+      table(choices, {
+        option: (r) => `--${optionName(r.setting)}`,
+        value: (r) => r.id,
+        name: (r) => r.name,
+      }),
+    forecastLines,
+  );
+  return problem === null;
+}

@@ -59,54 +59,67 @@ export async function shareCertificate(
   const { api, layout, settings } = context;
   const isForName = (names: readonly string[] = []): boolean =>
     names.some((pattern) => coversName(pattern, name));
-  const hasOwn = ({ source, certificate }: Row): boolean =>
+  const hasOwnCertificate = ({ source, certificate }: Row): boolean =>
     (source === 'uploaded' || source === 'acme') && isForName(certificate?.names);
-  const all = (await api.serverCertificates.list.query()).rows.filter(({ server }) => server in LABELS);
-  // A proxy's certificate, and files that another program renews, stay as they are.
-  const rows = all.filter((row) => {
-    const section = settings[row.server];
-    const isProxied = section !== undefined && 'behindTls' in section && section.behindTls;
-    return row.mayShare && !isProxied && row.source !== 'files';
-  });
-  const ownFile = rows.filter(hasOwn).map(({ server }) => settings[server]?.tlsCertificate)[0];
+  const allRows = (await api.serverCertificates.list.query()).rows.filter(({ server }) => server in LABELS);
+  const rows = allRows.filter((row) => canShareCertificate(row, settings));
+  const ownFile = rows.filter(hasOwnCertificate).map(({ server }) => settings[server]?.tlsCertificate)[0];
   const pem = given ?? (ownFile === undefined ? null : readFileSync(ownFile, 'utf8'));
   const orders = given === null ? rows.map(({ server }) => readAcmeOrder(layout, server)) : [];
   const order = orders.find((candidate) => isForName(candidate?.names)) ?? null;
   for (const row of rows) {
     const { server } = row;
-    if (pem !== null)
-      await api.serverCertificates.upload.mutate({
-        server,
-        shared: true,
-        files: [toFile(pem)],
-        otherName: true,
-        reason,
-      });
-    // The key of an external account is not available for the other servers.
+    if (pem !== null) await uploadShared(context, server, pem, reason);
+    // With external account binding, only the server that placed the order has the account key.
     if (order && (!order.user || row.acme)) await orderShared(context, server, order, reason);
-    if (hasOwn(row)) await removeOwnCertificate(context, server, reason);
+    if (hasOwnCertificate(row)) await removeOwnCertificate(context, server, reason);
     else if (isForName(row.acme?.names))
       await api.serverCertificates.stopOrdering.mutate({ server, shared: false, reason });
   }
-  const lacking = pem === null && !order ? rows.filter(({ shared }) => !shared) : [];
-  const withFiles = all.filter(({ source }) => source === 'files');
+  const withoutCertificate = pem === null && !order ? rows.filter(({ shared }) => !shared) : [];
+  const withFiles = allRows.filter(({ source }) => source === 'files');
   return [
     order && `certificate      being ordered (${listLabels(rows)}); see: sealgate system certificates`,
     !order &&
       pem !== null &&
       rows.length > 0 &&
       `certificate      shared by all gateways (${listLabels(rows)})`,
-    lacking.map(({ server, source }) =>
-      source === 'own-ca'
-        ? `warning: browsers do not trust the built-in CA's certificate (${LABELS[server]})`
-        : `warning: there is no certificate for ${name} (${LABELS[server]}), so recipients cannot connect`,
-    ),
-    lacking.map(
-      ({ server }) => `to install one: sealgate system upload-certificate ${server} FILE… --shared`,
-    ),
-    withFiles.length > 0 &&
-      `warning: each gateway needs its own copy of the certificate files (${listLabels(withFiles)})`,
+    formatWarnings(name, withoutCertificate, withFiles),
   ];
+}
+
+const formatWarnings = (
+  name: string,
+  withoutCertificate: readonly Row[],
+  withFiles: readonly Row[],
+): Lines => [
+  withoutCertificate.map(({ server, source }) =>
+    source === 'own-ca'
+      ? `warning: browsers do not trust the built-in CA's certificate (${LABELS[server]})`
+      : `warning: there is no certificate for ${name} (${LABELS[server]}), so recipients cannot connect`,
+  ),
+  withoutCertificate.map(
+    ({ server }) => `to install one: sealgate system upload-certificate ${server} FILE… --shared`,
+  ),
+  withFiles.length > 0 &&
+    `warning: each gateway needs its own copy of the certificate files (${listLabels(withFiles)})`,
+];
+
+/** A proxy's certificate, and files that another program renews, stay as they are. */
+function canShareCertificate(row: Row, settings: CommandContext['settings']): boolean {
+  const section = settings[row.server];
+  const isProxied = section !== undefined && 'behindTls' in section && section.behindTls;
+  return row.mayShare && !isProxied && row.source !== 'files';
+}
+
+async function uploadShared({ api }: CommandContext, server: Row['server'], pem: string, reason: string) {
+  await api.serverCertificates.upload.mutate({
+    server,
+    shared: true,
+    files: [toFile(pem)],
+    otherName: true,
+    reason,
+  });
 }
 
 async function orderShared({ api }: CommandContext, server: Row['server'], order: AcmeOrder, reason: string) {

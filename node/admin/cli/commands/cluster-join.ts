@@ -73,10 +73,7 @@ export const joinCommand = command({
         isChoiceOpen,
         problems: start?.problems,
       },
-      `${node} is a member as ${role}: ${members.join(', ')}`,
-      !!movedTo && `the previous data of this gateway is kept in ${movedTo}`,
-      messages > 0 &&
-        `it has ${plural(messages, 'undelivered message')}: after the start it drops those that the cluster took over, and delivers the others`,
+      formatMembership(result),
       (plan?.draft.settings ?? settings).tryOut &&
         'warning: this gateway is in demo mode and delivers no mail: remove tryOut from sealgate.yaml',
       lines,
@@ -85,6 +82,13 @@ export const joinCommand = command({
     return !hasFailed && !start?.problems.length;
   },
 });
+
+const formatMembership = ({ node, role, members, movedTo, messages }: JoinResult): Lines => [
+  `${node} is a member as ${role}: ${members.join(', ')}`,
+  !!movedTo && `the previous data of this gateway is kept in ${movedTo}`,
+  messages > 0 &&
+    `it has ${plural(messages, 'undelivered message')}: after the start it drops those that the cluster took over, and delivers the others`,
+];
 
 async function join(options: JoinOptions): Promise<JoinResult> {
   const { joinCluster } = await import('#node/cluster/membership/join/join-cluster.ts');

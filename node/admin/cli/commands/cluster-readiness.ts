@@ -12,7 +12,7 @@ const STABLE_MS = 8000;
 const STALL_MS_MAX = 90_000;
 const TWO_HOLDERS_MS_MAX = 20_000;
 /** These notes and alerts prevent a drill, but are resolved by the operator's next steps and not by waiting. */
-const LATER_OBSTACLES = [
+const MANUAL_OBSTACLES = [
   'no-address',
   'route-failed',
   'no-smtp',
@@ -27,13 +27,13 @@ const LATER_OBSTACLES = [
 interface Readiness {
   /** Why the gateway is not ready. */
   readonly problems: string[];
-  /** What else prevents a drill. */
+  /** What prevents a drill until the operator has taken the next steps. */
   readonly laterProblems: string[];
 }
 
 const notReady = (...problems: string[]): Readiness => ({ problems, laterProblems: [] });
-const isLaterObstacle = ({ code, params }: DrillNote): boolean =>
-  LATER_OBSTACLES.includes(params.alert ?? code);
+const needsOperator = ({ code, params }: DrillNote): boolean =>
+  MANUAL_OBSTACLES.includes(params.alert ?? code);
 
 const VRRP_PROBLEM =
   'More than one gateway holds the service address, so VRRP does not pass between them. Allow IP protocol 112 in both directions.';
@@ -51,28 +51,30 @@ async function checkReadiness(api: Api): Promise<Readiness> {
     return notReady(`${unready.name} cannot take the service address. See: sealgate cluster address`);
   const { obstacles } = await api.drill.plan.query({ skip: [] });
   return {
-    problems: obstacles.filter((note) => !isLaterObstacle(note)).map(describeNote),
-    laterProblems: obstacles.filter(isLaterObstacle).map(describeNote),
+    problems: obstacles.filter((note) => !needsOperator(note)).map(describeNote),
+    laterProblems: obstacles.filter(needsOperator).map(describeNote),
   };
 }
 
+/** Resolves once the gateway has stayed ready for `STABLE_MS`, or its problems have stopped changing. */
 export async function awaitReadiness(api: Api): Promise<Readiness> {
-  const seen = new Set<string>();
-  let progressMs = performance.now();
-  let previous: string | null = null;
-  let sinceMs = progressMs;
+  const seenStates = new Set<string>();
+  let lastProgressAtMs = performance.now();
+  let previousState: string | null = null;
+  let unchangedSinceMs = lastProgressAtMs;
   for (; ; await sleep(POLL_MS)) {
     const readiness =
       (await checkReadiness(api).catch(nullIfFailed)) ??
       notReady('The gateway does not respond. See: journalctl -u sealgate');
     const state = readiness.problems.join();
     const nowMs = performance.now();
-    if (state !== previous) sinceMs = nowMs;
-    if (!seen.has(state)) progressMs = nowMs;
-    seen.add(state);
-    previous = state;
-    if (state === '' && nowMs - sinceMs >= STABLE_MS) return readiness;
-    if (state === VRRP_PROBLEM && nowMs - sinceMs >= TWO_HOLDERS_MS_MAX) return readiness;
-    if (state !== '' && nowMs - progressMs >= STALL_MS_MAX) return readiness;
+    if (state !== previousState) unchangedSinceMs = nowMs;
+    if (!seenStates.has(state)) lastProgressAtMs = nowMs;
+    seenStates.add(state);
+    previousState = state;
+    const isReady = state === '';
+    if (isReady && nowMs - unchangedSinceMs >= STABLE_MS) return readiness;
+    if (state === VRRP_PROBLEM && nowMs - unchangedSinceMs >= TWO_HOLDERS_MS_MAX) return readiness;
+    if (!isReady && nowMs - lastProgressAtMs >= STALL_MS_MAX) return readiness;
   }
 }

@@ -10,7 +10,7 @@ type Preview = Output<'settings.preview'>;
 type SharePlan = Output<'settings.sharePlan'>;
 
 const POLL_MS = 250;
-/** These limit only the time in which no process is starting. The supervisor decides whether a start has failed. */
+/** These timeouts do not run while a process is starting: the supervisor decides whether a start has failed. */
 const STALL_MS_MAX = 300_000;
 const GATEWAY_STALL_MS_MAX = 90_000;
 

@@ -6,6 +6,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { applicableScopes } from '#domain/admin/setup/shared-settings.ts';
 import { CommandFailed, isAccessDenied, noGatewayError } from '#node/admin/client/admin-client.ts';
+import type { Api, Output } from '#node/admin/client/api.ts';
 import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
 import { findPortClashes } from '#node/platform/config/listening-ports.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
@@ -275,21 +276,34 @@ async function changeSetting(
     );
     return outcome.kind !== 'put-back' && isEffective;
   }
-  const gateways = (await awaitGateways(api)).gateways.filter(({ name, site }) =>
-    applicableScopes({ node: name, site }).includes(scope),
-  );
+  const gateways = await awaitGatewaysInScope(api, scope);
   print(
     { difference, ...outcome, gateways },
     changes,
-    gateways.length === 0 && `recorded, but no member of the cluster matches ${describeScope(scope)} yet`,
-    gateways.map((gateway) => {
-      const override = overridden.find((item) => item.gateway === gateway.name);
-      return override && gateway.state === 'applied' ? describeOverride(override) : describeGateway(gateway);
-    }),
+    describeRollout(scope, gateways, overridden),
     await describeMissingPasswords(api, entry.name),
   );
   return isEffective && gateways.every(isSettled);
 }
+
+type Gateway = Output<'settings.compare'>['gateways'][number];
+
+async function awaitGatewaysInScope(api: Api, scope: string): Promise<Gateway[]> {
+  const { gateways } = await awaitGateways(api);
+  return gateways.filter(({ name, site }) => applicableScopes({ node: name, site }).includes(scope));
+}
+
+const describeRollout = (
+  scope: string,
+  gateways: readonly Gateway[],
+  overridden: Output<'settings.preview'>['overridden'],
+): Lines => [
+  gateways.length === 0 && `recorded, but no member of the cluster matches ${describeScope(scope)} yet`,
+  gateways.map((gateway) => {
+    const override = overridden.find((item) => item.gateway === gateway.name);
+    return override && gateway.state === 'applied' ? describeOverride(override) : describeGateway(gateway);
+  }),
+];
 
 const SET_PASSWORD = 'sealgate routes set-password DOMAIN --password-file FILE ("*" is the smart host)';
 
@@ -305,7 +319,7 @@ function adviseOnDifferences(differences: readonly { readonly name: string }[]):
 }
 
 /** A route may be added before its password. */
-async function describeMissingPasswords(api: CommandContext['api'], setting: string): Promise<Lines> {
+async function describeMissingPasswords(api: Api, setting: string): Promise<Lines> {
   if (setting !== 'send.routes') return null;
   // The change has been made, so it must be reported even if this call fails.
   const comparison = await api.settings.compare.query().catch(() => null);

@@ -15,6 +15,7 @@ import {
 import { checkOutputFolder, createArchiveOutput, type EntryResult } from '../archive/archive-output.ts';
 import { type ArchiveEntry, readArchive } from '../archive/read-archive.ts';
 import {
+  type CommandContext,
   type Commands,
   command,
   flag,
@@ -51,20 +52,10 @@ export const commands: Commands = {
       operator: GLOBAL_OPTIONS.operator,
       operatorPasswordFile: GLOBAL_OPTIONS.operatorPasswordFile,
     },
-    async run({ api, print }, { paths, custodians, domainKeys, out, mboxFormat, dryRun, reason }) {
-      for (const path of paths) statSync(path);
-      if (dryRun) {
-        const { digests, messages, problems, skipped } = scanArchive(paths, mboxFormat);
-        const input = inputDigest(digests);
-        print(
-          { messages, distinct: digests.size, input, problems, skipped },
-          singleLines(skipped),
-          singleLines(problems),
-          `${plural(messages, 'message')} (${digests.size} distinct)`,
-          `Input digest: ${input}`,
-        );
-        return problems.length === 0;
-      }
+    async run(context, { paths, custodians, domainKeys, out, mboxFormat, dryRun, reason }) {
+      const { api, print } = context;
+      for (const path of paths) statSync(path); // Fails at once if a path does not exist.
+      if (dryRun) return showScan(context, paths, mboxFormat);
       const request = {
         custodians: requireOption(custodians, 'custodians'),
         domainKeys,
@@ -99,6 +90,19 @@ export const commands: Commands = {
   }),
 };
 
+function showScan({ print }: CommandContext, paths: readonly string[], quoting: MboxQuoting): boolean {
+  const { digests, messages, problems, skipped } = scanArchive(paths, quoting);
+  const input = inputDigest(digests);
+  print(
+    { messages, distinct: digests.size, input, problems, skipped },
+    singleLines(skipped),
+    singleLines(problems),
+    `${plural(messages, 'message')} (${digests.size} distinct)`,
+    `Input digest: ${input}`,
+  );
+  return problems.length === 0;
+}
+
 function scanArchive(paths: readonly string[], quoting: MboxQuoting) {
   const digests = new Set<string>();
   const problems: string[] = [];
@@ -128,22 +132,24 @@ async function decryptAll(
   const missing = new Set(approved);
   let failure: string | null = null;
   for (const batch of toBatches(entries)) {
-    const messages = batch.flatMap((entry) => ('message' in entry ? [entry.message] : []));
-    for (const message of messages) missing.delete(messageDigest(message));
-    let results: EntryResult[] = [];
+    const remainingMessages = batch.flatMap((entry) => ('message' in entry ? [entry.message] : []));
+    for (const message of remainingMessages) missing.delete(messageDigest(message));
+    // The gateway may return results for only the first messages. The others are then sent again.
+    let pendingResults: EntryResult[] = [];
     for (const entry of batch) {
       if ('problem' in entry) {
         addResult(entry, toProblemResult(entry));
         continue;
       }
       try {
-        if (results.length === 0 && failure === null) results = await decryptBatch(api, jobId, messages);
+        if (pendingResults.length === 0 && failure === null)
+          pendingResults = await decryptBatch(api, jobId, remainingMessages);
       } catch (error) {
         if (!(error instanceof CommandFailed)) throw error;
         failure = error.message;
       }
-      messages.shift();
-      addResult(entry, results.shift() ?? { outcome: 'not-processed', notes: [], base64: null });
+      remainingMessages.shift();
+      addResult(entry, pendingResults.shift() ?? { outcome: 'not-processed', notes: [], base64: null });
     }
   }
   if (failure !== null || missing.size === 0) return failure;

@@ -49,9 +49,9 @@ const ERASE_TEXTS: StepTexts = {
   ],
 };
 
-async function runStep(
+async function confirmAndApply(
   { print }: CommandContext,
-  step: StepTexts,
+  texts: StepTexts,
   plan: readonly Row[],
   { dryRun, reason }: { dryRun: boolean; reason: string },
   apply: (keyIds: string[]) => Promise<readonly Row[]>,
@@ -62,7 +62,7 @@ async function runStep(
     print(
       rows,
       rows.length === 0
-        ? step.emptyText
+        ? texts.emptyText
         : [
             table(rows, {
               key: (r) => r.keyId,
@@ -76,10 +76,10 @@ async function runStep(
     );
     return rows.every(({ problem, isExempt }) => problem === null || isExempt);
   };
-  if (dryRun) return report(plan, step.planned, step.warning);
+  if (dryRun) return report(plan, texts.planned, texts.warning);
   requireOption(reason, 'reason');
-  if (readyKeyIds.length === 0) return report(plan, step.done, []);
-  if (process.stdin.isTTY) process.stderr.write(`${step.warning.join('\n')}\n`);
+  if (readyKeyIds.length === 0) return report(plan, texts.done, []);
+  if (process.stdin.isTTY) process.stderr.write(`${texts.warning.join('\n')}\n`);
   if (!(await confirm(`Continue with ${plural(readyKeyIds.length, 'key')}?`))) return false;
   const results: Row[] = [];
   for (let start = 0; start < readyKeyIds.length; start += KEY_BATCH_SIZE) {
@@ -91,7 +91,7 @@ async function runStep(
     });
     results.push(...rows);
   }
-  return report([...results, ...plan.filter(({ problem }) => problem !== null)], step.done, step.followUp);
+  return report([...results, ...plan.filter(({ problem }) => problem !== null)], texts.done, texts.followUp);
 }
 
 export const importCommand = command({
@@ -102,7 +102,7 @@ export const importCommand = command({
   async run(context, { select, ...options }) {
     const { api } = context;
     const plan = await api.residentKeys.plan.query({ step: 'import', select });
-    return runStep(context, IMPORT_TEXTS, plan, options, (keyIds) =>
+    return confirmAndApply(context, IMPORT_TEXTS, plan, options, (keyIds) =>
       api.residentKeys.importKeys.mutate({ keyIds, reason: options.reason }),
     );
   },
@@ -116,7 +116,7 @@ export const eraseCopiesCommand = command({
   async run(context, { select, force, ...options }) {
     const { api } = context;
     const plan = await api.residentKeys.plan.query({ step: 'erase', select, force });
-    return runStep(context, ERASE_TEXTS, plan, options, (keyIds) =>
+    return confirmAndApply(context, ERASE_TEXTS, plan, options, (keyIds) =>
       api.residentKeys.eraseCopies.mutate({ keyIds, force, reason: options.reason }),
     );
   },

@@ -50,7 +50,7 @@ function mergeInterface(
   };
 }
 
-const finishCommand = (procedure: 'keep' | 'undo', summary: string, successMessage: string) =>
+const endTrialCommand = (procedure: 'keep' | 'undo', summary: string, successMessage: string) =>
   command({
     summary,
     options: { reason: optionalReason },
@@ -122,8 +122,8 @@ export const commands: Commands = {
     },
   }),
 
-  'network confirm': finishCommand('keep', 'Keep the change that is being tried', 'confirmed'),
-  'network rollback': finishCommand(
+  'network confirm': endTrialCommand('keep', 'Keep the change that is being tried', 'confirmed'),
+  'network rollback': endTrialCommand(
     'undo',
     'Roll back the change that is being tried',
     'it is rolled back in a moment',

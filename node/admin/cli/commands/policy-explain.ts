@@ -9,7 +9,7 @@ import { formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
-import { command, flag, option, requireOption, UsageError } from '../core/command.ts';
+import { command, flag, option, requireOption, UsageError, type Values } from '../core/command.ts';
 import { indent, type Lines, printable } from '../core/output.ts';
 import { decimal, omitUndefined, serverValidated, valueType } from '../core/values.ts';
 
@@ -67,23 +67,7 @@ export const explainCommand = command({
     if (message === undefined) {
       requireOption(sender, 'sender');
       requireOption(recipient, 'recipient');
-      const { subject = '', size = 10_000, encrypted, signed, calendar, attachment, header } = input;
-      const fields = Object.entries(
-        omitUndefined({ Importance: input.priority, Sensitivity: input.sensitivity }),
-      );
-      const sampleMessage = {
-        ...session,
-        sender,
-        recipients,
-        subject,
-        text: input.text,
-        sizeBytes: size,
-        encrypted,
-        signed,
-        calendar,
-        headers: [...fields.map(([name, value]) => ({ name, value })), ...(header ? [header] : [])],
-        attachments: attachment === undefined ? [] : [{ name: attachment, type: '' }],
-      };
+      const sampleMessage = { ...session, sender, recipients, ...describeContent(input) };
       const decisions = await api.policy.explain.mutate({ organisation, book: ruleSet, mail: sampleMessage });
       return print(decisions, decisions.map(formatDecision));
     }
@@ -99,6 +83,23 @@ export const explainCommand = command({
     print(decisions, decisions.map(formatDecision));
   },
 });
+
+function describeContent(input: Values<typeof contentOptions>) {
+  const { subject = '', text, size = 10_000, encrypted, signed, calendar, attachment, header } = input;
+  const fields = Object.entries(
+    omitUndefined({ Importance: input.priority, Sensitivity: input.sensitivity }),
+  );
+  return {
+    subject,
+    text,
+    sizeBytes: size,
+    encrypted,
+    signed,
+    calendar,
+    headers: [...fields.map(([name, value]) => ({ name, value })), ...(header ? [header] : [])],
+    attachments: attachment === undefined ? [] : [{ name: attachment, type: '' }],
+  };
+}
 
 type Decision = Output<'policy.explain'>[number];
 

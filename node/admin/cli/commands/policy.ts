@@ -96,10 +96,10 @@ export const commands: Commands = {
       if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);
       const result = await api.policy.checkSource.mutate({ source });
       const { book, problems, doubts: warnings } = result;
-      const findings = [...problems, ...warnings].map((problem) => formatProblem(file, problem));
+      const problemLines = [...problems, ...warnings].map((problem) => formatProblem(file, problem));
       // A condition that can never match does not prevent saving, but it fails a dry run. The order of rules may be intended.
       if (problems.length > 0 || (dryRun && !warnings.every(isWeakeningWarning))) {
-        print(result, findings);
+        print(result, problemLines);
         return false;
       }
       const { version } = await api.policy.state.query({ organisation });
@@ -109,7 +109,7 @@ export const commands: Commands = {
       print(
         { saved: !dryRun, gaps, doubts: warnings, findings: check.findings },
         dryRun ? 'valid' : 'saved as draft',
-        findings,
+        problemLines,
         gaps.map(describeGap),
         book && lacksConversationRule(book) && CONVERSATION_WARNING,
         check.lines,

@@ -112,6 +112,33 @@ async function listLocalQueue({ api, print }: CommandContext, all: boolean): Pro
   await noteMessagesElsewhere(api.queue.queuedEverywhere.query({ limit: 1 }));
 }
 
+async function listQueueByDomain(
+  context: CommandContext,
+  filters: Input<'queue.queuedEverywhere'>,
+): Promise<void> {
+  const { api } = context;
+  const {
+    domains,
+    hasMoreDomains,
+    silent: unreachableGateways,
+  } = await api.queue.queuedEverywhere.query({
+    ...filters,
+    limit: 1,
+  });
+  const lines = table(domains, {
+    domain: (d) => d.domain,
+    messages: (d) => d.mails,
+    'on hold': (d) => d.stopped,
+    oldest: (d) => formatTime(d.oldestMs),
+    'last reply': (d) => d.lastAnswer,
+  });
+  const notes = flatten([
+    hasMoreDomains && 'showing the domains with the most messages; use --domain for others',
+    unreachableGateways.map(describeUnreachable),
+  ]);
+  printRows(context, domains, lines, notes);
+}
+
 const SKIP_REASONS: Readonly<Record<string, string>> = {
   'too-late': 'left the queue before the command took effect',
   'in-progress': 'a delivery attempt is in progress; the command applies unless that attempt succeeds',
@@ -258,26 +285,7 @@ export const commands: Commands = {
       if (input.byDomain) {
         if (input.sort || input.descending)
           throw new UsageError('--by-domain always sorts by the number of messages');
-        const {
-          domains,
-          hasMoreDomains,
-          silent: unreachableGateways,
-        } = await api.queue.queuedEverywhere.query({
-          ...filters,
-          limit: 1,
-        });
-        const lines = table(domains, {
-          domain: (d) => d.domain,
-          messages: (d) => d.mails,
-          'on hold': (d) => d.stopped,
-          oldest: (d) => formatTime(d.oldestMs),
-          'last reply': (d) => d.lastAnswer,
-        });
-        const notes = flatten([
-          hasMoreDomains && 'showing the domains with the most messages; use --domain for others',
-          unreachableGateways.map(describeUnreachable),
-        ]);
-        printRows(context, domains, lines, notes);
+        await listQueueByDomain(context, filters);
         return noteOthers();
       }
       const order = sortOrder(input);

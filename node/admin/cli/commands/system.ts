@@ -67,6 +67,31 @@ function formatInstalled(
   ];
 }
 
+const NO_CERTIFICATE = { source: 'none', certificate: null, acme: null } as const;
+
+/** One row for each shared, local and host certificate. */
+function formatCertificateTable(list: Output<'serverCertificates.list'>): Lines {
+  const rows = [
+    ...list.rows.flatMap(({ server, shared, ...local }) => [
+      ...(shared ? [{ server, scope: 'shared', ...shared }] : []),
+      ...(shared?.certificate && local.source === 'none' ? [] : [{ server, scope: 'local', ...local }]),
+    ]),
+    ...list.hosts.map(({ server, host, shared }) => ({
+      server,
+      scope: host,
+      ...(shared ?? NO_CERTIFICATE),
+    })),
+  ];
+  return table(rows, {
+    server: (r) => r.server,
+    source: (r) => r.source,
+    names: (r) => r.certificate?.names.join(', '),
+    expires: (r) => formatTime(r.certificate?.notAfterMs),
+    issuer: (r) => r.certificate?.issuer,
+    scope: (r) => r.scope,
+  });
+}
+
 const powerCommand = (action: Input<'system.power'>['action'], summary: string, successMessage: string) =>
   command({
     summary,
@@ -149,31 +174,12 @@ export const commands: Commands = {
     summary: "List the shared TLS server certificates and this gateway's own",
     async run({ api, print }) {
       const list = await api.serverCertificates.list.query();
-      const noLocalCertificate = { source: 'none', certificate: null, acme: null } as const;
-      const rows = [...list.rows, ...list.hosts.map((row) => ({ ...row, ...noLocalCertificate }))];
+      const rows = [...list.rows, ...list.hosts.map((row) => ({ ...row, ...NO_CERTIFICATE }))];
       const rowLabel = (row: (typeof rows)[number]): string =>
         `${row.server}/${'host' in row ? row.host : 'shared'}`;
-      const lines = [
-        ...list.rows.flatMap(({ server, shared, ...local }) => [
-          ...(shared ? [{ server, scope: 'shared', ...shared }] : []),
-          ...(shared?.certificate && local.source === 'none' ? [] : [{ server, scope: 'local', ...local }]),
-        ]),
-        ...list.hosts.map(({ server, host, shared }) => ({
-          server,
-          scope: host,
-          ...(shared ?? noLocalCertificate),
-        })),
-      ];
       print(
         rows,
-        table(lines, {
-          server: (r) => r.server,
-          source: (r) => r.source,
-          names: (r) => r.certificate?.names.join(', '),
-          expires: (r) => formatTime(r.certificate?.notAfterMs),
-          issuer: (r) => r.certificate?.issuer,
-          scope: (r) => r.scope,
-        }),
+        formatCertificateTable(list),
         rows.map(({ server, acme, shared }, i) => [
           formatOrder(server, acme),
           formatOrder(rowLabel(rows[i]!), shared?.acme),

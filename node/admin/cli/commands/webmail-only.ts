@@ -129,7 +129,7 @@ function listGatewayFolders(layout: Layout): string[] {
     .filter((path) => !preserved.includes(path));
 }
 
-/** A built-in server belongs to the gateway, as in demo mode. One that has been given a token since then does not. */
+/** Whether the webmail data belongs to the gateway, as in demo mode. It no longer does once a pairing token has been issued. */
 function hasBuiltInServer(layout: Layout): boolean {
   const offer = readPairingOffer(layout);
   return offer !== null && openPairing(layout.webmail, Date.now).isRedeemable(offer.secret);

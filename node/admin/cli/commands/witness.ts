@@ -9,6 +9,7 @@ import { isWitness, readClusterFile } from '#node/cluster/membership/cluster-fil
 import { findEtcdPid, lastEtcdLogLine } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { joinWitness, WITNESS_CERTIFICATES } from '#node/cluster/membership/join/join-witness.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { type Commands, command, flag } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
 import { assertRootOwnedProgram } from '../core/guard-root.ts';
@@ -49,11 +50,7 @@ export const commands: Commands = {
           'This data directory does not belong to a witness: sealgate witness join, or sealgate start',
         );
       assertRootOwnedProgram(settings, settings.cluster.etcd.binary);
-      const expiresAtMs = certificatesExpireAtMs(layout.cluster, WITNESS_CERTIFICATES) ?? 0;
-      if (expiresAtMs - Date.now() < EXPIRY_WARNING_MS)
-        console.error(
-          `the certificates of this witness expire ${formatTime(expiresAtMs)}; renew them: sealgate cluster token --role witness, then sealgate witness join here`,
-        );
+      warnIfCertificatesExpireSoon(layout);
       const folder = etcdFolder(layout, file.generation);
       const report = createProgressReporter();
       for (;;) {
@@ -78,3 +75,11 @@ export const commands: Commands = {
     },
   }),
 };
+
+function warnIfCertificatesExpireSoon(layout: Layout): void {
+  const expiresAtMs = certificatesExpireAtMs(layout.cluster, WITNESS_CERTIFICATES) ?? 0;
+  if (expiresAtMs - Date.now() < EXPIRY_WARNING_MS)
+    console.error(
+      `the certificates of this witness expire ${formatTime(expiresAtMs)}; renew them: sealgate cluster token --role witness, then sealgate witness join here`,
+    );
+}
