@@ -1,4 +1,4 @@
-/** Compares two values, with one line for each difference. */
+/** Compares and merges the values of a `sealgate apply` file. A comparison yields one line for each difference. */
 
 const VALUE_CHARS_MAX = 300; // Logos are long Base64 strings.
 
@@ -23,44 +23,55 @@ function formatValue(value: unknown): string {
     : text;
 }
 
+const formatPrefix = (path: readonly string[]): string => (path.length === 0 ? '' : `${path.join('.')}: `);
+
 export function diff(before: unknown, after: unknown, path: readonly string[] = []): string[] {
-  const prefix = path.length === 0 ? '' : `${path.join('.')}: `;
+  if (isMapping(before) && isMapping(after)) return diffFields(before, after, path);
+  if (Array.isArray(before) && Array.isArray(after)) return diffLists(before, after, path);
+  return diffAsWhole(before, after, path);
+}
+
+function diffFields(before: Mapping, after: Mapping, path: readonly string[]): string[] {
   const getField = (mapping: Mapping, key: string) =>
     Object.hasOwn(mapping, key) ? mapping[key] : undefined;
-  const diffFields = (from: Mapping, to: Mapping): string[] =>
-    [...new Set([...Object.keys(to), ...Object.keys(from)])].flatMap((key) =>
-      diff(getField(from, key), getField(to, key), [...path, key]),
-    );
-  if (isMapping(before) && isMapping(after)) return diffFields(before, after);
-  if (Array.isArray(before) && Array.isArray(after)) {
-    const oldNames = entryNames(before);
-    const newNames = entryNames(after);
-    if (oldNames && newNames) {
-      const byName = (names: string[], list: unknown[]) =>
-        Object.fromEntries(names.map((name, i) => [name, list[i]]));
-      const commonNames = oldNames.filter((name) => newNames.includes(name));
-      const isAppended = commonNames.every((name, i) => newNames[i] === name);
-      const order = isAppended ? [] : [`~ ${prefix}in the order ${newNames.join(', ')}`];
-      return [...diffFields(byName(oldNames, before), byName(newNames, after)), ...order];
-    }
-    if (before.some(isMapping) || after.some(isMapping)) return diffFields({ ...before }, { ...after });
-    // One line per entry, so that truncating a long list of addresses cannot hide an added one.
-    const diffEntries = (sign: string, list: unknown[], otherList: unknown[]): string[] => {
-      const otherEntries = new Set(otherList.map((entry) => JSON.stringify(entry)));
-      return list
-        .filter((entry) => !otherEntries.has(JSON.stringify(entry)))
-        .map((entry) => `${sign} ${prefix}${formatValue(entry)}`);
-    };
-    const lines = [...diffEntries('+', after, before), ...diffEntries('-', before, after)];
-    if (lines.length > 0) return lines;
+  return [...new Set([...Object.keys(after), ...Object.keys(before)])].flatMap((key) =>
+    diff(getField(before, key), getField(after, key), [...path, key]),
+  );
+}
+
+function diffLists(before: unknown[], after: unknown[], path: readonly string[]): string[] {
+  const prefix = formatPrefix(path);
+  const oldNames = entryNames(before);
+  const newNames = entryNames(after);
+  if (oldNames && newNames) {
+    const byName = (names: string[], list: unknown[]) =>
+      Object.fromEntries(names.map((name, i) => [name, list[i]]));
+    const commonNames = oldNames.filter((name) => newNames.includes(name));
+    const isAppended = commonNames.every((name, i) => newNames[i] === name);
+    const order = isAppended ? [] : [`~ ${prefix}in the order ${newNames.join(', ')}`];
+    return [...diffFields(byName(oldNames, before), byName(newNames, after), path), ...order];
   }
+  if (before.some(isMapping) || after.some(isMapping))
+    return diffFields(Object.fromEntries(before.entries()), Object.fromEntries(after.entries()), path);
+  // One line per entry, so that truncating a long list of addresses cannot hide an added one.
+  const lines = [
+    ...entriesNotIn(after, before).map((entry) => `+ ${prefix}${formatValue(entry)}`),
+    ...entriesNotIn(before, after).map((entry) => `- ${prefix}${formatValue(entry)}`),
+  ];
+  return lines.length > 0 ? lines : diffAsWhole(before, after, path);
+}
+
+function entriesNotIn(list: readonly unknown[], otherList: readonly unknown[]): unknown[] {
+  const otherEntries = new Set(otherList.map((entry) => JSON.stringify(entry)));
+  return list.filter((entry) => !otherEntries.has(JSON.stringify(entry)));
+}
+
+function diffAsWhole(before: unknown, after: unknown, path: readonly string[]): string[] {
+  const prefix = formatPrefix(path);
   if (JSON.stringify(before) === JSON.stringify(after)) return [];
   if (before === undefined) return [`+ ${prefix}${formatValue(after)}`];
-  return [
-    after === undefined
-      ? `- ${prefix}${formatValue(before)}`
-      : `~ ${prefix}${formatValue(before)} → ${formatValue(after)}`,
-  ];
+  if (after === undefined) return [`- ${prefix}${formatValue(before)}`];
+  return [`~ ${prefix}${formatValue(before)} → ${formatValue(after)}`];
 }
 
 /** Deep merge. A list is replaced as a whole. */

@@ -47,7 +47,7 @@ const FILE_HEADER = `# For: sealgate apply FILE
 `;
 
 export interface Plan {
-  /** Each begins with the file and line. If there are any, there are no steps. */
+  /** Each problem begins with the file and line. A plan with problems has no steps. */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
   /** In execution order. `location` is the file and line. */

@@ -32,12 +32,18 @@ const subPath = (path: Path, dotted: string): Path => [...path, ...dotted.split(
 const fetchPolicyState = (api: Api, organisation?: string) => api.policy.state.query({ organisation });
 const listOrganisations = (api: Api) => api.organisations.list.query();
 
+interface RuleSetTarget {
+  /** Undefined for the common rule set. */
+  readonly organisation: string | undefined;
+  /** The file adds this organisation, so the gateway does not know it yet. */
+  readonly isNew: boolean;
+}
+
 /** The warnings of `policy publish`, for the settings that the file's earlier sections will have made. */
 async function fetchConfigurationWarnings(
   { api, plannedState }: PlanContext,
   ruleSet: RuleSet,
-  organisation: string | undefined,
-  isNew: boolean,
+  { organisation, isNew }: RuleSetTarget,
 ): Promise<string[]> {
   const organisations = await listOrganisations(api);
   const hasOwnRules = (name: string): boolean =>
@@ -55,6 +61,35 @@ async function fetchConfigurationWarnings(
     ...(lacksConversationRule(ruleSet) ? [CONVERSATION_WARNING] : []),
     ...findings.map(({ sentence }) => sentence),
   ];
+}
+
+async function checkRoutes(
+  context: PlanContext,
+  path: Path,
+  ruleSet: RuleSet,
+  { organisation, isNew }: RuleSetTarget,
+): Promise<void> {
+  const { api } = context;
+  const routes = referencedRoutes(ruleSet);
+  const names = routes.length === 0 ? [] : await api.policy.routes.query(isNew ? {} : { organisation });
+  const report = isNew ? context.warn : context.reportProblem;
+  for (const { rule, via } of routes.filter(({ via }) => !names.includes(via)))
+    report(path, `the rule '${rule}' uses the unknown route '${via}'`);
+}
+
+async function reportWarnings(
+  context: PlanContext,
+  path: Path,
+  ruleSet: RuleSet,
+  target: RuleSetTarget,
+): Promise<void> {
+  const { api } = context;
+  // Only the gateway can check user groups and attributes.
+  const { doubts: sourceWarnings } = await api.policy.checkSource.mutate({ source: JSON.stringify(ruleSet) });
+  for (const warning of sourceWarnings) context.warn(subPath(path, warning.path), warning.message);
+  for (const gap of coverageGaps(ruleSet)) context.warn(path, describeGap(gap));
+  for (const warning of await fetchConfigurationWarnings(context, ruleSet, target))
+    context.warn(path, warning);
 }
 
 async function planRules(
@@ -86,17 +121,9 @@ async function planRules(
       path,
       `${draft.by} has saved another draft: publish it, or run sealgate policy discard`,
     );
-  const routes = referencedRoutes(ruleSet);
-  const names = routes.length === 0 ? [] : await api.policy.routes.query(isNew ? {} : { organisation });
-  const report = isNew ? context.warn : context.reportProblem;
-  for (const { rule, via } of routes.filter(({ via }) => !names.includes(via)))
-    report(path, `the rule '${rule}' uses the unknown route '${via}'`);
-  // Only the gateway can check user groups and attributes.
-  const { doubts: sourceWarnings } = await api.policy.checkSource.mutate({ source: JSON.stringify(ruleSet) });
-  for (const warning of sourceWarnings) context.warn(subPath(path, warning.path), warning.message);
-  for (const gap of coverageGaps(ruleSet)) context.warn(path, describeGap(gap));
-  for (const warning of await fetchConfigurationWarnings(context, ruleSet, organisation, isNew))
-    context.warn(path, warning);
+  const target = { organisation, isNew };
+  await checkRoutes(context, path, ruleSet, target);
+  await reportWarnings(context, path, ruleSet, target);
   const run = async (reason: string): Promise<void> => {
     const { version } = state ?? (await fetchPolicyState(api, organisation));
     // An existing draft may await four-eyes approval, which is tied to its version.

@@ -1,5 +1,5 @@
 /**
- * Key servers and time-stamp servers in the `sealgate apply` file.
+ * Key servers, the SMS provider and time-stamp servers in the `sealgate apply` file.
  *
  * Passwords are kept in separate files. The gateway never returns one, so they cannot be compared: a password is read only for a user
  * who is new on that server.
@@ -34,9 +34,16 @@ import {
 
 const fetchKeySearch = async (api: Api): Promise<KeySearch> => (await api.keySearch.state.query()).search;
 
-/** Converts the sources to the gateway's schema, in which an empty password means the stored one. */
-function extractPasswordFiles(context: PlanContext, input: unknown, files: Map<number, unknown>): unknown {
-  if (!isMapping(input) || !Array.isArray(input.sources)) return input;
+/**
+ * Converts the sources to the gateway's schema, in which an empty password means the stored one. `files` has the
+ * `passwordFile` of each source, by index.
+ */
+function extractPasswordFiles(
+  context: PlanContext,
+  input: unknown,
+): { value: unknown; files: ReadonlyMap<number, unknown> } {
+  const files = new Map<number, unknown>();
+  if (!isMapping(input) || !Array.isArray(input.sources)) return { value: input, files };
   const sources = input.sources.map((source: unknown, index) => {
     if (!isMapping(source) || !isMapping(source.user)) return source;
     const { passwordFile, ...user } = source.user;
@@ -48,7 +55,7 @@ function extractPasswordFiles(context: PlanContext, input: unknown, files: Map<n
     files.set(index, passwordFile);
     return { ...source, user: { ...user, password: '' } };
   });
-  return { ...input, sources };
+  return { value: { ...input, sources }, files };
 }
 
 export const keyServersSection: Section = {
@@ -64,8 +71,8 @@ export const keyServersSection: Section = {
     const { api } = context;
     const path = ['keyServers'];
     const current = await fetchKeySearch(api);
-    const files = new Map<number, unknown>();
-    const merged = merge(current, extractPasswordFiles(context, input, files));
+    const { value, files } = extractPasswordFiles(context, input);
+    const merged = merge(current, value);
     const desired = validate(context, path, keySearchSchema, merged);
     const lines = desired ? diff(current, desired) : [];
     if (!desired || lines.length === 0) return [];

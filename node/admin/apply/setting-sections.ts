@@ -37,13 +37,16 @@ interface Setting<Value> {
   readonly name: string;
   readonly schema: z.ZodType<Value>;
   fetchCurrent(api: Api): Promise<Value>;
+  /** Makes the new value known to the sections that are planned later. */
+  updatePlannedState?(value: Value, context: PlanContext): void;
   /** Repeats the gateway's validation that goes beyond the schema. */
   check?(value: Value, context: PlanContext, path: Path): void | Promise<void>;
   set(api: Api, value: Value, reason: string): Promise<unknown>;
 }
 
 /** Fields that the file omits keep their values. */
-function settingSection<Value>({ name, schema, fetchCurrent, check, set }: Setting<Value>): Section {
+function settingSection<Value>(setting: Setting<Value>): Section {
+  const { name, schema, fetchCurrent, updatePlannedState, check, set } = setting;
   return {
     name,
     fetchCurrent,
@@ -53,6 +56,7 @@ function settingSection<Value>({ name, schema, fetchCurrent, check, set }: Setti
       if (after === undefined) return [];
       const lines = diff(before, after);
       if (lines.length === 0) return [];
+      updatePlannedState?.(after, context);
       await check?.(after, context, [name]);
       return [{ sign: '~', path: [name], lines, run: (reason) => set(context.api, after, reason) }];
     },
@@ -134,7 +138,7 @@ const domainKeyDiscovery = declaredSettingSection(discoverySetting, {
 
 const webmailPolicy = declaredSettingSection(webmailPolicySetting, {
   fetchCurrent: (api) => api.webmail.policy.query(),
-  check({ url }, { plannedState }) {
+  updatePlannedState({ url }, { plannedState }) {
     plannedState.webmailUrl = url;
   },
 });
@@ -142,8 +146,10 @@ const webmailPolicy = declaredSettingSection(webmailPolicySetting, {
 const pdfPolicy = declaredSettingSection(pdfPolicySetting, {
   schema: pdfPolicySchema.transform(omitUnusedSettings),
   fetchCurrent: async (api) => (await api.pdf.policy.query()).policy,
+  updatePlannedState(policy, { plannedState }) {
+    plannedState.pdf = policy;
+  },
   check(policy, context, path) {
-    context.plannedState.pdf = policy;
     const hasWebmail = context.plannedState.webmailUrl !== null;
     const command = { value: policy, hasWebmail, at: 0 };
     const decision = pdfPolicySetting.decide(command, pdfPolicySetting.initialState);

@@ -56,7 +56,7 @@ export class TimeStampVerifier {
   verifyEvent(event: StoredEvent, clusterId: string): string | null {
     this.#hashSlot(Number(event.position)).set(event.hash);
     return event.stream === STAMPS_STREAM && event.kind === 'CheckpointStamped'
-      ? this.#check(event, clusterId)
+      ? this.#verifyStamp(event, clusterId)
       : null;
   }
 
@@ -70,7 +70,7 @@ export class TimeStampVerifier {
     };
   }
 
-  #check(event: StoredEvent, clusterId: string): string | null {
+  #verifyStamp(event: StoredEvent, clusterId: string): string | null {
     const payload = payloadSchema.safeParse(
       parseJsonOrNull(Buffer.from(event.payload).toString('utf8')),
     ).data;

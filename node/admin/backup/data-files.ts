@@ -34,7 +34,7 @@ export const mailFolders = (layout: Layout): string[] => [
 export const shadowFolders = ({ shadow }: Layout): string[] =>
   readEntries(shadow).flatMap((entry) => (entry.isDirectory() ? [join(shadow, entry.name)] : []));
 
-/** Includes a database that is being replaced, under its usual name. */
+/** A database that is being replaced (`name.new`) is listed under its usual name. */
 export function listSubfolders(folder: string): string[] {
   const names = readEntries(folder).flatMap((entry) =>
     entry.isFile() ? [] : entry.name.replace(TRANSIENT_NAME, ''),
@@ -42,7 +42,7 @@ export function listSubfolders(folder: string): string[] {
   return [...new Set(names)].map((name) => join(folder, name));
 }
 
-/** The journals come last, so that they have every line that their readers have not reached. */
+/** The journals are copied after the indexes built from them, so that they contain every line that an index has not read yet. */
 const historyFolders = (layout: Layout): string[] => [
   layout.traceIndex,
   layout.reportCounts,

@@ -7,7 +7,7 @@
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { parseDocument } from 'yaml';
+import { type Document, parseDocument } from 'yaml';
 import { ENTRY, type Manifest } from '#node/admin/backup/format/manifest.ts';
 import { readSettingsText } from '#node/platform/config/load-settings.ts';
 import { normaliseYaml } from '#node/platform/config/read-yaml.ts';
@@ -32,12 +32,7 @@ export function restoreSettings(
   const folder = dirname(settingsFile);
   mkdirSync(folder, { recursive: true });
   const { text } = readSettingsText(backedUpFile, ENTRY.settings);
-  // Expand YAML anchors, so that a single setting can be changed wherever its value came from.
-  const originalDocument = parseDocument(normaliseYaml(text));
-  const hasAnchors = /(^|\s)\*[\w-]+\s*($|[,\]}#])/m.test(text);
-  const document = hasAnchors
-    ? parseDocument(JSON.stringify(originalDocument.toJS(), null, 2))
-    : originalDocument;
+  const document = parseWithoutAnchors(text);
   const changed: { entry: string; path: string }[] = [];
   const setPath = (entry: readonly (string | number)[], path: string): void => {
     document.setIn(entry, path);
@@ -63,6 +58,13 @@ export function restoreSettings(
   if (before) writeDurable(before, readFileSync(settingsFile));
   writeDurable(settingsFile, changed.length > 0 ? document.toString() : readFileSync(backedUpFile));
   return { file: settingsFile, before, changed };
+}
+
+/** Expands YAML anchors, so that a single setting can be changed wherever its value came from. */
+function parseWithoutAnchors(text: string): Document {
+  const document = parseDocument(normaliseYaml(text));
+  const hasAnchors = /(^|\s)\*[\w-]+\s*($|[,\]}#])/m.test(text);
+  return hasAnchors ? parseDocument(JSON.stringify(document.toJS(), null, 2)) : document;
 }
 
 function hasContent(path: string, bytes: Buffer): boolean {

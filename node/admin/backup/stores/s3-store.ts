@@ -1,8 +1,8 @@
 /**
  * Stores backups in S3-compatible storage, with the bucket in the path or, for Amazon, in the host name.
  *
- * Each request is signed (Signature Version 4) with the
- * digest of its body. A backup larger than one part uses a multipart upload, with one part in memory at a time.
+ * Each request is signed (Signature Version 4) with the digest of its body. A backup larger than one part uses a multipart
+ * upload, with one part in memory at a time.
  *
  * Only the status and error code of the store's responses are ever reported. Redirects are not followed.
  */
@@ -38,40 +38,6 @@ const FORBIDDEN_RANGES = parseAllowedRanges([
   '168.63.129.16',
 ]);
 
-export interface S3Connection extends HttpSettings {
-  /** Private ranges in which the store may be located, in the format of `fetch.allowPrivate`. */
-  readonly allowPrivate: readonly string[];
-  /** CA certificates in PEM to trust instead of the built-in ones. */
-  readonly trust?: string | undefined;
-}
-
-export interface SignedRequest {
-  readonly url: URL;
-  readonly method: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: Buffer | undefined;
-  readonly signal: AbortSignal;
-}
-
-export function isAllowedStoreAddress(address: string, allowPrivate: readonly string[]): boolean {
-  const [plainAddress = ''] = address.split('%'); // Strip the zone identifier.
-  return (
-    isAllowedAddress(plainAddress, parseAllowedRanges(allowPrivate)) &&
-    !FORBIDDEN_RANGES?.check(plainAddress, plainAddress.includes(':') ? 'ipv6' : 'ipv4')
-  );
-}
-
-/** Sends one request with the gateway's HTTP client. Redirects are not followed, because the signature covers one host and path. */
-function sendToStore(
-  { allowPrivate, trust, proxy, tlsCaFile }: S3Connection,
-  request: SignedRequest,
-): Promise<IncomingMessage> {
-  return sendHttp(
-    { ...request, trust, redirects: 'none', idleTimeoutMs: IDLE_TIMEOUT_MS },
-    { proxy, tlsCaFile, isAllowed: (address) => isAllowedStoreAddress(address, allowPrivate) },
-  );
-}
-
 const PART_BYTES = 16 * 1024 * 1024; // S3 allows 10,000 parts: 160 GB.
 const REQUEST_TIMEOUT_MS = 10 * MINUTE_MS; // Enough for one part at 30 kB/s.
 const ABORT_TIMEOUT_MS = 10_000; // Short, because it can delay process exit.
@@ -106,6 +72,40 @@ const REMEDIES: Readonly<Record<string, string>> = {
   NoSuchKey:
     'The backup does not exist, or the bucket is in the host name. It belongs in the path: https://host/bucket/folder.',
 };
+
+export interface S3Connection extends HttpSettings {
+  /** Private ranges in which the store may be located, in the format of `fetch.allowPrivate`. */
+  readonly allowPrivate: readonly string[];
+  /** CA certificates in PEM to trust instead of the built-in ones. */
+  readonly trust?: string | undefined;
+}
+
+export interface SignedRequest {
+  readonly url: URL;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Buffer | undefined;
+  readonly signal: AbortSignal;
+}
+
+export function isAllowedStoreAddress(address: string, allowPrivate: readonly string[]): boolean {
+  const [plainAddress = ''] = address.split('%'); // Strip the zone identifier.
+  return (
+    isAllowedAddress(plainAddress, parseAllowedRanges(allowPrivate)) &&
+    !FORBIDDEN_RANGES?.check(plainAddress, plainAddress.includes(':') ? 'ipv6' : 'ipv4')
+  );
+}
+
+/** Sends one request with the gateway's HTTP client. Redirects are not followed, because the signature covers one host and path. */
+function sendToStore(
+  { allowPrivate, trust, proxy, tlsCaFile }: S3Connection,
+  request: SignedRequest,
+): Promise<IncomingMessage> {
+  return sendHttp(
+    { ...request, trust, redirects: 'none', idleTimeoutMs: IDLE_TIMEOUT_MS },
+    { proxy, tlsCaFile, isAllowed: (address) => isAllowedStoreAddress(address, allowPrivate) },
+  );
+}
 
 export interface S3Access extends S3Connection {
   /** `https://host/bucket/prefix` */
@@ -211,19 +211,7 @@ function createS3Client(access: S3Access, stopSignal: AbortSignal): S3Client {
         headers: digests,
       }).sign();
       const request = { url, method, headers: Object.fromEntries(headers), body, signal };
-      const message = await sendToStore(access, request);
-      const { statusCode: status = 0 } = message;
-      const isOk = status >= 200 && status < 300;
-      const xml = isOk && isDownload ? '' : await readResponseText(message);
-      // The store sends status 200 before it knows whether it can complete an upload.
-      if (isOk && !xml.includes('<Error>')) return { message, xml };
-      const waitMs = (parseRetryAfter(message.headers['retry-after'], Date.now()) ?? 0) - Date.now();
-      const isRetryable = status >= 500 || status === 429 || RETRY_CODES.includes(readXmlTag(xml, 'Code'));
-      return {
-        error: rejectionError(status, xml),
-        isTransient: isRetryable && waitMs <= RETRY_AFTER_MS_MAX,
-        waitMs,
-      };
+      return readResponse(await sendToStore(access, request), isDownload);
     }
 
     for (let retry = 0; ; retry++) {
@@ -234,6 +222,21 @@ function createS3Client(access: S3Access, stopSignal: AbortSignal): S3Client {
         Promise.reject(result.error),
       );
     }
+  };
+}
+
+async function readResponse(message: IncomingMessage, isDownload: boolean): Promise<S3Response | Failure> {
+  const { statusCode: status = 0 } = message;
+  const isOk = status >= 200 && status < 300;
+  const xml = isOk && isDownload ? '' : await readResponseText(message);
+  // The store sends status 200 before it knows whether it can complete an upload.
+  if (isOk && !xml.includes('<Error>')) return { message, xml };
+  const waitMs = (parseRetryAfter(message.headers['retry-after'], Date.now()) ?? 0) - Date.now();
+  const isRetryable = status >= 500 || status === 429 || RETRY_CODES.includes(readXmlTag(xml, 'Code'));
+  return {
+    error: rejectionError(status, xml),
+    isTransient: isRetryable && waitMs <= RETRY_AFTER_MS_MAX,
+    waitMs,
   };
 }
 
