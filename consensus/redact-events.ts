@@ -43,8 +43,10 @@ export type RedactionMeta = Pick<NewEvent, 'actor' | 'atMs'>;
 
 interface PlannedRedaction {
   readonly redaction: Redaction;
+  /** The event's stream before and after the redaction. */
   readonly from: string;
   readonly to: string;
+  /** The size of the payload that is rewritten. */
   readonly bytes: number;
 }
 
@@ -131,11 +133,11 @@ async function validateRenames(
   };
   const names = new Set<string>();
   const renames = plannedRedactions.filter(({ from, to }) => from !== to);
-  for (const [from, events] of Map.groupBy(renames, (event) => event.from)) {
-    const { to, redaction } = events[0]!;
-    if (to === '' || events.some((event) => event.to !== to) || names.has(to) || (await streamLength(to)) > 0)
+  for (const [from, moves] of Map.groupBy(renames, (move) => move.from)) {
+    const { to, redaction } = moves[0]!;
+    if (to === '' || moves.some((move) => move.to !== to) || names.has(to) || (await streamLength(to)) > 0)
       throw new TypeError(`the stream of event ${redaction.position} needs one new name that is not in use`);
-    if ((await streamLength(from)) !== events.length)
+    if ((await streamLength(from)) !== moves.length)
       throw conflict(`the stream of event ${redaction.position} has further events`);
     names.add(from).add(to);
   }
@@ -157,10 +159,10 @@ function splitIntoGroups(plannedRedactions: readonly PlannedRedaction[]): Planne
       rewrittenBytes = 0;
       recordedBytes = 0;
     }
-    for (const event of unit) {
-      groups.at(-1)!.push(event);
-      rewrittenBytes += event.bytes;
-      recordedBytes += JSON.stringify(event.redaction).length;
+    for (const item of unit) {
+      groups.at(-1)!.push(item);
+      rewrittenBytes += item.bytes;
+      recordedBytes += JSON.stringify(item.redaction).length;
     }
   }
   return groups;

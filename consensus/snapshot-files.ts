@@ -16,7 +16,11 @@ import type { LevelStore } from './level-store.ts';
 const FOLDER = 'snapshots';
 const MAGIC = Buffer.from('SGSN');
 const FORMAT = 1;
-const HEADER_BYTES = 20 + HASH_BYTES;
+const FORMAT_OFFSET = 4;
+const GENERATION_OFFSET = 8;
+const POSITION_OFFSET = 12;
+const HASH_OFFSET = 20;
+const HEADER_BYTES = HASH_OFFSET + HASH_BYTES;
 const NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/; // Safe as a file name.
 
 export function createSnapshotStore(logFolder: string, store: LevelStore): SnapshotStore {
@@ -56,10 +60,10 @@ export async function removeStaleSnapshots(logFolder: string, store: LevelStore)
 function encodeHeader(head: Head): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   MAGIC.copy(header);
-  header.writeUInt32BE(FORMAT, 4);
-  header.writeUInt32BE(head.generation, 8);
-  header.writeBigUInt64BE(head.position, 12);
-  header.set(head.hash, 20);
+  header.writeUInt32BE(FORMAT, FORMAT_OFFSET);
+  header.writeUInt32BE(head.generation, GENERATION_OFFSET);
+  header.writeBigUInt64BE(head.position, POSITION_OFFSET);
+  header.set(head.hash, HASH_OFFSET);
   return header;
 }
 
@@ -67,12 +71,12 @@ function decode(bytes: Buffer | null): { head: Head; data: Uint8Array } | null {
   if (!bytes || bytes.length < HEADER_BYTES + HASH_BYTES) return null;
   const end = bytes.length - HASH_BYTES;
   const checksum = createHash('sha256').update(bytes.subarray(0, end)).digest();
-  if (!checksum.equals(bytes.subarray(end)) || !bytes.subarray(0, 4).equals(MAGIC)) return null;
-  if (bytes.readUInt32BE(4) !== FORMAT) return null;
+  if (!checksum.equals(bytes.subarray(end)) || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return null;
+  if (bytes.readUInt32BE(FORMAT_OFFSET) !== FORMAT) return null;
   const head = {
-    position: bytes.readBigUInt64BE(12),
-    hash: bytes.subarray(20, HEADER_BYTES),
-    generation: bytes.readUInt32BE(8),
+    position: bytes.readBigUInt64BE(POSITION_OFFSET),
+    hash: bytes.subarray(HASH_OFFSET, HEADER_BYTES),
+    generation: bytes.readUInt32BE(GENERATION_OFFSET),
   };
   return { head, data: bytes.subarray(HEADER_BYTES, end) };
 }

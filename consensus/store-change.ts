@@ -25,6 +25,12 @@ export interface StoreWrite {
   readonly invalidRedaction: RedactionProblem | null;
 }
 
+/** Collects a batch. `written` holds the events in it, which the store cannot return yet. */
+interface BatchCollector {
+  readonly operations: WriteOperation[];
+  readonly written: Map<Position, StoredEvent>;
+}
+
 /** Reads what is stored before the change. */
 interface StoreReader {
   value(key: Buffer): Promise<Buffer | undefined>;
@@ -45,7 +51,7 @@ export async function batchForChange(
     operations.push(...eventPuts(event, record));
     written.set(event.position, event);
     if (isRedaction(event))
-      invalidRedaction = (await redact(event, { reader, written, operations })) ?? invalidRedaction;
+      invalidRedaction = (await addRedaction(event, reader, { written, operations })) ?? invalidRedaction;
     ({ position, hash, generation } = event);
   }
   for (const { space, key, value } of change.sideChanges) {
@@ -73,11 +79,11 @@ export function eventPuts(event: StoredEvent, record: Buffer = encodeRecord(even
 }
 
 /** Adds the operations of a redaction event. Events that came from another gateway may be redacted already. */
-async function redact(
+async function addRedaction(
   event: StoredEvent,
-  batch: { reader: StoreReader; written: Map<Position, StoredEvent>; operations: WriteOperation[] },
+  reader: StoreReader,
+  { written, operations }: BatchCollector,
 ): Promise<RedactionProblem | null> {
-  const { reader, written, operations } = batch;
   let invalidRedaction: RedactionProblem | null = null;
   operations.push({ type: 'put', key: PURGE_KEY, value: encodePosition(event.position) });
   for (const redaction of decodeRedactions(event) ?? []) {

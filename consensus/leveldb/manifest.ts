@@ -22,7 +22,12 @@ export async function listLiveTables(folder: string): Promise<string[] | null> {
   const manifest = await readIfExists(join(folder, name.trim()));
   if (!manifest) throw new RangeError(`${name.trim()} is missing`);
   const live = new Set<number>();
-  for (const record of readRecords(manifest)) applyEdit(record, live);
+  for (const edit of readRecords(manifest)) {
+    for (const { change, fileNumber } of readFileChanges(edit)) {
+      if (change === 'added') live.add(fileNumber);
+      else live.delete(fileNumber);
+    }
+  }
   return [...live].map((fileNumber) => `${String(fileNumber).padStart(6, '0')}.ldb`);
 }
 
@@ -59,7 +64,7 @@ function readRecords(file: Buffer): Buffer[] {
   return records;
 }
 
-function applyEdit(edit: Buffer, live: Set<number>): void {
+function* readFileChanges(edit: Buffer): Generator<{ change: 'added' | 'deleted'; fileNumber: number }> {
   let offset = 0;
   const readNumber = (): number => {
     const [value, end] = readVarint(edit, offset);
@@ -79,10 +84,10 @@ function applyEdit(edit: Buffer, live: Set<number>): void {
       skipText(); // Key.
     } else if (tag === TAG.deletedFile) {
       readNumber(); // Level.
-      live.delete(readNumber());
+      yield { change: 'deleted', fileNumber: readNumber() };
     } else if (tag === TAG.newFile) {
       readNumber(); // Level.
-      live.add(readNumber());
+      yield { change: 'added', fileNumber: readNumber() };
       readNumber(); // File size.
       skipText(); // Smallest key.
       skipText(); // Largest key.

@@ -91,7 +91,7 @@ export class StandbyAckGate {
     }
   }
 
-  /** The watch only signals that something changed. The next poll reads the actual state. */
+  /** Takes acknowledgements straight from the watch. Whether the standby is alive is left to the next poll. */
   #watchKey(key: string): void {
     if (this.#watches.has(key) || this.#closed) return;
     const watch = this.#ports.quorum.watch({ key }, (changes) => {

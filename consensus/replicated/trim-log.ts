@@ -36,6 +36,9 @@ const RETAINED_EVENTS = 20_000n; // Lets a gateway catch up from the quorum afte
 const UNRESPONSIVE_MS = 7 * 24 * 60 * 60 * 1000; // A gateway that is silent for longer must catch up from a peer.
 const PAGE_EVENTS = 100; // Even with a blob each, this fits the operation limit of one transaction.
 
+/** Stands for a floor that cannot be raised, since position 0 is never above the current one. */
+const NO_NEW_FLOOR: Head = { position: 0n, hash: new Uint8Array(), generation: 0 };
+
 /** The inputs that determine how much of the log the quorum retains. */
 export interface TrimRules {
   readonly quorum: KeyValueQuorum;
@@ -99,7 +102,7 @@ interface TrimPlan {
   readonly head: Head;
   readonly floor: Head;
   readonly floorValue: KeyValue;
-  /** The new floor; position 0 if the floor cannot be raised. */
+  /** The new floor, or `NO_NEW_FLOOR`. */
   readonly nextFloor: Head;
   readonly heldBy: string;
 }
@@ -148,23 +151,22 @@ function computeTrimLimit(
 }
 
 /** The newest checkpoint up to the limit for which a majority of the gateways signed the same hash. */
-async function findNewFloor(limit: Position, floor: Position, options: TrimRules): Promise<Head> {
-  const noFloor = { position: 0n, hash: new Uint8Array(), generation: 0 };
-  if (limit <= floor) return noFloor;
+async function findNewFloor(limit: Position, floor: Position, rules: TrimRules): Promise<Head> {
+  if (limit <= floor) return NO_NEW_FLOOR;
   const range = { key: checkpointKey(floor + 1n), end: checkpointKey(limit + 1n) };
-  const { values } = await options.quorum.range(range, options);
+  const { values } = await rules.quorum.range(range, rules);
   for (const { key, value } of [...values].reverse()) {
     const position = parsePosition(key, CHECKPOINTS);
     if (position === null) continue;
-    const signed = [...decodeCheckpoint(value, position, options).values()];
-    const first = signed.find(({ node }) => options.gateways.includes(node));
+    const signed = [...decodeCheckpoint(value, position, rules).values()];
+    const first = signed.find(({ node }) => rules.gateways.includes(node));
     const agreeing = signed.filter(
-      ({ node, hash }) => options.gateways.includes(node) && Buffer.compare(hash, first!.hash) === 0,
+      ({ node, hash }) => rules.gateways.includes(node) && Buffer.compare(hash, first!.hash) === 0,
     );
-    if (first && agreeing.length * 2 > options.gateways.length && (await matchesQuorum(first, options)))
+    if (first && agreeing.length * 2 > rules.gateways.length && (await matchesQuorum(first, rules)))
       return first;
   }
-  return noFloor;
+  return NO_NEW_FLOOR;
 }
 
 /** A checkpoint can become the floor only if it matches the event in the quorum. */

@@ -46,7 +46,7 @@ export class VaultMirror {
   #closed = false;
   #tamperWarning = '';
   /** Checksums from newly received erasures whose entries have not been searched for yet. */
-  readonly #erased = new Set<string>();
+  readonly #newErasures = new Set<string>();
   /** By key: entries that were skipped because the key ring did not confirm their signature. */
   readonly #unverified = new Map<string, KeyValue>();
 
@@ -167,12 +167,12 @@ export class VaultMirror {
     if (name.startsWith(LOCAL_ERASURE_PREFIX)) {
       if (localValue) return;
       await local.put(name, entry.value);
-      this.#erased.add(name.slice(LOCAL_ERASURE_PREFIX.length));
+      this.#newErasures.add(name.slice(LOCAL_ERASURE_PREFIX.length));
     } else if (await local.get(LOCAL_ERASURE_PREFIX + entryChecksum(name, value)))
       await this.#removeErased(entry, name);
     else if (!localValue || Buffer.compare(localValue, value) !== 0) {
       await local.put(name, value);
-      if (localValue) this.#erased.delete(entryChecksum(name, localValue));
+      if (localValue) this.#newErasures.delete(entryChecksum(name, localValue));
     }
   }
 
@@ -197,16 +197,16 @@ export class VaultMirror {
 
   /** Erases local entries that a new erasure names but no change touched. They were restored before the erasure arrived here. */
   async #eraseRemaining(): Promise<void> {
-    if (this.#erased.size === 0) return;
+    if (this.#newErasures.size === 0) return;
     const { local, quorum } = this.#ports;
-    const erased = new Set(this.#erased);
+    const erased = new Set(this.#newErasures);
     for (const name of await this.#localNames((_, checksum) => erased.has(checksum))) {
       const { values } = await quorum.range({ key: quorumKey(name) }, this.#ports);
       if (values[0]) await this.#applyEntry(values[0]);
       const localValue = await local.get(name);
       if (localValue && erased.has(entryChecksum(name, localValue))) await local.delete(name);
     }
-    for (const checksum of erased) this.#erased.delete(checksum);
+    for (const checksum of erased) this.#newErasures.delete(checksum);
   }
 
   async #localNames(matches: (name: string, checksum: string) => boolean): Promise<string[]> {
@@ -230,7 +230,7 @@ export class VaultMirror {
     const erasure = erasureKey(entryChecksum(name, localValue));
     if (!isErasure && (await this.#isErased(erasure))) {
       await local.delete(name);
-      this.#erased.delete(entryChecksum(name, localValue));
+      this.#newErasures.delete(entryChecksum(name, localValue));
       return;
     }
     const value = isErasure ? localValue : encodeSignedEntry(key, localValue, this.#ports);
