@@ -152,8 +152,8 @@ export function listTrustedCas(
 }
 
 /**
- * The version of the next CA keys. It changes with every removal, so that no key is used that was generated while a since
- * removed gateway was a member.
+ * The version of the next CA keys. It changes with every removal, so that a key that a removed gateway may have
+ * seen is never used.
  */
 export function nextCaKeyVersion({ gateway, peer, client }: NodeCas, removals: number): number {
   return Math.max(gateway.series, peer.series, client.series) + Math.max(1, removals);

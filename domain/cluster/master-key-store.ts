@@ -191,7 +191,7 @@ export function listRecipientTokens(
   );
 }
 
-/** Tokens that only removed gateways used and that the token of `node` still trusts. */
+/** Pairs each gateway with the tokens that its own token still trusts although only removed gateways used them. */
 export function findStaleTokenTrust(
   { tokens }: Pick<KeyStoreState, 'tokens'>,
   gateways: readonly string[],

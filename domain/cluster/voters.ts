@@ -35,7 +35,7 @@ export function rolesAfterAdmission(
 ): { readonly role: GatewayRole; readonly changes: readonly RoleChange[] } | VoterRefusal {
   const voters = members.filter(isVoting).length;
   const nonVoters = members.filter((member) => !isVoting(member));
-  const first = nonVoters[0];
+  const [firstNonVoter] = nonVoters;
   if (request === 'gateway') return { role: 'gateway', changes: [] };
   if (request === 'standby') {
     const isNeeded = voters === 1 && !nonVoters.some(({ role }) => role === 'standby');
@@ -43,13 +43,13 @@ export function rolesAfterAdmission(
   }
   if (request === 'auto') {
     if (voters >= VOTERS_DEFAULT) return { role: 'gateway', changes: [] };
-    if (!first) return { role: 'standby', changes: [] };
+    if (!firstNonVoter) return { role: 'standby', changes: [] };
   }
   const role = request === 'witness' ? 'witness' : 'voter';
   if (voters >= VOTERS_MAX) return 'too-many-voters';
   // Voters are added in twos: the new member and the first non-voter.
-  if (!first) return voters === 1 ? 'two-voters' : 'even-voters';
-  return { role, changes: promote(nonVoters, first) };
+  if (!firstNonVoter) return voters === 1 ? 'two-voters' : 'even-voters';
+  return { role, changes: promote(nonVoters, firstNonVoter) };
 }
 
 /** Promotes one member to voter. Any other standby is no longer needed and becomes an ordinary gateway. */
