@@ -34,7 +34,10 @@ const OBSTACLES = {
   'cause.sms.no-provider': 'sms-no-provider',
 } as const;
 
-/** What happens instead. `attached`: large files stay in the message. `signIn`: only the other sign-in methods work. */
+/**
+ * What happens to a message because of the obstacle. `attached`: large files stay in the message. `signIn`: only the
+ * other sign-in methods work.
+ */
 type Effect = 'bounce' | 'hold' | 'clear' | 'fallback' | 'filesBounce' | 'filesHold' | 'attached' | 'signIn';
 
 export interface Obstacle {
@@ -109,6 +112,7 @@ function analyzeRule(rule: Rule, lists: NamedLists, services: Services): RuleNee
   const intended = planWith(ALL_SERVICES);
   // The planner stops at a missing webmail server, which would hide a missing SMS provider.
   const withWebmail = planWith({ ...ALL_SERVICES, hasSmsProvider: services.hasSmsProvider });
+  // A rule that does not apply at present needs nothing. Otherwise its needs include those of a complete setup.
   const outcomes = actual.length > 0 ? [...actual, ...intended] : [];
   const recipient = { address: NEW_RECIPIENT, lists };
   const reachesNewRecipients =

@@ -43,8 +43,9 @@ export interface Session extends SessionStart {
   readonly openedAt: Instant;
   readonly usedAt: Instant;
   readonly isEnded: boolean;
-  /** Once the token has been replaced: the digests of the current one, and of the one before unless that is the id. */
+  /** The digest of the current token. Absent until the first token, whose digest is the id, has been replaced. */
   readonly token?: string;
+  /** The digest of the token before the current one. Absent if that was the first token. */
   readonly previousToken?: string;
 }
 

@@ -149,15 +149,15 @@ export const sharedSettingsDecider: Decider<
     }
   },
   schemas: { SettingsSharingEnabled: 1, SharedSettingsChanged: 2, SharedSettingsRolledBack: 1 },
-  // Earlier releases reject shared settings that include `webmail`, a proxy with a user, or a route with OAuth.
   minSchemaVersion: (event) =>
-    event.type === 'SharedSettingsChanged' &&
-    event.entries.some(
-      ({ name, after }) =>
-        name === 'webmail' ||
-        (name === 'fetch.proxy' && /\buser\b/.test(after)) ||
-        (name === 'send.routes' && /\boauth["']?\s*:/.test(after)),
-    )
-      ? 2
-      : 1,
+    event.type === 'SharedSettingsChanged' && event.entries.some(needsSchema2) ? 2 : 1,
 };
+
+/** Earlier releases reject shared settings that include `webmail`, a proxy with a user, or a route with OAuth. */
+function needsSchema2({ name, after }: SharedChange): boolean {
+  return (
+    name === 'webmail' ||
+    (name === 'fetch.proxy' && /\buser\b/.test(after)) ||
+    (name === 'send.routes' && /\boauth["']?\s*:/.test(after))
+  );
+}

@@ -52,7 +52,7 @@ export interface SharedCertificate {
   /** SHA-256 of the public key, in hex. */
   readonly keyId: string;
   readonly key: RecordedSecret;
-  /** How many gateways had been removed when the key was first stored. Any removed later has the key. */
+  /** How many gateways had been removed when the key was first stored. A gateway removed since then has a copy of it. */
   readonly removals: number;
 }
 
