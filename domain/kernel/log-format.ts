@@ -14,13 +14,13 @@ export const LOG_FORMAT_STREAM = 'log-format';
 const parseForms = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
 /**
- * [0]: the first events, including the cluster's own.
- * [1]: PDF mail and its portal, external etcd, replacements that any gateway can resume, renewal of cluster CAs. Release
- * 0.1.0 reads up to here.
- * [2]: the events added in release 0.2.0.
- * [3]: the events added in release 0.3.0.
- * [4]: the events added in release 1.0.0.
- * [5]: the events added in release 1.1.0.
+ * Format 1: the first events, including the cluster's own.
+ * Format 2: PDF mail and its portal, external etcd, replacements that any gateway can resume, renewal of cluster CAs.
+ * Release 0.1.0 reads up to here.
+ * Format 3: the events added in release 0.2.0.
+ * Format 4: the events added in release 0.3.0.
+ * Format 5: the events added in release 1.0.0.
+ * Format 6: the events added in release 1.1.0.
  */
 const FORMATS: readonly ReadonlySet<string>[] = [
   parseForms(

@@ -75,6 +75,13 @@ export interface IndexedSkeleton {
   readonly offsets: readonly number[];
 }
 
+/** The pairs that `joinSkeleton` collapses, in the same order. Where `joined` is null, the first letter is kept. */
+const LETTER_PAIRS = [
+  { firstLetters: 'r', second: 'n', joined: 'm' },
+  { firstLetters: 'v', second: 'v', joined: 'w' },
+  { firstLetters: 'aou', second: 'e', joined: null },
+] as const;
+
 /** Builds a searchable skeleton of a longer text, with the same letters that `joinSkeleton` would produce. */
 export function buildIndexedSkeleton(characters: readonly string[]): IndexedSkeleton {
   let letters: string[] = [];
@@ -85,16 +92,12 @@ export function buildIndexedSkeleton(characters: readonly string[]): IndexedSkel
       offsets.push(index);
     }
   }
-  for (const [first, second, joined] of [
-    ['r', 'n', 'm'],
-    ['v', 'v', 'w'],
-    ['aou', 'e', null],
-  ] as const) {
+  for (const { firstLetters, second, joined } of LETTER_PAIRS) {
     const mergedLetters: string[] = [];
     const mergedOffsets: number[] = [];
     for (let position = 0; position < letters.length; position += 1) {
       const letter = letters[position] as string;
-      const isPair = first.includes(letter) && letters[position + 1] === second;
+      const isPair = firstLetters.includes(letter) && letters[position + 1] === second;
       mergedLetters.push(isPair ? (joined ?? letter) : letter);
       mergedOffsets.push(offsets[position] as number);
       if (isPair) position += 1;

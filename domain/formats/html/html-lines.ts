@@ -1,4 +1,4 @@
-/** The visible text of HTML with its line breaks, and where a range of it is in the source. */
+/** Extracts the visible text of HTML with its line breaks, and maps ranges of that text back to the source. */
 
 import { decodeReferences, REFERENCE, tokenizeHtml } from './html-tokens.ts';
 
@@ -8,7 +8,7 @@ export const ELEMENT_BREAK = '\u2028';
 const BREAKING_ELEMENTS = /^(?:br|p|div|pre|blockquote|li|tr|td|th|table|h[1-6]|hr|body)$/;
 /** Webmail inserts these into long words. */
 const INVISIBLE = /[\u00ad\u200b-\u200d\u2060\ufeff]/;
-const REPLACED = new RegExp(`${REFERENCE.source}|${INVISIBLE.source}`, 'gi');
+const REFERENCE_OR_INVISIBLE = new RegExp(`${REFERENCE.source}|${INVISIBLE.source}`, 'gi');
 /** Each string costs more memory than a few characters do, so they are joined in batches. */
 const BATCH_PIECES = 4096;
 
@@ -17,7 +17,10 @@ export interface TextRange {
   readonly end: number;
 }
 
-/** Visible text with its range in the source. An element has an empty range, and a character reference a longer one than its text. */
+/**
+ * Visible text and its range in the source. The range is empty for an element, and longer than the text for a
+ * character reference.
+ */
 interface Piece extends TextRange {
   readonly text: string;
   readonly isImage?: boolean;
@@ -75,7 +78,7 @@ function* readPieces(html: string): Generator<Piece> {
 
 function* splitText(source: string, offset: number): Generator<Piece> {
   let position = 0;
-  for (const { 0: replaced, index } of source.matchAll(REPLACED)) {
+  for (const { 0: replaced, index } of source.matchAll(REFERENCE_OR_INVISIBLE)) {
     if (index > position)
       yield { text: source.slice(position, index), start: offset + position, end: offset + index };
     position = index + replaced.length;

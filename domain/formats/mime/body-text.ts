@@ -1,5 +1,5 @@
 /** Decodes a text part to a string, whether or not it declares a usable charset. */
-import { decodeCharset } from './encoded-word.ts';
+import { decodeCharset } from './charset.ts';
 
 /** RFC 2046 §4.1.2. Text that has no known charset and is not UTF-8 is read in the charset that most mislabelled mail uses. */
 const FALLBACK_CHARSET = 'windows-1252';

@@ -55,6 +55,7 @@ type Step =
   | {
       readonly start: number;
       readonly end: number;
+      /** The transfer encoding to decode before the transforms; empty for none. */
       readonly decode: string;
       readonly transforms: readonly Transform[];
     };
@@ -234,10 +235,17 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
   return { steps: changed ? steps : null, encoding: hasEncodingLabel && sevenBit ? '7bit' : null, sevenBit };
 }
 
+/** The plan for the bytes between two bodies: a gap or a part's header. */
+interface FramingPlan {
+  readonly steps: readonly Step[];
+  readonly changed: boolean;
+  readonly sevenBit: boolean;
+}
+
 type GapKind = 'preamble' | 'delimiter' | 'epilogue';
 
 /** A preamble and an epilogue have no transfer encoding, so non-7-bit text is escaped in place. */
-function planGap(octets: Octets, kind: GapKind, start: number, end: number) {
+function planGap(octets: Octets, kind: GapKind, start: number, end: number): FramingPlan {
   if (end <= start) return { steps: [], changed: false, sevenBit: true };
   const findings = inspectForTransport(octets.chunks(start, end));
   if (isSevenBit(findings)) return { steps: [copyStep(start, end)], changed: false, sevenBit: true };
@@ -254,7 +262,7 @@ function planGap(octets: Octets, kind: GapKind, start: number, end: number) {
  * only Content fields have meaning (RFC 2046 §5.1), so fields that filters would strip, breaking the signature, are
  * removed.
  */
-function planHeader(octets: Octets, child: MimeEntity, plan: Plan, inMultipart: boolean) {
+function planHeader(octets: Octets, child: MimeEntity, plan: Plan, inMultipart: boolean): FramingPlan {
   const { encoding, charset = null } = plan;
   const original = octets.slice(child.start, child.bodyStart);
   const unchanged =

@@ -19,6 +19,7 @@ const CR = 0x0d;
 const LF = 0x0a;
 const FROM = [0x46, 0x72, 0x6f, 0x6d, 0x20];
 
+/** One pass that skips plain text in bulk (plain-lines.ts) and examines the rest octet by octet. */
 export function inspectForTransport(chunks: Iterable<Uint8Array>): TransportFindings {
   let sizeBytes = 0;
   let highOctets = 0;
@@ -28,9 +29,9 @@ export function inspectForTransport(chunks: Iterable<Uint8Array>): TransportFind
   let hasFromLine = false;
   let hasTrailingSpace = false;
   let column = 0;
-  let fromMatched = 0;
+  let fromMatched = 0; // How many octets of `From ` the line has begun with.
   let last = 0;
-  let beforeCr = 0;
+  let beforeCr = 0; // The octet before the last CR.
   for (const chunk of chunks) {
     const { length } = chunk;
     const view = toDataView(chunk);

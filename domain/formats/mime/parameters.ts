@@ -5,7 +5,7 @@
  * wins.
  */
 import { Buffer, isUtf8 } from 'node:buffer';
-import { decodeCharset } from './encoded-word.ts';
+import { decodeCharset } from './charset.ts';
 import { isAscii } from './text.ts';
 
 export interface Parameterised {

@@ -49,6 +49,7 @@ export function terminateHeader(octets: Octets, root: MimeEntity): Octets | null
   return joinOctets([header, toOctets(asciiBytes('\r\n')), sliceOctets(octets, headerEnd, octets.sizeBytes)]);
 }
 
+/** Assembles the result from ranges of the original and new bytes. Adjacent ranges are merged. */
 class Writer {
   readonly octets: Octets;
   changed = false;
@@ -95,7 +96,11 @@ const SIGNED_OR_ENCRYPTED = /^(?:multipart\/(?:signed|encrypted)|application\/(?
 function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => string) | null): void {
   const type = entity.contentType.value;
   const isProtected = SIGNED_OR_ENCRYPTED.test(type);
-  if (!isProtected && (indentParameters(writer, entity) || decodeMultipart(writer, entity))) return;
+  if (
+    !isProtected &&
+    (tryWriteWithIndentedParameters(writer, entity) || tryWriteDecodedMultipart(writer, entity))
+  )
+    return;
   const stray = newBoundary === null || isProtected ? null : findStrayTexts(writer.octets, entity);
   if (newBoundary !== null && stray !== null) {
     wrapWithStrayTexts(writer, entity, stray, newBoundary);
@@ -114,7 +119,7 @@ function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => st
 }
 
 /** Returns whether it wrote the entity. Any other fault is left for the next pass. */
-function indentParameters(writer: Writer, entity: MimeEntity): boolean {
+function tryWriteWithIndentedParameters(writer: Writer, entity: MimeEntity): boolean {
   const lines = findUnindentedParameters(writer.octets, entity);
   if (lines.length === 0) return false;
   let offset = entity.start;
@@ -128,7 +133,7 @@ function indentParameters(writer: Writer, entity: MimeEntity): boolean {
 }
 
 /** SAP encodes a whole multipart body as base64, against RFC 2045 §6.4. Returns whether it wrote the entity. */
-function decodeMultipart(writer: Writer, entity: MimeEntity): boolean {
+function tryWriteDecodedMultipart(writer: Writer, entity: MimeEntity): boolean {
   const { encoding, defects, contentType, header, bodyStart, end } = entity;
   if (encoding !== 'base64' || !defects.includes('no-parts') || defects.includes('header-malformed'))
     return false;

@@ -77,6 +77,12 @@ export function* walkEntities(entity: MimeEntity): Generator<MimeEntity> {
   for (const child of entity.children) yield* walkEntities(child);
 }
 
+/** The value of an end offset until the parser has found it. */
+const NOT_FOUND_YET = -1;
+
+/** The delimiter that ended a header, null if none did, or a description of the limit that was exceeded. */
+type OpenResult = Delimiter | null | string;
+
 class TreeReader {
   readonly lines: DelimiterReader;
   readonly #sizeBytes: number;
@@ -96,7 +102,7 @@ class TreeReader {
 
   /** Returns null on success, or a description of the limit that was exceeded. */
   read(): string | null {
-    let next: Delimiter | null | string = this.#openEntity('text/plain');
+    let next: OpenResult = this.#openEntity('text/plain');
     while (true) {
       if (typeof next === 'string') return next;
       const delimiter: Delimiter | null =
@@ -120,8 +126,8 @@ class TreeReader {
     return null;
   }
 
-  /** Reads a header at the current position. Returns the delimiter that ended it, if any, or the limit that was exceeded. */
-  #openEntity(defaultType: string): Delimiter | null | string {
+  /** Reads the header at the current position and opens its entity. */
+  #openEntity(defaultType: string): OpenResult {
     this.#parts += 1;
     if (this.#parts > PARTS_MAX) return `more than ${PARTS_MAX} parts`;
     if (this.#open.length >= DEPTH_MAX) return `nested deeper than ${DEPTH_MAX}`;
@@ -148,7 +154,7 @@ class TreeReader {
     return lines.delimiter ?? this.#descend(entity);
   }
 
-  #descend(entity: MutableEntity): Delimiter | null | string {
+  #descend(entity: MutableEntity): OpenResult {
     const type = entity.contentType.value;
     const isMultipart = type.startsWith('multipart/');
     if (!isMultipart && !isMessage(type)) return null;
@@ -178,7 +184,7 @@ class TreeReader {
       entity.end = Math.max(end, entity.start);
       entity.headerEnd = Math.min(entity.headerEnd, entity.end);
       entity.bodyStart = Math.min(entity.bodyStart, entity.end);
-      if (entity.children.length === 0 || entity.preambleEnd === -1) {
+      if (entity.children.length === 0 || entity.preambleEnd === NOT_FOUND_YET) {
         entity.preambleEnd = entity.end;
         entity.epilogueStart = entity.end;
       } else if (entity.defects.includes('not-closed')) entity.epilogueStart = entity.end;
@@ -220,13 +226,13 @@ function createEntity(header: Header, bodyStart: number, defaultType: string): M
     start: header.start,
     headerEnd: header.end,
     bodyStart,
-    end: -1,
+    end: NOT_FOUND_YET,
     header,
     contentType,
     encoding: parseTransferEncoding(header),
     children: [],
-    preambleEnd: -1,
-    epilogueStart: -1,
+    preambleEnd: NOT_FOUND_YET,
+    epilogueStart: NOT_FOUND_YET,
     defects,
   };
 }

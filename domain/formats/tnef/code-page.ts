@@ -1,6 +1,6 @@
 /** Maps Windows code pages to MIME charset names. */
 import { isAscii } from 'node:buffer';
-import { decodeCharset, isDecodable } from '#domain/formats/mime/encoded-word.ts';
+import { decodeCharset, isDecodable } from '#domain/formats/mime/charset.ts';
 
 const CHARSETS: Readonly<Record<number, string>> = {
   874: 'windows-874',

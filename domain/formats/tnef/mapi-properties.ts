@@ -6,17 +6,17 @@ import { decodeCodePage, isCharsetGuessed } from './code-page.ts';
 const TYPE = { boolean: 0x000b, object: 0x000d, string8: 0x001e, unicode: 0x001f, binary: 0x0102 } as const;
 /** [MS-OXCDATA] §2.11.1: the size of each fixed-length type, padded to four octets. */
 const FIXED_BYTES: Readonly<Record<number, number>> = {
-  2: 4,
-  3: 4,
-  4: 4,
-  5: 8,
-  6: 8,
-  7: 8,
-  10: 4,
-  11: 4,
-  20: 8,
-  64: 8,
-  72: 16,
+  2: 4, // PtypInteger16
+  3: 4, // PtypInteger32
+  4: 4, // PtypFloating32
+  5: 8, // PtypFloating64
+  6: 8, // PtypCurrency
+  7: 8, // PtypFloatingTime
+  10: 4, // PtypErrorCode
+  11: 4, // PtypBoolean
+  20: 8, // PtypInteger64
+  64: 8, // PtypTime
+  72: 16, // PtypGuid
 };
 const VARIABLE_LENGTH_TYPES: ReadonlySet<number> = new Set([
   TYPE.object,

@@ -16,12 +16,32 @@ export interface MailParticipants {
 }
 
 /** The second name in each pattern is from Microsoft Schedule+, which `winmail.dat` still uses ([MS-OXTNEF] §2.1.3.2.5). */
-const KINDS: readonly (readonly [RegExp, string, string])[] = [
-  [/^IPM\.(?:Schedule\.Meeting\.Request|Microsoft Schedule\.MtgReq)/i, 'REQUEST', 'NEEDS-ACTION'],
-  [/^IPM\.(?:Schedule\.Meeting\.Cancell?ed|Microsoft Schedule\.MtgCncl)/i, 'CANCEL', 'NEEDS-ACTION'],
-  [/^IPM\.(?:Schedule\.Meeting\.Resp\.Pos|Microsoft Schedule\.MtgRespP)/i, 'REPLY', 'ACCEPTED'],
-  [/^IPM\.(?:Schedule\.Meeting\.Resp\.Neg|Microsoft Schedule\.MtgRespN)/i, 'REPLY', 'DECLINED'],
-  [/^IPM\.(?:Schedule\.Meeting\.Resp\.Tent|Microsoft Schedule\.MtgRespA)/i, 'REPLY', 'TENTATIVE'],
+const KINDS = [
+  {
+    classPattern: /^IPM\.(?:Schedule\.Meeting\.Request|Microsoft Schedule\.MtgReq)/i,
+    method: 'REQUEST',
+    participationStatus: 'NEEDS-ACTION',
+  },
+  {
+    classPattern: /^IPM\.(?:Schedule\.Meeting\.Cancell?ed|Microsoft Schedule\.MtgCncl)/i,
+    method: 'CANCEL',
+    participationStatus: 'NEEDS-ACTION',
+  },
+  {
+    classPattern: /^IPM\.(?:Schedule\.Meeting\.Resp\.Pos|Microsoft Schedule\.MtgRespP)/i,
+    method: 'REPLY',
+    participationStatus: 'ACCEPTED',
+  },
+  {
+    classPattern: /^IPM\.(?:Schedule\.Meeting\.Resp\.Neg|Microsoft Schedule\.MtgRespN)/i,
+    method: 'REPLY',
+    participationStatus: 'DECLINED',
+  },
+  {
+    classPattern: /^IPM\.(?:Schedule\.Meeting\.Resp\.Tent|Microsoft Schedule\.MtgRespA)/i,
+    method: 'REPLY',
+    participationStatus: 'TENTATIVE',
+  },
 ];
 
 /** PSETID_Appointment and PSETID_Meeting, as stored. */
@@ -48,7 +68,7 @@ export interface Meeting {
 }
 
 export const isMeeting = ({ messageClass }: OutlookMessage): boolean =>
-  KINDS.some(([pattern]) => pattern.test(messageClass));
+  KINDS.some(({ classPattern }) => classPattern.test(messageClass));
 
 export const isCounterProposal = ({ properties }: OutlookMessage): boolean =>
   properties.isTrue(PROPERTY.isCounterProposal);
@@ -64,13 +84,13 @@ export function toMeeting(
   { messageClass, subject, text, properties }: OutlookMessage,
   participants: MailParticipants,
 ): Meeting | null {
-  const kind = KINDS.find(([pattern]) => pattern.test(messageClass));
+  const kind = KINDS.find(({ classPattern }) => classPattern.test(messageClass));
   const start = properties.timeMs(PROPERTY.start);
   const end = properties.timeMs(PROPERTY.end);
   const id = getMeetingUid({ properties });
   if (!kind || start === null || end === null || id === null || participants.author === '') return null;
   if (properties.isTrue(PROPERTY.isSeries) || properties.isTrue(PROPERTY.isException)) return null;
-  const [, method, participationStatus] = kind;
+  const { method, participationStatus } = kind;
   const organizer = method === 'REPLY' ? participants.to[0] : participants.author;
   if (organizer === undefined) return null;
   const formatAttendee = (address: string, role: string) =>

@@ -37,6 +37,7 @@ export interface OutlookParts {
 }
 
 const NO_FIELDS = new Uint8Array(0);
+const DER_SEQUENCE = 0x30;
 
 export function toMimeParts(
   message: OutlookMessage,
@@ -154,7 +155,7 @@ function smimePart(files: readonly OutlookFile[]): Part | null {
   if (file?.kind !== 'file' || others.length > 0) return null;
   const { octets } = file;
   if (/^content-type:/i.test(octets.toString('latin1', 0, 20))) return () => [octets];
-  if (octets[0] !== 0x30) return null;
+  if (octets[0] !== DER_SEQUENCE) return null;
   const smimeType = parseParameterised(file.mediaType).parameters.get('smime-type');
   const type = formatParameterised('application/pkcs7-mime', [
     ...(smimeType === undefined ? [] : ([['smime-type', smimeType]] as const)),
@@ -250,6 +251,7 @@ function addressesField(
   const formatted = mailboxes.map(({ name, address }) => {
     const isUsable = /^[\x21-\x7e]{1,64}@[\x21-\x7e]{1,255}$/.test(address) && !/[<>,;"\\]/.test(address);
     if (name === '' && isUsable) return address;
+    // Writes a dummy field and cuts out its display name, to get the same quoting and encoding as in any other field.
     const sampleField = Buffer.from(namedAddressField('X', sanitizeLine(name), 'x')).toString('latin1');
     const phrase = sampleField.replace(/\r\n/g, '').slice('X:'.length, -' <x>'.length).trim();
     return isUsable ? `${phrase} <${address}>` : `${phrase}:;`;

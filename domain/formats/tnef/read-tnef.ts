@@ -133,16 +133,16 @@ interface RawMessage {
   readonly recipients: OutlookRecipient[];
   readonly files: readonly RawAttachment[];
   /** The remaining attributes, by ID. */
-  readonly texts: ReadonlyMap<number, Buffer>;
+  readonly otherAttributes: ReadonlyMap<number, Buffer>;
   readonly hasGuessedText: boolean;
 }
 
-const decodeAttribute = ({ codePage, texts }: RawMessage, attribute: number): string =>
-  truncateAtNul(decodeCodePage(codePage, texts.get(attribute) ?? Buffer.alloc(0)));
+const decodeAttribute = ({ codePage, otherAttributes }: RawMessage, attribute: number): string =>
+  truncateAtNul(decodeCodePage(codePage, otherAttributes.get(attribute) ?? Buffer.alloc(0)));
 
 function readAttributes(cursor: ByteCursor): RawMessage {
   const files: RawAttachment[] = [];
-  const texts = new Map<number, Buffer>();
+  const otherAttributes = new Map<number, Buffer>();
   let codePage = WESTERN_CODE_PAGE;
   let properties = new MapiProperties(codePage);
   let recipients: OutlookRecipient[] = [];
@@ -150,7 +150,7 @@ function readAttributes(cursor: ByteCursor): RawMessage {
   while (cursor.remaining > 0 && !isPadding(cursor.rest())) {
     cursor.u8(); // The level, which the attribute implies.
     const attribute = cursor.u16();
-    cursor.u16();
+    cursor.u16(); // The data type.
     const data = cursor.take(cursor.u32());
     cursor.u16(); // The checksum, which some programs get wrong.
     hasGuessedText ||= TEXT_ATTRIBUTES.includes(attribute) && isCharsetGuessed(codePage, data);
@@ -162,16 +162,18 @@ function readAttributes(cursor: ByteCursor): RawMessage {
     else if (attribute === ATTRIBUTE.attachRenderData) {
       if (files.length >= FILES_MAX) throw new TnefError(`it has more than ${FILES_MAX} attachments`);
       files.push({ title: '', content: null, properties: null });
-    } else if (!applyAttachmentAttribute(files.at(-1), attribute, data, codePage)) texts.set(attribute, data);
+    } else if (!applyAttachmentAttribute(files.at(-1), attribute, data, codePage))
+      otherAttributes.set(attribute, data);
   }
   hasGuessedText ||= properties.hasGuessedText || files.some((file) => file.properties?.hasGuessedText);
-  return { codePage, properties, recipients, files, texts, hasGuessedText };
+  return { codePage, properties, recipients, files, otherAttributes, hasGuessedText };
 }
 
 /** Some programs end the file with a line end, or with zeros. */
 const isPadding = (rest: Buffer): boolean =>
   rest.length < 9 && rest.every((octet) => octet === 0 || octet === 0x0d || octet === 0x0a);
 
+/** Adds an attribute to the attachment that is being collected. Returns false if it is not an attachment's attribute. */
 function applyAttachmentAttribute(
   file: RawAttachment | undefined,
   attribute: number,

@@ -26,7 +26,7 @@ export function readRtfBody(rtf: Buffer): RtfBody {
   const origin = detectOrigin(rtf);
   const writer = origin === 'rich' ? new HtmlWriter() : new PlainWriter();
   const reader = new RtfReader(writer);
-  writer.colours = reader.colours;
+  writer.colours = reader.colours; // Shared: the reader fills the table before the text that uses it.
   reader.read(rtf);
   const kind = origin === 'text' ? 'text' : 'html';
   return {

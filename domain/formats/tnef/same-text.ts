@@ -5,7 +5,7 @@
 
 import { extractHtmlText } from '#domain/formats/html/html-tokens.ts';
 import { getDisposition } from '#domain/formats/mime/attachment.ts';
-import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
+import { decodeCharset } from '#domain/formats/mime/charset.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';

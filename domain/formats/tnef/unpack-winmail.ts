@@ -127,7 +127,7 @@ export function unpackWinmail(
   };
 }
 
-const leftUnchanged = (reason: string): Unpacked => ({
+const leftUnchanged = (reason: string): PartOutcome => ({
   changes: [],
   note: `winmail.dat was not unpacked: ${reason}`,
 });
@@ -138,7 +138,7 @@ interface Change {
   readonly chunks: Part;
 }
 
-interface Unpacked {
+interface PartOutcome {
   readonly changes: readonly Change[];
   readonly note: string;
   /** The message in the file, if the file is kept alongside its parts. */
@@ -194,7 +194,7 @@ function unpackTnefPart(
   tnefPart: TnefPart,
   settings: PartSettings,
   budget: TnefBudget,
-): Unpacked {
+): PartOutcome {
   if (tnefPart.isSigned) return leftUnchanged('it is part of signed content');
   try {
     const message = readFile(octets, tnefPart.file, budget);
@@ -211,11 +211,11 @@ function unpackTnefPart(
 function readFile(octets: Octets, file: MimeEntity, budget: TnefBudget): OutlookMessage {
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
-  for (const piece of decodedBody(octets, file)) {
-    sizeBytes += piece.length;
+  for (const chunk of decodedBody(octets, file)) {
+    sizeBytes += chunk.length;
     if (sizeBytes > TNEF_OCTETS_MAX)
       throw new TnefError(`it is larger than ${TNEF_OCTETS_MAX / 1_000_000} MB`);
-    chunks.push(Uint8Array.from(piece)); // Copied, because the source may reuse the chunk.
+    chunks.push(Uint8Array.from(chunk)); // Copied, because the source may reuse the chunk.
   }
   const tnef = Buffer.concat(chunks);
   if (!isTnef(tnef)) throw new TnefError('it is not in TNEF format');
@@ -227,7 +227,7 @@ function planReplacement(
   tnefPart: TnefPart,
   message: OutlookMessage,
   settings: PartSettings,
-): Unpacked {
+): PartOutcome {
   const { file, parent, enclosingMessage } = tnefPart;
   const participants = parseParticipants(enclosingMessage.header);
   const parts = toMimeParts(message, participants, settings);

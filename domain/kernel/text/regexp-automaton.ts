@@ -75,7 +75,7 @@ export function createAutomaton(program: Program, { isAnchored, isMultiline }: O
     },
     step(set, code) {
       const characterClass = classify(code);
-      const from = isAnchored ? [...set.states] : [...set.states, program.start];
+      const from = isAnchored ? set.states : [...set.states, program.start];
       const character = code === END ? null : String.fromCodePoint(code);
       const states = new Set<number>();
       let hasMatch = false;
@@ -98,13 +98,14 @@ export function createAutomaton(program: Program, { isAnchored, isMultiline }: O
 
 type ReachedState = Extract<State, { kind: 'character' | 'accept' }>;
 
-/** The states reachable without consuming a character. Empties `pending`. */
+/** The states reachable without consuming a character. */
 function epsilonClosure(
   { states }: Program,
-  pending: number[],
+  from: readonly number[],
   before: CharacterClass,
   after: CharacterClass,
 ): ReachedState[] {
+  const pending = [...from];
   const seen = new Set<number>();
   const reached: ReachedState[] = [];
   for (let index = pending.pop(); index !== undefined; index = pending.pop()) {

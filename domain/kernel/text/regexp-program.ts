@@ -33,99 +33,123 @@ const MIRRORED: Readonly<Record<Assertion, Assertion>> = { '^': '$', $: '^', '\\
 /** Builds a fragment that leads to the state `next`, and returns its first state. */
 type Fragment = (next: number) => number;
 
+type Direction = 'forward' | 'backward';
+
 /**
  * Returns null if the expression needs too many states or uses unsupported syntax. A backward program reads a match from
  * its end to its start.
  */
-export function compileProgram(
-  source: string,
-  direction: 'forward' | 'backward' = 'forward',
-): Program | null {
-  const states: State[] = [];
-  let offset = 0;
+export function compileProgram(source: string, direction: Direction = 'forward'): Program | null {
+  try {
+    return new Compiler(source, direction).compile();
+  } catch (error) {
+    if (error instanceof UnsupportedExpression) return null;
+    throw error;
+  }
+}
 
-  const add = (state: State): number => {
-    if (states.length >= STATES_MAX) throw new UnsupportedExpression();
-    return states.push(state) - 1;
-  };
-  const consume = (token: RegExp): RegExpExecArray | null => {
-    token.lastIndex = offset;
-    const match = token.exec(source);
-    if (match) offset = token.lastIndex;
-    return match;
-  };
+/** A recursive descent parser for one expression. */
+class Compiler {
+  readonly #source: string;
+  readonly #direction: Direction;
+  readonly #states: State[] = [];
+  #offset = 0;
 
-  function parseAlternation(): Fragment {
-    const parts = [parseSequence()];
-    while (source[offset] === '|') {
-      offset += 1;
-      parts.push(parseSequence());
-    }
-    return (next) =>
-      parts.map((part) => part(next)).reduceRight((second, first) => add({ kind: 'split', first, second }));
+  constructor(source: string, direction: Direction) {
+    this.#source = source;
+    this.#direction = direction;
   }
 
-  function parseSequence(): Fragment {
+  /** Throws UnsupportedExpression. */
+  compile(): Program {
+    const root = this.#parseAlternation();
+    if (this.#offset !== this.#source.length) throw new UnsupportedExpression();
+    const start = root(this.#add({ kind: 'accept' }));
+    return { states: this.#states, start };
+  }
+
+  #parseAlternation(): Fragment {
+    const parts = [this.#parseSequence()];
+    while (this.#source[this.#offset] === '|') {
+      this.#offset += 1;
+      parts.push(this.#parseSequence());
+    }
+    return (next) =>
+      parts
+        .map((part) => part(next))
+        .reduceRight((second, first) => this.#add({ kind: 'split', first, second }));
+  }
+
+  #parseSequence(): Fragment {
     const parts: Fragment[] = [];
-    while (offset < source.length && source[offset] !== '|' && source[offset] !== ')')
-      parts.push(parseQuantifier(parseAtom()));
-    if (direction === 'backward') parts.reverse();
+    while (
+      this.#offset < this.#source.length &&
+      this.#source[this.#offset] !== '|' &&
+      this.#source[this.#offset] !== ')'
+    )
+      parts.push(this.#parseQuantifier(this.#parseAtom()));
+    if (this.#direction === 'backward') parts.reverse();
     return (next) => parts.reduceRight((following, part) => part(following), next);
   }
 
-  function parseAtom(): Fragment {
-    if (source[offset] === '(') {
-      if (source.startsWith('(?', offset) && !/^\(\?[:<]/.test(source.slice(offset, offset + 3)))
+  #parseAtom(): Fragment {
+    if (this.#source[this.#offset] === '(') {
+      if (
+        this.#source.startsWith('(?', this.#offset) &&
+        !/^\(\?[:<]/.test(this.#source.slice(this.#offset, this.#offset + 3))
+      )
         throw new UnsupportedExpression();
-      consume(GROUP);
-      const inner = parseAlternation();
-      offset += 1; // Skip the `)`.
+      this.#consume(GROUP);
+      const inner = this.#parseAlternation();
+      this.#offset += 1; // Skip the `)`.
       return inner;
     }
-    const [atom] = consume(ATOM) ?? [];
+    const [atom] = this.#consume(ATOM) ?? [];
     if (atom === undefined) throw new UnsupportedExpression();
     if (Object.hasOwn(MIRRORED, atom)) {
-      const assertion = direction === 'forward' ? (atom as Assertion) : MIRRORED[atom as Assertion];
-      return (next) => add({ kind: 'assertion', assertion, next });
+      const assertion = this.#direction === 'forward' ? (atom as Assertion) : MIRRORED[atom as Assertion];
+      return (next) => this.#add({ kind: 'assertion', assertion, next });
     }
     const matches = characterMatcher(atom);
-    return (next) => add({ kind: 'character', matches, next });
+    return (next) => this.#add({ kind: 'character', matches, next });
   }
 
-  function parseQuantifier(part: Fragment): Fragment {
-    const match = consume(QUANTIFIER);
+  #parseQuantifier(part: Fragment): Fragment {
+    const match = this.#consume(QUANTIFIER);
     if (!match) return part;
     const [, sign, min = '0', comma, max = ''] = match;
-    if (sign !== undefined) return repeat(part, sign === '+' ? 1 : 0, sign === '?' ? 1 : null);
-    if (comma === undefined) return repeat(part, Number(min), Number(min));
-    return repeat(part, Number(min), max === '' ? null : Number(max));
+    if (sign !== undefined) return this.#repeat(part, sign === '+' ? 1 : 0, sign === '?' ? 1 : null);
+    if (comma === undefined) return this.#repeat(part, Number(min), Number(min));
+    return this.#repeat(part, Number(min), max === '' ? null : Number(max));
   }
 
   /** A null `max` means unbounded. */
-  function repeat(part: Fragment, min: number, max: number | null): Fragment {
+  #repeat(part: Fragment, min: number, max: number | null): Fragment {
     if (Math.max(min, max ?? 0) > STATES_MAX) throw new UnsupportedExpression();
     return (next) => {
       let entry = next;
       if (max === null) {
         const loop = { kind: 'split' as const, first: next, second: next };
-        entry = add(loop);
+        entry = this.#add(loop);
         loop.first = part(entry);
       }
       for (let n = min; n < (max ?? 0); n += 1)
-        entry = add({ kind: 'split', first: part(entry), second: next });
+        entry = this.#add({ kind: 'split', first: part(entry), second: next });
       for (let n = 0; n < min; n += 1) entry = part(entry);
       return entry;
     };
   }
 
-  try {
-    const root = parseAlternation();
-    if (offset !== source.length) return null;
-    const start = root(add({ kind: 'accept' }));
-    return { states, start };
-  } catch (error) {
-    if (error instanceof UnsupportedExpression) return null;
-    throw error;
+  #add(state: State): number {
+    if (this.#states.length >= STATES_MAX) throw new UnsupportedExpression();
+    return this.#states.push(state) - 1;
+  }
+
+  #consume(token: RegExp): RegExpExecArray | null {
+    token.lastIndex = this.#offset;
+    const match = token.exec(this.#source);
+    if (match) this.#offset = token.lastIndex;
+    return match;
   }
 }
 

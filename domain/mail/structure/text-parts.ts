@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts';
 import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
-import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
+import { decodeCharset } from '#domain/formats/mime/charset.ts';
 import { joinOctets, type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { contentFields, entityChunks, messageFields } from '#domain/formats/mime/split-header.ts';

@@ -1,6 +1,6 @@
 /** Decodes text that has no plausible charset label, and detects text that was decoded incorrectly. */
 import { isAscii, isUtf8 } from 'node:buffer';
-import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
+import { decodeCharset } from '#domain/formats/mime/charset.ts';
 import { asBuffer } from '#domain/formats/mime/text.ts';
 import { detectTextEncoding as guessEncoding, type TextEncoding } from '#domain/kernel/text/decode-text.ts';
 import { decodeXdt } from './xdt-text.ts';

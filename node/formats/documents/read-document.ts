@@ -2,7 +2,7 @@
  * Reads the text of a file, whose type is recognised by its content. Call it only in a confined process: it counts what it
  * unpacks, but limits on time and memory are the caller's.
  */
-import { isDecodable } from '#domain/formats/mime/encoded-word.ts';
+import { isDecodable } from '#domain/formats/mime/charset.ts';
 import { readMboxMessages } from '#domain/formats/mime/mbox.ts';
 import { asBuffer } from '#domain/formats/mime/text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';

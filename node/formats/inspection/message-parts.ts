@@ -7,12 +7,8 @@
 import { isUtf8 } from 'node:buffer';
 import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts';
 import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
-import {
-  decodeCharset,
-  decodeEncodedWords,
-  decodeLeniently,
-  isDecodable,
-} from '#domain/formats/mime/encoded-word.ts';
+import { decodeCharset, isDecodable } from '#domain/formats/mime/charset.ts';
+import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { percentDecode } from '#domain/formats/mime/parameters.ts';

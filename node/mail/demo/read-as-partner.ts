@@ -8,7 +8,8 @@
 
 import { join } from 'node:path';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
-import { decodeCharset, decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { decodeCharset } from '#domain/formats/mime/charset.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { getFileName } from '#domain/formats/mime/attachment.ts';
-import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
+import { decodeCharset } from '#domain/formats/mime/charset.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
