@@ -1,6 +1,6 @@
 /** The DKIM keys of our mail domains, and the authentication checks for incoming mail. */
 
-import { type DkimKeys, type DomainDkim, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
+import { type DkimKeySet, type DomainDkim, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
 import { type MailChecks, mailChecksSetting } from '#domain/mail/dkim/mail-checks.ts';
 import { CategoryProjection, evolve } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
@@ -33,7 +33,7 @@ export class DkimProjection implements Projection<SavedDkim> {
   }
 
   /** Returns null if the domain does not sign. */
-  getSigningKeys(domain: string): DkimKeys | null {
+  getSigningKeys(domain: string): DkimKeySet | null {
     return this.get(domain).find(({ status }) => status === 'signing') ?? null;
   }
 

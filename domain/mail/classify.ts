@@ -4,6 +4,9 @@
  * Direction is determined by the connection, never by a sender address. Subject commands count only in mail from
  * inside. A message from inside is "encrypted" only if all of it is: one with just an encrypted attachment still needs
  * encrypting.
+ *
+ * The input comes from another process and the result is stored with each decision, so neither side's field names can change:
+ * `isInternal` becomes `isOurs`, `user` becomes `person`, and the author's `missingReason` becomes `whyNotOurs`.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -48,6 +51,7 @@ export interface ClientKeys {
   readonly noOpenPgpKeyReason: Reason;
 }
 
+/** All keys to which a message for one address can be encrypted. `RecipientFacts` describes the optional fields. */
 interface EncryptionKeys extends ClientKeys {
   readonly failedLookup?: FailedLookup | undefined;
   readonly hasOnlyDomainKey?: boolean;
@@ -61,10 +65,41 @@ export interface Absence {
   readonly alone: boolean;
 }
 
+/** Data from the read models about one envelope recipient. */
+interface Recipient extends EncryptionKeys {
+  readonly address: string;
+  /** The address is in a mail domain of the organisation whose rules apply. */
+  readonly isInternal: boolean;
+  readonly enrolled: boolean;
+  /** The rule set that applies to this recipient. */
+  readonly ruleSet: { readonly organisation: string };
+  readonly isSenderInOtherOrganisation?: boolean;
+  /** Replaces the message's `senderUser`, which is that of another recipient's organisation. */
+  readonly senderUser?: UserFacts;
+  /** The recipient's user attributes. */
+  readonly user: UserFacts;
+  /** The recipient is in another organisation on this cluster, so the message is received again. */
+  readonly comesBack?: boolean;
+  /** The results of key server lookups, for the trace; empty if none was queried. */
+  readonly keySearch: Reason;
+  /** The message format that an operator chose for this recipient. */
+  readonly form?: MessageFormat | undefined;
+  /** The recipient's profile, if it allows only S/MIME with specific algorithms. */
+  readonly exactProfile?: string | undefined;
+  readonly absent?: Absence | undefined;
+  readonly pdf: PdfFacts;
+  /** Absent if there is no SMS provider. */
+  readonly sms?: RecipientFacts['sms'];
+  /** Absent if there is no webmail server. */
+  readonly webmail?: WebmailFacts | undefined;
+}
+
 /** Data from the read models about the sender, the recipients and their keys. */
 export interface ParticipantFacts extends ProtectionCommandFacts {
+  /** The envelope sender; null for the null reverse-path. */
   readonly sender: { readonly isInternal: boolean; readonly enrolled: boolean } | null;
   readonly author: Author;
+  /** The author has no seat, and so has no keys at the gateway and cannot get any. */
   readonly authorLacksSeat?: true;
   readonly publicSigners?: PublicSigners;
   readonly fromSigners?: FromSigners;
@@ -72,28 +107,11 @@ export interface ParticipantFacts extends ProtectionCommandFacts {
   readonly senderUser: UserFacts;
   /** The marks of the conversation that the message belongs to. */
   readonly conversationMarks?: ConversationFlags;
+  /** The subject contains one that the gateway was required to hide. */
   readonly repeatsHiddenSubject?: true | undefined;
   /** The names of the subject commands that set or reset a recipient's password. */
   readonly passwordCommands?: readonly string[];
-  readonly recipients: readonly (EncryptionKeys & {
-    readonly address: string;
-    readonly isInternal: boolean;
-    readonly enrolled: boolean;
-    readonly ruleSet: { readonly organisation: string };
-    readonly isSenderInOtherOrganisation?: boolean;
-    readonly senderUser?: UserFacts;
-    /** The recipient's user attributes. */
-    readonly user: UserFacts;
-    /** The recipient is in another organisation on this cluster, so the message is received again. */
-    readonly comesBack?: boolean;
-    readonly keySearch: Reason;
-    readonly form?: MessageFormat | undefined;
-    readonly exactProfile?: string | undefined;
-    readonly absent?: Absence | undefined;
-    readonly pdf: PdfFacts;
-    readonly sms?: RecipientFacts['sms'];
-    readonly webmail?: WebmailFacts | undefined;
-  })[];
+  readonly recipients: readonly Recipient[];
 }
 
 /** `commands` maps each active command to the words that senders may write in braces for it. */
@@ -113,6 +131,7 @@ export function classifyMessage(
     acceptsCommands && !commands[SECURE] && hasRemovedCommand(properties.subject, participants);
   const demand = findEncryptionDemand(mail, visibleRecipients, acceptsCommands, impliesDemand);
   const hasAbsentRecipient = participants.recipients.some(({ absent }) => absent);
+  // Needed only to tell whether a delegate is also a recipient.
   const addressed = new Set(
     hasAbsentRecipient ? participants.recipients.map(({ address }) => addressKey(address)) : [],
   );
@@ -240,10 +259,7 @@ function buildMailFacts(
 }
 
 /** The facts about one recipient that rules can test. */
-function buildRecipientFacts(
-  recipient: ParticipantFacts['recipients'][number],
-  addressed: ReadonlySet<string>,
-): RecipientFacts {
+function buildRecipientFacts(recipient: Recipient, addressed: ReadonlySet<string>): RecipientFacts {
   return {
     address: recipient.address,
     isOurs: recipient.isInternal,

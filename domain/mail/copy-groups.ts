@@ -57,21 +57,22 @@ export function groupCopies(
   separate: ReadonlySet<string> = new Set(),
 ): CopyGroup[] {
   const groups = new Map<string, PartialGroup>();
-  const versions = new Map<MessageVersion, number>();
+  const versionIds = new Map<MessageVersion, number>();
   for (const { pass, plan, copy, version } of listCopies(mail)) {
-    if (!versions.has(version)) versions.set(version, versions.size);
+    if (!versionIds.has(version)) versionIds.set(version, versionIds.size);
     const reader = keyOwner(copy, plan.recipient);
-    const isExtra = isAdditionalCopy(copy, plan);
+    const isExtra = isExtraCopy(copy, plan);
     const isSeparate = copy.deliverTo === plan.recipient && separate.has(plan.recipient);
     const key = JSON.stringify([
       pass,
-      versions.get(version),
+      versionIds.get(version),
       groupKey(mail, reader, copy),
       usesSmime(copy) ? traits.algorithms(reader) : '',
       showsStatus(copy, version) ? traits.language(reader) : '',
       traits.organisation(plan.recipient),
       isExtra,
       isSeparate && addressKey(plan.recipient),
+      // Each of these mail domains adds its own ARC seal.
       mail.authResults?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
     ]);
     const group: PartialGroup = groups.get(key) ?? {
@@ -127,7 +128,7 @@ const showsStatus = (copy: Copy, version: MessageVersion): boolean =>
 export const keyOwner = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
   protectFor ?? (deputyFor === undefined ? recipient : deliverTo);
 
-const isAdditionalCopy = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
+const isExtraCopy = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
   deliverTo !== recipient && copies.some((copy) => copy.deliverTo === recipient);
 
 /**
@@ -159,8 +160,8 @@ function createUndecryptedMapper(mail: PlannedMail): (version: MessageVersion) =
 function groupKey(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
   const { deliverTo, ...rest } = copy;
   const redirectTarget = deliverTo === recipient && copy.protectFor === undefined ? '' : deliverTo;
-  // An encrypted message reveals its recipients' key IDs, so each Bcc recipient gets a separate ciphertext.
   const encrypt = contentEncryption(copy.protection.encrypt);
+  // An encrypted message reveals its recipients' key IDs, so each Bcc recipient gets a separate ciphertext.
   // A PDF password belongs to one sender and recipient, and a mailbox or a link to it belongs to one owner.
   const needsOwnCopy =
     encrypt === 'pdf' ||

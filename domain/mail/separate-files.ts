@@ -50,10 +50,10 @@ export function replaceFilesWithLink(
   newBoundary: () => string,
 ): Iterable<Uint8Array> {
   const emptied = new Set<MimeEntity>(files);
-  const isEmptied = (entity: MimeEntity): boolean => {
+  const markIfEmptied = (entity: MimeEntity): boolean => {
     if (files.has(entity)) return true;
     // Visit every child, so that each multipart that becomes empty is removed as a whole.
-    const remaining = entity.children.filter((child) => !isEmptied(child));
+    const remaining = entity.children.filter((child) => !markIfEmptied(child));
     const isEmpty =
       UNPROTECTED_MULTIPART.test(entity.contentType.value) &&
       entity.children.length > 0 &&
@@ -61,7 +61,7 @@ export function replaceFilesWithLink(
     if (isEmpty) emptied.add(entity);
     return isEmpty;
   };
-  if (isEmptied(root)) return [messageFields(root), textPart(notice)];
+  if (markIfEmptied(root)) return [messageFields(root), textPart(notice)];
   const rest = detachFiles(octets, root, emptied).octets;
   const parsed = parseMime(rest);
   if (parsed.kind !== 'continue') throw new Error('the message cannot be parsed after editing');

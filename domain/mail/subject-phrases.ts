@@ -5,9 +5,9 @@
  */
 import { stripReplyPrefixes, stripUsualPrefixes } from './subject-prefixes.ts';
 
-/** A longer subject is known by its beginning, which also survives a mail server that truncates it. */
+/** A longer subject is recognised by its beginning, which also survives a mail server that truncates it. */
 const PHRASE_LETTERS_MAX = 40;
-/** What must be left of a subject that was visibly cut short. OTRS keeps 24 characters. */
+/** The fewest letters by which a subject that ends in an ellipsis is recognised. OTRS keeps 24 characters. */
 const TRUNCATED_LETTERS_MIN = 16;
 const DISTINCTIVE_LETTERS_MIN = 18;
 const DISTINCTIVE_WORDS_MIN = 3;
@@ -40,13 +40,13 @@ export interface Phrase {
   readonly isSingleWord: boolean;
 }
 
-/** The phrases by which a later subject is known to contain this one. */
+/** The phrases to look for in a later subject, to find out whether it contains this one. */
 export function listPhrases(subject: string): Phrase[] {
   const remainder = toAscii(subject);
   const isMostlyAscii = remainder.length >= subject.length * ASCII_SHARE_MIN;
   const forms = new Set([subject, spellOutUmlauts(subject), ...(isMostlyAscii ? [remainder] : [])]);
-  const reduced = [...forms].flatMap((form) => listVariants(form).slice(1));
-  // Any word before a colon may be a prefix, but `Diagnosis: A` must not be known by its last letter.
+  const reduced = [...forms].flatMap((form) => listVariants(form).slice(1)); // Omits the variant that still has its commands.
+  // Any word before a colon may be a prefix, but `Diagnosis: A` must not be reduced to its last letter.
   const phrases = reduced.flatMap((text) => [
     ...toPhrases(stripUsualPrefixes(text)),
     ...toPhrases(stripReplyPrefixes(text)).filter(({ text: rest }) => rest.length >= REMAINDER_LETTERS_MIN),

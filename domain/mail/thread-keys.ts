@@ -48,6 +48,7 @@ const PREFIX_SUFFIX = /(?:\(\d+\)|\.)(?=:)/g;
 /** As in `Fwd: Results - please advise`. */
 const NOTE_START = / [-–—] | \(/g;
 const NOTES_MAX = 5;
+const TAGGED_NUMBERS_MAX = 5;
 
 /** Google Calendar appends the date to the UID when it splits a series. */
 const SERIES_SUFFIX = /_R\d{8}(?:T\d{6}Z?)?(?=@|$)/;
@@ -55,9 +56,10 @@ const SERIES_SUFFIX = /_R\d{8}(?:T\d{6}Z?)?(?=@|$)/;
 const UID_LINE = /^(?:UID|RELATED-TO)(?:;[^:]*)?:\s*(.+)/is;
 /** The longest text that a ticket system or an automatic reply is expected to put before the original subject. */
 const LEADING_WORDS_MAX = 8;
+/** The ticket number of a message that has no ticket tag. */
 const NO_NUMBER = '';
 /** In a long subject, a topic is searched for only if it has at most this many words and symbols, or at most this many on each side. */
-const TOPIC_PIECES_MAX = 24;
+const TOPIC_TOKENS_MAX = 24;
 const PARENTHESISED = /\(([^()]+)\)/g;
 
 /** Stands for an attached message that could not be read, and so may belong to a protected conversation. */
@@ -73,8 +75,8 @@ export const BARE_FORWARD_KEY = 'forward:';
 export const TAG_KEY = 'tag:';
 
 /**
- * The key of a message that was only presumed to belong to a protected conversation. It counts for a later message that
- * names no other, and so cannot be checked against the start of the thread.
+ * The key of a message that was only presumed to belong to a protected conversation. It applies only to a later
+ * message that refers to nothing else, because that one cannot be checked against the start of the thread.
  */
 export const toFallbackKey = (id: string): string => `presumed:${id}`;
 
@@ -187,7 +189,7 @@ const hasTicketNumber = (header: Header): boolean => readTicketNumbers(header).l
 const readTaggedNumbers = (header: Header): string[] =>
   (readSubject(header).match(TAGS) ?? [])
     .flatMap((tag) => findTicketNumbers(tag, { isGenerated: false }))
-    .slice(0, NOTES_MAX);
+    .slice(0, TAGGED_NUMBERS_MAX);
 
 /** A ticket system uses one subject for many tickets, which the topic alone would tie together. */
 const ticketKey = (number: string, topic: string): string => `ticket:${toTicketDigits(number)} ${topic}`;
@@ -234,7 +236,10 @@ function parentTopicKeys(header: Header): string[] {
   return [topicKey(subject), ...toTopicKeys(starts.map(({ index }) => subject.slice(0, index)))];
 }
 
-/** Also without the words that a program adds, as in `Out of office: Results` and `Thanks for your inquiry (Results)`. */
+/**
+ * The keys of `parentTopicKeys`, and those of the subject without the words that a program adds, as in `Out of office:
+ * Results` and `Thanks for your inquiry (Results)`.
+ */
 function embeddedTopicKeys(header: Header): string[] {
   const subject = untaggedSubject(header);
   const withoutNumbers = readTicketNumbers(header).reduce(
@@ -263,21 +268,21 @@ export function containedTopicKeys(subjects: readonly string[]): string[] {
 }
 
 function listDistinctiveRuns(text: string): string[] {
-  const pieces = splitText(text);
-  const letterCounts = pieces.map((piece) => toWords(piece).join('').length);
+  const tokens = splitText(text);
+  const letterCounts = tokens.map((token) => toWords(token).join('').length);
   const runs: string[] = [];
-  for (let start = 0; start < pieces.length; start += 1) {
+  for (let start = 0; start < tokens.length; start += 1) {
     const limit =
-      start < TOPIC_PIECES_MAX ? pieces.length : Math.min(pieces.length, start + TOPIC_PIECES_MAX);
+      start < TOPIC_TOKENS_MAX ? tokens.length : Math.min(tokens.length, start + TOPIC_TOKENS_MAX);
     let run = '';
     let letters = 0;
     let words = 0;
     for (let end = start; end < limit; end += 1) {
-      run += pieces[end];
+      run += tokens[end];
       letters += letterCounts[end]!;
       if (letterCounts[end]! > 0) words += 1;
-      const isSought = end - start < TOPIC_PIECES_MAX || pieces.length - end <= TOPIC_PIECES_MAX;
-      if (isSought && isDistinctive(letters, words)) runs.push(run);
+      const isWithinLimit = end - start < TOPIC_TOKENS_MAX || tokens.length - end <= TOPIC_TOKENS_MAX;
+      if (isWithinLimit && isDistinctive(letters, words)) runs.push(run);
     }
   }
   return runs;

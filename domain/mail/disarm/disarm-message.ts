@@ -41,7 +41,7 @@ export interface DisarmedMessage {
   readonly isAltered: boolean;
 }
 
-type PartRewrite = readonly [part: MimeEntity, pieces: () => Iterable<Uint8Array>];
+type PartRewrite = readonly [part: MimeEntity, chunks: () => Iterable<Uint8Array>];
 
 /** Null when nothing is left to disarm. `isOpaque`: other parts that a client could render, such as `winmail.dat`. */
 export function disarmMessage(
@@ -57,35 +57,16 @@ export function disarmMessage(
   );
   if (parts.length === 0) return null;
   const imageIds = collectImageIds(entities);
-  // The attached messages, outermost first. Large ones are left out: a second copy could exceed the next hop's size limit.
-  const messages = entities.filter(
-    ({ contentType, bodyStart, end }) =>
-      contentType.value.startsWith('message/') && end - bodyStart <= HTML_OCTETS_MAX,
-  );
-  const savedMessages = new Set<MimeEntity>();
+  const originals = new OriginalsCollector(octets, entities);
   const rewrites: PartRewrite[] = [];
-  const originals: SmallFile[] = [];
   let isAltered = false;
-  let remainingOctets = ORIGINALS_OCTETS_MAX;
   for (const part of parts) {
     const type = part.contentType.value;
-    const sizeBytes = part.end - part.bodyStart;
-    const isWithinLimits =
-      sizeBytes <= Math.min(HTML_OCTETS_MAX, remainingOctets) &&
-      entities.length + originals.length < PARTS_MAX - PARTS_RESERVED;
-    if (isHtml(type) && isWithinLimits) {
+    if (isHtml(type) && originals.hasRoomFor(part)) {
       const original = concatChunks(decodedBody(octets, part));
       const html = utf8Bytes(disarmHtml(decodePartText(original, part), imageIds));
       if (isDisarmed(part, original, html)) continue;
-      const message = messages.find(({ start, end }) => start < part.start && part.end <= end);
-      if (message && !savedMessages.has(message) && message.end - message.bodyStart <= remainingOctets) {
-        savedMessages.add(message);
-        remainingOctets -= message.end - message.bodyStart;
-        originals.push(originalFile(message, concatChunks(decodedBody(octets, message)), originals.length));
-      } else if (!message || !savedMessages.has(message)) {
-        remainingOctets -= sizeBytes;
-        originals.push(originalFile(part, original, originals.length));
-      }
+      originals.add(part, original);
       rewrites.push([part, () => encodePart(buildPartHeader(part, 'text/html', 'utf-8', ''), [html])]);
       isAltered = true;
     } else if (!XML.test(type) || rendersAsPage(octets, part)) {
@@ -94,8 +75,52 @@ export function disarmMessage(
       isAltered = true;
     } else rewrites.push([part, () => asAttachment(octets, part)]);
   }
-  return rewrites.length === 0 ? null : { chunks: rewrite(octets, root, rewrites), originals, isAltered };
+  if (rewrites.length === 0) return null;
+  return { chunks: rewrite(octets, root, rewrites), originals: originals.files, isAltered };
 }
+
+/** Collects the originals of the disarmed HTML parts, within the limits on memory and on the number of parts. */
+class OriginalsCollector {
+  readonly files: SmallFile[] = [];
+  readonly #octets: Octets;
+  readonly #partCount: number;
+  /** Outermost first. Large ones are left out: a second copy could exceed the next hop's size limit. */
+  readonly #attachedMessages: readonly MimeEntity[];
+  readonly #savedMessages = new Set<MimeEntity>();
+  #remainingOctets = ORIGINALS_OCTETS_MAX;
+
+  constructor(octets: Octets, entities: readonly MimeEntity[]) {
+    this.#octets = octets;
+    this.#partCount = entities.length;
+    this.#attachedMessages = entities.filter(
+      (entity) => entity.contentType.value.startsWith('message/') && bodyOctets(entity) <= HTML_OCTETS_MAX,
+    );
+  }
+
+  hasRoomFor(part: MimeEntity): boolean {
+    return (
+      bodyOctets(part) <= Math.min(HTML_OCTETS_MAX, this.#remainingOctets) &&
+      this.#partCount + this.files.length < PARTS_MAX - PARTS_RESERVED
+    );
+  }
+
+  /** Saves the attached message that contains the part if it fits, and otherwise the part's own content. */
+  add(part: MimeEntity, content: Uint8Array): void {
+    const message = this.#attachedMessages.find(({ start, end }) => start < part.start && part.end <= end);
+    if (message && this.#savedMessages.has(message)) return;
+    if (message && bodyOctets(message) <= this.#remainingOctets) {
+      this.#savedMessages.add(message);
+      this.#save(message, concatChunks(decodedBody(this.#octets, message)));
+    } else this.#save(part, content);
+  }
+
+  #save(entity: MimeEntity, content: Uint8Array): void {
+    this.#remainingOctets -= bodyOctets(entity);
+    this.files.push(originalFile(entity, content, this.files.length));
+  }
+}
+
+const bodyOctets = ({ bodyStart, end }: MimeEntity): number => end - bodyStart;
 
 const isEncodedComposite = ({ children, defects }: MimeEntity): boolean =>
   children.length === 0 && defects.includes('encoded-composite');

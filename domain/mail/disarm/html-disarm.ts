@@ -28,13 +28,17 @@ const ATTRIBUTES = nameSet(
 );
 const EMBEDDED_IMAGE = /^data:image\/(?:png|jpe?g|gif|webp|bmp);base64,[a-z0-9+/=]+$/i;
 
+/** Inlining style sheets may add this multiple of the input's length to the output, plus a base amount. */
+const STYLE_GROWTH_MAX = 4;
+const STYLE_CHARACTERS_BASE = 65_536;
+
 type Attributes = ReadonlyMap<string, string>;
 
 /** The Content-ID of each image in the message, by the addresses that refer to it. No other `cid:` address is written. */
 type ImageIds = ReadonlyMap<string, string>;
 
 export function disarmHtml(html: string, imageIds: ImageIds = new Map()): string {
-  const styles = new SafeStyles(html.length * 4 + 65_536);
+  const styles = new SafeStyles(html.length * STYLE_GROWTH_MAX + STYLE_CHARACTERS_BASE);
   const writer = new Writer(styles, imageIds);
   for (const token of tokenizeHtml(html)) {
     if (token.kind === 'text') writer.text(token.text);
@@ -53,7 +57,7 @@ class Writer {
   readonly #open = new Map<string, number>();
   /** Text since the last tag that was written. */
   #text = '';
-  #body = '';
+  #bodyAttributes = '';
   #link: { readonly target: string; text: string } | null = null;
 
   constructor(styles: SafeStyles, imageIds: ImageIds) {
@@ -71,7 +75,7 @@ class Writer {
 
   open(element: string, attributes: Attributes): void {
     if (element === 'html' || element === 'body')
-      this.#body = this.#formatAttributes(element, attributes) || this.#body;
+      this.#bodyAttributes = this.#formatAttributes(element, attributes) || this.#bodyAttributes;
     else if (element === 'img') this.#writeImage(attributes);
     else if (element === 'a') {
       this.#endLink();
@@ -98,7 +102,7 @@ class Writer {
     for (const element of new Set(['table', ...[...this.#open.keys()].reverse()]))
       this.#out.push(`</${element}>`.repeat(this.#open.get(element) ?? 0));
     const head = '<!DOCTYPE html>\r\n<html><head><meta charset="utf-8"></head>';
-    return `${head}<body${this.#body}>\r\n${this.#out.join('').trim()}\r\n</body></html>\r\n`;
+    return `${head}<body${this.#bodyAttributes}>\r\n${this.#out.join('').trim()}\r\n</body></html>\r\n`;
   }
 
   #write(markup: string): void {

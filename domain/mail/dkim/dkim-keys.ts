@@ -37,7 +37,7 @@ export type DkimEvent = Timed<
 
 export type DkimRefusal = 'unknown' | 'revoked' | 'already-known' | 'malformed' | 'others-wait';
 
-export interface DkimKeys {
+export interface DkimKeySet {
   /** The selector of the first key. */
   readonly name: string;
   readonly keys: readonly DkimKey[];
@@ -47,7 +47,7 @@ export interface DkimKeys {
 }
 
 /** In order of creation. */
-export type DomainDkim = readonly DkimKeys[];
+export type DomainDkim = readonly DkimKeySet[];
 
 /** RFC 6376 §3.1. Our selectors need only a single label. */
 const SELECTOR = /^[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?$/;
@@ -90,7 +90,7 @@ export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusa
 
   evolve(keySets, event) {
     const { at } = event;
-    const retire = (keySet: DkimKeys): DkimKeys =>
+    const retire = (keySet: DkimKeySet): DkimKeySet =>
       keySet.status === 'signing' ? { ...keySet, status: 'former', since: at } : keySet;
     switch (event.type) {
       case 'DkimKeysMade':

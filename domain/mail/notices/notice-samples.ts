@@ -34,7 +34,7 @@ import { receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
 import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import { passwordIssuedNotice, passwordRequestNotice } from '#domain/partners/webmail/sign-in-notices.ts';
 import { bodyNotice } from '../status/body-notice.ts';
-import { formatStatusReport } from '../status/status.ts';
+import { formatStatusReport } from '../status/status-report.ts';
 import { NO_PROTECTION, type Verdict } from '../structure/verdict.ts';
 import { reportText } from './dsn.ts';
 import { type ReportKind, translations } from './report-texts.ts';

@@ -61,22 +61,27 @@ export function buildOutline(octets: Octets, root: MimeEntity): MessageOutline {
       name,
       value: displayText(decodeEncodedWords(value), VALUE_CHARACTERS_MAX),
     }));
-  const parts: OutlinePart[] = [];
-  const isCut = !collectParts(octets, root, 0, parts);
-  return { fields, parts, isCut };
+  const entities = [...walkWithDepth(root, 0)];
+  const parts = entities
+    .slice(0, LISTED_PARTS_MAX)
+    .map(({ entity, depth }) => describePart(octets, entity, depth));
+  return { fields, parts, isCut: entities.length > LISTED_PARTS_MAX };
 }
 
-/** Returns false if the list was truncated. */
-function collectParts(octets: Octets, entity: MimeEntity, depth: number, parts: OutlinePart[]): boolean {
-  if (parts.length >= LISTED_PARTS_MAX) return false;
-  parts.push({
+/** Parents before children. */
+function* walkWithDepth(entity: MimeEntity, depth: number): Generator<{ entity: MimeEntity; depth: number }> {
+  yield { entity, depth };
+  for (const child of entity.children) yield* walkWithDepth(child, depth + 1);
+}
+
+function describePart(octets: Octets, entity: MimeEntity, depth: number): OutlinePart {
+  return {
     depth,
     type: displayText(entity.contentType.value, NAME_CHARACTERS_MAX),
     sizeBytes: entity.end - entity.bodyStart,
     name: displayText(getFileName(entity), NAME_CHARACTERS_MAX),
     protection: describeProtection(octets, entity),
-  });
-  return entity.children.every((child) => collectParts(octets, child, depth + 1, parts));
+  };
 }
 
 function describeProtection(octets: Octets, entity: MimeEntity): OutlinePart['protection'] {

@@ -8,8 +8,8 @@ import { statusTexts } from './status-texts.ts';
 
 export interface Conversions {
   /**
-   * HTML or other active content was disarmed. `surroundings`: only around an encrypted text. `below-separator`: the same, and
-   * the separator below that text already says so.
+   * HTML or other active content was disarmed. `surroundings`: only the content around an encrypted text was.
+   * `below-separator`: as `surroundings`, but a separator below the encrypted text already tells the reader.
    */
   readonly disarmed?: true | 'surroundings' | 'below-separator';
   /**

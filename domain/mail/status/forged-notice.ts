@@ -126,32 +126,28 @@ function findPhrases(text: string, isMarkup: boolean, phrases: readonly string[]
   });
 }
 
-interface VisibleText {
-  readonly characters: string[];
-  readonly starts: number[];
-  readonly ends: number[];
+/** The characters that a reader sees, each with its range in the source. */
+class VisibleText {
+  readonly characters: string[] = [];
+  readonly starts: number[] = [];
+  readonly ends: number[] = [];
+
+  add(character: string, position: number, length: number): void {
+    this.characters.push(character);
+    this.starts.push(position);
+    this.ends.push(position + length);
+  }
 }
 
 function readVisibleText(text: string): VisibleText {
-  const visible: VisibleText = { characters: [], starts: [], ends: [] };
+  const visible = new VisibleText();
   let position = 0;
   for (const character of text) {
     if (position < CHARACTERS_MAX || position > text.length - CHARACTERS_MAX)
-      addCharacter(visible, character, position, character.length);
+      visible.add(character, position, character.length);
     position += character.length;
   }
   return visible;
-}
-
-function addCharacter(
-  { characters, starts, ends }: VisibleText,
-  character: string,
-  position: number,
-  length: number,
-): void {
-  characters.push(character);
-  starts.push(position);
-  ends.push(position + length);
 }
 
 /**
@@ -163,17 +159,12 @@ const TOKEN =
 
 /** The visible characters of HTML, with character references decoded. */
 function readVisibleHtml(html: string): VisibleText {
-  const visible: VisibleText = { characters: [], starts: [], ends: [] };
+  const visible = new VisibleText();
   for (const match of html.matchAll(TOKEN)) {
     const [token, , reference] = match;
     const isFar = match.index >= CHARACTERS_MAX && match.index <= html.length - CHARACTERS_MAX;
     if (isFar || (token.length > 2 && token.startsWith('<'))) continue;
-    addCharacter(
-      visible,
-      reference === undefined ? token : decodeReference(reference),
-      match.index,
-      token.length,
-    );
+    visible.add(reference === undefined ? token : decodeReference(reference), match.index, token.length);
   }
   return visible;
 }

@@ -10,21 +10,14 @@ import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { parseParameterised } from '#domain/formats/mime/parameters.ts';
 import { findUnindentedParameters, hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
-import { sanitizeLine } from '#domain/formats/mime/subject.ts';
-import { concatChunks, decodeFieldText, readLineBatches, splitLineBatch } from '#domain/formats/mime/text.ts';
+import { concatChunks, readLineBatches } from '#domain/formats/mime/text.ts';
 import { decodedBody, isUuencode } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import type { AttachmentFacts } from '#domain/policy/facts.ts';
 import { embedsFile, isCalendarPart, readCalendarLines } from './calendar-object.ts';
 import { extractSignedCmsContent } from './cms-structure.ts';
-import { startsUnencrypted } from './openpgp-structure.ts';
+import { findFilesInText } from './files-in-text.ts';
 import { detectCmsKind } from './protection-kind.ts';
-
-const FILES_MAX = 1000;
-const NAME_CHARACTERS_MAX = 1000;
-
-const OPENPGP: AttachmentFacts = { name: '', type: 'application/pgp', isOpaque: true };
-const BINHEX: AttachmentFacts = { name: '', type: 'application/mac-binhex40', isOpaque: true };
 
 const DOCUMENT_TYPES = new Map([
   ['.pdf', 'application/pdf'],
@@ -91,7 +84,7 @@ function scanEntity(scan: Scan, entity: MimeEntity, context: PartContext): Attac
   if (isSmimeLayer(entity)) return scanSmime(scan, entity, context.parent === null ? [] : [file]) ?? [opaque];
   if (/^message\/(?:rfc822|global)$/.test(type) || /\.eml$/i.test(file.name)) {
     const inner = scanAttachedMessage(scan, entity);
-    return inner ? [file, ...inner.map((file) => ({ ...file, isInside: true }))] : [opaque];
+    return inner ? [file, ...inner.map((innerFile) => ({ ...innerFile, isInside: true }))] : [opaque];
   }
   const embedded = findEmbeddedFiles(scan.octets, entity);
   if (!isShownAsFile(entity, context)) return embedded;
@@ -292,44 +285,3 @@ function repairNameParameter(field: string): string {
   if (/name\*0/i.test(separated)) return separated;
   return separated.replace(/(?<=name\*)\d{1,3}/gi, (section) => `${Number(section) - 1}`);
 }
-
-/** Most text has none of these, and is not split into lines. */
-const mayStartFile = (text: string): boolean => /begin[ -]|BEGIN PGP|\(This file/.test(text);
-
-/** Finds files encoded in plain text, which clients show as attachments: uuencode, yEnc, BinHex, OpenPGP. */
-export function findFilesInText(text: Iterable<Uint8Array>): AttachmentFacts[] {
-  const files: AttachmentFacts[] = [];
-  let previousLine = '';
-  for (const batch of readLineBatches(text)) {
-    if (!mayStartFile(previousLine) && !mayStartFile(batch)) continue;
-    for (const line of splitLineBatch(batch)) {
-      // Armour headers stand between the first line and the data.
-      if (line === '' || (isArmourStart(previousLine) && /^(?:\w+:|\s*$)/.test(line))) continue;
-      const file = detectEncodedFile(previousLine, line);
-      if (file) files.push(file);
-      if (files.length === FILES_MAX) return [...files, { name: '', type: '', isOpaque: true }];
-      previousLine = line;
-    }
-  }
-  return files;
-}
-
-const isArmourStart = (line: string): boolean => line.startsWith('-----BEGIN PGP MESSAGE-----');
-
-/** The line after the opening line distinguishes a file from prose, such as "begin 2024 with a plan". */
-function detectEncodedFile(opening: string, next: string): AttachmentFacts | null {
-  if (opening.startsWith('begin')) {
-    const [, base64, name] = /^begin(-base64)? +[0-7]{3,4} +(\S.*)/.exec(opening) ?? [];
-    const data = base64 ? /^[A-Za-z0-9+/]+={0,2}$/ : /^[!-`][ -`]*$/;
-    return name !== undefined && data.test(next) ? namedFile(name) : null;
-  }
-  if (opening.startsWith('=ybegin ')) return namedFile(/ name=(.*)/.exec(opening)?.[1] ?? '');
-  if (opening.startsWith('(This file must be converted')) return next.startsWith(':') ? BINHEX : null;
-  return isArmourStart(opening) && startsUnencrypted(next.trim()) ? OPENPGP : null;
-}
-
-/** These encodings carry no media type. */
-const namedFile = (name: string): AttachmentFacts => ({
-  name: sanitizeLine(decodeFieldText(Buffer.from(name.slice(-NAME_CHARACTERS_MAX), 'latin1'))),
-  type: '',
-});

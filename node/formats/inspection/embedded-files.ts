@@ -1,7 +1,7 @@
 /** Separates the files that are encoded into a plain text or a calendar from the text around them. */
 import { decodeUuencode } from '#domain/formats/mime/transfer.ts';
-import { findFilesInText } from '#domain/mail/structure/attachment-facts.ts';
 import { embedsFile } from '#domain/mail/structure/calendar-object.ts';
+import { findFilesInText } from '#domain/mail/structure/files-in-text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 
 export interface SeparatedText {

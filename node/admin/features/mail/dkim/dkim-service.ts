@@ -3,7 +3,7 @@
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type DkimKey, type DkimKeys, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
+import { type DkimKey, type DkimKeySet, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
 import {
   checkDkimRecord,
   dkimName,
@@ -37,7 +37,7 @@ export interface DkimRecord {
   readonly zoneLine: string;
 }
 
-export interface DkimKeysRow extends Pick<DkimKeys, 'name' | 'status'> {
+export interface DkimKeysRow extends Pick<DkimKeySet, 'name' | 'status'> {
   readonly sinceMs: number;
   readonly records: readonly DkimRecord[];
   /** For former keys, how long the records must stay published for messages in transit. Otherwise null. */
@@ -77,13 +77,13 @@ export function createDkimService(deps: Deps) {
   const { models, settings, fetch } = deps;
   const { dkim, users } = models;
 
-  const requireKeys = (domain: string, name: string): DkimKeys => {
+  const requireKeys = (domain: string, name: string): DkimKeySet => {
     const keySet = dkim.get(domain).find((item) => item.name === name);
     if (!keySet) throw new AdminRefusal('unknown', 'dkim.notFound');
     return keySet;
   };
 
-  async function lookUpRecords(domain: string, { keys }: DkimKeys): Promise<RecordLookupResult[]> {
+  async function lookUpRecords(domain: string, { keys }: DkimKeySet): Promise<RecordLookupResult[]> {
     return Promise.all(
       keys.map(async (key): Promise<RecordLookupResult> => {
         const name = dkimName(key.selector, domain);
@@ -200,7 +200,7 @@ async function generateDkimKeys(deps: Deps, domain: string, name: string, actor:
   await appendWithRetry(deps.ledger, drafts, { stream, version: stored.length });
 }
 
-function toKeysRow(domain: string, { name, status, since, keys }: DkimKeys): DkimKeysRow {
+function toKeysRow(domain: string, { name, status, since, keys }: DkimKeySet): DkimKeysRow {
   return {
     name,
     status,

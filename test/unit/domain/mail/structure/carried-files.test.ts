@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { extractMessageProperties } from '#domain/mail/properties.ts';
-import { findFilesInText } from '#domain/mail/structure/attachment-facts.ts';
+import { findFilesInText } from '#domain/mail/structure/files-in-text.ts';
 import { CLIENT_MESSAGES } from '#test/support/client-messages.ts';
 import { mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import {
