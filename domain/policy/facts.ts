@@ -132,8 +132,8 @@ export interface MailFacts {
   readonly refersToProof?: true;
   /**
    * From inside: what kind of automatic message it is (domain/mail/automatic-message.ts). `absence` is a reply that only
-   * says that its author is away. `report` is a mail system's bounce in a format of its own. `unrecognised` has the null
-   * sender, and is nothing else.
+   * says that its author is away. `report` is a mail system's bounce in a format of its own. `unrecognised` is any
+   * other message with the null sender.
    */
   readonly automatic?: 'bounce' | 'report' | 'receipt' | 'absence' | 'reply' | 'unrecognised';
   /** Absent if no signing mode leads to a publicly trusted certificate. */
@@ -175,7 +175,10 @@ export interface MailFacts {
   readonly isSealed: boolean;
   /** The rule set's commands that appear in the subject and that the sender is allowed to use. */
   readonly commands: ReadonlySet<string>;
-  /** Those that stand for a misspelling or another product's keyword. Such words are not removed from incoming mail. */
+  /**
+   * The commands that were inferred from a misspelling or another product's keyword. Such words are not removed from
+   * incoming mail.
+   */
   readonly inferredCommands?: readonly string[] | undefined;
   /** Only for a message from inside. */
   readonly encryptionDemand?: EncryptionDemand;

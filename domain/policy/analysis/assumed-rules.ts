@@ -53,7 +53,7 @@ function assume(condition: Condition, favoursMatch: boolean): Condition {
 export interface AssumedRules {
   /** No rule matches because of an unknown fact. */
   readonly ordinary: CompiledRuleSet;
-  /** The rules that test an unknown fact, each assuming that the fact has the value that makes it match. */
+  /** The "open" rules, which test an unknown fact, each assuming that the fact has the value that makes it match. */
   readonly openRules: readonly CompiledRule[];
   readonly lists: NamedLists;
 }

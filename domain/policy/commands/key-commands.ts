@@ -53,29 +53,26 @@ export function commandWarnings(configured: ConfiguredCommands): RuleSetProblem[
       const word = normalizeCommand(rawWord);
       const otherCommand = commandByWord.get(word);
       commandByWord.set(word, command);
-      const target = typoTarget(word);
-      if (target !== null && !Object.hasOwn(effectiveCommands(configured), target))
-        return [
-          { path: `commands.${command}`, message: `'${rawWord}' refers to a command that is not defined` },
-        ];
-      if (word.startsWith('#') && !findCommandCandidates(word).includes(word))
-        return [
-          {
-            path: `commands.${command}`,
-            message: `'${rawWord}' is not a valid command: write one word after #`,
-          },
-        ];
-      const path = `commands.${command}`;
-      if (wordsInBraces(`{${word}}`)[0] !== word)
-        return [
-          { path, message: `'${rawWord}' is not a valid command: use at most 60 characters, without braces` },
-        ];
-      if (otherCommand === undefined) return [];
-      return [
-        { path, message: `{${word}} also belongs to the command '${otherCommand}', so it triggers both` },
-      ];
+      const message =
+        findWordProblem(rawWord, configured) ??
+        (otherCommand === undefined
+          ? null
+          : `{${word}} also belongs to the command '${otherCommand}', so it triggers both`);
+      return message === null ? [] : [{ path: `commands.${command}`, message }];
     }),
   );
+}
+
+function findWordProblem(rawWord: string, configured: ConfiguredCommands): string | null {
+  const word = normalizeCommand(rawWord);
+  const target = typoTarget(word);
+  if (target !== null && !Object.hasOwn(effectiveCommands(configured), target))
+    return `'${rawWord}' refers to a command that is not defined`;
+  if (word.startsWith('#') && !findCommandCandidates(word).includes(word))
+    return `'${rawWord}' is not a valid command: write one word after #`;
+  if (wordsInBraces(`{${word}}`)[0] !== word)
+    return `'${rawWord}' is not a valid command: use at most 60 characters, without braces`;
+  return null;
 }
 
 /** The kinds of key that the sender's commands ask to attach. */

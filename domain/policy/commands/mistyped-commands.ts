@@ -21,7 +21,7 @@ export function consistsOfKeywords(text: string, keywords: readonly string[]): b
     keywords.some((keyword) => word[0] === keyword[0] && isWithinEditDistance(1, word, bareWord(keyword)));
   const words =
     bareWord(text)
-      .replace(FILLERS, '')
+      .replace(ANY_FILLER, '')
       .match(/\p{L}+/gu) ?? [];
   return words.length > 0 && words.every((word) => !ORDINARY_WORDS.has(word) && isKeyword(word));
 }
@@ -30,7 +30,7 @@ export function consistsOfKeywords(text: string, keywords: readonly string[]): b
 function joinsCommands(text: string, commandWords: readonly string[]): boolean {
   const isCommand = (word: string): boolean =>
     commandWords.some((expected) => !takesValue(expected) && isStrictTypo(word, bareWord(expected)));
-  const words = text.replace(FILLERS, '').match(/[^ /;+&|-]+/g) ?? [];
+  const words = text.replace(ANY_FILLER, '').match(/[^ /;+&|-]+/g) ?? [];
   return words.length > 0 && words.every(isCommand);
 }
 
@@ -40,7 +40,9 @@ function extendsCommand(text: string, commandWords: readonly string[]): boolean 
   return commandWords.map(bareWord).some((command) => {
     const index = start.indexOf(command);
     if (index === -1 || text === command) return false;
-    return [start.slice(0, index), start.slice(index + command.length)].every((rest) => FILLER.test(rest));
+    return [start.slice(0, index), start.slice(index + command.length)].every((rest) =>
+      ONE_FILLER_OR_NOTHING.test(rest),
+    );
   });
 }
 
@@ -68,8 +70,8 @@ const FILLER_WORDS = [
   'bitte|senden|und|nachricht|dringend|wichtig|vertraulich',
   'graag|verzenden|mailen|bericht|spoed|belangrijk|vertrouwelijk',
 ];
-const FILLERS = new RegExp(`\\b(?:${FILLER_WORDS.join('|')})\\b`, 'g');
-const FILLER = new RegExp(`^(?:${FILLER_WORDS.join('|')})?$`);
+const ANY_FILLER = new RegExp(`\\b(?:${FILLER_WORDS.join('|')})\\b`, 'g');
+const ONE_FILLER_OR_NOTHING = new RegExp(`^(?:${FILLER_WORDS.join('|')})?$`);
 const SUFFIXES = ['ed', 'ly', 'ion'];
 /** Ordinary words that are close to a command of the templates. */
 const ORDINARY_WORDS = new Set([
@@ -88,7 +90,7 @@ const NEGATION = /^(?:un|on|de|no)/;
 function isStrictTypo(text: string, command: string): boolean {
   if (text === command) return true;
   const word = text
-    .replace(FILLERS, (filler) => (command.split(/[ -]/).includes(filler) ? filler : ''))
+    .replace(ANY_FILLER, (filler) => (command.split(/[ -]/).includes(filler) ? filler : ''))
     .replace(/^[\p{P} ]+|[\p{P} ]+$/gu, '');
   if (command.length < 5) return word === command;
   if (ORDINARY_WORDS.has(word) || /[-_ #]\d|\d\d/.test(word)) return false;

@@ -44,10 +44,12 @@ function matchCommands(words: readonly string[], commands: Commands): Set<string
   if (words.length === 0) return new Set();
   const subjectWords = new Set(words);
   const defined = new Set(Object.values(commands).flat());
+  // The markers describe the subject and are not words of it, so they are taken out.
   const isReply = subjectWords.delete(IN_REPLY);
+  const hasForeignMarker = subjectWords.delete(FOREIGN_KEYWORD);
   // A keyword such as `#encrypt` keeps the meaning that the rule set gives it.
   const isForeign =
-    subjectWords.delete(FOREIGN_KEYWORD) &&
+    hasForeignMarker &&
     ![...defined].some((word) => word.startsWith('#') && subjectWords.has(word) && hasForeignKeyword(word));
   const unknown = [...subjectWords].filter((word) => !defined.has(word) && !STATUS_TAG_WORDS.has(word));
   // In a reply, a word such as `[Secure Message]` is usually the other side's tag. The reply is encrypted, not bounced.

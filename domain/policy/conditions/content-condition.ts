@@ -17,7 +17,9 @@ const WORDS_MAX = 5000; // More belong in a named list.
 const PATTERNS_MAX = 50; // Each takes a pass over the text.
 const WITHIN_MAX = 10_000;
 
-/** The rule set schema version that added `near`. */
+/** The rule set schema version that added this condition. */
+const CONTENT_SCHEMA = 7;
+/** The schema version that added `near`. */
 const PROXIMITY_SCHEMA = 8;
 /** The schema version that added `icd-10` and `health-record`. */
 const HEALTH_DETECTORS_SCHEMA = 8;
@@ -99,9 +101,12 @@ export function describeContentFinding({ key }: ContentSearch, recipient: Recipi
 }
 
 export const content: ConditionDefinition<Operand> = {
-  since: 7,
+  since: CONTENT_SCHEMA,
   requiredSchema: ({ near, detectors = [] }) =>
-    Math.max(near ? PROXIMITY_SCHEMA : 7, detectors.every(isNumberDetector) ? 7 : HEALTH_DETECTORS_SCHEMA),
+    Math.max(
+      near ? PROXIMITY_SCHEMA : CONTENT_SCHEMA,
+      detectors.every(isNumberDetector) ? CONTENT_SCHEMA : HEALTH_DETECTORS_SCHEMA,
+    ),
   schema,
   test: (operand, definitions) => {
     const { match } = getContentTest(operand, definitions);

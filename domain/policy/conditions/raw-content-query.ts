@@ -15,7 +15,7 @@ interface RawContentQuery {
 
 const DEFAULT_WITHIN = 300;
 const PROBLEMS_MAX = 5; // Per list, because every condition that uses the list repeats them.
-/** What only a pattern has: slashes with flags, a class such as `\d` or `[0-9]`, or a count such as `{7}`. */
+/** Syntax that marks an entry as a pattern: slashes with flags, a class such as `\d` or `[0-9]`, or a count such as `{7}`. */
 const PATTERN_SYNTAX =
   /^\s*\/.+\/[dgimsuvxy]{0,4}\s*$|\\[bdsw](?![a-z])|^\\b|\[\^?(?:0-9|a-z|\d-\d\])|\{\d+(?:,\d*)?\}/i;
 

@@ -40,12 +40,21 @@ export interface ContentMatcher {
 }
 
 type CountValue = (key: CountKey, value: number) => void;
+/** Whether a count has reached `COUNT_MAX`, so that its search can stop. */
+type IsFull = (key: CountKey) => boolean;
+type CompiledPattern = ReturnType<typeof compilePatternSearch>;
+
+interface CompiledLists {
+  readonly plan: ListPlan;
+  readonly words: WordAutomaton<Term | LabelKind> | null;
+  /** The list entries that are regular expressions. */
+  readonly listedPatterns: readonly { readonly list: number; readonly createSearch: CompiledPattern }[];
+}
 
 /** `checks` is needed only for a query with detectors of numbers. */
 export function compileContentMatcher(query: ContentQuery, checks: NumberChecks | null): ContentMatcher {
   const plan = planLists(query.words);
   const words = buildWordAutomaton(plan.lists, checks === null ? [] : labelSequences());
-  const numberDetectors = query.detectors.filter(isNumberDetector);
   const patterns = query.patterns.map(compilePatternSearch);
   const listedPatterns = plan.lists.flatMap((entries, list) =>
     entries.filter(isRegExp).map((pattern) => ({ list, createSearch: compilePatternSearch(pattern) })),
@@ -54,49 +63,80 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
   const isCounted = (list: number): number => Number(plan.uses.some((use) => use.list === list));
   listedPatterns.sort((a, b) => isCounted(b.list) - isCounted(a.list));
 
-  const createSearches = (count: CountValue, isFull: (key: CountKey) => boolean): Search[] => {
-    const listCounter = new ListCounter(plan, count);
-    const searches = patterns.map((createSearch, index): Search => {
-      const key = patternKey(index);
-      const search = createSearch((value) => count(key, fnv1a(value)));
-      return (window) => (isFull(key) ? undefined : search(window));
-    });
+  const lists = { plan, words, listedPatterns };
+  const createSearches = (count: CountValue, isFull: IsFull): Search[] => {
     const labels = new NumberLabels();
-    if (words !== null) {
-      const search = new WordSearch(words, (value, end) =>
-        typeof value === 'string' ? labels.add(value, end) : listCounter.add(value, end),
-      );
-      // It reads ahead, because a label may follow its number.
-      searches.push((window) =>
-        search.read({ ...window, to: Math.min(window.text.length, window.to + CONTEXT_CHARS / 2) }),
-      );
-    }
-    for (const { list, createSearch } of listedPatterns) {
-      const search = createSearch((value, end) => listCounter.add(createTerm(list, fnv1a(value)), end));
-      // If no word in this window needs this `near` list, only its end is searched: a word in the next window may be close to it.
-      searches.push((window) =>
-        search(
-          listCounter.needs(list) ? window : { ...window, from: window.to - plan.reach - CONTEXT_CHARS },
-        ),
-      );
-    }
-    searches.push(({ to, offset }) => listCounter.flush(to + offset - 1));
-    if (checks !== null) {
-      const onFound = (key: CountKey, value: string): void => count(key, fnv1a(value));
-      searches.push(createDetectorSearch(numberDetectors, checks, labels, onFound, isFull));
-      searches.push(createPatientIdSearch(numberDetectors, checks, onFound));
-    }
-    if (query.detectors.includes('icd-10'))
-      searches.push(createIcdSearch((code) => count('icd-10', fnv1a(code))));
-    if (query.detectors.includes('health-record'))
-      searches.push(createHealthRecordSearch((format) => count('health-record', fnv1a(format))));
-    return searches;
+    return [
+      ...createPatternSearches(patterns, count, isFull),
+      ...createListSearches(lists, labels, count),
+      ...createDetectorSearches(query, checks, labels, count, isFull),
+    ];
   };
   return { scan: (known = {}) => createContentScan(createSearches, known) };
 }
 
+function createPatternSearches(
+  patterns: readonly CompiledPattern[],
+  count: CountValue,
+  isFull: IsFull,
+): Search[] {
+  return patterns.map((createSearch, index): Search => {
+    const key = patternKey(index);
+    const search = createSearch((value) => count(key, fnv1a(value)));
+    return (window) => (isFull(key) ? undefined : search(window));
+  });
+}
+
+/** The word search also collects `labels`, so these searches must run before the detectors. */
+function createListSearches(
+  { plan, words, listedPatterns }: CompiledLists,
+  labels: NumberLabels,
+  count: CountValue,
+): Search[] {
+  const listCounter = new ListCounter(plan, count);
+  const searches: Search[] = [];
+  if (words !== null) {
+    const search = new WordSearch(words, (value, end) =>
+      typeof value === 'string' ? labels.add(value, end) : listCounter.add(value, end),
+    );
+    // It reads ahead, because a label may follow its number.
+    searches.push((window) =>
+      search.read({ ...window, to: Math.min(window.text.length, window.to + CONTEXT_CHARS / 2) }),
+    );
+  }
+  for (const { list, createSearch } of listedPatterns) {
+    const search = createSearch((value, end) => listCounter.add(createTerm(list, fnv1a(value)), end));
+    // If no word in this window needs this `near` list, only its end is searched: a word in the next window may be close to it.
+    searches.push((window) =>
+      search(listCounter.needs(list) ? window : { ...window, from: window.to - plan.reach - CONTEXT_CHARS }),
+    );
+  }
+  searches.push(({ to, offset }) => listCounter.flush(to + offset - 1));
+  return searches;
+}
+
+function createDetectorSearches(
+  { detectors }: ContentQuery,
+  checks: NumberChecks | null,
+  labels: NumberLabels,
+  count: CountValue,
+  isFull: IsFull,
+): Search[] {
+  const onFound = (key: CountKey, value: string): void => count(key, fnv1a(value));
+  const searches: Search[] = [];
+  if (checks !== null) {
+    const numberDetectors = detectors.filter(isNumberDetector);
+    searches.push(createDetectorSearch(numberDetectors, checks, labels, onFound, isFull));
+    searches.push(createPatientIdSearch(numberDetectors, checks, onFound));
+  }
+  if (detectors.includes('icd-10')) searches.push(createIcdSearch((code) => onFound('icd-10', code)));
+  if (detectors.includes('health-record'))
+    searches.push(createHealthRecordSearch((format) => onFound('health-record', format)));
+  return searches;
+}
+
 function createContentScan(
-  createSearches: (count: CountValue, isFull: (key: CountKey) => boolean) => Search[],
+  createSearches: (count: CountValue, isFull: IsFull) => Search[],
   known: FoundValues,
 ): ContentScan {
   const values = new Map(Object.entries(known).map(([key, hashes]) => [key, new Set(hashes)]));

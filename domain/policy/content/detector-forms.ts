@@ -39,6 +39,7 @@ export interface DetectorForm {
   /** Tested before the check digit. */
   readonly range?: RegExp;
   readonly labels: readonly string[];
+  /** The words that support a number if they are close to it, such as a date of birth. */
   readonly neighbour?: ContextKind;
   /** The numbers that are written in the same way. */
   readonly lookAlikes: readonly ContextKind[];

@@ -66,11 +66,12 @@ class NumberSearch {
   readonly #labels: NumberLabels;
   readonly #onFound: (value: string) => void;
   /** All candidates in the order of the text, and those of each column. */
-  readonly #list: NumberSeries;
+  readonly #allCandidates: NumberSeries;
   readonly #columns = new Map<number, NumberSeries>();
   /** Candidates overlap, also across windows. The last groups of a number must not count as another. */
-  #foundUntil = 0;
-  #listedUntil = 0;
+  #lastFoundEnd = 0;
+  /** For the same reason, a candidate joins a series only if it begins after the last one that did. */
+  #lastInSeriesEnd = 0;
   #line: Line | null = null;
   #indexInLine = 0;
 
@@ -88,7 +89,7 @@ class NumberSearch {
     this.#passesCheck = checks.isValid[detector];
     this.#labels = labels;
     this.#onFound = onFound;
-    this.#list = new NumberSeries(onFound);
+    this.#allCandidates = new NumberSeries(onFound);
   }
 
   beginWindow(): void {
@@ -103,7 +104,7 @@ class NumberSearch {
 
   tryAt(window: TextWindow, group: DigitGroup): void {
     const start = this.#letters === 0 ? group.start : group.lettersEnd - this.#letters;
-    if (start < 0 || start + window.offset < this.#foundUntil) return;
+    if (start < 0 || start + window.offset < this.#lastFoundEnd) return;
     const candidate = this.#readCandidate(window.text, start, group);
     if (candidate !== null) this.#examine(window, candidate);
   }
@@ -137,31 +138,45 @@ class NumberSearch {
   #examine({ text, offset }: TextWindow, candidate: Candidate): void {
     const { start, end, raw, compact } = candidate;
     const value = this.#toValidValue(raw, compact);
-    const isInSeries = this.#form.hasCheckDigit && start + offset >= this.#listedUntil;
+    const isInSeries = this.#form.hasCheckDigit && start + offset >= this.#lastInSeriesEnd;
     if (value === null && !isInSeries) return;
 
     const line = this.#labels.moveTo(start);
     if (isInSeries) this.#enterLine(line);
     const cell = line.cellAround(start, end);
     const number = value === null ? null : this.#score(text, candidate, value, cell);
-    if (number !== null && number.alone >= THRESHOLD) this.#foundUntil = end + offset;
-    if (number !== null && (isInSeries ? number.inInvalidSeries : number.alone) >= THRESHOLD)
-      this.#onFound(number.value);
-    if (!isInSeries) return;
+    if (number !== null) this.#reportIfCertain(number, isInSeries, end + offset);
+    if (isInSeries) this.#addToSeries(candidate, number, cell, offset);
+  }
 
-    this.#listedUntil = end + offset;
+  /** Reports a number at once if it reaches the threshold whatever the verdict on its series. */
+  #reportIfCertain(number: ScoredNumber, isInSeries: boolean, end: number): void {
+    if (number.withoutSeries >= THRESHOLD) this.#lastFoundEnd = end;
+    const lowestScore = isInSeries ? number.inInvalidSeries : number.withoutSeries;
+    if (lowestScore >= THRESHOLD) this.#onFound(number.value);
+  }
+
+  /** `number` is null for a candidate that failed its checks. */
+  #addToSeries(
+    { start, end, raw, compact }: Candidate,
+    number: ScoredNumber | null,
+    cell: Cell | null,
+    offset: number,
+  ): void {
+    this.#lastInSeriesEnd = end + offset;
+    const position = start + offset;
     const column = this.#getColumn(cell, compact !== raw);
     if (number === null) {
-      column.addInvalid(compact, start + offset);
-      this.#list.addInvalid(compact, start + offset);
-    } else {
-      column.addValid(number, start + offset);
-      // The list mixes the columns of a table, so it can only add evidence.
-      this.#list.addValid(
-        { value: number.value, inValidSeries: number.inValidSeries, inInvalidSeries: 0, alone: 0 },
-        start + offset,
-      );
+      column.addInvalid(compact, position);
+      this.#allCandidates.addInvalid(compact, position);
+      return;
     }
+    column.addValid(number, position);
+    // This series mixes the columns of a table, so it can only add evidence.
+    this.#allCandidates.addValid(
+      { value: number.value, inValidSeries: number.inValidSeries, inInvalidSeries: 0, withoutSeries: 0 },
+      position,
+    );
   }
 
   #score(text: string, candidate: Candidate, value: string, cell: Cell | null): ScoredNumber {
@@ -177,14 +192,14 @@ class NumberSearch {
       weigh(labels.neighbour) +
       weigh(labels.other) +
       weigh(embedded ? 'embedded' : null);
-    const alone = score + weigh(labels.other === null ? labels.otherHeading : null);
+    const withoutSeries = score + weigh(labels.other === null ? labels.otherHeading : null);
     // A column of invalid numbers shows only that a label nearby is meant for something else.
     const isInColumn = cell !== null && labels.own === 'labelNearby' && !labels.isLabelledInCell;
     return {
       value,
-      alone,
+      withoutSeries,
       inValidSeries: score + WEIGHTS.validSeries,
-      inInvalidSeries: alone + weigh(isInColumn ? 'invalidColumn' : null),
+      inInvalidSeries: withoutSeries + weigh(isInColumn ? 'invalidColumn' : null),
     };
   }
 
@@ -256,22 +271,34 @@ const ISO_DATE = /^ (?:19|20)\d\d-\d\d-/;
 /** As in `1228`, if no further group of four follows. */
 const PLAIN_EXPIRY_DATE = /^ (?:0[1-9]|1[0-2])[23]\d(?! \d{4})/;
 
+/** Before a number: a letter, an identifier's prefix, the start of a fraction or date, or a dialling code. */
+const ATTACHED_PREFIX = /(?:[A-Za-z]|[A-Za-z\d]-|\d[./]|\+|\+\d{1,3} |\(0\) ?)$/;
+/** After a number: more digits, or the rest of an address or of encoded data. */
+const ATTACHED_SUFFIX = /^(?:[-.]\d|[@+=])/;
+const URL_SEPARATOR_BEFORE = /[/=_-]$/;
+const URL_CHARACTER = /[/?&]/;
+const SPACED_GROUPS = /\d \d/;
+const FIRST_GROUP_OF_FOUR = /^\d{4} /;
+const YEAR_BEFORE = /\s(?:19|20)\d\d $/;
+/** A group of four digits, or the start of an IBAN. */
+const GROUP_BEFORE = /(?:\s\d{4}|[A-Z]{2}\d\d) $/;
+const GROUP_AFTER = /^ \d{4}\b/;
+
 /** Whether a number is part of a URL, a fraction, a telephone number or a longer identifier. */
 function isEmbedded(before: string, raw: string, after: string): boolean {
   const near = before.slice(-6);
-  if (/(?:[A-Za-z]|[A-Za-z\d]-|\d[./]|\+|\+\d{1,3} |\(0\) ?)$/.test(near) || /^(?:[-.]\d|[@+=])/.test(after))
-    return true;
-  if (
-    /[/=_-]$/.test(near) &&
-    /[/?&]/.test(before.slice(Math.max(before.lastIndexOf(' '), before.lastIndexOf('\n')) + 1))
-  )
-    return true;
-  if (!/\d \d/.test(raw)) return false;
-  // The groups continue, unless the next one is part of a date.
-  const beginsWithFour = /^\d{4} /.test(raw);
-  const followsYear = !beginsWithFour && /\s(?:19|20)\d\d $/.test(near);
+  if (ATTACHED_PREFIX.test(near) || ATTACHED_SUFFIX.test(after)) return true;
+  if (URL_SEPARATOR_BEFORE.test(near) && URL_CHARACTER.test(lastWord(before))) return true;
+  return SPACED_GROUPS.test(raw) && hasAdjacentGroup(near, raw, after);
+}
+
+const lastWord = (text: string): string =>
+  text.slice(Math.max(text.lastIndexOf(' '), text.lastIndexOf('\n')) + 1);
+
+/** Whether the groups continue on either side of a number. A group that is part of a date does not count. */
+function hasAdjacentGroup(before: string, raw: string, after: string): boolean {
+  const beginsWithFour = FIRST_GROUP_OF_FOUR.test(raw);
+  const followsYear = !beginsWithFour && YEAR_BEFORE.test(before);
   const precedesDate = ISO_DATE.test(after) || (beginsWithFour && PLAIN_EXPIRY_DATE.test(after));
-  return (
-    (/(?:\s\d{4}|[A-Z]{2}\d\d) $/.test(near) && !followsYear) || (/^ \d{4}\b/.test(after) && !precedesDate)
-  );
+  return (GROUP_BEFORE.test(before) && !followsYear) || (GROUP_AFTER.test(after) && !precedesDate);
 }

@@ -82,9 +82,10 @@ export function createIcdSearch(onFound: (code: string) => void): Search {
       labels.advanceTo(start);
       const isDotted = dot !== undefined;
       if (!isDotted && !DELIMITED.test(text.slice(start - 1, end + 1))) continue;
-      const isUsual = written.startsWith(category);
+      const isUsual = written.startsWith(category); // In upper case, and without a space.
+      const needsExplicitLabel = /^\d/.test(undotted) || !(isUsual || isDotted);
       const isDiagnosis =
-        labels.covers(start, isDotted, /^\d/.test(undotted) || !(isUsual || isDotted)) ||
+        labels.covers(start, isDotted, needsExplicitLabel) ||
         (isUsual && TRAILING_LABEL.test(text.slice(end, end + TITLE_CHARS_MAX))) ||
         (isUsual && isDotted && isSelfEvident(text, start, end));
       if (!isDiagnosis || OTHER_LABEL.test(text.slice(Math.max(0, start - 24), start))) continue;

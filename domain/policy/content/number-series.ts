@@ -6,7 +6,8 @@ export interface ScoredNumber {
   readonly value: string;
   readonly inValidSeries: number;
   readonly inInvalidSeries: number;
-  readonly alone: number;
+  /** Applies while its series is undecided, and to a number that is in no series. */
+  readonly withoutSeries: number;
 }
 
 /**
@@ -71,8 +72,8 @@ export class NumberSeries {
     this.#pending.length = 0;
   }
 
-  #score({ inValidSeries, inInvalidSeries, alone }: ScoredNumber): number {
+  #score({ inValidSeries, inInvalidSeries, withoutSeries }: ScoredNumber): number {
     if (this.#balance >= VALID_FROM) return inValidSeries;
-    return this.#balance <= INVALID_FROM ? inInvalidSeries : alone;
+    return this.#balance <= INVALID_FROM ? inInvalidSeries : withoutSeries;
   }
 }

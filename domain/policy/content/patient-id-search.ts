@@ -1,7 +1,7 @@
 /** Finds personal numbers in health records, where an OID, a URI or the position of a field takes the place of a label. */
 import type { NumberDetector } from './content-query.ts';
 import type { NumberChecks } from './detector-forms.ts';
-import type { Search } from './text-windows.ts';
+import type { Search, TextWindow } from './text-windows.ts';
 
 interface IdentifierSystem {
   readonly detector: NumberDetector;
@@ -65,30 +65,35 @@ export function createPatientIdSearch(
   onFound: (detector: NumberDetector, value: string) => void,
 ): Search {
   const systems = SYSTEMS.filter(({ detector }) => detectors.includes(detector));
-  function accept({ detector, format }: IdentifierSystem, match: RegExpExecArray | null): boolean {
+  function reportIfValid({ detector, format }: IdentifierSystem, match: RegExpExecArray | null): boolean {
     const value = (match?.[1] ?? match?.[2] ?? '').replace(/[ .-]/g, '');
     const isValid = format.test(value) && checks.isValid[detector](value);
     if (isValid) onFound(detector, value);
     return isValid;
   }
-  return ({ text, from, to }) => {
-    if (systems.length === 0) return;
-    for (const system of MAY_NAME_SYSTEM.test(text) ? systems : []) {
-      const names = [...findMatches(system.names, text, from, to)];
-      let previousEnd = 0;
-      // No value lies beyond a neighbouring name, so each character is searched at most twice.
-      for (const [i, { index: start, 0: name }] of names.entries()) {
-        const end = start + name.length;
-        const after = text.slice(end, Math.min(end + IDENTIFIER_CHARS_MAX, names[i + 1]?.index ?? Infinity));
-        const before = text.slice(Math.max(previousEnd, start - IDENTIFIER_CHARS_MAX), start);
-        if (!accept(system, VALUE_AFTER.exec(after)))
-          accept(system, VALUE_BEFORE.exec(before.replace(SYSTEM_KEY, '')));
-        previousEnd = end;
-      }
+  function searchBesideNames(system: IdentifierSystem, { text, from, to }: TextWindow): void {
+    const names = [...findMatches(system.names, text, from, to)];
+    let previousEnd = 0;
+    // No value lies beyond a neighbouring name, so each character is searched at most twice.
+    for (const [i, { index: start, 0: name }] of names.entries()) {
+      const end = start + name.length;
+      const after = text.slice(end, Math.min(end + IDENTIFIER_CHARS_MAX, names[i + 1]?.index ?? Infinity));
+      const before = text.slice(Math.max(previousEnd, start - IDENTIFIER_CHARS_MAX), start);
+      if (!reportIfValid(system, VALUE_AFTER.exec(after)))
+        reportIfValid(system, VALUE_BEFORE.exec(before.replace(SYSTEM_KEY, '')));
+      previousEnd = end;
     }
+  }
+  function searchFields({ text, from, to }: TextWindow): void {
     for (const [field, candidates] of FIELDS)
       for (const match of findMatches(field, text, from, to))
-        systems.some((system) => candidates.includes(system.detector) && accept(system, match));
+        for (const system of systems)
+          if (candidates.includes(system.detector) && reportIfValid(system, match)) break;
+  }
+  return (window) => {
+    if (systems.length === 0) return;
+    if (MAY_NAME_SYSTEM.test(window.text)) for (const system of systems) searchBesideNames(system, window);
+    searchFields(window);
   };
 }
 

@@ -6,7 +6,7 @@ export type Delimiter = (typeof DELIMITERS)[number];
 
 export interface Cell {
   readonly delimiter: Delimiter;
-  /** The same for all cells with this delimiter and index. */
+  /** Identifies the column. It combines the cell's index with the delimiter, so it is not itself an index. */
   readonly column: number;
   /** The number of cells in the row. */
   readonly width: number;

@@ -96,7 +96,7 @@ export function normaliseText(text: string): string {
   const lines = text.replace(/\r\n?|[\v\f\u0085\u2028\u2029]/g, '\n');
   const unusual = lines.match(UNUSUAL)?.join('');
   if (unusual === undefined) return lines;
-  // Most texts have few unusual characters, which show the passes that are needed.
+  // Most texts have few unusual characters, so searching only those is a cheap way to skip passes.
   const has = (pattern: RegExp): boolean => unusual.search(pattern) >= 0;
   let result = has(DASH) ? lines.replace(DASH, '-') : lines;
   if (has(INVISIBLE)) result = result.replace(INVISIBLE, '');

@@ -93,10 +93,7 @@ function decideRecipients(ruleSetFor: RuleSetLookup, view: DecisionView): Decisi
       overrides,
       factsByAddress,
     };
-    const withKeys =
-      assumedFacts &&
-      decideProtection({ ...context, recipient: withKeysAssumed(recipient), factsByAddress: assumedFacts })
-        .plan;
+    const withKeys = assumedFacts && planWithKeysAssumed(context, assumedFacts);
     const { plan, floor } = isPortalCopy ? decidePortalCopy(context) : decideProtection(context, withKeys);
     // Neither a virus scan nor a proof of delivery changes how a copy is protected.
     return { plan: planProof(planScan(quarantineIfBelow(plan, floor), context), context), floor };
@@ -106,7 +103,15 @@ function decideRecipients(ruleSetFor: RuleSetLookup, view: DecisionView): Decisi
 const indexByAddress = (parties: readonly RecipientFacts[]): Map<string, RecipientFacts> =>
   new Map(parties.map((party) => [party.address, party]));
 
-/** `withKeys` is the plan that the recipient would have had if no lookup had failed. */
+/** The plan that the recipient would have had if no lookup had failed. */
+function planWithKeysAssumed(
+  context: PlanContext,
+  factsByAddress: PlanContext['factsByAddress'],
+): RecipientPlan {
+  return decideProtection({ ...context, recipient: withKeysAssumed(context.recipient), factsByAddress }).plan;
+}
+
+/** `withKeys` is the result of `planWithKeysAssumed`, if a lookup has failed. */
 function decideProtection(context: PlanContext, withKeys?: RecipientPlan): Decision {
   // The current rules, and the first rule of a message that is decided again, are applied as if the message were new.
   const asNew = asNewMessage(context);
@@ -122,7 +127,7 @@ function decideProtection(context: PlanContext, withKeys?: RecipientPlan): Decis
   return { plan: withKeys ? planFailedLookup(plan, withKeys, context, floor) : plan, floor };
 }
 
-/** Plans all that one rule set gives the recipient. */
+/** The recipient's complete plan under one rule set, with attached keys, delegates' copies and the TLS fallback. */
 function planCopies(context: PlanContext, floor: Floor): RecipientPlan {
   let plan = raiseToFloor(context, floor);
   const asMatched: PlanContext = { ...context, mail: effectiveFacts(context.mail, plan) };
@@ -133,7 +138,7 @@ function planCopies(context: PlanContext, floor: Floor): RecipientPlan {
   return withMonitorReasons(plan, asMatched);
 }
 
-/** For rules that no step above could reconcile with the floor. The pipeline's last check would do the same. */
+/** Quarantines a plan that is still below the floor, as the pipeline's final check would. */
 function quarantineIfBelow(plan: RecipientPlan, floor: Floor): RecipientPlan {
   const shortfall = findShortfall(floor, plan);
   if (!shortfall) return plan;

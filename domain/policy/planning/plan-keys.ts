@@ -29,7 +29,7 @@ export function planKeys(plan: RecipientPlan, { mail, recipient }: PlanContext):
     return { ...basePlan, keysApart: kinds };
   };
   if (plan.end.kind !== 'delivered')
-    return lacksKey(plan.end) ? markOnlyKeysSent(sendSeparately()) : basePlan;
+    return isStoppedForMissingKey(plan.end) ? markOnlyKeysSent(sendSeparately()) : basePlan;
   const isForRecipient = (copy: Copy): boolean => copy.deliverTo === recipient.address;
   if (mail.isSealed || mail.isCalendar) return plan.copies.some(isForRecipient) ? sendSeparately() : basePlan;
   const copies = plan.copies.map((copy): Copy => {
@@ -46,7 +46,7 @@ function withoutKeys({ keys: _, ...copy }: Copy): Copy {
   return copy;
 }
 
-const lacksKey = (end: RecipientPlan['end']): boolean =>
+const isStoppedForMissingKey = (end: RecipientPlan['end']): boolean =>
   (end.kind === 'back-to-sender' && end.failure === 'recipient-key-missing') ||
   (end.kind === 'hold' && (end.waitsFor ?? []).length > 0);
 

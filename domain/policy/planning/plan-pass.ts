@@ -1,4 +1,7 @@
-/** Plans one pass of a rule: the copy that its actions produce, or why there is none. Pure. */
+/**
+ * Plans one pass of a rule: the copy that its actions produce, or why there is none. Pure, except that `reasons` collects the
+ * steps for the trace.
+ */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type Action, type Pass, toHeaderEdits } from '../actions.ts';

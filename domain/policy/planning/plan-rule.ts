@@ -1,4 +1,4 @@
-/** Plans the copies of the first rule that matches, pass by pass. Pure. */
+/** Plans the copies of the first rule that matches, pass by pass. Pure. `reasons` collects the steps for the trace. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { isRedirected, type Pass } from '../actions.ts';

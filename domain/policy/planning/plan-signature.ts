@@ -1,4 +1,7 @@
-/** Decides whether a copy is signed, by which method and in whose name. Pure. */
+/**
+ * Decides whether a copy is signed, by which method and in whose name. Pure, except that `reasons` collects the steps
+ * for the trace.
+ */
 
 import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import type { MailFacts, Method, RecipientFacts, SignMethod } from '../facts.ts';
@@ -37,14 +40,14 @@ export function planSignature(
     reasons.push(notSigned(reason(`cause.untrustedSignature.${action.method ?? 'smime'}`)));
     return UNSIGNED;
   }
-  const method = contentEncryption(encryption);
-  if (method === 'webmail') return signNotification(action, mail, reasons);
-  if (mail.isSigned && !hidesClientSignature(method, mail)) {
+  const messageEncryption = contentEncryption(encryption);
+  if (messageEncryption === 'webmail') return signNotification(action, mail, reasons);
+  if (mail.isSigned && !hidesClientSignature(messageEncryption, mail)) {
     reasons.push(reason('step.alreadySigned'));
     return UNSIGNED;
   }
   // Clients recognise OpenPGP only as the outermost layer, and a signature around ciphertext proves nothing about the text.
-  if (mail.isOpenPgpMessage && method === null) {
+  if (mail.isOpenPgpMessage && messageEncryption === null) {
     reasons.push(notSigned(reason('cause.openPgpEncrypted')));
     return UNSIGNED;
   }
@@ -53,7 +56,7 @@ export function planSignature(
     reasons.push(notSigned(reason('cause.notFromInside')));
     return { end: bounceOrQuarantine(mail, 'sender-not-ours', '') };
   }
-  return signMessage(action, method, mail, recipient, reasons);
+  return signMessage(action, messageEncryption, mail, recipient, reasons);
 }
 
 /** Whether the rule avoids signatures that the recipient's mail client would warn about, and this is one. */

@@ -1,5 +1,5 @@
 /**
- * Some facts can be chosen by others: any correspondent can make a conversation protected, or choose a subject in which
+ * Outsiders can influence some facts: any correspondent can make a conversation protected, or choose a subject in which
  * replies inherit a keyword. They may add protection, but must not take a message past a stricter rule. So the rules are
  * applied to each variant of the message, with and without them, and the strictest plan wins. Pure.
  */
