@@ -1,4 +1,4 @@
-/** Formats dates in the reader's language. */
+/** Parses Date fields, and formats dates and file sizes in the reader's language. */
 
 import { type Language, toLocale } from '#domain/kernel/language.ts';
 import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';

@@ -76,84 +76,110 @@ const RENDERABLE_IMAGE = /^image\/(?:jpe?g|pjpeg|png|gif)$/;
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 
 export function extractMessageContent(root: MimeEntity, depth = 0): MessageContent {
-  const attachments: MailAttachment[] = listAttachments(root);
-  const attached = new Set(attachments.map(({ entity }) => entity));
-  const displayed: DisplayedPart[] = [];
-  const inlineImages = new Map<string, MimeEntity>();
-  const attach = (entity: MimeEntity, name: string) =>
-    attachments.push({ name: getFileName(entity) || name, type: entity.contentType.value, entity });
-  const collect = (entity: MimeEntity): void => {
-    if (attached.has(entity)) {
-      showAttached(entity);
+  const { displayed, inlineImages, attachments } = new ContentCollector(root, depth);
+  const texts = displayed.flatMap((part) => (part.kind === 'text' ? [part.entity] : []));
+  return { headers: toMessageHeaders(root.header), displayed, texts, inlineImages, attachments };
+}
+
+/** Walks one message's tree, and sorts its parts by how they are shown. */
+class ContentCollector {
+  readonly displayed: DisplayedPart[] = [];
+  readonly inlineImages = new Map<string, MimeEntity>();
+  readonly attachments: MailAttachment[];
+  /** The parts that the sender attached. */
+  readonly #attached: ReadonlySet<MimeEntity>;
+  /** The number of messages that enclose this one. */
+  readonly #depth: number;
+
+  constructor(root: MimeEntity, depth: number) {
+    this.attachments = listAttachments(root);
+    this.#attached = new Set(this.attachments.map(({ entity }) => entity));
+    this.#depth = depth;
+    // Images that the text references may also be sent as attachments.
+    for (const { entity } of this.attachments) {
+      const id = getContentId(entity);
+      if (id !== '' && entity.contentType.value.startsWith('image/')) this.inlineImages.set(id, entity);
+    }
+    this.#collect(root);
+  }
+
+  #collect(entity: MimeEntity): void {
+    if (this.#attached.has(entity)) {
+      this.#showAttached(entity);
       return;
     }
     const type = entity.contentType.value;
     if (type.startsWith('multipart/') && entity.children.length > 0) {
-      if (type === 'multipart/alternative') collectBestAlternative(entity.children);
-      else if (type === 'multipart/related') collectRelated(entity);
-      else if (type === 'multipart/signed') collect(entity.children[0]!);
-      else for (const child of entity.children) collect(child);
-    } else if (type === 'text/plain' || type === 'text/html') displayed.push({ kind: 'text', entity });
+      if (type === 'multipart/alternative') this.#collectBestAlternative(entity.children);
+      else if (type === 'multipart/related') this.#collectRelated(entity);
+      else if (type === 'multipart/signed') this.#collect(entity.children[0]!);
+      else for (const child of entity.children) this.#collect(child);
+    } else if (type === 'text/plain' || type === 'text/html') this.displayed.push({ kind: 'text', entity });
     else if (type === 'text/calendar') {
-      attach(entity, 'invitation.ics');
-      showInvitation(entity);
-    } else if (type.startsWith('text/')) attach(entity, '');
-  };
+      this.#attach(entity, 'invitation.ics');
+      this.#showInvitation(entity);
+    } else if (type.startsWith('text/')) this.#attach(entity, '');
+  }
+
   /** An invitation often comes both as a part and as a file. Show it once, before the text. */
-  const showInvitation = (entity: MimeEntity): void => {
-    if (!displayed.some(({ kind }) => kind === 'invitation'))
-      displayed.unshift({ kind: 'invitation', entity });
-  };
+  #showInvitation(entity: MimeEntity): void {
+    if (!this.displayed.some(({ kind }) => kind === 'invitation'))
+      this.displayed.unshift({ kind: 'invitation', entity });
+  }
+
   /** Some attachments are also displayed inline. */
-  const showAttached = (entity: MimeEntity): void => {
+  #showAttached(entity: MimeEntity): void {
     const type = entity.contentType.value;
     const [inner] = entity.children;
-    if (CALENDAR.test(type)) showInvitation(entity);
+    if (CALENDAR.test(type)) this.#showInvitation(entity);
     // RFC 2183 §2.10: an image without a disposition is displayed.
     else if (RENDERABLE_IMAGE.test(type) && getDisposition(entity) !== 'attachment')
-      displayed.push({ kind: 'picture', entity });
-    else if (type.startsWith('message/') && inner !== undefined && depth < FORWARDED_DEPTH_MAX) {
-      if (displayed.filter(({ kind }) => kind === 'message').length >= FORWARDED_MAX) return;
-      const content = extractMessageContent(inner, depth + 1);
-      displayed.push({ kind: 'message', content });
+      this.displayed.push({ kind: 'picture', entity });
+    else if (type.startsWith('message/') && inner !== undefined && this.#depth < FORWARDED_DEPTH_MAX) {
+      if (this.displayed.filter(({ kind }) => kind === 'message').length >= FORWARDED_MAX) return;
+      const content = extractMessageContent(inner, this.#depth + 1);
+      this.displayed.push({ kind: 'message', content });
       // Lift its attachments out, since few recipients can open an attached message.
-      attachments.push(...content.attachments);
+      this.attachments.push(...content.attachments);
     }
-  };
+  }
+
   /** RFC 2046 §5.1.4: the last alternative is preferred. HTML is the richest one that can be rendered. */
-  const collectBestAlternative = (children: readonly MimeEntity[]): void => {
+  #collectBestAlternative(children: readonly MimeEntity[]): void {
     const best =
       children.findLast((child) => containsType(child, 'text/html')) ??
       children.find((child) => containsType(child, 'text/plain'));
-    if (best !== undefined) collect(best);
-    for (const child of children) if (child.contentType.value === 'text/calendar') collect(child);
-  };
+    if (best !== undefined) this.#collect(best);
+    for (const child of children) if (child.contentType.value === 'text/calendar') this.#collect(child);
+  }
+
   /** RFC 2387 §3.2: the first part, or the one that `start` names. */
-  const collectRelated = (entity: MimeEntity): void => {
+  #collectRelated(entity: MimeEntity): void {
     const start = stripAngleBrackets(entity.contentType.parameters.get('start') ?? '');
     const main =
       entity.children.find((child) => start !== '' && getContentId(child) === start) ?? entity.children[0]!;
-    for (const child of entity.children) if (child !== main) collectInlineImage(child);
-    collect(main);
-  };
-  const collectInlineImage = (entity: MimeEntity): void => {
-    if (attached.has(entity)) return;
-    if (entity.children.length > 0) for (const child of entity.children) collectInlineImage(child);
+    for (const child of entity.children) if (child !== main) this.#collectInlineImage(child);
+    this.#collect(main);
+  }
+
+  #collectInlineImage(entity: MimeEntity): void {
+    if (this.#attached.has(entity)) return;
+    if (entity.children.length > 0) for (const child of entity.children) this.#collectInlineImage(child);
     else {
       const id = getContentId(entity) || `${entity.start}`;
-      const existing = inlineImages.get(id);
-      if (existing) inlineImages.set(`${existing.start}`, existing); // A repeated Content-ID must not hide a file.
-      inlineImages.set(id, entity);
+      const existing = this.inlineImages.get(id);
+      if (existing) this.inlineImages.set(`${existing.start}`, existing); // A repeated Content-ID must not hide a file.
+      this.inlineImages.set(id, entity);
     }
-  };
-  // Images that the text references may also be sent as attachments.
-  for (const { entity } of attachments) {
-    const id = getContentId(entity);
-    if (id !== '' && entity.contentType.value.startsWith('image/')) inlineImages.set(id, entity);
   }
-  collect(root);
-  const texts = displayed.flatMap((part) => (part.kind === 'text' ? [part.entity] : []));
-  return { headers: toMessageHeaders(root.header), displayed, texts, inlineImages, attachments };
+
+  #attach(entity: MimeEntity, defaultName: string): void {
+    this.attachments.push({
+      name: getFileName(entity) || defaultName,
+      type: entity.contentType.value,
+      entity,
+    });
+  }
 }
 
 function containsType(entity: MimeEntity, type: string): boolean {

@@ -32,7 +32,7 @@ export interface PdfAccess {
   /** Attempts before this time are rejected unchecked. */
   readonly lockedUntil: Instant;
   readonly lastLogin: Instant | null;
-  /** When an operator last unlocked the account. Earlier failures of the network address then no longer apply to it either. */
+  /** When an operator last unlocked the account. This also lifts any lockout of the client's network address for it. */
   readonly unlockedAt?: Instant;
 }
 

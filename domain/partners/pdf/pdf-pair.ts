@@ -63,6 +63,7 @@ export type PdfPairCommand = Timed<
   /** Issued by a user; replaces the current password. */
   | ({ type: 'SetPdfPassword' } & PdfPasswordDetails)
   | { type: 'VoidPdfPassword'; by: PdfVoidedBy }
+  /** Here and in the events, `password` is a `PdfPassword.version`, not the secret. */
   | { type: 'ShowPdfPassword'; password: number }
   | { type: 'RecordPdfHandOver'; password: number }
   /** Requests that the sender be sent the password again. */

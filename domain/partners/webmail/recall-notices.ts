@@ -1,4 +1,4 @@
-/** The notices to senders about their webmail messages, and how a notice offers to recall one. Pure. */
+/** The notices to senders about their webmail messages, and the buttons for recalling a message. Pure. */
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDay, formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import type { NoticeButton, NoticeContent } from '../notices/notice-content.ts';

@@ -96,6 +96,7 @@ export function buildSenderNotice(notice: SenderNotice): NoticeContent & { reado
   const subject = truncate(notice.subject);
   const { pdfPasswords, mailboxPasswords } = listDisclosedPasswords(notice);
   const hasPasswords = pdfPasswords.length + mailboxPasswords.length > 0;
+  // The value of `{recipients}`. It also holds all notes, so that a custom text cannot omit them.
   const recipients = [
     notice.recipients.map(({ address, outcome }) => recipientText(notice, address, outcome)).join('\n\n'),
     ...contentTexts(notice),
