@@ -80,17 +80,15 @@ export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingCas, '
         const { purpose } = event;
         const isNew = !issuing.known.includes(authorityId);
         const known = isNew ? [...issuing.known, authorityId] : issuing.known;
-        const idCounters = incrementCounter(
-          issuing,
-          purpose,
-          isNew && otherRequests.length === issuing.requests.length,
-        );
+        // A requested CA got its number with the request.
+        const wasRequested = otherRequests.length < issuing.requests.length;
+        const idCounters = isNew && !wasRequested ? incrementCounter(issuing, purpose) : issuing.idCounters;
         return { ...issuing, [purpose]: authorityId, known, requests: otherRequests, idCounters };
       }
       case 'AuthorityRequested': {
         const { keyId, request } = event;
         const requests = [...otherRequests, { authorityId, keyId, request }];
-        return { ...issuing, requests, idCounters: incrementCounter(issuing, 'people', true) };
+        return { ...issuing, requests, idCounters: incrementCounter(issuing, 'people') };
       }
       case 'AuthorityRequestDropped':
         return { ...issuing, requests: otherRequests };
@@ -98,8 +96,8 @@ export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingCas, '
   },
 };
 
-function incrementCounter({ idCounters }: IssuingCas, purpose: CaPurpose, isNew: boolean) {
-  return isNew ? { ...idCounters, [purpose]: idCounters[purpose] + 1 } : idCounters;
+function incrementCounter({ idCounters }: IssuingCas, purpose: CaPurpose): IssuingCas['idCounters'] {
+  return { ...idCounters, [purpose]: idCounters[purpose] + 1 };
 }
 
 /** The number in ids such as `people-1`. The id appears in the CRL's URL, and the number in the CA's name. */
