@@ -73,13 +73,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   checkSettingsFile(context); // Before waiting for the event log, because the file may be edited again meanwhile.
   await loadExtensions(settings.extensions);
   const shutdown = new ShutdownStack();
-  const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
-  const cluster = shutdown.add(createClusterClient(layout.ledgerSocket));
-  const peerProxy = shutdown.add(createPeerProxyClient(layout));
-  const keys = shutdown.add(createKeysClient(layout));
-  const fetch = shutdown.add(createFetchClient(layout));
-  const validate = shutdown.add(createValidateClient(layout));
-  const protect = shutdown.add(createProtectClient(layout));
+  const { ledger, cluster, peerProxy, keys, fetch, validate, protect } = connectClients(context, shutdown);
   const systemQueue = createSystemQueueClient(layout, protect);
   const models = new ReadModels(openTextFile(layout.modelTexts, { isPersistent: false }));
   const feed = shutdown.add(await subscribeReadModels(ledger, models));
@@ -243,6 +237,19 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
   return { url: server.url, deps: serverDeps, services, reload: server.reload, stop: () => shutdown.stop() };
+}
+
+/** Creates the clients of the gateway's other processes, and registers each with `shutdown`. */
+function connectClients({ layout }: ProcessContext, shutdown: ShutdownStack) {
+  return {
+    ledger: shutdown.add(createLedgerClient(layout.ledgerSocket)),
+    cluster: shutdown.add(createClusterClient(layout.ledgerSocket)),
+    peerProxy: shutdown.add(createPeerProxyClient(layout)),
+    keys: shutdown.add(createKeysClient(layout)),
+    fetch: shutdown.add(createFetchClient(layout)),
+    validate: shutdown.add(createValidateClient(layout)),
+    protect: shutdown.add(createProtectClient(layout)),
+  };
 }
 
 function checkSettingsFile(context: ProcessContext): void {

@@ -157,14 +157,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     hasFrames: mailbox !== null,
   });
 
-  const connections = new OpenConnections({ total: Infinity, perNetwork: Infinity });
-  connections.attachTo(browserApp.server);
-  requireProxyProtocol(browserApp.server, settings.web.proxyProtocol, log);
-  browserApp.server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, { remoteAddress }: TLSSocket) => {
-    // A load balancer's check connects and hangs up.
-    if (code !== 'ECONNRESET') warn({ address: remoteAddress, error: code }, 'TLS handshake failed');
-  });
-  browserApp.addHook('preClose', async () => connections.closeAll());
+  watchConnections(browserApp, context, warn);
 
   const socketApp = fastify(buildAppOptions([]));
   openChanges.watch(socketApp);
@@ -201,6 +194,22 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
       await socketApp.close();
     },
   };
+}
+
+/** Applies the PROXY protocol, logs failed TLS handshakes, and closes open connections at shutdown. */
+function watchConnections(
+  app: ReturnType<typeof createSwitchableApp>,
+  { settings, log }: ProcessContext,
+  warn: SecurityLog,
+): void {
+  const connections = new OpenConnections({ total: Infinity, perNetwork: Infinity });
+  connections.attachTo(app.server);
+  requireProxyProtocol(app.server, settings.web.proxyProtocol, log);
+  app.server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, { remoteAddress }: TLSSocket) => {
+    // A load balancer's check connects and hangs up.
+    if (code !== 'ECONNRESET') warn({ address: remoteAddress, error: code }, 'TLS handshake failed');
+  });
+  app.addHook('preClose', async () => connections.closeAll());
 }
 
 function buildAppOptions(trustedProxies: readonly string[]): FastifyServerOptions {
@@ -263,31 +272,41 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, rateLi
         router: adminRouter,
         maxBatchSize: BATCH_CALLS_MAX,
         allowMethodOverride: true, // The admin UI sends queries by POST, to keep search terms out of URLs.
-        async createContext({ req, res }: CreateFastifyContextOptions): Promise<AdminContext> {
-          const caller = await auth.resolveCaller(req);
-          return {
-            ...createRequestContext(deps, caller, req),
-            confirmChange: createChangeConfirmer(deps, res),
-            token: auth.readToken(req),
-            setToken: (token) => auth.setToken(res, token),
-            countCall(procedure) {
-              const waitSeconds = caller === null ? 0 : rateLimiter(caller.actor, procedure);
-              if (waitSeconds === 0) return;
-              res.header('retry-after', waitSeconds);
-              throw new AdminRefusal('rate-limited', 'general.rateLimited', { seconds: waitSeconds });
-            },
-          };
-        },
-        onError: ({ error, path, ctx }: FailedCall) => {
-          if (error.code === 'BAD_REQUEST')
-            warn({ actor: ctx?.caller?.actor, address: ctx?.address, procedure: path }, 'invalid input');
-          if (error.code !== 'INTERNAL_SERVER_ERROR') return;
-          const stack = error.cause instanceof Error ? error.cause.stack : undefined;
-          log.error({ procedure: path, error: error.message, stack }, 'fault');
-        },
+        createContext: (options: CreateFastifyContextOptions) =>
+          createTrpcContext(deps, auth, rateLimiter, options),
+        onError: (call: FailedCall) => logFailedCall(deps, call),
       },
     });
   });
+}
+
+async function createTrpcContext(
+  deps: ApiDeps,
+  auth: RequestAuth,
+  rateLimiter: CallLimits,
+  { req, res }: CreateFastifyContextOptions,
+): Promise<AdminContext> {
+  const caller = await auth.resolveCaller(req);
+  return {
+    ...createRequestContext(deps, caller, req),
+    confirmChange: createChangeConfirmer(deps, res),
+    token: auth.readToken(req),
+    setToken: (token) => auth.setToken(res, token),
+    countCall(procedure) {
+      const waitSeconds = caller === null ? 0 : rateLimiter(caller.actor, procedure);
+      if (waitSeconds === 0) return;
+      res.header('retry-after', waitSeconds);
+      throw new AdminRefusal('rate-limited', 'general.rateLimited', { seconds: waitSeconds });
+    },
+  };
+}
+
+function logFailedCall({ log, warn }: ApiDeps, { error, path, ctx }: FailedCall): void {
+  if (error.code === 'BAD_REQUEST')
+    warn({ actor: ctx?.caller?.actor, address: ctx?.address, procedure: path }, 'invalid input');
+  if (error.code !== 'INTERNAL_SERVER_ERROR') return;
+  const stack = error.cause instanceof Error ? error.cause.stack : undefined;
+  log.error({ procedure: path, error: error.message, stack }, 'fault');
 }
 
 /** A request's context, without a session cookie. */

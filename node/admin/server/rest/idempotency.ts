@@ -20,10 +20,10 @@ import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { Problem, toProblemBody } from './problem.ts';
 
 const IN_PROGRESS_MS = 15 * MINUTE_MS; // No procedure takes this long, so the gateway that started it is gone.
-const SEALED_CHARS_MAX = 32 * 1024; // Events are permanent.
+const STORED_CHARS_MAX = 32 * 1024; // Limits a response that is stored in the event log, where it stays for good.
 const CACHE_TTL_MS = 15 * MINUTE_MS; // A client that lost a response retries within minutes.
 const CACHE_CHARS_MAX = 8 * 1024 * 1024; // For all cached responses together.
-const SCAN_EVENTS = 500;
+const SCAN_BATCH_EVENTS = 500;
 const SCAN_EVENTS_MAX = 20_000n; // About 200 ms.
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
@@ -81,7 +81,7 @@ export function createIdempotentRunner(
     });
     const response = encryptResponse(request, json);
     cache.set(stream, response);
-    const mayStore = (json === 'null' || request.storesResponse) && response.length <= SEALED_CHARS_MAX;
+    const mayStore = (json === 'null' || request.storesResponse) && response.length <= STORED_CHARS_MAX;
     await recordEnd('done', mayStore ? response : null);
     return { json, isReplay: false };
   };
@@ -107,7 +107,7 @@ async function rejectRepeatedRun(deps: Deps, { started, ended }: ApiRequest, act
 /** Returns false only if the token has definitely recorded nothing after `position`. */
 async function mayHaveRecorded({ ledger }: Deps, actor: string, position: bigint): Promise<boolean> {
   for (let from = position + 1n; from < position + SCAN_EVENTS_MAX; ) {
-    const events = await ledger.read(from, SCAN_EVENTS);
+    const events = await ledger.read(from, SCAN_BATCH_EVENTS);
     if (events.length === 0) return false;
     if (events.some((event) => event.actor === actor && !event.stream.startsWith(apiRequestStream(''))))
       return true;
@@ -149,7 +149,7 @@ function decryptResponse(request: KeyedRequest, response: string): string {
   );
 }
 
-/** Caches recent sealed responses, including those that must not be stored in the event log. */
+/** Caches recent encrypted responses, including those that must not be stored in the event log. */
 function createResponseCache() {
   const responses = new Map<string, string>();
   let chars = 0;
