@@ -14,10 +14,10 @@ import { isWitness } from '#node/cluster/membership/cluster-file.ts';
 import { wasJoinInterrupted } from '#node/cluster/membership/join/pending-join.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
+import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { type Scheduler, startJobs } from '#node/platform/runtime/scheduler.ts';
 import { currentLogFormat } from '#node/storage/ledger/log/format-gate.ts';
-import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
+import { type LedgerIdentity, loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import type { LedgerStreams } from '#node/storage/ledger/wire.ts';
 import { publishHead } from '#node/storage/spool/published-head.ts';
@@ -42,7 +42,7 @@ export const start: StartProcess = async (context) => {
     throw new Error('this data folder belongs to a witness, which processes no mail: sealgate witness start');
   }
   const identity = loadIdentity(layout.ledger, settings.node);
-  let running = run();
+  let running = openAndServe(context, identity, reopen);
   let stopping = false;
   let reopenTimer: NodeJS.Timeout | null = null;
 
@@ -56,64 +56,11 @@ export const start: StartProcess = async (context) => {
     reopenTimer = null;
     running = running
       .then((previous) => previous.stop())
-      .then(() => (stopping ? { stop: async () => {} } : run()));
+      .then(() => (stopping ? { stop: async () => {} } : openAndServe(context, identity, reopen)));
     running.catch((error: Error) => {
       log.fatal({ error: error.message }, 'the event log cannot be opened again');
       process.exit(1); // The supervisor restarts the process.
     });
-  }
-
-  async function run(): Promise<RunningProcess> {
-    const opened = await openLedger(context, identity, reopen);
-    const { log: events } = opened;
-    for (const notice of events.notices) log.warn({ notice }, 'event log: repaired at startup');
-    const onError = (error: unknown, method: string): void => {
-      log.error({ method, error: (error as Error).stack }, 'fault in the ledger');
-    };
-    const journal = openOfflineJournal({
-      layout,
-      limitMs: settings.cluster.offlineLimitMs,
-      log: { ...logAsLedger(events), status: () => events.status() },
-      isSupported: () => canAllGatewaysRead(OFFLINE_LOG_FORMAT, opened),
-      nowMs: () => Date.now(),
-    });
-    const { localHead, mode } = events.status();
-    const majorityJob = {
-      name: 'track the majority',
-      intervalMs: MAJORITY_POLL_MS,
-      run: journal.poll,
-      runAtStart: true,
-    };
-    const canWorkOffline = mode !== 'single' && settings.cluster.offlineLimitMs !== 'off';
-    const jobs = startJobs(log, canWorkOffline ? [majorityJob] : []);
-    const headPublisher = await publishHead(layout.publishedHead, events, log);
-    // A message that is accepted after a change was confirmed must record a head that includes the change.
-    const append: typeof opened.append = async (batch, expect) => {
-      const result = await opened.append(batch, expect);
-      await headPublisher.refresh();
-      return result;
-    };
-    const server = await startIpcServer<ClusterCalls, LedgerStreams>(
-      layout.ledgerSocket,
-      createLedgerService({ ...opened, append }, journal, identity, onError),
-    );
-    const statusTimer = watchStatus(events, log);
-    const scrubber = scheduleScrubs(events, log);
-    log.info(
-      { node: identity.node, clusterId: identity.clusterId, mode, head: String(localHead) },
-      'event log open',
-    );
-    return {
-      async stop() {
-        void statusTimer.stop();
-        scrubber.stop();
-        await server.close();
-        headPublisher.stop();
-        await jobs.stop();
-        await journal.close();
-        await opened.close();
-      },
-    };
   }
 
   await running;
@@ -125,6 +72,65 @@ export const start: StartProcess = async (context) => {
     },
   };
 };
+
+/** Opens the event log and serves it, with its background jobs, until it is stopped. */
+async function openAndServe(
+  context: ProcessContext,
+  identity: LedgerIdentity,
+  reopen: () => void,
+): Promise<RunningProcess> {
+  const { log, layout, settings } = context;
+  const opened = await openLedger(context, identity, reopen);
+  const { log: events } = opened;
+  for (const notice of events.notices) log.warn({ notice }, 'event log: repaired at startup');
+  const onError = (error: unknown, method: string): void => {
+    log.error({ method, error: (error as Error).stack }, 'fault in the ledger');
+  };
+  const journal = openOfflineJournal({
+    layout,
+    limitMs: settings.cluster.offlineLimitMs,
+    log: { ...logAsLedger(events), status: () => events.status() },
+    isSupported: () => canAllGatewaysRead(OFFLINE_LOG_FORMAT, opened),
+    nowMs: () => Date.now(),
+  });
+  const { localHead, mode } = events.status();
+  const majorityJob = {
+    name: 'track the majority',
+    intervalMs: MAJORITY_POLL_MS,
+    run: journal.poll,
+    runAtStart: true,
+  };
+  const canWorkOffline = mode !== 'single' && settings.cluster.offlineLimitMs !== 'off';
+  const jobs = startJobs(log, canWorkOffline ? [majorityJob] : []);
+  const headPublisher = await publishHead(layout.publishedHead, events, log);
+  // A message that is accepted after a change was confirmed must record a head that includes the change.
+  const append: typeof opened.append = async (batch, expect) => {
+    const result = await opened.append(batch, expect);
+    await headPublisher.refresh();
+    return result;
+  };
+  const server = await startIpcServer<ClusterCalls, LedgerStreams>(
+    layout.ledgerSocket,
+    createLedgerService({ ...opened, append }, journal, identity, onError),
+  );
+  const statusTimer = watchStatus(events, log);
+  const scrubber = scheduleScrubs(events, log);
+  log.info(
+    { node: identity.node, clusterId: identity.clusterId, mode, head: String(localHead) },
+    'event log open',
+  );
+  return {
+    async stop() {
+      void statusTimer.stop();
+      scrubber.stop();
+      await server.close();
+      headPublisher.stop();
+      await jobs.stop();
+      await journal.close();
+      await opened.close();
+    },
+  };
+}
 
 /** Whether every gateway can read events of this format. */
 async function canAllGatewaysRead(format: number, { log, cluster }: OpenedLedger): Promise<boolean> {

@@ -8,7 +8,7 @@
 
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
+import { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { Router } from '#node/mail/routing/mailer-table.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { createTlsOptionsProvider } from '#node/mail/smtp-client/tls/tls-requirement.ts';
@@ -72,7 +72,7 @@ export async function startSending(
   const recordSession = createSessionRecorder(statistics);
   const nowNs = (): bigint => process.hrtime.bigint();
   const runLevel = watchRunLevel(layout, log);
-  const fence = createDeliveryFence({ path: layout.sendFence, progress, nowNs, log });
+  const fence = new DeliveryFence({ path: layout.sendFence, progress, nowNs, log });
   const mailerTable: Router = (...request) => routeTable.router(...request);
   const common = { journal, settlement, fence, log };
   const scheduler = new Scheduler({

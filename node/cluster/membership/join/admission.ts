@@ -82,18 +82,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     const { authorities } = renewed;
     const admitted = members.find(({ node }) => node === member.node);
     if (!admitted) return refuse('removed-member');
-    if (admitted.role !== 'witness') {
-      // Users of an external etcd are created by its operator.
-      if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), member.node);
-      // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
-      const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
-      if (keyStore.home === 'software')
-        await keys.distributeClusterKey({
-          node: member.node,
-          nodeKey: Buffer.from(member.nodeKey, 'base64url'),
-        });
-      await recordVersion(quorum, request);
-    }
+    if (admitted.role !== 'witness') await provisionGateway(ports, request);
     if (request.whenCutOff && !request.witness) await recordPartitionPolicy(ports, request.whenCutOff, meta);
     const hosts = toMemberHosts(member.node, member);
     const publicKeys = decodeCertificates(request.publicKeys);
@@ -121,6 +110,23 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
   } catch (error) {
     return refuseWithoutQuorum(error);
   }
+}
+
+/** Gives an admitted gateway access to etcd and the cluster key, and records its version. */
+async function provisionGateway(
+  { quorum, ledger, keys, administration, file }: AdmissionPorts,
+  request: JoinRequest,
+): Promise<void> {
+  // Users of an external etcd are created by its operator.
+  if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), request.node);
+  // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
+  const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
+  if (keyStore.home === 'software')
+    await keys.distributeClusterKey({
+      node: request.node,
+      nodeKey: Buffer.from(request.nodeKey, 'base64url'),
+    });
+  await recordVersion(quorum, request);
 }
 
 /** Returns why `admitMember` would refuse this machine, or null. Changes nothing. */

@@ -12,6 +12,7 @@ import {
   type SharedValue,
   sharedSettingsDecider,
 } from '#domain/admin/setup/shared-settings.ts';
+import type { NodeCas } from '#domain/cluster/ca-renewal.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -112,10 +113,7 @@ async function prepareAndCommit(
     nodeKey: toBase64Url(await keys.nodeKey({})),
     ...addresses,
   };
-  const publicKeys = ensureNodeKeys(layout.cluster, NODE_CERTIFICATES);
-  const hosts = toMemberHosts(node, addresses);
-  writeCertificates(layout.cluster, await issueCertificates(keys, authorities, hosts, publicKeys, atMs));
-  writeCas(layout.cluster, authorities);
+  await installCertificates(ports, authorities, addresses, atMs);
   const command = {
     type: 'FormCluster',
     clusterId,
@@ -131,7 +129,27 @@ async function prepareAndCommit(
     ...(await draftSettingsEvents(ports, founding, metaForStep(meta, 'settings'))),
   ];
   if (batch[0] === undefined) throw clusterRefusalError('already-formed');
-  const file: ClusterFile = {
+  const file = createFounderFile(clusterId, founder, isExternal);
+  beginFormation(layout, { eventId: batch[0].id, file });
+  if (!external) await startFirstMember(ports, founder);
+  await appendWithRetry(ledger, batch, { stream: CLUSTER_STREAM, version: stored.length });
+}
+
+async function installCertificates(
+  { layout, identity: { node }, keys }: FormClusterPorts,
+  authorities: NodeCas,
+  addresses: ReturnType<typeof ownAddresses>,
+  atMs: number,
+): Promise<void> {
+  const publicKeys = ensureNodeKeys(layout.cluster, NODE_CERTIFICATES);
+  const hosts = toMemberHosts(node, addresses);
+  writeCertificates(layout.cluster, await issueCertificates(keys, authorities, hosts, publicKeys, atMs));
+  writeCas(layout.cluster, authorities);
+}
+
+function createFounderFile(clusterId: string, founder: MemberDetails, isExternal: boolean): ClusterFile {
+  const { node } = founder;
+  return {
     format: 1,
     clusterId,
     generation: FIRST_GENERATION,
@@ -143,9 +161,6 @@ async function prepareAndCommit(
     members: [toKnownMember({ ...founder, role: isExternal ? 'gateway' : 'voter' })],
     ...CLUSTER_FILE_DEFAULTS,
   };
-  beginFormation(layout, { eventId: batch[0].id, file });
-  if (!external) await startFirstMember(ports, founder);
-  await appendWithRetry(ledger, batch, { stream: CLUSTER_STREAM, version: stored.length });
 }
 
 /** The defaults are recorded last, so that the rollback after a failed restart cannot undo the values moved out of `sealgate.yaml`. */

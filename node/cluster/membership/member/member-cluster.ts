@@ -46,6 +46,10 @@ const RANGES = [
   ADMITTED_PREFIX,
 ] as const;
 const CLAIM_ATTEMPTS_MAX = 5; // An attempt fails only if another gateway changes the same key concurrently.
+const FIRST_EPOCH = 1;
+
+/** The claim on a spool that has never been taken over. */
+const initialClaim = (owner: string): SpoolClaim => ({ epoch: FIRST_EPOCH, owner });
 
 export interface MemberClusterOptions {
   readonly quorum: KeyValueQuorum;
@@ -114,7 +118,7 @@ export class MemberCluster implements ClusterPort {
     const key = SPOOL_PREFIX + gateway;
     for (let attempt = 0; attempt < CLAIM_ATTEMPTS_MAX; attempt++) {
       const [entry] = (await withQuorumErrors(quorum.range({ key }))).values;
-      const current = parseSpoolClaim(entry) ?? { epoch: 1, owner: gateway };
+      const current = parseSpoolClaim(entry) ?? initialClaim(gateway);
       if (current.epoch !== epoch) return { claimed: false, ...current };
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
       const compare = [
@@ -139,7 +143,7 @@ export class MemberCluster implements ClusterPort {
     const key = SPOOL_PREFIX + node;
     for (let attempt = 0; attempt < CLAIM_ATTEMPTS_MAX; attempt++) {
       const [entry] = (await withQuorumErrors(quorum.range({ key }))).values;
-      const current = parseSpoolClaim(entry) ?? { epoch: 1, owner: node };
+      const current = parseSpoolClaim(entry) ?? initialClaim(node);
       if (current.epoch !== epoch) {
         await this.#poll(); // Refresh the view, which the caller has not seen yet.
         return { renewed: false, ...current };
@@ -188,11 +192,10 @@ export class MemberCluster implements ClusterPort {
   async #register(): Promise<void> {
     const { quorum, node } = this.#options;
     const spool = SPOOL_PREFIX + node;
-    const initialClaim = jsonBytes({ epoch: 1, owner: node } satisfies SpoolClaim);
     try {
       await quorum.txn({
         compare: [{ key: spool, createRevision: 0n }],
-        success: [{ type: 'put', key: spool, value: initialClaim }],
+        success: [{ type: 'put', key: spool, value: jsonBytes(initialClaim(node)) }],
       });
       const value = jsonBytes({ version: VERSION, reads: maxReadableFormat() });
       await quorum.txn({ compare: [], success: [{ type: 'put', key: NODE_PREFIX + node, value }] });
@@ -257,7 +260,7 @@ export class MemberCluster implements ClusterPort {
     const { gateways, clusterId, node } = this.#options;
     const status = this.#options.status();
     const getSpoolClaim = (gateway: string): SpoolClaim =>
-      parseSpoolClaim(this.#quorumValues.get(SPOOL_PREFIX + gateway)) ?? { epoch: 1, owner: gateway };
+      parseSpoolClaim(this.#quorumValues.get(SPOOL_PREFIX + gateway)) ?? initialClaim(gateway);
     const removed = gateways.cluster.status === 'formed' ? gateways.cluster.removed : [];
     const isAlive = (gateway: string): boolean => this.#quorumValues.has(ALIVE_PREFIX + gateway);
     const formerMembers = removed.map((gateway) => {
@@ -294,7 +297,7 @@ export class MemberCluster implements ClusterPort {
       members,
       formerMembers,
       departure: gateways.departure,
-      spoolEpoch: members.find((member) => member.node === node)?.spoolEpoch ?? 1,
+      spoolEpoch: members.find((member) => member.node === node)?.spoolEpoch ?? FIRST_EPOCH,
       // Under a new lease, nothing is guaranteed until the spool's current owner has been read.
       leaseUntilNs:
         this.#lease.id !== null && this.#lease.id === this.#leaseAtLastPoll ? this.#lease.untilNs : 0n,

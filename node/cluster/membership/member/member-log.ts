@@ -1,4 +1,4 @@
-/** Helpers for a member's log: reading it without etcd, fetching from the other gateways, and catching up. */
+/** The steps in opening a member's log: reading it without etcd, fetching from the other gateways, and catching up. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LevelEventLog } from '#consensus/level-event-log.ts';

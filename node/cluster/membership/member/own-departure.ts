@@ -37,8 +37,8 @@ export class OwnDeparture {
   readonly #ports: OwnDeparturePorts;
   /** The departure that the following fields refer to. */
   #departureStartedAt = 0;
-  /** Messages left at the last poll. Any change counts as progress. */
-  #messagesLeft = Number.POSITIVE_INFINITY;
+  /** Messages left at the last poll; null if they were not counted. Any change counts as progress. */
+  #messagesLeft: number | null = null;
   #progressAtMs = 0;
   /** The wait for the others to copy the history; null until the gateway is drained. */
   #handover: { readonly sinceMs: number; progress: number | null; progressAtMs: number } | null = null;
@@ -51,23 +51,23 @@ export class OwnDeparture {
   async poll(departure: Departure | null): Promise<void> {
     const { node, getDrainState } = this.#ports;
     if (departure?.node !== node || departure.givenUp !== '') return;
-    if (departure.at !== this.#departureStartedAt) this.#recordProgress(Number.POSITIVE_INFINITY);
+    if (departure.at !== this.#departureStartedAt) this.#restartStallTimer();
     const state = await getDrainState();
     if (departure.at !== this.#departureStartedAt || state === null || !isDrained(state))
       this.#handover = null;
     this.#departureStartedAt = departure.at;
-    if (state === null || !state.draining) return this.#recordProgress(Number.POSITIVE_INFINITY);
+    if (state === null || !state.draining) return this.#restartStallTimer();
     if (isDrained(state)) {
-      this.#recordProgress(Number.POSITIVE_INFINITY); // It may still adopt messages from a gateway that fails now.
+      this.#restartStallTimer(); // It may still adopt messages from a gateway that fails now.
       if (departure.aim === 'out') await this.#leaveAfterHandover(departure);
       return;
     }
-    if (state.left !== this.#messagesLeft) this.#recordProgress(state.left);
+    if (state.left !== this.#messagesLeft) this.#restartStallTimer(state.left);
     else if (this.#ports.nowMs() - this.#progressAtMs > STALL_TIMEOUT_MS)
       await this.#abort(departure, describeStall(state));
   }
 
-  #recordProgress(left: number): void {
+  #restartStallTimer(left: number | null = null): void {
     this.#messagesLeft = left;
     this.#progressAtMs = this.#ports.nowMs();
   }

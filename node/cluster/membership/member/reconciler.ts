@@ -17,6 +17,7 @@ import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { certificateFile } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { renewOwnCertificates } from '#node/cluster/membership/authorities/own-certificates.ts';
+import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { archiveEtcdData, listArchivedEtcdFolders } from '#node/cluster/membership/etcd/archive-data.ts';
 import {
   createEtcdAdministration,
@@ -169,6 +170,12 @@ export class Reconciler {
       return;
     }
     this.#health.recordExit(folder);
+    await this.#startVoter(cluster, self, file);
+  }
+
+  /** Starts this voter's etcd from its own data, or as a learner if it has none that can be used. */
+  async #startVoter(cluster: FormedCluster, self: ClusterMemberState, file: ClusterFile): Promise<void> {
+    const { layout } = this.#ports;
     const { fault } = this.#health;
     if (fault !== '') this.#ownStep = `etcd has ended on this gateway and is started again: ${fault}`;
     if (await this.#abandonCorruptData(cluster)) return;
@@ -186,6 +193,11 @@ export class Reconciler {
       this.#health.recordStart();
       return;
     }
+    await this.#joinAsLearner(cluster, self, file);
+  }
+
+  async #joinAsLearner(cluster: FormedCluster, self: ClusterMemberState, file: ClusterFile): Promise<void> {
+    const { layout } = this.#ports;
     const administration = this.administration();
     if (!administration || cluster.members.filter(isVoting).length < 2) return;
     this.#ownStep ||= 'this gateway is becoming a voter and is copying the etcd data';
@@ -201,11 +213,16 @@ export class Reconciler {
   /** Abandons unusable etcd data so that it is copied again, provided the others have a majority to copy from. */
   async #abandonCorruptData({ generation, members }: FormedCluster): Promise<boolean> {
     if (!this.#health.isCorrupt || members.filter(isVoting).length < 3) return false;
-    await this.#ports.isLeader('engine-repair'); // Rejects without a majority, in which case this data may still be needed.
+    await this.#requireMajority(); // Without one, this data may still be needed.
     const aside = archiveEtcdData(this.#ports.layout, generation);
     this.#health.recordRebuild();
     this.#ports.log.warn({ aside }, 'etcd cannot use its data: it was moved aside and will be copied again');
     return true;
+  }
+
+  /** Rejects without a majority, because asking for a job lock needs one. Who holds the lock does not matter. */
+  async #requireMajority(): Promise<void> {
+    await this.#ports.isLeader('engine-repair');
   }
 
   /** Removes our member if it is a voter whose data is lost. It must not vote again under the same id. */
@@ -260,10 +277,10 @@ export class Reconciler {
    * majority, deleting it loses nothing. Data of earlier generations may be unique, so it is left to the operator.
    */
   async #deleteRedactedArchives({ generation }: FormedCluster): Promise<void> {
-    const { layout, lastRedaction, isLeader, log } = this.#ports;
+    const { layout, lastRedaction, log } = this.#ports;
     const folders = lastRedaction() > 0n ? listArchivedEtcdFolders(layout, generation) : [];
     if (folders.length === 0) return;
-    await isLeader('engine-repair'); // Rejects without a majority.
+    await this.#requireMajority();
     for (const folder of folders) await rm(folder, { recursive: true, force: true });
     log.info({ folders }, 'old etcd data deleted because of an erasure');
   }

@@ -12,7 +12,7 @@ import type { ObservedCluster, ObservedMember } from './observed-cluster.ts';
 
 /**
  * `spare`: a non-voting gateway takes over. `token`: a new gateway joins. `out`: the old member is removed.
- * `votes`: all voters become active. `free`: the witness's seat is vacated.
+ * `votes`: all voters become active. `free`: the witness's seat is vacated. `witness-token`: a new witness joins.
  */
 export type ReplacementStep = 'spare' | 'token' | 'out' | 'votes' | 'free' | 'witness-token';
 

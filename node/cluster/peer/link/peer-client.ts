@@ -15,7 +15,7 @@ import type { PeerCertificate } from 'node:tls';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { caServerName, nodeIdFromCertificate, parseCaBundle } from './peer-identity.ts';
 import type { RouteTarget } from './peer-route.ts';
-import { type PeerTls, SESSION_MEMORY_MB } from './peer-server.ts';
+import { type PeerTls, SESSION_MEMORY_MB, WINDOW_BYTES } from './peer-server.ts';
 
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024; // Fits a log segment, the largest thing requested.
 /** After a timeout, how much longer a connection may take to come up, or to answer a ping queued behind a large copy. */
@@ -136,7 +136,7 @@ function dial(node: string, address: string, tls: PeerTls): ClientHttp2Session {
     minVersion: 'TLSv1.3',
     ALPNProtocols: ['h2'],
     maxSessionMemory: SESSION_MEMORY_MB,
-    settings: { initialWindowSize: 4 * 1024 * 1024 },
+    settings: { initialWindowSize: WINDOW_BYTES },
     checkServerIdentity: (_host: string, certificate: PeerCertificate) => {
       const certifiedNode = nodeIdFromCertificate(new X509Certificate(certificate.raw));
       return certifiedNode === node ? undefined : new Error(`${address} is ${certifiedNode}, not ${node}`);

@@ -23,7 +23,7 @@ import type { PeerReply, PeerRoute } from './peer-route.ts';
 /** Node's default of 10 MB kills large parallel PUTs with ENHANCE_YOUR_CALM. */
 export const SESSION_MEMORY_MB = 512;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-const WINDOW_BYTES = 4 * 1024 * 1024; // Fits a typical message without a round trip. The default of 64 KB needs many.
+export const WINDOW_BYTES = 4 * 1024 * 1024; // Fits a typical message without a round trip. The default of 64 KB needs many.
 
 export interface PeerTls {
   /** PEM: our certificate, our key and the trusted gateway CA certificates. */

@@ -20,15 +20,6 @@ const REQUERY_INTERVAL_MS = 1000;
 const PROCEED_VERDICT_TTL_MS = 2000;
 const QUERY_IDS_MAX = 5000;
 
-export interface DeliveryFence {
-  /** `wait`: not yet; the verdict is refreshed in the background. `drop`: another gateway has the message. Cheap. */
-  verdict(spoolId: string): Verdict;
-  /** Clears an earlier `drop` for a message that returns to this gateway. */
-  forget(spoolId: string): void;
-  /** Call periodically. Returns true if waiting messages may now be deliverable. */
-  tick(): boolean;
-}
-
 export interface DeliveryFencePorts {
   readonly path: string;
   readonly progress: Pick<ProgressClient, 'getVerdicts' | 'getExtension'>;
@@ -36,91 +27,108 @@ export interface DeliveryFencePorts {
   readonly log: Log;
 }
 
-export function createDeliveryFence(ports: DeliveryFencePorts): DeliveryFence {
-  const { path, progress, nowNs, log } = ports;
-  let cachedBootId: string | null = null;
-  const getBootId = (): string => {
-    cachedBootId ??= readBootId();
-    return cachedBootId;
-  };
-  let fence: WrittenFence | null = null;
-  let extension: FenceExtension | null = null;
-  let isExtending = false;
-  let lastCheckMs = Number.NEGATIVE_INFINITY;
-  let isUnreadable = false;
-  const cachedVerdicts = new Map<string, { verdict: Verdict; atMs: number }>();
-  const idsToQuery = new Set<string>();
-  let isQuerying = false;
-  let closedForMs = 0;
-  let lastTickMs = performance.now();
+export class DeliveryFence {
+  readonly #ports: DeliveryFencePorts;
+  #bootId: string | null = null;
+  #fence: WrittenFence | null = null;
+  #extension: FenceExtension | null = null;
+  #isExtending = false;
+  #lastCheckMs = Number.NEGATIVE_INFINITY;
+  #isUnreadable = false;
+  readonly #cachedVerdicts = new Map<string, { verdict: Verdict; atMs: number }>();
+  readonly #idsToQuery = new Set<string>();
+  #isQuerying = false;
+  #closedForMs = 0;
+  #lastTickMs = performance.now();
 
-  function isWithinDeadline(): boolean {
-    if (fence === null || nowNs() < fence.openUntilNs) return true;
-    return extension?.edition === fence.edition && nowNs() < extension.openUntilNs;
+  constructor(ports: DeliveryFencePorts) {
+    this.#ports = ports;
+    this.#refreshFence(); // Fetch the first extension before the first message.
   }
 
-  async function fetchExtension(): Promise<void> {
-    isExtending = true;
-    extension = (await progress.getExtension()) ?? extension;
-    isExtending = false;
+  /** `wait`: not yet; the verdict is refreshed in the background. `drop`: another gateway has the message. Cheap. */
+  verdict(spoolId: string): Verdict {
+    this.#refreshFence();
+    if (this.#isUnreadable) return 'wait';
+    if (this.#fence === null) return 'proceed';
+    if (this.#fence.askUnless !== '' && !spoolId.startsWith(this.#fence.askUnless))
+      return this.#verdictFromPeer(spoolId);
+    if (this.#isWithinDeadline()) return 'proceed';
+    const verdict = this.#verdictFromPeer(spoolId);
+    return verdict === 'wait' && this.#closedForMs >= this.#fence.graceMs ? 'proceed' : verdict;
   }
 
-  function refreshFence(): void {
+  /** Clears an earlier `drop` for a message that returns to this gateway. */
+  forget(spoolId: string): void {
+    this.#cachedVerdicts.delete(spoolId);
+  }
+
+  /** Call periodically. Returns true if waiting messages may now be deliverable. */
+  tick(): boolean {
+    this.#refreshFence();
     const nowMs = performance.now();
-    if (nowMs - lastCheckMs < (isWithinDeadline() ? POLL_MS : CLOSED_POLL_MS)) return;
-    lastCheckMs = nowMs;
+    const stepMs = Math.min(nowMs - this.#lastTickMs, STEP_MS_MAX);
+    this.#lastTickMs = nowMs;
+    const isOpen = !this.#isUnreadable && this.#isWithinDeadline();
+    this.#closedForMs = isOpen ? 0 : this.#closedForMs + stepMs;
+    if (isOpen && (this.#fence === null || this.#fence.askUnless === '')) this.#cachedVerdicts.clear();
+    if (this.#idsToQuery.size > 0 && !this.#isQuerying) void this.#fetchVerdicts();
+    return isOpen || this.#cachedVerdicts.size > 0;
+  }
+
+  #getBootId(): string {
+    this.#bootId ??= readBootId();
+    return this.#bootId;
+  }
+
+  #isWithinDeadline(): boolean {
+    if (this.#fence === null || this.#ports.nowNs() < this.#fence.openUntilNs) return true;
+    return (
+      this.#extension?.edition === this.#fence.edition && this.#ports.nowNs() < this.#extension.openUntilNs
+    );
+  }
+
+  async #fetchExtension(): Promise<void> {
+    this.#isExtending = true;
+    this.#extension = (await this.#ports.progress.getExtension()) ?? this.#extension;
+    this.#isExtending = false;
+  }
+
+  #refreshFence(): void {
+    const nowMs = performance.now();
+    if (nowMs - this.#lastCheckMs < (this.#isWithinDeadline() ? POLL_MS : CLOSED_POLL_MS)) return;
+    this.#lastCheckMs = nowMs;
     try {
-      fence = readFence(path, getBootId);
-      isUnreadable = false;
-      if (fence !== null && !isExtending) void fetchExtension();
+      this.#fence = readFence(this.#ports.path, () => this.#getBootId());
+      this.#isUnreadable = false;
+      if (this.#fence !== null && !this.#isExtending) void this.#fetchExtension();
     } catch (error) {
-      if (!isUnreadable)
-        log.error({ error: (error as Error).message }, 'the fence cannot be read; deliveries are paused');
-      isUnreadable = true;
+      if (!this.#isUnreadable)
+        this.#ports.log.error(
+          { error: (error as Error).message },
+          'the fence cannot be read; deliveries are paused',
+        );
+      this.#isUnreadable = true;
     }
   }
 
-  function verdictFromPeer(spoolId: string): Verdict {
-    const cached = cachedVerdicts.get(spoolId);
+  #verdictFromPeer(spoolId: string): Verdict {
+    const cached = this.#cachedVerdicts.get(spoolId);
     if (cached?.verdict === 'drop') return 'drop';
     const ageMs = performance.now() - (cached?.atMs ?? Number.NEGATIVE_INFINITY);
     if (cached?.verdict === 'proceed' && ageMs < PROCEED_VERDICT_TTL_MS) return 'proceed';
-    if (ageMs >= REQUERY_INTERVAL_MS) idsToQuery.add(spoolId);
+    if (ageMs >= REQUERY_INTERVAL_MS) this.#idsToQuery.add(spoolId);
     return 'wait';
   }
 
-  async function fetchVerdicts(): Promise<void> {
-    isQuerying = true;
-    const ids = [...idsToQuery].slice(0, QUERY_IDS_MAX);
-    for (const id of ids) idsToQuery.delete(id);
-    const verdicts = await progress.getVerdicts(ids);
+  async #fetchVerdicts(): Promise<void> {
+    this.#isQuerying = true;
+    const ids = [...this.#idsToQuery].slice(0, QUERY_IDS_MAX);
+    for (const id of ids) this.#idsToQuery.delete(id);
+    const verdicts = await this.#ports.progress.getVerdicts(ids);
     const atMs = performance.now();
-    for (const [i, id] of ids.entries()) cachedVerdicts.set(id, { verdict: verdicts?.[i] ?? 'wait', atMs });
-    isQuerying = false;
+    for (const [i, id] of ids.entries())
+      this.#cachedVerdicts.set(id, { verdict: verdicts?.[i] ?? 'wait', atMs });
+    this.#isQuerying = false;
   }
-
-  refreshFence(); // Fetch the first extension before the first message.
-  return {
-    verdict(spoolId) {
-      refreshFence();
-      if (isUnreadable) return 'wait';
-      if (fence === null) return 'proceed';
-      if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return verdictFromPeer(spoolId);
-      if (isWithinDeadline()) return 'proceed';
-      const verdict = verdictFromPeer(spoolId);
-      return verdict === 'wait' && closedForMs >= fence.graceMs ? 'proceed' : verdict;
-    },
-    forget: (spoolId) => void cachedVerdicts.delete(spoolId),
-    tick() {
-      refreshFence();
-      const nowMs = performance.now();
-      const stepMs = Math.min(nowMs - lastTickMs, STEP_MS_MAX);
-      lastTickMs = nowMs;
-      const isOpen = !isUnreadable && isWithinDeadline();
-      closedForMs = isOpen ? 0 : closedForMs + stepMs;
-      if (isOpen && (fence === null || fence.askUnless === '')) cachedVerdicts.clear();
-      if (idsToQuery.size > 0 && !isQuerying) void fetchVerdicts();
-      return isOpen || cachedVerdicts.size > 0;
-    },
-  };
 }

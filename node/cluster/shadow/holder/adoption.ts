@@ -61,54 +61,83 @@ export interface AdoptionPorts {
   readonly log: Log;
 }
 
-export interface Adoption {
-  /** Adopts those copies from this epoch that this gateway is entitled to. */
-  adopt(owner: string, epoch: number, state: SpoolState): Promise<void>;
-  /** Adopts exactly these messages, from any epoch. Returns those that now belong to this gateway. */
-  adoptByIds(owner: string, ids: readonly string[]): Promise<string[]>;
-  close(): Promise<void>;
-}
-
-export function createAdoption(ports: AdoptionPorts): Adoption {
-  const { layout, store, getOwnerJournal, log } = ports;
-  let readyFolderSync: Promise<FolderSync> | null = null;
+export class Adoption {
+  readonly #ports: AdoptionPorts;
+  #readyFolderSync: Promise<FolderSync> | null = null;
   /** A repeated request must not move a message that is being moved. */
-  const moveLock = new Lock();
+  readonly #moveLock = new Lock();
 
-  const getCopyIds = (owner: string, epoch: number): ReadonlySet<string> =>
-    store.listEpochs(owner).find((stored) => stored.epoch === epoch)?.ids ?? new Set();
+  constructor(ports: AdoptionPorts) {
+    this.#ports = ports;
+  }
+
+  /** Adopts those copies from this epoch that this gateway is entitled to. */
+  async adopt(owner: string, epoch: number, state: SpoolState): Promise<void> {
+    const ids = await this.#findAdoptable(owner, epoch, state);
+    if (ids.length === 0) return;
+    const adoptedCount = await this.#moveLock.run(() => this.#moveAdmitted(owner, epoch, ids, state.epoch));
+    if (adoptedCount > 0)
+      this.#ports.log.warn({ owner, epoch, mails: adoptedCount }, 'messages of another gateway adopted');
+  }
+
+  /** Adopts exactly these messages, from any epoch. Returns those that now belong to this gateway. */
+  adoptByIds(owner: string, ids: readonly string[]): Promise<string[]> {
+    return this.#moveLock.run(async () => {
+      for (const { epoch, ids: storedIds } of this.#ports.store.listEpochs(owner)) {
+        for (let attempt = 0; attempt < ADMIT_ATTEMPTS && ids.some((id) => storedIds.has(id)); attempt++) {
+          if (attempt > 0) await sleep(ADMIT_PAUSE_MS);
+          const remaining = ids.filter((id) => storedIds.has(id));
+          await this.#moveAdmitted(owner, epoch, remaining, epoch);
+        }
+      }
+      // Includes those from an earlier request whose response was lost.
+      const taken = ids.filter(
+        (id) => this.#ports.getOwnerJournal(owner).getAdopter(id) === this.#ports.self(),
+      );
+      const isMoved = this.#ports.store
+        .listEpochs(owner)
+        .every((stored) => !taken.some((id) => stored.ids.has(id)));
+      if (!isMoved) throw new Error('adopted messages cannot enter the spool yet');
+      return taken;
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#moveLock.idle();
+    await (await this.#readyFolderSync)?.close();
+  }
+
+  #getCopyIds(owner: string, epoch: number): ReadonlySet<string> {
+    return this.#ports.store.listEpochs(owner).find((stored) => stored.epoch === epoch)?.ids ?? new Set();
+  }
 
   /** Returns the number moved. The others remain copies. */
-  async function moveAdmitted(
+  async #moveAdmitted(
     owner: string,
     epoch: number,
     ids: readonly string[],
     claimEpoch: number,
   ): Promise<number> {
-    const admission = await ports.admit(ids);
-    const storedIds = getCopyIds(owner, epoch);
+    const admission = await this.#ports.admit(ids);
+    const storedIds = this.#getCopyIds(owner, epoch);
     const owned = admission.owned.filter((id) => storedIds.has(id));
-    await getOwnerJournal(owner).recordAdopted(owned, claimEpoch, ports.self());
-    await store.discard(owner, owned);
+    await this.#ports.getOwnerJournal(owner).recordAdopted(owned, claimEpoch, this.#ports.self());
+    await this.#ports.store.discard(owner, owned);
     const admitted = admission.ready.filter((id) => storedIds.has(id));
-    await move(owner, epoch, admitted.sort(), claimEpoch); // Oldest first, since ids start with the time.
+    await this.#move(owner, epoch, admitted.sort(), claimEpoch); // Oldest first, since ids start with the time.
     return admitted.length;
   }
 
-  async function move(
-    owner: string,
-    epoch: number,
-    ids: readonly string[],
-    claimEpoch: number,
-  ): Promise<void> {
-    const journal = getOwnerJournal(owner);
+  async #move(owner: string, epoch: number, ids: readonly string[], claimEpoch: number): Promise<void> {
+    const { layout } = this.#ports;
+    const journal = this.#ports.getOwnerJournal(owner);
     mkdirSync(layout.spoolReady, { recursive: true, mode: FOLDER_MODE });
-    readyFolderSync ??= FolderSync.open(layout.spoolReady);
+    this.#readyFolderSync ??= FolderSync.open(layout.spoolReady);
     for (let offset = 0; offset < ids.length; offset += BATCH_SIZE) {
       const batch = ids.slice(offset, offset + BATCH_SIZE);
-      await journal.recordAdopted(batch, claimEpoch, ports.self());
-      const actions = await Promise.all(batch.map(ports.getOperatorActions));
-      const holds = await Promise.all(batch.map(ports.getRecordedHolds));
+      await journal.recordAdopted(batch, claimEpoch, this.#ports.self());
+      const actions = await Promise.all(batch.map(this.#ports.getOperatorActions));
+      const holds = await Promise.all(batch.map(this.#ports.getRecordedHolds));
       const messages = batch.map((spoolId, i): Progress => {
         const { recipients = [], left = [] } = journal.getProgress(spoolId) ?? {};
         const { deleted, deletedQueueIds, released } = actions[i]!;
@@ -119,58 +148,29 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
           left: [...left, ...deletedQueueIds, ...released, ...holdMarkers],
         };
       });
-      ports.onAdopting(messages);
+      this.#ports.onAdopting(messages);
       for (const [i, message] of messages.entries()) {
         const { bounced } = actions[i]!;
         writePriorProgress(layout, message, bounced);
-        store.moveOut(owner, epoch, message.spoolId, spoolFilePath(layout, message.spoolId));
+        this.#ports.store.moveOut(owner, epoch, message.spoolId, spoolFilePath(layout, message.spoolId));
       }
-      await (await readyFolderSync).sync();
-      await store.syncMoves(owner, epoch);
+      await (await this.#readyFolderSync).sync();
+      await this.#ports.store.syncMoves(owner, epoch);
       journal.forgetProgress(batch);
     }
   }
 
   /** Returns the copies from this epoch that this gateway may adopt, and discards those granted to others. */
-  async function findAdoptable(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
-    const storedIds = [...getCopyIds(owner, epoch)];
-    const journal = getOwnerJournal(owner);
-    const alreadyAdopted = storedIds.filter((id) => journal.getAdopter(id) === ports.self());
+  async #findAdoptable(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
+    const storedIds = [...this.#getCopyIds(owner, epoch)];
+    const journal = this.#ports.getOwnerJournal(owner);
+    const alreadyAdopted = storedIds.filter((id) => journal.getAdopter(id) === this.#ports.self());
     const undecided = storedIds.filter((id) => journal.getAdopter(id) === null);
     if (undecided.length === 0 || state.owner === owner) return alreadyAdopted;
-    if (state.owner === ports.self()) return [...alreadyAdopted, ...undecided];
-    const grant = await ports.requestGrant(state.owner, owner, state.epoch, undecided, epoch);
+    if (state.owner === this.#ports.self()) return [...alreadyAdopted, ...undecided];
+    const grant = await this.#ports.requestGrant(state.owner, owner, state.epoch, undecided, epoch);
     if (grant === null) return alreadyAdopted;
-    await store.discard(owner, grant.taken);
+    await this.#ports.store.discard(owner, grant.taken);
     return [...alreadyAdopted, ...grant.granted];
   }
-
-  return {
-    async adopt(owner, epoch, state) {
-      const ids = await findAdoptable(owner, epoch, state);
-      if (ids.length === 0) return;
-      const adoptedCount = await moveLock.run(() => moveAdmitted(owner, epoch, ids, state.epoch));
-      if (adoptedCount > 0)
-        log.warn({ owner, epoch, mails: adoptedCount }, 'messages of another gateway adopted');
-    },
-    adoptByIds: (owner, ids) =>
-      moveLock.run(async () => {
-        for (const { epoch, ids: storedIds } of store.listEpochs(owner)) {
-          for (let attempt = 0; attempt < ADMIT_ATTEMPTS && ids.some((id) => storedIds.has(id)); attempt++) {
-            if (attempt > 0) await sleep(ADMIT_PAUSE_MS);
-            const remaining = ids.filter((id) => storedIds.has(id));
-            await moveAdmitted(owner, epoch, remaining, epoch);
-          }
-        }
-        // Includes those from an earlier request whose response was lost.
-        const taken = ids.filter((id) => getOwnerJournal(owner).getAdopter(id) === ports.self());
-        const isMoved = store.listEpochs(owner).every((stored) => !taken.some((id) => stored.ids.has(id)));
-        if (!isMoved) throw new Error('adopted messages cannot enter the spool yet');
-        return taken;
-      }),
-    async close() {
-      await moveLock.idle();
-      await (await readyFolderSync)?.close();
-    },
-  };
 }

@@ -34,7 +34,7 @@ import {
 } from '../protocol/shadow-protocol.ts';
 import type { Adoption } from './adoption.ts';
 import { type CopyBody, CopyError, type CopyStore } from './copy-store.ts';
-import type { OwnerJournal } from './owner-journal.ts';
+import { BEFORE_ALL_EPOCHS, type OwnerJournal } from './owner-journal.ts';
 import type { StandbyTakeover } from './standby-takeover.ts';
 import type { Takeover } from './takeover.ts';
 import type { TakeoverPromises } from './takeover-promises.ts';
@@ -198,7 +198,7 @@ function createHandlers(ports: CopyRoutesPorts): ShadowHandlers {
       return { promised: true };
     },
     adopted: (query, { from }) => queries.listAdopted(from, query),
-    grant: (query, { from, path }) => queries.grant(from, query, Number(path[1]) || -1),
+    grant: (query, { from, path }) => queries.grant(from, query, Number(path[1]) || BEFORE_ALL_EPOCHS),
     'taken-over': (query) => queries.listTakenOver(query),
     take: async ({ ids }, { from }) => ({ taken: await adoption.adoptByIds(from, ids) }),
     unclaimed: (query, { from }) => ports.standby.respond(from, query),

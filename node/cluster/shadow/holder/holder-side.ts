@@ -4,7 +4,7 @@ import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { loadOperatorActions } from '../owner/operator-actions.ts';
 import { callGateway, callInBatches } from '../protocol/call-gateway.ts';
 import type { SidePorts } from '../protocol/shadow-ports.ts';
-import { type AdoptionPorts, createAdoption } from './adoption.ts';
+import { Adoption, type AdoptionPorts } from './adoption.ts';
 import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
 import { CopyStore } from './copy-store.ts';
 import { OwnerJournal } from './owner-journal.ts';
@@ -43,7 +43,7 @@ export function createHolderSide(
     return journal;
   };
   const self = (): string => view()?.self ?? '';
-  const adoption = createAdoption({
+  const adoption = new Adoption({
     layout,
     self,
     store,
@@ -78,7 +78,7 @@ export function createHolderSide(
     cluster,
     store,
     promises,
-    adopt: adoption.adopt,
+    adopt: (owner, epoch, state) => adoption.adopt(owner, epoch, state),
     recordPreviousClaimant,
     log,
   });
@@ -93,7 +93,7 @@ export function createHolderSide(
     nowMs: Date.now,
     listCopyIds: (owner) => [...new Set(store.listEpochs(owner).flatMap(({ ids }) => [...ids]))],
     canClaim: promises.canClaim,
-    adopt: adoption.adoptByIds,
+    adopt: (owner, ids) => adoption.adoptByIds(owner, ids),
     async returnToOwner(owner, ids) {
       await relinquish(ids);
       await store.discard(owner, ids);

@@ -18,6 +18,8 @@ import { mergeProgress, sanitiseProgress } from '../protocol/progress.ts';
 import { type Progress, progressSchema } from '../protocol/shadow-protocol.ts';
 
 const STALE_LINES_MAX = 10_000; // The file is compacted beyond this, at a few megabytes.
+/** As `since`, it selects the adoptions of every epoch. */
+export const BEFORE_ALL_EPOCHS = -1;
 
 const adoptionSchema = z.union([
   /** `to` adopted the message under the claim that raised the owner's spool to `epoch`. */
@@ -152,7 +154,7 @@ export class OwnerJournal {
   }
 
   /** The gateway that adopted the message in an epoch after `since`, as far as this gateway decided it. */
-  getAdopter(id: string, since = -1): string | null {
+  getAdopter(id: string, since = BEFORE_ALL_EPOCHS): string | null {
     const record = this.#adopted.get(id);
     return record && record.epoch > since ? record.to : null;
   }
@@ -178,7 +180,7 @@ export class OwnerJournal {
    * message, and is durable with all earlier records once resolved. Adoptions up to epoch `since` are obsolete, because
    * the owner had the message after them.
    */
-  recordAdopted(ids: readonly string[], epoch: number, to: string, since = -1): Promise<void> {
+  recordAdopted(ids: readonly string[], epoch: number, to: string, since = BEFORE_ALL_EPOCHS): Promise<void> {
     const unrecorded = ids.filter((id) => this.getAdopter(id, since) === null && !this.#unclaimed.has(id));
     return this.#record(unrecorded, { epoch, to });
   }

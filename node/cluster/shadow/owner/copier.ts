@@ -67,58 +67,103 @@ type CopyPurpose = 'require' | 'prefer' | 'repair';
 /** The outcome of one attempt at one holder. */
 type Outcome = 'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'no-response' | 'unsent' | 'deposed';
 
-export interface Copier {
-  copy(
+export class Copier {
+  readonly #ports: CopierPorts;
+  readonly #sendCopy: ReturnType<typeof createCopySender>;
+  readonly #backoffUntil = new Map<string, bigint>();
+  readonly #rejectsUntil = new Map<string, bigint>();
+  readonly #unresponsiveSince = new Map<string, bigint>();
+  /** By `<node> <spoolId>`: messages that the holder still had in its own spool. */
+  readonly #postponed = new Map<string, { untilNs: bigint; waitMs: number }>();
+
+  constructor(ports: CopierPorts) {
+    this.#ports = ports;
+    this.#sendCopy = createCopySender(ports.client);
+  }
+
+  /** True if any holder is currently available. */
+  canCopy(): boolean {
+    return this.#listCandidates('repair').length > 0;
+  }
+
+  async copy(
     spoolId: string,
     sizeBytes: number,
     body: () => Uint8Array | Readable,
     purpose: CopyPurpose,
-  ): Promise<CopyResult>;
-  /** True if any holder is currently available. */
-  canCopy(): boolean;
-}
+  ): Promise<CopyResult> {
+    const transferMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
+    const deadlineNs = this.#deadlineIn(COPY_TIMEOUT_MS + transferMs);
+    const remainingMs = (): number => Number((deadlineNs - this.#ports.nowNs()) / NS_PER_MS);
+    const tried = new Set<string>();
+    let mayExist = false;
+    while (remainingMs() > 0) {
+      const holders = this.#listCandidates(purpose).filter(
+        (candidate) => !this.#isPostponed(candidate, spoolId),
+      );
+      const node = holders.find(
+        (candidate) => !tried.has(candidate) && !this.#ports.isDiscarding(candidate, spoolId),
+      );
+      if (node === undefined) {
+        if (purpose === 'repair' || (purpose === 'prefer' && holders.length === 0)) break;
+        tried.clear();
+        await sleep(PAUSE_MS);
+        continue;
+      }
+      tried.add(node);
+      const startedNs = this.#ports.nowNs();
+      const timeoutMs = Math.min(HOLDER_TIMEOUT_MS + transferMs, remainingMs());
+      const isOwned = purpose === 'repair';
+      const outcome = await this.#tryCopy({ node, spoolId, sizeBytes, timeoutMs, isOwned }, body);
+      if (outcome === 'copied' && this.#ports.canHold(node)) {
+        this.#forgetFailures(node, spoolId);
+        return { holder: node };
+      }
+      if (outcome === 'deposed') return outcome;
+      if (outcome === 'in-local-spool') {
+        this.#postpone(`${node} ${spoolId}`);
+        continue;
+      }
+      if (outcome !== 'rejected') this.#ports.discard(node, spoolId);
+      mayExist ||= mayBeStored(outcome);
+      this.#backOff(node, outcome, startedNs);
+    }
+    return { holder: null, ...(mayExist && !this.#prefersSpeed() && { mayExist }) };
+  }
 
-export function createCopier(ports: CopierPorts): Copier {
-  const { nowNs, prefersSpeed = () => false } = ports;
-  const sendCopy = createCopySender(ports.client);
-  const backoffUntil = new Map<string, bigint>();
-  const rejectsUntil = new Map<string, bigint>();
-  const unresponsiveSince = new Map<string, bigint>();
-  /** By `<node> <spoolId>`: messages that the holder still had in its own spool. */
-  const postponed = new Map<string, { untilNs: bigint; waitMs: number }>();
-  const deadlineIn = (ms: number): bigint => nowNs() + BigInt(ms) * NS_PER_MS;
-  const isPostponed = (node: string, spoolId: string): boolean =>
-    nowNs() < (postponed.get(`${node} ${spoolId}`)?.untilNs ?? 0n);
-  const isBackingOff = (node: string): boolean => nowNs() < (backoffUntil.get(node) ?? 0n);
-
-  function shouldTry(node: string, purpose: CopyPurpose): boolean {
-    if (!ports.hasPendingDiscards(node)) unresponsiveSince.delete(node);
+  #shouldTry(node: string, purpose: CopyPurpose): boolean {
+    if (!this.#ports.hasPendingDiscards(node)) this.#unresponsiveSince.delete(node);
     if (purpose === 'require') return true;
-    if (nowNs() < (rejectsUntil.get(node) ?? 0n)) return false;
-    const sinceNs = unresponsiveSince.get(node);
-    const waitMs = prefersSpeed() ? SHORT_COPY_TIMEOUT_MS : COPY_TIMEOUT_MS;
-    return sinceNs === undefined || (purpose === 'prefer' && nowNs() - sinceNs < BigInt(waitMs) * NS_PER_MS);
+    if (this.#ports.nowNs() < (this.#rejectsUntil.get(node) ?? 0n)) return false;
+    const sinceNs = this.#unresponsiveSince.get(node);
+    const waitMs = this.#prefersSpeed() ? SHORT_COPY_TIMEOUT_MS : COPY_TIMEOUT_MS;
+    return (
+      sinceNs === undefined ||
+      (purpose === 'prefer' && this.#ports.nowNs() - sinceNs < BigInt(waitMs) * NS_PER_MS)
+    );
   }
 
-  function listCandidates(purpose: CopyPurpose): string[] {
-    const view = ports.view();
+  #listCandidates(purpose: CopyPurpose): string[] {
+    const view = this.#ports.view();
     if (view === null) return [];
-    return rankHolders(view, isBackingOff).filter((node) => ports.canHold(node) && shouldTry(node, purpose));
+    return rankHolders(view, (node) => this.#isBackingOff(node)).filter(
+      (node) => this.#ports.canHold(node) && this.#shouldTry(node, purpose),
+    );
   }
 
-  async function tryCopy(
+  async #tryCopy(
     copy: Omit<CopyRequest, 'epoch' | 'body'>,
     body: () => Uint8Array | Readable,
   ): Promise<Outcome> {
-    const epoch = ports.epoch();
+    const epoch = this.#ports.epoch();
     if (epoch === null) return 'rejected';
     try {
-      const response = await sendCopy({ ...copy, epoch, body: body() });
-      if (response.status === 204) return ports.epoch() === epoch ? 'copied' : 'deposed';
+      const response = await this.#sendCopy({ ...copy, epoch, body: body() });
+      if (response.status === 204) return this.#ports.epoch() === epoch ? 'copied' : 'deposed';
       if (response.status === STATUS_IN_LOCAL_SPOOL) return 'in-local-spool';
       if (response.status === 409) {
         const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
-        if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
+        if (state.success) this.#ports.onDeposed(state.data.epoch, state.data.owner);
       }
       return response.status === 500 ? 'failed' : 'rejected'; // An internal error may occur after the copy was stored.
     } catch (error) {
@@ -127,65 +172,41 @@ export function createCopier(ports: CopierPorts): Copier {
     }
   }
 
-  function postpone(key: string): void {
-    if (postponed.size >= POSTPONED_MAX) postponed.clear();
-    const waitMs = Math.min(2 * (postponed.get(key)?.waitMs ?? REJECTED_RETRY_MS / 2), BACKOFF_MS);
-    postponed.set(key, { untilNs: deadlineIn(waitMs), waitMs });
+  #postpone(key: string): void {
+    if (this.#postponed.size >= POSTPONED_MAX) this.#postponed.clear();
+    const waitMs = Math.min(2 * (this.#postponed.get(key)?.waitMs ?? REJECTED_RETRY_MS / 2), BACKOFF_MS);
+    this.#postponed.set(key, { untilNs: this.#deadlineIn(waitMs), waitMs });
   }
 
-  function forgetFailures(node: string, spoolId: string): void {
-    for (const failures of [backoffUntil, rejectsUntil, unresponsiveSince]) failures.delete(node);
-    postponed.delete(`${node} ${spoolId}`);
+  #forgetFailures(node: string, spoolId: string): void {
+    for (const failures of [this.#backoffUntil, this.#rejectsUntil, this.#unresponsiveSince])
+      failures.delete(node);
+    this.#postponed.delete(`${node} ${spoolId}`);
   }
 
   /** Ranks a holder last after a failed attempt, and records whether it responded. */
-  function backOff(node: string, outcome: Outcome, startedNs: bigint): void {
-    backoffUntil.set(node, deadlineIn(BACKOFF_MS));
+  #backOff(node: string, outcome: Outcome, startedNs: bigint): void {
+    this.#backoffUntil.set(node, this.#deadlineIn(BACKOFF_MS));
     if (outcome !== 'no-response' && outcome !== 'unsent')
-      rejectsUntil.set(node, deadlineIn(REJECTED_RETRY_MS));
-    else if (!unresponsiveSince.has(node)) unresponsiveSince.set(node, startedNs);
+      this.#rejectsUntil.set(node, this.#deadlineIn(REJECTED_RETRY_MS));
+    else if (!this.#unresponsiveSince.has(node)) this.#unresponsiveSince.set(node, startedNs);
   }
 
-  return {
-    canCopy: () => listCandidates('repair').length > 0,
-    async copy(spoolId, sizeBytes, body, purpose) {
-      const transferMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
-      const deadlineNs = deadlineIn(COPY_TIMEOUT_MS + transferMs);
-      const remainingMs = (): number => Number((deadlineNs - nowNs()) / NS_PER_MS);
-      const tried = new Set<string>();
-      let mayExist = false;
-      while (remainingMs() > 0) {
-        const holders = listCandidates(purpose).filter((candidate) => !isPostponed(candidate, spoolId));
-        const node = holders.find(
-          (candidate) => !tried.has(candidate) && !ports.isDiscarding(candidate, spoolId),
-        );
-        if (node === undefined) {
-          if (purpose === 'repair' || (purpose === 'prefer' && holders.length === 0)) break;
-          tried.clear();
-          await sleep(PAUSE_MS);
-          continue;
-        }
-        tried.add(node);
-        const startedNs = nowNs();
-        const timeoutMs = Math.min(HOLDER_TIMEOUT_MS + transferMs, remainingMs());
-        const isOwned = purpose === 'repair';
-        const outcome = await tryCopy({ node, spoolId, sizeBytes, timeoutMs, isOwned }, body);
-        if (outcome === 'copied' && ports.canHold(node)) {
-          forgetFailures(node, spoolId);
-          return { holder: node };
-        }
-        if (outcome === 'deposed') return outcome;
-        if (outcome === 'in-local-spool') {
-          postpone(`${node} ${spoolId}`);
-          continue;
-        }
-        if (outcome !== 'rejected') ports.discard(node, spoolId);
-        mayExist ||= mayBeStored(outcome);
-        backOff(node, outcome, startedNs);
-      }
-      return { holder: null, ...(mayExist && !prefersSpeed() && { mayExist }) };
-    },
-  };
+  #deadlineIn(ms: number): bigint {
+    return this.#ports.nowNs() + BigInt(ms) * NS_PER_MS;
+  }
+
+  #isPostponed(node: string, spoolId: string): boolean {
+    return this.#ports.nowNs() < (this.#postponed.get(`${node} ${spoolId}`)?.untilNs ?? 0n);
+  }
+
+  #isBackingOff(node: string): boolean {
+    return this.#ports.nowNs() < (this.#backoffUntil.get(node) ?? 0n);
+  }
+
+  #prefersSpeed(): boolean {
+    return this.#ports.prefersSpeed?.() ?? false;
+  }
 }
 
 const mayBeStored = (outcome: Outcome): boolean => outcome !== 'rejected' && outcome !== 'unsent';

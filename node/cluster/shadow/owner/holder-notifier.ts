@@ -31,57 +31,58 @@ interface PendingUpdates {
   isResponsive: boolean;
 }
 
-const IDLE_STATE = { isSending: false, isScheduled: false, isResponsive: true };
-
-export interface HolderNotifier {
-  discard(node: string, spoolId: string): void;
-  progress(node: string, progress: Progress): void;
-  /** The holder has not yet acknowledged the discard, so a new copy there could be mistaken for the old one. */
-  isDiscarding(node: string, spoolId: string): boolean;
-  /** The holder has unacknowledged discards. */
-  hasPendingDiscards(node: string): boolean;
-  /** Some holder has not yet acknowledged this message's discard. */
-  hasPending(spoolId: string): boolean;
-  /** Holders with unacknowledged discards, which may still have unwanted copies. */
-  pendingHolders(): string[];
-  /** Sends everything pending for this holder. Resolves to false if that did not succeed. */
-  flush(node: string): Promise<boolean>;
-  stop(): void;
-}
-
-export function createHolderNotifier(ports: HolderNotifierPorts): HolderNotifier {
-  const holders = new Map<string, PendingUpdates>();
-  const timer = setInterval(() => {
-    for (const node of holders.keys()) void flush(node);
+export class HolderNotifier {
+  readonly #ports: HolderNotifierPorts;
+  readonly #holders = new Map<string, PendingUpdates>();
+  readonly #retryTimer = setInterval(() => {
+    for (const node of this.#holders.keys()) void this.flush(node);
   }, RETRY_MS);
 
-  function getPending(node: string): PendingUpdates {
-    const existing = holders.get(node);
-    if (existing) return existing;
-    const created = { discards: new Set<string>(), progress: new Map<string, Progress>(), ...IDLE_STATE };
-    holders.set(node, created);
-    return created;
+  constructor(ports: HolderNotifierPorts) {
+    this.#ports = ports;
   }
 
-  /** Flushes after this turn of the event loop, to batch its updates. */
-  function scheduleFlush(node: string): void {
-    const pending = getPending(node);
-    if (pending.isScheduled || pending.isSending || !pending.isResponsive) return;
-    pending.isScheduled = true;
-    setImmediate(() => {
-      pending.isScheduled = false;
-      void flush(node);
-    });
+  discard(node: string, spoolId: string): void {
+    const pending = this.#getPending(node);
+    pending.discards.add(spoolId);
+    pending.progress.delete(spoolId);
+    this.#scheduleFlush(node);
   }
 
-  async function flush(node: string): Promise<boolean> {
-    const pending = getPending(node);
+  progress(node: string, progress: Progress): void {
+    this.#getPending(node).progress.set(progress.spoolId, progress);
+    this.#scheduleFlush(node);
+  }
+
+  /** The holder has not yet acknowledged the discard, so a new copy there could be mistaken for the old one. */
+  isDiscarding(node: string, spoolId: string): boolean {
+    return this.#holders.get(node)?.discards.has(spoolId) ?? false;
+  }
+
+  /** The holder has unacknowledged discards. */
+  hasPendingDiscards(node: string): boolean {
+    return (this.#holders.get(node)?.discards.size ?? 0) > 0;
+  }
+
+  /** Some holder has not yet acknowledged this message's discard. */
+  hasPending(spoolId: string): boolean {
+    return [...this.#holders.values()].some(({ discards }) => discards.has(spoolId));
+  }
+
+  /** Holders with unacknowledged discards, which may still have unwanted copies. */
+  pendingHolders(): string[] {
+    return [...this.#holders].flatMap(([node, { discards }]) => (discards.size > 0 ? [node] : []));
+  }
+
+  /** Sends everything pending for this holder. Resolves to false if that did not succeed. */
+  async flush(node: string): Promise<boolean> {
+    const pending = this.#getPending(node);
     if (pending.isSending) return false;
     pending.isSending = true;
     pending.isResponsive = false;
     try {
-      while (pending.progress.size > 0) if (!(await sendProgress(node, pending))) return false;
-      while (pending.discards.size > 0) if (!(await sendDiscards(node, pending))) return false;
+      while (pending.progress.size > 0) if (!(await this.#sendProgress(node, pending))) return false;
+      while (pending.discards.size > 0) if (!(await this.#sendDiscards(node, pending))) return false;
       pending.isResponsive = true;
       return true;
     } finally {
@@ -93,14 +94,43 @@ export function createHolderNotifier(ports: HolderNotifierPorts): HolderNotifier
     }
   }
 
-  async function sendDiscards(node: string, { discards }: PendingUpdates): Promise<boolean> {
+  stop(): void {
+    clearInterval(this.#retryTimer);
+  }
+
+  #getPending(node: string): PendingUpdates {
+    const existing = this.#holders.get(node);
+    if (existing) return existing;
+    const created = {
+      discards: new Set<string>(),
+      progress: new Map<string, Progress>(),
+      isSending: false,
+      isScheduled: false,
+      isResponsive: true,
+    };
+    this.#holders.set(node, created);
+    return created;
+  }
+
+  /** Flushes after this turn of the event loop, to batch its updates. */
+  #scheduleFlush(node: string): void {
+    const pending = this.#getPending(node);
+    if (pending.isScheduled || pending.isSending || !pending.isResponsive) return;
+    pending.isScheduled = true;
+    setImmediate(() => {
+      pending.isScheduled = false;
+      void this.flush(node);
+    });
+  }
+
+  async #sendDiscards(node: string, { discards }: PendingUpdates): Promise<boolean> {
     const ids = [...discards].slice(0, IDS_MAX);
-    if (!(await post(node, (epoch) => shadowRequest('discard', { epoch, ids })))) return false;
+    if (!(await this.#post(node, (epoch) => shadowRequest('discard', { epoch, ids })))) return false;
     for (const id of ids) discards.delete(id);
     return true;
   }
 
-  async function sendProgress(node: string, { progress }: PendingUpdates): Promise<boolean> {
+  async #sendProgress(node: string, { progress }: PendingUpdates): Promise<boolean> {
     const batch: Progress[] = [];
     let chars = 0;
     for (const next of progress.values()) {
@@ -109,42 +139,23 @@ export function createHolderNotifier(ports: HolderNotifierPorts): HolderNotifier
       batch.push(next);
     }
     const request = (epoch: number) => shadowRequest('progress', { epoch, progress: batch });
-    if (!(await post(node, request))) return false;
+    if (!(await this.#post(node, request))) return false;
     for (const sent of batch) if (progress.get(sent.spoolId) === sent) progress.delete(sent.spoolId);
     return true;
   }
 
   /** Returns true if the holder accepted the request or never will. */
-  async function post(node: string, request: (epoch: number) => PeerRequestOptions): Promise<boolean> {
-    const epoch = ports.epoch();
+  async #post(node: string, request: (epoch: number) => PeerRequestOptions): Promise<boolean> {
+    const epoch = this.#ports.epoch();
     if (epoch === null) return false;
     try {
-      const response = await ports.client.request(node, request(epoch));
+      const response = await this.#ports.client.request(node, request(epoch));
       if (response.status !== 409) return response.status === 204 || response.status === 413;
       const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
-      if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
+      if (state.success) this.#ports.onDeposed(state.data.epoch, state.data.owner);
       return true;
     } catch {
       return false; // Unreachable. It will be retried.
     }
   }
-
-  return {
-    discard(node, spoolId) {
-      const pending = getPending(node);
-      pending.discards.add(spoolId);
-      pending.progress.delete(spoolId);
-      scheduleFlush(node);
-    },
-    progress(node, progress) {
-      getPending(node).progress.set(progress.spoolId, progress);
-      scheduleFlush(node);
-    },
-    isDiscarding: (node, spoolId) => holders.get(node)?.discards.has(spoolId) ?? false,
-    hasPendingDiscards: (node) => (holders.get(node)?.discards.size ?? 0) > 0,
-    hasPending: (spoolId) => [...holders.values()].some(({ discards }) => discards.has(spoolId)),
-    pendingHolders: () => [...holders].flatMap(([node, { discards }]) => (discards.size > 0 ? [node] : [])),
-    flush,
-    stop: () => clearInterval(timer),
-  };
 }

@@ -384,8 +384,7 @@ export class OwnSpool {
     );
     const adopted = new Set<string>();
     const unresponsive: string[] = [];
-    const queried = new Set<string>();
-    for (const node of this.#unqueriedClaimants(returning.claimants, queried)) {
+    for (const node of this.#eachClaimant(returning.claimants)) {
       const response = await this.#ports.queryAdopted(node, returning.since, epoch, oldIds);
       if (response === null) unresponsive.push(node);
       for (const id of response?.ids ?? []) adopted.add(id);
@@ -401,7 +400,9 @@ export class OwnSpool {
     return adopted;
   }
 
-  *#unqueriedClaimants(known: readonly string[], queried: Set<string>): Generator<string> {
+  /** Yields each claimant once, including those that the responses add meanwhile. */
+  *#eachClaimant(known: readonly string[]): Generator<string> {
+    const queried = new Set<string>();
     let candidates = known;
     for (;;) {
       const next = candidates.find((node) => !queried.has(node));

@@ -15,10 +15,10 @@ import {
 } from '../protocol/shadow-protocol.ts';
 import { writeSpoolPolicy } from '../protocol/spool-policy.ts';
 import { FENCE_MARGIN_MS } from '../protocol/timing.ts';
-import { type Copier, createCopier } from './copier.ts';
+import { Copier } from './copier.ts';
 import { Drain } from './drain.ts';
 import { GrantNotifier } from './grant-notifier.ts';
-import { createHolderNotifier, type HolderNotifier } from './holder-notifier.ts';
+import { HolderNotifier } from './holder-notifier.ts';
 import { dropMessages, listLocalMessages } from './local-messages.ts';
 import { MessageRegistry } from './message-registry.ts';
 import { loadOperatorActions } from './operator-actions.ts';
@@ -57,9 +57,11 @@ export class OwnerSide {
     this.#ports = ports;
     this.registry = new MessageRegistry(nowNs);
     const epoch = (): number | null => this.ownSpool.epoch();
-    this.notifier = createHolderNotifier({ client, epoch, onDeposed: this.#onDeposed });
-    this.copier = createCopier({
-      ...this.notifier,
+    this.notifier = new HolderNotifier({ client, epoch, onDeposed: this.#onDeposed });
+    this.copier = new Copier({
+      discard: (node, spoolId) => this.notifier.discard(node, spoolId),
+      isDiscarding: (node, spoolId) => this.notifier.isDiscarding(node, spoolId),
+      hasPendingDiscards: (node) => this.notifier.hasPendingDiscards(node),
       client,
       view,
       epoch,

@@ -37,72 +37,14 @@ export interface ProgressServerPorts
 }
 
 export async function serveProgress(ports: ProgressServerPorts): Promise<RunningProcess> {
-  const { layout, registry, copier, ownSpool, reconciler, log } = ports;
-  const changed = new Set<string>();
-  let decided: string[] = [];
-  let outcomeTimer: NodeJS.Timeout | undefined;
-
-  function isOnlyQueued(spoolId: string): boolean {
-    const { hasQuarantinedPart, delivered, dequeued } = registry.get(spoolId)!;
-    return !hasQuarantinedPart && delivered.size + dequeued.size === 0;
-  }
-
-  /** Delays sending the outcome, because most messages are delivered before their holder needs it. */
-  function scheduleOutcome(spoolId: string): void {
-    decided.push(spoolId);
-    if (decided.length > 1) return;
-    outcomeTimer = setTimeout(() => {
-      for (const id of decided) reconciler.sendProgress(id);
-      decided = [];
-    }, OUTCOME_DELAY_MS);
-  }
-
-  async function copy({ spoolId, sizeBytes, bytes }: CopyRequest): Promise<CopyReply> {
-    if (!isSpoolId(spoolId)) return { outcome: 'none' };
-    const body = (): Uint8Array | ReadStream =>
-      bytes ?? createReadStream(incomingPath(layout, spoolId), { highWaterMark: READ_BUFFER_BYTES });
-    const isRequired = ports.isRequired();
-    const result = await copier
-      .copy(spoolId, sizeBytes, body, isRequired ? 'require' : 'prefer')
-      .catch((error: Error) => {
-        log.warn({ spoolId, error: error.message }, 'message could not be copied');
-        return { holder: null, mayExist: true };
-      });
-    if (result === 'deposed' || ports.isSuperseded()) return { outcome: 'deposed' };
-    if (result.holder !== null) registry.register(spoolId, result.holder);
-    else if (!isRequired && result.mayExist) registry.register(spoolId, null);
-    else if (!isRequired) registry.registerWithoutCopy(spoolId);
-    return { outcome: result.holder === null ? 'none' : 'copied' };
-  }
-
-  function applyNotifications(notifications: readonly ProgressNotification[]): void {
-    for (const notification of notifications) {
-      if (notification.type === 'delivered') ports.onDelivered(notification);
-      const result = registry.apply(notification);
-      if (result === 'done') {
-        changed.delete(notification.spoolId);
-        reconciler.onMessageDone(notification.spoolId);
-      } else if (
-        result === 'progress' &&
-        notification.type === 'decided' &&
-        isOnlyQueued(notification.spoolId)
-      )
-        scheduleOutcome(notification.spoolId);
-      else if (result === 'progress') changed.add(notification.spoolId);
-      if (notification.type === 'dequeued' && registry.get(notification.spoolId)?.hasQuarantinedPart)
-        reconciler.scheduleReconcile();
-    }
-    // Send progress once per batch, since most messages finish before the holder needs it.
-    for (const id of changed) reconciler.sendProgress(id);
-    changed.clear();
-  }
-
+  const { layout, copier, ownSpool, log } = ports;
+  const receiver = new NotificationReceiver(ports);
   const onError = (error: unknown, method: string): void =>
     log.error({ method, error: (error as Error).stack }, 'fault');
   const servers: IpcServer[] = [
     await startIpcServer<ShadowCalls>(layout.shadowSocket, {
       calls: {
-        copy,
+        copy: (request) => copyMessage(ports, request),
         canCopy: () => copier.canCopy(),
         accepting: ports.accepting,
         lacksReplicaTarget: ports.lacksReplicaTarget,
@@ -111,7 +53,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
     }),
     await startIpcServer<ProgressCalls>(layout.progressSocket, {
       calls: {
-        notify: ({ notifications }) => applyNotifications(notifications),
+        notify: ({ notifications }) => receiver.apply(notifications),
         extension: ports.fence.extension,
         verdicts: ({ ids }) => ({
           verdicts: ids.map((id) => (ports.drain.isHandingOver(id) ? 'wait' : ownSpool.verdict(id))),
@@ -123,9 +65,85 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   return {
     async stop() {
       for (const server of servers) await server.close();
-      clearTimeout(outcomeTimer);
+      receiver.stop();
     },
   };
+}
+
+async function copyMessage(
+  ports: ProgressServerPorts,
+  { spoolId, sizeBytes, bytes }: CopyRequest,
+): Promise<CopyReply> {
+  const { layout, registry, copier, log } = ports;
+  if (!isSpoolId(spoolId)) return { outcome: 'none' };
+  const body = (): Uint8Array | ReadStream =>
+    bytes ?? createReadStream(incomingPath(layout, spoolId), { highWaterMark: READ_BUFFER_BYTES });
+  const isRequired = ports.isRequired();
+  const result = await copier
+    .copy(spoolId, sizeBytes, body, isRequired ? 'require' : 'prefer')
+    .catch((error: Error) => {
+      log.warn({ spoolId, error: error.message }, 'message could not be copied');
+      return { holder: null, mayExist: true };
+    });
+  if (result === 'deposed' || ports.isSuperseded()) return { outcome: 'deposed' };
+  if (result.holder !== null) registry.register(spoolId, result.holder);
+  else if (!isRequired && result.mayExist) registry.register(spoolId, null);
+  else if (!isRequired) registry.registerWithoutCopy(spoolId);
+  return { outcome: result.holder === null ? 'none' : 'copied' };
+}
+
+/** Applies progress notifications to the registry, and passes the progress on to the holders. */
+class NotificationReceiver {
+  readonly #ports: ProgressServerPorts;
+  readonly #changed = new Set<string>();
+  #decided: string[] = [];
+  #outcomeTimer: NodeJS.Timeout | undefined;
+
+  constructor(ports: ProgressServerPorts) {
+    this.#ports = ports;
+  }
+
+  apply(notifications: readonly ProgressNotification[]): void {
+    const { registry, reconciler } = this.#ports;
+    for (const notification of notifications) {
+      if (notification.type === 'delivered') this.#ports.onDelivered(notification);
+      const result = registry.apply(notification);
+      if (result === 'done') {
+        this.#changed.delete(notification.spoolId);
+        reconciler.onMessageDone(notification.spoolId);
+      } else if (
+        result === 'progress' &&
+        notification.type === 'decided' &&
+        this.#isOnlyQueued(notification.spoolId)
+      )
+        this.#scheduleOutcome(notification.spoolId);
+      else if (result === 'progress') this.#changed.add(notification.spoolId);
+      if (notification.type === 'dequeued' && registry.get(notification.spoolId)?.hasQuarantinedPart)
+        reconciler.scheduleReconcile();
+    }
+    // Send progress once per batch, since most messages finish before the holder needs it.
+    for (const id of this.#changed) reconciler.sendProgress(id);
+    this.#changed.clear();
+  }
+
+  stop(): void {
+    clearTimeout(this.#outcomeTimer);
+  }
+
+  #isOnlyQueued(spoolId: string): boolean {
+    const { hasQuarantinedPart, delivered, dequeued } = this.#ports.registry.get(spoolId)!;
+    return !hasQuarantinedPart && delivered.size + dequeued.size === 0;
+  }
+
+  /** Delays sending the outcome, because most messages are delivered before their holder needs it. */
+  #scheduleOutcome(spoolId: string): void {
+    this.#decided.push(spoolId);
+    if (this.#decided.length > 1) return;
+    this.#outcomeTimer = setTimeout(() => {
+      for (const id of this.#decided) this.#ports.reconciler.sendProgress(id);
+      this.#decided = [];
+    }, OUTCOME_DELAY_MS);
+  }
 }
 
 /** The complete file of a message that is being accepted. */

@@ -146,7 +146,8 @@ export class CopyReconciler {
       if (remoteIds === null) allResponded = false;
       else {
         const copies = remoteIds.filter((id) => !discardingBefore.has(id) && !isBeingDiscarded(id));
-        this.#compareWith(node, new Set(copies), queriedNs, orphans);
+        for (const [key, sinceNs] of this.#compareWith(node, new Set(copies), queriedNs))
+          orphans.set(key, sinceNs);
       }
     }
     this.#orphans = orphans;
@@ -247,13 +248,10 @@ export class CopyReconciler {
     return (this.#ports.registry.get(id)?.sinceNs ?? startedNs) < startedNs;
   }
 
-  #compareWith(
-    node: string,
-    remoteIds: ReadonlySet<string>,
-    queriedNs: bigint,
-    orphans: Map<string, bigint>,
-  ): void {
+  /** Repairs the differences from one node. Returns its orphaned copies that are not yet due to be discarded. */
+  #compareWith(node: string, remoteIds: ReadonlySet<string>, queriedNs: bigint): Map<string, bigint> {
     const { registry, notifier } = this.#ports;
+    const orphans = new Map<string, bigint>();
     for (const id of remoteIds) {
       const message = registry.get(id);
       if (!message) {
@@ -269,6 +267,7 @@ export class CopyReconciler {
       if (message.holder === node && message.sinceNs < queriedNs && !remoteIds.has(id))
         registry.register(id, null);
     }
+    return orphans;
   }
 
   /** Cleans up after a finished message. */

@@ -8,7 +8,7 @@ import { describe, it } from 'node:test';
 import pino from 'pino';
 import { PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
-import { type Copier, createCopier } from '#node/cluster/shadow/owner/copier.ts';
+import { Copier } from '#node/cluster/shadow/owner/copier.ts';
 import type { HolderNotifier } from '#node/cluster/shadow/owner/holder-notifier.ts';
 import { MessageRegistry } from '#node/cluster/shadow/owner/message-registry.ts';
 import { CopyReconciler, type CopyReconcilerPorts } from '#node/cluster/shadow/owner/reconcile.ts';
@@ -120,7 +120,7 @@ describe('a message that finishes during the comparison', () => {
 describe('a holder that failed partway', () => {
   it('is told to discard what it may have kept', async () => {
     const discarded: string[] = [];
-    const copier = createCopier({
+    const copier = new Copier({
       client: { request: async () => ({ status: 500, headers: {}, body: Buffer.alloc(0) }) },
       view: () => VIEW,
       epoch: () => 1,
@@ -144,7 +144,7 @@ describe('a holder that timed out', () => {
     it(`gets the message again only after it has discarded the first copy (policy: ${purpose})`, async () => {
       let discarding = false;
       let requestCount = 0;
-      const copier = createCopier({
+      const copier = new Copier({
         client: {
           async request() {
             assert.ok(!discarding);
@@ -178,7 +178,7 @@ describe('a holder that timed out', () => {
     it(`delays one message by ${waitMs} ms if a copy is only preferred, and gets copies again once it responds`, async () => {
       let nowMs = 0;
       let isSilent = true;
-      const copier = createCopier({
+      const copier = new Copier({
         client: {
           async request(_node, { timeoutMs }) {
             if (!isSilent) return { status: 204, headers: {}, body: Buffer.alloc(0) };

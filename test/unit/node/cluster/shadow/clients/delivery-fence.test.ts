@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import pino from 'pino';
-import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
+import { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import { createFencePublisher, readBootId } from '#node/cluster/shadow/protocol/fence-file.ts';
 import type { Verdict } from '#node/cluster/shadow/protocol/local-protocol.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -19,7 +19,7 @@ it('checks again before a later attempt, as long as the fence is closed', async 
   let currentVerdict: Verdict = 'proceed';
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
-  const fence = createDeliveryFence({
+  const fence = new DeliveryFence({
     path,
     progress: {
       getVerdicts: async (ids) => ids.map(() => currentVerdict),
@@ -64,7 +64,7 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
   let isAnswering = true;
   openUntil(10n);
   const fileBefore = readFileSync(path, 'utf8');
-  const fence = createDeliveryFence({
+  const fence = new DeliveryFence({
     path,
     progress: {
       getVerdicts: async () => null,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { it } from 'node:test';
 import pino from 'pino';
-import { createAdoption } from '#node/cluster/shadow/holder/adoption.ts';
+import { Adoption } from '#node/cluster/shadow/holder/adoption.ts';
 import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
 import { OwnerJournal } from '#node/cluster/shadow/holder/owner-journal.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
@@ -22,7 +22,7 @@ it('an adopted message is registered before the pipeline can finish it, or it wo
   const id = newSpoolId('a', 1, Date.now());
   const isInSpool = (): boolean => existsSync(join(layout.spoolReady, `${id}.sgf`));
   const registrations: { ids: readonly string[]; isInSpool: boolean }[] = [];
-  const adoption = createAdoption({
+  const adoption = new Adoption({
     layout,
     self: () => 'b',
     store,
