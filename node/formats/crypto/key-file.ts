@@ -10,11 +10,12 @@ import { TAG } from './asn1/tags.ts';
 import type { X509Certificate } from './x509/certificate.ts';
 import { parseReadableCertificates } from './x509/certificate-bundle.ts';
 
-// A block from `-----BEGIN …` to `-----END …` in pasted or saved text.
-//
-// Anything that mail clients, editors and terminals add around the lines is stripped: quote marks, indentation,
-// non-breaking spaces and dash escapes. Text between blocks is ignored.
-
+/**
+ * A block from `-----BEGIN …` to `-----END …` in pasted or saved text.
+ *
+ * Anything that mail clients, editors and terminals add around the lines is stripped: quote marks, indentation,
+ * non-breaking spaces and dash escapes. Text between blocks is ignored.
+ */
 export interface KeyBlock {
   /** `CERTIFICATE`, `PGP PUBLIC KEY BLOCK` … */
   readonly label: string;

@@ -94,7 +94,7 @@ function findProblem(
   return (signers[0] as SignerReport).problem;
 }
 
-/** False when the structure is broken. */
+/** False when the structure is broken. `parsed` collects what was read up to that point, for the report. */
 function parse(source: SignedSource, parsed: ParsedSignedData): boolean {
   const stream = new BerStream(source.cms);
   try {

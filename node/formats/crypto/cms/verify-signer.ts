@@ -15,7 +15,6 @@ import { type AlgorithmAssessment, keyStrength } from './key-strength.ts';
 import type { SignedAttributes, SignerInfo } from './signer-info.ts';
 
 /** The signature algorithm of a SignerInfo, with its strength and a verification function. */
-
 export interface CmsSignature extends AlgorithmAssessment {
   readonly verify: (key: KeyObject, tbs: Uint8Array, value: Uint8Array) => boolean;
 }

@@ -1,7 +1,7 @@
 /**
  * Inline PGP: armoured messages and cleartext signatures inside a text body (RFC 9580 §6, §7).
  *
- * The pieces are kept separate, so text that an attacker adds around a block never merges with decrypted or signed
+ * The segments are kept separate, so text that an attacker adds around a block never merges with decrypted or signed
  * text. A body is `whole` only if it consists of exactly one block.
  */
 import type { LayerReport } from '#domain/mail/structure/verdict.ts';

@@ -57,9 +57,7 @@ function rejectFloodedKey(publicKey: Uint8Array): void {
   }
 }
 
-// How long the choice of encryption or signing subkey is cached. The library checks all of a key's signatures for each
-// lookup.
-
+/** How long the choice of a subkey is cached. The library checks all of a key's signatures for each lookup. */
 const CACHE_TTL_MS = 60_000;
 
 interface CacheEntry<T> {

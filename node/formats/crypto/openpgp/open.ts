@@ -241,12 +241,12 @@ const parseMessage = async (binaryMessage: Uint8Array<ArrayBuffer>): Promise<unk
 
 /** `parseMessage` checks the order of the packets, but would allow a second layer of encryption. */
 async function parseDecryptedMessage(outline: Uint8Array<ArrayBuffer>): Promise<unknown[]> {
-  if ([...scanPackets(outline)].some(({ tag }) => ENCRYPTION_TAGS.includes(tag)))
+  if ([...scanPackets(outline)].some(({ tag }) => NESTED_ENCRYPTION_TAGS.includes(tag)))
     throw new Error('nested encryption');
   return parseMessage(outline);
 }
 
-const ENCRYPTION_TAGS: readonly number[] = [TAG.pkesk, TAG.skesk, ...ENCRYPTED_TAGS];
+const NESTED_ENCRYPTION_TAGS: readonly number[] = [TAG.pkesk, TAG.skesk, ...ENCRYPTED_TAGS];
 
 const readMessagePackets = (message: Message<Uint8Array>): Promise<unknown[]> =>
   collectPackets((message as unknown as { packets: unknown }).packets);

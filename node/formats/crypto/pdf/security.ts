@@ -20,9 +20,7 @@ import { rc4 } from '#node/formats/crypto/cms/legacy-cipher.ts';
 export type PdfAlgorithm = 'aes-256' | 'aes-128';
 
 /** ISO 32000-2 §7.6.4.3.3: readers ignore any further bytes. */
-const PASSWORD_BYTES_MAX = 127;
-/** ISO 32000-1 §7.6.3.3: with AES-128, readers ignore any further bytes. */
-const AES128_PASSWORD_BYTES_MAX = 32;
+const AES256_PASSWORD_BYTES_MAX = 127;
 const IV_BYTES = 16;
 /** ISO 32000-2 table 22: print (3, 12), copy (5), read aloud (10); reserved bits as they must be. */
 const PERMISSIONS = -1324;
@@ -63,7 +61,7 @@ const HASHES = ['sha256', 'sha384', 'sha512'] as const;
 /** `password` is in SASLprep form. The owner entries are random, so no password matches them, which also halves the work. */
 function createAes256Security(password: string): PdfSecurity | { refused: PasswordProblem } {
   const octets = Buffer.from(password, 'utf8');
-  if (octets.length > PASSWORD_BYTES_MAX) return { refused: 'too-long' };
+  if (octets.length > AES256_PASSWORD_BYTES_MAX) return { refused: 'too-long' };
   const fileKey = randomBytes(KEY_BYTES);
   const user = wrapFileKey(fileKey, octets);
   const key = createSecretKey(fileKey);
@@ -120,7 +118,8 @@ function encryptPermissions(fileKey: KeyObject, permissions: number): Buffer {
 //
 // The format uses MD5 and RC4 to derive and check keys; the content is encrypted with AES.
 
-const PASSWORD_BYTES = 32;
+/** ISO 32000-1 §7.6.3.3: shorter passwords are padded, and readers ignore any further bytes. */
+const PADDED_PASSWORD_BYTES = 32;
 const PADDING = Buffer.from('28bf4e5e4e758a4164004e56fffa01082e2e00b6d0683e802f0ca9fe6453697a', 'hex');
 const HASH_ROUNDS = 50;
 const CIPHER_ROUNDS = 20;
@@ -129,9 +128,9 @@ const CIPHER_ROUNDS = 20;
 function createAes128Security(password: string): PdfSecurity | { refused: PasswordProblem } {
   // PDFDocEncoding is ASCII and Latin-1 where all readers agree on it.
   if (/[^\u0020-\u007e\u00a1-\u00ac\u00ae-\u00ff]/.test(password)) return { refused: 'not-latin' };
-  if (password.length > AES128_PASSWORD_BYTES_MAX) return { refused: 'too-long' };
+  if (password.length > PADDED_PASSWORD_BYTES) return { refused: 'too-long' };
   const fileId = randomBytes(16);
-  const owner = randomBytes(PASSWORD_BYTES);
+  const owner = randomBytes(PADDED_PASSWORD_BYTES);
   const bits = Buffer.alloc(4);
   bits.writeInt32LE(PERMISSIONS);
   const fileKey = hashRounds(md5(padPassword(Buffer.from(password, 'latin1')), owner, bits, fileId));
@@ -148,7 +147,7 @@ function createAes128Security(password: string): PdfSecurity | { refused: Passwo
 const md5 = (...parts: Buffer[]): Buffer => createHash('md5').update(Buffer.concat(parts)).digest();
 
 const padPassword = (password: Buffer): Buffer =>
-  Buffer.concat([password, PADDING]).subarray(0, PASSWORD_BYTES);
+  Buffer.concat([password, PADDING]).subarray(0, PADDED_PASSWORD_BYTES);
 
 function hashRounds(start: Buffer): Buffer {
   let key = start;

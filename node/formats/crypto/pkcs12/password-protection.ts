@@ -119,7 +119,6 @@ function decryptOrWrongPassword(decrypt: () => Buffer): Buffer {
 }
 
 /** A hash for the PKCS#12 key derivation (RFC 7292 appendix B), which is used for the MAC and for pre-PBES2 ciphers. */
-
 export type Pkcs12Hash = 'md5' | 'sha1' | 'sha224' | 'sha256' | 'sha384' | 'sha512';
 
 /** What the derived octets are for (§B.3). */

@@ -68,15 +68,16 @@ function readWithPassword(octets: Uint8Array, password: EncodedPassword): Pkcs12
   }
 }
 
-interface Bags {
+/** Collects the keys and certificates of nested bags. `count` limits the bags of the whole file. */
+interface BagCollector {
   readonly keys: { pkcs8: Buffer; friendlyName: string }[];
   readonly certificates: Uint8Array[];
   count: number;
 }
 
 /** AuthenticatedSafe: unencrypted and encrypted contents. */
-function readSafe(safe: Uint8Array, password: EncodedPassword): Bags {
-  const bags: Bags = { keys: [], certificates: [], count: 0 };
+function readSafe(safe: Uint8Array, password: EncodedPassword): BagCollector {
+  const bags: BagCollector = { keys: [], certificates: [], count: 0 };
   const contents = readBer(safe, TAG.sequence).children();
   while (!contents.atEnd) {
     const content = contents.next(TAG.sequence);
@@ -119,37 +120,43 @@ function checkDecrypted(plain: Buffer): Buffer {
 }
 
 /** SafeContents (RFC 7292 §4.2). */
-function readBags(octets: Uint8Array, password: EncodedPassword, result: Bags, depth: number): void {
+function readBags(
+  octets: Uint8Array,
+  password: EncodedPassword,
+  collector: BagCollector,
+  depth: number,
+): void {
   if (depth > BAG_DEPTH_MAX) throw new Pkcs12Error('malformed', 'bags too deep');
   const bags = readBer(octets, TAG.sequence).children();
   while (!bags.atEnd) {
-    result.count += 1;
-    if (result.count > BAGS_MAX) throw new Pkcs12Error('malformed', 'too many bags');
-    readBag(bags.sequence(), password, result, depth);
+    collector.count += 1;
+    if (collector.count > BAGS_MAX) throw new Pkcs12Error('malformed', 'too many bags');
+    readBag(bags.sequence(), password, collector, depth);
   }
 }
 
-function readBag(bag: BerCursor, password: EncodedPassword, result: Bags, depth: number): void {
+function readBag(bag: BerCursor, password: EncodedPassword, collector: BagCollector, depth: number): void {
   const type = bag.oid();
   const value = bag.next().children().next();
   const attributes = bag.optional(TAG.set);
   switch (type) {
     case OID.keyBag:
-      result.keys.push({ pkcs8: Buffer.from(value.raw), friendlyName: readFriendlyName(attributes) });
+      collector.keys.push({ pkcs8: Buffer.from(value.raw), friendlyName: readFriendlyName(attributes) });
       return;
     case OID.shroudedKeyBag: {
       const fields = value.children();
       const plain = decryptWithPassword(readAlgorithm(fields), password, fields.octets());
-      result.keys.push({ pkcs8: checkDecrypted(plain), friendlyName: readFriendlyName(attributes) });
+      collector.keys.push({ pkcs8: checkDecrypted(plain), friendlyName: readFriendlyName(attributes) });
       return;
     }
     case OID.certBag: {
       const fields = value.children();
-      if (fields.oid() === OID.x509Certificate) result.certificates.push(fields.next().children().octets());
+      if (fields.oid() === OID.x509Certificate)
+        collector.certificates.push(fields.next().children().octets());
       return;
     }
     case OID_SAFE_CONTENTS_BAG:
-      readBags(value.raw, password, result, depth + 1);
+      readBags(value.raw, password, collector, depth + 1);
       return;
     default: // CRLs and secrets of other programs.
   }
@@ -169,7 +176,7 @@ function readFriendlyName(attributes: BerElement | null): string {
 }
 
 /** Matches certificates to keys by public key, because local key ids are too often missing or wrong. */
-function matchCertificates({ keys, certificates }: Bags): Pkcs12Content {
+function matchCertificates({ keys, certificates }: BagCollector): Pkcs12Content {
   const spkis = certificates.map((der) => Buffer.from(readCertificate(der).spki));
   const found = keys.map(({ pkcs8, friendlyName }) => {
     const publicKey = derivePublicKey(pkcs8);

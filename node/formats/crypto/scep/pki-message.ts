@@ -42,6 +42,7 @@ export const SCEP_OID = {
 } as const;
 
 const MESSAGE_TYPES = { CertRep: '3', RenewalReq: '17', PKCSReq: '19', CertPoll: '20' } as const;
+const PKI_STATUSES = { success: '0', failure: '2', pending: '3' } as const;
 const NONCE_BYTES = 16;
 
 /** §2.9: every server must support SHA-256 and AES-128-CBC. */
@@ -146,11 +147,11 @@ export function readCertRep(
   if (!isForTransaction || !nonce || Buffer.compare(nonce, transaction.nonce) !== 0)
     return invalid('belongs to another request');
   switch (text(SCEP_OID.pkiStatus)) {
-    case '0':
+    case PKI_STATUSES.success:
       return { status: 'success', envelope: Buffer.concat(chunks) };
-    case '2':
+    case PKI_STATUSES.failure:
       return { status: 'failure', failInfo: text(SCEP_OID.failInfo), text: text(SCEP_OID.failInfoText) };
-    case '3':
+    case PKI_STATUSES.pending:
       return { status: 'pending' };
     default:
       return invalid('has an unknown status');

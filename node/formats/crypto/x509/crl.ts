@@ -36,7 +36,7 @@ const CRITICAL_FLAG = Buffer.from([TAG.boolean, 1, 0xff]);
 class CrlIndex {
   readonly count: number;
   /** Some entry has a critical extension. The only known one occurs in indirect CRLs. */
-  readonly hasCritical: boolean;
+  readonly hasCriticalExtension: boolean;
   readonly #der: Uint8Array;
   /** 0 marks a free slot, since no entry is at offset 0. */
   readonly #slots: Uint32Array;
@@ -45,19 +45,19 @@ class CrlIndex {
   constructor(der: Uint8Array, start: number, end: number) {
     this.#der = der;
     let count = 0;
-    let hasCritical = false;
+    let hasCriticalExtension = false;
     let nextCriticalFlag = findCriticalFlag(der, start);
     for (let offset = start; offset < end; ) {
       const next = entryEnd(der, offset, end);
       count += 1;
       if (nextCriticalFlag < next) {
-        hasCritical = isCritical(der, offset);
-        nextCriticalFlag = hasCritical ? Number.POSITIVE_INFINITY : findCriticalFlag(der, next);
+        hasCriticalExtension = isCritical(der, offset);
+        nextCriticalFlag = hasCriticalExtension ? Number.POSITIVE_INFINITY : findCriticalFlag(der, next);
       }
       offset = next;
     }
     this.count = count;
-    this.hasCritical = hasCritical;
+    this.hasCriticalExtension = hasCriticalExtension;
     this.#slots = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(4, count * 2))));
     let probesLeft = (count + 16) * PROBES_PER_ENTRY_MAX;
     const slotMask = this.#slots.length - 1;
@@ -246,7 +246,7 @@ export class Crl {
     this.#byIssuer = byIssuer?.offsets ?? null;
     this.#entries = new CrlIndex(der, start, byIssuer ? start : end);
     // RFC 5280 §5.3: a CRL with an unknown critical entry extension cannot prove that any certificate is good.
-    const hasUnknownExtension = byIssuer?.hasUnknownCritical || this.#entries.hasCritical;
+    const hasUnknownExtension = byIssuer?.hasUnknownCritical || this.#entries.hasCriticalExtension;
     this.scope = hasUnknownExtension
       ? { ...parsed.scope, userCertificates: false, caCertificates: false }
       : parsed.scope;

@@ -12,7 +12,7 @@ import { detectSymbolFont, mapSymbolFont, type SymbolFont } from './symbol-fonts
 
 export interface BrowserPagePorts {
   readonly links: LinkNotes;
-  /** Receives each link's URL, or null if it has none. The browser learns only the index. */
+  /** A collector: the sanitiser appends each link's URL, or null if it has none. The browser learns only the index. */
   readonly linkUrls: (string | null)[];
   /** The URL of an image on the page, or null if it is not in the message. */
   resolveImageUrl(source: string): string | null;

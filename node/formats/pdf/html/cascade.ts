@@ -266,8 +266,7 @@ class StyleBuilder {
   }
 }
 
-// The maximum border width, in points.
-
+/** In points. */
 const BORDER_WIDTH_MAX = 6;
 
 /** `1px solid #ccc`, in any order; null for none. */

@@ -96,8 +96,7 @@ function luminance(colour: Colour): number {
   return 0.2126 * r + 0.7152 * g + 0.0722 * b;
 }
 
-// Points per CSS length unit (CSS Values 4 §6).
-
+/** CSS Values 4 §6. */
 const POINTS_PER_UNIT: Readonly<Record<string, number>> = {
   px: 0.75,
   pt: 1,

@@ -218,12 +218,12 @@ class HtmlWalker {
         line.text('”', style);
         return;
       case 'a': {
-        this.#convertButton(element, style, line, walk);
+        this.#convertInlineContent(element, style, line, walk);
         this.#addLinkNote(element, style, line);
         return;
       }
       default:
-        this.#convertButton(element, style, line, walk);
+        this.#convertInlineContent(element, style, line, walk);
     }
   }
 
@@ -233,8 +233,8 @@ class HtmlWalker {
     if (number !== null) line.text(`[${number}]`, noteStyle(style));
   }
 
-  /** Pads the text of an element that is styled as a button, so that it is centred on its background. */
-  #convertButton(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
+  /** If the element is styled as a button, its text is padded, so that it is centred on its background. */
+  #convertInlineContent(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
     const paddingStyle = { ...style, text: { ...style.text, underline: false } };
     const isButton = style.background !== null && (style.padding.left ?? 0) >= BUTTON_PADDING_MIN;
     if (isButton) line.text(BUTTON_PADDING, paddingStyle);
