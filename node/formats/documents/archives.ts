@@ -126,7 +126,7 @@ export async function readTar(bytes: Buffer, context: ReaderContext): Promise<vo
   for (let offset = 0; offset < bytes.length; ) {
     const header = bytes.subarray(offset, offset + TAR_BLOCK_BYTES);
     offset += TAR_BLOCK_BYTES;
-    if (header.every((octet) => octet === 0)) continue;
+    if (header.every((byte) => byte === 0)) continue;
     const size = Number.parseInt(header.toString('latin1', 124, 136), 8); // The size field is octal.
     if (!(size >= 0 && offset + size <= bytes.length)) throw new UnreadableError('damaged');
     if (!hasValidChecksum(header)) context.reportUnreadable('damaged');
@@ -140,7 +140,7 @@ export async function readTar(bytes: Buffer, context: ReaderContext): Promise<vo
     else if (size > 0) await readEntry(name, content, context);
     const end = offset + Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
     const padding = bytes.subarray(offset + size, end);
-    if (padding.some((octet) => octet !== 0)) context.reportUnreadable('damaged');
+    if (padding.some((byte) => byte !== 0)) context.reportUnreadable('damaged');
     offset = end;
   }
 }

@@ -35,79 +35,92 @@ const ENTRY = {
 };
 
 /** Throws if the file is damaged. Reading a stream throws too. Call each stream's function once. */
-export function openCompoundFile(file: Buffer): Storage {
-  const sectorBytes = file.readUInt16LE(HEADER.sectorShift) === 12 ? 4_096 : 512;
-  const sectors = file.subarray(sectorBytes);
-  // In a valid file no sector belongs to two streams. This budget stops loops and overlapping streams.
-  let bytesLeft = 3 * file.length;
-  function readSector(source: Buffer, sizeBytes: number, index: number): Buffer {
-    bytesLeft -= sizeBytes;
-    if (bytesLeft < 0 || index * sizeBytes >= source.length) throw new UnreadableError('damaged');
-    return source.subarray(index * sizeBytes, (index + 1) * sizeBytes);
+export const openCompoundFile = (file: Buffer): Storage => new CompoundFile(file).readRoot();
+
+/** Equally sized sectors, and the allocation table that links them into chains. */
+interface SectorSpace {
+  readonly sectors: Buffer;
+  readonly sectorBytes: number;
+  readonly table: Buffer;
+}
+
+class CompoundFile {
+  /** In a valid file no sector belongs to two streams. This budget stops loops and overlapping streams. */
+  #bytesLeft: number;
+  readonly #regular: SectorSpace;
+  /** Holds the small streams. */
+  readonly #mini: SectorSpace;
+  readonly #directory: Buffer;
+  readonly #seenEntries = new Set<number>();
+
+  constructor(file: Buffer) {
+    const sectorBytes = file.readUInt16LE(HEADER.sectorShift) === 12 ? 4_096 : 512;
+    const sectors = file.subarray(sectorBytes);
+    this.#bytesLeft = 3 * file.length;
+    this.#regular = { sectors, sectorBytes, table: this.#readAllocationTable(file, sectors, sectorBytes) };
+    this.#directory = this.#readChain(this.#regular, file.readUInt32LE(HEADER.firstDirectorySector));
+    this.#mini = {
+      table: this.#readChain(this.#regular, file.readUInt32LE(HEADER.firstMiniFatSector)),
+      sectors: this.#readChain(this.#regular, this.#directory.readUInt32LE(ENTRY.firstSector)),
+      sectorBytes: MINI_SECTOR_BYTES,
+    };
   }
-  function readChain(
-    source: Buffer,
-    sizeBytes: number,
-    table: Buffer,
-    first: number,
-    lengthBytes?: number,
-  ): Buffer {
+
+  readRoot(): Storage {
+    return this.#readStorage(this.#directory, 0);
+  }
+
+  /** The DIFAT lists the sectors of the allocation table. It starts in the header and continues in a chain of sectors. */
+  #readAllocationTable(file: Buffer, sectors: Buffer, sectorBytes: number): Buffer {
+    const tableSectors: Buffer[] = [];
+    let list = file.subarray(HEADER.difat, HEADER.end);
+    let next = file.readUInt32LE(HEADER.firstDifatSector);
+    const count = file.readUInt32LE(HEADER.fatSectorCount);
+    for (;;) {
+      for (let at = 0; at < list.length && tableSectors.length < count; at += 4)
+        tableSectors.push(this.#readSector(sectors, sectorBytes, list.readUInt32LE(at)));
+      if (next > LAST_SECTOR || tableSectors.length >= count) return Buffer.concat(tableSectors);
+      const nextSector = this.#readSector(sectors, sectorBytes, next);
+      list = nextSector.subarray(0, -4);
+      next = nextSector.readUInt32LE(sectorBytes - 4);
+    }
+  }
+
+  #readSector(sectors: Buffer, sectorBytes: number, index: number): Buffer {
+    this.#bytesLeft -= sectorBytes;
+    if (this.#bytesLeft < 0 || index * sectorBytes >= sectors.length) throw new UnreadableError('damaged');
+    return sectors.subarray(index * sectorBytes, (index + 1) * sectorBytes);
+  }
+
+  #readChain({ sectors, sectorBytes, table }: SectorSpace, first: number, lengthBytes?: number): Buffer {
     const chunks: Buffer[] = [];
-    const isComplete = (): boolean => lengthBytes !== undefined && chunks.length * sizeBytes >= lengthBytes;
+    const isComplete = (): boolean => lengthBytes !== undefined && chunks.length * sectorBytes >= lengthBytes;
     for (let at = first; at <= LAST_SECTOR && !isComplete(); at = table.readUInt32LE(at * 4))
-      chunks.push(readSector(source, sizeBytes, at));
+      chunks.push(this.#readSector(sectors, sectorBytes, at));
     const data = Buffer.concat(chunks);
     if (data.length < (lengthBytes ?? 0)) throw new UnreadableError('damaged');
     return data.subarray(0, lengthBytes);
   }
 
-  // The DIFAT lists the sectors of the allocation table. It starts in the header and continues in a chain of sectors.
-  const tableSectors: Buffer[] = [];
-  for (
-    let list = file.subarray(HEADER.difat, HEADER.end), next = file.readUInt32LE(HEADER.firstDifatSector);
-    ;
-  ) {
-    for (
-      let at = 0;
-      at < list.length && tableSectors.length < file.readUInt32LE(HEADER.fatSectorCount);
-      at += 4
-    )
-      tableSectors.push(readSector(sectors, sectorBytes, list.readUInt32LE(at)));
-    if (next > LAST_SECTOR || tableSectors.length >= file.readUInt32LE(HEADER.fatSectorCount)) break;
-    const nextSector = readSector(sectors, sectorBytes, next);
-    list = nextSector.subarray(0, -4);
-    next = nextSector.readUInt32LE(sectorBytes - 4);
-  }
-  const table = Buffer.concat(tableSectors);
-  const directory = readChain(sectors, sectorBytes, table, file.readUInt32LE(HEADER.firstDirectorySector));
-  const miniTable = readChain(sectors, sectorBytes, table, file.readUInt32LE(HEADER.firstMiniFatSector));
-  const miniSectors = readChain(sectors, sectorBytes, table, directory.readUInt32LE(ENTRY.firstSector));
-
-  const seen = new Set<number>();
-  function readStorage(parent: Buffer, depth: number): Storage {
+  #readStorage(parent: Buffer, depth: number): Storage {
     if (depth > DEPTH_MAX) throw new UnreadableError('too-deep');
     const streams = new Map<string, () => Buffer>();
     const storages = new Map<string, Storage>();
     const pending = [parent.readUInt32LE(ENTRY.child)];
     for (const index of pending) {
-      if (index > LAST_SECTOR || seen.has(index)) continue;
-      seen.add(index);
-      const entry = directory.subarray(index * ENTRY_BYTES, (index + 1) * ENTRY_BYTES);
+      if (index > LAST_SECTOR || this.#seenEntries.has(index)) continue;
+      this.#seenEntries.add(index);
+      const entry = this.#directory.subarray(index * ENTRY_BYTES, (index + 1) * ENTRY_BYTES);
       pending.push(entry.readUInt32LE(ENTRY.leftSibling), entry.readUInt32LE(ENTRY.rightSibling));
       const name = entry.toString('utf16le', 0, ENTRY.nameEnd).split('\0')[0]!.toLowerCase();
       const first = entry.readUInt32LE(ENTRY.firstSector);
       const sizeBytes = entry.readUInt32LE(ENTRY.size);
-      if (entry[ENTRY.type] === STORAGE) storages.set(name, readStorage(entry, depth + 1));
-      if (entry[ENTRY.type] === STREAM)
-        streams.set(name, () =>
-          sizeBytes > MINI_STREAM_BYTES_MAX
-            ? readChain(sectors, sectorBytes, table, first, sizeBytes)
-            : readChain(miniSectors, MINI_SECTOR_BYTES, miniTable, first, sizeBytes),
-        );
+      const space = sizeBytes > MINI_STREAM_BYTES_MAX ? this.#regular : this.#mini;
+      if (entry[ENTRY.type] === STORAGE) storages.set(name, this.#readStorage(entry, depth + 1));
+      if (entry[ENTRY.type] === STREAM) streams.set(name, () => this.#readChain(space, first, sizeBytes));
     }
     return { streams, storages };
   }
-  return readStorage(directory, 0);
 }
 
 /** Empty if there is no such stream. Names are in lower case. */

@@ -24,71 +24,32 @@ export function writeHtmlText(
   write: (text: string) => void,
   onEmbedded: (bytes: Buffer) => void = () => {},
 ): void {
-  const hidden: string[] = [];
+  const text = new HtmlTextWriter(write);
   const attributes = new Map<string, string>();
   let element = '';
   let attribute = '';
   let value = '';
-  let separator = '';
-  let isStyle = false;
-  let isPreformatted = false;
-  let isLineStart = false;
-  const writer = new TableWriter((text) => {
-    if (text === '') return;
-    write(text);
-    isLineStart = text.endsWith('\n');
-  }, SPANNED_COLUMNS_MAX);
-  const tables = new HtmlTables(writer);
-  function emitText(raw: string): void {
-    if (isStyle) return;
-    const normalized = isPreformatted ? raw : raw.replace(/[ \t\r\n\f]{2,}|[\t\r\n\f]/g, ' ');
-    if (normalized === ' ') separator ||= ' ';
-    else {
-      writer.write(
-        isLineStart && writer.depth === 0 && !isPreformatted ? normalized : separator + normalized,
-      );
-      separator = '';
-    }
-  }
-  function handleTag(kind: 'open' | 'close', name: string): void {
-    const isOpen = kind === 'open';
-    if (name === 'style') isStyle = isOpen;
-    if (name === 'pre' || name === 'textarea') isPreformatted = isOpen;
-    if (BLOCK_ELEMENTS.has(name)) separator = '\n';
-    if (!TABLE_ELEMENTS.has(name)) return;
-    if (writer.depth === 0 && !isLineStart) writer.write('\n');
-    separator = '';
-    if (isOpen) tables.open(name, attributes);
-    else tables.close(name);
-  }
-  function handleStartTag(): void {
-    handleTag('open', element);
-    if (element !== 'input' || NON_TEXT_INPUT.test(attributes.get('type') ?? '')) return;
-    const entered = attributes.get('value') ?? '';
-    emitText(` ${entered} `);
-    const names = ['name', 'id', 'aria-label', 'placeholder'].map((key) => attributes.get(key));
-    hidden.push(formatField(names, entered).trimEnd());
-  }
+  const handleStartTag = (): void => text.handleStartTag(element, attributes);
   const nameAt = (start: number, end: number): string => html.slice(start, end).toLowerCase();
   const ignore = (): void => {};
   const tokenizer = new Tokenizer(
     { decodeEntities: true },
     {
-      ontext: (start, end) => emitText(html.slice(start, end)),
-      ontextentity: (code) => emitText(String.fromCodePoint(code)),
-      oncdata: (start, end, offset) => emitText(html.slice(start, end - offset)),
+      ontext: (start, end) => text.emitText(html.slice(start, end)),
+      ontextentity: (code) => text.emitText(String.fromCodePoint(code)),
+      oncdata: (start, end, offset) => text.emitText(html.slice(start, end - offset)),
       oncomment(start, end, offset) {
         const comment = html.slice(start, end - offset);
-        if (!/^\[(?:if|endif)\b/.test(comment)) hidden.push(comment);
+        if (!/^\[(?:if|endif)\b/.test(comment)) text.addHidden(comment);
         // Outlook shows a conditional comment. Those of Word hold only settings and shapes.
         else if (!/<(?:xml|style|v:shapetype)\b/.test(comment))
-          hidden.push(comment.replace(/^\[[^\]]*\]>?|<[^<>]*(?:>|$)/g, ''));
+          text.addHidden(comment.replace(/^\[[^\]]*\]>?|<[^<>]*(?:>|$)/g, ''));
       },
       onopentagname(start, end) {
         element = nameAt(start, end);
         if (attributes.size > 0) attributes.clear();
       },
-      onclosetag: (start, end) => handleTag('close', nameAt(start, end)),
+      onclosetag: (start, end) => text.handleTag('close', nameAt(start, end), attributes),
       onattribname(start, end) {
         attribute = nameAt(start, end);
         value = '';
@@ -102,7 +63,7 @@ export function writeHtmlText(
       onattribend() {
         attributes.set(attribute, value);
         if (DATA_URL.test(value)) onEmbedded(Buffer.from(value.slice(value.indexOf(',') + 1), 'base64'));
-        else if (TEXT_ATTRIBUTES.has(attribute) && value !== '') hidden.push(value);
+        else if (TEXT_ATTRIBUTES.has(attribute) && value !== '') text.addHidden(value);
       },
       ondeclaration: ignore,
       onprocessinginstruction: ignore,
@@ -113,7 +74,74 @@ export function writeHtmlText(
   );
   tokenizer.write(html);
   tokenizer.end();
-  tables.end();
-  for (const hiddenText of hidden)
-    if (hiddenText.trim() !== '') writer.write(isLineStart ? hiddenText : `\n${hiddenText}`);
+  text.end();
+}
+
+type Attributes = ReadonlyMap<string, string>;
+
+/** Turns the tags and text of a document into lines and cells. */
+class HtmlTextWriter {
+  readonly #writer: TableWriter;
+  readonly #tables: HtmlTables;
+  /** Text from attributes and comments, which is written last. */
+  readonly #hidden: string[] = [];
+  /** The white space that is due before the next text. */
+  #separator = '';
+  #isStyle = false;
+  #isPreformatted = false;
+  #isLineStart = false;
+
+  constructor(write: (text: string) => void) {
+    this.#writer = new TableWriter((text) => {
+      if (text === '') return;
+      write(text);
+      this.#isLineStart = text.endsWith('\n');
+    }, SPANNED_COLUMNS_MAX);
+    this.#tables = new HtmlTables(this.#writer);
+  }
+
+  emitText(raw: string): void {
+    if (this.#isStyle) return;
+    const normalized = this.#isPreformatted ? raw : raw.replace(/[ \t\r\n\f]{2,}|[\t\r\n\f]/g, ' ');
+    if (normalized === ' ') this.#separator ||= ' ';
+    else {
+      this.#writer.write(
+        this.#isLineStart && this.#writer.depth === 0 && !this.#isPreformatted
+          ? normalized
+          : this.#separator + normalized,
+      );
+      this.#separator = '';
+    }
+  }
+
+  handleTag(kind: 'open' | 'close', name: string, attributes: Attributes): void {
+    const isOpen = kind === 'open';
+    if (name === 'style') this.#isStyle = isOpen;
+    if (name === 'pre' || name === 'textarea') this.#isPreformatted = isOpen;
+    if (BLOCK_ELEMENTS.has(name)) this.#separator = '\n';
+    if (!TABLE_ELEMENTS.has(name)) return;
+    if (this.#writer.depth === 0 && !this.#isLineStart) this.#writer.write('\n');
+    this.#separator = '';
+    if (isOpen) this.#tables.open(name, attributes);
+    else this.#tables.close(name);
+  }
+
+  handleStartTag(element: string, attributes: Attributes): void {
+    this.handleTag('open', element, attributes);
+    if (element !== 'input' || NON_TEXT_INPUT.test(attributes.get('type') ?? '')) return;
+    const entered = attributes.get('value') ?? '';
+    this.emitText(` ${entered} `);
+    const names = ['name', 'id', 'aria-label', 'placeholder'].map((key) => attributes.get(key));
+    this.#hidden.push(formatField(names, entered).trimEnd());
+  }
+
+  addHidden(text: string): void {
+    this.#hidden.push(text);
+  }
+
+  end(): void {
+    this.#tables.end();
+    for (const text of this.#hidden)
+      if (text.trim() !== '') this.#writer.write(this.#isLineStart ? text : `\n${text}`);
+  }
 }

@@ -112,7 +112,8 @@ export async function readDrawing(page: PDFPageProxy): Promise<Drawing> {
     coveredGlyphs: 0,
     glyphsByFont: new Map(),
   };
-  traceOperators(await page.getOperatorList(), OPS, getPageGeometry(page), drawing, new Set());
+  const operators = await page.getOperatorList();
+  new OperatorTracer(OPS, getPageGeometry(page), drawing, new Set()).trace(operators);
   return drawing;
 }
 
@@ -120,14 +121,6 @@ const unitArea = ([a, b, c, d]: Matrix): number => Math.abs(a * d - b * c);
 
 const isInvisible = ({ textMode = FILL_TEXT_MODE, fillOpacity }: GraphicsState): boolean =>
   textMode === INVISIBLE_TEXT_MODE || (textMode === FILL_TEXT_MODE && fillOpacity === 0);
-
-/** Numbers are the distances between glyphs. */
-function addGlyphs(items: readonly (Glyph | number)[], state: GraphicsState, drawing: Drawing): void {
-  const glyphs = items.filter((item) => typeof item !== 'number');
-  drawing[isInvisible(state) ? 'invisibleGlyphs' : 'visibleGlyphs'] += glyphs.length;
-  const used = memoised(drawing.glyphsByFont, state.font ?? '', () => new Set<Glyph>());
-  for (const glyph of glyphs) used.add(glyph);
-}
 
 /** Applies a graphics state parameter dictionary (ISO 32000-2, 8.4.5). */
 function withParameters(initial: GraphicsState, parameters: Iterable<[string, unknown]>): GraphicsState {
@@ -140,116 +133,160 @@ function withParameters(initial: GraphicsState, parameters: Iterable<[string, un
 }
 
 /**
+ * Follows the graphics state through the operators of a page or a pattern, and records what they draw.
+ *
  * A picture that PDF.js does not decode is left out of the list, but the transformation that stretches the unit square for it is
  * not. So a large unit square in which nothing is painted is a picture.
  */
-function traceOperators(
-  { fnArray, argsArray }: OperatorList,
-  OPS: Operators,
-  initial: GraphicsState,
-  drawing: Drawing,
-  tracedPatterns: Set<unknown>,
-): void {
-  const saved: GraphicsState[] = [];
-  let state = initial;
-  let isUnitSquareEmpty = false;
-  let isClipping = false;
-  const visibleBox = (): Box => intersect(transformBox(state.matrix, []), state.clip);
-  const leaveUnitSquare = (): void => {
-    if (isUnitSquareEmpty && unitArea(state.matrix) >= PICTURE_AREA_MIN) {
-      const box = visibleBox();
-      drawing.skipped.push(box);
-      if (area(box) >= COVERING_SHARE_MIN * area(initial.clip)) drawing.coveredGlyphs = drawing.visibleGlyphs;
-    }
-    isUnitSquareEmpty = false;
-  };
-  const transform = (inner: Matrix | null): void => {
-    if (!inner) return;
-    const matrix = multiply(state.matrix, inner);
-    // Some programs undo the stretching instead of restoring the state.
-    if (unitArea(matrix) < PICTURE_AREA_MIN) leaveUnitSquare();
-    state = { ...state, matrix };
-    isUnitSquareEmpty = true;
-  };
-  const clip = (corners: Iterable<number> | null): void => {
-    if (corners) state = { ...state, clip: intersect(state.clip, transformBox(state.matrix, corners)) };
-  };
-  const tracePattern = (pattern: OperatorList, inner: Matrix | null): void => {
-    if (tracedPatterns.has(pattern.fnArray)) return;
-    drawing.hasPattern = true;
-    tracedPatterns.add(pattern.fnArray);
-    const matrix = inner ? multiply(initial.matrix, inner) : initial.matrix;
-    traceOperators(pattern, OPS, { ...state, matrix }, drawing, tracedPatterns);
-  };
-  for (const [index, operator] of fnArray.entries()) {
-    const operands = argsArray[index];
+class OperatorTracer {
+  readonly #operators: Operators;
+  readonly #initial: GraphicsState;
+  /** Collects the result. The tracers of the page's patterns share it. */
+  readonly #drawing: Drawing;
+  readonly #tracedPatterns: Set<unknown>;
+  readonly #saved: GraphicsState[] = [];
+  #state: GraphicsState;
+  #isUnitSquareEmpty = false;
+  #isClipping = false;
+
+  constructor(operators: Operators, initial: GraphicsState, drawing: Drawing, tracedPatterns: Set<unknown>) {
+    this.#operators = operators;
+    this.#initial = initial;
+    this.#drawing = drawing;
+    this.#tracedPatterns = tracedPatterns;
+    this.#state = initial;
+  }
+
+  trace({ fnArray, argsArray }: OperatorList): void {
+    for (const [index, operator] of fnArray.entries()) this.#apply(operator, argsArray[index]);
+    this.#leaveUnitSquare();
+  }
+
+  #apply(operator: number, operands: OperatorList['argsArray'][number]): void {
+    const OPS = this.#operators;
     switch (operator) {
       case OPS.save:
-        saved.push(state);
+        this.#saved.push(this.#state);
         break;
       case OPS.paintFormXObjectBegin:
-        saved.push(state);
-        transform(operands[0]);
-        clip(operands[1]);
+        this.#saved.push(this.#state);
+        this.#transform(operands[0]);
+        this.#clip(operands[1]);
         break;
       case OPS.beginAnnotation:
-        leaveUnitSquare();
-        saved.push(state);
-        state = initial;
-        transform(operands[2]);
-        transform(operands[3]);
+        this.#leaveUnitSquare();
+        this.#saved.push(this.#state);
+        this.#state = this.#initial;
+        this.#transform(operands[2]);
+        this.#transform(operands[3]);
         break;
       case OPS.restore:
       case OPS.paintFormXObjectEnd:
       case OPS.endAnnotation:
-        leaveUnitSquare();
-        state = saved.pop() ?? initial;
+        this.#leaveUnitSquare();
+        this.#state = this.#saved.pop() ?? this.#initial;
         break;
       case OPS.transform:
-        transform(operands);
+        this.#transform(operands);
         break;
       case OPS.clip:
       case OPS.eoClip:
-        isClipping = true;
+        this.#isClipping = true;
         break;
       case OPS.constructPath:
-        drawing.pathNumbers += operands[1]?.[0]?.length ?? 0;
-        if (isClipping) clip(operands[2]);
-        isClipping = false;
-        if (operands[0] !== OPS.endPath) isUnitSquareEmpty = false;
+        this.#drawing.pathNumbers += operands[1]?.[0]?.length ?? 0;
+        if (this.#isClipping) this.#clip(operands[2]);
+        this.#isClipping = false;
+        if (operands[0] !== OPS.endPath) this.#isUnitSquareEmpty = false;
         break;
       case OPS.setFillColorN:
-        if (operands[0] === 'TilingPattern') tracePattern(operands[2], operands[3]);
+        if (operands[0] === 'TilingPattern') this.#tracePattern(operands[2], operands[3]);
         break;
       case OPS.setFont:
-        state = { ...state, font: operands[0] };
+        this.#state = { ...this.#state, font: operands[0] };
         break;
       case OPS.setTextRenderingMode:
-        state = { ...state, textMode: operands[0] };
+        this.#state = { ...this.#state, textMode: operands[0] };
         break;
       case OPS.setGState:
-        state = withParameters(state, operands[0]);
+        this.#state = withParameters(this.#state, operands[0]);
         break;
       case OPS.paintImageXObject:
       case OPS.paintInlineImageXObject:
       case OPS.paintImageMaskXObject: {
         const isStencil = operator === OPS.paintImageMaskXObject;
         const source = isStencil ? operands[0].data : operands[0];
-        drawing.painted.push({ matrix: state.matrix, box: visibleBox(), source, isStencil });
-        isUnitSquareEmpty = false;
+        this.#drawing.painted.push({
+          matrix: this.#state.matrix,
+          box: this.#visibleBox(),
+          source,
+          isStencil,
+        });
+        this.#isUnitSquareEmpty = false;
         break;
       }
       case OPS.showText:
         // Text may follow a picture in the same coordinates, but is also set in units as large as an inch.
-        if (unitArea(state.matrix) > 2 * SQUARE_INCH) leaveUnitSquare();
-        addGlyphs(operands[0], state, drawing);
-        isUnitSquareEmpty = false;
+        if (unitArea(this.#state.matrix) > 2 * SQUARE_INCH) this.#leaveUnitSquare();
+        this.#addGlyphs(operands[0]);
+        this.#isUnitSquareEmpty = false;
         break;
       case OPS.shadingFill:
       case OPS.paintSolidColorImageMask:
-        isUnitSquareEmpty = false;
+        this.#isUnitSquareEmpty = false;
         break;
     }
   }
-  leaveUnitSquare();
+
+  #visibleBox(): Box {
+    return intersect(transformBox(this.#state.matrix, []), this.#state.clip);
+  }
+
+  #leaveUnitSquare(): void {
+    if (this.#isUnitSquareEmpty && unitArea(this.#state.matrix) >= PICTURE_AREA_MIN) {
+      const box = this.#visibleBox();
+      this.#drawing.skipped.push(box);
+      if (area(box) >= COVERING_SHARE_MIN * area(this.#initial.clip))
+        this.#drawing.coveredGlyphs = this.#drawing.visibleGlyphs;
+    }
+    this.#isUnitSquareEmpty = false;
+  }
+
+  #transform(inner: Matrix | null): void {
+    if (!inner) return;
+    const matrix = multiply(this.#state.matrix, inner);
+    // Some programs undo the stretching instead of restoring the state.
+    if (unitArea(matrix) < PICTURE_AREA_MIN) this.#leaveUnitSquare();
+    this.#state = { ...this.#state, matrix };
+    this.#isUnitSquareEmpty = true;
+  }
+
+  #clip(corners: Iterable<number> | null): void {
+    if (corners)
+      this.#state = {
+        ...this.#state,
+        clip: intersect(this.#state.clip, transformBox(this.#state.matrix, corners)),
+      };
+  }
+
+  #tracePattern(pattern: OperatorList, inner: Matrix | null): void {
+    if (this.#tracedPatterns.has(pattern.fnArray)) return;
+    this.#drawing.hasPattern = true;
+    this.#tracedPatterns.add(pattern.fnArray);
+    const matrix = inner ? multiply(this.#initial.matrix, inner) : this.#initial.matrix;
+    new OperatorTracer(
+      this.#operators,
+      { ...this.#state, matrix },
+      this.#drawing,
+      this.#tracedPatterns,
+    ).trace(pattern);
+  }
+
+  /** Numbers are the distances between glyphs. */
+  #addGlyphs(items: readonly (Glyph | number)[]): void {
+    const glyphs = items.filter((item) => typeof item !== 'number');
+    this.#drawing[isInvisible(this.#state) ? 'invisibleGlyphs' : 'visibleGlyphs'] += glyphs.length;
+    const used = memoised(this.#drawing.glyphsByFont, this.#state.font ?? '', () => new Set<Glyph>());
+    for (const glyph of glyphs) used.add(glyph);
+  }
 }

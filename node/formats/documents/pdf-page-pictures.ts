@@ -25,7 +25,7 @@ export interface PagePictures {
 const BODY_TEXT_MIN = 0.12;
 /** As a share of the page. A smaller picture is an icon or a signature. */
 const LARGE_PICTURE_MIN = 0.02;
-/** After this many larger pictures, one at the edge belongs to a grid, and is no logo. */
+/** After this many larger pictures, one at the edge belongs to a grid, and is not a logo. */
 const LOGO_RANK_MAX = 16;
 /** In points. */
 const STRIP_WIDTH_MIN = 100;
@@ -44,7 +44,7 @@ const isPageSized = ({ share }: Region): boolean => share >= PAGE_SIZED_MIN;
 const isStrip = ({ box }: Region): boolean =>
   box.right - box.left >= Math.max(STRIP_WIDTH_MIN, STRIP_RATIO_MIN * (box.bottom - box.top));
 
-/** Stationery, a watermark or a scan, which only its pixels tell apart. */
+/** It is stationery, a watermark or a scan. Only its pixels show which. */
 const mayBeBackground = (region: Region): boolean =>
   isPageSized(region) &&
   region.characters > 0 &&

@@ -98,7 +98,7 @@ export function classifyPicture(
 
 export type ReadingMode = 'preview' | 'without-ocr' | 'with-ocr';
 
-/** A picture of these kinds has to be handed over. If it cannot be, or if it is not decoded, the file is unreadable. */
+/** These kinds must reach the reader context. If such a picture cannot, or is not decoded, the file is unreadable. */
 export const KINDS_TO_READ: Readonly<Record<ReadingMode, readonly PictureKind[]>> = {
   preview: ['scan'],
   'without-ocr': ['scan', 'screenshot'],

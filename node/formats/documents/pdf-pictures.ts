@@ -1,6 +1,7 @@
 /**
  * Examines the pictures of a PDF (ADR 0045). They are listed while the text is read. Afterwards they are decoded within one
- * budget, classified by the table in `pdf-picture-kinds.ts`, and handed over. A picture that stays undecided makes the file unreadable.
+ * budget of processor time, and classified by the table in `pdf-picture-kinds.ts`. Those that may show text are passed to the
+ * reader context, whose caller has them checked or read by OCR. A picture that cannot be classified in time makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
 import {
@@ -49,7 +50,7 @@ interface Measurement extends PicturePixels {
 // The budget, in processor time.
 /** For this long, every page is decoded. A file with more possible scans than fit is most likely scanned. */
 const THOROUGH_MS_MAX = 4_000;
-/** That ends earlier if the text was slow to read, to leave time for the pages that are still undecided. */
+/** Decoding every page stops once the file has taken this long, text included, to leave time for the undecided pages. */
 const THOROUGH_END_MS = 8_000;
 /** Nothing is decoded once the file has taken this long. A page takes seconds, and the process is stopped after 20. */
 const END_MS = 14_000;
@@ -63,10 +64,12 @@ export class PdfPictures {
   readonly #pages: Page[] = [];
   readonly #decodedPages = new Set<Page>();
   readonly #measurements = new Map<Picture, Measurement>();
-  /** Those that are no scans, by the result of `identifyDrawing`. */
+  /** The backgrounds that turned out not to be scans, keyed by the result of `identifyDrawing`. */
   readonly #backgrounds = new Map<string, Measurement>();
-  #filledPages = 0;
-  #outlinedPages = 0;
+  /** The number of pages with any text or picture. */
+  #nonEmptyPageCount = 0;
+  /** The number of pages that have a title as text, but whose body may be drawn as outlines and cannot be extracted. */
+  #outlinedPageCount = 0;
 
   constructor(bytes: Buffer, context: ReaderContext) {
     this.#context = context;
@@ -85,28 +88,29 @@ export class PdfPictures {
       ...listPagePictures(drawing, runs, clip, matrix, this.#mode, proxy.pageNumber === 1),
     };
     if (mayHaveOutlinedText(page, drawing, () => countBodyCharacters(runs, clip, matrix))) {
-      if (page.hasTitle) this.#outlinedPages += 1;
+      if (page.hasTitle) this.#outlinedPageCount += 1;
       else this.#context.reportUnreadable('no-text');
     }
     if (!page.isComplete && this.#mustRead('figure')) this.#context.reportUnreadable('no-text');
-    if (characters > 0 || page.pictures.length > 0) this.#filledPages += 1;
+    if (characters > 0 || page.pictures.length > 0) this.#nonEmptyPageCount += 1;
     if (page.pictures.length > 0) this.#pages.push(page);
     this.#repetitions.addPlaces(page.number, page.pictures);
   }
 
-  /** Call after the last page. */
+  /** Decodes and classifies the pictures, and reports the file if it is unreadable. Call after the last page. */
   async report(open: PdfOpener): Promise<void> {
     await this.#decodeWithinBudget(open);
     const weight = this.#pages.reduce(
-      (sum, page) => sum + this.#weigh(page),
-      this.#outlinedPages * UNREAD_PAGE_WEIGHT,
+      (sum, page) => sum + this.#barePageWeight(page),
+      this.#outlinedPageCount * UNREAD_PAGE_WEIGHT,
     );
-    if (weight >= Math.max(1, this.#filledPages) || this.#pages.some((page) => this.#isUndecided(page)))
+    if (weight >= Math.max(1, this.#nonEmptyPageCount) || this.#pages.some((page) => this.#isUndecided(page)))
       this.#context.reportUnreadable('no-text');
   }
 
+  /** A long document is treated as a report, in which figures are expected and stationery repeats. */
   get #isReport(): boolean {
-    return this.#filledPages >= REPORT_PAGES_MIN;
+    return this.#nonEmptyPageCount >= REPORT_PAGES_MIN;
   }
 
   /** Until the picture is measured, this is the strictest kind that it can have. */
@@ -122,20 +126,21 @@ export class PdfPictures {
     return !this.#measurements.has(picture) && this.#mustRead(this.#classify(picture));
   }
 
-  /** A picture under a body of text is left out: it is most likely stationery or a watermark, which a report has on every page. */
+  /** Ignores a picture under a body of text: it is most likely stationery or a watermark, which a report has on every page. */
   #mayBeScanned({ pictures }: Page): boolean {
     return pictures.some(
       (picture) => !picture.isBackground && !isUnderText(picture) && this.#classify(picture) === 'scan',
     );
   }
 
+  /** Whether the page has an unmeasured picture that must be read, and that is not known to repeat an examined one. */
   #isUndecided(page: Page): boolean {
     if (!page.pictures.some((picture) => this.#isPending(picture))) return false;
     if (!this.#isReport || this.#decodedPages.has(page) || this.#mayBeScanned(page)) return true;
     return this.#mayRepeatAsScan(page) || !this.#repetitions.isRepetition(page.number);
   }
 
-  /** What passed as stationery on another page may be a scan under less text. */
+  /** A background that counted as stationery on another page may count as a scan here, where less text covers it. */
   #mayRepeatAsScan({ pictures }: Page): boolean {
     const background = pictures.find(({ isBackground }) => isBackground);
     if (!background) return false;
@@ -144,7 +149,8 @@ export class PdfPictures {
     );
   }
 
-  #weigh(page: Page): number {
+  /** How much the page counts towards an unreadable document for having pictures and little text (pdf-bare-pages.ts). */
+  #barePageWeight(page: Page): number {
     const regions = page.pictures.filter(({ isBackground, isDetail }) => !isBackground && !isDetail);
     if (regions.some((region) => this.#classify(region) === 'scan')) return 0;
     const measured = regions.map((region) => ({ ...region, pixels: this.#measurements.get(region) }));
@@ -189,7 +195,7 @@ export class PdfPictures {
       .map(([pixelsMax, pages]) => ({ pixelsMax, pages }));
   }
 
-  /** Whether its pixels can change the verdict, or can still be handed over. */
+  /** Whether decoding the picture can change the verdict, or the reader context still wants such pictures. */
   #isWorthMeasuring(picture: Picture, page: Page): boolean {
     const isScanEvenIfBlank =
       classifyPicture(picture, this.#isReport, { print: 0, isBlank: true }) === 'scan';
@@ -223,7 +229,7 @@ export class PdfPictures {
     return kind === 'scan' || (kind !== 'decoration' && !measurement.isPhoto);
   }
 
-  /** Stationery is painted and handed over once. Under less text, the same pixels may still be a scan. */
+  /** Reuses the measurement of repeated stationery, unless the page has so little text that it now counts as a scan. */
   async #examineBackground(proxy: PDFPageProxy, drawing: Drawing, picture: Picture): Promise<void> {
     const key = await identifyDrawing(proxy, drawing);
     const known = key === null ? undefined : this.#backgrounds.get(key);
@@ -237,7 +243,7 @@ export class PdfPictures {
       this.#backgrounds.set(key, measurement);
   }
 
-  /** A picture that cannot be decoded gets no measurement. A figure is not handed over again if `whole` includes it. */
+  /** A picture that cannot be decoded gets no measurement. A figure is not passed to the context if `whole` includes it. */
   async #examine(proxy: PDFPageProxy, drawing: Drawing, picture: Picture, whole?: Picture): Promise<void> {
     const raster = await paintRaster(proxy, drawing, picture.box);
     if (raster === null) return;
@@ -270,7 +276,7 @@ function omit(drawing: Drawing, boxes: readonly Box[]): Drawing {
 
 function measure(raster: Raster, { box, share, isBackground }: Picture): Measurement {
   const body = measurePrint(raster, box, share >= PAGE_SIZED_MIN ? findLetterhead(box) : []);
-  // A background is handed over with its letterhead.
+  // OCR reads a background with its letterhead, so the letterhead counts towards `isPhoto` and `isBlank`.
   const whole = isBackground ? measurePrint(raster, box, []) : body;
   return { print: body.share, isPhoto: whole.isPhoto, isBlank: whole.share === 0 && !whole.isPhoto };
 }

@@ -20,8 +20,12 @@ const JPEG_2000_SLOWDOWN = 12;
 /** Warnings go to the global console, so only one PDF is open at a time. */
 const consoleLock = new Lock();
 
+/** Receives each attached file. They are read after the PDF is closed, because one of them may be a PDF too. */
+type FileCollector = (file: Buffer) => void;
+
 export async function readPdf(bytes: Buffer, context: ReaderContext): Promise<void> {
   const files: Buffer[] = [];
+  const onFile: FileCollector = (file) => files.push(file);
   const pictures = new PdfPictures(bytes, context);
   await consoleLock.run(async () => {
     const { warn } = console;
@@ -31,7 +35,7 @@ export async function readPdf(bytes: Buffer, context: ReaderContext): Promise<vo
     try {
       await tryRead(context, () =>
         withDocument(bytes, context, 0, (pdf) =>
-          context.filesOnly ? readFiles(pdf, context, files) : readContent(pdf, context, files, pictures),
+          context.filesOnly ? readFiles(pdf, context, onFile) : readContent(pdf, context, onFile, pictures),
         ),
       );
       console.warn = (): void => {}; // A damaged picture loses no text.
@@ -96,7 +100,7 @@ async function withDocument(
 async function readContent(
   pdf: PDFDocumentProxy,
   context: ReaderContext,
-  files: Buffer[],
+  onFile: FileCollector,
   pictures: PdfPictures,
 ): Promise<void> {
   const attachmentIds = new Set((await pdf.getAttachments())?.keys());
@@ -133,10 +137,14 @@ async function readContent(
     context.writeAuxiliary(joinLines([title]));
     for (const item of items) bookmarks.push(item);
   }
-  await readAttachments(pdf, attachmentIds, context, files);
+  await readAttachments(pdf, attachmentIds, context, onFile);
 }
 
-async function readFiles(pdf: PDFDocumentProxy, context: ReaderContext, files: Buffer[]): Promise<void> {
+async function readFiles(
+  pdf: PDFDocumentProxy,
+  context: ReaderContext,
+  onFile: FileCollector,
+): Promise<void> {
   const attachmentIds = new Set((await pdf.getAttachments())?.keys());
   await tryRead(context, async () => {
     for (let pageNumber = 1; pageNumber <= pdf.numPages; pageNumber += 1) {
@@ -145,14 +153,14 @@ async function readFiles(pdf: PDFDocumentProxy, context: ReaderContext, files: B
         if (fileId) attachmentIds.add(fileId);
     }
   });
-  await readAttachments(pdf, attachmentIds, context, files);
+  await readAttachments(pdf, attachmentIds, context, onFile);
 }
 
 async function readAttachments(
   pdf: PDFDocumentProxy,
   ids: Set<string>,
   context: ReaderContext,
-  files: Buffer[],
+  onFile: FileCollector,
 ): Promise<void> {
   const attachments = await pdf.getAttachments();
   for (const id of ids) {
@@ -160,6 +168,6 @@ async function readAttachments(
     const content = attachments?.get(id)?.content ?? (await pdf.getAttachmentContent(id));
     if (!content) continue; // Only a reference to a file elsewhere.
     context.reserveUnpackedBytes(content.length);
-    files.push(Buffer.from(content));
+    onFile(Buffer.from(content));
   }
 }

@@ -109,7 +109,7 @@ export async function readDocument(
   } catch (error) {
     context.reportUnreadable(toUnreadableCause(error));
   }
-  context.handOverPictures();
+  context.submitWaitingPictures();
   context.end();
   return type;
 }
@@ -238,11 +238,11 @@ class FileReaderContext implements ReaderContext {
     let bytes = file;
     if (readDimensions(file) === null) {
       const bitmap = unwrapBitmap(file);
-      if (mayHideText(file, bitmap)) this.#handOverPicture(file, 'attached');
+      if (mayHideText(file, bitmap)) this.#submitPicture(file, 'attached');
       bytes = bitmap ?? file;
     }
-    if (isPageSized ?? isShapedLikePage(readDimensions(bytes))) this.#handOverPicture(bytes, 'page');
-    else if (this.#waitingPictureBytes >= WAITING_PICTURE_BYTES_MAX) this.#handOverPicture(bytes, 'attached');
+    if (isPageSized ?? isShapedLikePage(readDimensions(bytes))) this.#submitPicture(bytes, 'page');
+    else if (this.#waitingPictureBytes >= WAITING_PICTURE_BYTES_MAX) this.#submitPicture(bytes, 'attached');
     else {
       this.#waitingPictures.push(bytes);
       this.#waitingPictureBytes += bytes.length;
@@ -250,11 +250,11 @@ class FileReaderContext implements ReaderContext {
   }
 
   readFigure(bytes: Buffer): void {
-    this.#handOverPicture(bytes, 'figure');
+    this.#submitPicture(bytes, 'figure');
   }
 
-  /** A picture is an illustration if the document has enough text for it. */
-  handOverPictures(): void {
+  /** Passes the waiting pictures to the sink, each as an illustration if the document has enough text for it. */
+  submitWaitingPictures(): void {
     const large = new Set(this.#waitingPictures.filter(({ length }) => length >= LARGE_PICTURE_BYTES));
     const charactersNeeded = Math.max(
       COVERING_NOTE_CHARACTERS,
@@ -262,11 +262,11 @@ class FileReaderContext implements ReaderContext {
     );
     for (const bytes of this.#waitingPictures.splice(0)) {
       const isIllustration = this.#visibleCharacters >= (large.has(bytes) ? charactersNeeded : 1);
-      this.#handOverPicture(bytes, isIllustration ? 'illustration' : 'attached');
+      this.#submitPicture(bytes, isIllustration ? 'illustration' : 'attached');
     }
   }
 
-  #handOverPicture(bytes: Buffer, placement: PicturePlacement): void {
+  #submitPicture(bytes: Buffer, placement: PicturePlacement): void {
     const isAccepted = this.#sink.pictures?.add(bytes, placement) ?? placement === 'illustration';
     if (!isAccepted) this.reportUnreadable('no-text');
   }

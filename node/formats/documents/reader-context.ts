@@ -65,11 +65,11 @@ export interface ReaderContext {
    */
   wantsPicture(isPageSized: boolean): boolean;
   /**
-   * Hands over a picture, which is judged later; the caller reports nothing. A page-sized picture makes the document
+   * Passes a picture to the sink, which judges it later, so the reader reports nothing. A page-sized picture makes the document
    * unreadable unless it is a known picture. Without `isPageSized`, the picture's own dimensions decide.
    */
   readPicture(bytes: Buffer, isPageSized?: boolean): void;
-  /** Hands over a picture that is harmless as far as its place and pixels show, for the text that OCR may find in it. Needs `hasOcr`. */
+  /** Passes a picture that looks harmless by its place and pixels to the sink, so that OCR can search it for text. Needs `hasOcr`. */
   readFigure(bytes: Buffer): void;
   reportUnreadable(cause: UnreadableCause): void;
   /** The bytes that may still be unpacked. */

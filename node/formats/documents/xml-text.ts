@@ -20,13 +20,14 @@ export async function readXml(bytes: Buffer, context: ReaderContext): Promise<vo
   if (!context.filesOnly && isMisdecoded(bytes, xml)) context.reportUnreadable('unsupported');
   const head = xml.slice(0, 4_096);
   const files: Buffer[] = [];
+  const onEmbedded = (file: Buffer): void => void files.push(file);
   const handler = OFFICE_ROOT.test(head)
     ? createOfficeMarkupHandler({
         write: (text) => context.write(text),
         writeAuxiliary: (text) => context.writeAuxiliary(text),
-        onEmbedded: (file) => files.push(file),
+        onEmbedded,
       })
-    : createDataHandler(context, files, DRAWING_ROOT.test(head));
+    : createDataHandler(context, onEmbedded, DRAWING_ROOT.test(head));
   for (const tag of findHealthRecordTags(xml)) context.writeAuxiliary(`${tag}\n`);
   createXmlParser(handler).end(xml);
   if (OFFICE_ROOT.test(head) && !OFFICE_END.test(xml.slice(-200))) context.reportUnreadable('damaged');
@@ -34,20 +35,24 @@ export async function readXml(bytes: Buffer, context: ReaderContext): Promise<vo
 }
 
 /** Writes each value after its name, which may be the label that identifies a number. Files in base64 are decoded. */
-function createDataHandler(context: ReaderContext, files: Buffer[], isDrawing: boolean): XmlHandler {
+function createDataHandler(
+  context: ReaderContext,
+  onEmbedded: (file: Buffer) => void,
+  isDrawing: boolean,
+): XmlHandler {
   const names: string[] = [];
   let text = '';
   function writeValue(label: string, raw: string, isText = true): void {
     if (context.filesOnly) {
       for (const { type, bytes } of extractBase64(raw).files)
-        if (type !== 'text/plain' || bytes.length >= SCANNED_TEXT_BYTES_MIN) files.push(bytes);
+        if (type !== 'text/plain' || bytes.length >= SCANNED_TEXT_BYTES_MIN) onEmbedded(bytes);
       return;
     }
     const { texts, files: embedded } = decodeEmbeddedContent(raw);
     const content = texts[0]!.trim();
     if (content !== '' && isText) context.write(isDrawing ? `${content}\n` : `${label}: ${content}\n`);
     for (const decoded of texts.slice(1)) context.write(`${decoded}\n`);
-    for (const file of embedded) files.push(file);
+    for (const file of embedded) onEmbedded(file);
   }
   function endText(): void {
     writeValue(names.at(-1) ?? '', text);

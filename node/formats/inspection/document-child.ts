@@ -1,6 +1,6 @@
 /** Starts one confined process, and enforces its limits from outside. Nothing that it returns is trusted. */
 
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { z } from 'zod';
 import { COUNT_MAX } from '#domain/policy/content/content-query.ts';
@@ -38,17 +38,7 @@ const EXIT_REASON_BY_SIGNAL: Partial<Record<NodeJS.Signals, ExitReason>> = {
   SIGTERM: 'stopped',
 };
 
-export interface DocumentChild {
-  /** One request at a time. Never rejects. */
-  read(request: DocumentRequest): Promise<{ result: DocumentResult | ExitReason; cpuTimeMs: number }>;
-  /** False once it has ended, or if it has kept so much memory that the next document would have too little. */
-  isReusable(): boolean;
-  /** Resolves when it has exited. */
-  stop(): Promise<void>;
-}
-
-/** Rejects if the process does not become ready. */
-export async function startChild({ program, prefix, memoryMb }: ChildOptions): Promise<DocumentChild> {
+function spawnConfined({ program, prefix, memoryMb }: ChildOptions): ChildProcess {
   const [command = '', ...args] = [
     ...prefix,
     process.execPath,
@@ -60,88 +50,116 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     program,
   ];
   // Detached, so that Ctrl-C does not kill it while a message is still being processed.
-  const child = spawn(command, args, {
+  return spawn(command, args, {
     stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
     env: {},
     cwd: '/',
     detached: true,
   });
-  let exitReason: ExitReason | null = null;
-  let settle: (value: unknown) => void = () => {};
-  /** Kept only until the process is ready, because a reader may later print parts of a document. */
-  let startError: string | null = '';
-  const kill = (reason: ExitReason): void => {
-    exitReason ??= reason;
-    child.kill('SIGKILL');
-  };
-  const exited = new Promise<void>((resolve) => {
-    child.on('error', (error) => {
-      startError = error.message;
-      if (child.pid === undefined) resolve();
-    });
-    child.once('close', (_, signal) => {
-      exitReason ??= (signal && EXIT_REASON_BY_SIGNAL[signal]) ?? 'crash';
-      resolve();
-    });
-  });
-  void exited.then(() => settle(null));
-  child.stderr?.on('data', (chunk: Buffer) => {
-    if (startError !== null) startError += chunk.toString();
-  });
-  const socket = child.stdio?.[3] as Socket | undefined;
-  const onData = createFrameReader(
-    (message) => settle(message),
-    () => RESULT_BYTES_MAX,
-  );
-  for (const stream of [child.stdin, socket]) stream?.on('error', () => {}); // The exit follows.
-  socket?.on('data', (chunk: Buffer) => {
-    try {
-      onData(chunk);
-    } catch {
-      kill('crash');
-    }
-  });
+}
 
-  async function nextMessage(
-    timeoutMs: number,
-    waitMs: number,
-  ): Promise<{ message: unknown; cpuTimeMs: number }> {
-    const usedMs = startCpuClock(child.pid);
-    const timer = setTimeout(() => kill(usedMs() >= timeoutMs ? 'time' : 'starved'), timeoutMs + waitMs);
+export class DocumentChild {
+  readonly #child: ChildProcess;
+  readonly #memoryMb: number;
+  readonly #exited: Promise<void>;
+  #exitReason: ExitReason | null = null;
+  /** Ends the current wait for a message. */
+  #settle: (message: unknown) => void = () => {};
+  /** Kept only until the process is ready, because a reader may later print parts of a document. */
+  #startError: string | null = '';
+
+  /** Rejects if the process does not become ready. */
+  static async start(options: ChildOptions): Promise<DocumentChild> {
+    const child = new DocumentChild(spawnConfined(options), options.memoryMb);
+    await child.#waitUntilReady();
+    return child;
+  }
+
+  private constructor(child: ChildProcess, memoryMb: number) {
+    this.#child = child;
+    this.#memoryMb = memoryMb;
+    this.#exited = new Promise<void>((resolve) => {
+      child.on('error', (error) => {
+        this.#startError = error.message;
+        if (child.pid === undefined) resolve();
+      });
+      child.once('close', (_, signal) => {
+        this.#exitReason ??= (signal && EXIT_REASON_BY_SIGNAL[signal]) ?? 'crash';
+        resolve();
+      });
+    });
+    void this.#exited.then(() => this.#settle(null));
+    child.stderr?.on('data', (chunk: Buffer) => {
+      if (this.#startError !== null) this.#startError += chunk.toString();
+    });
+    const socket = child.stdio?.[3] as Socket | undefined;
+    const onData = createFrameReader(
+      (message) => this.#settle(message),
+      () => RESULT_BYTES_MAX,
+    );
+    for (const stream of [child.stdin, socket]) stream?.on('error', () => {}); // The exit follows.
+    socket?.on('data', (chunk: Buffer) => {
+      try {
+        onData(chunk);
+      } catch {
+        this.#kill('crash');
+      }
+    });
+  }
+
+  /** One request at a time. Never rejects. */
+  async read(request: DocumentRequest): Promise<{ result: DocumentResult | ExitReason; cpuTimeMs: number }> {
+    if (this.#exitReason) return { result: this.#exitReason, cpuTimeMs: 0 };
+    this.#child.stdin?.write(encodeFrame(request));
+    const { message, cpuTimeMs } = await this.#nextMessage(request.timeoutMs, request.waitMs);
+    const result = this.#exitReason ? null : validateResult(message, request);
+    if (!result) this.#kill('crash');
+    return { result: result ?? this.#exitReason ?? 'crash', cpuTimeMs };
+  }
+
+  /** False once it has ended, or if it has kept so much memory that the next document would have too little. */
+  isReusable(): boolean {
+    return this.#exitReason === null && readResidentMb(this.#child.pid) < this.#memoryMb / 2;
+  }
+
+  /** Resolves when it has exited. */
+  stop(): Promise<void> {
+    this.#kill('stopped');
+    return this.#exited;
+  }
+
+  async #waitUntilReady(): Promise<void> {
+    if ((await this.#nextMessage(STARTUP_TIMEOUT_MS, 0)).message !== 'ready') {
+      this.#kill('crash');
+      const lines = (this.#startError ?? '').split('\n').filter((line) => line !== '');
+      throw new Error(lines.find((line) => /^\w*Error\b/.test(line)) ?? lines[0] ?? 'it did not respond');
+    }
+    this.#startError = null;
+    preferForOomKill(this.#child.pid);
+  }
+
+  async #nextMessage(timeoutMs: number, waitMs: number): Promise<{ message: unknown; cpuTimeMs: number }> {
+    const usedMs = startCpuClock(this.#child.pid);
+    const timer = setTimeout(
+      () => this.#kill(usedMs() >= timeoutMs ? 'time' : 'starved'),
+      timeoutMs + waitMs,
+    );
     const poll = setInterval(() => {
-      if (usedMs() >= timeoutMs) kill('time');
-      if (readResidentMb(child.pid) > memoryMb) kill('memory');
+      if (usedMs() >= timeoutMs) this.#kill('time');
+      if (readResidentMb(this.#child.pid) > this.#memoryMb) this.#kill('memory');
     }, POLL_INTERVAL_MS);
     const message = await new Promise((resolve) => {
-      settle = resolve;
+      this.#settle = resolve;
     });
     clearTimeout(timer);
     clearInterval(poll);
     return { message, cpuTimeMs: usedMs() };
   }
 
-  if ((await nextMessage(STARTUP_TIMEOUT_MS, 0)).message !== 'ready') {
-    kill('crash');
-    const lines = (startError ?? '').split('\n').filter((line) => line !== '');
-    throw new Error(lines.find((line) => /^\w*Error\b/.test(line)) ?? lines[0] ?? 'it did not respond');
+  #kill(reason: ExitReason): void {
+    this.#exitReason ??= reason;
+    this.#child.kill('SIGKILL');
   }
-  startError = null;
-  preferForOomKill(child.pid);
-  return {
-    async read(request) {
-      if (exitReason) return { result: exitReason, cpuTimeMs: 0 };
-      child.stdin?.write(encodeFrame(request));
-      const { message, cpuTimeMs } = await nextMessage(request.timeoutMs, request.waitMs);
-      const result = exitReason ? null : validateResult(message, request);
-      if (!result) kill('crash');
-      return { result: result ?? exitReason ?? 'crash', cpuTimeMs };
-    },
-    isReusable: () => exitReason === null && readResidentMb(child.pid) < memoryMb / 2,
-    stop() {
-      kill('stopped');
-      return exited;
-    },
-  };
 }
 
 /** These limit the work that a sheet causes in this process. The side length is also Tesseract's maximum. */

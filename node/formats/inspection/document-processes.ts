@@ -6,7 +6,7 @@
 import { fileURLToPath } from 'node:url';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type ChildOptions, type DocumentChild, startChild } from './document-child.ts';
+import { type ChildOptions, DocumentChild } from './document-child.ts';
 import { PROCESS_MEMORY_MB } from './limits.ts';
 import type { OcrState } from './ocr-state.ts';
 import { withPictureReading } from './picture-readings.ts';
@@ -18,7 +18,7 @@ import {
   readerStarved,
   readerUnavailable,
 } from './port.ts';
-import { createTesseract } from './tesseract.ts';
+import { Tesseract } from './tesseract.ts';
 
 const PROGRAM = fileURLToPath(new URL('./document-worker.ts', import.meta.url));
 /** Two, so that one slow document does not hold up all others. */
@@ -40,72 +40,125 @@ interface Options extends Partial<Pick<ChildOptions, 'program' | 'memoryMb'>> {
 }
 
 export function createDocumentProcesses(options: Options = {}): DocumentProcesses {
-  const { program = PROGRAM, memoryMb = PROCESS_MEMORY_MB, idleMs = IDLE_TIMEOUT_MS, log } = options;
-  const running = new Set<DocumentChild>();
-  const idle = new Map<DocumentChild, NodeJS.Timeout>();
-  const waiting = new Set<() => void>();
-  let busyCount = 0;
-  let isStopped = false;
-  let prefix: readonly string[] | undefined;
+  const { memoryMb = PROCESS_MEMORY_MB, log } = options;
+  const pool = new ReaderPool({ ...options, memoryMb });
+  const tesseract = new Tesseract({ program: options.ocr ?? false, memoryMb, log });
+  return {
+    read: withPictureReading((request) => pool.read(request), tesseract),
+    getOcrState: () => tesseract.getState(),
+    async stop() {
+      await Promise.all([pool.stop(), tesseract.stop()]);
+    },
+  };
+}
 
-  async function start(): Promise<DocumentChild> {
-    if (!prefix) {
+/** Runs at most PROCESSES_MAX requests at a time, each in an idle process or a new one. */
+class ReaderPool {
+  readonly #program: string;
+  readonly #memoryMb: number;
+  readonly #idleMs: number;
+  readonly #log: Log | undefined;
+  readonly #running = new Set<DocumentChild>();
+  readonly #idle = new Map<DocumentChild, NodeJS.Timeout>();
+  readonly #waiting = new Set<() => void>();
+  #busyCount = 0;
+  #isStopped = false;
+  #prefix: readonly string[] | undefined;
+
+  constructor({
+    program = PROGRAM,
+    memoryMb,
+    idleMs = IDLE_TIMEOUT_MS,
+    log,
+  }: Options & { readonly memoryMb: number }) {
+    this.#program = program;
+    this.#memoryMb = memoryMb;
+    this.#idleMs = idleMs;
+    this.#log = log;
+  }
+
+  async read(request: DocumentRequest): Promise<DocumentResponse> {
+    if (request.isOptional && this.#busyCount > 0) throw readerUnavailable(BUSY_MESSAGE);
+    const deadlineMs = performance.now() + request.waitMs;
+    if (this.#busyCount < PROCESSES_MAX) this.#busyCount += 1;
+    else await this.#waitForSlot(request.waitMs);
+    try {
+      if (this.#isStopped) throw readerUnavailable('the document reader was stopped');
+      return await this.#readWith(this.#takeIdle(), request, deadlineMs);
+    } finally {
+      const [next] = this.#waiting;
+      if (next) next();
+      else this.#busyCount -= 1;
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all([...this.#running].map((child) => this.#retire(child)));
+  }
+
+  async #start(): Promise<DocumentChild> {
+    if (!this.#prefix) {
       const { network, user, ...confinement } = detectConfinement({
-        readableScript: program,
+        readableScript: this.#program,
         killWithParent: true,
       });
-      prefix = confinement.prefix;
-      log?.info(
+      this.#prefix = confinement.prefix;
+      this.#log?.info(
         { ownNetworkNamespace: network === 'none', otherUser: user !== null },
         'starting the document reader',
       );
     }
-    const child = await startChild({ program, prefix, memoryMb }).catch((error: Error) => {
-      prefix = undefined;
+    const child = await DocumentChild.start({
+      program: this.#program,
+      prefix: this.#prefix,
+      memoryMb: this.#memoryMb,
+    }).catch((error: Error) => {
+      this.#prefix = undefined;
       throw readerUnavailable(`${READER_NOT_STARTED}: ${error.message}`);
     });
-    running.add(child);
-    if (isStopped) await retire(child);
+    this.#running.add(child);
+    if (this.#isStopped) await this.#retire(child);
     return child;
   }
 
-  async function retire(child: DocumentChild): Promise<void> {
-    clearTimeout(idle.get(child));
-    idle.delete(child);
+  async #retire(child: DocumentChild): Promise<void> {
+    clearTimeout(this.#idle.get(child));
+    this.#idle.delete(child);
     await child.stop();
-    running.delete(child);
+    this.#running.delete(child);
   }
 
   /** The most recently used, so that a second process ends when one is enough. */
-  function takeIdle(): DocumentChild | undefined {
-    const child = [...idle.keys()].at(-1);
+  #takeIdle(): DocumentChild | undefined {
+    const child = [...this.#idle.keys()].at(-1);
     if (!child) return undefined;
-    clearTimeout(idle.get(child));
-    idle.delete(child);
+    clearTimeout(this.#idle.get(child));
+    this.#idle.delete(child);
     return child;
   }
 
-  async function readWith(
+  async #readWith(
     reused: DocumentChild | undefined,
     request: DocumentRequest,
     deadlineMs: number,
   ): Promise<DocumentResponse> {
-    const child = reused ?? (await start());
+    const child = reused ?? (await this.#start());
     const waitMs = Math.max(0, deadlineMs - performance.now());
     const { result, cpuTimeMs } = await child.read({ ...request, waitMs });
     if (child.isReusable())
-      idle.set(
+      this.#idle.set(
         child,
-        setTimeout(() => void retire(child), idleMs),
+        setTimeout(() => void this.#retire(child), this.#idleMs),
       );
-    else await retire(child);
+    else await this.#retire(child);
     if (typeof result !== 'string') return { ...result, cpuTimeMs };
     // An earlier document may have caused the failure, so retry in a new process.
-    if (reused && result !== 'time' && result !== 'starved' && !isStopped)
-      return readWith(undefined, request, deadlineMs);
+    if (reused && result !== 'time' && result !== 'starved' && !this.#isStopped)
+      return this.#readWith(undefined, request, deadlineMs);
     if (result === 'starved' || result === 'killed') throw readerStarved();
     if (result === 'stopped') throw readerUnavailable('the document reader was stopped');
-    log?.warn({ cause: result }, 'the document reader ended while it read a file');
+    this.#log?.warn({ cause: result }, 'the document reader ended while it read a file');
     return {
       unreadable: [result === 'crash' ? 'damaged' : 'too-large'],
       remainingLimits: request.limits,
@@ -113,43 +166,18 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
     };
   }
 
-  function waitForSlot(waitMs: number): Promise<void> {
+  #waitForSlot(waitMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        waiting.delete(acquire);
+        this.#waiting.delete(acquire);
         reject(readerUnavailable(BUSY_MESSAGE));
       }, waitMs);
-      function acquire(): void {
+      const acquire = (): void => {
         clearTimeout(timer);
-        waiting.delete(acquire);
+        this.#waiting.delete(acquire);
         resolve();
-      }
-      waiting.add(acquire);
+      };
+      this.#waiting.add(acquire);
     });
   }
-
-  async function readConfined(request: DocumentRequest): Promise<DocumentResponse> {
-    if (request.isOptional && busyCount > 0) throw readerUnavailable(BUSY_MESSAGE);
-    const deadlineMs = performance.now() + request.waitMs;
-    if (busyCount < PROCESSES_MAX) busyCount += 1;
-    else await waitForSlot(request.waitMs);
-    try {
-      if (isStopped) throw readerUnavailable('the document reader was stopped');
-      return await readWith(takeIdle(), request, deadlineMs);
-    } finally {
-      const [next] = waiting;
-      if (next) next();
-      else busyCount -= 1;
-    }
-  }
-
-  const tesseract = createTesseract({ program: options.ocr ?? false, memoryMb, log });
-  return {
-    read: withPictureReading(readConfined, tesseract),
-    getOcrState: tesseract.getState,
-    async stop() {
-      isStopped = true;
-      await Promise.all([...[...running].map(retire), tesseract.stop()]);
-    },
-  };
 }

@@ -21,7 +21,9 @@ import { checkFile } from './check-file.ts';
 import { type PartReader, readArchivedMessage, readFileParts } from './message-parts.ts';
 import { type PackedQuery, unpackQuery } from './packed-query.ts';
 import { createPictureCollector } from './picture-collector.ts';
-import type { DocumentRequest, DocumentResult } from './port.ts';
+import type { DocumentRequest, DocumentResult, DocumentTask } from './port.ts';
+
+type Task<Kind> = Extract<DocumentTask, { kind: Kind }>;
 
 interface TextSink {
   write(chunk: string): void;
@@ -50,24 +52,30 @@ async function respond(request: DocumentRequest): Promise<DocumentResult> {
     const examination = examinePicture(asBuffer(request.bytes), task.wantsSheet) ?? undefined;
     return { unreadable: [], remainingLimits: limits, examination };
   }
-  if (task.kind === 'text') {
-    let text = '';
-    const write = (chunk: string): void => {
-      text += chunk.slice(0, task.charactersMax + 1 - text.length);
-    };
-    let isAtLineStart = true;
-    const unreadable = await readInto(request, {
-      write(chunk) {
-        write(chunk);
-        if (chunk !== '') isAtLineStart = chunk.endsWith('\n');
-      },
-      end() {
-        if (!isAtLineStart && text.length < task.charactersMax) write('\n');
-        isAtLineStart = true;
-      },
-    });
-    return { unreadable, remainingLimits: limits, text };
-  }
+  if (task.kind === 'text') return extractText(request, task);
+  return countMatches(request, task);
+}
+
+async function extractText(request: DocumentRequest, task: Task<'text'>): Promise<DocumentResult> {
+  let text = '';
+  const write = (chunk: string): void => {
+    text += chunk.slice(0, task.charactersMax + 1 - text.length);
+  };
+  let isAtLineStart = true;
+  const unreadable = await readInto(request, {
+    write(chunk) {
+      write(chunk);
+      if (chunk !== '') isAtLineStart = chunk.endsWith('\n');
+    },
+    end() {
+      if (!isAtLineStart && text.length < task.charactersMax) write('\n');
+      isAtLineStart = true;
+    },
+  });
+  return { unreadable, remainingLimits: request.limits, text };
+}
+
+async function countMatches(request: DocumentRequest, task: Task<'count'>): Promise<DocumentResult> {
   const scans = await Promise.all(
     task.searches.map(async ({ query, found }) => (await getMatcher(query)).scan(found)),
   );
@@ -83,7 +91,7 @@ async function respond(request: DocumentRequest): Promise<DocumentResult> {
   });
   return {
     unreadable,
-    remainingLimits: limits,
+    remainingLimits: request.limits,
     matches: scans.map((scan) => ({ counts: scan.counts(), found: scan.found() })),
     pictures: pictures.list(),
   };

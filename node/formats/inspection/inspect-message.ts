@@ -61,16 +61,7 @@ export async function inspectMessage(
   queries: readonly ScopedQuery[],
   { documents, knownPictures, onPicture }: InspectionOptions,
 ): Promise<Inspection[]> {
-  const tallies: QueryTally[] = [];
-  const results = new Map<ScopedQuery, () => Inspection>();
-  // A value counts in the first place that has it, so only queries with the same places can share a search.
-  for (const group of Map.groupBy(queries, (scopedQuery) => scopedQuery.in.toSorted().join()).values()) {
-    const { query, splitCounts } = combineQueries(group.map((scopedQuery) => scopedQuery.query));
-    const tally = new QueryTally({ query, in: group[0]!.in }, await getMatcher(query));
-    tallies.push(tally);
-    for (const [i, scopedQuery] of group.entries())
-      results.set(scopedQuery, () => tally.result((counts) => splitCounts(i, counts)));
-  }
+  const { tallies, results } = await createTallies(queries);
   const limits = createMessageLimits();
   const read = createBudgetedReader(documents, limits);
   const judgePicture = createPictureJudge(documents, limits, knownPictures);
@@ -144,6 +135,23 @@ export async function inspectMessage(
     },
   });
   return queries.map((scopedQuery) => results.get(scopedQuery)!());
+}
+
+/** Creates one tally for each group of queries that share a search, and for each query a function that reads its result. */
+async function createTallies(
+  queries: readonly ScopedQuery[],
+): Promise<{ tallies: QueryTally[]; results: Map<ScopedQuery, () => Inspection> }> {
+  const tallies: QueryTally[] = [];
+  const results = new Map<ScopedQuery, () => Inspection>();
+  // A value counts in the first place that has it, so only queries with the same places can share a search.
+  for (const group of Map.groupBy(queries, (scopedQuery) => scopedQuery.in.toSorted().join()).values()) {
+    const { query, splitCounts } = combineQueries(group.map((scopedQuery) => scopedQuery.query));
+    const tally = new QueryTally({ query, in: group[0]!.in }, await getMatcher(query));
+    tallies.push(tally);
+    for (const [i, scopedQuery] of group.entries())
+      results.set(scopedQuery, () => tally.result((counts) => splitCounts(i, counts)));
+  }
+  return { tallies, results };
 }
 
 /** The result of one query so far. A value counts once, in the first place that has it. */

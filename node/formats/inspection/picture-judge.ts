@@ -74,7 +74,8 @@ export function createPictureJudge(
     const response = await read(key, bytes, placement);
     if (response === undefined || response.unreadable.length > 0) return { isReadable: false, text: '' };
     const reading = response.picture ?? null;
-    // The time for OCR has run out. A few rows of a table would pass as a logo, or as the labels of a chart.
+    // If the time for OCR ran out before this picture, it is unreadable.
+    // A few rows of a table would otherwise pass as a logo, or as the labels of a chart.
     const hasMissedOcr = hasUsedOcr && reading !== null && reading.letters > 0 && !reading.recognised;
     return {
       isReadable: !hasMissedOcr && isPictureReadable(placement, size, reading),

@@ -44,13 +44,6 @@ export type Recognise = (sheet: GreyPicture) => Promise<TesseractResult>;
 
 type SearchResult = Recognise | Exclude<OcrState, 'on'>;
 
-export interface Tesseract {
-  /** Null if OCR is off, or if the program is missing or does not work. */
-  find(): Promise<Recognise | null>;
-  getState(): Promise<OcrState>;
-  stop(): Promise<void>;
-}
-
 interface Options {
   /** A name to look up in PATH, or false for none. A path also allows it to run if it works in no sandbox. */
   readonly program: string | false;
@@ -58,15 +51,43 @@ interface Options {
   readonly log?: Log | undefined;
 }
 
-export function createTesseract({ program, memoryMb, log }: Options): Tesseract {
-  const running = new Map<ChildProcess, Promise<unknown>>();
-  const allowsNoSandbox = program !== false && program.includes('/');
-  let isStopped = false;
-  let search: Promise<SearchResult> | undefined;
-  let searchAgainAtMs = Number.POSITIVE_INFINITY;
+export class Tesseract {
+  readonly #options: Options;
+  readonly #allowsNoSandbox: boolean;
+  readonly #running = new Map<ChildProcess, Promise<unknown>>();
+  #isStopped = false;
+  /** The latest search for a working program. */
+  #search: Promise<SearchResult> | undefined;
+  #searchAgainAtMs = Number.POSITIVE_INFINITY;
 
-  async function run(command: readonly string[], input: readonly Uint8Array[]): Promise<TesseractResult> {
-    if (isStopped) throw readerUnavailable('the document reader was stopped');
+  constructor(options: Options) {
+    this.#options = options;
+    this.#allowsNoSandbox = options.program !== false && options.program.includes('/');
+  }
+
+  /** Null if OCR is off, or if the program is missing or does not work. */
+  async find(): Promise<Recognise | null> {
+    const found = await this.#searchIfDue();
+    return typeof found === 'string' ? null : found;
+  }
+
+  async getState(): Promise<OcrState> {
+    const { program } = this.#options;
+    // The program may have been installed or removed since the last search.
+    const wasMissing = (await this.#search?.catch(() => null)) === 'missing';
+    if (program !== false && (wasMissing || findProgram(program) === null)) this.#searchAgainAtMs = 0;
+    const found = await this.#searchIfDue();
+    return typeof found === 'string' ? found : 'on';
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    for (const child of this.#running.keys()) child.kill('SIGKILL');
+    await Promise.allSettled(this.#running.values());
+  }
+
+  async #run(command: readonly string[], input: readonly Uint8Array[]): Promise<TesseractResult> {
+    if (this.#isStopped) throw readerUnavailable('the document reader was stopped');
     // Detached, so that Ctrl-C does not kill it while a message is still being processed.
     const child = spawn(command[0]!, command.slice(1), {
       stdio: ['pipe', 'pipe', 'ignore'],
@@ -74,84 +95,70 @@ export function createTesseract({ program, memoryMb, log }: Options): Tesseract 
       cwd: '/',
       detached: true,
     });
-    const result = supervise(child, input, memoryMb);
-    running.set(child, result);
-    return result.finally(() => running.delete(child));
+    const result = supervise(child, input, this.#options.memoryMb);
+    this.#running.set(child, result);
+    return result.finally(() => this.#running.delete(child));
   }
 
-  async function listLanguages(command: readonly string[]): Promise<string> {
-    const installed = (await run([...command, '--list-langs'], [])).output?.split('\n') ?? [];
+  async #listLanguages(command: readonly string[]): Promise<string> {
+    const installed = (await this.#run([...command, '--list-langs'], [])).output?.split('\n') ?? [];
     return LANGUAGES.filter((language) => installed.includes(language)).join('+');
   }
 
-  async function probe(path: string): Promise<SearchResult> {
+  async #probe(path: string): Promise<SearchResult> {
     const { prefix, sandboxes, user } = detectConfinement({ killWithParent: true });
-    const attempts = [...sandboxes(path), ...(allowsNoSandbox ? [{ name: 'none', prefix }] : [])];
+    const attempts = [...sandboxes(path), ...(this.#allowsNoSandbox ? [{ name: 'none', prefix }] : [])];
     for (const sandbox of attempts) {
-      const languages = await listLanguages([...sandbox.prefix, path]);
+      const languages = await this.#listLanguages([...sandbox.prefix, path]);
       if (languages === '') continue;
       const details = { program: path, languages, sandbox: sandbox.name, otherUser: user !== null };
-      if (sandbox.name === 'none') log?.warn(details, UNCONFINED_MESSAGE);
-      else log?.info(details, 'starting OCR');
+      if (sandbox.name === 'none') this.#options.log?.warn(details, UNCONFINED_MESSAGE);
+      else this.#options.log?.info(details, 'starting OCR');
       const command = [...sandbox.prefix, path, 'stdin', 'stdout', '-l', languages, ...OPTIONS];
-      return (sheet) => recognise(command, sheet);
+      return (sheet) => this.#recognise(command, sheet);
     }
     // It gets no picture here, so it needs no sandbox.
-    const worksUnconfined = !allowsNoSandbox && (await listLanguages([...prefix, path])) !== '';
-    log?.warn({ program: path }, worksUnconfined ? NO_SANDBOX_MESSAGE : NOT_WORKING_MESSAGE);
+    const worksUnconfined = !this.#allowsNoSandbox && (await this.#listLanguages([...prefix, path])) !== '';
+    this.#options.log?.warn({ program: path }, worksUnconfined ? NO_SANDBOX_MESSAGE : NOT_WORKING_MESSAGE);
     return worksUnconfined ? 'noSandbox' : 'broken';
   }
 
-  async function recognise(
+  async #recognise(
     command: readonly string[],
     { width, height, pixels }: GreyPicture,
   ): Promise<TesseractResult> {
-    const result = await run(command, [Buffer.from(`P5\n${width} ${height}\n255\n`), pixels]);
+    const result = await this.#run(command, [Buffer.from(`P5\n${width} ${height}\n255\n`), pixels]);
     // Each page has a row of level 1, even if it has no words.
     if (/^1\t/m.test(result.output ?? '')) return result;
     const hasCrashed = result.hasCrashed || result.output !== null;
-    log?.warn({ cause: hasCrashed ? 'crash' : 'limit' }, 'Tesseract ended while it read a picture');
-    if (hasCrashed) searchAgainAtMs = 0;
+    this.#options.log?.warn(
+      { cause: hasCrashed ? 'crash' : 'limit' },
+      'Tesseract ended while it read a picture',
+    );
+    if (hasCrashed) this.#searchAgainAtMs = 0;
     return { output: null, cpuTimeMs: result.cpuTimeMs, hasCrashed };
   }
 
-  async function findAndProbe(): Promise<SearchResult> {
-    searchAgainAtMs = Number.POSITIVE_INFINITY;
+  async #findAndProbe(): Promise<SearchResult> {
+    this.#searchAgainAtMs = Number.POSITIVE_INFINITY;
+    const { program } = this.#options;
     if (program === false) return 'disabled';
     try {
       const path = findProgram(program);
-      const found = path === null ? 'missing' : await probe(path);
-      if (typeof found === 'string') searchAgainAtMs = performance.now() + SEARCH_INTERVAL_MS;
+      const found = path === null ? 'missing' : await this.#probe(path);
+      if (typeof found === 'string') this.#searchAgainAtMs = performance.now() + SEARCH_INTERVAL_MS;
       return found;
     } catch (error) {
-      searchAgainAtMs = 0;
+      this.#searchAgainAtMs = 0;
       throw error;
     }
   }
 
-  function searchIfDue(): Promise<SearchResult> {
-    if (search === undefined || performance.now() >= searchAgainAtMs) search = findAndProbe();
-    return search;
+  #searchIfDue(): Promise<SearchResult> {
+    if (this.#search === undefined || performance.now() >= this.#searchAgainAtMs)
+      this.#search = this.#findAndProbe();
+    return this.#search;
   }
-
-  return {
-    async find() {
-      const found = await searchIfDue();
-      return typeof found === 'string' ? null : found;
-    },
-    async getState() {
-      // The program may have been installed or removed since the last search.
-      const wasMissing = (await search?.catch(() => null)) === 'missing';
-      if (program !== false && (wasMissing || findProgram(program) === null)) searchAgainAtMs = 0;
-      const found = await searchIfDue();
-      return typeof found === 'string' ? found : 'on';
-    },
-    async stop() {
-      isStopped = true;
-      for (const child of running.keys()) child.kill('SIGKILL');
-      await Promise.allSettled(running.values());
-    },
-  };
 }
 
 async function supervise(

@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { createTesseract } from '#node/formats/inspection/tesseract.ts';
+import { Tesseract } from '#node/formats/inspection/tesseract.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
@@ -70,8 +70,8 @@ async function runStandIn(t: TestContext, { needsOwnFiles, isInPath }: StandInOp
   const record = (level: string) => (fields: { sandbox?: string }, message: string) =>
     logged.push(`${level} ${fields.sandbox ?? '-'} ${message}`);
   const log = { info: record('info'), warn: record('warn') } as unknown as Log;
-  const tesseract = createTesseract({ program: isInPath ? 'tesseract' : path, memoryMb: 100, log });
-  t.after(tesseract.stop);
+  const tesseract = new Tesseract({ program: isInPath ? 'tesseract' : path, memoryMb: 100, log });
+  t.after(() => tesseract.stop());
   const result = await (await tesseract.find())?.(SHEET);
   const reached = result && parseAttempts(result.output ?? assert.fail());
   return { reached, state: await tesseract.getState(), log: logged.join('\n') };
