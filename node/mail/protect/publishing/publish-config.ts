@@ -53,23 +53,12 @@ export function receiveConfigJob(
  * session, so that the gateway is not an open relay and sends no backscatter.
  */
 function buildRecipientPolicy(models: ReadModels): RecipientPolicyFile {
-  const { users, policy, organisations, delegations, directory } = models;
+  const { users, policy, organisations } = models;
   const domains = [...users.domains()].sort((a, b) => (a.domain < b.domain ? -1 : 1));
   const checkedDomains = new Set(
     domains.filter((entry) => entry.recipientCheck === 'people').map((entry) => entry.domain),
   );
-  const addresses = new Set<string>();
-  if (checkedDomains.size > 0) {
-    for (const { address } of users.listEnrolledUsers())
-      for (const knownAddress of [address, ...directory.listAddresses(address)])
-        addresses.add(knownAddress.toLowerCase());
-    // Mail still arrives for former names, and for former employees who have a successor.
-    for (const address of users.formerAddresses()) addresses.add(address.toLowerCase());
-    for (const { address } of delegations.all()) {
-      const { current, former } = directory.listAccountAddresses(address);
-      for (const knownAddress of [address, ...current, ...former]) addresses.add(knownAddress.toLowerCase());
-    }
-  }
+  const addresses = checkedDomains.size > 0 ? collectUserAddresses(models) : [];
   return {
     v: 1,
     domains: domains.map(({ domain }) => domain),
@@ -87,6 +76,21 @@ function buildRecipientPolicy(models: ReadModels): RecipientPolicyFile {
       return ownRuleSet ? [{ domains: hostedDomains, ruled: ruleOnlyRecipients(ownRuleSet.book) }] : [];
     }),
   };
+}
+
+/** In lower case. */
+function collectUserAddresses({ users, delegations, directory }: ReadModels): Set<string> {
+  const addresses = new Set<string>();
+  for (const { address } of users.listEnrolledUsers())
+    for (const knownAddress of [address, ...directory.listAddresses(address)])
+      addresses.add(knownAddress.toLowerCase());
+  // Mail still arrives for former names, and for former employees who have a successor.
+  for (const address of users.formerAddresses()) addresses.add(address.toLowerCase());
+  for (const { address } of delegations.all()) {
+    const { current, former } = directory.listAccountAddresses(address);
+    for (const knownAddress of [address, ...current, ...former]) addresses.add(knownAddress.toLowerCase());
+  }
+  return addresses;
 }
 
 const buildConnectionRules = ({ connectionPolicy: { rules, limits } }: ReadModels) => ({

@@ -39,6 +39,12 @@ export interface PreviewOptions {
   readonly secretCommands: ReadonlySet<string>;
 }
 
+interface PartContext extends PreviewOptions {
+  readonly octets: Octets;
+  /** No file is read after this time, as given by `performance.now()`. */
+  readonly deadlineMs: number;
+}
+
 const unreadablePart = (cause: PreviewPart['unreadable'][number]): PartText => ({
   text: '',
   isCut: false,
@@ -49,62 +55,14 @@ export async function previewContent(
   { octets, entity: root }: MailContent,
   { readFile, secretCommands }: PreviewOptions,
 ): Promise<Omit<MessagePreview, 'isDecrypted'>> {
-  const deadlineMs = performance.now() + FILES_MS_MAX;
+  const context = { octets, readFile, secretCommands, deadlineMs: performance.now() + FILES_MS_MAX };
   let charsLeft = TOTAL_CHARS_MAX;
-
-  function previewFields({ header }: MimeEntity): PreviewField[] {
-    // Padding the header must not push the sender or the subject out of the preview.
-    const mainFields = new Set(MAIN_FIELDS.map((name) => header.fields.find(({ key }) => key === name)));
-    return header.fields
-      .filter((field, index) => index < FIELDS_MAX || mainFields.has(field))
-      .map(({ name, value }) => ({
-        name: truncateLine(name, NAME_CHARS_MAX),
-        value: truncateLine(
-          removeCommands(sanitizeLine(decodeEncodedWords(value, decodeLeniently)), secretCommands),
-          VALUE_CHARS_MAX,
-        ),
-      }));
-  }
-
-  async function readPart(
-    entity: MimeEntity,
-    kind: PreviewPart['kind'],
-    charsMax: number,
-  ): Promise<PartText> {
-    if (charsMax === 0) return unreadablePart('skipped');
-    if (kind === 'message') {
-      const fields = previewFields(entity.children[0]!).filter(({ name }) =>
-        MAIN_FIELDS.includes(name.toLowerCase()),
-      );
-      return {
-        text: fields.map(({ name, value }) => `${name}: ${value}`).join('\n'),
-        isCut: false,
-        unreadable: [],
-      };
-    }
-    const isEncrypted = detectPartProtection({ octets, entity })?.kind === 'encrypted';
-    if (kind === 'text' || kind === 'html') {
-      const { text, isTruncated } = readPartText(octets, entity);
-      return {
-        text: kind === 'html' ? htmlToPreviewText(text) : text,
-        isCut: isTruncated,
-        unreadable: isEncrypted ? ['encrypted'] : [],
-      };
-    }
-    if (isEncrypted) return unreadablePart('encrypted');
-    if (entity.end - entity.bodyStart > ENCODED_BYTES_MAX) return unreadablePart('too-large');
-    if (performance.now() > deadlineMs) return unreadablePart('skipped');
-    return readFile(concatChunks(decodedBody(octets, entity)), charsMax).catch(() =>
-      unreadablePart('skipped'),
-    );
-  }
-
   const allParts = [...listParts(root, 0)];
   const parts: PreviewPart[] = [];
   for (const { entity, depth } of allParts.slice(0, PARTS_MAX)) {
     const kind = classifyPart(entity);
     const charsMax = Math.min(charsLeft, PART_CHARS_MAX);
-    const { text, isCut, unreadable } = await readPart(entity, kind, charsMax);
+    const { text, isCut, unreadable } = await readPart(context, entity, kind, charsMax);
     const sanitized = sanitizeText(text);
     const visibleText = sanitized.slice(0, charsMax).toWellFormed();
     charsLeft -= visibleText.length;
@@ -119,8 +77,54 @@ export async function previewContent(
       unreadable: [...new Set(unreadable)],
     });
   }
-  const fields = previewFields(root);
+  const fields = previewFields(root, secretCommands);
   return { fields, parts, isCut: allParts.length > PARTS_MAX || fields.length < root.header.fields.length };
+}
+
+function previewFields({ header }: MimeEntity, secretCommands: ReadonlySet<string>): PreviewField[] {
+  // Padding the header must not push the sender or the subject out of the preview.
+  const mainFields = new Set(MAIN_FIELDS.map((name) => header.fields.find(({ key }) => key === name)));
+  return header.fields
+    .filter((field, index) => index < FIELDS_MAX || mainFields.has(field))
+    .map(({ name, value }) => ({
+      name: truncateLine(name, NAME_CHARS_MAX),
+      value: truncateLine(
+        removeCommands(sanitizeLine(decodeEncodedWords(value, decodeLeniently)), secretCommands),
+        VALUE_CHARS_MAX,
+      ),
+    }));
+}
+
+async function readPart(
+  { octets, readFile, secretCommands, deadlineMs }: PartContext,
+  entity: MimeEntity,
+  kind: PreviewPart['kind'],
+  charsMax: number,
+): Promise<PartText> {
+  if (charsMax === 0) return unreadablePart('skipped');
+  if (kind === 'message') {
+    const fields = previewFields(entity.children[0]!, secretCommands).filter(({ name }) =>
+      MAIN_FIELDS.includes(name.toLowerCase()),
+    );
+    return {
+      text: fields.map(({ name, value }) => `${name}: ${value}`).join('\n'),
+      isCut: false,
+      unreadable: [],
+    };
+  }
+  const isEncrypted = detectPartProtection({ octets, entity })?.kind === 'encrypted';
+  if (kind === 'text' || kind === 'html') {
+    const { text, isTruncated } = readPartText(octets, entity);
+    return {
+      text: kind === 'html' ? htmlToPreviewText(text) : text,
+      isCut: isTruncated,
+      unreadable: isEncrypted ? ['encrypted'] : [],
+    };
+  }
+  if (isEncrypted) return unreadablePart('encrypted');
+  if (entity.end - entity.bodyStart > ENCODED_BYTES_MAX) return unreadablePart('too-large');
+  if (performance.now() > deadlineMs) return unreadablePart('skipped');
+  return readFile(concatChunks(decodedBody(octets, entity)), charsMax).catch(() => unreadablePart('skipped'));
 }
 
 /** For a message that cannot be parsed: the beginning of its source, without anything that may be a password command. */

@@ -2,8 +2,8 @@
  * Sends the delay notification of `send` for a message that has not reached the queue, because the pipeline waits for a
  * service or a majority. Only internal senders get one: an external sender may be forged, and has not been checked yet.
  *
- * A message gets one notification in all. A file lists the waiting messages that have had theirs, the gateway that takes a
- * message over finds it among the sent queue entries, and the pipeline tells `send` (`delayNotified`).
+ * A message gets at most one notification. This gateway lists the notified messages in a file, a gateway that takes a
+ * message over finds the notification among the sent queue entries, and the pipeline tells `send` (`delayNotified`).
  */
 
 import { existsSync, rmSync, statSync } from 'node:fs';
@@ -37,10 +37,12 @@ import type { MessageFinisher } from './finish-message.ts';
 import { withPendingRecipients } from './quarantine-message.ts';
 
 const POLL_MS = 5000;
+/** The waiting time of a message that gets no notification starts here, so that it is never due. */
+const NEVER_DUE = Number.POSITIVE_INFINITY;
 /** The subject may contain a password, or be hidden by a rule that has not been applied yet. */
 const QUOTED_FIELDS = ['date', 'message-id'];
 /** X.3.0, mail system status (RFC 3463 §3.4). */
-const RESULT = localResult('deferred', '4.3.0', UNPROCESSED_TEXTS.en);
+const DELAYED_RESULT = localResult('deferred', '4.3.0', UNPROCESSED_TEXTS.en);
 
 export interface DelayNoticePorts
   extends Pick<MailContext, 'layout' | 'hostname' | 'models' | 'nowMs' | 'clock'> {
@@ -74,7 +76,7 @@ export function createDelayNotices(ports: DelayNoticePorts): DelayNotices {
     waitingSinceMs.set(spoolId, sinceMs);
     if (!isDue(sinceMs)) return;
     if (await queueNotice(ports, parts)) notified.add(spoolId);
-    else waitingSinceMs.set(spoolId, Number.POSITIVE_INFINITY);
+    else waitingSinceMs.set(spoolId, NEVER_DUE);
   }
 
   /** Forgets the messages that have left, and stores the rest. */
@@ -187,7 +189,7 @@ async function queueNotice(ports: DelayNoticePorts, parts: readonly WaitingPart[
   const report = {
     kind: 'delayed',
     header: buildQueueHeader(message, spoolId, envelope, 'outside', 'mail'),
-    recipients: [...recipients.values()].map((recipient) => ({ recipient, result: RESULT })),
+    recipients: [...recipients.values()].map((recipient) => ({ recipient, result: DELAYED_RESULT })),
     nowMs: ports.nowMs(),
     retryUntilMs: null,
   } as const;

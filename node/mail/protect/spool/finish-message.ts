@@ -27,9 +27,9 @@ export interface MessageFinisher {
     report: Pick<MessageReport, 'recipients' | 'reports'>,
     markers?: readonly string[],
   ): Promise<void>;
-  /** For a report about a message that is still waiting. The message is not done before the report has left. */
+  /** Call when a report about a waiting message is queued. The message is not complete until the report is sent. */
   onReportQueued(spoolId: string, queueId: string): void;
-  /** For a request for proofs of delivery, which the message has waited for. */
+  /** Call when the requested proofs of delivery are issued. The message is not complete until then. */
   onProofsIssued(requestId: string): void;
   isReplicated(): boolean;
   close(): Promise<void>;
@@ -57,13 +57,7 @@ export function createMessageFinisher(layout: Layout, recycler: FileRecycler, lo
     onReportQueued: (spoolId, queueId) => progress.notify({ type: 'reported', spoolId, queueId }),
     onProofsIssued: (queueId) => progress.notify({ type: 'dequeued', spoolId: toSpoolId(queueId), queueId }),
     async finish(job, { recipients, reports }, markers) {
-      for (const reason of new Set(
-        recipients.map(({ why }) => why).filter((why) => parseQuarantineReason(why) === 'below-floor'),
-      ))
-        log.error(
-          { spoolId: job.spoolId, reason },
-          'quarantined a message with less protection than required',
-        );
+      logBelowFloor(log, job.spoolId, recipients);
       const keepsOriginal = isReplicated();
       await (keepsOriginal ? retainOriginal(job) : recycler.recycle(job.path));
       // An adopted message that is quarantined without a run continues from its outcomes when it is released.
@@ -89,4 +83,13 @@ export function createMessageFinisher(layout: Layout, recycler: FileRecycler, lo
     },
     close: () => progress.close(),
   };
+}
+
+/** Logs each distinct reason for which a recipient would have had less protection than required. */
+function logBelowFloor(log: Log, spoolId: string, recipients: MessageReport['recipients']): void {
+  const reasons = recipients
+    .map(({ why }) => why)
+    .filter((why) => parseQuarantineReason(why) === 'below-floor');
+  for (const reason of new Set(reasons))
+    log.error({ spoolId, reason }, 'quarantined a message with less protection than required');
 }

@@ -60,6 +60,7 @@ export interface Spool extends RunningProcess {
   readonly pool: ProtectPool;
   readonly calls: SpoolCalls & ArchiveClient;
   readonly onProofsIssued: (requestId: string) => void;
+  /** The number of processed messages that left recipients in the quarantine who may already be releasable. */
   getSplitCount(): bigint;
   /** No message is taken from the spool before this call, or after its result has been stopped. */
   startIntake(): RunningProcess;

@@ -64,15 +64,23 @@ export async function findStoppedEntries(
     ];
     const released = releases.findLast((release) => isSamePart(spoolId, release, entry));
     const resumed = domainActions.findLast(({ action }) => action === 'release');
-    const isStopped = candidates.some((event) => {
-      if (released && released.position > event.position) return false;
-      // Resuming a domain does not bring back what was removed.
-      const isResumed = resumed !== undefined && resumed.position > event.position;
-      if (event.type === 'DomainQueueActed')
-        return event.action === 'hold' ? !isResumed : isRemoval(event.action);
-      return event.type === 'QueuedMailStopped' ? !isResumed : REMOVAL_KINDS.includes(event.type);
-    });
-    if (isStopped) stoppedIds.push(queueId);
+    if (candidates.some((event) => isStillInEffect(event, released, resumed))) stoppedIds.push(queueId);
   }
   return stoppedIds;
+}
+
+type DomainAction = Awaited<ReturnType<typeof loadDomainActions>>[number];
+
+/** Whether the event stops an entry, given the entry's last release and the last time that its domain was resumed. */
+function isStillInEffect(
+  event: RecordedAction | DomainAction,
+  released: RecordedAction | undefined,
+  resumed: DomainAction | undefined,
+): boolean {
+  if (released && released.position > event.position) return false;
+  // Resuming a domain does not bring back what was removed.
+  const isResumed = resumed !== undefined && resumed.position > event.position;
+  if (event.type === 'DomainQueueActed')
+    return event.action === 'hold' ? !isResumed : isRemoval(event.action);
+  return event.type === 'QueuedMailStopped' ? !isResumed : REMOVAL_KINDS.includes(event.type);
 }

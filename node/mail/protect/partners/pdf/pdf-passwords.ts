@@ -82,37 +82,10 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
       const subjectPasswordProblem = await applyCommands(ports, pair, request);
       const lookup = await findPassword(ports, pair, request);
       if ('deferred' in lookup) return { ...languages, subjectPasswordProblem, ...lookup.deferred };
-      const { models, keys } = ports;
-      const template = getDomainTemplate(models, request.sender);
-      const portalUrl = getPortalUrl(models, request.sender);
-      const { version, origin, spoolId, since, handedOver } = lookup.password;
-      const link = buildLink(models, pair, version, request);
-      const reply = portalUrl === null ? null : await buildReplyLink(keys, portalUrl, link);
-      const stream = pdfPairStream(pair.sender, pair.recipient);
-      // The sender has not received a password whose first message is still deferred.
-      const isUndisclosed = origin === 'made' && ports.state?.reasons.has(spoolId) === true;
-      // A shared password is only for its first sender, and one that went by SMS or messenger is for none.
-      const isForSender = !isAnySender(pair.sender) && !handedOver;
-      const isNew = spoolId === request.spoolId || (isUndisclosed && isForSender);
-      const isInDoubt =
-        !isNew && (isUndisclosed || (await mayHaveNewerPassword(ports, pair, since, request)));
-      const delivery = await resolveDelivery(ports, pair, lookup.password, request);
-      return {
-        kind: 'ready',
+      return await buildReadyResponse(ports, pair, lookup.password, request, {
         ...languages,
         subjectPasswordProblem,
-        stream,
-        version,
-        origin,
-        isNew,
-        earlierNotices: !isNew && isSpoolId(spoolId) ? [{ purpose: 'password', message: spoolId }] : [],
-        isRenewed: isRenewal(models.pdf.getPair(pair.sender, pair.recipient), lookup.password),
-        issuedAtMs: isInDoubt ? since : undefined,
-        delivery,
-        template,
-        reply,
-        online: await planOnlineCopy(ports, request, link, version),
-      };
+      });
     } catch (error) {
       if (!isLogReadOnly(error)) throw error;
       return {
@@ -124,6 +97,44 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
         invitationLink: null,
       };
     }
+  };
+}
+
+async function buildReadyResponse(
+  ports: PdfPasswordPorts,
+  pair: PairId,
+  password: PdfPassword,
+  request: PdfPasswordRequest,
+  commonFields: Pick<PdfPasswordResponse, 'senderLanguage' | 'partnerLanguage' | 'subjectPasswordProblem'>,
+): Promise<PdfPasswordResponse> {
+  const { models, keys } = ports;
+  const template = getDomainTemplate(models, request.sender);
+  const portalUrl = getPortalUrl(models, request.sender);
+  const { version, origin, spoolId, since, handedOver } = password;
+  const link = buildLink(models, pair, version, request);
+  const reply = portalUrl === null ? null : await buildReplyLink(keys, portalUrl, link);
+  const stream = pdfPairStream(pair.sender, pair.recipient);
+  // The sender has not received a password whose first message is still deferred.
+  const isUndisclosed = origin === 'made' && ports.state?.reasons.has(spoolId) === true;
+  // Only its first sender is told a shared password, and no sender is told one that went by SMS or messenger.
+  const isForSender = !isAnySender(pair.sender) && !handedOver;
+  const isNew = spoolId === request.spoolId || (isUndisclosed && isForSender);
+  const isInDoubt = !isNew && (isUndisclosed || (await mayHaveNewerPassword(ports, pair, since, request)));
+  const delivery = await resolveDelivery(ports, pair, password, request);
+  return {
+    kind: 'ready',
+    ...commonFields,
+    stream,
+    version,
+    origin,
+    isNew,
+    earlierNotices: !isNew && isSpoolId(spoolId) ? [{ purpose: 'password', message: spoolId }] : [],
+    isRenewed: isRenewal(models.pdf.getPair(pair.sender, pair.recipient), password),
+    issuedAtMs: isInDoubt ? since : undefined,
+    delivery,
+    template,
+    reply,
+    online: await planOnlineCopy(ports, request, link, version),
   };
 }
 
@@ -314,8 +325,8 @@ export async function sendToMessenger(
   }
   const command = { type: 'RecordPdfHandOver', password: version, at: meta.atMs } as const;
   const addresses = { sender: pair.sender, recipient: pair.recipient };
-  const outcome = await ports.outbox.record({ of: 'pdf-pair', pair: addresses, command, meta });
-  if (outcome === 'recorded') await catchUp(ports);
+  const eventStatus = await ports.outbox.record({ of: 'pdf-pair', pair: addresses, command, meta });
+  if (eventStatus === 'recorded') await catchUp(ports);
   return true;
 }
 

@@ -166,7 +166,7 @@ function createBackoff(nowMs: () => number): (key: string) => boolean {
     const last = attempts.get(key);
     const now = nowMs();
     if (last && now < last.atMs) return false;
-    // A key that is still waiting is tried as soon as it is due, so these have been delivered.
+    // A key that is still waiting is tried as soon as it is due, so an entry this old is no longer needed.
     for (const [staleKey, { atMs }] of attempts)
       if (now > atMs + MESSENGER_BACKOFF_MAX_MS) attempts.delete(staleKey);
     const waitMs = last ? Math.min(last.waitMs * 2, MESSENGER_BACKOFF_MAX_MS) : MESSENGER_BACKOFF_MIN_MS;

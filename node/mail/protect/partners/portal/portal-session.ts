@@ -45,8 +45,8 @@ export async function loadValidSession(deps: SessionDeps, token: string): Promis
     readPair(deps.ledger, { sender: pairSender, recipient }),
     deps.ledger.readStream(pdfSessionStream(pairSender, recipient)),
   ]);
-  const name = getSessionId(session);
-  if (foldStream(pdfSessionsDecider, signOuts).some((signOut) => signOut.session === name)) return null;
+  const sessionId = getSessionId(session);
+  if (foldStream(pdfSessionsDecider, signOuts).some((signOut) => signOut.session === sessionId)) return null;
   if (session.method) return pair.passwords.length > 0 ? session : null; // An erased recipient has no passwords.
   const signIn = { password, sentAt: sentAtMs, openedAt: openedAtMs };
   return isSessionValid(pair, signIn, nowMs) ? session : null;
@@ -83,7 +83,7 @@ export const sessionSchema = z.strictObject({
   password: z.number().int(),
   /** The recipient signed in with a one-time code instead. */
   method: z.enum(['sms', 'email']).optional(),
-  /** The name of the session that this one continues for another message. They end together. */
+  /** The id of the session that this one continues for another message. They end together. */
   name: z.string().optional(),
   reply: linkDetailsSchema.pick({ name: true, to: true, cc: true, omitsSome: true }).optional(),
   /** Whether the latest reply used "reply all". */
@@ -107,7 +107,6 @@ export const getMessageKey = ({ formToken }: PortalSession): string =>
 export const getSessionId = ({ name, formToken, openedAtMs }: PortalSession): string =>
   name ?? sha256Base64Url(`session|${formToken}|${openedAtMs}`).slice(0, 22);
 
-/** The absolute expiry time. */
 const absoluteExpiryMs = ({ openedAtMs }: PortalSession): number => openedAtMs + SESSION_ABSOLUTE_MS;
 
 /** `token` is the link as it appears in the URL. All sessions for the same link share a form token. */

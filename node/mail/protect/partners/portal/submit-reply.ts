@@ -53,11 +53,11 @@ export type SubmitReply = (
 ) => Promise<{ readonly kind: 'sent' | 'ended' } | ({ readonly kind: 'limited' } & LimitReached)>;
 
 export function createReplySubmitter(deps: SubmitDeps): SubmitReply {
-  const admit = createMessageQuota();
-  const checkQuota = (sender: string, id: string, path: string): Promise<LimitReached | null> =>
+  const checkQuota = createMessageQuota();
+  const checkUploadQuota = (sender: string, id: string, path: string): Promise<LimitReached | null> =>
     withSealedFile(path, deps.keys, ({ header, octets: { sizeBytes } }: OpenedFile<SpoolHeader>) => {
       const message = { id, sender, peer: header.session.peerAddress, atMs: deps.nowMs(), sizeBytes };
-      return admit(deps.models.contact.settings, message);
+      return checkQuota(deps.models.contact.settings, message);
     });
   return async (session, form) => {
     const file = `${form.upload}${SPOOL_FILE_SUFFIX}`;
@@ -69,7 +69,7 @@ export function createReplySubmitter(deps: SubmitDeps): SubmitReply {
     const requestId = `portal|${submission}`;
     const isKnown = earlierReplies.some((reply) => reply.submission === submission);
     if (!isKnown && !deps.outbox.has(requestId)) {
-      const exceededLimit = await checkQuota(session.recipient, submission, path);
+      const exceededLimit = await checkUploadQuota(session.recipient, submission, path);
       if (exceededLimit) {
         rmSync(path, { force: true });
         return { kind: 'limited', ...exceededLimit };

@@ -59,8 +59,8 @@ export async function deliverMailboxPassword(
     return false;
   }
   const command = { type: 'RecordWebmailHandOver', password, at: meta.atMs } as const;
-  const outcome = await ports.outbox.record({ of: 'webmail-account', address, suffix, command, meta });
-  if (outcome === 'recorded') await catchUp(ports);
+  const eventStatus = await ports.outbox.record({ of: 'webmail-account', address, suffix, command, meta });
+  if (eventStatus === 'recorded') await catchUp(ports);
   return true;
 }
 

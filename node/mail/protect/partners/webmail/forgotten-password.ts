@@ -114,7 +114,7 @@ export function forgottenPasswordHandlers(ports: Ports): RequestHandler[] {
   ];
 }
 
-/** Takes the place of the id of the message that a password was generated for. */
+/** A password records the spool id of the message that it was generated for. A reset has no message, and uses this id. */
 const resetId = ({ password }: ResetToken): string => `webmail.0.reset-${password}`;
 
 async function sendResetRequest(

@@ -175,11 +175,9 @@ async function ensureAccount(
   ports: MailboxPorts,
   { spoolId, sender, recipient, reset, signIn = DEFAULT_SIGN_IN }: MailboxRequest,
 ): Promise<WebmailAccount> {
-  const { models, node, nowMs } = ports;
+  const { models } = ports;
   const { policy } = models.pdf;
   const existing = getCurrentAccountForSender(models, recipient, sender);
-  const createMeta = (reason: string) =>
-    nodeMeta(node, `webmail|${reason}|${spoolId}|${recipient}`, reason, nowMs());
   const openAccounts = listAccountsForSender(models, recipient, sender).filter(
     ({ status, isRecovered }) => status === 'open' && !isRecovered,
   );
@@ -187,33 +185,7 @@ async function ensureAccount(
   const needsPassword =
     reset || (signIn.includes('password') && !(policy.selfRegistration && allowsCode(signIn)));
   if (reset ? openAccounts.length === 0 : existing.status !== 'open') {
-    const days = policy.registration.expiresAfterDays;
-    const invitedUntil = policy.selfRegistration && needsPassword ? nowMs() + days * DAY_MS : null;
-    const firstMessage: FirstMessage = {
-      spoolId,
-      sender,
-      invitedUntil,
-      isCodeOnly: needsPassword ? undefined : true,
-    };
-    // An invitation's password is in a link. A password that is given to nobody must not lock the mailbox key.
-    const format = currentPasswordFormat(ports);
-    const passwordForm: PasswordFormat =
-      invitedUntil === null ? { ...format, isShort: !needsPassword || format.isShort } : policy;
-    const openWith = (suffix: string) =>
-      openAccount(
-        ports,
-        { address: recipient, suffix },
-        passwordForm,
-        firstMessage,
-        createMeta('first mail'),
-      );
-    const suffix = await chooseAccountSuffix(ports, recipient, sender);
-    const account = await openWith(suffix).catch(async (error: unknown) => {
-      const nextSuffix = await chooseAccountSuffix(ports, recipient, sender);
-      const wentOffline = isLogUnavailable(error) && !isOfflineSuffix(suffix) && isOfflineSuffix(nextSuffix);
-      if (!wentOffline) throw error;
-      return openWith(nextSuffix);
-    });
+    const account = await createAccount(ports, { spoolId, sender, recipient }, needsPassword);
     await catchUp(ports);
     // Another organisation's message may have opened this account first, on another gateway.
     return isAccountFor(models, account, sender)
@@ -222,7 +194,7 @@ async function ensureAccount(
   }
   // If self-registration has been turned off, an invited user gets a generated password instead.
   const isInvitationObsolete = existing.invitedUntil !== null && !policy.selfRegistration;
-  // Never by invitation: the account's key also opens the messages that need an SMS.
+  // An existing account never gets its first password by invitation: its key also opens the messages that need an SMS.
   const needsFirstPassword = needsPassword && !hasPassword(existing);
   const isAlreadyReset =
     existing.status === 'open' && openAccounts.every((account) => account.spoolId === spoolId);
@@ -237,7 +209,7 @@ async function ensureAccount(
     recipient,
     currentPasswordFormat(ports),
     request,
-    createMeta(reason),
+    createMeta(ports, { spoolId, recipient }, reason),
   );
   await catchUp(ports);
   // The account was just closed, so a retry creates a new one.
@@ -245,6 +217,48 @@ async function ensureAccount(
     ? result.account
     : ensureAccount(ports, { spoolId, sender, recipient, reset: false, signIn });
 }
+
+async function createAccount(
+  ports: MailboxPorts,
+  { spoolId, sender, recipient }: Pick<MailboxRequest, 'spoolId' | 'sender' | 'recipient'>,
+  needsPassword: boolean,
+): Promise<WebmailAccount> {
+  const { models, nowMs } = ports;
+  const { policy } = models.pdf;
+  const days = policy.registration.expiresAfterDays;
+  const invitedUntil = policy.selfRegistration && needsPassword ? nowMs() + days * DAY_MS : null;
+  const firstMessage: FirstMessage = {
+    spoolId,
+    sender,
+    invitedUntil,
+    isCodeOnly: needsPassword ? undefined : true,
+  };
+  // An invitation's password is in a link. A password that is given to nobody must not lock the mailbox key.
+  const format = currentPasswordFormat(ports);
+  const passwordFormat: PasswordFormat =
+    invitedUntil === null ? { ...format, isShort: !needsPassword || format.isShort } : policy;
+  const openWith = (suffix: string) =>
+    openAccount(
+      ports,
+      { address: recipient, suffix },
+      passwordFormat,
+      firstMessage,
+      createMeta(ports, { spoolId, recipient }, 'first mail'),
+    );
+  const suffix = await chooseAccountSuffix(ports, recipient, sender);
+  return openWith(suffix).catch(async (error: unknown) => {
+    const nextSuffix = await chooseAccountSuffix(ports, recipient, sender);
+    const wentOffline = isLogUnavailable(error) && !isOfflineSuffix(suffix) && isOfflineSuffix(nextSuffix);
+    if (!wentOffline) throw error;
+    return openWith(nextSuffix);
+  });
+}
+
+const createMeta = (
+  { node, nowMs }: MailboxPorts,
+  { spoolId, recipient }: Pick<MailboxRequest, 'spoolId' | 'recipient'>,
+  reason: string,
+) => nodeMeta(node, `webmail|${reason}|${spoolId}|${recipient}`, reason, nowMs());
 
 /** The suffix of a new account. Gateways that have a majority all choose the same one, and so open only one account. */
 async function chooseAccountSuffix(

@@ -123,12 +123,12 @@ export async function recordResult(
   if (isSuperseded || request.node !== node || request.found[server] === undefined) return null;
   const { recipient, sender, part, others = [], untilMs } = request;
   const statuses = await Promise.all(others.map((item) => loadMessageStatus(ports, item)));
-  const outcome = combinedResult([status, ...statuses], action);
-  if (outcome === null) return null;
+  const kind = combinedResult([status, ...statuses], action);
+  if (kind === null) return null;
   const result: RequestResult = {
-    kind: outcome,
+    kind,
     recipient,
-    untilMs: outcome === 'expiry-set' ? untilMs : undefined,
+    untilMs: kind === 'expiry-set' ? untilMs : undefined,
   };
   const [first] = [message.item, ...others].sort();
   await notifyAll(ports, message, [sender], `${first} ${action} ${request.at}`, {
@@ -218,7 +218,7 @@ export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt
     to,
     inReplyTo,
   });
-  // A reply then names the message. Part of the usual id keeps the notices about one message distinct.
+  // The Message-ID carries the reference, so that a reply identifies the message. Part of the usual id keeps it unique.
   const withReference = (messageId: string): string =>
     offer ? `<${offer.reference}.${messageId.slice(1, 9)}@${hostname}>` : messageId;
   await ports.write({ ...notice, buildChunks: (messageId) => notice.buildChunks(withReference(messageId)) });

@@ -52,8 +52,9 @@ export function webmailServersJob({
   keys,
   pdfKeys,
 }: Ports): Job {
+  /** The inputs that do not come from the event log, followed by the file that was last written. */
   let published: string | null = null;
-  let position = -1n;
+  let publishedPosition: bigint | null = null;
 
   async function run(): Promise<void> {
     const currentPosition = models.position;
@@ -69,7 +70,7 @@ export function webmailServersJob({
       () => true,
     );
     const inputsKey = `${Buffer.concat([spoolKey, queuePublicKey]).toString('base64')}${hosts}${isStandby}`;
-    if (position === models.position && published?.startsWith(inputsKey)) return;
+    if (publishedPosition === models.position && published?.startsWith(inputsKey)) return;
     const settings = {
       ...buildSharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey),
       timeZone: resolveTimeZone(localSettings),
@@ -91,7 +92,7 @@ export function webmailServersJob({
         FILE_MODE,
       );
     published = state;
-    position = currentPosition;
+    publishedPosition = currentPosition;
   }
 
   return { name: 'publish webmail servers', intervalMs: POLL_MS, run, runAtStart: true, detached: true };

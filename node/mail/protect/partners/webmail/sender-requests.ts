@@ -22,7 +22,7 @@ import {
   loadMessageStatus,
 } from '#node/partners/webmail-accounts/recall-message.ts';
 import type { RecallScope } from '#node/partners/webmail-accounts/recall-offer.ts';
-import { execute, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import type {
   OnlineCopy,
@@ -46,6 +46,23 @@ interface SenderRequest {
   readonly via: 'page' | 'email';
   /** Empty if it is not known. */
   readonly subject: string;
+}
+
+/** The fields that all receipts for a request have in common. */
+interface ReceiptFields {
+  readonly spoolId: string;
+  readonly to: string;
+  readonly subject: string;
+  readonly sentAtMs: number;
+  readonly atMs: number;
+}
+
+interface AppliedRequest {
+  readonly receipt: ReceiptFields;
+  /** The copies whose servers have yet to confirm the change, by recipient. */
+  readonly pendingCopies: ReadonlyMap<string, readonly OnlineCopy[]>;
+  /** The recipients for whom the message was still waiting. */
+  readonly stopped: readonly string[];
 }
 
 /** A placeholder id for a copy that has not been made yet, because the message waits in the quarantine. */
@@ -73,22 +90,7 @@ export async function applySenderRequest(
   let isFound = false;
   for (const { address, status, copies } of message.recipients) {
     if (status === 'waiting' && requested.action !== 'expire') {
-      const item = waitingItemId(spoolId, address);
-      const facts = { recipient: addressKey(address), sender, servers: [], by: 'sender' } as const;
-      const command = { type: 'RecallMessage', ...facts, at: atMs } as const;
-      await execute(
-        ports.ledger,
-        messageStatusDecider,
-        messageStatusStream(item),
-        command,
-        metaForStep(meta, item),
-      );
-      await sendReceipt(ports, {
-        ...receipt,
-        id: `${request.id} ${item}`,
-        kind: 'stopped',
-        recipient: address,
-      });
+      await stopWaitingCopy(ports, request, address, receipt, meta);
       stopped.push(address);
     }
     const [first] = copies;
@@ -106,37 +108,59 @@ export async function applySenderRequest(
       const { item, mailbox } = first;
       const { untilMs } = (await loadMessageStatus(ports, item)).expire ?? {};
       const earlierResult = { kind: result, recipient: address, part: dominantOnlinePart(copies), untilMs };
-      await sendReceipt(ports, {
-        ...receipt,
-        id: `${request.id} ${item}`,
-        ...earlierResult,
-        copy: mailbox ? { item, mailbox } : undefined,
-      });
+      const copy = mailbox ? { item, mailbox } : undefined;
+      await sendReceipt(ports, { ...receipt, id: `${request.id} ${item}`, ...earlierResult, copy });
     }
   }
-
-  async function followUp(): Promise<void> {
-    const unconfirmed = new Set<string>();
-    for (const [address, copies] of pendingCopies) {
-      const statuses = await Promise.all(copies.map(({ item }) => loadMessageStatus(ports, item)));
-      if (combinedResult(statuses, requested.action) === null) unconfirmed.add(address);
-    }
-    const recipient = [...unconfirmed].join(', ');
-    if (unconfirmed.size > 0)
-      await sendReceipt(ports, { ...receipt, id: request.id, kind: 'pending', recipient });
-    // A waiting message may have been released just before the request was recorded.
-    const current = stopped.length > 0 ? await ports.sentMessages.byId(spoolId) : null;
-    const recipients = current?.recipients ?? [];
-    const released = recipients.filter(
-      ({ address, status }) => status === 'sent' && stopped.includes(address),
-    );
-    if (released.length > 0) await applySenderRequest(ports, { ...message, recipients: released }, request);
-  }
+  const applied = { receipt, pendingCopies, stopped };
   const logFailure = (error: Error): void =>
     ports.log.warn({ spoolId, error: error.message }, 'cannot follow up a recall');
   if (pendingCopies.size + stopped.length > 0)
-    setTimeout(() => followUp().catch(logFailure), UNCONFIRMED_MS).unref();
+    setTimeout(() => followUp(ports, message, request, applied).catch(logFailure), UNCONFIRMED_MS).unref();
   return isFound || stopped.length > 0;
+}
+
+/** Recalls a copy that has not been made yet, and confirms that to the sender. */
+async function stopWaitingCopy(
+  ports: RequestPorts,
+  { id, sender }: SenderRequest,
+  address: string,
+  receipt: ReceiptFields,
+  meta: CommandMeta,
+): Promise<void> {
+  const item = waitingItemId(receipt.spoolId, address);
+  const facts = { recipient: addressKey(address), sender, servers: [], by: 'sender' } as const;
+  const command = { type: 'RecallMessage', ...facts, at: meta.atMs } as const;
+  await execute(
+    ports.ledger,
+    messageStatusDecider,
+    messageStatusStream(item),
+    command,
+    metaForStep(meta, item),
+  );
+  await sendReceipt(ports, { ...receipt, id: `${id} ${item}`, kind: 'stopped', recipient: address });
+}
+
+/** Tells the sender which requests are still unconfirmed, and repeats the request for messages that have been released. */
+async function followUp(
+  ports: RequestPorts,
+  message: SentMessage,
+  request: SenderRequest,
+  { receipt, pendingCopies, stopped }: AppliedRequest,
+): Promise<void> {
+  const unconfirmed = new Set<string>();
+  for (const [address, copies] of pendingCopies) {
+    const statuses = await Promise.all(copies.map(({ item }) => loadMessageStatus(ports, item)));
+    if (combinedResult(statuses, request.change.action) === null) unconfirmed.add(address);
+  }
+  const recipient = [...unconfirmed].join(', ');
+  if (unconfirmed.size > 0)
+    await sendReceipt(ports, { ...receipt, id: request.id, kind: 'pending', recipient });
+  // A waiting message may have been released just before the request was recorded.
+  const current = stopped.length > 0 ? await ports.sentMessages.byId(message.spoolId) : null;
+  const recipients = current?.recipients ?? [];
+  const released = recipients.filter(({ address, status }) => status === 'sent' && stopped.includes(address));
+  if (released.length > 0) await applySenderRequest(ports, { ...message, recipients: released }, request);
 }
 
 /** Handles a request by email. If it cannot be recorded, this rejects, which leaves the email in the spool. */

@@ -91,7 +91,7 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
   }),
 
   defineHandler(VERIFY_SHORT_PASSWORD, async ({ mailbox, password, stored }) => {
-    const isUnknown = isAccountUnknown(ports, mailbox); // Now, because the account may arrive during the pause.
+    const isUnknown = isAccountUnknown(ports, mailbox); // Checked first: the account may appear during the delay.
     const checking =
       mailbox === '' ? checkNewerPassword(ports, stored, password) : checkPassword(ports, mailbox, password);
     const [verdict] = await Promise.all([checking, sleep(MIN_RESPONSE_MS)]);

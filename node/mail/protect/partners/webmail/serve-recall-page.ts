@@ -68,16 +68,23 @@ async function respond(
       entries = await loadEntries(ports, message);
     }
   }
-  const count = (...states: RecallRow['state'][]): number =>
-    entries.filter(({ row }) => states.includes(row.state)).length;
-  const copies = entries.flatMap(({ row, recipient }) => (isOpen(row) ? recipient.copies : []));
-  const remainingMs = copies.length === 0 ? 0 : latestExpiry(ports, message.atMs, copies) - ports.nowMs();
   return {
     kind: 'message',
     domain: getDomain(sender),
     subject,
     sentAtMs: message.atMs,
     hasFailed,
+    ...summariseEntries(ports, message, entries, page),
+  };
+}
+
+/** One page of rows, and the totals for all recipients. */
+function summariseEntries(ports: Ports, message: SentMessage, entries: readonly Entry[], page: number) {
+  const count = (...states: RecallRow['state'][]): number =>
+    entries.filter(({ row }) => states.includes(row.state)).length;
+  const copies = entries.flatMap(({ row, recipient }) => (isOpen(row) ? recipient.copies : []));
+  const remainingMs = copies.length === 0 ? 0 : latestExpiry(ports, message.atMs, copies) - ports.nowMs();
+  return {
     rows: entries.slice(page * ROWS_PER_PAGE, (page + 1) * ROWS_PER_PAGE).map(({ row }) => row),
     pages: Math.ceil(entries.length / ROWS_PER_PAGE),
     unread: count('unread', 'waiting'),
@@ -115,7 +122,7 @@ const STATE_WITHOUT_COPY = { sent: 'emailed', waiting: 'waiting', 'not-sent': 'n
 
 type CopyState = Omit<RecallRow, 'id' | 'address'>;
 
-/** If there are several copies, a row shows the one that is most accessible to the recipient. */
+/** If there are several copies, a row shows the most accessible one, which has the lowest rank. A pending expiry breaks ties. */
 const accessRank = ({ state, pendingExpiryMs }: CopyState): number =>
   ['pending', 'read', 'unread', 'withdrawn', 'recalled', 'gone'].indexOf(state) - (pendingExpiryMs ? 0.5 : 0);
 
