@@ -15,6 +15,8 @@ import { parseMail } from './mail-command.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
 const VERB_CHARS = 4;
+/** Only a device that may send as anyone matches this address. */
+const ARBITRARY_ADDRESS = 'anybody@anywhere.invalid';
 
 export interface DeviceAuthentication {
   readonly device: RegisteredDevice;
@@ -119,7 +121,7 @@ export class DeviceSession {
       const isMissing = header !== null && !from.ok && from.reason === 'from-missing';
       const isAllowed = from.ok ? device.maySendAs(from.address.text) : isMissing;
       // A device that may send as anyone may also send a malformed From.
-      if (!isAllowed && !device.maySendAs('anybody@anywhere.invalid')) {
+      if (!isAllowed && !device.maySendAs(ARBITRARY_ADDRESS)) {
         this.recordRejection(device, 'sender', `From ${from.ok ? from.address.text : '?'}`);
         return REPLIES.senderNotAllowed;
       }

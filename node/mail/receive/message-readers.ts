@@ -64,21 +64,21 @@ function pushAll(
 ): Promise<void> | undefined {
   if (reader.hasBareLineEnd && repair === null) return sink.reject(REPLIES.bareLineEnds);
   let backpressure: Promise<void> | undefined;
-  for (const piece of chunks) {
-    backpressure = push(sink, repair ? repair.repair(piece, reader.hasBareLineEnd) : piece) ?? backpressure;
+  for (const chunk of chunks) {
+    backpressure = push(sink, repair ? repair.repair(chunk, reader.hasBareLineEnd) : chunk) ?? backpressure;
   }
   return backpressure;
 }
 
-function push(sink: MessageSink, piece: Uint8Array | null): Promise<void> | undefined {
-  if (piece === null) return sink.reject(REPLIES.bareLineEnds);
-  return piece.length === 0 ? undefined : sink.push(piece);
+function push(sink: MessageSink, chunk: Uint8Array | null): Promise<void> | undefined {
+  if (chunk === null) return sink.reject(REPLIES.bareLineEnds);
+  return chunk.length === 0 ? undefined : sink.push(chunk);
 }
 
 /** Receives the bytes of a message. */
 export interface MessageSink {
-  /** `piece` must not be modified afterwards. A returned promise signals backpressure; it never rejects. */
-  push(piece: Uint8Array): Promise<void> | undefined;
+  /** `chunk` must not be modified afterwards. A returned promise signals backpressure; it never rejects. */
+  push(chunk: Uint8Array): Promise<void> | undefined;
   /** Only the first rejection counts. It is reported at the end of the message. */
   reject(reply: Reply): undefined;
   /** Completes the message. Never rejects. */

@@ -41,8 +41,8 @@ class WholeLineSink implements MessageSink {
     return this.#endsAtLineBoundary;
   }
 
-  push(piece: Uint8Array): Promise<void> | undefined {
-    const octets = this.#rest.length > 0 ? Buffer.concat([this.#rest, piece]) : asBuffer(piece);
+  push(chunk: Uint8Array): Promise<void> | undefined {
+    const octets = this.#rest.length > 0 ? Buffer.concat([this.#rest, chunk]) : asBuffer(chunk);
     const end = octets.lastIndexOf(CRLF);
     if (end === -1 && octets.length <= LINE_BYTES_MAX) {
       this.#rest = octets;
@@ -80,8 +80,8 @@ class AlreadyAcceptedSink implements MessageSink {
     this.#reply = finalReply;
   }
 
-  push(piece: Uint8Array): undefined {
-    this.#hasExtraData ||= piece.length > 0;
+  push(chunk: Uint8Array): undefined {
+    this.#hasExtraData ||= chunk.length > 0;
   }
 
   reject(): undefined {

@@ -286,7 +286,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** Some commands must end a pipelined group (RFC 2920 §3.1). Anything after them was sent without waiting for our reply. */
-  #isPipelined(): boolean {
+  #rejectIfPipelined(): boolean {
     if (!(this._parser instanceof CommandStream) || !this._parser.hasMore) return false;
     this.#reply(REPLIES.pipelined);
     this.close();
@@ -310,7 +310,7 @@ export class ReceiveSession extends SMTPConnection {
       this.#reply(REPLIES.syntax);
       return false;
     }
-    if (this.#isPipelined()) return false;
+    if (this.#rejectIfPipelined()) return false;
     this.#helo = helo;
     this.hostNameAppearsAs = helo;
     this._resetSession(); // Acts like RSET (RFC 5321 §4.1.4).
@@ -366,7 +366,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   #mailFrom(command: Buffer): void {
-    const deviceAuth = this.#authenticatedDevice(this.#connectionFacts());
+    const deviceAuth = this.#identifyDevice(this.#connectionFacts());
     const rejection = this.#device.checkMail(command, deviceAuth?.device ?? null);
     if (rejection !== null) {
       traceRejection(this.#context, this.#sessionFacts(), rejection, command, null);
@@ -410,7 +410,7 @@ export class ReceiveSession extends SMTPConnection {
       (this.#transaction?.isBinary ? REPLIES.binaryRequiresBdat : null);
     if (rejection !== null) this.#reply(rejection);
     else if (this.#transfer.isChunked) this.#reply(REPLIES.transferInProgress);
-    else if (!this.#isPipelined()) {
+    else if (!this.#rejectIfPipelined()) {
       const lfEndsLines = this._parser instanceof CommandStream && this._parser.endedWithBareLf;
       this.#isLastTransaction = lfEndsLines;
       this.#transfer.receiveData(this.#transaction!, lfEndsLines);
@@ -459,7 +459,7 @@ export class ReceiveSession extends SMTPConnection {
   /** The session's attributes, including device authentication. A message gets a snapshot at its MAIL command. */
   #sessionFacts(): SessionFacts {
     const facts = this.#connectionFacts();
-    const deviceAuth = this.#authenticatedDevice(facts);
+    const deviceAuth = this.#identifyDevice(facts);
     return deviceAuth
       ? { ...facts, zone: 'inside', authenticatedAs: deviceAuth.device.name, provenBy: deviceAuth.method }
       : facts;
@@ -488,7 +488,7 @@ export class ReceiveSession extends SMTPConnection {
 
   // Device authentication
 
-  #authenticatedDevice(facts: SessionFacts): DeviceAuthentication | null {
+  #identifyDevice(facts: SessionFacts): DeviceAuthentication | null {
     return this.#isBalancer ? null : this.#device.identify(facts);
   }
 

@@ -37,7 +37,7 @@ import { startHealthServer } from './health-server.ts';
 import { notReadyReason } from './readiness.ts';
 import { openRecipientPolicy } from './recipient-policy.ts';
 import { createRecipientVerifier } from './recipient-verification.ts';
-import { PeerCounts, ReceiveServer } from './server.ts';
+import { type ListenerSettings, PeerCounts, ReceiveServer } from './server.ts';
 
 const REPLICA_WAIT_MS = 10_000; // After this, the listeners open anyway and greet with 421.
 const STOP_WAIT_MS = 10_000; // For messages in transfer; half of the supervisor's timeout.
@@ -103,14 +103,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   };
   const listeners = [...settings.receive.listeners, ...buildDeviceListeners(settings)];
   const certificate = await loadListenerCertificate({ settings, layout, log }, 'receive');
-  const peers = new PeerCounts();
-  const servers = listeners.map(
-    (listener) => new ReceiveServer(listener, certificate.initial, context, peers),
-  );
-  for (const server of servers) server.certificateForName = certificate.selectForName;
-  certificate.onChange((next) => {
-    for (const server of servers) server.useCertificate(next);
-  });
+  const servers = createServers(listeners, certificate, context);
   // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
   await waitUntil(REPLICA_WAIT_MS, () => replicator.isReady());
   const checkReplicaTargets = async (): Promise<void> => {
@@ -136,15 +129,37 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     stopping = true;
     certificate.stop();
     if (spool.getState(0) !== 'broken') writeState('stopped');
-    for (const server of servers) server.server.close();
-    const sessions = servers.flatMap((server) => [...server.sessions()]);
-    for (const session of sessions) if (!session.isReceivingMessage) session.closeForShutdown();
-    await waitUntil(STOP_WAIT_MS, () => !sessions.some((session) => session.isReceivingMessage));
-    await waitUntil(STOP_LINGER_MS, () => sessions.every((session) => session._socket.destroyed));
-    for (const session of sessions) session._socket.destroy();
+    await closeServers(servers);
   });
   return { stop: () => shutdown.stop(), reload: certificate.reload };
 };
+
+/** One server for each listener. They share the connection limits and follow changes of the certificate. */
+function createServers(
+  listeners: readonly ListenerSettings[],
+  certificate: Awaited<ReturnType<typeof loadListenerCertificate>>,
+  context: ReceiveContext,
+): ReceiveServer[] {
+  const peers = new PeerCounts();
+  const servers = listeners.map(
+    (listener) => new ReceiveServer(listener, certificate.initial, context, peers),
+  );
+  for (const server of servers) server.certificateForName = certificate.selectForName;
+  certificate.onChange((next) => {
+    for (const server of servers) server.useCertificate(next);
+  });
+  return servers;
+}
+
+/** Stops listening, gives the messages in transfer time to complete, and closes all sessions. */
+async function closeServers(servers: readonly ReceiveServer[]): Promise<void> {
+  for (const server of servers) server.server.close();
+  const sessions = servers.flatMap((server) => [...server.sessions()]);
+  for (const session of sessions) if (!session.isReceivingMessage) session.closeForShutdown();
+  await waitUntil(STOP_WAIT_MS, () => !sessions.some((session) => session.isReceivingMessage));
+  await waitUntil(STOP_LINGER_MS, () => sessions.every((session) => session._socket.destroyed));
+  for (const session of sessions) session._socket.destroy();
+}
 
 /** Writes `receive.state.json` in the trace folder, for the health page. Under the permission model, the folder already exists. */
 function createStateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'stopped') => void {

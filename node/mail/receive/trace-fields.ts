@@ -30,17 +30,17 @@ const CRLF = Buffer.from('\r\n');
 const EMPTY_BUFFER = Buffer.alloc(0);
 const FIELD = /^([!-9;-~]+)[ \t]*:/; // RFC 5322 §2.2, with white space before the colon (§4.5)
 
-/** Finds the empty line after the header incrementally, scanning each piece once. */
+/** Finds the empty line after the header incrementally, scanning each chunk once. */
 export class HeaderEndFinder {
   #bytesSeen = 0;
   #tail: Buffer = EMPTY_BUFFER;
 
   /** Returns the offset after the header's last line (before the empty line), or -1 if it has not arrived yet. */
-  find(piece: Uint8Array): number {
-    const window = this.#bytesSeen === 0 ? asBuffer(piece) : Buffer.concat([this.#tail, piece]);
+  find(chunk: Uint8Array): number {
+    const window = this.#bytesSeen === 0 ? asBuffer(chunk) : Buffer.concat([this.#tail, chunk]);
     const base = this.#bytesSeen - this.#tail.length;
     if (base === 0 && window.subarray(0, 2).equals(CRLF)) return 0;
-    this.#bytesSeen += piece.length;
+    this.#bytesSeen += chunk.length;
     this.#tail = window.subarray(Math.max(0, window.length - 3));
     const offset = window.indexOf('\r\n\r\n');
     return offset === -1 ? -1 : base + offset + 2;

@@ -138,16 +138,16 @@ export type CloudRecognition =
 export function recogniseCloud(peers: readonly CloudPeer[], session: Peer): CloudRecognition {
   if (peers.length === 0) return NONE;
   const family = isIPv6(session.peerAddress) ? 'ipv6' : 'ipv4';
-  const verifiedPeers = peers.filter(({ ranges }) => ranges.check(session.peerAddress, family));
+  const regularPeers = peers.filter(({ ranges }) => ranges.check(session.peerAddress, family));
   const candidates =
-    verifiedPeers.length > 0
-      ? verifiedPeers
+    regularPeers.length > 0
+      ? regularPeers
       : peers.filter(({ unverified }) => unverified.check(session.peerAddress, family));
   const [first] = candidates;
   if (!first) return NONE;
   const verified = candidates.filter(({ kind }) => connectionProblem(kind, session) === null);
   if (verified.length > 0)
-    return { kind: 'cloud', connection: { peers: verified, isUnverified: verifiedPeers.length === 0 } };
+    return { kind: 'cloud', connection: { peers: verified, isUnverified: regularPeers.length === 0 } };
   return { kind: 'unverified', server: first.name, problem: connectionProblem(first.kind, session) ?? '' };
 }
 

@@ -23,6 +23,8 @@ import { type DeviceRegistry, type RegisteredDevice, validVerifiers } from './de
 const RUNNING_MAX = 2; // Hashing shares the thread pool with syncing messages to disk.
 const WAITING_MAX = 100; // A few hundred milliseconds of work. A flood of guesses gets a temporary failure.
 const CACHE_ENTRIES_MAX = 5000;
+/** In the cache of successful sign-ins, stands for a success with any password or proof. */
+const ANY_PASSWORD = '';
 
 /** `throttled`: the password was not checked. */
 export type AuthOutcome = RegisteredDevice | 'wrong' | 'throttled';
@@ -47,12 +49,12 @@ export function createPasswordCheck(
 ): PasswordCheck {
   const lockout = createLockout();
   const secret = randomBytes(32);
-  /** Digests of successful sign-ins: device, network and password. An empty password stands for any success. */
+  /** Digests of successful sign-ins: device, network and password. */
   const successes = boundedCache<true>(CACHE_ENTRIES_MAX);
   const inFlight = new Map<string, Promise<AuthOutcome>>();
   const limit = concurrencyLimit(RUNNING_MAX);
   /** Hashes that are running or waiting. */
-  let pending = 0;
+  let pendingHashes = 0;
 
   const toDeviceKey = (name: string, peer: string): string => `${name.toLowerCase()} ${toNetworkKey(peer)}`;
   /**
@@ -72,7 +74,8 @@ export function createPasswordCheck(
 
   function recordSuccess(device: RegisteredDevice, peer: string, password: string): RegisteredDevice {
     lockout.recordSuccess(...lockoutKeys(device.name, peer));
-    for (const cachedPassword of [password, '']) successes.set(cacheKey(device, peer, cachedPassword), true);
+    for (const cachedPassword of [password, ANY_PASSWORD])
+      successes.set(cacheKey(device, peer, cachedPassword), true);
     return device;
   }
 
@@ -83,16 +86,16 @@ export function createPasswordCheck(
     peer: string,
   ): Promise<AuthOutcome> {
     for (const verifier of verifiers.length > 0 ? verifiers : [DUMMY_VERIFIER]) {
-      if ((await throttled(() => passwordMatches(password, verifier))) && device)
+      if ((await runHash(() => passwordMatches(password, verifier))) && device)
         return recordSuccess(device, peer, password);
     }
     return 'wrong';
   }
 
-  function throttled<T>(run: () => Promise<T>): Promise<T> {
-    pending += 1;
+  function runHash<T>(run: () => Promise<T>): Promise<T> {
+    pendingHashes += 1;
     return limit(run).finally(() => {
-      pending -= 1;
+      pendingHashes -= 1;
     });
   }
 
@@ -106,7 +109,10 @@ export function createPasswordCheck(
       // Concurrent attempts with the same password count once.
       const pendingCheck = digest && inFlight.get(digest);
       if (pendingCheck) return pendingCheck;
-      if (pending >= RUNNING_MAX + WAITING_MAX || lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0)
+      if (
+        pendingHashes >= RUNNING_MAX + WAITING_MAX ||
+        lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0
+      )
         return 'throttled';
       const checking = verify(device, verifiers, password, peer);
       if (digest) inFlight.set(digest, checking);
@@ -125,9 +131,9 @@ export function createPasswordCheck(
       if (!devices.isLoaded()) return 'throttled';
       const device = devices.findByName(name, peer);
       const isCorrect = device !== null && validVerifiers(device).some(matches);
-      if (isCorrect && successes.has(cacheKey(device, peer, ''))) return device;
+      if (isCorrect && successes.has(cacheKey(device, peer, ANY_PASSWORD))) return device;
       if (lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0) return 'throttled';
-      return isCorrect ? recordSuccess(device, peer, '') : 'wrong';
+      return isCorrect ? recordSuccess(device, peer, ANY_PASSWORD) : 'wrong';
     },
   };
 }
