@@ -64,7 +64,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   const read = createSealedFileReader<CloudFile>(path, openBox);
   const tlsOptionsCache = new Map<string, SmtpTlsOptions>();
 
-  async function run(): Promise<void> {
+  async function reload(): Promise<void> {
     const file = await read();
     if (file === 'unchanged') return;
     routes = file?.servers ?? [];
@@ -72,36 +72,8 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     for (const listener of listeners) listener();
   }
 
-  for (let tries = 1; ; tries += 1) {
-    try {
-      await run();
-      break;
-    } catch (error) {
-      if (tries === START_ATTEMPTS_MAX) throw error;
-      await sleep(POLL_MS);
-    }
-  }
-  const { stop } = startJobs(log, [{ name: 'reload cloud routes', intervalMs: POLL_MS, run }]);
-
-  function findRoute(
-    address: string,
-    { cloud }: QueueHeader,
-  ): { route: CloudRoute; direction: Direction } | null {
-    const domain = getDomain(address);
-    if (cloud?.test) {
-      const testRoute = routes.find(({ name }) => name === cloud.test?.server);
-      // `way` is the digest of the route that the test message was created for.
-      const isCurrent =
-        testRoute && routeDigest(testRoute, testRoute.identity?.certificate) === cloud.test.way;
-      const route = isCurrent ? testRoute : { ...UNKNOWN_ROUTE, name: cloud.test.server };
-      return { route, direction: route.domains.includes(domain) ? 'in' : 'out' };
-    }
-    // `returns`: the gateway delivers processed mail back through this cloud server.
-    const mailboxRoute = routes.find(({ returns, domains }) => returns && domains.includes(domain));
-    if (mailboxRoute) return { route: mailboxRoute, direction: 'in' };
-    const relay = routes.find(({ returns, name }) => returns && name === cloud?.out);
-    return relay ? { route: relay, direction: 'out' } : null;
-  }
+  await retryAtStart(reload);
+  const { stop } = startJobs(log, [{ name: 'reload cloud routes', intervalMs: POLL_MS, run: reload }]);
 
   function getTlsOptions(certificate: CloudRoute['identity'], key: string): SmtpTlsOptions {
     const cached = tlsOptionsCache.get(key);
@@ -138,7 +110,8 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   return {
     wrapRouter: (fallback) => (address, requireTls, reentersGateway, header) => {
       const hasExplicitRoute = reentersGateway || header?.route !== undefined;
-      const found = routes.length === 0 || hasExplicitRoute || !header ? null : findRoute(address, header);
+      const found =
+        routes.length === 0 || hasExplicitRoute || !header ? null : findRoute(routes, address, header);
       return found
         ? toDestinationSpec(found.route, found.direction)
         : fallback(address, requireTls, reentersGateway, header);
@@ -155,6 +128,37 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     subscribe: (listener) => void listeners.push(listener),
     stop,
   };
+}
+
+async function retryAtStart(load: () => Promise<void>): Promise<void> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await load();
+    } catch (error) {
+      if (tries === START_ATTEMPTS_MAX) throw error;
+      await sleep(POLL_MS);
+    }
+  }
+}
+
+function findRoute(
+  routes: readonly CloudRoute[],
+  address: string,
+  { cloud }: QueueHeader,
+): { route: CloudRoute; direction: Direction } | null {
+  const domain = getDomain(address);
+  if (cloud?.test) {
+    const testRoute = routes.find(({ name }) => name === cloud.test?.server);
+    // `way` is the digest of the route that the test message was created for.
+    const isCurrent = testRoute && routeDigest(testRoute, testRoute.identity?.certificate) === cloud.test.way;
+    const route = isCurrent ? testRoute : { ...UNKNOWN_ROUTE, name: cloud.test.server };
+    return { route, direction: route.domains.includes(domain) ? 'in' : 'out' };
+  }
+  // `returns`: the gateway delivers processed mail back through this cloud server.
+  const mailboxRoute = routes.find(({ returns, domains }) => returns && domains.includes(domain));
+  if (mailboxRoute) return { route: mailboxRoute, direction: 'in' };
+  const relay = routes.find(({ returns, name }) => returns && name === cloud?.out);
+  return relay ? { route: relay, direction: 'out' } : null;
 }
 
 /** Whether a cloud mail server has deferred the message because it does not recognise the gateway. */

@@ -33,32 +33,22 @@ export interface DeliveryJobPorts {
   readonly queueFilePath: (queueId: string) => string;
   readonly now: () => number;
   readonly log: Log;
-  /** Finishes one of the attempt's jobs once `settled` resolves. */
-  readonly finish: (attempt: Attempt, settled: Promise<void>) => void;
+  /** Ends one of the attempt's jobs once `journaled` resolves. */
+  readonly endJob: (attempt: Attempt, journaled: Promise<void>) => void;
   readonly onUnreachable: (key: string) => void;
   /** Adds jobs for these recipients to the attempt, by the current routes. */
   readonly reroute: (attempt: Attempt, indices: readonly number[], sizeBytes: number) => void;
 }
 
-export interface DeliveryJobs {
-  /** Whether content of this size may stay in memory while it waits. */
-  canCache(bytes: number): boolean;
-  /** `cachedMessage` is the content, which counts against the budget from now on; if null, it is read when the job runs. */
-  createJob(
-    attempt: Attempt,
-    indices: readonly number[],
-    sizeBytes: number,
-    cachedMessage: QueuedMessage | null,
-    spec: Pick<DestinationSpec, 'key' | 'tenant'>,
-  ): Job;
-}
-
-/** The recipients of one job, by their index in the envelope. */
-interface Progress {
-  /** Recipients that the current server has not replied for yet. */
-  readonly open: Set<number>;
-  /** Recipients that the current server has deferred. */
-  readonly deferred: Map<number, DeliveryResult>;
+/** The part of an attempt that goes to one destination. */
+interface Delivery {
+  readonly attempt: Attempt;
+  /** The recipients, by their index in the envelope. */
+  readonly indices: readonly number[];
+  readonly sizeBytes: number;
+  /** If null, the content is read when the job runs. */
+  readonly cachedMessage: QueuedMessage | null;
+  readonly spec: Pick<DestinationSpec, 'key' | 'tenant'>;
 }
 
 type JobResult = Awaited<ReturnType<Job['run']>>;
@@ -80,121 +70,177 @@ function deferIfUnattributed(tenant: DestinationSpec['tenant'], result: Delivery
   };
 }
 
-export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
-  const { settlement, fence, finish, log } = ports;
-  let cachedBytes = 0;
+/** Creates the jobs, and limits the content that they keep in memory. */
+export class DeliveryJobs {
+  readonly #ports: DeliveryJobPorts;
+  #cachedBytes = 0;
 
-  const createJob: DeliveryJobs['createJob'] = (
-    attempt,
-    indices,
-    sizeBytes,
-    cachedMessage,
-    { key, tenant },
-  ) => {
-    cachedBytes += cachedMessage?.memoryBytes ?? 0;
-    const release = (): void => {
-      cachedBytes -= cachedMessage?.memoryBytes ?? 0;
-    };
-    const spoolId = toSpoolId(attempt.queueId);
-    const progress: Progress = { open: new Set(indices), deferred: new Map() };
-    return {
-      sizeBytes,
-      mayRun: () => fence.verdict(spoolId) !== 'wait',
-      failedHandshake: indices.some((index) => isHandshakeFailure(attempt.recipients[index]?.answer ?? '')),
-      async run(slot) {
-        if (fence.verdict(spoolId) === 'drop') attempt.cancellations = [TAKEN_OVER];
-        if (isCancelledOrHeld(attempt)) finish(attempt, Promise.resolve());
-        else {
-          const result = await deliver(attempt, progress, cachedMessage, slot, tenant);
-          if (result !== 'done') return result;
-        }
-        release();
-        return 'done';
-      },
-      onWithdrawn() {
-        release();
-        finish(attempt, Promise.resolve());
-      },
-      onRerouted() {
-        release();
-        if (!isCancelledOrHeld(attempt)) ports.reroute(attempt, [...progress.open], sizeBytes);
-        finish(attempt, Promise.resolve());
-      },
-      onUnreachable(failure, untilMs) {
-        release();
-        const result = deferIfUnattributed(tenant, deferIfUnrouted(attempt, failure));
-        if (result.outcome === 'deferred') {
-          attempt.unreachable = { key, untilMs };
-          ports.onUnreachable(key);
-        }
-        finishWith(attempt, progress, result);
-      },
-    };
-  };
-
-  /** Ends the job without a connection, with one result for all its open recipients. */
-  function finishWith(attempt: Attempt, { open }: Progress, result: DeliveryResult): void {
-    const results = Array.from(open, () => result);
-    finish(attempt, settlement.applyResults(attempt, [...open], results, null));
+  constructor(ports: DeliveryJobPorts) {
+    this.#ports = ports;
   }
 
-  async function deliver(
-    attempt: Attempt,
-    progress: Progress,
-    cachedMessage: QueuedMessage | null,
-    slot: Slot,
-    tenant: DestinationSpec['tenant'],
-  ): Promise<JobResult> {
-    const message = cachedMessage ?? (await reopen(attempt));
+  /** Whether content of this size may stay in memory while it waits. */
+  canCache(bytes: number): boolean {
+    return this.#cachedBytes + bytes <= CACHED_BYTES_MAX;
+  }
+
+  /** The cached message counts against the budget until the job ends. */
+  createJob(delivery: Delivery): Job {
+    const memoryBytes = delivery.cachedMessage?.memoryBytes ?? 0;
+    this.#cachedBytes += memoryBytes;
+    return new DeliveryJob(this.#ports, delivery, () => {
+      this.#cachedBytes -= memoryBytes;
+    });
+  }
+}
+
+class DeliveryJob implements Job {
+  readonly sizeBytes: number;
+  readonly failedHandshake: boolean;
+  readonly #ports: DeliveryJobPorts;
+  readonly #attempt: Attempt;
+  readonly #spoolId: string;
+  readonly #spec: Delivery['spec'];
+  readonly #cachedMessage: QueuedMessage | null;
+  readonly #releaseCache: () => void;
+  /** The recipients that the current server has not replied for yet, by their index in the envelope. */
+  readonly #unanswered: Set<number>;
+  /** The recipients that the current server has deferred. */
+  readonly #deferred = new Map<number, DeliveryResult>();
+
+  constructor(
+    ports: DeliveryJobPorts,
+    { attempt, indices, sizeBytes, cachedMessage, spec }: Delivery,
+    releaseCache: () => void,
+  ) {
+    this.sizeBytes = sizeBytes;
+    this.failedHandshake = indices.some((index) =>
+      isHandshakeFailure(attempt.recipients[index]?.answer ?? ''),
+    );
+    this.#ports = ports;
+    this.#attempt = attempt;
+    this.#spoolId = toSpoolId(attempt.queueId);
+    this.#spec = spec;
+    this.#cachedMessage = cachedMessage;
+    this.#releaseCache = releaseCache;
+    this.#unanswered = new Set(indices);
+  }
+
+  mayRun(): boolean {
+    return this.#ports.fence.verdict(this.#spoolId) !== 'wait';
+  }
+
+  async run(slot: Slot): Promise<JobResult> {
+    if (this.#ports.fence.verdict(this.#spoolId) === 'drop') this.#attempt.cancellations = [TAKEN_OVER];
+    if (isCancelledOrHeld(this.#attempt)) this.#end();
+    else {
+      const status = await this.#deliver(slot);
+      if (status !== 'done') return status;
+    }
+    this.#releaseCache();
+    return 'done';
+  }
+
+  onWithdrawn(): void {
+    this.#releaseCache();
+    this.#end();
+  }
+
+  onRerouted(): void {
+    this.#releaseCache();
+    if (!isCancelledOrHeld(this.#attempt))
+      this.#ports.reroute(this.#attempt, [...this.#unanswered], this.sizeBytes);
+    this.#end();
+  }
+
+  onUnreachable(failure: DeliveryResult, untilMs: number): void {
+    this.#releaseCache();
+    const { key, tenant } = this.#spec;
+    const result = deferIfUnattributed(tenant, deferIfUnrouted(this.#attempt, failure));
+    if (result.outcome === 'deferred') {
+      this.#attempt.unreachable = { key, untilMs };
+      this.#ports.onUnreachable(key);
+    }
+    this.#end(this.#recordForUnanswered(result));
+  }
+
+  #end(journaled: Promise<void> = Promise.resolve()): void {
+    this.#ports.endJob(this.#attempt, journaled);
+  }
+
+  /** Records a result that no connection has produced. */
+  #recordForUnanswered(result: DeliveryResult): Promise<void> {
+    const indices = [...this.#unanswered];
+    return this.#ports.settlement.applyResults(
+      this.#attempt,
+      indices,
+      indices.map(() => result),
+      null,
+    );
+  }
+
+  async #deliver(slot: Slot): Promise<JobResult> {
+    const attempt = this.#attempt;
+    const message = this.#cachedMessage ?? (await this.#reopen());
     if (message === 'deferred') {
       const result = localResult('deferred', '4.3.0', 'queued message cannot be read at the moment');
-      finishWith(attempt, progress, result);
+      this.#end(this.#recordForUnanswered(result));
       return 'done';
     }
-    const { webmail } = attempt.header;
-    const withTenantHeader =
-      message && tenant ? withPrefix(message, tenant.prefixHeader(attempt.header)) : message;
-    const payload =
-      withTenantHeader && webmail ? toWebmailPayload(withTenantHeader, webmail) : withTenantHeader;
-    const outcome =
-      payload === null ? 'unreadable' : await transmit(attempt, progress, slot, payload, tenant);
-    if (outcome === 'unreadable') {
-      attempt.unreadable = true;
-      attempt.lastReply = DAMAGED;
-      log.error({ queueId: attempt.queueId }, 'queued message is damaged; put on hold');
-      finish(attempt, Promise.resolve());
-      return 'done';
-    }
-    return outcome;
+    const status = message === null ? 'unreadable' : await this.#transmit(slot, this.#toPayload(message));
+    if (status !== 'unreadable') return status;
+    attempt.unreadable = true;
+    attempt.lastReply = DAMAGED;
+    this.#ports.log.error({ queueId: attempt.queueId }, 'queued message is damaged; put on hold');
+    this.#end();
+    return 'done';
   }
 
-  async function transmit(
-    attempt: Attempt,
-    { open, deferred }: Progress,
+  /** Returns null if the file is damaged, and `deferred` on a system error such as running out of descriptors. */
+  async #reopen(): Promise<QueuedMessage | 'deferred' | null> {
+    const { queueId } = this.#attempt;
+    try {
+      return await openQueuedMessage(this.#ports.queueFilePath(queueId), this.#ports.openBox);
+    } catch (error) {
+      if (error instanceof SealedFileError) return null;
+      this.#ports.log.error({ queueId, error: (error as Error).message }, 'cannot open queued message');
+      return 'deferred';
+    }
+  }
+
+  /** Adds what a cloud mail server or a webmail server expects before the message. */
+  #toPayload(message: QueuedMessage): QueuedMessage {
+    const { header } = this.#attempt;
+    const { tenant } = this.#spec;
+    const withTenantHeader = tenant ? withPrefix(message, tenant.prefixHeader(header)) : message;
+    return header.webmail ? toWebmailPayload(withTenantHeader, header.webmail) : withTenantHeader;
+  }
+
+  async #transmit(
     { connection, isFresh, onResults, shouldTryNextServer }: Slot,
     message: QueuedMessage,
-    tenant: DestinationSpec['tenant'],
   ): Promise<JobResult | 'unreadable'> {
-    const indices = [...open];
+    const attempt = this.#attempt;
+    const indices = [...this.#unanswered];
     const recipients = indices.map((index) => recipientAt(attempt, index));
     let lastWrite = Promise.resolve(); // The connection moves on to the next message while this result is journaled.
     let triesNextServer = false;
-    const settle: Settle = async (positions, replies, hasMore) => {
-      const results = replies.map((reply) => deferIfUnattributed(tenant, reply));
-      const settled = positions.map((position) => indices[position] as number);
+    const recordReplies: Settle = async (positions, replies, hasMore) => {
+      const results = replies.map((reply) => deferIfUnattributed(this.#spec.tenant, reply));
+      const answered = positions.map((position) => indices[position] as number);
       onResults(results);
-      for (const [position, index] of settled.entries()) {
-        open.delete(index);
-        if (results[position]?.outcome === 'deferred') deferred.set(index, results[position]);
+      for (const [position, index] of answered.entries()) {
+        this.#unanswered.delete(index);
+        if (results[position]?.outcome === 'deferred') this.#deferred.set(index, results[position]);
       }
       triesNextServer =
         !hasMore &&
-        deferred.size > 0 &&
+        this.#deferred.size > 0 &&
         !isCancelledOrHeld(attempt) &&
-        shouldTryNextServer([...deferred.values()]);
-      const journaled = settlement.applyResults(
+        shouldTryNextServer([...this.#deferred.values()]);
+      const journaled = this.#ports.settlement.applyResults(
         attempt,
-        settled,
+        answered,
         results,
         connection,
         hasMore || triesNextServer,
@@ -202,30 +248,17 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
       if (hasMore || triesNextServer) await journaled;
       else lastWrite = journaled;
     };
-    const result = await transmitMessage(connection, isFresh, message, recipients, settle);
+    const status = await transmitMessage(connection, isFresh, message, recipients, recordReplies);
     // An SMTP transaction ends with everything written or its socket destroyed. An HTTP request can outlive its response.
     message.close({ freeChunks: !attempt.header.webmail });
     if (triesNextServer) {
-      for (const index of deferred.keys()) open.add(index);
-      deferred.clear();
+      for (const index of this.#deferred.keys()) this.#unanswered.add(index);
+      this.#deferred.clear();
       return 'next-server';
     }
-    if (result === 'done') finish(attempt, lastWrite);
-    return result;
+    if (status === 'done') this.#end(lastWrite);
+    return status;
   }
-
-  /** Returns null if the file is damaged, and `deferred` on a system error such as running out of descriptors. */
-  async function reopen({ queueId }: Attempt): Promise<QueuedMessage | 'deferred' | null> {
-    try {
-      return await openQueuedMessage(ports.queueFilePath(queueId), ports.openBox);
-    } catch (error) {
-      if (error instanceof SealedFileError) return null;
-      log.error({ queueId, error: (error as Error).message }, 'cannot open queued message');
-      return 'deferred';
-    }
-  }
-
-  return { canCache: (bytes) => cachedBytes + bytes <= CACHED_BYTES_MAX, createJob };
 }
 
 /** The form that a webmail server takes: length and JSON of the delivery, then the sealed message. The queued header fields stay here. */

@@ -35,103 +35,114 @@ interface Parked {
 
 const bucketIndex = (atMs: number): number => Math.floor(atMs / BUCKET_MS);
 
-export function createDueIndex({ journal, destinations, longestWaitMs }: DuePorts): DueMessages {
-  const buckets = new Map<number, string[]>();
+export const createDueIndex = (ports: DuePorts): DueMessages => new DueIndex(ports);
+
+class DueIndex implements DueMessages {
+  readonly #ports: DuePorts;
+  readonly #buckets = new Map<number, string[]>();
   /** Messages from the current and earlier buckets. */
-  const ready = new Set<string>();
-  const readyHeld = new Set<string>();
-  const parked = new Map<string, Parked>();
+  readonly #ready = new Set<string>();
+  readonly #readyHeld = new Set<string>();
+  readonly #parked = new Map<string, Parked>();
   /** Null before the first poll. */
-  let checkedMs: number | null = null;
+  #checkedMs: number | null = null;
+
+  constructor(ports: DuePorts) {
+    this.#ports = ports;
+  }
 
   /** A clock that was set back must not delay messages for years. */
-  function dueTimeMs({ held, heldUntilMs, nextAtMs }: DeferredMessage, nowMs: number): number {
+  #dueTimeMs({ held, heldUntilMs, nextAtMs }: DeferredMessage, nowMs: number): number {
     if (held) return heldUntilMs;
-    return nextAtMs - nowMs > 2 * longestWaitMs() ? nowMs : nextAtMs;
+    return nextAtMs - nowMs > 2 * this.#ports.longestWaitMs() ? nowMs : nextAtMs;
   }
 
-  function reschedule(queueId: string): void {
-    const message = journal.waiting.get(queueId);
-    if (!message || checkedMs === null) return;
-    const bucket = bucketIndex(dueTimeMs(message, checkedMs));
-    if (bucket <= bucketIndex(checkedMs)) (message.held ? readyHeld : ready).add(queueId);
-    else if (buckets.has(bucket)) buckets.get(bucket)?.push(queueId);
-    else if (Number.isFinite(bucket)) buckets.set(bucket, [queueId]);
+  reschedule(queueId: string): void {
+    const message = this.#ports.journal.waiting.get(queueId);
+    if (!message || this.#checkedMs === null) return;
+    const bucket = bucketIndex(this.#dueTimeMs(message, this.#checkedMs));
+    if (bucket <= bucketIndex(this.#checkedMs)) (message.held ? this.#readyHeld : this.#ready).add(queueId);
+    else if (this.#buckets.has(bucket)) this.#buckets.get(bucket)?.push(queueId);
+    else if (Number.isFinite(bucket)) this.#buckets.set(bucket, [queueId]);
   }
 
-  function advanceTo(nowMs: number): void {
-    const from = checkedMs === null ? Number.POSITIVE_INFINITY : bucketIndex(checkedMs);
+  #advanceTo(nowMs: number): void {
+    const from = this.#checkedMs === null ? Number.POSITIVE_INFINITY : bucketIndex(this.#checkedMs);
     const to = bucketIndex(nowMs);
-    checkedMs = nowMs;
+    this.#checkedMs = nowMs;
     if (to < from || to - from > BUCKETS_SKIPPED_MAX) {
-      for (const collection of [buckets, ready, readyHeld, parked]) collection.clear();
-      for (const queueId of journal.waiting.keys()) reschedule(queueId);
+      for (const collection of [this.#buckets, this.#ready, this.#readyHeld, this.#parked])
+        collection.clear();
+      for (const queueId of this.#ports.journal.waiting.keys()) this.reschedule(queueId);
       return;
     }
     for (let bucket = from + 1; bucket <= to; bucket++) {
-      for (const queueId of buckets.get(bucket) ?? []) reschedule(queueId);
-      buckets.delete(bucket);
+      for (const queueId of this.#buckets.get(bucket) ?? []) this.reschedule(queueId);
+      this.#buckets.delete(bucket);
     }
   }
 
   /** Returns the message if it is due. One that belongs to a later bucket is moved there. */
-  function getIfDue(queueId: string, from: Set<string>, nowMs: number): DeferredMessage | null {
-    const message = journal.waiting.get(queueId);
-    const expectsHeld = from === readyHeld;
+  #getIfDue(queueId: string, from: Set<string>, nowMs: number): DeferredMessage | null {
+    const message = this.#ports.journal.waiting.get(queueId);
+    const expectsHeld = from === this.#readyHeld;
     if (message?.held === expectsHeld) {
-      const atMs = dueTimeMs(message, nowMs);
+      const atMs = this.#dueTimeMs(message, nowMs);
       if (bucketIndex(atMs) <= bucketIndex(nowMs)) return atMs <= nowMs ? message : null;
     }
     from.delete(queueId);
-    reschedule(queueId);
+    this.reschedule(queueId);
     return null;
   }
 
-  /** Whether the destination is suspended or at capacity, in which case the message need not be opened. */
-  function isPostponed(queueId: string, message: DeferredMessage, from: Set<string>, nowMs: number): boolean {
-    const destination = message.unreachable === null ? null : destinations.find(message.unreachable);
+  /** Postpones the message if its destination is suspended or at capacity, and returns whether it did. */
+  #tryPostpone(queueId: string, message: DeferredMessage, from: Set<string>, nowMs: number): boolean {
+    const destination =
+      message.unreachable === null ? null : this.#ports.destinations.find(message.unreachable);
     if (destination === null || nowMs >= message.deadlineMs) return false;
     if (destination.suspendedUntilMs > 0) {
       message.nextAtMs = Math.min(destination.suspendedUntilMs, message.deadlineMs);
-      getIfDue(queueId, from, nowMs);
+      this.#getIfDue(queueId, from, nowMs);
       return true;
     }
     if (!destination.isFull) return false;
-    const group = parked.get(destination.spec.key) ?? { ids: new Set(), deadlineMs: message.deadlineMs };
-    parked.set(destination.spec.key, group);
+    const group = this.#parked.get(destination.spec.key) ?? {
+      ids: new Set(),
+      deadlineMs: message.deadlineMs,
+    };
+    this.#parked.set(destination.spec.key, group);
     group.deadlineMs = Math.min(group.deadlineMs, message.deadlineMs);
     if (from !== group.ids) from.delete(queueId);
     group.ids.add(queueId);
     return true;
   }
 
-  function* iterateDue(ids: Set<string>, nowMs: number): Generator<string> {
+  *#iterateDue(ids: Set<string>, nowMs: number): Generator<string> {
     for (const queueId of ids) {
-      const message = getIfDue(queueId, ids, nowMs);
-      if (message === null || isPostponed(queueId, message, ids, nowMs)) continue;
+      const message = this.#getIfDue(queueId, ids, nowMs);
+      if (message === null || this.#tryPostpone(queueId, message, ids, nowMs)) continue;
       message.nextAtMs = Math.min(message.nextAtMs, nowMs);
       yield queueId;
     }
   }
 
-  return {
-    reschedule,
-    *expired(nowMs) {
-      advanceTo(nowMs);
-      for (const queueId of readyHeld) {
-        const message = getIfDue(queueId, readyHeld, nowMs);
-        if (message !== null) yield [queueId, message];
-      }
-    },
-    *due(nowMs) {
-      advanceTo(nowMs);
-      for (const [key, { ids, deadlineMs }] of parked) {
-        if (ids.size > 0 && nowMs < deadlineMs) continue;
-        for (const queueId of ids) ready.add(queueId);
-        parked.delete(key);
-      }
-      yield* iterateDue(ready, nowMs);
-      for (const [key, { ids }] of parked) if (!destinations.find(key)?.isFull) yield* iterateDue(ids, nowMs);
-    },
-  };
+  *expired(nowMs: number): Generator<[string, DeferredMessage]> {
+    this.#advanceTo(nowMs);
+    for (const queueId of this.#readyHeld) {
+      const message = this.#getIfDue(queueId, this.#readyHeld, nowMs);
+      if (message !== null) yield [queueId, message];
+    }
+  }
+
+  *due(nowMs: number): Generator<string> {
+    this.#advanceTo(nowMs);
+    for (const [key, { ids, deadlineMs }] of this.#parked) {
+      if (ids.size > 0 && nowMs < deadlineMs) continue;
+      for (const queueId of ids) this.#ready.add(queueId);
+      this.#parked.delete(key);
+    }
+    yield* this.#iterateDue(this.#ready, nowMs);
+    for (const [key, { ids }] of this.#parked)
+      if (!this.#ports.destinations.find(key)?.isFull) yield* this.#iterateDue(ids, nowMs);
+  }
 }

@@ -4,7 +4,7 @@
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseAction } from '#domain/mail/action-spellings.ts';
+import { parseAction, type QueueAction } from '#domain/mail/action-spellings.ts';
 import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { FLUSH_REQUEST } from '#node/storage/queue/flush-request.ts';
@@ -34,7 +34,7 @@ export interface CommandRunner {
 const BATCH_SIZE = 500; // Messages whose changes share one sync of the journal.
 
 export function createCommandRunner(ports: CommandPorts): CommandRunner {
-  const { folder, journal, scheduler, log } = ports;
+  const { folder, log } = ports;
   const isCommand = (name: string): boolean => name.endsWith(QUEUE_COMMAND.suffix);
   const backlog = new Set(readdirSync(folder).filter(isCommand));
   const pending = new Set(backlog);
@@ -62,7 +62,7 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
     const command = taken.request;
     if (!command) log.warn('unreadable queue command dropped');
     const queuedBeforeMs = backlog.has(name) ? parseRequestTime(name) : Number.POSITIVE_INFINITY;
-    const applied = command ? await run(command, queuedBeforeMs) : [];
+    const applied = command ? await runCommand(ports, command, queuedBeforeMs) : [];
     if (isStopped) return; // It may be incomplete, and runs again at the next start.
     taken.remove();
     // The next command does not wait for running SMTP transactions.
@@ -71,46 +71,6 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
       .catch((error: Error) =>
         log.warn({ error: error.message }, 'cannot write the result of a queue command'),
       );
-  }
-
-  /** `queuedBeforeMs`: a command for a domain skips the messages that were queued after this time. */
-  async function run(command: QueueCommand, queuedBeforeMs: number): Promise<AppliedCommand[]> {
-    if (command.command === 'forget') {
-      for (const queueId of command.queueIds) ports.fence.forget(toSpoolId(queueId));
-      await journal.forget(command.queueIds);
-      return [];
-    }
-    if ('queueId' in command) {
-      const { command: name, queueId, ...args } = command;
-      return [await applyCommand(ports, queueId, { action: parseAction('command', name).action, ...args })];
-    }
-    // A command without an action of its own is a retry.
-    const { command: _, act, ...args } = { act: 'retry' as const, ...command };
-    const { action } = parseAction('command', act);
-    const domain = parseDomainPattern(args.domain);
-    await scheduler.register();
-    const queueIds = [...journal.waiting].flatMap(([queueId, message]) => {
-      // Releasing would deliver quarantined spam, and bouncing it would be backscatter.
-      if (action !== 'delete' && message.held && isQuarantined(parseQueuedState(message))) return [];
-      const isSkipped = (action === 'retry' && message.held) || (action === 'release' && !message.held);
-      return !isSkipped &&
-        domain.hasWaitingRecipient(message) &&
-        parseQueuedState(message).queuedAtMs <= queuedBeforeMs
-        ? [queueId]
-        : [];
-    });
-    if (action === 'retry') {
-      scheduler.tryNow((message) => domain.hasWaitingRecipient(message));
-      return queueIds.map(() => ({ outcome: 'done' }));
-    }
-    const applied: AppliedCommand[] = [];
-    for (let offset = 0; offset < queueIds.length; offset += BATCH_SIZE) {
-      const batch = queueIds.slice(offset, offset + BATCH_SIZE);
-      applied.push(
-        ...(await Promise.all(batch.map((queueId) => applyCommand(ports, queueId, { action, ...args })))),
-      );
-    }
-    return applied;
   }
 
   return {
@@ -123,6 +83,61 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
       isStopped = true;
     },
   };
+}
+
+/** `queuedBeforeMs`: a command for a domain skips the messages that were queued after this time. */
+async function runCommand(
+  ports: CommandPorts,
+  command: QueueCommand,
+  queuedBeforeMs: number,
+): Promise<AppliedCommand[]> {
+  const { journal, scheduler } = ports;
+  if (command.command === 'forget') {
+    for (const queueId of command.queueIds) ports.fence.forget(toSpoolId(queueId));
+    await journal.forget(command.queueIds);
+    return [];
+  }
+  if ('queueId' in command) {
+    const { command: name, queueId, ...args } = command;
+    return [await applyCommand(ports, queueId, { action: parseAction('command', name).action, ...args })];
+  }
+  // A command without an action of its own is a retry.
+  const { command: _, act, ...args } = { act: 'retry' as const, ...command };
+  const { action } = parseAction('command', act);
+  const domain = parseDomainPattern(args.domain);
+  await scheduler.register();
+  const queueIds = selectMessages(ports, domain, action, queuedBeforeMs);
+  if (action === 'retry') {
+    scheduler.tryNow((message) => domain.hasWaitingRecipient(message));
+    return queueIds.map(() => ({ outcome: 'done' }));
+  }
+  const applied: AppliedCommand[] = [];
+  for (let offset = 0; offset < queueIds.length; offset += BATCH_SIZE) {
+    const batch = queueIds.slice(offset, offset + BATCH_SIZE);
+    applied.push(
+      ...(await Promise.all(batch.map((queueId) => applyCommand(ports, queueId, { action, ...args })))),
+    );
+  }
+  return applied;
+}
+
+/** The queue ids that a command for a domain applies to. */
+function selectMessages(
+  { journal }: CommandPorts,
+  domain: ReturnType<typeof parseDomainPattern>,
+  action: QueueAction,
+  queuedBeforeMs: number,
+): string[] {
+  return [...journal.waiting].flatMap(([queueId, message]) => {
+    // Releasing would deliver quarantined spam, and bouncing it would be backscatter.
+    if (action !== 'delete' && message.held && isQuarantined(parseQueuedState(message))) return [];
+    const isSkipped = (action === 'retry' && message.held) || (action === 'release' && !message.held);
+    return !isSkipped &&
+      domain.hasWaitingRecipient(message) &&
+      parseQueuedState(message).queuedAtMs <= queuedBeforeMs
+      ? [queueId]
+      : [];
+  });
 }
 
 async function countOutcomes(applied: readonly AppliedCommand[]): Promise<CommandResult> {

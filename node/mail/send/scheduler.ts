@@ -22,7 +22,7 @@ import {
   toInterimState,
 } from './attempts/attempt.ts';
 import type { RetrySettings } from './attempts/retry-schedule.ts';
-import { createDeliveryJobs, DAMAGED, type DeliveryJobs } from './delivery-jobs.ts';
+import { DAMAGED, DeliveryJobs } from './delivery-jobs.ts';
 import {
   createDestinationSet,
   type DestinationSet,
@@ -97,10 +97,10 @@ export class Scheduler {
       destinations: this.#destinations,
       longestWaitMs: () => Math.max(ports.longestWaitMs(), SUSPEND_MS_MAX),
     });
-    this.#jobs = createDeliveryJobs({
+    this.#jobs = new DeliveryJobs({
       ...ports,
       now: this.#now,
-      finish: (attempt, settled) => this.#finish(attempt, settled),
+      endJob: (attempt, journaled) => this.#endJob(attempt, journaled),
       onUnreachable: (key) => this.#onUnreachable(key),
       reroute: (attempt, indices, sizeBytes) => this.#reroute(attempt, indices, sizeBytes),
     });
@@ -228,7 +228,7 @@ export class Scheduler {
       ? []
       : this.#filterByCapacity(attempt, groupByDestination(attempt, this.#ports.router));
     attempt.openJobs = Math.max(1, groups.length);
-    if (groups.length === 0) this.#finish(attempt, Promise.resolve());
+    if (groups.length === 0) this.#endJob(attempt, Promise.resolve());
     // A single destination reuses the open content. With several, each reads it when its turn comes.
     const cachedMessage = groups.length === 1 && this.#jobs.canCache(message.memoryBytes) ? message : null;
     const inMemory = cachedMessage && cachedMessage.memoryBytes > 0 ? cachedMessage : null;
@@ -244,7 +244,7 @@ export class Scheduler {
   ): void {
     for (const { spec, indices } of groups) {
       const destination = this.#destinations.getOrCreate(spec);
-      const job = this.#jobs.createJob(attempt, indices, sizeBytes, cachedMessage, spec);
+      const job = this.#jobs.createJob({ attempt, indices, sizeBytes, cachedMessage, spec });
       attempt.withdrawals.push(() => destination.withdraw(job));
       destination.add(job);
     }
@@ -359,12 +359,12 @@ export class Scheduler {
   }
 
   /** The connection moves on to the next message while this one is journaled. */
-  #finish(attempt: Attempt, settled: Promise<void>): void {
-    this.#track(this.#settleJob(attempt, settled));
+  #endJob(attempt: Attempt, journaled: Promise<void>): void {
+    this.#track(this.#settleJob(attempt, journaled));
   }
 
-  async #settleJob(attempt: Attempt, settled: Promise<void>): Promise<void> {
-    await settled;
+  async #settleJob(attempt: Attempt, journaled: Promise<void>): Promise<void> {
+    await journaled;
     attempt.openJobs -= 1;
     if (attempt.openJobs > 0) return;
     await this.#ports.settlement.finishAttempt(attempt);

@@ -27,108 +27,117 @@ interface Waiter {
   readonly timer: NodeJS.Timeout;
 }
 
-export function createReplyReader(socket: Socket): ReplyReader {
-  let closeError: SessionError | null = null;
-  let cause = '';
-  let partialLine = '';
-  let lines: string[] = [];
-  let chars = 0;
-  let speaksSmtp = false;
-  const replies: string[] = [];
-  let waiter: Waiter | null = null;
+export const createReplyReader = (socket: Socket): ReplyReader => new SocketReplyReader(socket);
 
-  function settle(action: (waiting: Waiter) => void): void {
-    const waiting = waiter;
-    waiter = null;
+class SocketReplyReader implements ReplyReader {
+  onActivity: (() => void) | null = null;
+  readonly #socket: Socket;
+  #closeError: SessionError | null = null;
+  #cause = '';
+  #partialLine = '';
+  #lines: string[] = [];
+  #chars = 0;
+  #speaksSmtp = false;
+  readonly #replies: string[] = [];
+  #waiter: Waiter | null = null;
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+    socket.on('data', this.#onData);
+    socket.on('error', (error) => this.#onError(error));
+    socket.on('close', this.#onClose);
+  }
+
+  #settle(action: (waiting: Waiter) => void): void {
+    const waiting = this.#waiter;
+    this.#waiter = null;
     if (waiting === null) return;
     clearTimeout(waiting.timer);
     action(waiting);
   }
 
-  function deliver(reply: string): void {
-    if (waiter !== null) settle(({ resolve }) => resolve(reply));
+  #deliver(reply: string): void {
+    if (this.#waiter !== null) this.#settle(({ resolve }) => resolve(reply));
     else {
-      replies.push(reply);
-      reader.onActivity?.();
+      this.#replies.push(reply);
+      this.onActivity?.();
     }
   }
 
-  function onData(chunk: Buffer): void {
+  readonly #onData = (chunk: Buffer): void => {
     const text = chunk.toString('latin1');
-    chars += text.length;
-    if (chars > REPLY_CHARS_MAX) {
-      cause = 'the reply is too long';
-      socket.destroy();
+    this.#chars += text.length;
+    if (this.#chars > REPLY_CHARS_MAX) {
+      this.#cause = 'the reply is too long';
+      this.#socket.destroy();
       return;
     }
-    partialLine += text;
+    this.#partialLine += text;
     if (!text.includes('\n')) return;
-    const complete = partialLine.split(/\r?\n/);
-    partialLine = complete.pop() ?? '';
+    const complete = this.#partialLine.split(/\r?\n/);
+    this.#partialLine = complete.pop() ?? '';
     for (const line of complete) {
       if (line.trim() === '') continue;
       const code = /^\d{3}(?!\d)/.exec(line)?.[0];
       if (code === undefined) {
         // As in Postfix, a line without a code is ignored: counting it would shift all later replies by one command.
-        if (speaksSmtp) continue;
-        cause = `not an SMTP reply: ${decodeReplyText(line)}`;
-        socket.destroy();
+        if (this.#speaksSmtp) continue;
+        this.#cause = `not an SMTP reply: ${decodeReplyText(line)}`;
+        this.#socket.destroy();
         return;
       }
-      speaksSmtp = true;
-      lines.push(line);
+      this.#speaksSmtp = true;
+      this.#lines.push(line);
       if (/^\d{3}-/.test(line)) continue;
       // The last line decides, as in Postfix: a filter may turn `250-` into `550` half way.
-      const reply = lines.filter((candidate) => candidate.startsWith(code)).join('\n');
-      lines = [];
-      chars = partialLine.length;
-      deliver(decodeReplyText(reply));
+      const reply = this.#lines.filter((candidate) => candidate.startsWith(code)).join('\n');
+      this.#lines = [];
+      this.#chars = this.#partialLine.length;
+      this.#deliver(decodeReplyText(reply));
     }
-  }
-
-  function onError(error: NodeJS.ErrnoException): void {
-    cause ||= error.code ?? error.message;
-  }
-
-  function onClose(): void {
-    // TLS 1.3 rejects a client only after the client has finished its handshake.
-    const kind = cause.startsWith('ERR_SSL') ? 'tls' : 'closed';
-    closeError ??= new SessionError(kind, `connection closed${cause === '' ? '' : `: ${cause}`}`);
-    const error = closeError;
-    settle(({ reject }) => reject(error));
-    reader.onActivity?.();
-  }
-
-  socket.on('data', onData);
-  socket.on('error', onError);
-  socket.on('close', onClose);
-  const reader: ReplyReader = {
-    next(timeoutMs) {
-      const early = replies.shift();
-      if (early !== undefined) return Promise.resolve(early);
-      if (closeError !== null || socket.destroyed) {
-        return Promise.reject(closeError ?? new SessionError('closed', 'connection closed'));
-      }
-      return new Promise((resolve, reject) => {
-        const timer = setTimeout(
-          () => settle((waiting) => waiting.reject(new SessionError('timeout', 'no answer in time'))),
-          timeoutMs,
-        );
-        waiter = { resolve, reject, timer };
-      });
-    },
-    get hasUnsolicitedReply() {
-      return replies.length > 0;
-    },
-    onActivity: null,
-    detach() {
-      socket.off('data', onData);
-      socket.off('close', onClose);
-      replies.length = 0;
-      reader.onActivity = null;
-    },
   };
-  return reader;
+
+  #onError(error: NodeJS.ErrnoException): void {
+    this.#cause ||= error.code ?? error.message;
+  }
+
+  readonly #onClose = (): void => {
+    // TLS 1.3 rejects a client only after the client has finished its handshake.
+    const kind = this.#cause.startsWith('ERR_SSL') ? 'tls' : 'closed';
+    this.#closeError ??= new SessionError(
+      kind,
+      `connection closed${this.#cause === '' ? '' : `: ${this.#cause}`}`,
+    );
+    const error = this.#closeError;
+    this.#settle(({ reject }) => reject(error));
+    this.onActivity?.();
+  };
+
+  next(timeoutMs: number): Promise<string> {
+    const early = this.#replies.shift();
+    if (early !== undefined) return Promise.resolve(early);
+    if (this.#closeError !== null || this.#socket.destroyed) {
+      return Promise.reject(this.#closeError ?? new SessionError('closed', 'connection closed'));
+    }
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(
+        () => this.#settle((waiting) => waiting.reject(new SessionError('timeout', 'no answer in time'))),
+        timeoutMs,
+      );
+      this.#waiter = { resolve, reject, timer };
+    });
+  }
+
+  get hasUnsolicitedReply(): boolean {
+    return this.#replies.length > 0;
+  }
+
+  detach(): void {
+    this.#socket.off('data', this.#onData);
+    this.#socket.off('close', this.#onClose);
+    this.#replies.length = 0;
+    this.onActivity = null;
+  }
 }
 
 /** RFC 5321 specifies no charset for replies. UTF-8 is usual, and Latin-1 preserves any other bytes. */

@@ -36,6 +36,9 @@ export interface TransactionResult {
   readonly termination: 'replied' | 'lost' | 'lost-before-data' | 'unreadable';
 }
 
+/** Collects each recipient's own result as it arrives, so that it survives a lost connection. Null while it is accepted. */
+type RecipientResults = (DeliveryResult | null)[];
+
 class UnreadableContentError extends Error {}
 
 export async function transact(
@@ -47,14 +50,13 @@ export async function transact(
   isReused = false,
 ): Promise<TransactionResult> {
   const { socket } = session;
-  /** Each recipient's own result; null while it is accepted. */
-  const perRecipient: (DeliveryResult | null)[] = transmission.addresses.map(() => null);
+  const recipientResults: RecipientResults = transmission.addresses.map(() => null);
   const forAllRecipients = (result: DeliveryResult): DeliveryResult[] =>
-    perRecipient.map((ownResult) => ownResult ?? result);
+    recipientResults.map((ownResult) => ownResult ?? result);
   let isDataAccepted = false;
   try {
     if (isReused && transmission.isBinary) throw new SessionError('closed', 'BDAT needs a new connection');
-    const rejection = await sendEnvelope(session, transmission, sizeBytes, timeouts, perRecipient);
+    const rejection = await sendEnvelope(session, transmission, sizeBytes, timeouts, recipientResults);
     if (isReused && rejection?.outcome === 'refused' && rejection.stage !== 'rcpt')
       throw new SessionError('protocol', `rejected on a reused connection: ${rejection.text}`);
     isDataAccepted = rejection === null;
@@ -69,7 +71,7 @@ export async function transact(
     if (error instanceof UnreadableContentError)
       return { results: forAllRecipients(lostConnectionResult(error.message)), termination: 'unreadable' };
     if (!(error instanceof SessionError)) throw error;
-    if (error.kind === 'protocol') perRecipient.fill(null);
+    if (error.kind === 'protocol') recipientResults.fill(null);
     const result = toErrorResult(error);
     if (!isDataAccepted) return { results: forAllRecipients(result), termination: 'lost-before-data' };
     return { results: forAllRecipients({ ...result, stage: 'data' }), termination: 'lost' };
@@ -101,7 +103,7 @@ async function sendEnvelope(
   transmission: Transmission,
   sizeBytes: number,
   timeouts: CommandTimeouts,
-  perRecipient: (DeliveryResult | null)[],
+  recipientResults: RecipientResults,
 ): Promise<DeliveryResult | null> {
   const [mail, ...recipients] = buildEnvelopeCommands(session, transmission, sizeBytes);
   const isPipelined = session.getExtension('PIPELINING') !== null;
@@ -121,11 +123,11 @@ async function sendEnvelope(
   }
   for (const [index, line] of recipients.entries()) {
     const reply = await send(line, timeouts.replyMs);
-    if (!reply.startsWith('2')) perRecipient[index] = { ...parseReplyResult(reply, true), stage: 'rcpt' };
+    if (!reply.startsWith('2')) recipientResults[index] = { ...parseReplyResult(reply, true), stage: 'rcpt' };
   }
-  const hasAcceptedRecipient = perRecipient.includes(null);
-  if (transmission.isBinary) return hasAcceptedRecipient ? null : (perRecipient[0] ?? null);
-  if (!hasAcceptedRecipient && !isPipelined) return perRecipient[0] ?? null;
+  const hasAcceptedRecipient = recipientResults.includes(null);
+  if (transmission.isBinary) return hasAcceptedRecipient ? null : (recipientResults[0] ?? null);
+  if (!hasAcceptedRecipient && !isPipelined) return recipientResults[0] ?? null;
   const dataReply = await send('DATA', timeouts.dataMs);
   const isDataAccepted = dataReply.startsWith('354');
   if (hasAcceptedRecipient) return isDataAccepted ? null : toDataResult(dataReply);
@@ -133,7 +135,7 @@ async function sendEnvelope(
     session.write(['.']); // It accepted DATA without a recipient, so send an empty message (RFC 2920 §3.1).
     await nextReply(session, timeouts.endMs);
   }
-  return perRecipient[0] ?? null;
+  return recipientResults[0] ?? null;
 }
 
 /** A 421 can answer any command and means that the next hop is closing (RFC 5321 §3.8). */

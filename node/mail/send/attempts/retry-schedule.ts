@@ -47,6 +47,8 @@ export function planAfterDeferral(
 }
 
 export interface MessageStep {
+  /** The earliest expiry of the remaining recipients, or of all if none remains. */
+  readonly expiresAtMs: number;
   /** The recipients that have expired. */
   readonly expired: readonly number[];
   readonly notifyDelay: boolean;
@@ -85,8 +87,8 @@ export function planNextStep(
   });
   const unexpired = steps.filter(({ giveUp }) => !giveUp);
   const relevant = unexpired.length > 0 ? unexpired : steps;
-  attempt.expiresAtMs = Math.min(...relevant.map(({ expiresAtMs }) => expiresAtMs));
   return {
+    expiresAtMs: Math.min(...relevant.map(({ expiresAtMs }) => expiresAtMs)),
     expired: steps.flatMap(({ index, giveUp }) => (giveUp ? [index] : [])),
     notifyDelay: unexpired.some(({ notifyDelay }) => notifyDelay),
     nextAtMs: attempt.hasResult ? Math.min(...relevant.map(({ nextAtMs }) => nextAtMs)) : nowMs,

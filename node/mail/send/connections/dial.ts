@@ -58,10 +58,10 @@ export interface MxResolver {
 }
 
 /** Three tries with doubling timeouts, so that unresponsive DNS costs 30 seconds rather than minutes. */
-const resolver = new Resolver({ timeout: 4000, tries: 3 });
+const systemResolver = new Resolver({ timeout: 4000, tries: 3 });
 
 export const resolveWithSystemDns: ResolveRecords = async (domain, type) =>
-  (await resolver.resolve(domain, type)) as unknown[];
+  (await systemResolver.resolve(domain, type)) as unknown[];
 
 /** `source` applies to SMTP connections to other servers. */
 export function createDial(mx: MxResolver, source: SourceAddressOptions = {}): Dial {

@@ -40,60 +40,89 @@ interface MxRecord {
   readonly priority?: number;
 }
 
-export function createMxRecords(
+export const createMxRecords = (
   resolve: ResolveRecords,
   rules: RequirementSources,
-  self?: OwnHost,
+  ownHost?: OwnHost,
   source: SourceAddressOptions = {},
-): MxRecords {
-  const { policy, dns } = rules;
-  let hasFailed = false;
-  let hasExcluded = false;
-  const usable = new Set<string>();
-  const lookups = new Map<string, Promise<string[]>>();
-  const requirements = new Map<string, TlsRequirement>();
-  const policyRequirement: TlsRequirement = policy === null ? NO_REQUIREMENT : { kind: 'mta-sts', policy };
+): MxRecords => new MxLookup(resolve, rules, ownHost, source);
 
+class MxLookup implements MxRecords {
+  hasFailed = false;
+  hasExcluded = false;
+  readonly policyRequirement: TlsRequirement;
+  readonly #resolve: ResolveRecords;
+  readonly #rules: RequirementSources;
+  readonly #ownHost: OwnHost | undefined;
+  readonly #source: SourceAddressOptions;
+  readonly #addresses = new Set<string>();
+  readonly #lookups = new Map<string, Promise<string[]>>();
+  readonly #requirements = new Map<string, TlsRequirement>();
   /** The other names that a host's certificate may have; null if the MX records are not DNSSEC-signed. */
-  let nextHopNames: readonly string[] | null = null;
+  #nextHopNames: readonly string[] | null = null;
 
-  async function query(name: string, type: string): Promise<unknown[]> {
-    if (dns === null) return resolve(name, type);
+  constructor(
+    resolve: ResolveRecords,
+    rules: RequirementSources,
+    ownHost: OwnHost | undefined,
+    source: SourceAddressOptions,
+  ) {
+    const { policy } = rules;
+    this.policyRequirement = policy === null ? NO_REQUIREMENT : { kind: 'mta-sts', policy };
+    this.#resolve = resolve;
+    this.#rules = rules;
+    this.#ownHost = ownHost;
+    this.#source = source;
+  }
+
+  get addressCount(): number {
+    return this.#addresses.size;
+  }
+
+  getRequirement(host: string): TlsRequirement | null {
+    // An address literal is not looked up.
+    return this.#requirements.get(normaliseHost(host)) ?? (isIP(host) === 0 ? null : this.policyRequirement);
+  }
+
+  async #query(name: string, type: string): Promise<unknown[]> {
+    const { dns } = this.#rules;
+    if (dns === null) return this.#resolve(name, type);
     const answer = await dns(name, type as 'MX' | 'A' | 'AAAA');
-    if (type === 'MX') nextHopNames = listNextHopNames(name, answer);
+    if (type === 'MX') this.#nextHopNames = listNextHopNames(name, answer);
     if (answer.records.length === 0) throw Object.assign(new Error(`no ${type} record`), { code: 'ENODATA' });
     return [...answer.records];
   }
 
-  async function lookUp(name: string, type: string): Promise<unknown[]> {
+  async #lookUp(name: string, type: string): Promise<unknown[]> {
     try {
-      return await query(name, type);
+      return await this.#query(name, type);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      if (code !== 'ENOTFOUND' && code !== 'ENODATA') hasFailed = true;
+      if (code !== 'ENOTFOUND' && code !== 'ENODATA') this.hasFailed = true;
       else if (type === 'MX') return [];
       throw error;
     }
   }
 
   /** One DNS query serves both the loop check and the connection. */
-  function resolveAddresses(host: string, type: string): Promise<string[]> {
+  #resolveAddresses(host: string, type: string): Promise<string[]> {
     const key = `${type} ${normaliseHost(host)}`;
-    const result = lookups.get(key) ?? (lookUp(host, type) as Promise<string[]>);
-    lookups.set(key, result);
+    const result = this.#lookups.get(key) ?? (this.#lookUp(host, type) as Promise<string[]>);
+    this.#lookups.set(key, result);
     return result;
   }
 
   /** RFC 5321 §5.1: hosts that are not preferred to this gateway would only send the message back. */
-  async function filterPreferredToSelf(records: readonly MxRecord[]): Promise<readonly MxRecord[]> {
-    if (self === undefined) return records;
-    const local = new Set(self.addresses());
+  async #filterPreferredToSelf(records: readonly MxRecord[]): Promise<readonly MxRecord[]> {
+    const ownHost = this.#ownHost;
+    if (ownHost === undefined) return records;
+    const local = new Set(ownHost.addresses());
     const isOwn = await Promise.all(
       records.map(async ({ exchange }) => {
         if (!exchange || isIP(exchange)) return local.has(exchange ?? '');
-        if (self.names.map(normaliseHost).includes(normaliseHost(exchange))) return true;
+        if (ownHost.names.map(normaliseHost).includes(normaliseHost(exchange))) return true;
         const found = await Promise.all(
-          ['A', 'AAAA'].map((type) => resolveAddresses(exchange, type).catch(() => [])),
+          ['A', 'AAAA'].map((type) => this.#resolveAddresses(exchange, type).catch(() => [])),
         );
         return found.flat().some((address) => local.has(address));
       }),
@@ -105,24 +134,26 @@ export function createMxRecords(
     return preferred;
   }
 
-  async function usableAddresses(host: string, type: string): Promise<string[]> {
-    const resolved = await resolveAddresses(host, type);
-    const filtered = resolved.filter((address) => isAllowedIpVersion(address, source));
-    hasExcluded ||= filtered.length < resolved.length;
-    for (const address of filtered) usable.add(address);
+  async #usableAddresses(host: string, type: string): Promise<string[]> {
+    const resolved = await this.#resolveAddresses(host, type);
+    const filtered = resolved.filter((address) => isAllowedIpVersion(address, this.#source));
+    this.hasExcluded ||= filtered.length < resolved.length;
+    for (const address of filtered) this.#addresses.add(address);
     return filtered;
   }
 
-  async function filterAllowedHosts(hosts: readonly string[]): Promise<Set<string>> {
+  async #filterAllowedHosts(hosts: readonly string[]): Promise<Set<string>> {
     let fault: Error | null = null;
     const found = await Promise.all(
       hosts.map(async (host) => {
-        const requirement = await resolveTlsRequirement(host, nextHopNames, rules).catch((error: Error) => {
-          fault = error;
-          hasFailed = true;
-          return null;
-        });
-        if (requirement !== null) requirements.set(normaliseHost(host), requirement);
+        const requirement = await resolveTlsRequirement(host, this.#nextHopNames, this.#rules).catch(
+          (error: Error) => {
+            fault = error;
+            this.hasFailed = true;
+            return null;
+          },
+        );
+        if (requirement !== null) this.#requirements.set(normaliseHost(host), requirement);
         return requirement === null ? [] : [host];
       }),
     );
@@ -132,30 +163,15 @@ export function createMxRecords(
     throw Object.assign(new Error(detail), { detail, code: fault === null ? NOT_IN_POLICY : NO_TLSA });
   }
 
-  return {
-    async resolveRecords(name, type) {
-      if (type !== 'MX') return usableAddresses(name, type);
-      const found = mostPreferred((await lookUp(name, type)) as MxRecord[]);
-      if (found.length === 0) await filterPreferredToSelf([{ exchange: name }]);
-      const records = await filterPreferredToSelf(found);
-      const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
-      // Without MX records, the domain itself is the host.
-      const allowedHosts = await filterAllowedHosts(records.length === 0 ? [name] : hosts);
-      return shuffle(records.filter(({ exchange }) => !exchange || allowedHosts.has(exchange)));
-    },
-    get hasFailed() {
-      return hasFailed;
-    },
-    get hasExcluded() {
-      return hasExcluded;
-    },
-    get addressCount() {
-      return usable.size;
-    },
-    // An address literal is not looked up.
-    getRequirement: (host) =>
-      requirements.get(normaliseHost(host)) ?? (isIP(host) === 0 ? null : policyRequirement),
-    policyRequirement,
+  readonly resolveRecords: ResolveRecords = async (name, type) => {
+    if (type !== 'MX') return this.#usableAddresses(name, type);
+    const found = mostPreferred((await this.#lookUp(name, type)) as MxRecord[]);
+    if (found.length === 0) await this.#filterPreferredToSelf([{ exchange: name }]);
+    const records = await this.#filterPreferredToSelf(found);
+    const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
+    // Without MX records, the domain itself is the host.
+    const allowedHosts = await this.#filterAllowedHosts(records.length === 0 ? [name] : hosts);
+    return shuffle(records.filter(({ exchange }) => !exchange || allowedHosts.has(exchange)));
   };
 }
 

@@ -82,8 +82,15 @@ function toDeferredMessage(
   return { line, nextAtMs, held, heldUntilMs, unreachable, deadlineMs, asksFor, isCancelled };
 }
 
-/** `sizeBytes` is the end of the last complete line. */
-function load(path: string, log: Log, computeDeadline: DeadlineCalculator) {
+interface JournalContent {
+  readonly waiting: Map<string, DeferredMessage>;
+  readonly finishedIds: Set<string>;
+  readonly lines: number;
+  /** The end of the last complete line. */
+  readonly sizeBytes: number;
+}
+
+function load(path: string, log: Log, computeDeadline: DeadlineCalculator): JournalContent {
   const waiting = new Map<string, DeferredMessage>();
   const finishedIds = new Set<string>();
   let lines = 0;
@@ -110,90 +117,152 @@ export async function openStateJournal(
 ): Promise<StateJournal> {
   mkdirSync(layout.queueState, { recursive: true, mode: FOLDER_MODE });
   const path = journalPath(layout);
-  const { waiting, finishedIds, lines, sizeBytes } = load(path, log, computeDeadline);
-  let file = await open(path, SYNCED_APPEND, FILE_MODE);
-  await file.truncate(sizeBytes); // A torn last line was never acknowledged.
+  const content = load(path, log, computeDeadline);
+  const file = await open(path, SYNCED_APPEND, FILE_MODE);
+  await file.truncate(content.sizeBytes); // A torn last line was never acknowledged.
   await syncFolderEntries(layout.queueState);
-  let fileBytes = sizeBytes;
-  let fileLines = lines;
-  /** This many ids of finished messages do not count as stale. */
-  let finishedIdsRetained = FINISHED_IDS_MAX;
-  let batch: string[] = [];
-  let waiters: (() => void)[] = [];
-  let running: Promise<void> | null = null;
-  /** Cleared by `commitAll` itself, because a caller may append again before `running` has settled. */
-  let isRunning = false;
-  let writable = true;
-  let broken = false;
+  const writer = new JournalWriter({ layout, log, onBroken }, file, content);
+  const { waiting, finishedIds } = content;
+  return {
+    waiting,
+    isFinished: (queueId) => finishedIds.has(queueId),
+    put(state) {
+      const line = JSON.stringify(state);
+      waiting.set(state.queueId, toDeferredMessage(state, line, computeDeadline));
+      return writer.append(line);
+    },
+    markFinished(queueId) {
+      waiting.delete(queueId);
+      finishedIds.add(queueId);
+      return writer.append(JSON.stringify({ gone: queueId }));
+    },
+    async forget(queueIds) {
+      await syncFolderEntries(layout.queueReady); // The removal of their old files must be durable first.
+      for (const queueId of queueIds) finishedIds.delete(queueId);
+      await Promise.all(queueIds.map((forgotten) => writer.append(JSON.stringify({ forgotten }))));
+    },
+    get writable() {
+      return writer.writable;
+    },
+    close: () => writer.close(),
+  };
+}
 
-  function append(line: string): Promise<void> {
-    batch.push(line);
+interface WriterPorts {
+  readonly layout: Layout;
+  readonly log: Log;
+  readonly onBroken: (error: Error) => void;
+}
+
+/** Appends lines with group commit. To compact the file, it reads the journal's current state and forgets old finished ids. */
+class JournalWriter {
+  readonly #ports: WriterPorts;
+  readonly #waiting: ReadonlyMap<string, DeferredMessage>;
+  readonly #finishedIds: Set<string>;
+  #file: FileHandle;
+  #fileBytes: number;
+  #fileLines: number;
+  /** This many ids of finished messages do not count as stale. */
+  #finishedIdsRetained = FINISHED_IDS_MAX;
+  #batch: string[] = [];
+  #waiters: (() => void)[] = [];
+  #running: Promise<void> | null = null;
+  /** Cleared by `commitAll` itself, because a caller may append again before `running` has settled. */
+  #isRunning = false;
+  #writable = true;
+  #broken = false;
+
+  constructor(
+    ports: WriterPorts,
+    file: FileHandle,
+    { waiting, finishedIds, lines, sizeBytes }: JournalContent,
+  ) {
+    this.#ports = ports;
+    this.#waiting = waiting;
+    this.#finishedIds = finishedIds;
+    this.#file = file;
+    this.#fileBytes = sizeBytes;
+    this.#fileLines = lines;
+  }
+
+  get writable(): boolean {
+    return this.#writable;
+  }
+
+  async close(): Promise<void> {
+    while (this.#isRunning && !this.#broken) await this.#running;
+    await this.#file.close();
+  }
+
+  append(line: string): Promise<void> {
+    this.#batch.push(line);
     return new Promise((resolve) => {
-      waiters.push(resolve);
-      if (isRunning) return;
-      isRunning = true;
-      running = commitAll();
+      this.#waiters.push(resolve);
+      if (this.#isRunning) return;
+      this.#isRunning = true;
+      this.#running = this.#commitAll();
     });
   }
 
-  async function commitAll(): Promise<void> {
-    while (batch.length > 0 && !broken) {
-      const lines = batch;
-      const committed = waiters;
-      batch = [];
-      waiters = [];
+  async #commitAll(): Promise<void> {
+    while (this.#batch.length > 0 && !this.#broken) {
+      const lines = this.#batch;
+      const committed = this.#waiters;
+      this.#batch = [];
+      this.#waiters = [];
       try {
-        await commit(lines);
+        await this.#commit(lines);
         for (const resolve of committed) resolve();
-        const needed = waiting.size + Math.min(finishedIds.size, finishedIdsRetained);
-        if (fileLines > Math.max(COMPACT_LINES_MIN, 2 * needed)) await compact();
+        const needed = this.#waiting.size + Math.min(this.#finishedIds.size, this.#finishedIdsRetained);
+        if (this.#fileLines > Math.max(COMPACT_LINES_MIN, 2 * needed)) await this.#compact();
       } catch (error) {
-        broken = true;
-        writable = false;
-        onBroken(error as Error);
+        this.#broken = true;
+        this.#writable = false;
+        this.#ports.onBroken(error as Error);
       }
     }
-    isRunning = false;
+    this.#isRunning = false;
   }
 
-  async function commit(lines: readonly string[]): Promise<void> {
+  async #commit(lines: readonly string[]): Promise<void> {
     const bytes = Buffer.from(`${lines.join('\n')}\n`);
     for (;;) {
       try {
-        await file.writeFile(bytes);
+        await this.#file.writeFile(bytes);
         break;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-        if (writable) log.error('no space left for the queue journal; delivery paused');
-        writable = false;
-        await file.truncate(fileBytes);
+        if (this.#writable) this.#ports.log.error('no space left for the queue journal; delivery paused');
+        this.#writable = false;
+        await this.#file.truncate(this.#fileBytes);
         await sleep(FULL_DISK_WAIT_MS);
       }
     }
-    writable = true;
-    fileBytes += bytes.length;
-    fileLines += lines.length;
+    this.#writable = true;
+    this.#fileBytes += bytes.length;
+    this.#fileLines += lines.length;
   }
 
   /** Appends wait during compaction, so concurrent changes end up after the snapshot. */
-  async function compact(): Promise<void> {
+  async #compact(): Promise<void> {
     try {
-      await syncFolderEntries(layout.queueReady); // The removal of their files must be durable before ids are forgotten.
+      await syncFolderEntries(this.#ports.layout.queueReady); // The removal of their files must be durable before ids are forgotten.
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'disconnected') return; // Postponed until the sync service is back.
       throw error;
     }
-    const referenced = new Set([...waiting.values()].flatMap(({ asksFor }) => asksFor));
-    for (const id of finishedIds) {
-      if (finishedIds.size <= FINISHED_IDS_MAX) break;
-      if (!referenced.has(id)) finishedIds.delete(id);
+    const referenced = new Set([...this.#waiting.values()].flatMap(({ asksFor }) => asksFor));
+    for (const id of this.#finishedIds) {
+      if (this.#finishedIds.size <= FINISHED_IDS_MAX) break;
+      if (!referenced.has(id)) this.#finishedIds.delete(id);
     }
-    finishedIdsRetained = Math.max(FINISHED_IDS_MAX, finishedIds.size);
+    this.#finishedIdsRetained = Math.max(FINISHED_IDS_MAX, this.#finishedIds.size);
+    const path = journalPath(this.#ports.layout);
     const tempPath = `${path}.tmp`;
     const tempFile = await open(tempPath, SYNCED_APPEND | constants.O_TRUNC, FILE_MODE);
     let written: { bytes: number; lines: number };
     try {
-      written = await writeLines(tempFile, currentLines());
+      written = await writeLines(tempFile, this.#currentLines());
     } catch (error) {
       await tempFile.close();
       if ((error as NodeJS.ErrnoException).code === 'ENOSPC') return; // The old file is complete and stays in use.
@@ -201,44 +270,17 @@ export async function openStateJournal(
     }
     await tempFile.close();
     await rename(tempPath, path);
-    await syncFolderEntries(layout.queueState);
-    await file.close();
-    file = await open(path, SYNCED_APPEND, FILE_MODE);
-    fileBytes = written.bytes;
-    fileLines = written.lines;
+    await syncFolderEntries(this.#ports.layout.queueState);
+    await this.#file.close();
+    this.#file = await open(path, SYNCED_APPEND, FILE_MODE);
+    this.#fileBytes = written.bytes;
+    this.#fileLines = written.lines;
   }
 
-  function* currentLines(): Generator<string> {
-    for (const id of finishedIds) yield JSON.stringify({ gone: id });
-    for (const message of waiting.values()) yield message.line;
+  *#currentLines(): Generator<string> {
+    for (const id of this.#finishedIds) yield JSON.stringify({ gone: id });
+    for (const message of this.#waiting.values()) yield message.line;
   }
-
-  return {
-    waiting,
-    isFinished: (queueId) => finishedIds.has(queueId),
-    put(state) {
-      const line = JSON.stringify(state);
-      waiting.set(state.queueId, toDeferredMessage(state, line, computeDeadline));
-      return append(line);
-    },
-    markFinished(queueId) {
-      waiting.delete(queueId);
-      finishedIds.add(queueId);
-      return append(JSON.stringify({ gone: queueId }));
-    },
-    async forget(queueIds) {
-      await syncFolderEntries(layout.queueReady); // The removal of their old files must be durable first.
-      for (const queueId of queueIds) finishedIds.delete(queueId);
-      await Promise.all(queueIds.map((forgotten) => append(JSON.stringify({ forgotten }))));
-    },
-    get writable() {
-      return writable;
-    },
-    async close() {
-      while (isRunning && !broken) await running;
-      await file.close();
-    },
-  };
 }
 
 async function writeLines(

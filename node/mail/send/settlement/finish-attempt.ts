@@ -49,6 +49,7 @@ export async function finishAttempt(ports: FinishPorts, attempt: Attempt): Promi
     ports,
     ports.clock.slackMs(attempt.header.createdAtMs),
   );
+  attempt.expiresAtMs = step.expiresAtMs;
   const undeliverable = new Set([...attempt.unbounceable, ...step.expired]);
   if (undeliverable.size > 0 && isReport(attempt) && backscatterRisk(attempt) === null)
     return holdReport(ports, attempt, waiting);

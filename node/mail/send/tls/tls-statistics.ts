@@ -92,32 +92,6 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     for (const storedDay of days) if (storedDay < oldest) rmSync(tlsResultsFile(layout, storedDay));
   }
 
-  function getPolicyResults(domain: string, requirement: TlsRequirement): PolicyResults | null {
-    if (!results.has(domain) && results.size >= DOMAINS_MAX) return null;
-    const policies = results.get(domain) ?? [];
-    results.set(domain, policies);
-    const { type, domain: policyDomain, lines, hosts } = describePolicy(domain, requirement);
-    const text = lines.join();
-    const existing = policies.find(
-      (policy) => policy.type === type && policy.domain === policyDomain && policy.lines.join() === text,
-    );
-    if (existing) return existing;
-    if (policies.length >= POLICIES_MAX) return null;
-    const created = { type, domain: policyDomain, lines, hosts, succeeded: 0, failed: 0, faults: [] };
-    policies.push(created);
-    return created;
-  }
-
-  function recordFailure(policy: PolicyResults, fault: Omit<TlsFailureRow, 'sessions'>): void {
-    const { type, code, host, address, from = '' } = fault;
-    const isSame = (row: TlsFailureRow): boolean =>
-      row.type === type && row.code === code && row.host === host && row.address === address;
-    const existing = policy.faults.find(isSame);
-    if (existing) existing.sessions += 1;
-    else if (policy.faults.length < FAILURES_MAX)
-      policy.faults.push({ type, code, host, address, from, sessions: 1 });
-  }
-
   const jobs = startJobs(log, [
     { name: 'save TLS statistics', intervalMs: WRITE_INTERVAL_MS, run: rotate },
     {
@@ -129,7 +103,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
   ]);
   return {
     record({ domain, requirement, failureCode, ...endpoint }) {
-      const policy = getPolicyResults(domain, requirement);
+      const policy = findOrAddPolicy(results, domain, requirement);
       if (policy === null) return;
       isChanged = true;
       if (failureCode === null) policy.succeeded += 1;
@@ -139,7 +113,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
       }
     },
     recordPolicyFailure(domain, type) {
-      const policy = getPolicyResults(domain, { kind: 'none' });
+      const policy = findOrAddPolicy(results, domain, { kind: 'none' });
       if (policy === null) return;
       isChanged = true;
       recordFailure(policy, { type, code: '', host: '', address: '' });
@@ -149,6 +123,37 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
       await rotate();
     },
   };
+}
+
+/** Adds the policy to the day's results if it is new. Returns null if a limit prevents that. */
+function findOrAddPolicy(
+  results: Map<string, PolicyResults[]>,
+  domain: string,
+  requirement: TlsRequirement,
+): PolicyResults | null {
+  if (!results.has(domain) && results.size >= DOMAINS_MAX) return null;
+  const policies = results.get(domain) ?? [];
+  results.set(domain, policies);
+  const { type, domain: policyDomain, lines, hosts } = describePolicy(domain, requirement);
+  const text = lines.join();
+  const existing = policies.find(
+    (policy) => policy.type === type && policy.domain === policyDomain && policy.lines.join() === text,
+  );
+  if (existing) return existing;
+  if (policies.length >= POLICIES_MAX) return null;
+  const created = { type, domain: policyDomain, lines, hosts, succeeded: 0, failed: 0, faults: [] };
+  policies.push(created);
+  return created;
+}
+
+function recordFailure(policy: PolicyResults, fault: Omit<TlsFailureRow, 'sessions'>): void {
+  const { type, code, host, address, from = '' } = fault;
+  const isSame = (row: TlsFailureRow): boolean =>
+    row.type === type && row.code === code && row.host === host && row.address === address;
+  const existing = policy.faults.find(isSame);
+  if (existing) existing.sessions += 1;
+  else if (policy.faults.length < FAILURES_MAX)
+    policy.faults.push({ type, code, host, address, from, sessions: 1 });
 }
 
 type Policy = Pick<PolicyResults, 'type' | 'domain' | 'lines' | 'hosts'>;

@@ -14,6 +14,8 @@ import type { SubmissionsFolder } from './submissions-folder.ts';
 
 const RETRY_MIN_MS = 1000;
 const RETRY_MAX_MS = 30_000;
+/** In a poll, tells the server that this gateway serves its requests. */
+const ACCEPTS_REQUESTS = '1';
 
 type SharedState = Pick<WebmailFile, 'settings' | 'hosts' | 'isStandby'>;
 
@@ -36,116 +38,152 @@ export interface FollowedServer {
   stop(): Promise<void>;
 }
 
-export function followServer(
+export const followServer = (
   route: WebmailRoute,
   initial: SharedState,
   ports: FollowServerPorts,
-): FollowedServer {
-  const { gateway, submissions, dial, onError, log } = ports;
-  const client = createServerClient(route, dial);
-  let shared = initial;
-  /** The state that the server has; null if it must be sent again. */
-  let serverState: SharedState | null = null;
-  /** The items whose receipt has been acknowledged to the server. */
-  const acknowledged = new Set<string>();
-  let features: PollResponse['features'];
-  let stopped = false;
-  let wake = (): void => {};
+): FollowedServer => new ServerFollower(route, initial, ports);
 
-  async function register(): Promise<void> {
-    const next = shared;
-    if (serverState === null) {
-      await client.pair({ body: { secret: route.secret, owner: clusterOwnerId(next.settings) } });
+class ServerFollower implements FollowedServer {
+  readonly client: ServerClient;
+  readonly #ports: FollowServerPorts;
+  #shared: SharedState;
+  /** The state that the server has; null if it must be sent again. */
+  #serverState: SharedState | null = null;
+  /** The items whose receipt has been acknowledged to the server. */
+  readonly #acknowledged = new Set<string>();
+  #features: PollResponse['features'];
+  #stopped = false;
+  #wake = (): void => {};
+  readonly #running: Promise<void>;
+
+  constructor(route: WebmailRoute, initial: SharedState, ports: FollowServerPorts) {
+    this.client = createServerClient(route, ports.dial);
+    this.#ports = ports;
+    this.#shared = initial;
+    this.#running = this.#run();
+  }
+
+  update(next: SharedState): void {
+    this.#shared = next;
+    if (this.#serverState !== null) runInBackground(() => this.#register());
+  }
+
+  onItemFinished(name: string): void {
+    runInBackground(() => this.#fetchItem(name));
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#wake();
+    this.client.close();
+    await this.#running;
+  }
+
+  async #register(): Promise<void> {
+    const next = this.#shared;
+    if (this.#serverState === null) {
+      await this.client.pair({
+        body: { secret: this.client.route.secret, owner: clusterOwnerId(next.settings) },
+      });
       // A poll without a cursor returns at once.
-      ({ features } = await client.poll({ query: { gateway } }));
+      this.#features = (await this.client.poll({ query: { gateway: this.#ports.gateway } })).features;
     }
-    if (!isJsonEqual(serverState?.settings, next.settings)) {
-      const acceptsAllSettings = features?.includes('open-settings');
-      await client.putSettings({
+    if (!isJsonEqual(this.#serverState?.settings, next.settings)) {
+      const acceptsAllSettings = this.#features?.includes('open-settings');
+      await this.client.putSettings({
         body: acceptsAllSettings ? next.settings : pickBasicSettings(next.settings),
       });
     }
-    if (next.hosts && features?.includes('host-certificates') && !isJsonEqual(serverState?.hosts, next.hosts))
-      await client.putHosts({ body: next.hosts });
-    serverState = next;
+    if (
+      next.hosts &&
+      this.#features?.includes('host-certificates') &&
+      !isJsonEqual(this.#serverState?.hosts, next.hosts)
+    )
+      await this.client.putHosts({ body: next.hosts });
+    this.#serverState = next;
   }
 
-  async function fetchItem(name: string): Promise<void> {
-    const state = submissions.getState(name);
+  async #fetchItem(name: string): Promise<void> {
+    const state = this.#ports.submissions.getState(name);
     const params = { name };
     if (state === 'taken' || state === 'refused') {
-      await client.deleteSubmission({ params });
-      acknowledged.delete(name);
-      submissions.remove(name);
+      await this.client.deleteSubmission({ params });
+      this.#acknowledged.delete(name);
+      this.#ports.submissions.remove(name);
       return;
     }
-    const reservation = { params, query: { gateway } };
+    const reservation = { params, query: { gateway: this.#ports.gateway } };
     if (state === 'unknown') {
-      const isAccepted = await client.releaseSubmission(reservation).then(
+      const isAccepted = await this.client.releaseSubmission(reservation).then(
         () => true,
         (error: ServerError) => {
           if (error.status === 409 || error.status === 404) return false; // Older servers lack the route.
           throw error;
         },
       );
-      acknowledged.delete(name);
-      submissions.finishReturn(name, isAccepted);
+      this.#acknowledged.delete(name);
+      this.#ports.submissions.finishReturn(name, isAccepted);
       return;
     }
     if (state === 'absent') {
-      const content = await client.fetchSubmission(reservation).catch((error: ServerError) => {
+      const content = await this.client.fetchSubmission(reservation).catch((error: ServerError) => {
         if (error.status === 404) return null; // Another gateway has claimed it.
         throw error;
       });
       if (content === null) return;
-      await submissions.save(name, content.octets);
+      await this.#ports.submissions.save(name, content.octets);
     }
-    if (acknowledged.has(name)) return;
-    await client.confirmSubmission({ params });
-    acknowledged.add(name);
+    if (this.#acknowledged.has(name)) return;
+    await this.client.confirmSubmission({ params });
+    this.#acknowledged.add(name);
   }
 
-  async function fetchItems(response: PollResponse): Promise<void> {
+  async #fetchItems(response: PollResponse): Promise<void> {
     for (const { name } of response.posts) {
-      if (stopped) return;
-      await fetchItem(name).catch((error: Error) => {
+      if (this.#stopped) return;
+      await this.#fetchItem(name).catch((error: Error) => {
         if (error instanceof ServerError && error.kind !== 'other') throw error;
-        log.error(
-          { server: route.name, name, error: error.message },
+        this.#ports.log.error(
+          { server: this.client.route.name, name, error: error.message },
           'cannot fetch an item from the webmail server',
         );
       });
     }
   }
 
-  async function pollServer(onResponse: () => void): Promise<void> {
-    for (let cursor = ''; !stopped; ) {
-      if (serverState !== shared) await register();
-      const requests = shared.isStandby ? 'standby' : '1';
-      const response = await client.poll({ query: { gateway, mark: cursor, requests } });
-      if (stopped) return;
+  async #pollServer(onResponse: () => void): Promise<void> {
+    for (let cursor = ''; !this.#stopped; ) {
+      if (this.#serverState !== this.#shared) await this.#register();
+      const requests = this.#shared.isStandby ? 'standby' : ACCEPTS_REQUESTS;
+      const response = await this.client.poll({
+        query: { gateway: this.#ports.gateway, mark: cursor, requests },
+      });
+      if (this.#stopped) return;
       onResponse();
       cursor = response.mark;
-      if (!isJsonEqual(features, response.features)) serverState = null; // It was upgraded between two polls.
-      ports.onResponse(response);
-      await fetchItems(response);
+      if (!isJsonEqual(this.#features, response.features)) this.#serverState = null; // It was upgraded between two polls.
+      this.#ports.onResponse(response);
+      await this.#fetchItems(response);
     }
   }
 
-  async function run(): Promise<void> {
+  async #run(): Promise<void> {
     let waitMs = RETRY_MIN_MS;
-    while (!stopped) {
+    while (!this.#stopped) {
       try {
-        await pollServer(() => {
+        await this.#pollServer(() => {
           waitMs = RETRY_MIN_MS;
         });
       } catch (error) {
-        if (stopped) return;
-        serverState = null;
-        onError(error instanceof ServerError ? error : new ServerError('other', (error as Error).message));
+        if (this.#stopped) return;
+        this.#serverState = null;
+        this.#ports.onError(
+          error instanceof ServerError ? error : new ServerError('other', (error as Error).message),
+        );
         await new Promise<void>((resolve) => {
           const timer = setTimeout(resolve, waitMs);
-          wake = () => {
+          this.#wake = () => {
             clearTimeout(timer);
             resolve();
           };
@@ -154,27 +192,13 @@ export function followServer(
       }
     }
   }
+}
 
-  const running = run();
-  const runInBackground = (task: () => Promise<void>): void => {
-    task()
-      .catch(() => sleep(RETRY_MIN_MS).then(task))
-      .catch(() => {}); // The next poll fails too, and reports the error.
-  };
-  return {
-    client,
-    update(next) {
-      shared = next;
-      if (serverState !== null) runInBackground(register);
-    },
-    onItemFinished: (name) => runInBackground(() => fetchItem(name)),
-    async stop() {
-      stopped = true;
-      wake();
-      client.close();
-      await running;
-    },
-  };
+/** Retries the task once. After a second failure the next poll fails too, and reports the error. */
+function runInBackground(task: () => Promise<void>): void {
+  task()
+    .catch(() => sleep(RETRY_MIN_MS).then(task))
+    .catch(() => {});
 }
 
 const isJsonEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);

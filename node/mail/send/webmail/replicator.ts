@@ -27,62 +27,75 @@ interface OnlineServer {
   readonly response: PollResponse;
 }
 
-export function createReplicator(ports: {
+interface ReplicatorPorts {
   readonly gateway: string;
   readonly now: () => number;
   readonly onChange: () => void;
   readonly log: Log;
-}): Replicator {
-  const { gateway, now, onChange, log } = ports;
-  const online = new Map<string, OnlineServer>();
-  /** For each pair of servers, the last change of the source that the target has. */
-  const replicatedUpTo = new Map<string, string>();
-  /** The same for failed sign-ins. */
-  const failureCursors = new Map<string, string>();
-  /** For each pair, how far the target is known to have the source's changes, whichever gateway copied them. */
-  const confirmed = new Map<string, { readonly store: string; readonly last: number }>();
-  const behindSince = new Map<string, number>();
-  let timer: NodeJS.Timeout | undefined;
-  let running: Promise<void> = Promise.resolve();
-  let isWaiting = false;
-  let stopped = false;
+}
 
-  const changeVersion = ({ response }: OnlineServer): string => `${response.store} ${response.last}`;
-  const pairKey = (from: OnlineServer, to: OnlineServer): string =>
-    `${from.client.route.name} ${to.client.route.name} ${to.response.store}`;
-  const pendingPairs = (): [OnlineServer, OnlineServer][] =>
-    [...online.values()].flatMap((from) =>
-      [...online.values()]
+const changeVersion = ({ response }: OnlineServer): string => `${response.store} ${response.last}`;
+const pairKey = (from: OnlineServer, to: OnlineServer): string =>
+  `${from.client.route.name} ${to.client.route.name} ${to.response.store}`;
+
+export const createReplicator = (ports: ReplicatorPorts): Replicator => new MailboxReplicator(ports);
+
+class MailboxReplicator implements Replicator {
+  readonly #ports: ReplicatorPorts;
+  readonly #online = new Map<string, OnlineServer>();
+  /** For each pair of servers, the last change of the source that the target has. */
+  readonly #replicatedUpTo = new Map<string, string>();
+  /** The same for failed sign-ins. */
+  readonly #failureCursors = new Map<string, string>();
+  /** For each pair, how far the target is known to have the source's changes, whichever gateway copied them. */
+  readonly #confirmed = new Map<string, { readonly store: string; readonly last: number }>();
+  readonly #behindSince = new Map<string, number>();
+  #timer: NodeJS.Timeout | undefined;
+  #running: Promise<void> = Promise.resolve();
+  #isWaiting = false;
+  #stopped = false;
+
+  constructor(ports: ReplicatorPorts) {
+    this.#ports = ports;
+  }
+
+  #pendingPairs(): [OnlineServer, OnlineServer][] {
+    return [...this.#online.values()].flatMap((from) =>
+      [...this.#online.values()]
         .filter(
           (to) =>
             to !== from &&
-            (replicatedUpTo.get(pairKey(from, to)) !== changeVersion(from) || to.response.lost > 0),
+            (this.#replicatedUpTo.get(pairKey(from, to)) !== changeVersion(from) || to.response.lost > 0),
         )
         .map((to): [OnlineServer, OnlineServer] => [from, to]),
     );
-
-  function markBehind(name: string): void {
-    if (behindSince.has(name)) return;
-    behindSince.set(name, now());
-    onChange();
   }
 
-  async function copy(from: OnlineServer, to: OnlineServer): Promise<void> {
+  #markBehind(name: string): void {
+    if (this.#behindSince.has(name)) return;
+    this.#behindSince.set(name, this.#ports.now());
+    this.#ports.onChange();
+  }
+
+  async #copy(from: OnlineServer, to: OnlineServer): Promise<void> {
     const { name } = to.client.route;
-    const slowTimer = setTimeout(markBehind, SLOW_REPLICATION_MS, name);
+    const slowTimer = setTimeout(() => this.#markBehind(name), SLOW_REPLICATION_MS);
     try {
       if (to.response.lost > 0) await replaceLost(from.client, to.client);
-      const { hasLease, isComplete, last } = await copyMailboxes(from.client, to.client, gateway);
-      if (hasLease) replicatedUpTo.set(pairKey(from, to), `${from.response.store} ${last}`);
-      if (isComplete) confirmed.set(pairKey(from, to), { store: from.response.store, last });
-      behindSince.delete(name);
-      onChange();
-      if (hasLease) await copyFailures(from, to);
+      const { hasLease, isComplete, last } = await copyMailboxes(from.client, to.client, this.#ports.gateway);
+      if (hasLease) this.#replicatedUpTo.set(pairKey(from, to), `${from.response.store} ${last}`);
+      if (isComplete) this.#confirmed.set(pairKey(from, to), { store: from.response.store, last });
+      this.#behindSince.delete(name);
+      this.#ports.onChange();
+      if (hasLease) await this.#copyFailures(from, to);
     } catch (error) {
       const { message } = error as Error;
-      if (!behindSince.has(name))
-        log.warn({ from: from.client.route.name, to: name, error: message }, 'cannot replicate mailboxes');
-      markBehind(name);
+      if (!this.#behindSince.has(name))
+        this.#ports.log.warn(
+          { from: from.client.route.name, to: name, error: message },
+          'cannot replicate mailboxes',
+        );
+      this.#markBehind(name);
       throw error;
     } finally {
       clearTimeout(slowTimer);
@@ -90,72 +103,79 @@ export function createReplicator(ports: {
   }
 
   /** Runs after the mailboxes, and never fails their replication. */
-  async function copyFailures(from: OnlineServer, to: OnlineServer): Promise<void> {
+  async #copyFailures(from: OnlineServer, to: OnlineServer): Promise<void> {
     const pair = pairKey(from, to);
-    const cursor = failureCursors.get(pair) ?? '';
+    const cursor = this.#failureCursors.get(pair) ?? '';
     const next = await copyFailedSignIns(from.client, to.client, cursor).catch((error: Error) => {
-      log.warn({ to: to.client.route.name, error: error.message }, 'cannot replicate failed sign-ins');
+      this.#ports.log.warn(
+        { to: to.client.route.name, error: error.message },
+        'cannot replicate failed sign-ins',
+      );
       return cursor;
     });
-    failureCursors.set(pair, next);
+    this.#failureCursors.set(pair, next);
   }
 
-  async function copyAll(): Promise<number> {
+  async #copyAll(): Promise<number> {
     let pauseMs = PAUSE_MS;
-    for (const [from, to] of pendingPairs()) {
-      if (stopped) return 0;
-      await copy(from, to).catch(() => {
+    for (const [from, to] of this.#pendingPairs()) {
+      if (this.#stopped) return 0;
+      await this.#copy(from, to).catch(() => {
         pauseMs = RETRY_PAUSE_MS;
       });
     }
     return pauseMs;
   }
 
-  function schedule(): void {
-    if (isWaiting || stopped || pendingPairs().length === 0) return;
-    isWaiting = true;
-    running = copyAll().then((pauseMs) => {
-      timer = setTimeout(resume, pauseMs);
+  #schedule(): void {
+    if (this.#isWaiting || this.#stopped || this.#pendingPairs().length === 0) return;
+    this.#isWaiting = true;
+    this.#running = this.#copyAll().then((pauseMs) => {
+      this.#timer = setTimeout(() => this.#resume(), pauseMs);
     });
   }
 
-  function resume(): void {
-    clearTimeout(timer);
-    timer = undefined;
-    isWaiting = false;
-    schedule();
+  #resume(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#isWaiting = false;
+    this.#schedule();
   }
 
-  return {
-    onPoll(client, response) {
-      const hasRecovered = !online.has(client.route.name);
-      online.set(client.route.name, { client, response });
-      if (hasRecovered && timer)
-        resume(); // The pause may have been caused by this server.
-      else schedule();
-    },
-    markOffline(name) {
-      online.delete(name);
-    },
-    behindSinceMs: (name) => behindSince.get(name) ?? null,
-    listSyncedSources(name) {
-      const to = online.get(name);
-      if (!to || to.response.lost > 0) return [];
-      return [...online]
-        .filter(([, from]) => {
-          const position = confirmed.get(pairKey(from, to));
-          return position?.store === from.response.store && position.last >= from.response.last;
-        })
-        .map(([source]) => source)
-        .sort();
-    },
-    async stop() {
-      stopped = true;
-      clearTimeout(timer);
-      await running;
-      clearTimeout(timer);
-    },
-  };
+  onPoll(client: ServerClient, response: PollResponse): void {
+    const hasRecovered = !this.#online.has(client.route.name);
+    this.#online.set(client.route.name, { client, response });
+    if (hasRecovered && this.#timer)
+      this.#resume(); // The pause may have been caused by this server.
+    else this.#schedule();
+  }
+
+  markOffline(name: string): void {
+    this.#online.delete(name);
+  }
+
+  behindSinceMs(name: string): number | null {
+    return this.#behindSince.get(name) ?? null;
+  }
+
+  listSyncedSources(name: string): string[] {
+    const to = this.#online.get(name);
+    if (!to || to.response.lost > 0) return [];
+    return [...this.#online]
+      .filter(([, from]) => {
+        const position = this.#confirmed.get(pairKey(from, to));
+        return position?.store === from.response.store && position.last >= from.response.last;
+      })
+      .map(([source]) => source)
+      .sort();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    clearTimeout(this.#timer);
+    await this.#running;
+    clearTimeout(this.#timer);
+  }
 }
 
 interface CopyResult {
