@@ -128,7 +128,7 @@ export class MessageUpload {
   /** Queues a file after the previous ones. */
   file(stream: Readable, name: string, type: string): void {
     // Reading fails if the stream ends too early.
-    void this.#readLock.run(() => this.#read(stream, name, type).catch(() => this.reject('cutOff')));
+    void this.#readLock.run(() => this.#readFile(stream, name, type).catch(() => this.reject('cutOff')));
   }
 
   /** Discards what has been written. */
@@ -150,7 +150,7 @@ export class MessageUpload {
     else if (!SUBMISSION_ID.test(submission)) this.reject('formTooOld');
     else if (message.trim() === '' && this.#fileCount === 0 && !this.#options.mayBeEmpty)
       this.reject('empty');
-    const startOffset = this.#problem === null ? await this.#end(message) : 0;
+    const startOffset = this.#problem === null ? await this.#writeRemainder(message) : 0;
     if (this.#problem !== null) return { kind: 'refused', problem: this.#problem, message, fields };
     const content = this.#contentHash.update(message).digest('base64url');
     try {
@@ -162,7 +162,7 @@ export class MessageUpload {
     return { kind: 'stored', submission, content, startOffset, files: this.#fileCount, message, fields };
   }
 
-  async #read(stream: Readable, name: string, type: string): Promise<void> {
+  async #readFile(stream: Readable, name: string, type: string): Promise<void> {
     let sizeBytes = 0;
     if (name !== '') this.#beginFile(name, type);
     for await (const chunk of stream as AsyncIterable<Buffer>) {
@@ -182,13 +182,13 @@ export class MessageUpload {
   #beginFile(name: string, type: string): void {
     this.#fileCount += 1;
     if (this.#fileCount > this.#options.limits.filesMax) this.reject('tooMany');
-    if (this.#fileCount === 1 && this.message !== null) this.#begin(this.message);
+    if (this.#fileCount === 1 && this.message !== null) this.#writeHeaderAndText(this.message);
     if (!this.#isHeaderWritten && this.#options.fieldsFirst) this.reject('cutOff');
     this.#contentHash.update(JSON.stringify([name, type]));
     this.#options.file.push(this.#builder.beginFile(name, type));
   }
 
-  #begin(message: string): void {
+  #writeHeaderAndText(message: string): void {
     const head = this.#options.buildHeader(this.fields);
     if (typeof head === 'string') {
       this.reject(head);
@@ -199,9 +199,9 @@ export class MessageUpload {
   }
 
   /** If the text came after the files, it is written after them. Returns the offset at which the message starts. */
-  async #end(message: string): Promise<number> {
+  async #writeRemainder(message: string): Promise<number> {
     const { file, forwarded = [] } = this.#options;
-    if (!this.#isHeaderWritten && this.#fileCount === 0) this.#begin(message);
+    if (!this.#isHeaderWritten && this.#fileCount === 0) this.#writeHeaderAndText(message);
     for (const { name, type, chunks } of forwarded) {
       file.push(this.#builder.beginFile(name, type));
       for (const chunk of chunks) await file.push(this.#builder.encodeChunk(chunk));
@@ -210,7 +210,7 @@ export class MessageUpload {
     file.push(this.#builder.end());
     if (this.#isHeaderWritten) return 0;
     const startOffset = file.sizeBytes;
-    this.#begin(message);
+    this.#writeHeaderAndText(message);
     return startOffset;
   }
 }

@@ -8,7 +8,7 @@ import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import { createUploadFile } from '#node/partners/page-kit/message-upload.ts';
 import type { PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { readFields, receiveUpload } from '#node/partners/page-kit/upload.ts';
-import { PORTAL_LISTENER } from '#node/partners/portal/backend/port.ts';
+import { PORTAL_LISTENER, type Submission } from '#node/partners/portal/backend/port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { sendPage } from '../page-kit/http.ts';
 import { MESSAGE_KEY } from './cookies.ts';
@@ -120,18 +120,17 @@ async function authenticate(
 }
 
 async function receiveReply(portal: Portal, request: MessageRequest, reply: FastifyReply): Promise<void> {
-  const { backend, cookies, settings } = portal;
   const readSubmittedText = (): Promise<string> => readMessage(request);
   const auth = await authenticate(portal, request, reply, 'reply', { readSubmittedText });
   if (!auth) return;
-  const { view, pageContext } = auth;
+  const { view } = auth;
   const upload = newSpoolId('portal', 1, Date.now());
   let isReplyAll = false;
   const uploaded = await receiveUpload(request.raw, request.headers, {
     file: createUploadFile(portal.spool, upload, (sizeBytes) =>
       uploadHeader(upload, view, request, sizeBytes),
     ),
-    limits: toComposeLimits(settings),
+    limits: toComposeLimits(portal.settings),
     formToken: view.formToken,
     buildHeader: (fields) => {
       // Decided once, so that the header and the envelope agree.
@@ -163,8 +162,22 @@ async function receiveReply(portal: Portal, request: MessageRequest, reply: Fast
     return;
   }
   const { submission, content, startOffset, files, message } = uploaded;
-  const result = { submission, content, upload, startOffset, attachments: files, isReplyAll };
-  const outcome = await backend.submit({ session: view.session, ...result });
+  const form = { submission, content, upload, startOffset, attachments: files, isReplyAll };
+  await submitReply(portal, auth, reply, form, message);
+}
+
+/** Passes a stored upload to the back end. If that fails, `message` is shown to its author again. */
+async function submitReply(
+  portal: Portal,
+  auth: Authenticated,
+  reply: FastifyReply,
+  form: Omit<Submission, 'session'> & { readonly isReplyAll: boolean },
+  message: string,
+): Promise<void> {
+  const { backend, cookies } = portal;
+  const { view, pageContext } = auth;
+  const { submission, isReplyAll } = form;
+  const outcome = await backend.submit({ session: view.session, ...form });
   const { kind } = outcome;
   if (kind === 'sent' && isReplyAll !== view.repliedToAll) {
     const renewed = await backend.view({ session: view.session, repliedToAll: isReplyAll });

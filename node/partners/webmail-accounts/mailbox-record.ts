@@ -71,8 +71,8 @@ export async function queueForMailbox(
   buildDelivery: (server: string) => Delivery | AccessChangeDelivery,
   { servers, node, nowMs, followUp }: QueueOptions,
 ): Promise<void> {
-  const headerBytes = Buffer.from(`To: <${address}>\r\n\r\n`);
-  const buildHeader = (server: string): QueueHeader => {
+  const messageHeader = Buffer.from(`To: <${address}>\r\n\r\n`);
+  const buildQueueHeader = (server: string): QueueHeader => {
     const spoolId = `${node}.0.webmail-record`;
     const delivery = buildDelivery(server);
     const header: QueueHeader = {
@@ -92,13 +92,12 @@ export async function queueForMailbox(
         requireTls: false,
         dsn: {},
       },
-      webmail: { server, delivery, headerBytes: headerBytes.length },
+      webmail: { server, delivery, headerBytes: messageHeader.length },
     };
-    if (!followUp) return header;
-    const then = [followUp]; // The follow-up messages.
-    return { ...header, then };
+    // biome-ignore lint/suspicious/noThenProperty: the stored name of the follow-up messages.
+    return followUp ? { ...header, then: [followUp] } : header;
   };
-  const entries = servers.map((server) => ({ header: buildHeader(server), chunks: [headerBytes] }));
+  const entries = servers.map((server) => ({ header: buildQueueHeader(server), chunks: [messageHeader] }));
   await writeSystemEntries(ports, entries);
 }
 

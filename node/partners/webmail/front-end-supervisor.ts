@@ -37,27 +37,8 @@ export async function superviseFrontEnd(
   calls: FrontEndCalls & VisitorCalls,
   isIdle: () => boolean,
 ): Promise<FrontEnd> {
-  // Each worker accepts connections itself, so this process never sees browser traffic.
-  cluster.schedulingPolicy = cluster.SCHED_NONE;
-  const sockets = { read: [`${layout.webmailSessions}/*`], write: [`${layout.webmailSessions}/*`] };
-  cluster.setupPrimary({
-    exec: PROGRAM,
-    args: [],
-    execArgv: permissionArguments(settings, {
-      ...sockets,
-      folders: [visitorFoldersPath(layout)],
-      mustExist: [layout.webmailSessions],
-    }),
-  });
+  const fork = prepareCluster({ settings, layout });
   const sync = createSyncHandler([visitorFoldersPath(layout)]);
-  const emptyEnv = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
-  const env = {
-    ...emptyEnv,
-    NODE_NO_WARNINGS: '1',
-    SEALGATE_LOG_LEVEL: process.env.SEALGATE_LOG_LEVEL,
-    MALLOC_ARENA_MAX: '2',
-    [UNIT_VARIABLE]: process.env[UNIT_VARIABLE],
-  };
   let current: Worker | null = null;
   let startedAtMs = 0;
   let idleSinceMs = 0;
@@ -69,7 +50,7 @@ export async function superviseFrontEnd(
     const opened = Promise.withResolvers<void>();
     const reportListenError = (details: object): void =>
       opened.reject(Object.assign(new Error('cannot open the port'), details));
-    const worker = cluster.fork(env);
+    const worker = fork();
     current = worker;
     startedAtMs = performance.now();
     isUsed = false;
@@ -120,13 +101,6 @@ export async function superviseFrontEnd(
     return opened;
   }
 
-  function drain(worker: Worker): void {
-    if (worker.isDead()) return;
-    worker.disconnect();
-    const timer = setTimeout(() => worker.kill(), DRAIN_TIMEOUT_MS);
-    worker.once('exit', () => clearTimeout(timer));
-  }
-
   const timer = setInterval(() => {
     const now = performance.now();
     if (!isIdle()) idleSinceMs = now;
@@ -142,4 +116,37 @@ export async function superviseFrontEnd(
       for (const worker of Object.values(cluster.workers ?? {})) worker?.process.kill();
     },
   };
+}
+
+/** Returns a function that starts a worker, with few permissions and an almost empty environment. */
+function prepareCluster({ settings, layout }: Pick<ProcessContext, 'settings' | 'layout'>): () => Worker {
+  // Each worker accepts connections itself, so this process never sees browser traffic.
+  cluster.schedulingPolicy = cluster.SCHED_NONE;
+  const sockets = { read: [`${layout.webmailSessions}/*`], write: [`${layout.webmailSessions}/*`] };
+  cluster.setupPrimary({
+    exec: PROGRAM,
+    args: [],
+    execArgv: permissionArguments(settings, {
+      ...sockets,
+      folders: [visitorFoldersPath(layout)],
+      mustExist: [layout.webmailSessions],
+    }),
+  });
+  const emptyEnv = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
+  const env = {
+    ...emptyEnv,
+    NODE_NO_WARNINGS: '1',
+    SEALGATE_LOG_LEVEL: process.env.SEALGATE_LOG_LEVEL,
+    MALLOC_ARENA_MAX: '2',
+    [UNIT_VARIABLE]: process.env[UNIT_VARIABLE],
+  };
+  return () => cluster.fork(env);
+}
+
+/** Lets the worker finish its requests, and kills it if that takes too long. */
+function drain(worker: Worker): void {
+  if (worker.isDead()) return;
+  worker.disconnect();
+  const timer = setTimeout(() => worker.kill(), DRAIN_TIMEOUT_MS);
+  worker.once('exit', () => clearTimeout(timer));
 }

@@ -55,64 +55,78 @@ export interface MessageTimers {
   tick(nowMs: number): Promise<void>;
 }
 
-export function createMessageTimers(store: Store, writeNote: WriteNote): MessageTimers {
-  const messages = new Map<string, TrackedMessage>();
+export const createMessageTimers = (store: Store, writeNote: WriteNote): MessageTimers =>
+  new MessageSchedule(store, writeNote);
+
+class MessageSchedule implements MessageTimers {
+  readonly #store: Store;
+  readonly #writeNote: WriteNote;
+  readonly #messages = new Map<string, TrackedMessage>();
   /** The mailboxes that their owners have closed, and when this server learnt of it. */
-  const closedAtByMailbox = new Map<string, number>();
-  let lastChange = 0;
+  readonly #closedAtByMailbox = new Map<string, number>();
+  #lastChange = 0;
   /** Everything that is due before this time is in `messages`. */
-  let horizonMs = Number.NEGATIVE_INFINITY;
-  let nextDueAtMs = NEVER;
+  #horizonMs = Number.NEGATIVE_INFINITY;
+  #nextDueAtMs = NEVER;
 
-  const deletionTime = (mailbox: string, arrivedAtMs: number): number =>
-    Math.max(closedAtByMailbox.get(mailbox) ?? NEVER, arrivedAtMs) + CLOSED_RETENTION_MS;
+  constructor(store: Store, writeNote: WriteNote) {
+    this.#store = store;
+    this.#writeNote = writeNote;
+  }
 
-  function track(mailbox: string, row: ItemRow, nowMs: number): void {
+  #deletionTime(mailbox: string, arrivedAtMs: number): number {
+    return Math.max(this.#closedAtByMailbox.get(mailbox) ?? NEVER, arrivedAtMs) + CLOSED_RETENTION_MS;
+  }
+
+  #track(mailbox: string, row: ItemRow, nowMs: number): void {
     const key = `item/${mailbox}/${row.name}`;
-    const arrivedAtMs = messages.get(key)?.arrivedAtMs ?? nowMs;
+    const arrivedAtMs = this.#messages.get(key)?.arrivedAtMs ?? nowMs;
     const dueAtMs =
-      row.goneAtMs === undefined ? Math.min(nextDueTime(row), deletionTime(mailbox, arrivedAtMs)) : NEVER;
-    if (dueAtMs > horizonMs) messages.delete(key);
+      row.goneAtMs === undefined
+        ? Math.min(nextDueTime(row), this.#deletionTime(mailbox, arrivedAtMs))
+        : NEVER;
+    if (dueAtMs > this.#horizonMs) this.#messages.delete(key);
     else {
-      messages.set(key, { mailbox, dueAtMs, arrivedAtMs });
-      nextDueAtMs = Math.min(nextDueAtMs, dueAtMs);
+      this.#messages.set(key, { mailbox, dueAtMs, arrivedAtMs });
+      this.#nextDueAtMs = Math.min(this.#nextDueAtMs, dueAtMs);
     }
   }
 
-  async function trackMailbox(mailbox: string, row: MailboxRow, nowMs: number): Promise<void> {
+  async #trackMailbox(mailbox: string, row: MailboxRow, nowMs: number): Promise<void> {
     const isClosed = isClosedByOwner(row);
-    if (isClosed === closedAtByMailbox.has(mailbox)) return;
-    if (isClosed) closedAtByMailbox.set(mailbox, nowMs);
-    else closedAtByMailbox.delete(mailbox);
-    for (const item of await store.listItems(mailbox)) track(mailbox, item, nowMs);
+    if (isClosed === this.#closedAtByMailbox.has(mailbox)) return;
+    if (isClosed) this.#closedAtByMailbox.set(mailbox, nowMs);
+    else this.#closedAtByMailbox.delete(mailbox);
+    for (const item of await this.#store.listItems(mailbox)) this.#track(mailbox, item, nowMs);
   }
 
-  async function readChanges(nowMs: number): Promise<void> {
-    if (nowMs > horizonMs - DAY_MS) {
-      lastChange = 0;
-      horizonMs = nowMs + LOOKAHEAD_MS;
+  async #readChanges(nowMs: number): Promise<void> {
+    if (nowMs > this.#horizonMs - DAY_MS) {
+      this.#lastChange = 0;
+      this.#horizonMs = nowMs + LOOKAHEAD_MS;
     }
     for (;;) {
-      const changes = await store.listChanges(lastChange, CHANGES_MAX);
+      const changes = await this.#store.listChanges(this.#lastChange, CHANGES_MAX);
       for (const { key, row } of changes) {
         const [kind, mailbox = ''] = key.split('/');
-        if (kind === 'item') track(mailbox, row as ItemRow, nowMs);
-        else if (kind === 'mailbox') await trackMailbox(mailbox, row as MailboxRow, nowMs);
+        if (kind === 'item') this.#track(mailbox, row as ItemRow, nowMs);
+        else if (kind === 'mailbox') await this.#trackMailbox(mailbox, row as MailboxRow, nowMs);
       }
-      lastChange = changes.at(-1)?.number ?? lastChange;
+      this.#lastChange = changes.at(-1)?.number ?? this.#lastChange;
       if (changes.length < CHANGES_MAX) return;
     }
   }
 
-  async function runDueActions(mailbox: string, nowMs: number): Promise<void> {
-    const row = await store.getMailbox(mailbox);
+  async #runDueActions(mailbox: string, nowMs: number): Promise<void> {
+    const mailboxRow = await this.#store.getMailbox(mailbox);
     // The reader of a PDF gets no reminders. Only the metadata identifies the mailbox's owner.
     const notify: WriteNote = (note) => {
-      if (!row?.record.ofPdf || (note.note === 'ended' && note.about !== undefined)) writeNote(note);
+      if (!mailboxRow?.record.ofPdf || (note.note === 'ended' && note.about !== undefined))
+        this.#writeNote(note);
     };
-    const rows = await store.listItems(mailbox);
+    const rows = await this.#store.listItems(mailbox);
     const updateRows = async (targets: readonly ItemRow[], timestamps: Partial<ItemRow>): Promise<void> => {
-      for (const row of targets) await store.mergeItem(mailbox, { ...row, ...timestamps });
+      for (const row of targets) await this.#store.mergeItem(mailbox, { ...row, ...timestamps });
     };
     const noteFields = ({ name, about }: ItemRow) => ({
       mailbox,
@@ -121,9 +135,9 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
       ...(about && { about }),
     });
     const arrivalTime = ({ name }: ItemRow): number =>
-      messages.get(`item/${mailbox}/${name}`)?.arrivedAtMs ?? nowMs;
+      this.#messages.get(`item/${mailbox}/${name}`)?.arrivedAtMs ?? nowMs;
     const expired = rows.filter(
-      (row) => expiryTime(row) <= nowMs || deletionTime(mailbox, arrivalTime(row)) <= nowMs,
+      (row) => expiryTime(row) <= nowMs || this.#deletionTime(mailbox, arrivalTime(row)) <= nowMs,
     );
     for (const row of expired) if (isUnread(row)) notify(expiredUnreadNote(mailbox, row, nowMs));
     await updateRows(expired, { goneAtMs: nowMs });
@@ -148,31 +162,30 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
   }
 
   /** Recalled messages are not returned by `listItems`, so they are expired separately. */
-  async function expireRecalled(mailbox: string, key: string, nowMs: number): Promise<void> {
-    const row = await store.getItem(mailbox, key.split('/').slice(2).join('/'));
+  async #expireRecalled(mailbox: string, key: string, nowMs: number): Promise<void> {
+    const row = await this.#store.getItem(mailbox, key.split('/').slice(2).join('/'));
     if (row && isRecalled(row) && row.goneAtMs === undefined && nextDueTime(row) <= nowMs)
-      await store.mergeItem(mailbox, { ...row, goneAtMs: nowMs });
+      await this.#store.mergeItem(mailbox, { ...row, goneAtMs: nowMs });
   }
 
-  return {
-    async tick(nowMs) {
-      await readChanges(nowMs);
-      if (nowMs < nextDueAtMs) return;
-      const due = [...messages].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
-      const mailboxes = [...new Set(due.map(([, tracked]) => tracked.mailbox))];
-      await runAll([
-        ...mailboxes.map((mailbox) => () => runDueActions(mailbox, nowMs)),
-        ...due.map(
-          ([key, { mailbox }]) =>
-            () =>
-              expireRecalled(mailbox, key, nowMs),
-        ),
-      ]);
-      await readChanges(nowMs);
-      nextDueAtMs = NEVER;
-      for (const { dueAtMs } of messages.values()) nextDueAtMs = Math.min(nextDueAtMs, dueAtMs);
-    },
-  };
+  async tick(nowMs: number): Promise<void> {
+    await this.#readChanges(nowMs);
+    if (nowMs < this.#nextDueAtMs) return;
+    const due = [...this.#messages].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
+    const mailboxes = [...new Set(due.map(([, tracked]) => tracked.mailbox))];
+    await runAll([
+      ...mailboxes.map((mailbox) => () => this.#runDueActions(mailbox, nowMs)),
+      ...due.map(
+        ([key, { mailbox }]) =>
+          () =>
+            this.#expireRecalled(mailbox, key, nowMs),
+      ),
+    ]);
+    await this.#readChanges(nowMs);
+    this.#nextDueAtMs = NEVER;
+    for (const { dueAtMs } of this.#messages.values())
+      this.#nextDueAtMs = Math.min(this.#nextDueAtMs, dueAtMs);
+  }
 }
 
 /** `now` returns null while the time is unknown. Returns a function that stops the timers. */

@@ -34,8 +34,8 @@ const BATCH_SIZE = 500; // A few milliseconds.
  * Indexes an append-only collection by computed ids, such as hashes or fingerprints. New items are indexed on demand and
  * in batches, so the process stays responsive: 100,000 keys take about a second.
  *
- * `getIdentity` identifies items that were already indexed; a changed item has a new identity. The result takes the event
- * log's position, and scans the collection at most once per position.
+ * `getIdentity` identifies items that were already indexed; a changed item has a new identity. The returned function takes
+ * the event log's position, and scans the collection at most once per position.
  */
 function createIncrementalIndex<T>(
   listItems: () => Iterable<T>,
@@ -44,7 +44,7 @@ function createIncrementalIndex<T>(
 ): (id: string, position: bigint) => Promise<readonly T[]> {
   const seen = new Set<unknown>();
   const index = new Map<string, T[]>();
-  let indexedPosition = -1n;
+  let indexedPosition: bigint | null = null;
   const updateLock = new Lock();
 
   async function updateIndex(position: bigint): Promise<void> {
@@ -73,18 +73,18 @@ function createIncrementalIndex<T>(
 }
 
 export function createPublicKeysBackend(models: ReadModels, nowMs: () => number): PublicKeysPort {
-  const findByWebKeyName = createIncrementalIndex(
+  const usersByWebKeyName = createIncrementalIndex(
     () => models.users.listEnrolledUsers(),
     ({ address }) => address,
     ({ address }) => [webKeyName(address)],
   );
-  const findByKeyId = createIncrementalIndex(
+  const keysByKeyId = createIncrementalIndex(
     () => models.ownKeys.all(),
     ({ facts }) => facts,
     ({ facts }) => (facts.technology === 'openpgp' ? keyFingerprints(facts).map(fingerprintToKeyId) : []),
   );
 
-  const findByAddress = (address: string): PublishedUser | null => {
+  const publishUser = (address: string): PublishedUser | null => {
     const user = findPublishedUser(models, address);
     if (user === null) return null;
     const certificates = currentCertificates(models, user.address, nowMs());
@@ -98,15 +98,15 @@ export function createPublicKeysBackend(models: ReadModels, nowMs: () => number)
   return {
     async findByAddress({ address }) {
       const parsed = parseMailbox(address);
-      return parsed.ok ? findByAddress(parsed.address.text) : null;
+      return parsed.ok ? publishUser(parsed.address.text) : null;
     },
     async findByWebKeyName({ domain, name }) {
-      const found = await findByWebKeyName(`${name}@${canonicalDomain(domain)}`, models.position);
-      return found.map(({ address }) => findByAddress(address)).find((user) => user !== null) ?? null;
+      const found = await usersByWebKeyName(`${name}@${canonicalDomain(domain)}`, models.position);
+      return found.map(({ address }) => publishUser(address)).find((user) => user !== null) ?? null;
     },
     async findByKeyId({ id }) {
       const isFingerprint = id.length > KEY_ID_HEX_DIGITS;
-      const found = await findByKeyId(isFingerprint ? fingerprintToKeyId(id) : id, models.position);
+      const found = await keysByKeyId(isFingerprint ? fingerprintToKeyId(id) : id, models.position);
       // Reread each record, since it may have changed after it was indexed.
       const keys = found.flatMap(({ facts }) => models.ownKeys.get(facts.keyId) ?? []);
       for (const key of keys.filter(({ facts }) => !isFingerprint || keyFingerprints(facts).includes(id))) {

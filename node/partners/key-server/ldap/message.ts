@@ -69,6 +69,18 @@ export interface LdapMessage {
 }
 
 const ID_MAX = 2 ** 31 - 1;
+const NOTICE_OF_DISCONNECTION = '1.3.6.1.4.1.1466.20036';
+
+const TAG_CLASS_MASK = 0xc0;
+const APPLICATION_CLASS = 0x40;
+const APPLICATION_CONSTRUCTED = 0x60;
+const SEARCH_RESULT_DONE = 5;
+const SEARCH_RESULT_ENTRY_TAG = 0x64; // [APPLICATION 4]
+const EXTENDED_RESPONSE_TAG = 0x78; // [APPLICATION 24]
+const CONTROLS_TAG = 0xa0; // [0]
+const RESPONSE_NAME_TAG = 0x8a; // [10]
+
+const tagNumber = (tag: number): number => tag & 0x1f;
 
 /** The size of the first message, or null if its header is incomplete. */
 export function peekMessageSize(bytes: Uint8Array): number | null {
@@ -116,11 +128,12 @@ const OPERATION = {
 
 /** A search ends with [APPLICATION 5]; every other response has the request's number plus one. */
 const toResponseTag = (tag: number): number =>
-  0x60 | ((tag & 0x1f) === OPERATION.search ? 5 : (tag & 0x1f) + 1);
+  APPLICATION_CONSTRUCTED | (tagNumber(tag) === OPERATION.search ? SEARCH_RESULT_DONE : tagNumber(tag) + 1);
 
 function parseRequest(operation: BerElement): LdapRequest {
-  if ((operation.tag & 0xc0) !== 0x40) throw new Asn1Error('malformed', 'unknown LDAP operation');
-  switch (operation.tag & 0x1f) {
+  if ((operation.tag & TAG_CLASS_MASK) !== APPLICATION_CLASS)
+    throw new Asn1Error('malformed', 'unknown LDAP operation');
+  switch (tagNumber(operation.tag)) {
     case OPERATION.bind: {
       const fields = operation.children();
       const version = fields.number();
@@ -182,7 +195,7 @@ export function resultMessage(
   controls: readonly Der[] = [],
 ): Buffer {
   const result = tlv(tag, enumerated(code), ldapString(''), ldapString(detail));
-  const encodedControls = controls.length === 0 ? [] : [tlv(0xa0, ...controls)];
+  const encodedControls = controls.length === 0 ? [] : [tlv(CONTROLS_TAG, ...controls)];
   return encodeDer(sequence(integer(id), result, ...encodedControls));
 }
 
@@ -196,7 +209,7 @@ export function entryMessage(id: number, { dn, attributes }: Entry): Buffer {
     const bytes = values.map((value) => (typeof value === 'string' ? ldapString(value) : octetString(value)));
     return sequence(ldapString(name), set(...bytes));
   });
-  return encodeDer(sequence(integer(id), tlv(0x64, ldapString(dn), sequence(...list))));
+  return encodeDer(sequence(integer(id), tlv(SEARCH_RESULT_ENTRY_TAG, ldapString(dn), sequence(...list))));
 }
 
 /** All results fit on one page (RFC 2696 §2). */
@@ -206,8 +219,11 @@ export const singlePageControl = (): Der =>
 
 /** Sent before the server disconnects a client that does not speak LDAP (§4.4.1). */
 export function noticeOfDisconnection(code: ResultCode, detail: string): Buffer {
-  const name = tlv(0x8a, Buffer.from('1.3.6.1.4.1.1466.20036', 'latin1'));
+  const name = tlv(RESPONSE_NAME_TAG, Buffer.from(NOTICE_OF_DISCONNECTION, 'latin1'));
   return encodeDer(
-    sequence(integer(0), tlv(0x78, enumerated(code), ldapString(''), ldapString(detail), name)),
+    sequence(
+      integer(0),
+      tlv(EXTENDED_RESPONSE_TAG, enumerated(code), ldapString(''), ldapString(detail), name),
+    ),
   );
 }

@@ -60,15 +60,9 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
   /** Shared by all sessions of a mailbox, since two of them may submit the same form or draft. */
   const mailboxLock = new KeyedLock();
 
-  /** Moves a file out of the session's reach, since the session may exit or keep writing. Rejects anything but a regular file. */
-  function claimFile(path: string): string {
-    if (!lstatSync(path).isFile()) throw new Error('not a file');
-    const claimed = join(scratch, randomBytes(16).toString('hex'));
-    renameSync(path, claimed);
-    return claimed;
-  }
+  return (session) => {
+    const { mailbox, folder, network } = session;
 
-  return ({ mailbox, folder, retentionDays, network }) => {
     async function isFull(): Promise<boolean> {
       const ownItems = (await store.listItems(mailbox)).filter(({ name }) => /^[sd]\./.test(name));
       return isMailboxFull(
@@ -91,22 +85,6 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
       return exceeded;
     }
 
-    async function storeItem(
-      name: string,
-      version: number,
-      path: string,
-      signIn: readonly SignInMethod[],
-    ): Promise<void> {
-      const atMs = Date.now();
-      const expiresAtMs = atMs + retentionDays * DAY_MS;
-      try {
-        const content = createReadStream(path, { highWaterMark: READ_BYTES });
-        await store.putItem(mailbox, { name, version, atMs, expiresAtMs, signIn }, content);
-      } finally {
-        rmSync(path, { force: true });
-      }
-    }
-
     return {
       hasDiskSpace({ sizeBytes }) {
         const { bavail, bsize } = statfsSync(scratch);
@@ -116,8 +94,8 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
         const fileName = formatSubmissionName({ kind: 'a', id, mailbox });
         if (parseSubmissionName(fileName) === null) throw new Error('invalid message ID');
         const exceeded = await mailboxLock.run(mailbox, async () => {
-          const toGateways = claimFile(sealedUploadPath(folder, 'post', upload));
-          const toMailbox = claimFile(sealedUploadPath(folder, 'own', upload));
+          const toGateways = claimFile(scratch, sealedUploadPath(folder, 'post', upload));
+          const toMailbox = claimFile(scratch, sealedUploadPath(folder, 'own', upload));
           const isDuplicate = (await store.getItem(mailbox, `s.${id}`)) !== null;
           const refusal = isDuplicate ? null : await admit(lstatSync(toGateways).size);
           if (isDuplicate || refusal) {
@@ -125,11 +103,12 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
             return refusal;
           }
           outbox.put(fileName, toGateways);
-          await storeItem(`s.${id}`, 1, toMailbox, signIn).catch((error: Error) =>
-            log.warn(
-              { error: error.message },
-              'message submitted, but could not be saved in the Sent folder',
-            ),
+          await storeItem(store, session, { name: `s.${id}`, version: 1, signIn }, toMailbox).catch(
+            (error: Error) =>
+              log.warn(
+                { error: error.message },
+                'message submitted, but could not be saved in the Sent folder',
+              ),
           );
           return null;
         });
@@ -139,7 +118,7 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
       isFull,
       async sendKey({ upload }) {
         const fileName = formatSubmissionName({ kind: 'k', id: upload, mailbox });
-        outbox.put(fileName, claimFile(sealedUploadPath(folder, 'post', upload)));
+        outbox.put(fileName, claimFile(scratch, sealedUploadPath(folder, 'post', upload)));
         return outbox.waitUntilCollected(fileName);
       },
       listPending: () =>
@@ -151,7 +130,7 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
         mailboxLock.run(mailbox, async () => {
           // The header index (`c.…`) is stored the same way.
           if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
-          const path = claimFile(sealedUploadPath(folder, 'own', upload));
+          const path = claimFile(scratch, sealedUploadPath(folder, 'own', upload));
           const existing = await store.getItem(mailbox, name);
           if (existing === null && name.startsWith('d.') && (await isFull())) {
             rmSync(path, { force: true });
@@ -161,9 +140,34 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
             rmSync(path, { force: true });
             return null;
           }
-          await storeItem(name, baseVersion + 1, path, signIn);
+          await storeItem(store, session, { name, version: baseVersion + 1, signIn }, path);
           return baseVersion + 1;
         }),
     };
   };
+}
+
+/** Moves a file out of the session's reach, since the session may exit or keep writing. Rejects anything but a regular file. */
+function claimFile(scratch: string, path: string): string {
+  if (!lstatSync(path).isFile()) throw new Error('not a file');
+  const claimed = join(scratch, randomBytes(16).toString('hex'));
+  renameSync(path, claimed);
+  return claimed;
+}
+
+/** Copies a claimed file into the mailbox, and removes it. */
+async function storeItem(
+  store: MailboxStore,
+  { mailbox, retentionDays }: SubmittingSession,
+  { name, version, signIn }: { name: string; version: number; signIn: readonly SignInMethod[] },
+  path: string,
+): Promise<void> {
+  const atMs = Date.now();
+  const expiresAtMs = atMs + retentionDays * DAY_MS;
+  try {
+    const content = createReadStream(path, { highWaterMark: READ_BYTES });
+    await store.putItem(mailbox, { name, version, atMs, expiresAtMs, signIn }, content);
+  } finally {
+    rmSync(path, { force: true });
+  }
 }

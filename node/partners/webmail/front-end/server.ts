@@ -128,7 +128,7 @@ async function forwardToSession(
 ): Promise<FastifyReply> {
   const session = await site.getSession(request);
   if (!session) {
-    if (site.visitors.getBrowserDigest(request) === '' || !isComposePost(request))
+    if (site.visitors.getBrowserDigest(request) === '' || !canReturnText(request))
       return serveAnonymous(site, request, reply);
     return returnUnsentText(request, reply, await site.buildPageContext(request, null));
   }
@@ -147,8 +147,8 @@ const parseLinkedItem = (path: string): string | null =>
 const CONCURRENT_READS_MAX = 10;
 let activeReads = 0;
 
-/** Detects a plain form post. The script keeps its own copy of the text and needs an immediate response. */
-function isComposePost({ method, url, headers }: FastifyRequest): boolean {
+/** True for a plain post of the compose form, if it can be read now. The script keeps its own copy of the text. */
+function canReturnText({ method, url, headers }: FastifyRequest): boolean {
   const isPage = headers.accept?.includes('text/html') === true;
   const isForm = headers['content-type']?.startsWith('multipart/form-data') === true;
   return (

@@ -11,16 +11,11 @@ import type { Readable } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
-import {
-  type AccessChangeDelivery,
-  accessChangeSchema,
-} from '#node/partners/webmail/protocol/access-change.ts';
+import type { AccessChangeDelivery } from '#node/partners/webmail/protocol/access-change.ts';
 import {
   DELIVERY_BYTES_MAX,
   DELIVERY_PATH,
   type Delivery,
-  deliverySchema,
 } from '#node/partners/webmail/protocol/delivery.ts';
 import { type GatewayTime, TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
 import { pairRequestSchema } from '#node/partners/webmail/protocol/link-port.ts';
@@ -39,44 +34,10 @@ import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { HostStore } from './host-store.ts';
 import type { Pairing, PairingResult } from './pairing.ts';
+import { readDelivery } from './read-delivery.ts';
 import { serveReplication } from './serve-replication.ts';
 import { serveRoute } from './serve-route.ts';
 import { type SubmissionsDeps, serveSubmissions } from './serve-submissions.ts';
-
-/** The limit for the JSON that precedes the sealed message in a delivery. */
-const JSON_HEADER_BYTES_MAX = 64 * 1024;
-
-class DeliveryError extends Error {
-  readonly statusCode = 400;
-}
-
-export async function readDelivery(
-  body: Readable,
-): Promise<{ readonly delivery: Delivery | AccessChangeDelivery; readonly rest: AsyncIterable<Uint8Array> }> {
-  const chunks = body[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
-  let buffered: Buffer = Buffer.alloc(0);
-  const bufferAtLeast = async (bytes: number): Promise<void> => {
-    while (buffered.length < bytes) {
-      const next = await chunks.next();
-      if (next.done) throw new DeliveryError('truncated delivery');
-      buffered = Buffer.concat([buffered, next.value]);
-    }
-  };
-  await bufferAtLeast(4);
-  const jsonBytes = buffered.readUInt32BE(0);
-  if (jsonBytes > JSON_HEADER_BYTES_MAX) throw new DeliveryError('malformed delivery');
-  await bufferAtLeast(4 + jsonBytes);
-  const parsed = deliverySchema
-    .or(accessChangeSchema)
-    .safeParse(parseJsonOrNull(buffered.subarray(4, 4 + jsonBytes).toString('utf8')));
-  if (!parsed.success) throw new DeliveryError('malformed delivery');
-  return { delivery: parsed.data, rest: remainingChunks(buffered.subarray(4 + jsonBytes), chunks) };
-}
-
-async function* remainingChunks(first: Buffer, chunks: AsyncIterator<Buffer>): AsyncGenerator<Uint8Array> {
-  if (first.length > 0) yield first;
-  for (let next = await chunks.next(); !next.done; next = await chunks.next()) yield next.value;
-}
 
 const JSON_BYTES_MAX = 16 * 1024 * 1024; // Enough for four logos.
 const PAIR_BYTES_MAX = 4096; // This route is unauthenticated.
@@ -106,7 +67,17 @@ export interface LinkDeps extends SubmissionsDeps {
 }
 
 export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise<void> }> {
-  const { identity, pairing, store, log } = deps;
+  const app = createLinkApp(deps);
+  serveConfiguration(app, deps);
+  serveDeliveries(app, deps);
+  serveSubmissions(app, deps);
+  serveReplication(app, deps.store, deps.sweep, deps.failedSignIns);
+  await app.listen({ host: deps.address, port: deps.port });
+  return { stop: () => app.close() };
+}
+
+/** Admits only paired gateways, except to `/pair`. */
+function createLinkApp({ identity, pairing, time, log }: LinkDeps): FastifyInstance {
   const app = fastify({
     https: {
       key: identity.key,
@@ -131,7 +102,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
   );
 
   app.addHook('onRequest', async (request, reply) => {
-    if (pairing.isKnown(clientFingerprint(request))) deps.time.record(request.headers[TIME_HEADER]);
+    if (pairing.isKnown(clientFingerprint(request))) time.record(request.headers[TIME_HEADER]);
     else if (request.url !== '/pair')
       return reply.code(403).send('this gateway is not paired with this webmail server\n');
   });
@@ -143,6 +114,12 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     return reply.code(status).type('text/plain').send(`${error.message}\n`);
   });
 
+  return app;
+}
+
+/** Pairing, the shared settings and the host certificates. */
+function serveConfiguration(app: FastifyInstance, deps: LinkDeps): void {
+  const { pairing, log } = deps;
   serveRoute(
     app,
     'pair',
@@ -167,7 +144,10 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     deps.hosts.save(hostCertificatesSchema.parse(request.body));
     return reply.code(204).send();
   });
+}
 
+function serveDeliveries(app: FastifyInstance, deps: LinkDeps): void {
+  const { store } = deps;
   app.post(DELIVERY_PATH, { bodyLimit: DELIVERY_BYTES_MAX }, async (request, reply) => {
     const { delivery, rest } = await readDelivery(request.body as Readable);
     if ('change' in delivery) {
@@ -183,11 +163,6 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     }
     return reply.code(204).send();
   });
-
-  serveSubmissions(app, deps);
-  serveReplication(app, store, deps.sweep, deps.failedSignIns);
-  await app.listen({ host: deps.address, port: deps.port });
-  return { stop: () => app.close() };
 }
 
 /** The SHA-256 of the client certificate in hex, or empty if there is none. */

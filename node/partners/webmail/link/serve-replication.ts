@@ -44,23 +44,9 @@ export function serveReplication(
     changes: await store.listChanges(z.coerce.number().nonnegative().parse(query.after), CHANGES_MAX),
   }));
 
-  /** Returns the key if the row's content is needed. Such a row is merged when its content arrives. */
-  async function merge(key: string, row: unknown): Promise<string[]> {
-    const [, kind, mailbox = ''] = ROW_KEY.exec(key) ?? [];
-    if (kind === 'mailbox') {
-      const mailboxRow = mailboxRowSchema.parse(row);
-      if (mailboxRow.record.mailbox === mailbox) await store.mergeMailbox(mailboxRow);
-      return [];
-    }
-    const item = itemRowSchema.parse(row);
-    if (store.needsContent(mailbox, await store.getItem(mailbox, item.name), item)) return [key];
-    await store.mergeItem(mailbox, item);
-    return [];
-  }
-
   serveRoute(app, 'mergeRows', async ({ body }) => {
     const { rows } = rowsSchema.parse(body);
-    return { wanted: (await Promise.all(rows.map(({ key, row }) => merge(key, row)))).flat() };
+    return { wanted: (await Promise.all(rows.map(({ key, row }) => mergeRow(store, key, row)))).flat() };
   });
 
   serveRoute(app, 'getItem', async ({ params: { mailbox, name } }, reply) => {
@@ -106,4 +92,18 @@ export function serveReplication(
       .slice(0, CHANGES_MAX)
       .map(({ mailbox, row }) => ({ key: `item/${mailbox}/${row.name}`, row })),
   }));
+}
+
+/** Returns the key if the row's content is needed. Such a row is merged when its content arrives. */
+async function mergeRow(store: MailboxStore, key: string, row: unknown): Promise<string[]> {
+  const [, kind, mailbox = ''] = ROW_KEY.exec(key) ?? [];
+  if (kind === 'mailbox') {
+    const mailboxRow = mailboxRowSchema.parse(row);
+    if (mailboxRow.record.mailbox === mailbox) await store.mergeMailbox(mailboxRow);
+    return [];
+  }
+  const item = itemRowSchema.parse(row);
+  if (store.needsContent(mailbox, await store.getItem(mailbox, item.name), item)) return [key];
+  await store.mergeItem(mailbox, item);
+  return [];
 }

@@ -112,6 +112,10 @@ export function serveSubmissions(app: FastifyInstance, deps: SubmissionsDeps): v
     return reply.code(204).send();
   });
 
+  serveOutbox(app, outbox, countChange);
+}
+
+function serveOutbox(app: FastifyInstance, outbox: Outbox, onCollected: () => void): void {
   serveRoute(app, 'fetchSubmission', async ({ params, query }, reply) => {
     const path = outbox.fetch(params.name, query.gateway ?? '');
     if (path === null) return reply.code(404).send();
@@ -124,7 +128,7 @@ export function serveSubmissions(app: FastifyInstance, deps: SubmissionsDeps): v
   );
   serveRoute(app, 'deleteSubmission', async ({ params }, reply) => {
     outbox.markCollected(params.name);
-    countChange(); // A server with waiting submissions must not be removed, so the gateways need the new count.
+    onCollected(); // A server with waiting submissions must not be removed, so the gateways need the new count.
     return reply.code(204).send();
   });
 }

@@ -142,12 +142,12 @@ export async function extractMessageParts(
     });
   }
 
-  async function add(message: MessageContent): Promise<void> {
+  async function addMessage(message: MessageContent): Promise<void> {
     for (const part of message.displayed) {
       if (part.kind === 'message') {
         const rows = buildForwardedRows(part.content, language, PDF_LABELS[language]);
         parts.push({ kind: 'forwarded', subject: part.content.headers.subject, rows });
-        await add(part.content);
+        await addMessage(part.content);
       } else if (part.kind === 'text') addText(part.entity, message.inlineImages);
       else if (part.kind === 'picture') {
         if (isDisplayable(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
@@ -161,7 +161,7 @@ export async function extractMessageParts(
       }
     }
   }
-  await add(content);
+  await addMessage(content);
   const isEmbeddedInText = (part: MessagePart): boolean =>
     part.kind === 'picture' && displayedImages.has(part.entity);
   return { parts: parts.filter((part) => !isEmbeddedInText(part)), truncatedTexts };

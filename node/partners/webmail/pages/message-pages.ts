@@ -136,20 +136,12 @@ ${attached.length > 1 || images.length > 1 ? html`<p><a class="button" href="./$
 }
 
 function actionsHtml({ language }: PageContext, message: MessageView): Html {
-  const { name, formToken, text, isPdfCopy, header, hasCoRecipients } = message;
+  const { name, formToken, text, isPdfCopy, header } = message;
   const t = webmailTexts(language);
   const postButton = (path: string, label: string): Html =>
     html`<li><form method="post" action="./${name}/${path}">${tokenField(formToken)}<button type="submit" class="link">${label}</button></form></li>`;
   return html`<section class="actions" aria-label="${t('mailbox.actions')}">
-${
-  isPdfCopy && !header.replyAs
-    ? pdfReplyLink(language, header)
-    : name.startsWith('m.')
-      ? html`<p class="answers"><a class="button strong" href="./${name}/answer">${t('compose.reply')}</a>
-${hasCoRecipients ? html`<a class="button" href="./${name}/answer?all=1">${t('compose.replyAll')}</a>` : null}
-<a class="button" href="./${name}/forward">${t('compose.forward')}</a></p>`
-      : null
-}
+${replyButtonsHtml(language, message)}
 <details><summary>${t('mailbox.more')}</summary><ul>
 ${name.startsWith('m.') ? postButton('unread', t('mailbox.markUnread')) : null}
 ${text === null ? null : html`<li><a href="./${name}/print" target="_blank" rel="noopener">${t('mailbox.print')}</a></li>`}
@@ -158,6 +150,18 @@ ${text === null || isPdfCopy ? null : html`<li><a href="./${name}/pdf">${t('mail
 ${isPdfCopy && header.replyAs && header.answerAt ? html`<li><a href="${header.answerAt}">${t('pdf.changePassword')}</a></li>` : null}
 <li><a href="./${name}/delete">${t('mailbox.delete')}</a></li>
 </ul></details></section>`;
+}
+
+function replyButtonsHtml(
+  language: PageContext['language'],
+  { name, header, isPdfCopy, hasCoRecipients }: MessageView,
+): Html | null {
+  if (isPdfCopy && !header.replyAs) return pdfReplyLink(language, header);
+  if (!name.startsWith('m.')) return null;
+  const t = webmailTexts(language);
+  return html`<p class="answers"><a class="button strong" href="./${name}/answer">${t('compose.reply')}</a>
+${hasCoRecipients ? html`<a class="button" href="./${name}/answer?all=1">${t('compose.replyAll')}</a>` : null}
+<a class="button" href="./${name}/forward">${t('compose.forward')}</a></p>`;
 }
 
 /** For a PDF message that allows no reply in webmail. */

@@ -9,7 +9,7 @@ import * as fc from 'fast-check';
 import type { Connection } from '#node/mail/send/connections/connection.ts';
 import { openWebmailConnection } from '#node/mail/send/connections/webmail-connection.ts';
 import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { readDelivery } from '#node/partners/webmail/link/link-server.ts';
+import { readDelivery } from '#node/partners/webmail/link/read-delivery.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
