@@ -11,9 +11,16 @@ import {
   type Values,
 } from './core/command.ts';
 
+interface LabelledParameter {
+  readonly key: string;
+  /** Its name in error messages, such as `--reason` or `FILE`. */
+  readonly label: string;
+  readonly parameter: Parameter;
+}
+
 export interface ParsedArguments {
   readonly globals: Values<typeof GLOBAL_OPTIONS>;
-  readonly parameters: readonly { key: string; label: string; parameter: Parameter }[];
+  readonly parameters: readonly LabelledParameter[];
   /** Converts the command's own values, which may read files. */
   readInput(): Record<string, unknown>;
 }
@@ -40,6 +47,42 @@ export function suggestName(word: string, names: Iterable<string>): string {
 
 export function parseArguments(name: string, command: Command, argv: readonly string[]): ParsedArguments {
   const { args = {}, options = {}, requiresOneOf = [] } = command;
+  const { raw, positionals } = splitArguments(name, options, argv);
+  const parameters = [
+    ...Object.entries(args).map(([key, parameter]) => ({
+      key,
+      parameter,
+      label: parameter.type?.choices ? optionName(key).toUpperCase() : `${parameter.type?.placeholder}`,
+      value: parameter.isVariadic ? positionals.splice(0) : positionals.shift(),
+    })),
+    ...Object.entries(options).map(([key, parameter]) => ({
+      key,
+      parameter,
+      label: `--${optionName(key)}`,
+      value: raw[key],
+    })),
+  ];
+  if (positionals.length > 0) throw new UsageError(`unexpected argument '${positionals[0]}'`);
+  assertRequiredGiven(parameters, requiresOneOf);
+
+  const globals = Object.entries(GLOBAL_OPTIONS).map(([key, option]) => [key, option.read(raw[key], key)]);
+  return {
+    // Some commands have an `--at` of their own, with another meaning.
+    globals: { ...Object.fromEntries(globals), ...('at' in options && { at: undefined }) },
+    parameters,
+    readInput: () =>
+      Object.fromEntries(
+        parameters.map(({ key, parameter, label, value }) => [key, parameter.read(value, label)]),
+      ),
+  };
+}
+
+/** Separates the options, keyed as in the command's definition, from the positional arguments. */
+function splitArguments(
+  name: string,
+  options: NonNullable<Command['options']>,
+  argv: readonly string[],
+): { raw: Record<string, RawValue>; positionals: string[] } {
   const raw: Record<string, RawValue> = {};
   const parser = createParser().allowExcessArguments();
   for (const [key, { type, short }] of Object.entries<Parameter>({ ...GLOBAL_OPTIONS, ...options })) {
@@ -66,38 +109,17 @@ export function parseArguments(name: string, command: Command, argv: readonly st
   } catch (error) {
     throw error instanceof CommanderError ? new UsageError(error.message.replace(/^error: /, '')) : error;
   }
+  return { raw, positionals: [...parser.args] };
+}
 
-  const positionals = [...parser.args];
-  const parameters = [
-    ...Object.entries(args).map(([key, parameter]) => ({
-      key,
-      parameter,
-      label: parameter.type?.choices ? optionName(key).toUpperCase() : `${parameter.type?.placeholder}`,
-      value: parameter.isVariadic ? positionals.splice(0) : positionals.shift(),
-    })),
-    ...Object.entries(options).map(([key, parameter]) => ({
-      key,
-      parameter,
-      label: `--${optionName(key)}`,
-      value: raw[key],
-    })),
-  ];
-  if (positionals.length > 0) throw new UsageError(`unexpected argument '${positionals[0]}'`);
+function assertRequiredGiven(
+  parameters: readonly (LabelledParameter & { value: RawValue })[],
+  requiresOneOf: readonly string[],
+): void {
   const isProvided = (value: RawValue): boolean => value === true || (value?.length ?? 0) > 0;
   const missing = parameters.find(({ parameter, value }) => parameter.isRequired && !isProvided(value));
   if (missing) throw new UsageError(`${missing.label} is required`);
   const alternatives = parameters.filter(({ key }) => requiresOneOf.includes(key));
   if (alternatives.length > 0 && !alternatives.some(({ value }) => isProvided(value)))
     throw new UsageError(`${alternatives.map(({ label }) => label).join(' or ')} is required`);
-
-  const globals = Object.entries(GLOBAL_OPTIONS).map(([key, option]) => [key, option.read(raw[key], key)]);
-  return {
-    // Some commands have an `--at` of their own, with another meaning.
-    globals: { ...Object.fromEntries(globals), ...('at' in options && { at: undefined }) },
-    parameters,
-    readInput: () =>
-      Object.fromEntries(
-        parameters.map(({ key, parameter, label, value }) => [key, parameter.read(value, label)]),
-      ),
-  };
 }

@@ -21,6 +21,8 @@ import { pointInTimeValue, replayTo } from './core/point-in-time.ts';
 import { describeSystemUser } from './core/system-user.ts';
 import { type ParsedArguments, parseArguments } from './parse.ts';
 
+type Globals = ParsedArguments['globals'];
+
 /** Returns the exit code, 0 or 1. Throws `UsageError`. */
 export async function runCommand(name: string, command: Command, argv: readonly string[]): Promise<number> {
   if (!command.run) throw new UsageError(`unexpected argument '${argv[0]}'`);
@@ -28,22 +30,8 @@ export async function runCommand(name: string, command: Command, argv: readonly 
   let input: Record<string, unknown> = {};
   let stopShowingProgress = (): void => {};
   try {
-    if (command.ignoresSettings && (globals.config ?? globals.data) !== undefined)
-      throw new UsageError('--config and --data are not supported: this command does not use your gateway');
-    const settings = command.ignoresSettings
-      ? settingsSchema.parse({})
-      : loadSettings(globals.config, globals.data);
-    const layout = dataLayout(settings.data);
-    followTlsRoots(layout, { error: () => console.error(`Warning: cannot read ${layout.tlsRoots}`) });
-    followSharedSecrets(layout, {
-      error: () => console.error(`Warning: cannot read the CAs in ${layout.levels}`),
-    });
-    if (globals.at !== undefined && !command.supportsAt)
-      throw new UsageError(
-        '--at is not supported: this command makes a change, or shows data that is not in the event log',
-      );
-    const pointInTime = globals.at === undefined ? null : pointInTimeValue.parse(globals.at, '--at');
-    const at = pointInTime && formatPointInTime(pointInTime);
+    const { settings, layout } = loadConfiguration(command, globals);
+    const at = readPointInTime(command, globals);
     const operator = readCredentials(globals);
     input = readInput();
     const client = createAdminClient(layout, operator, {
@@ -67,23 +55,56 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     };
     return (await command.run(context, input)) === false ? 1 : 0;
   } catch (error) {
-    if (error instanceof CommandFailed && error.invalid.length > 0) {
-      const provided = parameters.map(({ key, label, parameter: { type } }) => ({
-        key,
-        label,
-        type,
-        value: input[key],
-      }));
-      console.error([...new Set(error.invalid.map((field) => describeInvalid(field, provided)))].join('; '));
-      return 1;
-    }
-    const message = error instanceof TextFileError ? error.message : failureMessage(error);
+    const message = describeFailure(error, parameters, input);
     if (message === null) throw error;
     console.error(message);
     return 1;
   } finally {
     stopShowingProgress();
   }
+}
+
+/** Loads the settings, and makes this process trust the same CAs as the gateway. */
+function loadConfiguration(command: Command, globals: Globals) {
+  if (command.ignoresSettings && (globals.config ?? globals.data) !== undefined)
+    throw new UsageError('--config and --data are not supported: this command does not use your gateway');
+  const settings = command.ignoresSettings
+    ? settingsSchema.parse({})
+    : loadSettings(globals.config, globals.data);
+  const layout = dataLayout(settings.data);
+  followTlsRoots(layout, { error: () => console.error(`Warning: cannot read ${layout.tlsRoots}`) });
+  followSharedSecrets(layout, {
+    error: () => console.error(`Warning: cannot read the CAs in ${layout.levels}`),
+  });
+  return { settings, layout };
+}
+
+/** Returns the value of `--at` in the form that the API expects, or null without it. */
+function readPointInTime(command: Command, globals: Globals): string | null {
+  if (globals.at !== undefined && !command.supportsAt)
+    throw new UsageError(
+      '--at is not supported: this command makes a change, or shows data that is not in the event log',
+    );
+  const pointInTime = globals.at === undefined ? null : pointInTimeValue.parse(globals.at, '--at');
+  return pointInTime && formatPointInTime(pointInTime);
+}
+
+/** Returns null for an unexpected error. */
+function describeFailure(
+  error: unknown,
+  parameters: ParsedArguments['parameters'],
+  input: Record<string, unknown>,
+): string | null {
+  if (error instanceof CommandFailed && error.invalid.length > 0) {
+    const provided = parameters.map(({ key, label, parameter: { type } }) => ({
+      key,
+      label,
+      type,
+      value: input[key],
+    }));
+    return [...new Set(error.invalid.map((field) => describeInvalid(field, provided)))].join('; ');
+  }
+  return error instanceof TextFileError ? error.message : failureMessage(error);
 }
 
 /** Loaded lazily, because most commands end before they need it. */
@@ -102,7 +123,7 @@ function readCredentials({
   operator,
   operatorPasswordFile: file,
   operatorCode: code,
-}: ParsedArguments['globals']): OperatorPassword | null {
+}: Globals): OperatorPassword | null {
   if (operator === undefined && file === undefined && code === undefined) return null;
   if (operator === undefined || file === undefined)
     throw new UsageError('--operator and --operator-password-file must be given together');
