@@ -10,10 +10,12 @@ export interface Scope {
   domains(): string[];
   /** Whether the address is in one of its mail domains. */
   has(address: string): boolean;
+  /** Whether the domain is one of its mail domains. */
+  ownsDomain(domain: string): boolean;
   /** Like `has`, for user input. Parses the address as the services do, and throws if it is invalid. */
   hasRawAddress(address: string): boolean;
-  /** Like `hasRawAddress`, for a domain. */
-  hasDomain(domain: string): boolean;
+  /** Like `ownsDomain`, for user input. Throws if the domain is invalid. */
+  hasRawDomain(domain: string): boolean;
 }
 
 type UserModels = Pick<ReadModels, 'users'>;
@@ -27,13 +29,15 @@ export function createOrganisationScope(
   const has = (address: string): boolean =>
     models.users.findOrganisation(address) === organisation &&
     currentModels.users.findOrganisation(address) === organisation;
+  // The read model looks up addresses, of which only the domain matters.
+  const ownsDomain = (domain: string): boolean => has(`postmaster@${domain}`);
   return {
     organisation,
-    domains: () =>
-      [...models.users.domains()].map(({ domain }) => domain).filter((domain) => has(`x@${domain}`)),
+    domains: () => [...models.users.domains()].map(({ domain }) => domain).filter(ownsDomain),
     has,
+    ownsDomain,
     hasRawAddress: (address) => has(parseAddressInput(address)),
-    hasDomain: (domain) => has(`x@${parseDomainInput(domain)}`),
+    hasRawDomain: (domain) => ownsDomain(parseDomainInput(domain)),
   };
 }
 

@@ -4,7 +4,6 @@
  * For an incoming message to two organisations, each sees only its own part, as if the other had not been addressed.
  */
 
-import type { MessageCommand, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { extractTimeMs, formatTimeKey } from '#node/history/traces/model/build-trace.ts';
 import { extractSearchTerms } from '#node/history/traces/model/message-terms.ts';
 import type { MessageRecords, SendRecord } from '#node/history/traces/model/trace-records.ts';
@@ -21,7 +20,7 @@ import { createRejectionFilter } from '#node/history/traces/search-index/rejecti
 import { matchesSearch, type TraceSearch } from '#node/history/traces/search-index/trace-search.ts';
 import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { createOrganisationScope, notFound, type Scope } from './scope.ts';
+import { createOrganisationScope, type Scope } from './scope.ts';
 
 const SEARCH_MS_MAX = 4_000;
 
@@ -119,53 +118,5 @@ function findVisibleParts(parts: MessageRecords, scope: Scope): MessageRecords |
     mailbox: mailbox?.filter(({ recipient }) => addresses.has(recipient) || destinations.has(recipient)),
     proofs: proofs?.filter(({ recipient }) => addresses.has(recipient)),
     notices: notices?.filter((entry) => scope.has(entry.notice.sender)),
-  };
-}
-
-const ROWS_MAX = 500;
-const NO_FILTERS = {
-  search: '',
-  kind: null,
-  rule: '',
-  sender: '',
-  recipient: '',
-  beforeMs: null,
-  limit: ROWS_MAX,
-};
-
-type ScopedQueue = Pick<
-  QueueService,
-  'listQuarantined' | 'listQuarantinedEverywhere' | 'outline' | 'act' | 'actOnMany'
->;
-
-/** Quarantine only: the delivery queue is reserved for gateway-wide operators. */
-export function scopedQueue(queue: QueueService, { organisation }: Scope): ScopedQueue {
-  const listQuarantinedEverywhere: QueueService['listQuarantinedEverywhere'] = async (query) => {
-    const page = await queue.listQuarantinedEverywhere({ ...query, organisation });
-    return { ...page, rows: page.rows.filter((row) => row.organisation === organisation) };
-  };
-  /** Resolves a possibly abbreviated ID among the organisation's messages and returns the full ID. */
-  const resolveHoldId = async (input: string): Promise<string> => {
-    const { rows } = await listQuarantinedEverywhere({ ...NO_FILTERS, search: input });
-    const [item, secondMatch] = rows.filter(({ holdId }) => holdId.startsWith(input));
-    if (!item || secondMatch) throw notFound('quarantine.notFound');
-    return item.holdId;
-  };
-  const requireQuarantine = ({ location }: MessageCommand): void => {
-    if (location !== 'quarantine') throw notFound('quarantine.notFound');
-  };
-  return {
-    listQuarantinedEverywhere,
-    listQuarantined: async () =>
-      (await queue.listQuarantined()).filter((row) => row.organisation === organisation),
-    outline: async (input) => queue.outline(await resolveHoldId(input)),
-    async act(request, actor) {
-      requireQuarantine(request);
-      return queue.act({ ...request, id: await resolveHoldId(request.id) }, actor);
-    },
-    async actOnMany(request, actor) {
-      requireQuarantine(request);
-      return queue.actOnMany({ ...request, ids: await Promise.all(request.ids.map(resolveHoldId)) }, actor);
-    },
   };
 }

@@ -16,8 +16,9 @@ import { paginate } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterTraces, QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { createOrganisationScope, notFound, type Scope } from './scope.ts';
-import { scopedQueue, scopedTraces } from './scoped-mail.ts';
+import { scopedTraces } from './scoped-mail.ts';
 import { scopedDirectoryNames } from './scoped-names.ts';
+import { scopedQueue } from './scoped-queue.ts';
 import { scopedDelegates, scopedImport, scopedPdf, scopedUsers, unpaged } from './scoped-users.ts';
 
 export interface ServiceView {
@@ -106,7 +107,7 @@ function concernsOrganisation(
       return scope.has(id);
     case 'mail-domain':
     case 'pdf-template':
-      return scope.has(`x@${id}`);
+      return scope.ownsDomain(id);
     case 'key': {
       const owner = models.ownKeys.get(id)?.facts.owner;
       return owner?.kind === 'person' && scope.has(owner.address);

@@ -58,7 +58,7 @@ type ScopedUsers = Pick<
 
 export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
   const requireDomainInScope = (name: string): void => {
-    if (!scope.hasDomain(name)) throw notFound('domains.notFound');
+    if (!scope.hasRawDomain(name)) throw notFound('domains.notFound');
   };
   const requireEnrollable = (address: string): void => {
     if (!scope.hasRawAddress(address))
@@ -77,7 +77,7 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
     },
     async locate(request) {
       const location = await users.locate(request);
-      return location && { ...location, isOurs: scope.has(`x@${location.domain}`) };
+      return location && { ...location, isOurs: scope.ownsDomain(location.domain) };
     },
     async enroll(request, actor) {
       requireEnrollable(request.address);
@@ -87,7 +87,7 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
       if (!scope.hasRawAddress(request.address)) throw notFound('users.notFound');
       await users.withdraw(request, actor);
     },
-    domains: async () => (await users.domains()).filter((row) => scope.has(`x@${row.domain}`)),
+    domains: async () => (await users.domains()).filter((row) => scope.ownsDomain(row.domain)),
     async setDomainLanguage(request, actor) {
       requireDomainInScope(request.domain);
       await users.setDomainLanguage(request, actor);
@@ -116,7 +116,7 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
     if (!isInScope(pair)) throw notFound('pdf.noPairPassword');
   };
   const requireDomainInScope = (name: string): void => {
-    if (name === DEFAULT_TEMPLATE || !scope.hasDomain(name)) throw notFound('domains.notFound');
+    if (name === DEFAULT_TEMPLATE || !scope.hasRawDomain(name)) throw notFound('domains.notFound');
   };
   const findTemplate = async (name: string) =>
     (await pdf.templates()).find(({ domain }) => domain === canonicalDomain(name))?.template;
@@ -139,7 +139,7 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
       requireInScope(pair);
       await pdf.resendNotice(pair, actor);
     },
-    templates: async () => (await pdf.templates()).filter((row) => scope.has(`x@${row.domain}`)),
+    templates: async () => (await pdf.templates()).filter((row) => scope.ownsDomain(row.domain)),
     async setTemplate(request, actor) {
       requireDomainInScope(request.domain);
       // Links carry secrets for accounts that organisations may share, so they must not lead to an arbitrary host.

@@ -74,7 +74,7 @@ describe('the message search', () => {
       domains: () => domains,
       has,
       hasRawAddress: has,
-      hasDomain: () => false,
+      hasRawDomain: () => false,
     };
     return scopedTraces(query, scope);
   }

@@ -64,7 +64,7 @@ describe('a template', () => {
       setTemplate: async ({ template }: { template: { webmailUrl: string } }) =>
         saved.push(template.webmailUrl),
     };
-    const scoped = scopedPdf(service as never, { hasDomain: () => true } as never);
+    const scoped = scopedPdf(service as never, { hasRawDomain: () => true } as never);
     const save = (input: object) =>
       scoped.setTemplate({ domain: 'A.example', template: templateSchema.parse(input) }, {} as never);
     await save({ company: 'A' });
@@ -83,7 +83,7 @@ describe('a template', () => {
       ],
       removeTemplate: async ({ domain }: { domain: string }) => removed.push(domain),
     };
-    const scoped = scopedPdf(service as never, { hasDomain: () => true } as never);
+    const scoped = scopedPdf(service as never, { hasRawDomain: () => true } as never);
     const remove = (domain: string) => scoped.removeTemplate({ domain }, {} as never);
     await assert.rejects(remove('a.example'), /whole gateway/);
     await assert.rejects(remove('b.example'), /whole gateway/);
