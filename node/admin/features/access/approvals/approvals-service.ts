@@ -80,40 +80,6 @@ export type ApprovalsService = ReturnType<typeof createApprovalsService>;
 
 export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
   const { approvals } = deps.models;
-  const countApprovers = (): Record<string, number> => {
-    // Only access actions need approvers with their own credentials, so a script can add two operators and guard other actions at once.
-    const approvableActions = listGatewayApprovers(deps.models).flatMap((operator) =>
-      access
-        .approvableActions(access.allowedProcedures(getOperatorRights(deps.models, operator)))
-        .filter((act) => !isAccessAction(act) || hasOwnCredentials(deps.models, operator)),
-    );
-    return Object.fromEntries(
-      APPROVABLE_ACTIONS.map((act) => [act, approvableActions.filter((item) => item === act).length]),
-    );
-  };
-  /** Relaxing the policy needs approval itself, except from the local command line, which has access to every key anyway. */
-  async function replacePolicy(policy: ApprovalPolicy, actor: Actor): Promise<void> {
-    const counts = countApprovers();
-    const required = requiredActions(policy);
-    const added = required.filter((act) => !approvals.isRequiredFor(act));
-    const approverCount = Math.min(...added.map((act) => counts[act] ?? 0));
-    const command = { type: 'SetApprovalPolicy' as const, acts: policy, approverCount, at: actor.atMs };
-    const savePolicy = async (): Promise<void> => {
-      await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, actor);
-    };
-    const relaxed = approvals.demandedFor.filter((act) => !required.includes(act));
-    const disablesProtection = approvals.protectsContent && !policy.includes('all');
-    if (relaxed.length === 0 && !disablesProtection) return savePolicy();
-    const about = {
-      ...(disablesProtection && { protection: 'off' }),
-      acts: (disablesProtection ? approvals.demandedFor : relaxed).join(', '), // The approver must be allowed all of them.
-    };
-    const action = { kind: 'end-consent', about, boundInput: { acts: policy } } as const;
-    if (actor.actor !== 'cli') return withApproval(deps, action, actor, savePolicy);
-    return disablesProtection || relaxed.some(isAccessAction)
-      ? withoutApproval(deps, action, actor, savePolicy)
-      : savePolicy();
-  }
   return {
     /** Open requests first, then the most recent closed ones. */
     async list(viewer: Viewer): Promise<readonly ApprovalRow[]> {
@@ -157,7 +123,12 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
     },
     async policy(): Promise<ApprovalPolicyState> {
       const { demandedFor, protectsContent } = approvals;
-      return { demandedFor, protectsContent, acts: APPROVABLE_ACTIONS, persons: countApprovers() };
+      return {
+        demandedFor,
+        protectsContent,
+        acts: APPROVABLE_ACTIONS,
+        persons: countApprovers(deps, access),
+      };
     },
     /** On the local command line, an empty list also turns content protection off. A script that sets its usual list must not. */
     async setPolicy({ acts }: { acts: readonly ConfigurableAction[] }, actor: Actor) {
@@ -167,17 +138,63 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
         if (actor.actor !== 'cli' || acts.length > 0)
           throw new AdminRefusal('not-allowed', 'approvals.coveredByProtection');
       }
-      await replacePolicy(acts, actor);
+      await replacePolicy(deps, access, acts, actor);
     },
     /** Turning it off restores the actions that were chosen before. */
     async setProtection({ enabled }: { enabled: boolean }, actor: Actor) {
       await awaitReadModels(deps);
-      if (enabled && !approvals.protectsContent && (countApprovers()['change-operators'] ?? 0) < 2)
+      if (
+        enabled &&
+        !approvals.protectsContent &&
+        (countApprovers(deps, access)['change-operators'] ?? 0) < 2
+      )
         throw new AdminRefusal('not-allowed', 'approvals.needsTwoAdministrators');
       const selectedActions = approvals.policy.filter((act) => act !== 'all');
-      await replacePolicy(enabled ? [...selectedActions, 'all'] : selectedActions, actor);
+      await replacePolicy(deps, access, enabled ? [...selectedActions, 'all'] : selectedActions, actor);
     },
   };
+}
+
+function countApprovers(deps: ServiceDeps, access: AccessRules): Record<string, number> {
+  // Only access actions need approvers with their own credentials, so a script can add two operators and guard other actions at once.
+  const approvableActions = listGatewayApprovers(deps.models).flatMap((operator) =>
+    access
+      .approvableActions(access.allowedProcedures(getOperatorRights(deps.models, operator)))
+      .filter((act) => !isAccessAction(act) || hasOwnCredentials(deps.models, operator)),
+  );
+  return Object.fromEntries(
+    APPROVABLE_ACTIONS.map((act) => [act, approvableActions.filter((item) => item === act).length]),
+  );
+}
+
+/** Relaxing the policy needs approval itself, except from the local command line, which has access to every key anyway. */
+async function replacePolicy(
+  deps: ServiceDeps,
+  access: AccessRules,
+  policy: ApprovalPolicy,
+  actor: Actor,
+): Promise<void> {
+  const { approvals } = deps.models;
+  const counts = countApprovers(deps, access);
+  const required = requiredActions(policy);
+  const added = required.filter((act) => !approvals.isRequiredFor(act));
+  const approverCount = Math.min(...added.map((act) => counts[act] ?? 0));
+  const command = { type: 'SetApprovalPolicy' as const, acts: policy, approverCount, at: actor.atMs };
+  const savePolicy = async (): Promise<void> => {
+    await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, actor);
+  };
+  const relaxed = approvals.demandedFor.filter((act) => !required.includes(act));
+  const disablesProtection = approvals.protectsContent && !policy.includes('all');
+  if (relaxed.length === 0 && !disablesProtection) return savePolicy();
+  const about = {
+    ...(disablesProtection && { protection: 'off' }),
+    acts: (disablesProtection ? approvals.demandedFor : relaxed).join(', '), // The approver must be allowed all of them.
+  };
+  const action = { kind: 'end-consent', about, boundInput: { acts: policy } } as const;
+  if (actor.actor !== 'cli') return withApproval(deps, action, actor, savePolicy);
+  return disablesProtection || relaxed.some(isAccessAction)
+    ? withoutApproval(deps, action, actor, savePolicy)
+    : savePolicy();
 }
 
 function toApprovalRow(approval: KnownApproval, nowMs: number): Omit<ApprovalRow, 'mayApprove' | 'isOwn'> {

@@ -26,22 +26,49 @@ const NEW_DEFAULTS_FORMAT = 4;
 const NEW_PDF_POLICY = { ...DEFAULT_PDF_POLICY, singleSignIn: true };
 const NEW_WEBMAIL_POLICY = { ...DEFAULT_WEBMAIL_POLICY, senderControl: true, shortPasswords: true };
 
+type Ledger = Pick<LedgerPort, 'append' | 'readStream'>;
+
+const createMeta = (atMs: number) => ({
+  requestId: randomUUID(),
+  actor: 'system',
+  reason: 'first start',
+  atMs,
+});
+
 /**
  * Adds `admin`, or returns null if it already exists (another gateway may have been first). Rejects with LogError codes
  * and `disconnected`. Changing the password and setting up 2FA can wait until the gateway has left demo mode.
  */
 export async function ensureFirstOperator(
-  ledger: Pick<LedgerPort, 'append' | 'readStream'>,
+  ledger: Ledger,
   { isDemo }: { readonly isDemo: boolean },
 ): Promise<{ name: string; password: string } | null> {
   const stream = operatorStream(FIRST_OPERATOR);
   if ((await ledger.readStream(stream)).length > 0) return null;
   const password = generateReadablePassword();
   const atMs = Date.now();
-  const createMeta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
+  await recordNewGatewayDefaults(ledger, { isDemo, atMs });
+  const command = {
+    type: 'AddOperator',
+    operatorId: FIRST_OPERATOR,
+    name: 'Administrator',
+    passwordHash: await hashPassword(password),
+    mustChange: !isDemo,
+    roles: ['administrator'],
+    at: atMs,
+  } as const;
+  const added = await execute(ledger, operatorDecider, stream, command, createMeta(atMs));
+  if (added.kind === 'refused') return null; // Another gateway in the cluster was first.
+  return { name: FIRST_OPERATOR, password };
+}
+
+async function recordNewGatewayDefaults(
+  ledger: Ledger,
+  { isDemo, atMs }: { isDemo: boolean; atMs: number },
+): Promise<void> {
   // A new installation has no earlier version to return to.
   const raiseFormat = { type: 'RaiseLogFormat', format: maxReadableFormat(), at: atMs } as const;
-  await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raiseFormat, createMeta());
+  await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raiseFormat, createMeta(atMs));
   const policy =
     maxReadableFormat() >= NEW_DEFAULTS_FORMAT
       ? { ...NEW_GATEWAY_POLICY, secondFactor: !isDemo, secondFactorAfterDemo: isDemo }
@@ -52,34 +79,28 @@ export async function ensureFirstOperator(
       signInDecider,
       SIGN_IN_STREAM,
       { type: 'SetPolicy', policy, at: atMs },
-      createMeta(),
+      createMeta(atMs),
     );
   await enablePublicRoots(ledger, atMs);
   if (maxReadableFormat() >= NEW_DEFAULTS_FORMAT) {
     const setWebmailPolicy = { value: NEW_WEBMAIL_POLICY, at: atMs };
-    await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, setWebmailPolicy, createMeta());
+    await execute(
+      ledger,
+      webmailPolicySetting,
+      webmailPolicySetting.stream,
+      setWebmailPolicy,
+      createMeta(atMs),
+    );
     const setPdfPolicy = { value: NEW_PDF_POLICY, at: atMs };
-    await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, setPdfPolicy, createMeta());
+    await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, setPdfPolicy, createMeta(atMs));
     const setContactSettings = { value: contactSettingsSchema.parse({}), at: atMs };
-    await execute(ledger, contactSetting, contactSetting.stream, setContactSettings, createMeta());
+    await execute(ledger, contactSetting, contactSetting.stream, setContactSettings, createMeta(atMs));
     await execute(
       ledger,
       roleSplitDecider,
       ROLE_SPLIT_STREAM,
       { type: 'ConfirmRoleSplit', at: atMs },
-      createMeta(),
+      createMeta(atMs),
     );
   }
-  const command = {
-    type: 'AddOperator',
-    operatorId: FIRST_OPERATOR,
-    name: 'Administrator',
-    passwordHash: await hashPassword(password),
-    mustChange: !isDemo,
-    roles: ['administrator'],
-    at: atMs,
-  } as const;
-  const added = await execute(ledger, operatorDecider, stream, command, createMeta());
-  if (added.kind === 'refused') return null; // Another gateway in the cluster was first.
-  return { name: FIRST_OPERATOR, password };
 }

@@ -34,12 +34,18 @@ type Outcome = { readonly refreshToken?: string } & (
   | { readonly kind: 'refused' | 'failed'; readonly problem: string }
 );
 
+interface CheckContext {
+  readonly deps: CheckDeps;
+  readonly operators: OperatorsService;
+  readonly getConfiguration: ReturnType<typeof createCachedDiscovery>;
+}
+
 export function createProviderChecksJob(
   deps: CheckDeps,
   operators: OperatorsService,
   isLeader: () => Promise<boolean>,
 ): Job {
-  const getConfiguration = createCachedDiscovery(deps);
+  const context = { deps, operators, getConfiguration: createCachedDiscovery(deps) };
   const startedMs = deps.nowMs();
   const nextCheckMs = new Map<string, number>();
 
@@ -59,64 +65,6 @@ export function createProviderChecksJob(
     return hasAccess ? { ...grant, refreshToken: grant.refreshToken } : null;
   }
 
-  async function check(
-    operator: string,
-    provider: Provider,
-    grant: Grant & { refreshToken: string; tokenAt: number },
-  ): Promise<Outcome> {
-    let replacement = {};
-    try {
-      const configuration = await getConfiguration(provider);
-      const current = await openSecret(deps, grant.refreshToken);
-      const { refreshToken = current, loadClaims } = await refreshGrant(
-        configuration,
-        provider,
-        grant,
-        current,
-      );
-      const isStillValid =
-        keepsOldRefreshTokens(configuration.serverMetadata()) && deps.nowMs() - grant.tokenAt < DAY_MS;
-      // The provider may have invalidated the old token, so the new one is kept even if the rest fails.
-      if (refreshToken !== current && !isStillValid)
-        replacement = { refreshToken: await sealSecret(deps, refreshToken) };
-      const currentClaims = await loadClaims();
-      const problem =
-        currentClaims && (await applyRoleClaim(deps, operators, provider, operator, currentClaims));
-      return problem
-        ? { kind: 'refused', problem: ROLE_PROBLEMS[problem] }
-        : { kind: 'confirmed', ...replacement };
-    } catch (error) {
-      const losesLastRole = error instanceof AdminRefusal && error.code === 'last-administrator';
-      if (losesLastRole) return { kind: 'refused', problem: ROLE_PROBLEMS['last-administrator'] };
-      return {
-        kind: isRefusal(error) ? 'refused' : 'failed',
-        problem: formatOidcError(error),
-        ...replacement,
-      };
-    }
-  }
-
-  async function record(operator: string, grantId: string, outcome: Outcome): Promise<void> {
-    const { confirmedAt, failure } = deps.models.signIn.getProviderAccount(operator);
-    const { refreshToken } = outcome;
-    const at = deps.nowMs();
-    const common = { operator, grantId, at };
-    const add = (event: GrantEvent) => deps.outbox.add({ id: operator, event, by: systemActor(at) });
-    if (outcome.kind === 'confirmed') {
-      if (refreshToken || failure || at - confirmedAt >= RECORD_INTERVAL_MS)
-        await add({ type: 'ProviderAccountConfirmed', ...common, ...(refreshToken && { refreshToken }) });
-      return;
-    }
-    const { problem } = outcome;
-    if (outcome.kind === 'refused') {
-      deps.log.warn({ operator, problem }, 'the identity provider no longer accepts this operator');
-      await add({ type: 'ProviderAccountRefused', ...common, problem });
-    } else if (refreshToken || !failure) {
-      deps.log.warn({ operator, problem }, 'cannot check this operator at the identity provider');
-      await add({ type: 'ProviderCheckFailed', ...common, problem, ...(refreshToken && { refreshToken }) });
-    }
-  }
-
   return {
     name: 'check operators at the identity provider',
     intervalMs: 15 * SECOND_MS,
@@ -130,10 +78,74 @@ export function createProviderChecksJob(
         const grant = findDueGrant(operator);
         const { provider } = deps.models.signIn.settings;
         if (grant === null || provider === null || deps.outbox.hasGrantEvent(operator)) continue;
-        const outcome = await check(operator, provider, grant);
+        const outcome = await checkAtProvider(context, operator, provider, grant);
         nextCheckMs.set(operator, deps.nowMs() + (outcome.kind === 'failed' ? RETRY_MS : CHECK_INTERVAL_MS));
-        await record(operator, grant.id, outcome);
+        await recordOutcome(deps, operator, grant.id, outcome);
       }
     },
   };
+}
+
+async function checkAtProvider(
+  { deps, operators, getConfiguration }: CheckContext,
+  operator: string,
+  provider: Provider,
+  grant: Grant & { refreshToken: string; tokenAt: number },
+): Promise<Outcome> {
+  let replacement = {};
+  try {
+    const configuration = await getConfiguration(provider);
+    const current = await openSecret(deps, grant.refreshToken);
+    const { refreshToken = current, loadClaims } = await refreshGrant(
+      configuration,
+      provider,
+      grant,
+      current,
+    );
+    const isStillValid =
+      keepsOldRefreshTokens(configuration.serverMetadata()) && deps.nowMs() - grant.tokenAt < DAY_MS;
+    // The provider may have invalidated the old token, so the new one is kept even if the rest fails.
+    if (refreshToken !== current && !isStillValid)
+      replacement = { refreshToken: await sealSecret(deps, refreshToken) };
+    const currentClaims = await loadClaims();
+    const problem =
+      currentClaims && (await applyRoleClaim(deps, operators, provider, operator, currentClaims));
+    return problem
+      ? { kind: 'refused', problem: ROLE_PROBLEMS[problem] }
+      : { kind: 'confirmed', ...replacement };
+  } catch (error) {
+    const losesLastRole = error instanceof AdminRefusal && error.code === 'last-administrator';
+    if (losesLastRole) return { kind: 'refused', problem: ROLE_PROBLEMS['last-administrator'] };
+    return {
+      kind: isRefusal(error) ? 'refused' : 'failed',
+      problem: formatOidcError(error),
+      ...replacement,
+    };
+  }
+}
+
+async function recordOutcome(
+  deps: CheckDeps,
+  operator: string,
+  grantId: string,
+  outcome: Outcome,
+): Promise<void> {
+  const { confirmedAt, failure } = deps.models.signIn.getProviderAccount(operator);
+  const { refreshToken } = outcome;
+  const at = deps.nowMs();
+  const common = { operator, grantId, at };
+  const add = (event: GrantEvent) => deps.outbox.add({ id: operator, event, by: systemActor(at) });
+  if (outcome.kind === 'confirmed') {
+    if (refreshToken || failure || at - confirmedAt >= RECORD_INTERVAL_MS)
+      await add({ type: 'ProviderAccountConfirmed', ...common, ...(refreshToken && { refreshToken }) });
+    return;
+  }
+  const { problem } = outcome;
+  if (outcome.kind === 'refused') {
+    deps.log.warn({ operator, problem }, 'the identity provider no longer accepts this operator');
+    await add({ type: 'ProviderAccountRefused', ...common, problem });
+  } else if (refreshToken || !failure) {
+    deps.log.warn({ operator, problem }, 'cannot check this operator at the identity provider');
+    await add({ type: 'ProviderCheckFailed', ...common, problem, ...(refreshToken && { refreshToken }) });
+  }
 }

@@ -64,7 +64,7 @@ export function toAuditRow(event: StoredEvent, name: string): AuditRow {
 
 const TRACE_SEARCH_STREAM_PREFIX = disclosureStream('mails.'); // The procedures for message tracking are named `mails.*`.
 
-/** The name of a search is its filters, so that searching the audit log for an address finds who looked it up. */
+/** A message search is listed under its filters, so that searching the audit log for an address finds who looked it up. */
 const readSearchFilters = (payload: Uint8Array): string =>
   (parseCanonicalJson(payload) as { about: string }).about;
 

@@ -132,7 +132,7 @@ function keyStreams(models: ReadModels, id: string): string[] {
 /** The publications that added, changed, moved or removed the named rule. */
 function findRuleChanges(events: readonly StoredEvent[], name: string): HistoryEntry[] {
   const changes: HistoryEntry[] = [];
-  let previous = { text: '', position: 0 };
+  let previous = { text: '', position: 0 }; // Positions start at 1; 0 means that the rule set has no such rule.
   for (const event of events) {
     if (event.kind !== 'RuleBookPublished') continue;
     const published = decodeEvent<RuleSetEvent>(ruleSetDecider, event);

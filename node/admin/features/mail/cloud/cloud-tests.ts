@@ -51,95 +51,14 @@ export function requireCloudServer({ cloudServers }: ServiceDeps['models'], name
 export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
   const { models, layout, settings } = deps;
 
-  /** Returns the address if it suits the test. */
-  function validateAddress({ name, test, address: input }: BounceTestRequest): string {
-    const { domains } = requireCloudServer(models, name).settings;
-    const address = parseAddressInput(input);
-    const isCloudAddress = domains.includes(address.slice(address.lastIndexOf('@') + 1));
-    if (isCloudAddress === (test === 'bounce-in')) return address;
-    throw new AdminRefusal(
-      'malformed',
-      isCloudAddress ? 'cloud.needsExternalAddress' : 'cloud.needsCloudAddress',
-    );
-  }
-
-  /** Waits until `send` has picked up recent changes to the route. */
-  async function waitForRoute(routeHash: string): Promise<void> {
-    const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
-    const isRoutePublished = (): boolean =>
-      readTextIfExists(layout.receiveCloud)?.includes(routeHash) ?? false;
-    while (!isRoutePublished() && performance.now() < deadlineMs) await sleep(POLL_MS);
-    await sleep(SEND_RELOAD_DELAY_MS);
-  }
-
-  async function enqueueTest(serverName: string, to: string): Promise<QueueHeader> {
-    const { settings: serverSettings, certificate } = requireCloudServer(models, serverName);
-    const routeHash = routeDigest(serverSettings, certificate?.certificate);
-    await waitForRoute(routeHash);
-    const nowMs = Date.now();
-    const id = randomBytes(8).toString('hex');
-    const spoolId = `${settings.node}.0.cloud-test-${id}`;
-    const header: QueueHeader = {
-      v: 1,
-      queueId: buildQueueId(spoolId, 0, [to]),
-      spoolId,
-      envelope: {
-        sender: null,
-        recipients: [{ address: to, notify: ['NEVER'] }],
-        body: '7BIT',
-        smtpUtf8: false,
-        requireTls: false,
-        dsn: {},
-      },
-      createdAtMs: nowMs,
-      zone: 'inside',
-      kind: 'notice',
-      traceId: spoolId,
-      cloud: { out: null, marks: {}, test: { server: serverName, way: routeHash } },
-    };
-    const from = `MAILER-DAEMON@${requireCloudServer(models, serverName).settings.domains[0]}`;
-    const notice = { kind: 'adminReport', language: 'en', from, to } as const;
-    const message = buildNotice({
-      ...notice,
-      content: {
-        subject: 'Test of the mail gateway',
-        text: 'This message tests the route from the mail gateway to the cloud service. No action is needed.',
-      },
-      letterhead: findLetterhead(models, notice),
-      nowMs,
-      messageId: `<${id}@${settings.hostname}>`,
-    });
-    const queue = createQueueWriter(layout);
-    try {
-      await queue.write([{ header, chunks: message }]);
-    } finally {
-      await queue.close();
-    }
-    return header;
-  }
-
-  async function waitForReply({ spoolId }: QueueHeader): Promise<BounceTestResult | null> {
-    const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
-    while (performance.now() < deadlineMs) {
-      const responses = await queryGateways({ ask: 'parts', spoolIds: [spoolId] });
-      const messages = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
-      const last = messages
-        .flatMap((message) => message.parts.sent)
-        .findLast(({ event }) => REPLY_EVENTS.includes(event));
-      if (last) return { taken: last.event === 'delivered', host: last.nextHop, answer: last.reply };
-      await sleep(POLL_MS);
-    }
-    return null;
-  }
-
   return {
     /** Sends a message with a null sender over the return route, and records a pass if the cloud service accepts it. */
     async sendBounce(request: BounceTestRequest, actor: Actor): Promise<BounceTestResult> {
       // The demo mailbox would accept the message, and the test would pass.
       if (settings.tryOut) throw new AdminRefusal('not-allowed', 'cloud.notInDemoMode');
       const { name, test } = request;
-      const header = await enqueueTest(name, validateAddress(request));
-      const result = await waitForReply(header);
+      const header = await enqueueTest(deps, name, validateAddress(deps, request));
+      const result = await waitForReply(queryGateways, header);
       if (result?.taken) {
         const command = { type: 'PassCloudTest', test, at: Date.now() } as const;
         await perform(deps, cloudServerDecider, cloudServerStream(name), command, actor);
@@ -155,4 +74,88 @@ export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways
     checkArrival: async ({ name }: { name: string }, _actor: Actor): Promise<boolean> =>
       requireCloudServer(models, name).passed.arrival !== undefined,
   };
+}
+
+/** Returns the address if it suits the test. */
+function validateAddress({ models }: ServiceDeps, { name, test, address: input }: BounceTestRequest): string {
+  const { domains } = requireCloudServer(models, name).settings;
+  const address = parseAddressInput(input);
+  const isCloudAddress = domains.includes(address.slice(address.lastIndexOf('@') + 1));
+  if (isCloudAddress === (test === 'bounce-in')) return address;
+  throw new AdminRefusal(
+    'malformed',
+    isCloudAddress ? 'cloud.needsExternalAddress' : 'cloud.needsCloudAddress',
+  );
+}
+
+/** Waits until `send` has picked up recent changes to the route. */
+async function waitForRoute({ layout }: ServiceDeps, routeHash: string): Promise<void> {
+  const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+  const isRoutePublished = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(routeHash) ?? false;
+  while (!isRoutePublished() && performance.now() < deadlineMs) await sleep(POLL_MS);
+  await sleep(SEND_RELOAD_DELAY_MS);
+}
+
+async function enqueueTest(deps: ServiceDeps, serverName: string, to: string): Promise<QueueHeader> {
+  const { models, layout, settings } = deps;
+  const { settings: serverSettings, certificate } = requireCloudServer(models, serverName);
+  const routeHash = routeDigest(serverSettings, certificate?.certificate);
+  await waitForRoute(deps, routeHash);
+  const nowMs = Date.now();
+  const id = randomBytes(8).toString('hex');
+  const spoolId = `${settings.node}.0.cloud-test-${id}`;
+  const header: QueueHeader = {
+    v: 1,
+    queueId: buildQueueId(spoolId, 0, [to]),
+    spoolId,
+    envelope: {
+      sender: null,
+      recipients: [{ address: to, notify: ['NEVER'] }],
+      body: '7BIT',
+      smtpUtf8: false,
+      requireTls: false,
+      dsn: {},
+    },
+    createdAtMs: nowMs,
+    zone: 'inside',
+    kind: 'notice',
+    traceId: spoolId,
+    cloud: { out: null, marks: {}, test: { server: serverName, way: routeHash } },
+  };
+  const from = `MAILER-DAEMON@${requireCloudServer(models, serverName).settings.domains[0]}`;
+  const notice = { kind: 'adminReport', language: 'en', from, to } as const;
+  const message = buildNotice({
+    ...notice,
+    content: {
+      subject: 'Test of the mail gateway',
+      text: 'This message tests the route from the mail gateway to the cloud service. No action is needed.',
+    },
+    letterhead: findLetterhead(models, notice),
+    nowMs,
+    messageId: `<${id}@${settings.hostname}>`,
+  });
+  const queue = createQueueWriter(layout);
+  try {
+    await queue.write([{ header, chunks: message }]);
+  } finally {
+    await queue.close();
+  }
+  return header;
+}
+
+async function waitForReply(
+  queryGateways: QueryGateways,
+  { spoolId }: QueueHeader,
+): Promise<BounceTestResult | null> {
+  const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+  while (performance.now() < deadlineMs) {
+    const responses = await queryGateways({ ask: 'parts', spoolIds: [spoolId] });
+    const messages = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
+    const last = messages
+      .flatMap((message) => message.parts.sent)
+      .findLast(({ event }) => REPLY_EVENTS.includes(event));
+    if (last) return { taken: last.event === 'delivered', host: last.nextHop, answer: last.reply };
+    await sleep(POLL_MS);
+  }
+  return null;
 }

@@ -74,7 +74,7 @@ interface Deps extends ServiceDeps {
 }
 
 export function createDkimService(deps: Deps) {
-  const { models, settings, fetch } = deps;
+  const { models, settings } = deps;
   const { dkim, users } = models;
 
   const requireKeys = (domain: string, name: string): DkimKeySet => {
@@ -82,24 +82,6 @@ export function createDkimService(deps: Deps) {
     if (!keySet) throw new AdminRefusal('unknown', 'dkim.notFound');
     return keySet;
   };
-
-  async function lookUpRecords(domain: string, { keys }: DkimKeySet): Promise<RecordLookupResult[]> {
-    return Promise.all(
-      keys.map(async (key): Promise<RecordLookupResult> => {
-        const name = dkimName(key.selector, domain);
-        const result = await fetch.resolveRecords({
-          name,
-          type: 'TXT',
-          timeoutMs: DNS_TIMEOUT_MS,
-          fresh: true,
-        });
-        if (result.kind === 'none') return { name, found: 'missing' };
-        if (result.kind !== 'ok') return { name, found: 'unknown' };
-        const texts = (result.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
-        return { name, found: checkDkimRecord(texts, key) };
-      }),
-    );
-  }
 
   return {
     async state(): Promise<DkimState> {
@@ -119,7 +101,7 @@ export function createDkimService(deps: Deps) {
     /** Generates keys without activating them, and returns the records to publish. */
     async create(request: { domain: string }, actor: Actor): Promise<DkimKeysRow> {
       const domain = parseDomainInput(request.domain);
-      if (users.findDomain(`x@${domain}`) === null) throw refusal('not-ours');
+      requireOwnDomain(deps, domain);
       const name = `sealgate${dkim.get(domain).length + 1}`;
       await generateDkimKeys(deps, domain, name, actor).catch(throwRefusal);
       await awaitReadModels(deps);
@@ -127,7 +109,7 @@ export function createDkimService(deps: Deps) {
     },
     /** Looks up the DNS records of these keys. */
     checkRecords: async ({ domain, name }: { domain: string; name: string }) =>
-      lookUpRecords(parseDomainInput(domain), requireKeys(parseDomainInput(domain), name)),
+      lookUpRecords(deps, parseDomainInput(domain), requireKeys(parseDomainInput(domain), name)),
     /** Starts signing with these keys if their records are published. `unchecked` skips the check, for split-horizon DNS. */
     async activate(request: { domain: string; name: string; unchecked?: boolean | undefined }, actor: Actor) {
       const { name, unchecked: skipDnsCheck = false } = request;
@@ -135,7 +117,7 @@ export function createDkimService(deps: Deps) {
       const keys = requireKeys(domain, name);
       const unpublished = skipDnsCheck
         ? []
-        : (await lookUpRecords(domain, keys)).filter(({ found }) => found !== 'ours');
+        : (await lookUpRecords(deps, domain, keys)).filter(({ found }) => found !== 'ours');
       if (keys.status !== 'revoked' && unpublished.length > 0) {
         const problem = joinTexts(
           unpublished.map(({ name, found }) =>
@@ -166,7 +148,7 @@ export function createDkimService(deps: Deps) {
     },
     async setChecks({ listeners, seals, sealer }: MailChecks, actor: Actor) {
       const domain = sealer === null ? null : parseDomainInput(sealer);
-      if (domain !== null && users.findDomain(`x@${domain}`) === null) throw refusal('not-ours');
+      if (domain !== null) requireOwnDomain(deps, domain);
       const listenerNames = settings.receive.listeners.map(({ name }) => name);
       if (listeners !== 'all' && !listeners.every((name) => listenerNames.includes(name))) {
         throw new AdminRefusal('unknown', 'listeners.unknown', { listeners: listenerNames });
@@ -174,6 +156,32 @@ export function createDkimService(deps: Deps) {
       await recordSetting(deps, mailChecksSetting, { listeners, seals, sealer: domain }, actor);
     },
   };
+}
+
+function requireOwnDomain({ models }: Deps, domain: string): void {
+  if (models.users.findDomain(`postmaster@${domain}`) === null) throw refusal('not-ours');
+}
+
+async function lookUpRecords(
+  { fetch }: Deps,
+  domain: string,
+  { keys }: DkimKeySet,
+): Promise<RecordLookupResult[]> {
+  return Promise.all(
+    keys.map(async (key): Promise<RecordLookupResult> => {
+      const name = dkimName(key.selector, domain);
+      const result = await fetch.resolveRecords({
+        name,
+        type: 'TXT',
+        timeoutMs: DNS_TIMEOUT_MS,
+        fresh: true,
+      });
+      if (result.kind === 'none') return { name, found: 'missing' };
+      if (result.kind !== 'ok') return { name, found: 'unknown' };
+      const texts = (result.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
+      return { name, found: checkDkimRecord(texts, key) };
+    }),
+  );
 }
 
 /** Records the private keys and their DKIM use atomically. */

@@ -74,19 +74,6 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
     return job;
   }
 
-  async function decryptWithRetries(job: ArchiveJob): Promise<ArchiveResult> {
-    for (let retries = 0; ; retries++) {
-      try {
-        return await decryptInChunks(deps.archive, job, MESSAGE_BYTES_MAX);
-      } catch (error) {
-        const { code } = error as { code?: string };
-        if (retries >= RETRIES_MAX || (code !== 'unavailable' && code !== 'disconnected'))
-          throwRefusal(error as Error);
-        await sleep(RETRY_MS);
-      }
-    }
-  }
-
   async function decryptMessage(
     { digests, recipient, keys }: Job,
     archived: Buffer,
@@ -94,7 +81,7 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
     if (!digests.has(messageDigest(archived)))
       return { outcome: 'not-approved', notes: ['changed since the job began'], base64: null };
     const { facts, decrypted } = await decryptLock.run(() =>
-      decryptWithRetries({ archived, recipient, keys }),
+      decryptWithRetries(deps.archive, { archived, recipient, keys }),
     );
     return { ...facts, base64: decrypted && Buffer.from(decrypted).toString('base64') };
   }
@@ -108,17 +95,7 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
       actor: Actor,
     ): Promise<{ jobId: string }> {
       const digests = parseDigests(Buffer.from(encodedDigests, 'base64'));
-      const findKeys = (names: readonly string[]) =>
-        collectDecryptKeys(deps.models, names, domainKeys ? names : []);
-      const addresses = custodians.map(parseAddressInput).flatMap((custodian) => {
-        const names = listUserAddresses(deps.models, custodian);
-        const { decryptCertificates, decryptOpenPgp } = findKeys(names);
-        if (decryptCertificates.length + decryptOpenPgp.length > 0) return names;
-        throw new AdminRefusal('unknown', domainKeys ? 'ediscovery.noKey' : 'ediscovery.noPersonalKey', {
-          address: custodian,
-        });
-      });
-      const names = [...new Set(addresses)].sort();
+      const names = resolveCustodians(deps, { custodians, domainKeys });
       const input = inputDigest(digests);
       const about = {
         custodians: names.join(', '),
@@ -138,7 +115,7 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
           inputDigest: input,
           digests,
           recipient,
-          keys: findKeys(names),
+          keys: findKeys(deps, names, { domainKeys }),
           counts: new Map(),
           uploaded: [],
           usedAtMs: deps.nowMs(),
@@ -182,6 +159,41 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
       });
     },
   };
+}
+
+const findKeys = (
+  { models }: ServiceDeps,
+  names: readonly string[],
+  { domainKeys }: Pick<EdiscoveryRequest, 'domainKeys'>,
+) => collectDecryptKeys(models, names, domainKeys ? names : []);
+
+/** Returns all addresses of the custodians, sorted. Throws if a custodian has no decryption key. */
+function resolveCustodians(
+  deps: ServiceDeps,
+  { custodians, domainKeys }: Pick<EdiscoveryRequest, 'custodians' | 'domainKeys'>,
+): string[] {
+  const addresses = custodians.map(parseAddressInput).flatMap((custodian) => {
+    const names = listUserAddresses(deps.models, custodian);
+    const { decryptCertificates, decryptOpenPgp } = findKeys(deps, names, { domainKeys });
+    if (decryptCertificates.length + decryptOpenPgp.length > 0) return names;
+    throw new AdminRefusal('unknown', domainKeys ? 'ediscovery.noKey' : 'ediscovery.noPersonalKey', {
+      address: custodian,
+    });
+  });
+  return [...new Set(addresses)].sort();
+}
+
+async function decryptWithRetries(archive: ArchiveClient, job: ArchiveJob): Promise<ArchiveResult> {
+  for (let retries = 0; ; retries++) {
+    try {
+      return await decryptInChunks(archive, job, MESSAGE_BYTES_MAX);
+    } catch (error) {
+      const { code } = error as { code?: string };
+      if (retries >= RETRIES_MAX || (code !== 'unavailable' && code !== 'disconnected'))
+        throwRefusal(error as Error);
+      await sleep(RETRY_MS);
+    }
+  }
 }
 
 function parseDigests(list: Buffer): Set<string> {

@@ -41,7 +41,7 @@ export class ActionRecorder {
     return this.#tolerateRefusal(this.record(type, message, actor), type, message.id, actor);
   }
 
-  /** Only a removal has to be recorded. */
+  /** Rejects if a removal cannot be recorded. The other actions are harmless and run anyway. */
   recordForDomain(
     { action, domain }: DomainActionRequest,
     messageCount: number,

@@ -31,8 +31,26 @@ export async function holdMessagesForKey(
   key: WithdrawnKey,
   actor: Actor,
 ): Promise<KeyHolds> {
+  const pages = await searchQueue(queue, [key.id, ...key.owners]);
+  const rowsById = new Map(pages.flatMap(({ rows }) => rows.map((row) => [row.queueId, row])));
+  const ids: string[] = [];
+  for (const row of rowsById.values()) if (await isEncryptedTo(row, key, traces)) ids.push(row.queueId);
+  const results = await queue.actOnMany({ location: 'queue', action: 'hold', ids }, actor);
+  return {
+    onHold: results.flatMap(({ id, problem }) => (problem === null ? [id] : [])),
+    failed: results.flatMap(({ id, problem }) => (problem === null ? [] : [{ id, problem }])),
+    unread: pages[0]!.fresh,
+    silent: [...new Set(pages.flatMap(({ silent, partial }) => [...silent, ...partial]))],
+  };
+}
+
+/** Returns all pages of all searches. A message may appear in several. */
+async function searchQueue(
+  queue: Pick<QueueService, 'listQueuedEverywhere'>,
+  searches: readonly string[],
+): Promise<ClusterQueueList[]> {
   const pages: ClusterQueueList[] = [];
-  for (const search of [key.id, ...key.owners]) {
+  for (const search of searches) {
     let after: string | null = null;
     do {
       const page = await queue.listQueuedEverywhere({
@@ -45,26 +63,20 @@ export async function holdMessagesForKey(
       after = page.next;
     } while (after !== null);
   }
+  return pages;
+}
 
-  /** An entry of an earlier version does not name its keys, so the recipient and the technology decide. */
-  async function isAffected({ queueId, spoolId, encryptedTo, isUnprocessed }: QueuedRow): Promise<boolean> {
-    if (encryptedTo) return encryptedTo.includes(key.id);
-    if (isUnprocessed) return false;
-    const { mail: trace } = await traces.get(spoolId);
-    const copies = trace?.decision?.recipients.flatMap((recipient) => recipient.copies) ?? [];
-    return copies.some(
-      (copy) => copy.queueId === queueId && key.id.startsWith(`${classifyProtection(copy.protection)}/`),
-    );
-  }
-
-  const ids: string[] = [];
-  for (const row of new Map(pages.flatMap(({ rows }) => rows.map((row) => [row.queueId, row]))).values())
-    if (await isAffected(row)) ids.push(row.queueId);
-  const results = await queue.actOnMany({ location: 'queue', action: 'hold', ids }, actor);
-  return {
-    onHold: results.flatMap(({ id, problem }) => (problem === null ? [id] : [])),
-    failed: results.flatMap(({ id, problem }) => (problem === null ? [] : [{ id, problem }])),
-    unread: pages[0]!.fresh,
-    silent: [...new Set(pages.flatMap(({ silent, partial }) => [...silent, ...partial]))],
-  };
+/** An entry of an earlier version does not name its keys, so the recipient and the technology decide. */
+async function isEncryptedTo(
+  { queueId, spoolId, encryptedTo, isUnprocessed }: QueuedRow,
+  key: WithdrawnKey,
+  traces: Pick<ClusterTraces, 'get'>,
+): Promise<boolean> {
+  if (encryptedTo) return encryptedTo.includes(key.id);
+  if (isUnprocessed) return false;
+  const { mail: trace } = await traces.get(spoolId);
+  const copies = trace?.decision?.recipients.flatMap((recipient) => recipient.copies) ?? [];
+  return copies.some(
+    (copy) => copy.queueId === queueId && key.id.startsWith(`${classifyProtection(copy.protection)}/`),
+  );
 }

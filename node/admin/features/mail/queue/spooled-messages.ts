@@ -49,44 +49,23 @@ interface CachedEnvelope {
 const orNull = <T>(call: Promise<T>): Promise<T | null> =>
   withTimeout(call, RESPONSE_TIMEOUT_MS).catch(() => null);
 
-export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
-  const cache = new Map<string, CachedEnvelope>();
-  const readMtime = (id: string): number | undefined =>
-    statSync(spoolFilePath(layout, id), { throwIfNoEntry: false })?.mtimeMs;
-  const spoolIds = (): string[] =>
-    existsSync(layout.spoolReady)
-      ? readdirSync(layout.spoolReady).flatMap((name) => parseSpoolFileName(name) ?? [])
-      : [];
+const readMtime = (layout: Layout, id: string): number | undefined =>
+  statSync(spoolFilePath(layout, id), { throwIfNoEntry: false })?.mtimeMs;
 
-  /** Omits recipients that are quarantined or have a final decision, since they are no longer in the spool. */
-  async function envelopesFromTrace(ids: string[]): Promise<Map<string, SpooledEnvelope>> {
-    const envelopes = new Map<string, SpooledEnvelope>();
-    if (ids.length === 0) return envelopes;
-    const { sources } = await traces.handleQuery({ ask: 'parts', spoolIds: ids });
-    const quarantinedBySpoolId = Map.groupBy(listQuarantineEntries(layout), ({ spoolId }) => spoolId);
-    for (const { of: replicaOwner, mails: messages } of sources)
-      for (const { spoolId, parts } of messages) {
-        const decided = replicaOwner === null ? parts.decided : null;
-        const { sender } = parts.received ?? decided ?? {};
-        if (sender === undefined || envelopes.has(spoolId)) continue;
-        const quarantined = new Set(
-          quarantinedBySpoolId.get(spoolId)?.flatMap(({ metadata }) => metadata?.recipients ?? []),
-        );
-        const undecidedRecipients = decided?.recipients.flatMap(({ end, recipient }) =>
-          end === 'hold' ? [recipient] : [],
-        );
-        const recipients = (undecidedRecipients ?? parts.received?.recipients ?? []).filter(
-          (to) => !quarantined.has(to),
-        );
-        envelopes.set(spoolId, { sender, recipients, mayBounce: sender !== null });
-      }
-    return envelopes;
-  }
+const listSpoolIds = (layout: Layout): string[] =>
+  existsSync(layout.spoolReady)
+    ? readdirSync(layout.spoolReady).flatMap((name) => parseSpoolFileName(name) ?? [])
+    : [];
+
+export function createSpoolView(ports: SpoolPorts) {
+  const { layout, protect } = ports;
+  const cache = new Map<string, CachedEnvelope>();
 
   async function loadEnvelopes(ids: readonly string[], isProtectUp: boolean): Promise<void> {
-    const mtimes = ids.map(readMtime);
+    const mtimes = ids.map((id) => readMtime(layout, id));
     const decrypted = isProtectUp ? await orNull(protect.envelopes({ spoolIds: ids })) : null;
-    const fromTrace = await envelopesFromTrace(ids.filter((_, i) => !decrypted?.[i]));
+    const undecryptedIds = ids.filter((_, i) => !decrypted?.[i]);
+    const fromTrace = await envelopesFromTrace(ports, undecryptedIds);
     for (const [i, id] of ids.entries()) {
       const mtimeMs = mtimes[i];
       const envelope = decrypted?.[i] ?? fromTrace.get(id);
@@ -112,31 +91,23 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
     ];
   }
 
-  /** Most messages leave the spool within milliseconds. Wait for that, so that they are listed in their next state. */
-  async function listIdsAfterSettling(waitReasons: ReadonlyMap<string, string>): Promise<string[]> {
-    const isStillSpooled = (id: string): boolean => readMtime(id) !== undefined;
-    const ids = spoolIds();
-    const arrived = ids.filter(
-      (id) => !waitReasons.has(id) && Date.now() - (parseSpoolIdTime(id) ?? 0) < JUST_ARRIVED_MS,
-    );
-    const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
-    while (arrived.some(isStillSpooled) && performance.now() < deadlineMs) await sleep(POLL_MS);
-    return ids;
-  }
-
   return {
     /** Returns immediately; envelopes that have not been read yet are empty. */
-    listCached: (): SpooledEntry[] => buildEntries(spoolIds(), () => ''),
+    listCached: (): SpooledEntry[] => buildEntries(listSpoolIds(layout), () => ''),
     /** With a large backlog, each call reads some more envelopes, oldest first. */
     async list(): Promise<SpooledEntry[]> {
       const state =
-        spoolIds().length > 0 ? await orNull(protect.listDeferred({})) : { isPaused: false, waits: [] };
+        listSpoolIds(layout).length > 0
+          ? await orNull(protect.listDeferred({}))
+          : { isPaused: false, waits: [] };
       const waitReasons = new Map(
         state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
       );
       const mtimes = new Map<string, number>();
-      for (const id of state?.isPaused === false ? await listIdsAfterSettling(waitReasons) : spoolIds()) {
-        const mtimeMs = readMtime(id);
+      const listedIds =
+        state?.isPaused === false ? await listIdsAfterSettling(layout, waitReasons) : listSpoolIds(layout);
+      for (const id of listedIds) {
+        const mtimeMs = readMtime(layout, id);
         if (mtimeMs !== undefined) mtimes.set(id, mtimeMs);
       }
       for (const [id, { mtimeMs }] of cache) if (mtimes.get(id) !== mtimeMs) cache.delete(id);
@@ -159,6 +130,49 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
       return toSpooledEntry(message.spoolId, cache.get(message.spoolId)?.envelope ?? UNKNOWN_ENVELOPE, '');
     },
   };
+}
+
+/** Omits recipients that are quarantined or have a final decision, since they are no longer in the spool. */
+async function envelopesFromTrace(
+  { layout, traces }: SpoolPorts,
+  ids: string[],
+): Promise<Map<string, SpooledEnvelope>> {
+  const envelopes = new Map<string, SpooledEnvelope>();
+  if (ids.length === 0) return envelopes;
+  const { sources } = await traces.handleQuery({ ask: 'parts', spoolIds: ids });
+  const quarantinedBySpoolId = Map.groupBy(listQuarantineEntries(layout), ({ spoolId }) => spoolId);
+  for (const { of: replicaOwner, mails: messages } of sources)
+    for (const { spoolId, parts } of messages) {
+      const decided = replicaOwner === null ? parts.decided : null;
+      const { sender } = parts.received ?? decided ?? {};
+      if (sender === undefined || envelopes.has(spoolId)) continue;
+      const quarantined = new Set(
+        quarantinedBySpoolId.get(spoolId)?.flatMap(({ metadata }) => metadata?.recipients ?? []),
+      );
+      const undecidedRecipients = decided?.recipients.flatMap(({ end, recipient }) =>
+        end === 'hold' ? [recipient] : [],
+      );
+      const recipients = (undecidedRecipients ?? parts.received?.recipients ?? []).filter(
+        (to) => !quarantined.has(to),
+      );
+      envelopes.set(spoolId, { sender, recipients, mayBounce: sender !== null });
+    }
+  return envelopes;
+}
+
+/** Most messages leave the spool within milliseconds. Wait for that, so that they are listed in their next state. */
+async function listIdsAfterSettling(
+  layout: Layout,
+  waitReasons: ReadonlyMap<string, string>,
+): Promise<string[]> {
+  const isStillSpooled = (id: string): boolean => readMtime(layout, id) !== undefined;
+  const ids = listSpoolIds(layout);
+  const arrived = ids.filter(
+    (id) => !waitReasons.has(id) && Date.now() - (parseSpoolIdTime(id) ?? 0) < JUST_ARRIVED_MS,
+  );
+  const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+  while (arrived.some(isStillSpooled) && performance.now() < deadlineMs) await sleep(POLL_MS);
+  return ids;
 }
 
 function toSpooledEntry(

@@ -59,6 +59,71 @@ export function createAlertMonitor(deps: MonitorDeps) {
   const { settings, models, log, nowMs, incidents } = deps;
   const file = openHistoryFile(deps);
   const state = createAlertState(file.read());
+  const { notify, attempt, health, prepare } = createNotifier(deps);
+
+  return {
+    async update(alerts: readonly Alert[]): Promise<void> {
+      for (const { alarm: alert, endedAtMs } of updateAlertState(state, alerts, nowMs(), settings.alarms)) {
+        const logFields = { alarm: alert.code, severity: alert.severity };
+        if (endedAtMs === null) log.warn(logFields, 'alert raised');
+        else log.info(logFields, 'alert resolved');
+      }
+      const channels = models.alertChannels.all();
+      const batches = await selectBatches(deps, state, channels);
+      for (const { channel, notices } of batches) markPending(notices, channel.name);
+      incidents.noteSentAlerts(
+        listSentAlerts(state).map(({ alarm: alert, sinceMs }) => ({ ...alert, sinceMs })),
+      );
+      await Promise.all(batches.map(({ channel, notices }) => notify(channel, notices)));
+      forgetRemovedChannels(state, channels);
+      file.write(state.records);
+      await prepare(channels);
+    },
+    /** Returns the error, or null if the test was sent. */
+    test: (channel: AlertChannel) => attempt(channel, [createTestMessage(channel.name, settings, nowMs())]),
+    health,
+    /** Removes erased addresses from the history. */
+    scrub(scrub: RecordScrubber): void {
+      state.records = state.records.map((record) => {
+        const alert = scrub(JSON.stringify(record.alarm), record.sinceMs);
+        return alert === null ? record : { ...record, alarm: JSON.parse(alert) as AlertRecord['alarm'] };
+      });
+      file.write(state.records, true);
+    },
+    expire({ nowMs: atMs, beforeMs }: TraceExpiry): void {
+      const count = state.records.length;
+      expireHistory(state, atMs, beforeMs);
+      if (state.records.length < count) file.write(state.records, true);
+    },
+    /** This gateway's alerts and the cluster's incidents, oldest first. */
+    history: (): readonly (AlertRecord | Incident)[] =>
+      [...state.records, ...incidents.history()].sort((a, b) => a.sinceMs - b.sinceMs),
+  };
+}
+
+/** Returns the notices that this gateway must send to each channel now. */
+async function selectBatches(
+  deps: MonitorDeps,
+  state: ReturnType<typeof createAlertState>,
+  channels: readonly AlertChannel[],
+) {
+  const { settings, nowMs } = deps;
+  const due = channels.map((channel) => listDueNotices(state, channel, nowMs(), settings.alarms));
+  const isClusterWide = ({ event, record }: AlertNotice): boolean =>
+    record.alarm.of === 'cluster' && event !== 'ended';
+  // Null if the leader is unknown. Every gateway then sends critical alerts: twice is better than never.
+  const isLeader = due.flat().some(isClusterWide) && (await deps.isLeader().catch(() => null));
+  const shouldSend = (notice: AlertNotice): boolean =>
+    !isClusterWide(notice) || (isLeader ?? notice.record.alarm.severity === 'red');
+  return channels.map((channel, index) => ({
+    channel,
+    notices: due[index]?.filter(shouldSend) ?? [],
+  }));
+}
+
+/** Sends notices and incidents to the channels, and backs off while a channel fails. */
+function createNotifier(deps: MonitorDeps) {
+  const { settings, nowMs, incidents } = deps;
   const senders = createAlertSenders(deps);
   const { health, recordAttempt } = createHealthTracker(deps);
   /** Channels whose last failure concerned an incident. Their next alert is sent without waiting for the retry delay. */
@@ -97,52 +162,10 @@ export function createAlertMonitor(deps: MonitorDeps) {
   }
 
   return {
-    async update(alerts: readonly Alert[]): Promise<void> {
-      for (const { alarm: alert, endedAtMs } of updateAlertState(state, alerts, nowMs(), settings.alarms)) {
-        const logFields = { alarm: alert.code, severity: alert.severity };
-        if (endedAtMs === null) log.warn(logFields, 'alert raised');
-        else log.info(logFields, 'alert resolved');
-      }
-      const channels = models.alertChannels.all();
-      const due = channels.map((channel) => listDueNotices(state, channel, nowMs(), settings.alarms));
-      const isClusterWide = ({ event, record }: AlertNotice): boolean =>
-        record.alarm.of === 'cluster' && event !== 'ended';
-      // Null if the leader is unknown. Every gateway then sends critical alerts: twice is better than never.
-      const isLeader = due.flat().some(isClusterWide) && (await deps.isLeader().catch(() => null));
-      const shouldSend = (notice: AlertNotice): boolean =>
-        !isClusterWide(notice) || (isLeader ?? notice.record.alarm.severity === 'red');
-      const batches = channels.map((channel, index) => ({
-        channel,
-        notices: due[index]?.filter(shouldSend) ?? [],
-      }));
-      for (const { channel, notices } of batches) markPending(notices, channel.name);
-      incidents.noteSentAlerts(
-        listSentAlerts(state).map(({ alarm: alert, sinceMs }) => ({ ...alert, sinceMs })),
-      );
-      await Promise.all(batches.map(({ channel, notices }) => notify(channel, notices)));
-      forgetRemovedChannels(state, channels);
-      file.write(state.records);
-      await senders.prepare(channels);
-    },
-    /** Returns the error, or null if the test was sent. */
-    test: (channel: AlertChannel) => attempt(channel, [createTestMessage(channel.name, settings, nowMs())]),
+    notify,
+    attempt,
     health,
-    /** Removes erased addresses from the history. */
-    scrub(scrub: RecordScrubber): void {
-      state.records = state.records.map((record) => {
-        const alert = scrub(JSON.stringify(record.alarm), record.sinceMs);
-        return alert === null ? record : { ...record, alarm: JSON.parse(alert) as AlertRecord['alarm'] };
-      });
-      file.write(state.records, true);
-    },
-    expire({ nowMs: atMs, beforeMs }: TraceExpiry): void {
-      const count = state.records.length;
-      expireHistory(state, atMs, beforeMs);
-      if (state.records.length < count) file.write(state.records, true);
-    },
-    /** This gateway's alerts and the cluster's incidents, oldest first. */
-    history: (): readonly (AlertRecord | Incident)[] =>
-      [...state.records, ...incidents.history()].sort((a, b) => a.sinceMs - b.sinceMs),
+    prepare: (channels: readonly AlertChannel[]) => senders.prepare(channels),
   };
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { readRecentRejections } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import { readRecentRejections } from '#node/admin/features/mail/connection-rules/receive-journal.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import {
