@@ -39,7 +39,7 @@ interface Attempt {
   /** For a code that was requested without a link. */
   readonly codeMessage: CodeMessage | null;
   /** The digest of the browser's current cookie, or empty. */
-  readonly previousBrowser: string;
+  readonly previousCookieDigest: string;
   readonly sharedSettings: SharedSettings;
   /** Call for mailboxes that could not be checked. Once that is all of them, the attempt does not count. */
   markUnchecked(mailboxCount: number): void;
@@ -109,7 +109,7 @@ export class SignInAttempts {
       mailboxes,
       hasMultiple,
       codeMessage,
-      previousBrowser: previousCookieDigest,
+      previousCookieDigest,
       sharedSettings,
       markUnchecked(mailboxCount) {
         uncheckedCount += mailboxCount;
@@ -210,7 +210,7 @@ export class SignInAttempts {
         key,
         mailbox: row && isOpen(row) ? mailbox : '',
         stored: { mailbox, passwordVersion: storedRow?.record.series ?? 0 },
-        verifiedMethods: this.#listVerifiedCodeMethods(attempt.previousBrowser, mailbox),
+        verifiedMethods: this.#listVerifiedCodeMethods(attempt.previousCookieDigest, mailbox),
         lock: row && isOpen(row) ? (row.chosen?.lock ?? row.record.lock) : null,
         mustChangePassword: row?.chosen === null && !row.record.ofPdf,
         isPdfMailbox: row?.record.ofPdf === true,

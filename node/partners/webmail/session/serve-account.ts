@@ -1,4 +1,4 @@
-/** The account routes: listing and ending sessions, and deleting the account. */
+/** The account routes: sessions, changing the password, uploading a key and deleting the account. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';

@@ -33,6 +33,13 @@ import { readVerifiedForm, type Session } from './session.ts';
 const ATTEMPTS_MAX = 4; // After that the password is required again, and its lockout applies.
 const MAIL_CODE_DIGITS = 8;
 
+interface EmailedCode {
+  readonly code: string;
+  readonly atMs: number;
+  /** No gateway was connected, so the email is delayed. */
+  readonly isDelayed: boolean;
+}
+
 export interface SecondFactorHooks {
   /** Called when both factors have been verified. */
   onVerified(): Promise<void>;
@@ -46,11 +53,9 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   let attempts = 0;
   /** Set once a factor is verified. A double click or a reload waits for it too. */
   let signingIn: Promise<void> | null = null;
-  /** `isDelayed`: no gateway was connected, so the email is delayed. */
-  let emailedCode: { readonly code: string; readonly atMs: number; readonly isDelayed: boolean } | null =
-    null;
+  let emailedCode: EmailedCode | null = null;
 
-  async function sendEmailCode(): Promise<NonNullable<typeof emailedCode>> {
+  async function sendEmailCode(): Promise<EmailedCode> {
     if (emailedCode) return emailedCode;
     const code = String(randomInt(10 ** MAIL_CODE_DIGITS)).padStart(MAIL_CODE_DIGITS, '0');
     const isConnected = await parent.emailCode({ code, language: hooks.getLanguage() });
@@ -66,20 +71,10 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     const factor = session.getSecondFactor();
     let code: TwoFactorPrompt['code'] = factor.app ? 'app' : 'recovery';
     if (!hasSecondFactor(factor)) code = (await sendEmailCode()).isDelayed ? 'mailDelayed' : 'mail';
-    const { rpId } = toRelyingParty(siteUrlForHost(config.shared, request.host));
-    const passkeys = factor.passkeys.map(({ id, url = config.shared.url }) => ({ id, url }));
-    const credentialIds = passkeys.filter(({ url }) => toRelyingParty(url).rpId === rpId).map(({ id }) => id);
-    const otherUrl = credentialIds.length === 0 ? passkeys[0]?.url : undefined;
-    const passkeyUrl = otherUrl && `${otherUrl.replace(/\/+$/, '')}/${hooks.getNextPath()}`;
-    const passkey =
-      credentialIds.length === 0
-        ? null
-        : { operation: 'use' as const, challenge, rpId, credentialIds, account: '', user: '' };
     const page = twoFactorPromptPage(session.buildPageContext(request, 'second'), {
       formToken,
       code,
-      passkey,
-      passkeyUrl,
+      ...buildPasskeyPrompt(session, factor, request.host, challenge, hooks.getNextPath()),
       isWrong,
     });
     return sendPage(reply, isWrong ? 403 : 200, page);
@@ -90,7 +85,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     const factor = session.getSecondFactor();
     const code = form.get('code') ?? '';
     const passkey = form.get('passkey') ?? '';
-    if (!hasSecondFactor(factor)) return matchesEmailedCode(code) ? factor : null;
+    if (!hasSecondFactor(factor)) return matchesEmailedCode(emailedCode, code) ? factor : null;
     if (passkey === '') return consumeCode(factor, code, Date.now() + config.clockLagMs);
     return (
       verifyAssertion(
@@ -100,17 +95,6 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
         toRelyingParty(siteUrlForHost(config.shared, host)),
       ) && factor
     );
-  }
-
-  function matchesEmailedCode(enteredCode: string): boolean {
-    const digits = Buffer.from(enteredCode.replace(/[\s-]/g, ''));
-    if (
-      !emailedCode ||
-      Date.now() - emailedCode.atMs > EMAIL_CODE_VALID_MINUTES * MINUTE_MS ||
-      digits.length !== MAIL_CODE_DIGITS
-    )
-      return false;
-    return timingSafeEqual(digits, Buffer.from(emailedCode.code));
   }
 
   async function completeSignIn(factor: SecondFactor): Promise<void> {
@@ -142,6 +126,37 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     session.exitAfterResponse(reply);
     return reply.redirect('./too-many-codes', 303);
   });
+}
+
+/** A passkey works only on the host that it was made for. If this host has none, the prompt links to one that has. */
+function buildPasskeyPrompt(
+  { config }: Session,
+  factor: SecondFactor,
+  host: string,
+  challenge: string,
+  nextPath: string,
+): Pick<TwoFactorPrompt, 'passkey' | 'passkeyUrl'> {
+  const { rpId } = toRelyingParty(siteUrlForHost(config.shared, host));
+  const passkeys = factor.passkeys.map(({ id, url = config.shared.url }) => ({ id, url }));
+  const credentialIds = passkeys.filter(({ url }) => toRelyingParty(url).rpId === rpId).map(({ id }) => id);
+  const otherUrl = credentialIds.length === 0 ? passkeys[0]?.url : undefined;
+  const passkeyUrl = otherUrl && `${otherUrl.replace(/\/+$/, '')}/${nextPath}`;
+  const passkey =
+    credentialIds.length === 0
+      ? null
+      : { operation: 'use' as const, challenge, rpId, credentialIds, account: '', user: '' };
+  return { passkey, passkeyUrl };
+}
+
+function matchesEmailedCode(emailedCode: EmailedCode | null, enteredCode: string): boolean {
+  const digits = Buffer.from(enteredCode.replace(/[\s-]/g, ''));
+  if (
+    !emailedCode ||
+    Date.now() - emailedCode.atMs > EMAIL_CODE_VALID_MINUTES * MINUTE_MS ||
+    digits.length !== MAIL_CODE_DIGITS
+  )
+    return false;
+  return timingSafeEqual(digits, Buffer.from(emailedCode.code));
 }
 
 const PASSKEYS_MAX = 10;

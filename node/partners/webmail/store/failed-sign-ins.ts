@@ -61,110 +61,136 @@ export interface FailedSignIns {
   close(): void;
 }
 
-export function openFailedSignIns(path: string): FailedSignIns {
-  let { failures, right } = readFailures(path);
-  let timer: NodeJS.Timeout | undefined;
-  const runId = randomBytes(8).toString('hex');
-  /** Local events only, not replicated ones. The oldest `dropped` entries have been discarded. */
-  const localEvents: Partial<Failures>[] = [];
-  let dropped = 0;
-  const recordLocalEvent = (event: Partial<Failures>): void => {
-    if (localEvents.push(event) <= FAILURES_MAX) return;
-    localEvents.shift();
-    dropped += 1;
-  };
-  const write = (): void => {
-    clearTimeout(timer);
-    timer = undefined;
-    writeDurable(path, JSON.stringify({ failures, right }));
-  };
-  const scheduleWrite = (): void => {
-    timer ??= setTimeout(write, WRITE_AFTER_MS);
-  };
-  /** Drops old entries, and future ones too, so that setting the clock back locks nobody out. */
-  const prune = (nowMs: number): void => {
-    const isRecent = (eventAtMs: number): boolean =>
-      nowMs - eventAtMs < FORGET_AFTER_MS && eventAtMs <= nowMs + WRITE_AFTER_MS;
-    right = Object.fromEntries(
-      Object.entries(right)
-        .filter(([, eventAtMs]) => isRecent(eventAtMs))
-        .slice(-FAILURES_MAX),
+export const openFailedSignIns = (path: string): FailedSignIns => new FailureLog(path);
+
+class FailureLog implements FailedSignIns {
+  readonly #path: string;
+  readonly #runId = randomBytes(8).toString('hex');
+  #failures: Failures['failures'];
+  #lastSuccessMs: Failures['right'];
+  /** Local events only, not replicated ones. The oldest `#droppedCount` entries have been discarded. */
+  readonly #localEvents: Partial<Failures>[] = [];
+  #droppedCount = 0;
+  #writeTimer: NodeJS.Timeout | undefined;
+
+  constructor(path: string) {
+    const { failures, right } = readFailures(path);
+    this.#path = path;
+    this.#failures = failures;
+    this.#lastSuccessMs = right;
+  }
+
+  beginAttempt(account: string, network: string, nowMs: number, related: readonly string[] = []): number {
+    this.#prune(nowMs);
+    const waitMs = Math.max(
+      ...[account, ...related].map((name) => this.#computeDelay(ACCOUNT_COLUMN, name, ACCOUNT_LIMITS, nowMs)),
+      this.#computeDelay(NETWORK_COLUMN, network, NETWORK_LIMITS, nowMs),
     );
-    failures = failures
-      .filter(([eventAtMs, account]) => isRecent(eventAtMs) && eventAtMs > (right[account] ?? 0))
-      .slice(-FAILURES_MAX);
-  };
-  const computeDelay = (
+    if (waitMs > 0) return waitMs;
+    this.recordFailure(account, network, nowMs);
+    return 0;
+  }
+
+  recordFailure(account: string, network: string, nowMs: number): void {
+    const failure: Failures['failures'][number] = [nowMs, account, network];
+    this.#failures = [...this.#failures, failure].slice(-FAILURES_MAX);
+    this.#recordLocalEvent({ failures: [failure] });
+    this.#scheduleWrite();
+  }
+
+  withdrawAttempt(account: string, network: string, atMs: number): void {
+    const attempt = this.#failures.find((failure) => String(failure) === String([atMs, account, network]));
+    if (!attempt) return;
+    this.#failures = this.#failures.filter((failure) => failure !== attempt);
+    const event = this.#localEvents.findLast((candidate) => candidate.failures?.[0] === attempt);
+    if (event) event.failures = [];
+    this.#scheduleWrite();
+  }
+
+  recordSuccess(account: string, nowMs: number): void {
+    this.#lastSuccessMs[account] = nowMs;
+    this.#recordLocalEvent({ right: { [account]: nowMs } });
+    this.#prune(nowMs);
+    this.#scheduleWrite();
+  }
+
+  listSince(cursor: string): NewFailures {
+    const mark = `${this.#runId} ${this.#droppedCount + this.#localEvents.length}`;
+    const [cursorRunId, cursorPosition] = cursor.split(' ');
+    const from = Number(cursorPosition) - this.#droppedCount;
+    if (cursorRunId !== this.#runId || !(from >= 0)) return { ...this.#snapshot(), mark };
+    const added = this.#localEvents.slice(from);
+    return {
+      failures: added.flatMap((event) => event.failures ?? []),
+      right: Object.assign({}, ...added.map((event) => event.right)),
+      mark,
+    };
+  }
+
+  merge(other: Failures, nowMs: number): void {
+    const existing = new Set(this.#failures.map(String));
+    const added = other.failures.filter((failure) => !existing.has(String(failure)));
+    const newer = Object.entries(other.right).filter(
+      ([account, eventAtMs]) => eventAtMs > (this.#lastSuccessMs[account] ?? 0),
+    );
+    if (added.length === 0 && newer.length === 0) return;
+    this.#failures = [...this.#failures, ...added].sort(([a], [b]) => a - b);
+    this.#lastSuccessMs = { ...this.#lastSuccessMs, ...Object.fromEntries(newer) };
+    this.#prune(nowMs);
+    this.#scheduleWrite();
+  }
+
+  close(): void {
+    if (this.#writeTimer) this.#write();
+  }
+
+  #computeDelay(
     column: typeof ACCOUNT_COLUMN | typeof NETWORK_COLUMN,
     name: string,
     { freeAttempts, delayMsMax }: typeof ACCOUNT_LIMITS,
     nowMs: number,
-  ): number => {
-    const matching = failures.filter((failure) => failure[column] === name);
+  ): number {
+    const matching = this.#failures.filter((failure) => failure[column] === name);
     const last = matching.at(-1)?.[0] ?? 0;
     const excess = matching.length - freeAttempts;
     return excess < 0 ? 0 : last + Math.min(DELAY_FIRST_MS * 2 ** excess, delayMsMax) - nowMs;
-  };
-  const recordFailure = (account: string, network: string, nowMs: number): void => {
-    const failure: Failures['failures'][number] = [nowMs, account, network];
-    failures = [...failures, failure].slice(-FAILURES_MAX);
-    recordLocalEvent({ failures: [failure] });
-    scheduleWrite();
-  };
-  return {
-    beginAttempt(account, network, nowMs, related = []) {
-      prune(nowMs);
-      const waitMs = Math.max(
-        ...[account, ...related].map((name) => computeDelay(ACCOUNT_COLUMN, name, ACCOUNT_LIMITS, nowMs)),
-        computeDelay(NETWORK_COLUMN, network, NETWORK_LIMITS, nowMs),
-      );
-      if (waitMs > 0) return waitMs;
-      recordFailure(account, network, nowMs);
-      return 0;
-    },
-    recordFailure,
-    withdrawAttempt(account, network, atMs) {
-      const attempt = failures.find((failure) => String(failure) === String([atMs, account, network]));
-      if (!attempt) return;
-      failures = failures.filter((failure) => failure !== attempt);
-      const event = localEvents.findLast((candidate) => candidate.failures?.[0] === attempt);
-      if (event) event.failures = [];
-      scheduleWrite();
-    },
-    recordSuccess(account, nowMs) {
-      right[account] = nowMs;
-      recordLocalEvent({ right: { [account]: nowMs } });
-      prune(nowMs);
-      scheduleWrite();
-    },
-    listSince(cursor) {
-      const mark = `${runId} ${dropped + localEvents.length}`;
-      const [cursorRunId, cursorPosition] = cursor.split(' ');
-      const from = Number(cursorPosition) - dropped;
-      if (cursorRunId !== runId || !(from >= 0)) return { failures, right, mark };
-      const added = localEvents.slice(from);
-      return {
-        failures: added.flatMap((event) => event.failures ?? []),
-        right: Object.assign({}, ...added.map((event) => event.right)),
-        mark,
-      };
-    },
-    merge(other, nowMs) {
-      const existing = new Set(failures.map(String));
-      const added = other.failures.filter((failure) => !existing.has(String(failure)));
-      const newer = Object.entries(other.right).filter(
-        ([account, eventAtMs]) => eventAtMs > (right[account] ?? 0),
-      );
-      if (added.length === 0 && newer.length === 0) return;
-      failures = [...failures, ...added].sort(([a], [b]) => a - b);
-      right = { ...right, ...Object.fromEntries(newer) };
-      prune(nowMs);
-      scheduleWrite();
-    },
-    close: () => {
-      if (timer) write();
-    },
-  };
+  }
+
+  /** Drops old entries, and future ones too, so that setting the clock back locks nobody out. */
+  #prune(nowMs: number): void {
+    const isRecent = (eventAtMs: number): boolean =>
+      nowMs - eventAtMs < FORGET_AFTER_MS && eventAtMs <= nowMs + WRITE_AFTER_MS;
+    this.#lastSuccessMs = Object.fromEntries(
+      Object.entries(this.#lastSuccessMs)
+        .filter(([, eventAtMs]) => isRecent(eventAtMs))
+        .slice(-FAILURES_MAX),
+    );
+    this.#failures = this.#failures
+      .filter(
+        ([eventAtMs, account]) => isRecent(eventAtMs) && eventAtMs > (this.#lastSuccessMs[account] ?? 0),
+      )
+      .slice(-FAILURES_MAX);
+  }
+
+  #recordLocalEvent(event: Partial<Failures>): void {
+    if (this.#localEvents.push(event) <= FAILURES_MAX) return;
+    this.#localEvents.shift();
+    this.#droppedCount += 1;
+  }
+
+  #snapshot(): Failures {
+    return { failures: this.#failures, right: this.#lastSuccessMs };
+  }
+
+  #scheduleWrite(): void {
+    this.#writeTimer ??= setTimeout(() => this.#write(), WRITE_AFTER_MS);
+  }
+
+  #write(): void {
+    clearTimeout(this.#writeTimer);
+    this.#writeTimer = undefined;
+    writeDurable(this.#path, JSON.stringify(this.#snapshot()));
+  }
 }
 
 /** A damaged file locks nobody out. */

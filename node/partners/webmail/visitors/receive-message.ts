@@ -25,6 +25,9 @@ import { deriveId } from '#node/storage/spool/spool-id.ts';
 import { SpoolError, type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { VisitorSite } from './visitor-site.ts';
 
+const SUBJECT_CHARS_MAX = 200;
+const NAME_CHARS_MAX = 100;
+
 export interface VisitorFormContext {
   readonly pass: VisitorCredential;
   /** The gateway's validation of `pass`, with the sender and recipient that it allows. */
@@ -121,8 +124,8 @@ export function createMessageReceiver(
         if (submission === null) return 'cutOff';
         form = {
           submission,
-          subject: readField('subject', 200) || defaultSubject,
-          fromName: readField('name', 100),
+          subject: readField('subject', SUBJECT_CHARS_MAX) || defaultSubject,
+          fromName: readField('name', NAME_CHARS_MAX),
         };
         return {
           from: validatedPass.from,

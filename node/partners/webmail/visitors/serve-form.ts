@@ -42,6 +42,8 @@ export type ServeForm = (
 ) => Promise<FastifyReply>;
 
 interface FormRequest {
+  readonly site: VisitorSite;
+  readonly receive: ReturnType<typeof createMessageReceiver>;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
   readonly target: FormTarget;
@@ -55,85 +57,8 @@ export function createFormHandler(site: VisitorSite): ServeForm {
   /** The network of each post in progress. */
   const activePostNetworks: string[] = [];
 
-  async function sendUnavailable(
-    { request, reply, target }: FormRequest,
-    message: string,
-  ): Promise<FastifyReply> {
-    const context = await site.loadPageContext(request, null, target.domain);
-    return sendPage(reply, 503, problemPage(context, 'unavailable', { message }));
-  }
-
-  async function sendClosed(
-    formRequest: FormRequest,
-    domain: string | undefined,
-    message: string,
-  ): Promise<FastifyReply> {
-    const { request, reply, target } = formRequest;
-    const { startPath } = target;
-    const context = await site.loadPageContext(
-      request,
-      message === '' ? target.path : null,
-      domain ?? target.domain,
-    );
-    if (startPath === null) return sendPage(reply, 410, problemPage(context, 'linkClosed', { message }));
-    if (request.method !== 'POST') return reply.redirect(`${context.root}${startPath}`, 303);
-    return sendPage(reply, 401, problemPage(context, 'ended', { message, startPath }));
-  }
-
-  async function serveOpen(
-    formRequest: FormRequest,
-    pass: VisitorCredential,
-    validatedPass: OpenPass,
-    { nameKey, spoolKey, filesMax, attachmentsBytesMax }: VisitorSettings,
-  ): Promise<FastifyReply> {
-    const { request, reply, target } = formRequest;
-    const context = await site.loadPageContext(request, target.path, validatedPass.to);
-    const { language } = context;
-    const limits = { filesMax, bytesMax: attachmentsBytesMax, messageBytesMax: MESSAGE_BYTES_MAX };
-    // Stays the same when the address is confirmed again, so that an open form can still be sent.
-    const formToken = createHmac('sha256', nameKey)
-      .update(`visitor ${validatedPass.from} ${validatedPass.to}`)
-      .digest('hex');
-    const show = (status: number, fields: URLSearchParams, error: string | null): FastifyReply => {
-      const form = { ...target, pass: validatedPass, limits, formToken, fields, submission: newUploadId() };
-      return sendPage(reply, status, writePage(context, form, error));
-    };
-    if (request.method !== 'POST') return show(200, new URLSearchParams(), null);
-    const defaultSubject = visitorTexts(language)('link' in pass ? 'upload.subject' : 'contact.subject');
-    const formContext = { pass, validatedPass, language, limits, formToken, defaultSubject, spoolKey };
-    const received = await receive(request, formContext);
-    if (received === null)
-      return show(503, await readFormFields(request), problemText(language, 'unavailableText', limits));
-    if (received.kind === 'stored')
-      return reply.redirect(
-        `${context.root}${target.sentPath}${received.isCollected ? '' : '?pending'}`,
-        303,
-      );
-    const { admission, problem, fields, message } = received;
-    if (admission?.kind === 'limited') return show(429, fields, problemText(language, admission, limits));
-    if (admission?.kind === 'closed') return sendClosed(formRequest, admission.domain, message);
-    if (problem === 'otherLetter')
-      return sendPage(reply, 422, problemPage(context, 'otherForm', { message }));
-    return show(problem === 'unavailableText' ? 503 : 422, fields, problemText(language, problem, limits));
-  }
-
-  async function serve(formRequest: FormRequest): Promise<FastifyReply> {
-    const { request, target } = formRequest;
-    const { pass } = target;
-    const settings = await site.settings();
-    const isEnabled = pass !== null && ('link' in pass ? settings?.contact?.uploadLinks : settings?.contact);
-    const validatedPass = isEnabled
-      ? await site.call(request, VERIFY_VISITOR_PASS, { pass })
-      : ({ kind: 'closed' } as const);
-    if (validatedPass?.kind === 'open' && pass && settings)
-      return serveOpen(formRequest, pass, validatedPass, settings);
-    const message = (await readFormFields(request)).get('message') ?? '';
-    if (validatedPass?.kind !== 'closed') return sendUnavailable(formRequest, message);
-    return sendClosed(formRequest, 'domain' in validatedPass ? validatedPass.domain : undefined, message);
-  }
-
   return async (request, reply, target) => {
-    const formRequest = { request, reply, target };
+    const formRequest = { site, receive, request, reply, target };
     if (request.method !== 'POST') return serve(formRequest);
     const network = toNetworkKey(request.ip);
     const networkPostCount = activePostNetworks.filter((postNetwork) => postNetwork === network).length;
@@ -149,4 +74,77 @@ export function createFormHandler(site: VisitorSite): ServeForm {
       activePostNetworks.splice(activePostNetworks.indexOf(network), 1);
     }
   };
+}
+
+async function serve(formRequest: FormRequest): Promise<FastifyReply> {
+  const { site, request, target } = formRequest;
+  const { pass } = target;
+  const settings = await site.settings();
+  const isEnabled = pass !== null && ('link' in pass ? settings?.contact?.uploadLinks : settings?.contact);
+  const validatedPass = isEnabled
+    ? await site.call(request, VERIFY_VISITOR_PASS, { pass })
+    : ({ kind: 'closed' } as const);
+  if (validatedPass?.kind === 'open' && pass && settings)
+    return serveOpen(formRequest, pass, validatedPass, settings);
+  const message = (await readFormFields(request)).get('message') ?? '';
+  if (validatedPass?.kind !== 'closed') return sendUnavailable(formRequest, message);
+  return sendClosed(formRequest, 'domain' in validatedPass ? validatedPass.domain : undefined, message);
+}
+
+async function serveOpen(
+  formRequest: FormRequest,
+  pass: VisitorCredential,
+  validatedPass: OpenPass,
+  { nameKey, spoolKey, filesMax, attachmentsBytesMax }: VisitorSettings,
+): Promise<FastifyReply> {
+  const { site, receive, request, reply, target } = formRequest;
+  const context = await site.loadPageContext(request, target.path, validatedPass.to);
+  const { language } = context;
+  const limits = { filesMax, bytesMax: attachmentsBytesMax, messageBytesMax: MESSAGE_BYTES_MAX };
+  // Stays the same when the address is confirmed again, so that an open form can still be sent.
+  const formToken = createHmac('sha256', nameKey)
+    .update(`visitor ${validatedPass.from} ${validatedPass.to}`)
+    .digest('hex');
+  const show = (status: number, fields: URLSearchParams, error: string | null): FastifyReply => {
+    const form = { ...target, pass: validatedPass, limits, formToken, fields, submission: newUploadId() };
+    return sendPage(reply, status, writePage(context, form, error));
+  };
+  if (request.method !== 'POST') return show(200, new URLSearchParams(), null);
+  const defaultSubject = visitorTexts(language)('link' in pass ? 'upload.subject' : 'contact.subject');
+  const formContext = { pass, validatedPass, language, limits, formToken, defaultSubject, spoolKey };
+  const received = await receive(request, formContext);
+  if (received === null)
+    return show(503, await readFormFields(request), problemText(language, 'unavailableText', limits));
+  if (received.kind === 'stored')
+    return reply.redirect(`${context.root}${target.sentPath}${received.isCollected ? '' : '?pending'}`, 303);
+  const { admission, problem, fields, message } = received;
+  if (admission?.kind === 'limited') return show(429, fields, problemText(language, admission, limits));
+  if (admission?.kind === 'closed') return sendClosed(formRequest, admission.domain, message);
+  if (problem === 'otherLetter') return sendPage(reply, 422, problemPage(context, 'otherForm', { message }));
+  return show(problem === 'unavailableText' ? 503 : 422, fields, problemText(language, problem, limits));
+}
+
+async function sendUnavailable(
+  { site, request, reply, target }: FormRequest,
+  message: string,
+): Promise<FastifyReply> {
+  const context = await site.loadPageContext(request, null, target.domain);
+  return sendPage(reply, 503, problemPage(context, 'unavailable', { message }));
+}
+
+async function sendClosed(
+  formRequest: FormRequest,
+  domain: string | undefined,
+  message: string,
+): Promise<FastifyReply> {
+  const { site, request, reply, target } = formRequest;
+  const { startPath } = target;
+  const context = await site.loadPageContext(
+    request,
+    message === '' ? target.path : null,
+    domain ?? target.domain,
+  );
+  if (startPath === null) return sendPage(reply, 410, problemPage(context, 'linkClosed', { message }));
+  if (request.method !== 'POST') return reply.redirect(`${context.root}${startPath}`, 303);
+  return sendPage(reply, 401, problemPage(context, 'ended', { message, startPath }));
 }
