@@ -30,7 +30,7 @@ import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { type MailContent, parseContent } from '#node/mail/pipeline/content/content.ts';
 import type { RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
-import { readSenderField } from '#node/mail/pipeline/decrypt/signer-validation.ts';
+import { readSenderField } from '#node/mail/pipeline/decrypt/signature-outcome.ts';
 import { newDecompressionBudget, unwrapLayers } from '#node/mail/pipeline/decrypt/unwrap-layers.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

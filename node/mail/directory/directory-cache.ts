@@ -75,52 +75,70 @@ export interface DirectoryCache extends UserDirectory {
 }
 
 export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCachePorts): DirectoryCache {
-  // Keyed by the settings object, so that changing a server or filter invalidates the cache.
-  const states = new WeakMap<DirectorySettings, DirectoryState>();
+  const directories = new CachedDirectories({ models, fetch, keys, nowMs });
+  return {
+    listFactsByDirectory: (address) => directories.listFactsByDirectory(address),
+    getUserFacts: (address, isVisible) => directories.getUserFacts(address, isVisible),
+    prefetch: (addresses) => directories.prefetch(addresses),
+  };
+}
 
-  function getState(settings: DirectorySettings): DirectoryState {
-    const existing = states.get(settings);
+class CachedDirectories {
+  readonly #ports: DirectoryCachePorts;
+  /** Keyed by the settings object, so that changing a server or filter invalidates the cache. */
+  readonly #states = new WeakMap<DirectorySettings, DirectoryState>();
+
+  constructor(ports: DirectoryCachePorts) {
+    this.#ports = ports;
+  }
+
+  #getState(settings: DirectorySettings): DirectoryState {
+    const existing = this.#states.get(settings);
     if (existing) return existing;
-    const query = createBatcher(BATCH_SIZE_MAX, (addresses) => queryDirectory(settings, newState, addresses));
+    const query = createBatcher(BATCH_SIZE_MAX, (addresses) =>
+      this.#queryDirectory(settings, newState, addresses),
+    );
     const newState: DirectoryState = { cache: boundedCache(ENTRIES_MAX), outage: null, server: null, query };
-    states.set(settings, newState);
+    this.#states.set(settings, newState);
     return newState;
   }
 
-  const isUnavailable = ({ outage }: DirectoryState): boolean => outage !== null && outage.untilMs > nowMs();
+  #isUnavailable({ outage }: DirectoryState): boolean {
+    return outage !== null && outage.untilMs > this.#ports.nowMs();
+  }
 
   /** Strips the address tag (subaddress), which directories do not store. */
-  const lookupKey = (address: string): string =>
-    addressKey(models.keyAssignments.listAddressVariants(address).at(-1) ?? address);
+  #lookupKey(address: string): string {
+    return addressKey(this.#ports.models.keyAssignments.listAddressVariants(address).at(-1) ?? address);
+  }
 
   /** The time until which this directory's synchronised list was accurate for the address; null if the address is not in it. */
-  function getListValidUntil({ settings, isStarted, condition }: Directory, address: string): number | null {
-    const name = entryKey(models.directory.findEntryName(address) ?? address);
-    if (!isStarted || !models.directory.list(settings.peopleList)?.entries.has(name)) return null;
+  #getListValidUntil({ settings, isStarted, condition }: Directory, address: string): number | null {
+    const name = entryKey(this.#ports.models.directory.findEntryName(address) ?? address);
+    if (!isStarted || !this.#ports.models.directory.list(settings.peopleList)?.entries.has(name)) return null;
     if (condition.kind === 'well') return Number.POSITIVE_INFINITY;
     return condition.kind === 'silent' ? condition.since : 0;
   }
 
-  function findDirectories(
-    address: string,
-  ): { readonly directory: Directory; readonly lookup: DirectoryLookup }[] {
-    return models.directories.all().flatMap((directory) => {
+  #findDirectories(address: string): { readonly directory: Directory; readonly lookup: DirectoryLookup }[] {
+    return this.#ports.models.directories.all().flatMap((directory) => {
       const { lookup } = directory.settings;
-      if (!lookup || getListValidUntil(directory, address) === Number.POSITIVE_INFINITY) return [];
-      const isKnown = models.users.findDomain(address) !== null || isLookupPartner(lookup, address);
+      if (!lookup || this.#getListValidUntil(directory, address) === Number.POSITIVE_INFINITY) return [];
+      const isKnown =
+        this.#ports.models.users.findDomain(address) !== null || isLookupPartner(lookup, address);
       return isKnown ? [{ directory, lookup }] : [];
     });
   }
 
-  function getCachedFacts(directory: Directory, lookup: DirectoryLookup, address: string): DirectoryFacts {
+  #getCachedFacts(directory: Directory, lookup: DirectoryLookup, address: string): DirectoryFacts {
     const { settings } = directory;
-    const state = getState(settings);
+    const state = this.#getState(settings);
     const cached = state.cache.get(address);
-    const listValidUntilMs = getListValidUntil(directory, address);
-    const isDown = isUnavailable(state);
+    const listValidUntilMs = this.#getListValidUntil(directory, address);
+    const isDown = this.#isUnavailable(state);
     const ttlMs = lookup.answerMinutes * MINUTE_MS;
     const validMs = isDown ? Math.max(ttlMs, lookup.lastKnownHours * HOUR_MS) : ttlMs;
-    const isValid = nowMs() - Math.max(cached?.atMs ?? 0, listValidUntilMs ?? 0) < validMs;
+    const isValid = this.#ports.nowMs() - Math.max(cached?.atMs ?? 0, listValidUntilMs ?? 0) < validMs;
     const pendingLookup: PendingDirectoryLookup = {
       addresses: [address],
       because: isDown ? 'silent' : 'not-asked',
@@ -137,64 +155,74 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     };
   }
 
-  async function queryDirectory(
+  async #queryDirectory(
     settings: DirectorySettings,
     state: DirectoryState,
     addresses: readonly string[],
   ): Promise<void> {
     // Messages may repeat a lookup while the first is still in flight.
     const ttlMs = (settings.lookup?.answerMinutes ?? 0) * MINUTE_MS;
-    const stale = addresses.filter((address) => nowMs() - (state.cache.get(address)?.atMs ?? 0) >= ttlMs);
-    if (stale.length === 0 || isUnavailable(state)) return;
+    const stale = addresses.filter(
+      (address) => this.#ports.nowMs() - (state.cache.get(address)?.atMs ?? 0) >= ttlMs,
+    );
+    if (stale.length === 0 || this.#isUnavailable(state)) return;
     let reason = '';
     for (const server of new Set([...(state.server ? [state.server] : []), ...settings.servers])) {
       try {
         const user = settings.user && {
           ...settings.user,
-          password: await openSecret(keys, settings.user.password),
+          password: await openSecret(this.#ports.keys, settings.user.password),
         };
-        const found = await lookUpUsers(fetch, { ...settings, server, user }, stale, SERVER_TIMEOUT_MS);
+        const found = await lookUpUsers(
+          this.#ports.fetch,
+          { ...settings, server, user },
+          stale,
+          SERVER_TIMEOUT_MS,
+        );
         for (const [address, userFacts] of found)
-          state.cache.set(address, { atMs: nowMs(), facts: userFacts });
-        Object.assign(state, { outage: null, server });
+          state.cache.set(address, { atMs: this.#ports.nowMs(), facts: userFacts });
+        state.outage = null;
+        state.server = server;
         return;
       } catch (error) {
         reason ||= (error as Error).message;
       }
     }
-    state.outage = { untilMs: nowMs() + BACKOFF_MS, reason };
+    state.outage = { untilMs: this.#ports.nowMs() + BACKOFF_MS, reason };
   }
 
-  const listFactsByDirectory = (rawAddress: string, isVisible?: ListFilter): DirectoryFacts[] => {
-    const address = lookupKey(rawAddress);
-    return findDirectories(address)
+  listFactsByDirectory(rawAddress: string, isVisible?: ListFilter): DirectoryFacts[] {
+    const address = this.#lookupKey(rawAddress);
+    return this.#findDirectories(address)
       .filter(({ directory }) => isVisible?.(directory.settings.peopleList) ?? true)
-      .map(({ directory, lookup }) => getCachedFacts(directory, lookup, address));
-  };
+      .map(({ directory, lookup }) => this.#getCachedFacts(directory, lookup, address));
+  }
 
-  return {
-    listFactsByDirectory,
-    getUserFacts: (address, isVisible) =>
-      listFactsByDirectory(address, isVisible)
-        .map(({ facts }) => facts)
-        .reduce(
-          mergeFacts,
-          models.directory.getUserFacts(models.keyAssignments.listAddressVariants(address), isVisible),
+  getUserFacts(address: string, isVisible?: ListFilter): UserFacts {
+    return this.listFactsByDirectory(address, isVisible)
+      .map(({ facts }) => facts)
+      .reduce(
+        mergeFacts,
+        this.#ports.models.directory.getUserFacts(
+          this.#ports.models.keyAssignments.listAddressVariants(address),
+          isVisible,
         ),
-    async prefetch(addresses) {
-      const addressesByDirectory = new Map<DirectorySettings, string[]>();
-      for (const address of new Set(addresses.map(lookupKey)))
-        for (const { directory, lookup } of findDirectories(address)) {
-          const { settings } = directory;
-          if (getCachedFacts(directory, lookup, address).facts.unknown?.because === 'not-asked')
-            addressesByDirectory.set(settings, [...(addressesByDirectory.get(settings) ?? []), address]);
-        }
-      const queries = Promise.all(
-        [...addressesByDirectory].map(([settings, batch]) => getState(settings).query(batch)),
       );
-      await withTimeout(queries, LOOKUP_WAIT_MS);
-    },
-  };
+  }
+
+  async prefetch(addresses: readonly string[]): Promise<void> {
+    const addressesByDirectory = new Map<DirectorySettings, string[]>();
+    for (const address of new Set(addresses.map((rawAddress) => this.#lookupKey(rawAddress))))
+      for (const { directory, lookup } of this.#findDirectories(address)) {
+        const { settings } = directory;
+        if (this.#getCachedFacts(directory, lookup, address).facts.unknown?.because === 'not-asked')
+          addressesByDirectory.set(settings, [...(addressesByDirectory.get(settings) ?? []), address]);
+      }
+    const queries = Promise.all(
+      [...addressesByDirectory].map(([settings, batch]) => this.#getState(settings).query(batch)),
+    );
+    await withTimeout(queries, LOOKUP_WAIT_MS);
+  }
 }
 
 /** Runs one query at a time, batching the addresses that were requested during the previous one. */

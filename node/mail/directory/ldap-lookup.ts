@@ -61,6 +61,47 @@ export async function lookUpUsers(
   addresses: readonly string[],
   totalTimeoutMs: number,
 ): Promise<ReadonlyMap<string, UserFacts | null>> {
+  const { searchUsers, searchGroups } = await prepareSearches(fetch, server, totalTimeoutMs);
+  const addressKeys = new Set(addresses.map(addressKey));
+  const userResult = await searchUsers(buildUserFilter(server, addressKeys), [
+    ...ATTRIBUTES,
+    ...server.columns,
+  ]);
+  const entries = await withPrimaryGroups(requireEntries(userResult), async (filter, attributes) => ({
+    kind: 'ok',
+    entries: await searchGroups(filter, attributes),
+  }));
+  const results = new Map<string, UserFacts | null>([...addressKeys].map((address) => [address, null]));
+  let dynamicGroups: DynamicGroups | undefined;
+  for (const entry of requireEntries(entries)) {
+    const matchedAddresses = extractAddresses(entry).filter((address) => addressKeys.has(address));
+    if (matchedAddresses.length === 0) continue;
+    dynamicGroups ??= indexByMember(
+      await searchGroups('(objectClass=groupOfURLs)', ['member', 'uniqueMember']),
+    );
+    const facts = {
+      attributes: extractAttributes(entry, server.columns),
+      groups: await resolveGroups(entry, dynamicGroups, searchGroups),
+    };
+    // Several entries may share an address.
+    for (const address of matchedAddresses)
+      results.set(address, mergeFacts(results.get(address) ?? UNLISTED, facts));
+  }
+  return results;
+}
+
+interface Searches {
+  searchUsers(filter: string, attributes: readonly string[]): Promise<DirectoryResult>;
+  /** Searches the whole domain, or only the base DN once access has been denied. */
+  searchGroups(filter: string, attributes: readonly string[]): Promise<readonly DirectoryEntry[]>;
+}
+
+/** Resolves the base DN. All searches of one lookup share its timeout. */
+async function prepareSearches(
+  fetch: Pick<FetchPort, 'searchDirectory'>,
+  server: DirectoryServer,
+  totalTimeoutMs: number,
+): Promise<Searches> {
   const deadlineMs = performance.now() + totalTimeoutMs;
   const searchOptions = (): Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'> => {
     const timeoutMs = Math.ceil(deadlineMs - performance.now());
@@ -95,7 +136,10 @@ export async function lookUpUsers(
     groupBase = base;
     return requireEntries(await searchSubtree(base, filter, attributes));
   };
-  const addressKeys = new Set(addresses.map(addressKey));
+  return { searchUsers: (filter, attributes) => searchSubtree(base, filter, attributes), searchGroups };
+}
+
+function buildUserFilter({ peopleFilter }: DirectoryServer, addressKeys: ReadonlySet<string>): string {
   const addressFilters = [...addressKeys]
     .map(escapeFilterValue)
     .flatMap((address) => [
@@ -103,30 +147,8 @@ export async function lookUpUsers(
       `(proxyAddresses=smtp:${address})`,
       `(userPrincipalName=${address})`,
     ]);
-  const userFilter = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
-  const searchFilter = `(&${userFilter}(|${addressFilters.join('')}))`;
-  const userResult = await searchSubtree(base, searchFilter, [...ATTRIBUTES, ...server.columns]);
-  const entries = await withPrimaryGroups(requireEntries(userResult), async (filter, attributes) => ({
-    kind: 'ok',
-    entries: await searchGroups(filter, attributes),
-  }));
-  const results = new Map<string, UserFacts | null>([...addressKeys].map((address) => [address, null]));
-  let dynamicGroups: DynamicGroups | undefined;
-  for (const entry of requireEntries(entries)) {
-    const matchedAddresses = extractAddresses(entry).filter((address) => addressKeys.has(address));
-    if (matchedAddresses.length === 0) continue;
-    dynamicGroups ??= indexByMember(
-      await searchGroups('(objectClass=groupOfURLs)', ['member', 'uniqueMember']),
-    );
-    const facts = {
-      attributes: extractAttributes(entry, server.columns),
-      groups: await resolveGroups(entry, dynamicGroups, searchGroups),
-    };
-    // Several entries may share an address.
-    for (const address of matchedAddresses)
-      results.set(address, mergeFacts(results.get(address) ?? UNLISTED, facts));
-  }
-  return results;
+  const userFilter = peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
+  return `(&${userFilter}(|${addressFilters.join('')}))`;
 }
 
 function requireEntries(result: DirectoryResult): readonly DirectoryEntry[] {

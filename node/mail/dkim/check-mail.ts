@@ -30,7 +30,7 @@ const AMBIGUOUS_AUTHOR = {
 
 type Ports = Pick<FetchPort, 'resolveRecords'>;
 
-/** They are large, so they are loaded only if checks are enabled. */
+/** The libraries are large, so they are loaded only if checks are enabled. */
 async function loadLibraries() {
   const mailauth = await import('mailauth');
   const { verifySignatures } = await import('./verify-signatures.ts');
@@ -51,38 +51,47 @@ export async function checkMessageAuthentication(
   try {
     const dns = createLimitedResolver(fetch);
     const authResults = await authenticate(message, hostname, dns.resolve as never, libraries);
-    const { dkim, spf, arc } = authResults;
     const dmarc = await checkDmarc(authResults, dns.resolve as never, libraries);
-    // An internal server relayed the message, so the original client's address is unknown.
-    const isRelayed = !isAllowedAddress(peerAddress, null) && spf.status.result !== 'pass';
-    const dkimResults = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
-    const dmarcResult = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
-    const outcomes: CheckResults = {
-      spf: isRelayed ? 'none' : parseAuthResult(spf.status.result),
-      dkim: bestResult(dkimResults),
-      dmarc: isRelayed && dmarcResult === 'fail' ? 'none' : dmarcResult,
-      arc: parseAuthResult(arc.status.result),
-    };
-    const parts = [
-      ...(dkim.results ?? []).map(({ info }) => info),
-      ...(isRelayed ? ['spf=none (received from an internal server)'] : [spf.info]),
-      ...(isRelayed && dmarcResult === 'fail'
-        ? ['dmarc=none (SPF is not known)']
-        : [dmarc ? dmarc.info : undefined]),
-      arc.info,
-    ].filter((part): part is string => typeof part === 'string' && part !== '');
-    const chain = outcomes.arc === 'pass' || outcomes.arc === 'none' ? outcomes.arc : 'fail';
+    const { checks, parts } = summariseResults(authResults, dmarc, peerAddress);
+    const chain = checks.arc === 'pass' || checks.arc === 'none' ? checks.arc : 'fail';
     return {
-      words: outcomes,
+      words: checks,
       results: formatResults(hostname, parts),
       chain: dns.hasFailures() ? null : chain,
     };
   } catch {
     // A message that the library cannot parse proves nothing.
-    const outcomes: CheckResults = { spf: 'temperror', dkim: 'temperror', dmarc: 'temperror', arc: 'none' };
+    const checks: CheckResults = { spf: 'temperror', dkim: 'temperror', dmarc: 'temperror', arc: 'none' };
     const parts = ['spf=temperror', 'dkim=temperror', 'dmarc=temperror'];
-    return { words: outcomes, results: formatResults(hostname, parts), chain: null };
+    return { words: checks, results: formatResults(hostname, parts), chain: null };
   }
+}
+
+/** The result of each check, and the parts of the Authentication-Results field. */
+function summariseResults(
+  { dkim, spf, arc }: MethodResults,
+  dmarc: Awaited<ReturnType<typeof checkDmarc>>,
+  peerAddress: string,
+): { checks: CheckResults; parts: string[] } {
+  // An internal server relayed the message, so the original client's address is unknown.
+  const isRelayed = !isAllowedAddress(peerAddress, null) && spf.status.result !== 'pass';
+  const dkimResults = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
+  const dmarcResult = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
+  const checks: CheckResults = {
+    spf: isRelayed ? 'none' : parseAuthResult(spf.status.result),
+    dkim: bestResult(dkimResults),
+    dmarc: isRelayed && dmarcResult === 'fail' ? 'none' : dmarcResult,
+    arc: parseAuthResult(arc.status.result),
+  };
+  const parts = [
+    ...(dkim.results ?? []).map(({ info }) => info),
+    ...(isRelayed ? ['spf=none (received from an internal server)'] : [spf.info]),
+    ...(isRelayed && dmarcResult === 'fail'
+      ? ['dmarc=none (SPF is not known)']
+      : [dmarc ? dmarc.info : undefined]),
+    arc.info,
+  ].filter((part): part is string => typeof part === 'string' && part !== '');
+  return { checks, parts };
 }
 
 interface MethodResults {
@@ -174,8 +183,8 @@ const RESULT_PRIORITY: readonly AuthResult[] = [
 ];
 
 /** One valid signature is enough (RFC 6376 §6.1). */
-const bestResult = (outcomes: readonly AuthResult[]): AuthResult =>
-  RESULT_PRIORITY.find((outcome) => outcomes.includes(outcome)) ?? 'none';
+const bestResult = (results: readonly AuthResult[]): AuthResult =>
+  RESULT_PRIORITY.find((result) => results.includes(result)) ?? 'none';
 
 /** Puts each method on its own line. Values are sanitised so that a sender cannot inject line breaks. */
 function formatResults(hostname: string, parts: readonly string[]): string {

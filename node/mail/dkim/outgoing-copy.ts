@@ -67,7 +67,7 @@ export interface SigningPorts {
 type CreateScratch = () => SealedScratch;
 
 /** Returns the copy unchanged if there is nothing to add or remove. Its chunks may come from `createScratch`. */
-export async function finishCopy(
+export async function signOrSealCopy(
   copy: OutgoingCopy,
   signing: MailSigning,
   ports: SigningPorts,

@@ -114,6 +114,7 @@ export async function sendInternalNotice(
 ): Promise<void> {
   const ports = { layout, hostname, models, nowMs };
   const message = buildNoticeMessage(ports, {
+    // `endings` is the released name for expiry notices in queue ids and traces.
     id: `endings ${node} ${nowMs()} ${to}`,
     spoolId: `${node}.0.endings`,
     kind,

@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
 import type { NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
-import { finishCopy, type SigningPorts } from '#node/mail/dkim/outgoing-copy.ts';
+import { type SigningPorts, signOrSealCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
 import { signNotice } from '#node/mail/pipeline/content/sign-notice.ts';
 import { listPublicSigners } from '#node/pki/keyring/public-signers.ts';
@@ -145,7 +145,7 @@ export function createSystemMailSigner(
         findExistingSigningKeys(models, signer, Date.now()),
         ports.keys,
       ));
-    return finishCopy(
+    return signOrSealCopy(
       { ...copy, chunks: signed || copy.chunks, writtenBy: 'gateway' },
       buildMailSigning(models),
       ports,

@@ -25,26 +25,26 @@ export interface MergePorts extends Pick<MailContext, 'node' | 'nowMs'> {
 }
 
 /**
- * Merges the changes and data keys that are not in `merged`, and adds them to it. The local log must have caught up with
- * the majority.
+ * Merges the journal's changes and data keys. `mergedIds` collects those that are done, so that a retry skips them. The
+ * local log must have caught up with the majority.
  */
 export async function mergeChanges(
   ports: MergePorts,
   journal: OfflineJournal,
-  merged: Set<string>,
+  mergedIds: Set<string>,
   signal: AbortSignal,
 ): Promise<void> {
   const log = createMergeLog(ports, journal);
   // Data keys go first, so that no gateway sees a secret that it cannot decrypt.
-  await replicateDataKeys(ports, journal, log, merged);
+  await replicateDataKeys(ports, journal, log, mergedIds);
   for (const change of journal.changes as readonly Change[]) {
-    if (merged.has(change[0].id)) continue;
+    if (mergedIds.has(change[0].id)) continue;
     signal.throwIfAborted();
     const rule = ports.rules.find((candidate) => candidate.accepts(change));
     if (!rule) throw new Error(`this version cannot merge the offline change ${change[0].kind}`);
     await mergeChange(ports.ledger, rule, change, log, (reason) => formatOfflineReason(ports.node, reason));
     await rule.finish?.(change, log);
-    merged.add(change[0].id);
+    mergedIds.add(change[0].id);
   }
 }
 
@@ -60,13 +60,13 @@ export async function recordMerge(ports: MergePorts, journal: OfflineJournal): P
   const last = changes.at(-1)?.[0];
   if (!last) return;
   const meta = nodeMeta(node, `offline merge|${last.id}`, '', nowMs());
-  const merged = { gateway: node, base: String(base), changes: changes.length, at: meta.atMs };
+  const summary = { gateway: node, base: String(base), changes: changes.length, at: meta.atMs };
   const conflicts = await findConflicts(ports.rules, changes as readonly Change[], log);
   await execute(
     ledger,
     offlineMergeDecider,
     offlineStream(node),
-    { type: 'OfflineChangesMerged', ...merged, conflicts: conflicts.length > 0 ? conflicts : undefined },
+    { type: 'OfflineChangesMerged', ...summary, conflicts: conflicts.length > 0 ? conflicts : undefined },
     meta,
   );
 }
@@ -88,12 +88,12 @@ async function replicateDataKeys(
   { keys }: MergePorts,
   { dataKeys }: OfflineJournal,
   log: MergeLog,
-  merged: Set<string>,
+  mergedIds: Set<string>,
 ): Promise<void> {
   for (const key of dataKeys) {
-    if (merged.has(key.subject)) continue;
+    if (mergedIds.has(key.subject)) continue;
     if (!(await isOwnerErased(key, log))) await keys.replicateDataKey({ subject: key.subject });
-    merged.add(key.subject);
+    mergedIds.add(key.subject);
   }
 }
 

@@ -70,7 +70,7 @@ export interface RecipientKeys {
   readonly senderUser?: UserFacts;
   /** Attributes and groups from the user directory. */
   readonly user: UserFacts;
-  /** The address belongs to an organisation in this cluster other than the one whose rules apply. */
+  /** The message re-enters the gateway, because the address belongs to another organisation in this cluster. */
   readonly comesBack?: boolean;
   /** The certificate to encrypt to. Its path, validity period, usage and revocation status have been checked. */
   readonly certificate: Uint8Array | null;

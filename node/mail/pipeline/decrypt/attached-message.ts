@@ -22,7 +22,7 @@ import { disarmIfUnauthenticated, markSignedInside } from './disarm.ts';
 import { findInnerSigner, type UnwrapContext, type UnwrapLayers, type UnwrapResult } from './layer.ts';
 import { asPartialLayer } from './openpgp.ts';
 import { buildRestoredMessage } from './restored-message.ts';
-import { readSenderField } from './signer-validation.ts';
+import { readSenderField } from './signature-outcome.ts';
 
 /** Wrapped by the sender's server, by a relay, and forwarded. Each level multiplies the private key operations. */
 const DEPTH_MAX = 3;

@@ -46,7 +46,7 @@ import { withOutsideText } from './outside-text.ts';
 import { withSignedOriginals } from './payload.ts';
 import { redirectsReplies } from './reply-address.ts';
 import { buildRestoredMessage } from './restored-message.ts';
-import { readSenderField } from './signer-validation.ts';
+import { readSenderField } from './signature-outcome.ts';
 import { newDecompressionBudget, unwrapLayers } from './unwrap-layers.ts';
 
 /** The message-level settings of the rule set. */
@@ -74,7 +74,10 @@ export function decryptStage(
   );
 }
 
-/** With `resolveKeys`, the message is an old one, from which no keys are learned. */
+/**
+ * With `resolveKeys`, the message is an old one, from which no keys are learned. `offeredKeys` collects the untrusted keys
+ * in the message, for trust on first use.
+ */
 export async function decryptMessage(
   received: ClassifiedMail,
   facts: FactsResponse,
@@ -96,41 +99,15 @@ export async function decryptMessage(
   const byCacheKey = new Map<string, MessageVersion>();
   const budget = newDecompressionBudget();
 
-  /** Decrypts and verifies the message with one recipient's keys. */
-  async function unwrapFor(
-    recipient: RecipientKeys,
-    { weakCiphers = [], unpackWinmail }: DecryptPolicy,
-    isRetry: boolean,
-  ): Promise<{ version: MessageVersion; isEncrypted: boolean }> {
-    const context: UnwrapContext = {
-      recipient,
-      resolveKeys: isRetry
-        ? (ciphertext) => ports.callMain('entitledKeys', { address: recipient.address, ciphertext })
-        : resolveKeys,
-      ports,
-      from: message.from,
-      messageRef: {
-        spoolId: message.header.spoolId,
-        messageId: firstValue(message.entity.header, 'message-id'),
-      },
-      sender: readSenderField(message.entity.header),
-      atMs: getVerificationTime(message.header.session.receivedAtMs, facts),
-      validationRevision: facts.clockUncertainty ? null : facts.validationRevision,
-      budget,
-      offeredKeys,
-      unprotectedTexts: new Set(),
-      weakCiphers,
-      attachesPlaintext: redirectsReplies(message.entity.header, message.from),
-    };
-    const unwrap = context.resolveKeys ? unwrapLayers : unwrapWithIncludedKeys;
-    const unwrapped = await unwrap(message, context);
-    if (facts.clockUncertainty && unwrapped.layers.some(isExpiredOpenPgp))
-      throw clockUncertainError('the validity of the signature');
-    if (!context.resolveKeys) await reportAttachedCertificates(unwrapped.content ?? message, context);
-    const shouldUnpack = unpackWinmail !== 'never';
-    const version = buildVersion(message, unwrapped, unprotectedVersion, { ...context, shouldUnpack });
-    return { version, isEncrypted: unwrapped.layers.some((layer) => layer.kind === 'encrypted') };
-  }
+  const shared: SharedInputs = {
+    message,
+    facts,
+    ports,
+    resolveKeys,
+    offeredKeys,
+    budget,
+    unprotectedVersion,
+  };
 
   let commonVersion: MessageVersion | null = null;
   for (const recipient of facts.recipients) {
@@ -155,18 +132,63 @@ export async function decryptMessage(
       versions.set(recipient.address, cached);
       continue;
     }
-    const { version, isEncrypted } = await unwrapFor(recipient, policy, isRetry);
+    const { version, isEncrypted } = await unwrapFor(shared, recipient, policy, isRetry);
     if (!isEncrypted) commonVersion = version; // No private key was needed.
-    const key = facts.recipients.length > 1 ? hashVersion(version) : ''; // Reads the whole message.
-    const deduplicated = byContentHash.get(key) ?? version;
-    byContentHash.set(key, deduplicated);
+    const contentHash = facts.recipients.length > 1 ? hashVersion(version) : ''; // Reads the whole message.
+    const deduplicated = byContentHash.get(contentHash) ?? version;
+    byContentHash.set(contentHash, deduplicated);
     byCacheKey.set(cacheKey, deduplicated);
     versions.set(recipient.address, deduplicated);
   }
   return { ...received, versions };
 }
 
-/** Hashes everything about a recipient that affects decryption. Recipients with only domain keys, or none, share a key. */
+/** What the recipients of one message share. */
+interface SharedInputs extends Pick<UnwrapContext, 'ports' | 'resolveKeys' | 'offeredKeys' | 'budget'> {
+  readonly message: ClassifiedMail;
+  readonly facts: FactsResponse;
+  /** The version to use if the message has no protection. */
+  readonly unprotectedVersion: MessageVersion;
+}
+
+/** Decrypts and verifies the message with one recipient's keys. */
+async function unwrapFor(
+  { message, facts, ports, resolveKeys, offeredKeys, budget, unprotectedVersion }: SharedInputs,
+  recipient: RecipientKeys,
+  { weakCiphers = [], unpackWinmail }: DecryptPolicy,
+  isRetry: boolean,
+): Promise<{ version: MessageVersion; isEncrypted: boolean }> {
+  const context: UnwrapContext = {
+    recipient,
+    resolveKeys: isRetry
+      ? (ciphertext) => ports.callMain('entitledKeys', { address: recipient.address, ciphertext })
+      : resolveKeys,
+    ports,
+    from: message.from,
+    messageRef: {
+      spoolId: message.header.spoolId,
+      messageId: firstValue(message.entity.header, 'message-id'),
+    },
+    sender: readSenderField(message.entity.header),
+    atMs: getVerificationTime(message.header.session.receivedAtMs, facts),
+    validationRevision: facts.clockUncertainty ? null : facts.validationRevision,
+    budget,
+    offeredKeys,
+    unprotectedTexts: new Set(),
+    weakCiphers,
+    attachesPlaintext: redirectsReplies(message.entity.header, message.from),
+  };
+  const unwrap = context.resolveKeys ? unwrapLayers : unwrapWithIncludedKeys;
+  const unwrapped = await unwrap(message, context);
+  if (facts.clockUncertainty && unwrapped.layers.some(isExpiredOpenPgp))
+    throw clockUncertainError('the validity of the signature');
+  if (!context.resolveKeys) await reportAttachedCertificates(unwrapped.content ?? message, context);
+  const shouldUnpack = unpackWinmail !== 'never';
+  const version = buildVersion(message, unwrapped, unprotectedVersion, { ...context, shouldUnpack });
+  return { version, isEncrypted: unwrapped.layers.some((layer) => layer.kind === 'encrypted') };
+}
+
+/** Hashes everything about a recipient that affects decryption. Recipients with only domain keys, or none, get the same hash. */
 function recipientCacheKey(
   { decryptCertificates, decryptOpenPgp, language }: RecipientKeys,
   policy: DecryptPolicy,

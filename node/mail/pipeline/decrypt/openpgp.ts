@@ -39,7 +39,7 @@ import {
   toPayload,
   unwrapSignedPart,
 } from './payload.ts';
-import { bindSignatureToSender, markRevocationUnchecked } from './signer-validation.ts';
+import { bindSignatureToSender, markRevocationUnchecked } from './signature-outcome.ts';
 
 /** Finds the keys of the From and Sender addresses. A signature by anyone else is not the author's. */
 function createSignerLookup(context: UnwrapContext): FindSigners {
@@ -142,9 +142,9 @@ function hasTextAroundArmour(file: Source): boolean {
   let head = Buffer.alloc(0);
   let tail = Buffer.alloc(0);
   const isBinary = (): boolean => (head[0] ?? 0) >= 0x80 && !isArmoured(head);
-  for (const piece of toChunks(file)) {
-    head = Buffer.concat([head, piece.subarray(0, EDGE_BYTES - head.length)]);
-    tail = Buffer.concat([tail, piece.subarray(-EDGE_BYTES)]).subarray(-EDGE_BYTES);
+  for (const chunk of toChunks(file)) {
+    head = Buffer.concat([head, chunk.subarray(0, EDGE_BYTES - head.length)]);
+    tail = Buffer.concat([tail, chunk.subarray(-EDGE_BYTES)]).subarray(-EDGE_BYTES);
     if (head.length === EDGE_BYTES && isBinary()) break;
   }
   const isOnlyArmour =
@@ -217,40 +217,48 @@ export async function unwrapInlinePgp(
   const { message: _, ...request } = buildDecryptRequest(text, context);
   const inline = await decryptAndVerifyInline({ ...request, text });
   if (!inline) return null;
+  const { pieces: segments, whole: isWhole } = inline;
   // Encrypted armour beside other text is for `unwrapParts`, which keeps its plaintext out of the body.
-  const isDecrypted = (piece: InlineSegment): boolean =>
-    piece.kind === 'opened' && piece.layers.some(({ kind }) => kind === 'encrypted');
-  if (!inline.whole && inline.pieces.some(isDecrypted)) return null;
-  const layers: LayerReport[] = [];
+  if (!isWhole && segments.some(isDecrypted)) return null;
+  const protectedSegments = segments.filter((segment) => segment.kind !== 'text');
   // A reply that quotes signed text does not have a bad signature. It is treated as unsigned, without a warning.
-  const protectedPieces = inline.pieces.filter((piece) => piece.kind !== 'text');
-  if (!inline.whole && protectedPieces.every(hasUnknownSigner))
-    return { layers, inner: null, replacesContent: false, unprocessed: [{ what: 'signed', why: 'quoted' }] };
-  for (const piece of protectedPieces) {
-    for (const layer of piece.layers) {
-      const checked = bindToSender(layer, context);
-      layers.push(inline.whole ? checked : asPartialLayer(checked));
-    }
-  }
-  if (!inline.pieces.some((piece) => piece.kind === 'opened'))
-    return { layers, inner: null, replacesContent: false };
-  const declared = part.entity.contentType.parameters.get('charset') ?? null;
-  const entities = inline.pieces.map((piece) =>
-    piece.kind === 'opened'
-      ? buildInlineEntity(piece, piece.charset ?? declared)
-      : textEntity(chooseCharset(piece.text, declared), [piece.text]),
-  );
-  // Signed content becomes a separate entity and is never joined with the surrounding text.
-  const [firstEntity] = entities;
-  if (inline.whole && firstEntity)
-    return { layers, inner: parseContent(toOctets(concatChunks(firstEntity))), replacesContent: true };
-  const combined = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), entities);
+  if (!isWhole && protectedSegments.every(hasUnknownSigner))
+    return {
+      layers: [],
+      inner: null,
+      replacesContent: false,
+      unprocessed: [{ what: 'signed', why: 'quoted' }],
+    };
+  const layers = protectedSegments
+    .flatMap((segment) => segment.layers)
+    .map((layer) => bindToSender(layer, context))
+    .map((layer) => (isWhole ? layer : asPartialLayer(layer)));
+  if (!segments.some(({ kind }) => kind === 'opened')) return { layers, inner: null, replacesContent: false };
   return {
     layers,
-    inner: parseContent(toOctets(concatChunks(combined))),
-    replacesContent: true,
-    unprocessed: [],
+    ...buildInlineContent(segments, isWhole, part.entity.contentType.parameters.get('charset') ?? null),
   };
+}
+
+const isDecrypted = (segment: InlineSegment): boolean =>
+  segment.kind === 'opened' && segment.layers.some(({ kind }) => kind === 'encrypted');
+
+/** Each segment becomes a separate entity, so that signed content is never joined with the surrounding text. */
+function buildInlineContent(
+  segments: readonly InlineSegment[],
+  isWhole: boolean,
+  declaredCharset: string | null,
+): Omit<LayerResult, 'layers'> {
+  const entities = segments.map((segment) =>
+    segment.kind === 'opened'
+      ? buildInlineEntity(segment, segment.charset ?? declaredCharset)
+      : textEntity(chooseCharset(segment.text, declaredCharset), [segment.text]),
+  );
+  const [firstEntity] = entities;
+  if (isWhole && firstEntity)
+    return { inner: parseContent(toOctets(concatChunks(firstEntity))), replacesContent: true };
+  const combined = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), entities);
+  return { inner: parseContent(toOctets(concatChunks(combined))), replacesContent: true, unprocessed: [] };
 }
 
 /** Armour in a body usually holds text. Scripts also put a file there (`gpg -ea | mail`), and webmail add-ons a MIME entity. */

@@ -101,17 +101,17 @@ async function unwrapEach(
       : leaveProtected(mail, item.part);
     unwrapped.push({ ...item, ...result });
   }
-  const results = await joinCompanions(mail, parts, unwrapped, context);
-  const companions = new Set(results.map(({ companion }) => companion));
+  const joined = await joinCompanions(mail, parts, unwrapped, context);
+  const companions = new Set(joined.map(({ companion }) => companion));
   const hasUnprotected = parts.some((part) => isUnprotected(part) && !companions.has(part));
-  const layers = combineLayers(results, hasUnprotected);
+  const layers = combineLayers(joined, hasUnprotected);
   const unprocessed = [
-    ...results.flatMap((result) => result.unprocessed),
+    ...joined.flatMap((item) => item.unprocessed),
     ...parts.flatMap((part) => findUnlistedProtection(mail, part)),
   ];
-  if (results.every(({ content }) => content === null))
+  if (joined.every(({ content }) => content === null))
     return { layers, inner: null, replacesContent: false, unprocessed };
-  const inner = layOutParts(mail, parts, results, context);
+  const inner = layOutParts(mail, parts, joined, context);
   return {
     layers: inner ? layers : layers.map(asUndecrypted),
     inner,

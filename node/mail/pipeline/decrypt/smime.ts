@@ -29,12 +29,8 @@ import type { SignerQuery } from '#node/pki/validation/port.ts';
 import { createLayerScratch, getCachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
 import { getPayloadSettings, toLayerResult, toPayload, unwrapSignedPart } from './payload.ts';
 import { announceSigner, pickReplyCertificate } from './report-signer.ts';
-import {
-  bindSignatureToSender,
-  validateSigner,
-  verifyTimeStamps,
-  withoutRevocationCheck,
-} from './signer-validation.ts';
+import { bindSignatureToSender, failForUnknownRevocation } from './signature-outcome.ts';
+import { validateSigner, verifyTimeStamps } from './signer-validation.ts';
 
 export async function unwrapCms(message: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const cms = (): Iterable<Uint8Array> => decodedBody(message.octets, message.entity);
@@ -152,7 +148,11 @@ export async function verifyCmsSigned(message: MailContent, context: UnwrapConte
 async function evaluateSignature(report: SignedReport, context: UnwrapContext): Promise<LayerReport> {
   const [signer] = report.signers;
   const timeStamp = signer ? await verifyTimeStamps(signer, context) : null;
-  const { problem, identity, isUnchecked, isIssuerUnknown } = await assessSigner(report, timeStamp, context);
+  const { problem, identity, isRevocationUnknown, isIssuerUnknown } = await assessSigner(
+    report,
+    timeStamp,
+    context,
+  );
   const layer = bindSignatureToSender(
     {
       kind: 'signed',
@@ -169,33 +169,32 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
     context,
   );
   const isSenderSignature = addressKey(layer.signer?.addresses[0] ?? '') === addressKey(context.from ?? '');
-  const untrusted = isIssuerUnknown && isSenderSignature ? signer?.certificate : null;
-  if (untrusted)
+  const untrustedCertificate = isIssuerUnknown && isSenderSignature ? signer?.certificate : null;
+  if (untrustedCertificate)
     context.offeredKeys?.push({
       technology: 'smime',
-      fingerprint: untrusted.sha256,
-      certificate: untrusted.der,
+      fingerprint: untrustedCertificate.sha256,
+      certificate: untrustedCertificate.der,
     });
-  if ((layer.outcome === 'valid' || untrusted) && signer && context.from !== null) {
+  if ((layer.outcome === 'valid' || untrustedCertificate) && signer && context.from !== null) {
     await announceSigner(context.ports.callMain, {
       address: context.from,
-      capabilities: isUnchecked ? null : signer.capabilities,
+      capabilities: isRevocationUnknown ? null : signer.capabilities,
       certificate: identity?.fingerprint ?? '',
       signedAtMs: signer.signingTimeMs,
       replyCertificate: pickReplyCertificate(signer, report.certificates, context.from),
-      untrustedSigner: untrusted?.der,
+      untrustedSigner: untrustedCertificate?.der,
       messageRef: context.messageRef,
     });
   }
-  return isUnchecked ? withoutRevocationCheck(layer) : layer;
+  return isRevocationUnknown ? failForUnknownRevocation(layer) : layer;
 }
 
 interface SignerAssessment {
   /** The first problem with the signature or with its certificate. */
   readonly problem: SignatureProblem | null;
   readonly identity: SignerIdentity | null;
-  /** It is not known whether the certificate has been revoked. */
-  readonly isUnchecked: boolean;
+  readonly isRevocationUnknown: boolean;
   /** The signature is correct and strong, but the certificate's issuer is unknown. */
   readonly isIssuerUnknown: boolean;
 }
@@ -210,7 +209,7 @@ async function assessSigner(
   if (!signer?.certificate) {
     // A signature without a known signer is never valid.
     const problem = report.problem ?? 'signer-certificate-missing';
-    return { problem, identity: null, isUnchecked: false, isIssuerUnknown: false };
+    return { problem, identity: null, isRevocationUnknown: false, isIssuerUnknown: false };
   }
   const trustedAtMs = timeStamp?.outcome === 'valid' ? timeStamp.atMs : null;
   const request: SignerQuery = {
@@ -225,10 +224,10 @@ async function assessSigner(
     fromDomain !== null && domains.includes(fromDomain);
   const isGateway =
     includesFromDomain(response.gatewayDomains) || includesFromDomain(response.uncheckedGatewayDomains);
-  const isUnchecked = isGateway
+  const isRevocationUnknown = isGateway
     ? !includesFromDomain(response.gatewayDomains)
     : response.problem === 'revocation-unknown';
-  const certificateProblem = isGateway || isUnchecked ? null : response.problem;
+  const certificateProblem = isGateway || isRevocationUnknown ? null : response.problem;
   const isWeak = signer.weak.some(isWeakDigest);
   return {
     problem: report.problem ?? certificateProblem ?? (isWeak ? 'weak-algorithm' : null),
@@ -237,7 +236,7 @@ async function assessSigner(
       claimedAtMs: signer.signingTimeMs,
       gatewayOf: isGateway && fromDomain !== null ? fromDomain : undefined,
     },
-    isUnchecked,
+    isRevocationUnknown,
     isIssuerUnknown: report.problem === null && !isGateway && !isWeak && response.isIssuerUnknown === true,
   };
 }

@@ -28,7 +28,7 @@ import {
 } from './openpgp.ts';
 import { collectOutsideText } from './outside-text.ts';
 import { unwrapParts } from './protected-parts.ts';
-import { markRevocationUnchecked } from './signer-validation.ts';
+import { markRevocationUnchecked } from './signature-outcome.ts';
 import { unwrapCms, verifyCmsSigned } from './smime.ts';
 
 /** Triple wrapping takes three and a mailing list's signature a fourth. Far more is a denial-of-service attempt. */

@@ -12,6 +12,7 @@ import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { type EvaluatedRule, explainRules } from '#domain/policy/analysis/explain.ts';
 import { getDirection } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { attachesKeys } from '#domain/policy/planning/plan-keys.ts';
 import { describePlan } from '#domain/policy/planning/result-text.ts';
 import { effectiveFacts } from '#domain/policy/planning/variants.ts';
@@ -29,7 +30,7 @@ import { withContentFindings } from '#node/mail/pipeline/plan/search-content.ts'
 import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
 import { HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
 import type { DryRunFile, DryRunMail } from './described-mail.ts';
-import { dryRunCopies } from './dry-run-copies.ts';
+import { type CopyDeps, dryRunCopies } from './dry-run-copies.ts';
 import type { DryRunDecision } from './results.ts';
 import { composedInput, type RawMessage, toSpooledMail } from './spooled-mail.ts';
 
@@ -70,6 +71,13 @@ export interface DryRunRequest {
   readonly atMs: number;
 }
 
+interface DecidedRecipient {
+  /** The organisation whose rules applied. */
+  readonly organisation: string | undefined;
+  readonly signs: boolean;
+  readonly decision: DryRunDecision;
+}
+
 export type DryRunResult =
   /** The file is not a message, or its envelope is incomplete. */
   | { readonly kind: 'refused'; readonly reason: Message }
@@ -79,12 +87,7 @@ export type DryRunResult =
       readonly kind: 'decided';
       /** The user whose keys would sign or be attached. */
       readonly author: string | null;
-      readonly recipients: readonly {
-        /** The organisation whose rules applied. */
-        readonly organisation: string | undefined;
-        readonly signs: boolean;
-        readonly decision: DryRunDecision;
-      }[];
+      readonly recipients: readonly DecidedRecipient[];
     };
 
 /** `callMain` must not create or record anything. */
@@ -104,50 +107,66 @@ export async function dryRunMessage(
     // The attachments of a described message have no content.
     'bytes' in mail ? (request) => callMain('readDocuments', request) : undefined,
   );
-  const results = mail.zone === 'outside' ? readClaimedResults(parsed.value.entity.header, hostname) : null;
+  const claimedResults =
+    mail.zone === 'outside' ? readClaimedResults(parsed.value.entity.header, hostname) : null;
   const getRuleSet = (recipient: string): CompiledRuleSet => classification.getPolicy(recipient).ruleSet;
-  const authenticated = results ? withAuthentication(classification.mail, results) : classification.mail;
+  const authenticated = claimedResults
+    ? withAuthentication(classification.mail, claimedResults)
+    : classification.mail;
   const classified = {
     ...classification,
     mail: await withContentFindings(authenticated, getRuleSet, callMain),
   };
-  const { facts, recipientFacts } = classified.mail;
   const keySources = new Map<string, readonly string[]>();
   for (const [address, methods] of listMissingKeys(classified.mail, getRuleSet))
     keySources.set(address, (await callMain('keySources', { address, methods })).sources);
   const deps = { mail: classified.mail, facts: classified.facts, callMain };
   const withTls = await withTlsFacts(classified.mail, classified, { callMain });
-  const recipients = planMessage(withTls, getRuleSet).map(async (plan) => {
-    const { source: ruleSet } = getRuleSet(plan.recipient);
-    const recipient = recipientFacts.get(plan.recipient);
-    if (!recipient) throw new Error('no facts for a recipient');
-    const direction = getDirection(facts.zone, recipient.isOurs);
-    // The first two reasons, direction and rule, have fields of their own.
-    const actionCodes = [
-      ...(candidate.isRestricted && !recipient.isOurs ? [reason('step.ownKnowledgeOnly')] : []),
-      ...keyLookupSteps(keySources.get(plan.recipient) ?? []),
-      ...plan.reasons.slice(2),
-      ...(facts.isEncrypted && recipient.content ? [reason('content.notDecrypted')] : []),
-    ];
-    const decision: DryRunDecision = {
-      recipient: plan.recipient,
-      direction,
-      rule: plan.rule,
-      actions: actionCodes.map(formatReason),
-      actionCodes,
-      // No rules are evaluated for relay attempts.
-      reasons:
-        direction === 'relay'
-          ? []
-          : explainRules(ruleSet, effectiveFacts(facts, plan), recipient, [], plan.rule).map(toRuleResult),
-      content: plan.content?.findings,
-      copies: await dryRunCopies(plan, { ...deps, ruleSet }),
-      ...describePlan(plan),
-    };
-    const signs = attachesKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
-    return { organisation: recipient.organisation, signs, decision };
-  });
-  return { kind: 'decided', author: facts.author, recipients: await Promise.all(recipients) };
+  const recipients = planMessage(withTls, getRuleSet).map((plan) =>
+    describeRecipient(plan, keySources.get(plan.recipient) ?? [], candidate, {
+      ...deps,
+      ruleSet: getRuleSet(plan.recipient).source,
+    }),
+  );
+  return { kind: 'decided', author: classified.mail.facts.author, recipients: await Promise.all(recipients) };
+}
+
+/** `keySources` would be queried for the recipient's key before a real decision. */
+async function describeRecipient(
+  plan: RecipientPlan,
+  keySources: readonly string[],
+  { isRestricted }: CandidateRuleSet,
+  deps: CopyDeps,
+): Promise<DecidedRecipient> {
+  const { ruleSet } = deps;
+  const { facts, recipientFacts } = deps.mail;
+  const recipient = recipientFacts.get(plan.recipient);
+  if (!recipient) throw new Error('no facts for a recipient');
+  const direction = getDirection(facts.zone, recipient.isOurs);
+  // The first two reasons, direction and rule, have fields of their own.
+  const actionCodes = [
+    ...(isRestricted && !recipient.isOurs ? [reason('step.ownKnowledgeOnly')] : []),
+    ...keyLookupSteps(keySources),
+    ...plan.reasons.slice(2),
+    ...(facts.isEncrypted && recipient.content ? [reason('content.notDecrypted')] : []),
+  ];
+  const decision: DryRunDecision = {
+    recipient: plan.recipient,
+    direction,
+    rule: plan.rule,
+    actions: actionCodes.map(formatReason),
+    actionCodes,
+    // No rules are evaluated for relay attempts.
+    reasons:
+      direction === 'relay'
+        ? []
+        : explainRules(ruleSet, effectiveFacts(facts, plan), recipient, [], plan.rule).map(toRuleResult),
+    content: plan.content?.findings,
+    copies: await dryRunCopies(plan, deps),
+    ...describePlan(plan),
+  };
+  const signs = attachesKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
+  return { organisation: recipient.organisation, signs, decision };
 }
 
 const withAuthentication = (mail: ClassifiedMail, authentication: CheckResults): ClassifiedMail => ({

@@ -83,6 +83,14 @@ export async function buildBounce(
       text: formatBounceReason(entry),
     })),
   });
+  return { header: buildBounceHeader(message, sender, addresses), chunks, writtenBy: 'gateway' };
+}
+
+function buildBounceHeader(
+  message: BouncedMail,
+  sender: string,
+  addresses: readonly string[],
+): OutgoingCopy['header'] {
   // Includes the recipients: a second run may bounce more of them, and its report must not be taken for a duplicate.
   const queueId = buildQueueId(message.header.spoolId, message.outgoing.length, [
     sender,
@@ -98,8 +106,7 @@ export async function buildBounce(
     body: '7BIT' as const,
     dsn: {},
   };
-  const header = buildQueueHeader(message, queueId, envelope, message.header.session.zone, 'dsn');
-  return { header, chunks, writtenBy: 'gateway' };
+  return buildQueueHeader(message, queueId, envelope, message.header.session.zone, 'dsn');
 }
 
 function formatBounceReason({

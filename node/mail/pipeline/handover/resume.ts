@@ -78,7 +78,25 @@ export async function resumeRun(
     subjectCommands(context.policy, context.facts),
     ports,
   );
-  const quarantined = [...result.quarantined];
+  const { quarantined, decisions } = collectUnfinished(recipients, result.quarantined, message, ports);
+  return {
+    rewritten,
+    mail: { ...result, plans: recipients.map(toResumedPlan), quarantined },
+    decisions,
+    ruleSetRef: (address) => byRecipient.get(address)!.ruleSet,
+    record: outcome.record,
+    positions: outcome.positions,
+  };
+}
+
+/** The parts to quarantine, including those whose protection has just failed, and the decisions that bind a later run. */
+function collectUnfinished(
+  recipients: readonly ResumedRecipient[],
+  failedParts: readonly QuarantinedRecipient[],
+  message: DecryptedMail,
+  ports: PipelinePorts,
+): { quarantined: QuarantinedRecipient[]; decisions: Map<string, FirstDecision> } {
+  const quarantined = [...failedParts];
   const failed = new Set(quarantined.map(({ recipient }) => recipient.address));
   const decisions = new Map<string, FirstDecision>();
   const onHold = extractOnHoldParts(ports.progressEntries);
@@ -93,14 +111,7 @@ export async function resumeRun(
     const decision = getRemainingDecision(failed.has(address) ? { ...recipient, copies: [] } : recipient);
     if (decision) decisions.set(address, decision);
   }
-  return {
-    rewritten,
-    mail: { ...result, plans: recipients.map(toResumedPlan), quarantined },
-    decisions,
-    ruleSetRef: (address) => byRecipient.get(address)!.ruleSet,
-    record: outcome.record,
-    positions: outcome.positions,
-  };
+  return { quarantined, decisions };
 }
 
 const getPlannedCopy = ({ plan }: RecipientOutcome, { pass }: QueuedCopy): Copy => plan.copies[pass]!;

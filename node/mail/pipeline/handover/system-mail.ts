@@ -74,8 +74,9 @@ export const isNamedAfterMessage = ({ header }: Pick<QueueCopy, 'header'>): bool
   extractSpoolId(header.queueId) !== null || (header.then ?? []).some(isNamedAfterMessage);
 
 function renameHeader(header: QueueHeader, spoolId: string): QueueHeader {
-  const then = header.then?.map((next) => ({ ...next, header: renameHeader(next.header, spoolId) }));
-  return { ...header, queueId: buildQueueId(spoolId, 0, [header.queueId]), then };
+  const followUps = header.then?.map((next) => ({ ...next, header: renameHeader(next.header, spoolId) }));
+  // biome-ignore lint/suspicious/noThenProperty: the stored name of the follow-up messages; it is never a function
+  return { ...header, queueId: buildQueueId(spoolId, 0, [header.queueId]), then: followUps };
 }
 
 const toQueueCopy = ({ header, mail }: FollowUpMessage): QueueCopy => ({

@@ -1,4 +1,4 @@
-/** Finishes a message that another gateway has had. Its outcomes take the place of the stage `plan`. */
+/** Finishes a message that was taken over from another gateway. That gateway's outcomes take the place of the stage `plan`. */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { ParsedMail, ReceivedMessage } from '#domain/mail/stages.ts';

@@ -1,16 +1,14 @@
 /**
- * Opens a spooled message and routes it: to the queue if the gateway generated it, to `resume-job.ts` if another gateway has had
- * it, and otherwise to `route-message.ts`.
+ * Opens a spooled message and routes it: to the queue if the gateway generated it, to `resume-job.ts` if it was taken over from another
+ * gateway, and otherwise to `route-message.ts`.
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { ReceivedMessage } from '#domain/mail/stages.ts';
 import { type PriorProgress, readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
-import {
-  createMailAuthentication,
-  createSigningCache,
-  createSigningQueue,
-} from '#node/mail/dkim/mail-authentication.ts';
+import { createMailAuthentication } from '#node/mail/dkim/mail-authentication.ts';
+import { createSigningCache } from '#node/mail/dkim/signing-cache.ts';
+import { createSigningQueue } from '#node/mail/dkim/signing-queue.ts';
 import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.ts';
 import {
   type OutgoingQueue,

@@ -77,7 +77,7 @@ export async function decryptItems(
     const message = await (item.kind === 'message'
       ? decrypt(parseContent(item.octets))
       : decryptPart(item, request, decrypt));
-    // The message may itself be a forward, whose encrypted parts are not decrypted where they stand.
+    // The message may itself be a forward, whose encrypted parts are not decrypted in place.
     const hasNoEncryptedLayer = message?.version.verdict.layers.every(({ kind }) => kind !== 'encrypted');
     const inner = message && hasNoEncryptedLayer && item.kind === 'message' ? findItemsIn(message) : [];
     pending.unshift(...inner);

@@ -28,22 +28,24 @@ import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/co
 import type { MessageReport, RecipientReport } from '#node/mail/pipeline/contracts/report.ts';
 import { enqueueMessage } from '#node/mail/pipeline/enqueue/enqueue.ts';
 import { composeNotice } from '#node/mail/pipeline/notify/compose-notice.ts';
-import { type DecryptedItem, decryptItems, ITEMS_MAX } from './decrypt-items.ts';
+import { type DecryptedItem, type DecryptRequest, decryptItems, ITEMS_MAX } from './decrypt-items.ts';
 import { hasPlaintext } from './decrypt-stored-message.ts';
 import { buildOwnerCopy, DECRYPT_MARK, type OwnerCopy } from './owner-copy.ts';
 
 const LABEL_CHARS_MAX = 100;
+/** Takes the place of the rule names in the alert quota. The line break keeps it from matching any rule's. */
+const REPLY_QUOTA_KEY = '\ndecrypt requests';
 
 type ClassifiedRequest = Classified<PolicySnapshot>;
 
-interface ItemResult extends Omit<DecryptedItem, 'outcome'> {
+interface ProcessedItem extends Omit<DecryptedItem, 'outcome'> {
   readonly outcome: DecryptedItem['outcome'] | 'refused';
   readonly copy: OwnerCopy | null;
 }
 
 /** What happens to the request. */
-interface RequestOutcome extends Pick<RecipientPlan, 'end' | 'reasons' | 'rule'> {
-  readonly results: readonly ItemResult[];
+interface Disposition extends Pick<RecipientPlan, 'end' | 'reasons' | 'rule'> {
+  readonly items: readonly ProcessedItem[];
   readonly notices: readonly OutgoingNotice[];
 }
 
@@ -57,25 +59,19 @@ export async function prepareDecryptReply(
   ports: PipelinePorts,
 ): Promise<(isRetry: boolean) => Promise<MessageReport>> {
   const { request, owner } = await identifyOwner(parsed, requestFacts, ports);
-  const result = await processRequest(parsed, request, owner, requestFacts, ports);
-  return (isRetry) => enqueueReply(parsed, request, result, isRetry, ports);
+  const disposition = await decideRequest(parsed, request, owner, requestFacts, ports);
+  return (isRetry) => enqueueReply(parsed, request, disposition, isRetry, ports);
 }
 
 async function enqueueReply(
   { header, entity, octets }: ParsedMail,
   request: ClassifiedRequest,
-  result: RequestOutcome,
+  { end, rule, reasons, items, notices }: Disposition,
   isRetry: boolean,
   ports: PipelinePorts,
 ): Promise<MessageReport> {
   const { facts, policy } = request;
-  const { end, rule, reasons, results, notices } = result;
-  const copies: RecipientReport['copies'][number][] = [];
-  for (const { copy } of end.kind === 'delivered' ? results : []) {
-    if (copy?.kind !== 'ready') continue;
-    const { recipients } = await enqueueMessage(copy.mail, false, ports);
-    copies.push(...recipients.flatMap((recipient) => recipient.copies));
-  }
+  const copies = end.kind === 'delivered' ? await enqueueOwnerCopies(items, ports) : [];
   const { recipients } = header.envelope;
   const quarantined =
     end.kind === 'hold'
@@ -113,11 +109,24 @@ async function enqueueReply(
     sizeBytes: octets.sizeBytes,
     position: facts.position,
     ruleBookPosition: policy.position,
-    verdict: (results.find(({ copy }) => !copy) ?? results[0])?.message?.version.verdict ?? NO_PROTECTION,
+    verdict: (items.find(({ copy }) => !copy) ?? items[0])?.message?.version.verdict ?? NO_PROTECTION,
     recipients: queued.recipients.map((recipient) => ({ ...recipient, copies })),
     reports: queued.reports.length > 0 ? queued.reports : undefined,
     stages: [],
   };
+}
+
+async function enqueueOwnerCopies(
+  items: readonly ProcessedItem[],
+  ports: PipelinePorts,
+): Promise<RecipientReport['copies']> {
+  const copies: RecipientReport['copies'][number][] = [];
+  for (const { copy } of items) {
+    if (copy?.kind !== 'ready') continue;
+    const { recipients } = await enqueueMessage(copy.mail, false, ports);
+    copies.push(...recipients.flatMap((recipient) => recipient.copies));
+  }
+  return copies;
 }
 
 /** The owner is the envelope sender or, if a mail server kept the original one when redirecting, the user in Resent-From. */
@@ -152,14 +161,14 @@ const isAutomaticRequest = (sender: string | null, header: Header): boolean =>
   firstValue(header, NOTICE_HEADER.toLowerCase()) !== null ||
   (isAutomatic(header) && firstValue(header, 'resent-from') === null);
 
-async function processRequest(
+async function decideRequest(
   { header, entity }: ParsedMail,
   request: ClassifiedRequest,
   owner: string | null,
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: PipelinePorts,
-): Promise<RequestOutcome> {
-  const noReply = { rule: null, results: [], notices: [] };
+): Promise<Disposition> {
+  const noReply = { rule: null, items: [], notices: [] };
   if (header.session.zone === 'inside' && isAutomaticRequest(header.envelope.sender, entity.header))
     return { ...noReply, end: { kind: 'deleted' }, reasons: [reason('decrypt.automatic')] };
   if (owner === null) {
@@ -177,52 +186,77 @@ async function processRequest(
     requestFacts,
     ports,
   );
-  const results: ItemResult[] = [];
-  for (const [index, item] of items.entries()) {
-    const { message } = item;
-    const copy =
-      message && hasPlaintext(message.outcome) ? await buildOwnerCopy(message, owner, index, ports) : null;
-    results.push({ ...item, copy, outcome: copy?.kind === 'refused' ? 'refused' : item.outcome });
-  }
-  const reasons: Reason[] = [reason('decrypt.requested', { owner })];
-  const t = noticeTexts(language);
+  const processed = await buildOwnerCopies(items, owner, ports);
+  const requested = reason('decrypt.requested', { owner });
 
   // The request is quarantined as a whole, so that releasing it delivers nothing twice.
-  const quarantined = results.map(({ copy }) => copy).find((copy) => copy?.kind === 'hold');
+  const quarantined = processed.map(({ copy }) => copy).find((copy) => copy?.kind === 'hold');
   if (quarantined) {
     const { rule } = quarantined;
     return {
       end: { kind: 'hold', reason: quarantined.reason, byRule: quarantined.byRule || undefined },
       rule,
-      reasons: rule === null ? reasons : [...reasons, reason('step.rule', { rule })],
-      results,
-      notices: await buildReply(owner, 'held', [t('decrypt.held')], request, ports),
+      reasons: rule === null ? [requested] : [requested, reason('step.rule', { rule })],
+      items: processed,
+      notices: await buildReply(owner, 'held', [noticeTexts(language)('decrypt.held')], request, ports),
     };
   }
 
-  for (const [i, { outcome, copy }] of results.entries()) {
+  const reasons = [requested, ...listItemReasons(processed, isTruncated)];
+  const paragraphs = describeItems(processed, isTruncated, language);
+  const isComplete =
+    !isTruncated && processed.length > 0 && processed.every(({ outcome }) => outcome === 'decrypted');
+  return {
+    end: { kind: processed.some(({ copy }) => copy?.kind === 'ready') ? 'delivered' : 'deleted' },
+    rule: null,
+    reasons,
+    items: processed,
+    notices: isComplete ? [] : await buildReply(owner, 'results', paragraphs, request, ports),
+  };
+}
+
+async function buildOwnerCopies(
+  items: readonly DecryptedItem[],
+  owner: string,
+  ports: PipelinePorts,
+): Promise<ProcessedItem[]> {
+  const processed: ProcessedItem[] = [];
+  for (const [index, item] of items.entries()) {
+    const { message } = item;
+    const copy =
+      message && hasPlaintext(message.outcome) ? await buildOwnerCopy(message, owner, index, ports) : null;
+    processed.push({ ...item, copy, outcome: copy?.kind === 'refused' ? 'refused' : item.outcome });
+  }
+  return processed;
+}
+
+/** What happened to each item, for the trace. */
+function listItemReasons(items: readonly ProcessedItem[], isTruncated: boolean): Reason[] {
+  const reasons: Reason[] = [];
+  for (const [i, { outcome, copy }] of items.entries()) {
     reasons.push(reason('decrypt.item', { number: i + 1, outcome: reason(`decrypt.outcome.${outcome}`) }));
     if (copy?.rule) reasons.push(reason('step.rule', { rule: copy.rule }));
   }
-  if (results.length === 0) reasons.push(reason('decrypt.nothingFound'));
+  if (items.length === 0) reasons.push(reason('decrypt.nothingFound'));
   if (isTruncated) reasons.push(reason('decrypt.tooMany', { limit: ITEMS_MAX }));
-  const lines = results.map(({ label, outcome }, i) => {
+  return reasons;
+}
+
+/** What happened to each item, as paragraphs of the reply. */
+function describeItems(
+  items: readonly ProcessedItem[],
+  isTruncated: boolean,
+  language: DecryptRequest['language'],
+): string[] {
+  const t = noticeTexts(language);
+  const lines = items.map(({ label, outcome }, i) => {
     const name = sanitizeLine(label).slice(0, LABEL_CHARS_MAX) || t('decrypt.unnamed');
     return `${i + 1}. ${name}\n${t(`decrypt.outcome.${outcome}`)}`;
   });
-  const paragraphs = [
+  return [
     ...(lines.length > 0 ? [t('decrypt.intro'), ...lines] : [t('decrypt.nothingFound')]),
     ...(isTruncated ? [t('decrypt.tooMany', { limit: ITEMS_MAX })] : []),
   ];
-  const isComplete =
-    !isTruncated && results.length > 0 && results.every(({ outcome }) => outcome === 'decrypted');
-  return {
-    end: { kind: results.some(({ copy }) => copy?.kind === 'ready') ? 'delivered' : 'deleted' },
-    rule: null,
-    reasons,
-    results,
-    notices: isComplete ? [] : await buildReply(owner, 'results', paragraphs, request, ports),
-  };
 }
 
 /** Limited like the alerts of a rule, which also ends a loop through a mailbox that forwards everything. */
@@ -233,7 +267,7 @@ async function buildReply(
   { mail, facts }: ClassifiedRequest,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const quota = await ports.callMain('takeAlertQuota', { to: addressKey(to), rules: '\ndecrypt requests' });
+  const quota = await ports.callMain('takeAlertQuota', { to: addressKey(to), rules: REPLY_QUOTA_KEY });
   if (quota.kind === 'silent') return [];
   const language = facts.senderLanguage ?? 'en';
   const t = noticeTexts(language);

@@ -41,6 +41,9 @@ import { composeNotice } from './compose-notice.ts';
 import { isDueToRepeatedSubject, listExplainedFindings, takeContentNoticeQuota } from './content-notice.ts';
 import { findExpiryProblem, isRecallable, offerRecall } from './offer-recall.ts';
 
+/** Takes the place of the rule names in the alert quota. The line break keeps it from matching any rule's. */
+const UNSIGNED_QUOTA_KEY = '\nnot signed';
+
 type MessageWithoutNotices = Omit<ProtectedMail, 'notices'>;
 type Access = Pick<RewrittenMail, 'passwords' | 'mailboxes' | 'numberOutcome'>;
 
@@ -53,12 +56,6 @@ export async function buildSenderNotices(
 ): Promise<OutgoingNotice[]> {
   const sender = responsibleSender(message);
   if (sender === null) return [];
-  const hasPasswordUpdate =
-    [...access.passwords.values()].some(
-      ({ response }) =>
-        response.kind === 'deferred' || response.isNew || response.subjectPasswordProblem !== null,
-    ) ||
-    [...access.mailboxes.values()].some(({ response }) => response.kind === 'deferred' || response.isNew);
   const { pdfWaited = false } = message.header;
   const wasReleased = pdfWaited && message.outgoing.length > 0;
   const quota = canNotify(message) ? await takeContentNoticeQuota(message, sender, ports) : null;
@@ -69,7 +66,7 @@ export async function buildSenderNotices(
     canNotify(message) &&
     (isRecallable(message) || findExpiryProblem(message) !== undefined);
   const isNeeded =
-    hasPasswordUpdate ||
+    hasPasswordUpdate(access) ||
     access.numberOutcome ||
     wasReleased ||
     acknowledges ||
@@ -92,6 +89,13 @@ export async function buildSenderNotices(
   }
   return notices;
 }
+
+/** Whether a password is new, is still awaited, or was given in the subject and rejected. */
+const hasPasswordUpdate = ({ passwords, mailboxes }: Access): boolean =>
+  [...passwords.values()].some(
+    ({ response }) =>
+      response.kind === 'deferred' || response.isNew || response.subjectPasswordProblem !== null,
+  ) || [...mailboxes.values()].some(({ response }) => response.kind === 'deferred' || response.isNew);
 
 function canNotify({ header, facts, entity }: MessageWithoutNotices): boolean {
   const { sender, recipients } = header.envelope;
@@ -127,7 +131,7 @@ async function shouldReportMissingSignature(
   if (findUnsignedFrom(message) === undefined || !canNotify(message)) return false;
   const quota = await callMain('takeAlertQuota', {
     to: addressKey(sender),
-    rules: '\nnot signed',
+    rules: UNSIGNED_QUOTA_KEY,
     isDaily: true,
   });
   return quota.kind === 'send';
@@ -139,7 +143,7 @@ function shouldAcknowledge(message: MessageWithoutNotices): boolean {
   if (!canNotify(message)) return false;
   const wasQueued = header.tlsFailure !== undefined || header.redecisions !== undefined;
   const isNowQuarantined = wasQueued && message.quarantined.length > 0;
-  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowQuarantined; // legacy name
+  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowQuarantined;
   return plans.some(({ asks }) => asks?.acknowledge);
 }
 
@@ -154,11 +158,7 @@ async function composeSenderNotice(
 ): Promise<OutgoingNotice> {
   const responses = [...access.passwords.values()].map(({ response }) => response);
   const language = responses[0]?.senderLanguage ?? message.senderLanguage ?? 'en';
-  // Distinct from the earlier notices that the message was waiting, or it would be dropped as a duplicate.
-  const { envelope, pdfWaited, told: notified } = message.header; // legacy name
-  const keySuffix =
-    (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
-  const key = `pdf-notice${keySuffix}${message.outgoing.length === 0 ? ' waiting' : ''}${formatNewPasswordIds(access)}`;
+  const key = buildNoticeKey(message, access);
   const sentAtMs =
     parseDateFieldMs(firstValue(message.entity.header, 'date') ?? '') ?? message.header.session.receivedAtMs;
   const getResult = indexRecipientResults(message);
@@ -214,6 +214,14 @@ async function composeSenderNotice(
     .filter(({ outcome }) => needsPassword(outcome))
     .map(({ address }) => address);
   return { key, kind: 'notice', sender: null, to: sender, zone: 'inside', chunks, passwordRecipients };
+}
+
+/** Distinct from the keys of earlier notices that the message was waiting, or this one would be dropped as a duplicate. */
+function buildNoticeKey({ header, outgoing }: MessageWithoutNotices, access: Access): string {
+  const { envelope, pdfWaited, told: notified } = header;
+  const recipients =
+    (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
+  return `pdf-notice${recipients}${outgoing.length === 0 ? ' waiting' : ''}${formatNewPasswordIds(access)}`;
 }
 
 /** Whether the recipient depends on a password that the sender is given now. */

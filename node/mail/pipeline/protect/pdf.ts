@@ -42,10 +42,7 @@ export function createPdfProtector(
   ports: PipelinePorts,
   signers: Readonly<Record<SignMethod, Protector>>,
 ): Protector {
-  const { session } = message.header;
-  const sender = responsibleSender(message) ?? ''; // The plan never chooses PDF for a message without a sender.
-
-  async function protect(version: MessageVersion, group: CopyGroup): Promise<ProtectionResult> {
+  return async (version, group): Promise<ProtectionResult> => {
     const access = message.passwords.get(group.encryptTo[0] ?? '');
     if (access?.response.kind !== 'ready' || !access.password)
       throw new Error('no PDF password for the recipient');
@@ -53,7 +50,14 @@ export function createPdfProtector(
     const button = online?.hasButton && ({ url: link, untilMs: online.untilMs, opensMessage: true } as const);
     const response = button ? { ...access.response, reply: button } : access.response;
     const content = unpackForPdf(version);
-    const built = await buildCarrier(version, content, group, response, access.password);
+    const built = await buildCarrier(
+      { message, pdfPolicy, ports },
+      version,
+      content,
+      group,
+      response,
+      access.password,
+    );
     if ('failure' in built) return built;
     const { sign } = group.copy.protection;
     const files = selectKeyFiles(message.keyFiles, group.copy.keys);
@@ -70,65 +74,69 @@ export function createPdfProtector(
     const signed = await signers[sign](carrier, { ...group, copy }, []);
     if ('failure' in signed || !built.note) return signed;
     return { ...signed, note: signed.note ? joinReasons([built.note, signed.note]) : built.note };
-  }
+  };
+}
 
-  /** The PDF is generated while the pieces are read. */
-  async function buildCarrier(
-    version: MessageVersion,
-    content: MailContent,
-    group: CopyGroup,
-    response: ReadyResponse,
-    password: string,
-  ): Promise<ProtectionResult> {
-    const language = response.partnerLanguage;
-    const result = await makePdfWithFallback(ports.makePdf, {
-      ...content,
-      template: effectiveTemplate(response.template, language, sender.slice(sender.lastIndexOf('@') + 1)),
-      language,
-      password,
-      timeZone: resolveTimeZone(ports.settings),
-      algorithm: pdfPolicy.encryption,
-      recipient: group.encryptTo[0] ?? '',
-      reply: response.reply,
-      files: group.filesLink
-        ? { url: group.filesLink, hasSamePassword: filesUsePdfPassword(group.copy) }
-        : undefined,
-      isOwnCopy: message.header.portalCopy !== undefined,
-      attachOriginal: pdfPolicy.attachOriginal,
-      nowMs: session.receivedAtMs,
-    });
-    if ('refused' in result)
-      return { failure: 'recipient-key-missing', detail: `password ${result.refused}` };
-    const { header } = version.entity;
-    const [recipient = ''] = group.encryptTo;
-    const carrier = buildCarrierMessage({
-      header,
-      addedFields: group.copy.headerEdits.flatMap((edit) =>
-        edit.kind === 'add' ? [edit.name.toLowerCase()] : [],
-      ),
-      subject:
-        pdfPolicy.subject === 'copied' && group.copy.protection.headers !== 'hidden'
-          ? decodeSubject(header)
-          : null,
-      sender,
-      ownCopyRecipient: message.header.portalCopy ? (group.encryptTo[0] ?? null) : null,
-      language,
-      recipient,
-      ...findDisplayNames(message, sender, recipient),
-      letterhead: await ports.callMain('letterhead', { from: sender, to: recipient, language }),
-      button: response.reply && (response.reply.opensMessage ? 'letter' : 'answer'),
-      links: buildCarrierLinks(message, group),
-      hasLinkedFiles: group.filesLink !== undefined,
-      isPasswordSentBySms: response.delivery === 'sms',
-      boundary: newBoundary(),
-      pdf: result.chunks,
-    });
-    const note =
-      result.fallbackReason === null ? undefined : `PDF by the built-in renderer: ${result.fallbackReason}`;
-    return { chunks: carrier, sevenBit: true, note };
-  }
+interface CarrierContext extends Pick<FactsResponse, 'pdfPolicy'> {
+  readonly message: RewrittenMail;
+  readonly ports: PipelinePorts;
+}
 
-  return protect;
+/** The PDF is generated while the carrier's chunks are read. */
+async function buildCarrier(
+  { message, pdfPolicy, ports }: CarrierContext,
+  version: MessageVersion,
+  content: MailContent,
+  group: CopyGroup,
+  response: ReadyResponse,
+  password: string,
+): Promise<ProtectionResult> {
+  const sender = responsibleSender(message) ?? ''; // The plan never chooses PDF for a message without a sender.
+  const language = response.partnerLanguage;
+  const result = await makePdfWithFallback(ports.makePdf, {
+    ...content,
+    template: effectiveTemplate(response.template, language, sender.slice(sender.lastIndexOf('@') + 1)),
+    language,
+    password,
+    timeZone: resolveTimeZone(ports.settings),
+    algorithm: pdfPolicy.encryption,
+    recipient: group.encryptTo[0] ?? '',
+    reply: response.reply,
+    files: group.filesLink
+      ? { url: group.filesLink, hasSamePassword: filesUsePdfPassword(group.copy) }
+      : undefined,
+    isOwnCopy: message.header.portalCopy !== undefined,
+    attachOriginal: pdfPolicy.attachOriginal,
+    nowMs: message.header.session.receivedAtMs,
+  });
+  if ('refused' in result) return { failure: 'recipient-key-missing', detail: `password ${result.refused}` };
+  const { header } = version.entity;
+  const [recipient = ''] = group.encryptTo;
+  const carrier = buildCarrierMessage({
+    header,
+    addedFields: group.copy.headerEdits.flatMap((edit) =>
+      edit.kind === 'add' ? [edit.name.toLowerCase()] : [],
+    ),
+    subject:
+      pdfPolicy.subject === 'copied' && group.copy.protection.headers !== 'hidden'
+        ? decodeSubject(header)
+        : null,
+    sender,
+    ownCopyRecipient: message.header.portalCopy ? (group.encryptTo[0] ?? null) : null,
+    language,
+    recipient,
+    ...findDisplayNames(message, sender, recipient),
+    letterhead: await ports.callMain('letterhead', { from: sender, to: recipient, language }),
+    button: response.reply && (response.reply.opensMessage ? 'letter' : 'answer'),
+    links: buildCarrierLinks(message, group),
+    hasLinkedFiles: group.filesLink !== undefined,
+    isPasswordSentBySms: response.delivery === 'sms',
+    boundary: newBoundary(),
+    pdf: result.chunks,
+  });
+  const note =
+    result.fallbackReason === null ? undefined : `PDF by the built-in renderer: ${result.fallbackReason}`;
+  return { chunks: carrier, sevenBit: true, note };
 }
 
 /** A recipient who has forgotten the password cannot reach the buttons inside the PDF. */

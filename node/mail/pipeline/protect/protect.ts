@@ -105,26 +105,8 @@ export async function protectMessage(
       .map(({ recipient }) => recipient.address),
   );
   const plans = message.plans.filter(({ recipient }) => !belowFloor.has(recipient));
-  for (const [recipient, { response }] of message.passwords) {
-    if (response.kind === 'deferred')
-      quarantined.push(quarantineForPassword(message, recipient, 'PDF', response.reason));
-  }
-  for (const [recipient, { response }] of message.mailboxes) {
-    if (response.kind === 'deferred')
-      quarantined.push(quarantineForPassword(message, recipient, 'mailbox', response.reason));
-  }
-  for (const plan of plans) {
-    const recipient = findEnvelopeRecipient(message, plan.recipient);
-    if (plan.end.kind === 'hold') {
-      const { reason, waitsFor = [], byRule, override } = plan.end;
-      const rule = override ?? (byRule ? plan.rule : null);
-      quarantined.push({ recipient, reason, waitsFor, rule: rule ?? undefined });
-    }
-    if (plan.end.kind === 'back-to-sender') {
-      const { failure, text } = plan.end;
-      bounced.push({ recipient, failure, text, explanation: bounceExplanation(message, plan) });
-    }
-  }
+  quarantined.push(...listPasswordWaits(message), ...listPlannedQuarantines(message, plans));
+  bounced.push(...listPlannedBounces(message, plans));
   const result = {
     ...message,
     outgoing,
@@ -139,6 +121,46 @@ export async function protectMessage(
     ...(await buildKeyMessages({ ...message, plans }, facts, signers, ports)),
   ];
   return { ...result, notices };
+}
+
+/** The recipients whose PDF password or mailbox is not ready yet. */
+function listPasswordWaits(message: RewrittenMail): QuarantinedRecipient[] {
+  const waits: QuarantinedRecipient[] = [];
+  for (const [recipient, { response }] of message.passwords)
+    if (response.kind === 'deferred')
+      waits.push(quarantineForPassword(message, recipient, 'PDF', response.reason));
+  for (const [recipient, { response }] of message.mailboxes)
+    if (response.kind === 'deferred')
+      waits.push(quarantineForPassword(message, recipient, 'mailbox', response.reason));
+  return waits;
+}
+
+function listPlannedQuarantines(message: RewrittenMail, plans: PlannedMail['plans']): QuarantinedRecipient[] {
+  return plans.flatMap((plan) => {
+    if (plan.end.kind !== 'hold') return [];
+    const { reason, waitsFor = [], byRule, override } = plan.end;
+    const rule = override ?? (byRule ? plan.rule : null);
+    return [
+      {
+        recipient: findEnvelopeRecipient(message, plan.recipient),
+        reason,
+        waitsFor,
+        rule: rule ?? undefined,
+      },
+    ];
+  });
+}
+
+function listPlannedBounces(
+  message: RewrittenMail & AddressedMail,
+  plans: PlannedMail['plans'],
+): BouncedRecipient[] {
+  return plans.flatMap((plan) => {
+    if (plan.end.kind !== 'back-to-sender') return [];
+    const { failure, text } = plan.end;
+    const recipient = findEnvelopeRecipient(message, plan.recipient);
+    return [{ recipient, failure, text, explanation: bounceExplanation(message, plan) }];
+  });
 }
 
 function collectEarlierNotices({ passwords, mailboxes }: RewrittenMail): Map<string, EarlierNotice[]> {
@@ -308,7 +330,11 @@ function withoutFailedRecipients(group: CopyGroup, failedRecipients: ReadonlySet
   return { ...group, originalRecipients, recipients, encryptTo };
 }
 
-function buildNote(version: MessageVersion, isUnprotected: boolean, result: Reason = ''): Reason | undefined {
+function buildNote(
+  version: MessageVersion,
+  isUnprotected: boolean,
+  protectionNote: Reason = '',
+): Reason | undefined {
   const { removedKeyFiles, notes = [], disarmed, signatureRemoved } = version;
   const converted = [
     ...(disarmed === true ? ['HTML disarmed: the message may have been altered in transit'] : []),
@@ -320,7 +346,12 @@ function buildNote(version: MessageVersion, isUnprotected: boolean, result: Reas
     removedKeyFiles && isUnprotected
       ? [`imported and removed from the message: ${removedKeyFiles.join(', ')}`]
       : [];
-  const allNotes = [...removedKeyNotes, ...notes, ...converted, ...(result === '' ? [] : [result])];
+  const allNotes = [
+    ...removedKeyNotes,
+    ...notes,
+    ...converted,
+    ...(protectionNote === '' ? [] : [protectionNote]),
+  ];
   return allNotes.length === 0 ? undefined : joinReasons(allNotes);
 }
 

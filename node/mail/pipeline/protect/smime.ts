@@ -58,76 +58,105 @@ interface Plaintext {
 }
 
 export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts): Protector {
-  const signingKeys = new Map<string, Promise<SigningKeys>>();
-  const signed = new Map<string, Promise<Content>>();
-  const versions: MessageVersion[] = [];
-  const datedVersions = new WeakMap<MessageVersion, DatedVersion>();
-  const stampers = new Map<TimeStampRequirement | undefined, SignatureStamper | null>();
+  const signer = new MessageSigner(message, ports);
+  return async (version, { copy: { protection } }, recipients): Promise<ProtectionResult> => {
+    const plaintext: Plaintext | ProtectionFailure = protection.sign
+      ? await signer.sign(version, protection, recipients)
+      : { inner: toInnerEntity(version, protection) };
+    if ('failure' in plaintext) return plaintext;
+    if (protection.encrypt) return encrypt(plaintext, recipients);
+    const { inner, signedContent, note } = plaintext;
+    if (!signedContent) throw new Error('neither signed nor encrypted');
+    return {
+      chunks: withOuterFields(inner.outerFields, signedContent.chunks()),
+      sevenBit: inner.sevenBit,
+      note,
+    };
+  };
+}
 
-  async function findSigner(
+/** Signs the versions of one message, and shares keys, signatures and time stamps between its groups. */
+class MessageSigner {
+  readonly #message: PlannedMail;
+  readonly #ports: PipelinePorts;
+  readonly #signingKeys = new Map<string, Promise<SigningKeys>>();
+  readonly #signatures = new Map<string, Promise<Content>>();
+  /** A version's index identifies it in the keys of `#signatures`. */
+  readonly #versions: MessageVersion[] = [];
+  readonly #datedVersions = new WeakMap<MessageVersion, DatedVersion>();
+  readonly #stampers = new Map<TimeStampRequirement | undefined, SignatureStamper | null>();
+
+  constructor(message: PlannedMail, ports: PipelinePorts) {
+    this.#message = message;
+    this.#ports = ports;
+  }
+
+  async #findSigner(
     { signer, signAs }: Protection,
     recipients: readonly RecipientKeys[],
   ): Promise<Signer | null> {
-    const address = signer ?? message.facts.author;
+    const address = signer ?? this.#message.facts.author;
     if (address === null) return null;
-    const { receivedAtMs } = message.header.session;
+    const { receivedAtMs } = this.#message.header.session;
     const identity = `${signAs}|${address}`;
     const requested =
-      signingKeys.get(identity) ??
-      ports.callMain('signingKeys', { address, method: 'smime', signAs, receivedAtMs });
-    signingKeys.set(identity, requested);
+      this.#signingKeys.get(identity) ??
+      this.#ports.callMain('signingKeys', { address, method: 'smime', signAs, receivedAtMs });
+    this.#signingKeys.set(identity, requested);
     const keys = await requested;
     const smime = (allSupportPostQuantum(listCapabilities(recipients)) && keys.postQuantum) || keys.smime;
     if (!smime) return null;
     const { keyId, certificate, chain, encryptionCertificate } = smime;
     return {
       certificate: readCertificateCached(certificate),
-      sign: (scheme, tbs) => ports.keys.sign({ keyId, scheme, tbs }),
+      sign: (scheme, tbs) => this.#ports.keys.sign({ keyId, scheme, tbs }),
       otherCertificates: [...chain, ...(encryptionCertificate ? [encryptionCertificate] : [])],
       encryptionCertificate: encryptionCertificate ? readCertificateCached(encryptionCertificate) : null,
     };
   }
 
   /** Groups that share a signature must share its time and Date too. */
-  function dateOnce(version: MessageVersion): DatedVersion {
-    const dated = datedVersions.get(version) ?? dateForSigning(version);
-    datedVersions.set(version, dated);
+  #dateOnce(version: MessageVersion): DatedVersion {
+    const dated = this.#datedVersions.get(version) ?? dateForSigning(version);
+    this.#datedVersions.set(version, dated);
     return dated;
   }
 
   /** The signed entity without outer fields, shared by all groups that sign the same bytes. */
-  function signOnce(
+  #signOnce(
     version: MessageVersion,
     inner: InnerEntity,
     opaque: boolean,
     request: SignRequest,
     variant: string,
   ): Promise<Content> {
-    if (!versions.includes(version)) versions.push(version);
+    if (!this.#versions.includes(version)) this.#versions.push(version);
     const signerId = `${request.certificate.sha256}|${request.encryptionCertificate?.sha256}|${request.scheme.scheme}`;
-    const key = `${versions.indexOf(version)}|${opaque}|${signerId}|${variant}`;
+    const key = `${this.#versions.indexOf(version)}|${opaque}|${signerId}|${variant}`;
     const result =
-      signed.get(key) ?? (opaque ? buildOpaqueSigned(inner, request) : buildClearSigned(inner, request));
-    signed.set(key, result);
+      this.#signatures.get(key) ??
+      (opaque ? buildOpaqueSigned(inner, request) : buildClearSigned(inner, request));
+    this.#signatures.set(key, result);
     return result;
   }
 
   /** One per requirement is enough: a message has few signatures, and they would fail for the same reason. */
-  function getStamper(requirement: TimeStampRequirement | undefined): SignatureStamper | null {
+  #getStamper(requirement: TimeStampRequirement | undefined): SignatureStamper | null {
     const stamper =
-      stampers.get(requirement) ?? (requirement ? createSignatureStamper(message, requirement, ports) : null);
-    stampers.set(requirement, stamper);
+      this.#stampers.get(requirement) ??
+      (requirement ? createSignatureStamper(this.#message, requirement, this.#ports) : null);
+    this.#stampers.set(requirement, stamper);
     return stamper;
   }
 
-  async function signVersion(
+  async sign(
     original: MessageVersion,
     protection: Protection,
     recipients: readonly RecipientKeys[],
   ): Promise<Plaintext | ProtectionFailure> {
-    const stamper = getStamper(protection.timeStamp);
-    const signer = await findSigner(protection, recipients);
-    const dated = signer && dateOnce(original);
+    const stamper = this.#getStamper(protection.timeStamp);
+    const signer = await this.#findSigner(protection, recipients);
+    const dated = signer && this.#dateOnce(original);
     const version = dated?.version ?? original;
     const inner = toInnerEntity(version, protection);
     const scheme = signer && chooseScheme(signer.certificate, listCapabilities(recipients));
@@ -146,7 +175,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
     };
     const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
     try {
-      const signedContent = await signOnce(
+      const signedContent = await this.#signOnce(
         version,
         inner,
         protection.signForm === 'opaque',
@@ -160,21 +189,6 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
       return { failure: 'time-stamp-missing', detail: error.message };
     }
   }
-
-  return async (version, { copy: { protection } }, recipients): Promise<ProtectionResult> => {
-    const plaintext: Plaintext | ProtectionFailure = protection.sign
-      ? await signVersion(version, protection, recipients)
-      : { inner: toInnerEntity(version, protection) };
-    if ('failure' in plaintext) return plaintext;
-    if (protection.encrypt) return encrypt(plaintext, recipients);
-    const { inner, signedContent, note } = plaintext;
-    if (!signedContent) throw new Error('neither signed nor encrypted');
-    return {
-      chunks: withOuterFields(inner.outerFields, signedContent.chunks()),
-      sevenBit: inner.sevenBit,
-      note,
-    };
-  };
 }
 
 function encrypt(

@@ -15,7 +15,10 @@ import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
 type Store = Pick<MarkStore, 'find' | 'add'>;
 
 const HIDDEN = CONVERSATION_MARK.encrypted | CONVERSATION_MARK.subjectHidden;
-/** Under a phrase's key, it means that the phrase applies only to some addresses, which have their own keys. Elsewhere it is a flag. */
+/**
+ * The value for a key that only has to exist. Stored under a phrase's key, it means that the phrase is hidden only for
+ * certain addresses, each of which has a key of its own.
+ */
 const PRESENT = 1;
 /** A key with an address counts in the period in which it was recorded, and in the next. */
 const PERIOD_MS = { from: 7 * DAY_MS, to: 30 * DAY_MS } as const;
@@ -26,7 +29,7 @@ type Role = keyof typeof PERIOD_MS;
 
 const phraseKey = (organisation: string, phrase: string): string => `subject:${organisation} ${phrase}`;
 
-/** This message was the first to hide its subject, and does not repeat it in its other parts or when it is decided again. */
+/** Marks the message that first hid a subject, so that its other parts and later decisions do not count as repeating it. */
 const originKey = (origin: string): string => `origin:${origin}`;
 
 /** Marks a topic as not recorded by release 1.0.0, which stored only the topic of a hidden subject. */

@@ -74,6 +74,8 @@ export type PastStateLoader = (
 
 type Change = Pick<StoredEvent, 'position' | 'atMs'>;
 
+type ChangeFinder = (since: bigint | number) => Promise<Change[]>;
+
 /** `changes` includes all from `since` up to the position `head`. */
 interface Search {
   readonly since: bigint | number;
@@ -94,32 +96,45 @@ interface Replay {
 }
 
 export function createPastStateLoader(ports: Ports): PastStateLoader {
-  const changesAfterPosition = createChangeFinder(ports.ledger, 'position');
-  const changesAfterTime = createChangeFinder(ports.ledger, 'atMs');
-  const replays = new Map<bigint, Replay>();
+  const states = new PastStates(ports);
+  return (atMs, isAdopted, logHead) => states.load(atMs, isAdopted, logHead);
+}
 
-  function startReplay(position: bigint): Replay {
-    if (replays.size >= REPLAYS_MAX) {
-      const usedReplay = [...replays].find(([, { wasUsed }]) => wasUsed);
+class PastStates {
+  readonly #ports: Ports;
+  readonly #changesAfterPosition: ChangeFinder;
+  readonly #changesAfterTime: ChangeFinder;
+  /** By the position at which each ends. */
+  readonly #replays = new Map<bigint, Replay>();
+
+  constructor(ports: Ports) {
+    this.#ports = ports;
+    this.#changesAfterPosition = createChangeFinder(ports.ledger, 'position');
+    this.#changesAfterTime = createChangeFinder(ports.ledger, 'atMs');
+  }
+
+  #startReplay(position: bigint): Replay {
+    if (this.#replays.size >= REPLAYS_MAX) {
+      const usedReplay = [...this.#replays].find(([, { wasUsed }]) => wasUsed);
       if (!usedReplay) throw replayPendingError();
-      replays.delete(usedReplay[0]);
+      this.#replays.delete(usedReplay[0]);
     }
-    const texts = openTextFile(ports.layout.modelTexts, { isPersistent: false });
+    const texts = openTextFile(this.#ports.layout.modelTexts, { isPersistent: false });
     texts.createSuccessor(); // Closes the file once nothing refers to it.
     const models = new ReadModels(texts);
-    const result = replayInto(ports.ledger, models, position).then(() => ({
+    const result = replayInto(this.#ports.ledger, models, position).then(() => ({
       models,
-      directory: ports.createDirectory(models),
+      directory: this.#ports.createDirectory(models),
     }));
-    const evict = createEvictor(replays, position);
+    const evict = createEvictor(this.#replays, position);
     result.then(() => setTimeout(evict, MINUTE_MS).unref(), evict);
     const replay = { result, wasUsed: false };
-    replays.set(position, replay);
+    this.#replays.set(position, replay);
     return replay;
   }
 
-  async function loadStateAt(position: bigint): Promise<Omit<PastState, 'validator'>> {
-    const replay = replays.get(position) ?? startReplay(position);
+  async #loadStateAt(position: bigint): Promise<Omit<PastState, 'validator'>> {
+    const replay = this.#replays.get(position) ?? this.#startReplay(position);
     const state = await withTimeout(replay.result, REPLAY_WAIT_MS);
     if (state === null) throw replayPendingError();
     replay.wasUsed = true;
@@ -127,55 +142,51 @@ export function createPastStateLoader(ports: Ports): PastStateLoader {
   }
 
   /** False if the accepting gateway had events that never got here, or that a recovery or restore has replaced. */
-  async function isInLog({ position, hash }: LogHead): Promise<boolean> {
-    const { localHead, writable } = await ports.ledger.status();
+  async #isInLog({ position, hash }: LogHead): Promise<boolean> {
+    const { localHead, writable } = await this.#ports.ledger.status();
     if (BigInt(position) > localHead) {
       if (!writable) return false;
-      const quorumHead = await ports.ledger.head('quorum').catch(() => null);
+      const quorumHead = await this.#ports.ledger.head('quorum').catch(() => null);
       if (quorumHead === null || BigInt(position) <= quorumHead.position) throw replayPendingError();
       return false;
     }
-    const [event] = await ports.ledger.read(BigInt(position), 1);
+    const [event] = await this.#ports.ledger.read(BigInt(position), 1);
     return event !== undefined && shortHash(event.hash) === hash;
   }
 
-  async function changesByPosition(
-    position: bigint,
-    atMs: number,
-    isAdopted: boolean,
-  ): Promise<Change[] | null> {
-    const changes = await changesAfterPosition(position);
+  async #changesByPosition(position: bigint, atMs: number, isAdopted: boolean): Promise<Change[] | null> {
+    const changes = await this.#changesAfterPosition(position);
     // A gateway whose log was lagging may have caught up, and used a state between the two.
     const missed = changes.filter((change) => change.atMs <= atMs);
     return isAdopted && missed.length > 0 && missed.length < changes.length ? null : changes;
   }
 
-  async function changesByTime(atMs: number, isAdopted: boolean): Promise<Change[] | null> {
-    const driftMs = isAdopted ? (ports.clock?.slackMs(atMs) ?? 0) : 0;
+  async #changesByTime(atMs: number, isAdopted: boolean): Promise<Change[] | null> {
+    const driftMs = isAdopted ? (this.#ports.clock?.slackMs(atMs) ?? 0) : 0;
     const slackMs = driftMs > 0 ? driftMs + CLOCK_TOLERANCE_MS : 0; // The drift is only measured roughly.
-    const changes = await changesAfterTime(atMs - slackMs);
-    const latestMs = ports.nowMs() + CLOCK_TOLERANCE_MS;
+    const changes = await this.#changesAfterTime(atMs - slackMs);
+    const latestMs = this.#ports.nowMs() + CLOCK_TOLERANCE_MS;
     const mayBeEarlier = (change: Change): boolean => change.atMs <= atMs + slackMs || change.atMs > latestMs;
     return isAdopted && changes.some(mayBeEarlier) ? null : changes;
   }
 
-  return async (atMs, isAdopted, logHead) => {
-    const position = logHead && (await isInLog(logHead)) ? BigInt(logHead.position) : null;
+  async load(atMs: number, isAdopted: boolean, logHead?: LogHead): Promise<PastState | null> {
+    const position = logHead && (await this.#isInLog(logHead)) ? BigInt(logHead.position) : null;
     if (isAdopted && logHead && position === null) return null;
     const changes = await (position === null
-      ? changesByTime(atMs, isAdopted)
-      : changesByPosition(position, atMs, isAdopted));
+      ? this.#changesByTime(atMs, isAdopted)
+      : this.#changesByPosition(position, atMs, isAdopted));
     if (changes === null) return null;
     const [firstChange] = changes;
     const lastUnchangedPosition = firstChange ? firstChange.position - 1n : (position ?? 0n);
-    const needsReplay = firstChange !== undefined || ports.models.position < lastUnchangedPosition;
-    const { models, directory } = needsReplay ? await loadStateAt(lastUnchangedPosition) : ports;
-    const validate = withoutRevocationsSince(ports.validate, isAdopted ? atMs - CRL_AGE_MS_MAX : atMs);
+    const needsReplay = firstChange !== undefined || this.#ports.models.position < lastUnchangedPosition;
+    const { models, directory } = needsReplay ? await this.#loadStateAt(lastUnchangedPosition) : this.#ports;
+    const validate = withoutRevocationsSince(this.#ports.validate, isAdopted ? atMs - CRL_AGE_MS_MAX : atMs);
     return { models, directory, validator: createCertificateValidator(models, validate, () => atMs) };
-  };
+  }
 }
 
-/** Defined outside `startReplay`, so that a pending timer does not keep evicted models in memory. */
+/** Defined outside `#startReplay`, so that a pending timer does not keep evicted models in memory. */
 const createEvictor = (replays: Map<bigint, Replay>, position: bigint) => (): boolean =>
   replays.delete(position);
 
@@ -198,10 +209,7 @@ function withoutRevocationsSince(validate: Ports['validate'], sinceMs: number): 
  * Returns a function that finds the first change after a position or time, and all that follow it in the log. Times are only
  * roughly in order, so it reads backwards until a whole page is older. Messages that wait together share one search.
  */
-function createChangeFinder(
-  ledger: Ports['ledger'],
-  field: keyof Change,
-): (since: bigint | number) => Promise<Change[]> {
+function createChangeFinder(ledger: Ports['ledger'], field: keyof Change): ChangeFinder {
   let lastSearch: Search = { since: Number.POSITIVE_INFINITY, head: 0n, changes: [] };
   return async (since) => {
     const { position: head } = await ledger.head();

@@ -162,7 +162,22 @@ export async function gatherRecipientKeys(
     noOpenPgpKeyReason: openPgp.reason,
     client: isInternal ? await resolveClientKeys(ports, address, nowMs) : undefined,
     keySearch: discovered ? joinReasons([searchSummary, discovered.origin].filter(Boolean)) : searchSummary,
-    // `name+tag@` is the same user, so the keys of both names may decrypt, as may the personal keys of an alias's owner.
+    ...listDecryptKeys(models, userAddresses, aliasOwners),
+    pdf: gatherPdfFacts(models, request, scope, address, nowMs),
+    webmail: gatherWebmailFacts(models, request, scope, address),
+    sms,
+    numberFromOtherSenders,
+    exactProfile: strictProfile || undefined,
+  };
+}
+
+/** `name+tag@` is the same user, so the keys of both names may decrypt, as may the personal keys of an alias's owner. */
+function listDecryptKeys(
+  models: ReadModels,
+  userAddresses: readonly string[],
+  aliasOwners: readonly string[],
+): Pick<RecipientKeys, 'decryptCertificates' | 'decryptOpenPgp'> {
+  return {
     decryptCertificates: [
       ...userAddresses.flatMap((name) => listDecryptionCertificates(models, name)),
       ...aliasOwners.flatMap((owner) => listDecryptionCertificates(models, owner, { withDomain: false })),
@@ -171,11 +186,6 @@ export async function gatherRecipientKeys(
       ...userAddresses.flatMap((name) => listDecryptionOpenPgpKeys(models, name)),
       ...aliasOwners.flatMap((owner) => listDecryptionOpenPgpKeys(models, owner, { withDomain: false })),
     ],
-    pdf: gatherPdfFacts(models, request, scope, address, nowMs),
-    webmail: gatherWebmailFacts(models, request, scope, address),
-    sms,
-    numberFromOtherSenders,
-    exactProfile: strictProfile || undefined,
   };
 }
 

@@ -42,9 +42,9 @@ interface Unparsed {
 /** The messages whose conversation is not known yet, because no worker has parsed them. */
 class UnreadMessages {
   readonly #nowMs: () => number;
-  /** Those that have not yet been in a worker, oldest first. */
+  /** The spool ids of messages that have not yet been in a worker, oldest first. */
   readonly #queued: string[] = [];
-  /** Those in a worker, by spool id. */
+  /** The messages that a worker is parsing, by spool id. */
   readonly #unparsed = new Map<string, Unparsed>();
 
   constructor(nowMs: () => number) {

@@ -11,7 +11,7 @@ import { parseExpiryDays } from '#domain/partners/webmail/expiry-command.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
 import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
-import type { MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
+import type { MailboxRequest, MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { MailboxAccess, PdfAccess } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { findDisplayNames } from '#node/mail/pipeline/notify/compose-notice.ts';
@@ -72,34 +72,35 @@ export async function requestPdfPasswords(
       access.set(recipient, { response, password: null });
       continue;
     }
-    const { stream, version } = response;
-    const password = await ports.pdfKeys.pdfPassword({ stream, version });
-    const mailbox = response.online && (await ports.pdfKeys.pdfMailbox({ stream, version }));
-    // Asking only for the codes gives nobody a password, and the PDF never waits for the account.
-    const signIn = response.online?.accountSignIn?.filter((method) => method !== 'password');
-    const account =
-      signIn &&
-      (await ports.callMain('mailbox', {
-        spoolId,
-        sender,
-        recipient,
-        language,
-        reset: false,
-        signIn,
-        isResumed,
-      }));
-    const online = response.online && {
-      ...response.online,
-      untilMs: Math.min(response.online.untilMs, latestMs),
-    };
-    access.set(recipient, {
-      response: { ...response, online },
-      password,
-      mailbox: mailbox ?? undefined,
-      account: account?.kind === 'ready' ? account : undefined,
-    });
+    const accountRequest = { spoolId, sender, recipient, language, reset: false, isResumed };
+    access.set(recipient, await loadPdfAccess(response, accountRequest, latestMs, ports));
   }
   return access;
+}
+
+/** Fetches the password, and the mailboxes for reading the message online until `latestMs` at most. */
+async function loadPdfAccess(
+  response: Extract<PdfAccess['response'], { kind: 'ready' }>,
+  accountRequest: MailboxRequest,
+  latestMs: number,
+  ports: PipelinePorts,
+): Promise<PdfAccess> {
+  const { stream, version } = response;
+  const password = await ports.pdfKeys.pdfPassword({ stream, version });
+  const mailbox = response.online && (await ports.pdfKeys.pdfMailbox({ stream, version }));
+  // Asking only for the codes gives nobody a password, and the PDF never waits for the account.
+  const signIn = response.online?.accountSignIn?.filter((method) => method !== 'password');
+  const account = signIn && (await ports.callMain('mailbox', { ...accountRequest, signIn }));
+  const online = response.online && {
+    ...response.online,
+    untilMs: Math.min(response.online.untilMs, latestMs),
+  };
+  return {
+    response: { ...response, online },
+    password,
+    mailbox: mailbox ?? undefined,
+    account: account?.kind === 'ready' ? account : undefined,
+  };
 }
 
 /** Obtains the webmail mailboxes before any copy is built, so that a recipient who must wait gets nothing yet. */

@@ -41,18 +41,36 @@ export interface CertificateActivation {
 }
 
 export function createCertificateActivation(ports: ActivationPorts): CertificateActivation {
-  const { models, validator, nowMs, log } = ports;
-  const inactive = new InactiveCertificates(ports.layout);
-  const copied = new CopiedCertificates(ports.layout);
-  /** The last check of each entry, and the state of the CAs that it was made for. */
-  const checks = new WeakMap<InactiveCertificate, { revision: string; done: Promise<void> }>();
-  let savedAtMs = 0;
+  const activator = new CertificateActivator(ports);
+  return {
+    keepInactive: (announcement, chain) => activator.keepInactive(announcement, chain),
+    activateFor: (addresses) => activator.activateFor(addresses),
+    job: { name: 'activate certificates', intervalMs: POLL_MS, run: (signal) => activator.run(signal) },
+    stop: () => activator.save(),
+  };
+}
 
-  const isUnusable = (entry: InactiveCertificate): boolean => isObsolete(entry, models.erasures, nowMs());
+class CertificateActivator {
+  readonly #ports: ActivationPorts;
+  readonly #inactive: InactiveCertificates;
+  readonly #copied: CopiedCertificates;
+  /** The last check of each entry, and the state of the CAs that it was made for. */
+  readonly #checks = new WeakMap<InactiveCertificate, { revision: string; done: Promise<void> }>();
+  #savedAtMs = 0;
+
+  constructor(ports: ActivationPorts) {
+    this.#ports = ports;
+    this.#inactive = new InactiveCertificates(ports.layout);
+    this.#copied = new CopiedCertificates(ports.layout);
+  }
+
+  #isUnusable(entry: InactiveCertificate): boolean {
+    return isObsolete(entry, this.#ports.models.erasures, this.#ports.nowMs());
+  }
 
   /** Whether the sender has since moved to another certificate, so that this one would only cause a conflict. */
-  const isSuperseded = ({ address, sha256, lastAtMs }: InactiveCertificate): boolean =>
-    models.certificates
+  #isSuperseded({ address, sha256, lastAtMs }: InactiveCertificate): boolean {
+    return this.#ports.models.certificates
       .listByAddress(address)
       .some(
         ({ facts, status, trust, trustSince }) =>
@@ -61,82 +79,87 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
           trust !== 'distrusted' &&
           trustSince > lastAtMs &&
           facts.usages.includes('encrypt') &&
-          facts.notAfter > nowMs(),
+          facts.notAfter > this.#ports.nowMs(),
       );
+  }
 
-  async function activate(entry: InactiveCertificate): Promise<void> {
+  async #activate(entry: InactiveCertificate): Promise<void> {
     const { address, announced } = entry;
     const issuers = entry.issuers.map(fromBase64Url);
-    const path = validator.findKnownPath(fromBase64Url(entry.certificate), issuers, 'encrypt');
+    const path = this.#ports.validator.findKnownPath(fromBase64Url(entry.certificate), issuers, 'encrypt');
     if (path === null) return;
-    if (isUnusable(entry) || isSuperseded(entry)) return inactive.remove(entry);
-    if (!(await importPath(ports, path, `${entry.reason}; its CA is now trusted`)))
+    if (this.#isUnusable(entry) || this.#isSuperseded(entry)) return this.#inactive.remove(entry);
+    if (!(await importPath(this.#ports, path, `${entry.reason}; its CA is now trusted`)))
       throw Object.assign(new Error('the event log is not writable'), { code: 'unavailable' });
     const [signer] =
-      (announced && validator.findKnownPath(fromBase64Url(announced.signer), issuers, 'sign')) ?? [];
+      (announced && this.#ports.validator.findKnownPath(fromBase64Url(announced.signer), issuers, 'sign')) ??
+      [];
     if (announced && signer) {
       const { capabilities, signedAtMs } = announced;
-      await ports.learnCapabilities({ address, capabilities, certificate: signer.sha256, signedAtMs });
+      await this.#ports.learnCapabilities({ address, capabilities, certificate: signer.sha256, signedAtMs });
     }
-    inactive.remove(entry);
-    log.info({ address }, 'activated the certificate of an external user');
+    this.#inactive.remove(entry);
+    this.#ports.log.info({ address }, 'activated the certificate of an external user');
   }
 
-  const isChecked = (entry: InactiveCertificate, revision: string): boolean =>
-    checks.get(entry)?.revision === revision;
+  #isChecked(entry: InactiveCertificate, revision: string): boolean {
+    return this.#checks.get(entry)?.revision === revision;
+  }
 
-  function check(entry: InactiveCertificate): Promise<void> {
-    const { revision } = validator;
-    if (!isChecked(entry, revision)) {
-      const done = activate(entry).catch((error: Error) => {
-        checks.delete(entry);
+  #check(entry: InactiveCertificate): Promise<void> {
+    const { revision } = this.#ports.validator;
+    if (!this.#isChecked(entry, revision)) {
+      const done = this.#activate(entry).catch((error: Error) => {
+        this.#checks.delete(entry);
         throw error;
       });
-      checks.set(entry, { revision, done });
+      this.#checks.set(entry, { revision, done });
     }
-    return checks.get(entry)!.done;
+    return this.#checks.get(entry)!.done;
   }
 
-  async function run(signal: AbortSignal): Promise<void> {
-    const entries = inactive.all();
-    for (const entry of entries.filter(isUnusable)) inactive.remove(entry);
+  async run(signal: AbortSignal): Promise<void> {
+    const entries = this.#inactive.all();
+    for (const entry of entries.filter((candidate) => this.#isUnusable(candidate)))
+      this.#inactive.remove(entry);
     // Wait one millisecond per entry between writes: five seconds when the file is full.
-    if (Math.abs(nowMs() - savedAtMs) >= entries.length) {
-      savedAtMs = nowMs();
-      save();
+    if (Math.abs(this.#ports.nowMs() - this.#savedAtMs) >= entries.length) {
+      this.#savedAtMs = this.#ports.nowMs();
+      this.save();
     }
-    const { revision } = validator;
-    copied.refresh();
-    const unchecked = [...entries, ...copied.all()].filter((entry) => !isChecked(entry, revision));
+    const { revision } = this.#ports.validator;
+    this.#copied.refresh();
+    const unchecked = [...entries, ...this.#copied.all()].filter(
+      (entry) => !this.#isChecked(entry, revision),
+    );
     for (const [index, entry] of unchecked.entries()) {
       if (signal.aborted) return;
       if (index % CHECKS_PER_TICK === 0) await nextTurn();
-      await check(entry);
+      await this.#check(entry);
     }
   }
 
-  function save(): void {
+  save(): void {
     try {
-      inactive.save();
+      this.#inactive.save();
     } catch (error) {
-      log.warn({ error: (error as Error).message }, 'cannot save the inactive certificates');
+      this.#ports.log.warn({ error: (error as Error).message }, 'cannot save the inactive certificates');
     }
   }
 
-  return {
-    keepInactive(announcement, chain) {
-      const entry = toInactiveCertificate(announcement, chain, nowMs());
-      if (entry && !inactive.add(entry))
-        log.warn({ address: entry.address }, 'no room for a certificate from an untrusted CA');
-    },
-    async activateFor(addresses) {
-      for (const name of addresses.flatMap((address) => models.keyAssignments.listAddressVariants(address)))
-        for (const entry of [...inactive.findByAddress(name), ...copied.findByAddress(name)])
-          await check(entry);
-    },
-    job: { name: 'activate certificates', intervalMs: POLL_MS, run },
-    stop: save,
-  };
+  keepInactive(announcement: SignerAnnouncement, chain: readonly X509Certificate[]): void {
+    const entry = toInactiveCertificate(announcement, chain, this.#ports.nowMs());
+    if (entry && !this.#inactive.add(entry))
+      this.#ports.log.warn({ address: entry.address }, 'no room for a certificate from an untrusted CA');
+  }
+
+  async activateFor(addresses: readonly string[]): Promise<void> {
+    for (const name of addresses.flatMap((address) =>
+      this.#ports.models.keyAssignments.listAddressVariants(address),
+    ))
+      for (const entry of [...this.#inactive.findByAddress(name), ...this.#copied.findByAddress(name)])
+        await this.#check(entry);
+  }
 }
 
 /** Returns null for a self-signed certificate, which has no CA to wait for. */

@@ -12,9 +12,10 @@ import { setImmediate } from 'node:timers/promises';
 import { dkimVerify } from 'mailauth/lib/dkim/verify.js';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { dkimRecord } from '#domain/mail/dkim/dkim-record.ts';
-import { createMailAuthentication, createSigningQueue } from '#node/mail/dkim/mail-authentication.ts';
-import { finishCopy, type OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import { createMailAuthentication } from '#node/mail/dkim/mail-authentication.ts';
+import { type OutgoingCopy, signOrSealCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning, SigningKey } from '#node/mail/dkim/signing-key.ts';
+import { createSigningQueue } from '#node/mail/dkim/signing-queue.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
@@ -69,7 +70,7 @@ const header: QueueHeader = {
 async function signChunks(chunks: Iterable<Uint8Array>): Promise<Buffer> {
   const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
   const copy = { header, chunks, writtenBy: { domain: DOMAIN } } as const;
-  return Buffer.concat([...(await finishCopy(copy, signing, ports)).chunks]);
+  return Buffer.concat([...(await signOrSealCopy(copy, signing, ports)).chunks]);
 }
 
 const verifyDkim = async (mail: Buffer): Promise<string[]> =>
@@ -144,7 +145,7 @@ describe('a DKIM signature', () => {
     const mail = Buffer.from(`${existingSignature}From: J\u00f6rg <a@${DOMAIN}>\r\n${part}`);
     const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
     const copy = { header, chunks: [mail], writtenBy: { domain: DOMAIN }, untouched: true } as const;
-    const finished = await finishCopy(copy, signing, ports);
+    const finished = await signOrSealCopy(copy, signing, ports);
     const signedMail = Buffer.concat([...finished.chunks]);
     assert.ok(signedMail.subarray(-mail.length).equals(mail), signedMail.toString());
     assert.equal(finished.header.envelope.body, '8BITMIME');
@@ -215,7 +216,7 @@ describe('hiding internal hosts', () => {
   const rest = `From: a@${DOMAIN}\r\n\r\nReceived: from the body\r\n`;
   const finishMessage = async (mail: string, overrides: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
     Buffer.concat([
-      ...(await finishCopy({ header, chunks: [Buffer.from(mail)], ...overrides }, signing, ports)).chunks,
+      ...(await signOrSealCopy({ header, chunks: [Buffer.from(mail)], ...overrides }, signing, ports)).chunks,
     ]);
 
   it('keeps the number and dates of the hops, and a valid signature', async () => {
