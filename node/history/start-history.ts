@@ -5,8 +5,8 @@ import type { ListHistoryCopies } from '#node/cluster/requests/history-copies.ts
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
+import { createLocalRecords } from './decisions/local-records.ts';
 import {
-  createLocalRecords,
   createRecordReader,
   type RecordReader,
   type UnreadableRecordsError,

@@ -35,7 +35,7 @@ import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requ
 import { createOtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { startHistory } from '#node/history/start-history.ts';
-import { serveTraces } from '#node/history/traces/queries/query-gateways.ts';
+import { servePeerQueries } from '#node/history/traces/queries/serve-peer-queries.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { createProtectClient, createSystemQueueClient } from '#node/mail/protect/port/client.ts';
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
@@ -205,7 +205,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     alertEmailHandler(peerDeps),
     ...incidents.peerHandlers,
   ]);
-  shutdown.add(await serveTraces(layout, traces, servePeerRequest, log));
+  shutdown.add(await servePeerQueries(layout, traces, servePeerRequest, log));
   const { publications, crlServer, publicKeyServer } = await startPublicListeners(context, deps, tls);
   const server = await startWebServer(context, {
     signIn: serverDeps,

@@ -1,13 +1,10 @@
 /** Reads decision records in a separate thread per request, so that the admin server stays responsive. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
 import { createWorkerPool } from '#node/mail/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type Request, type Result, rejectUnknownMethod } from '#node/platform/ipc/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import type { ReadLayout, RecordJob, RecordJobs, RecordSource } from './record-jobs.ts';
-import type { DraftTestResult } from './try-draft.ts';
+import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
 
 const MEMORY_MB = 1024; // Enough for a draft that changes 100,000 decisions.
 const TIMEOUT_MS = 60_000; // Ten thousand messages take a few seconds.
@@ -39,47 +36,5 @@ export function createRecordReader(
       throw unreadableRecordsError(result.reason);
     },
     stop: () => pool.stop(),
-  };
-}
-
-const DRAFT_WAIT_MS = 2000; // For a draft just saved on another gateway.
-const POLL_MS = 50;
-
-export type LocalRecords = ReturnType<typeof createLocalRecords>;
-
-/** The decision records stored on this gateway, for local operators and other gateways of the cluster. */
-export function createLocalRecords(
-  reader: RecordReader,
-  { policy, organisations }: Pick<ReadModels, 'policy' | 'organisations'>,
-) {
-  return {
-    find: async ({ origin, spoolId, aroundMs }: Request<RecordJobs['find']>): Promise<string[]> => [
-      ...(await reader.run('find', { origin, spoolId, aroundMs })),
-    ],
-    /** Resolves to undefined if this version of the draft has not arrived. */
-    async testDraft(
-      request: RecordSource & {
-        organisation?: string | undefined;
-        version: number;
-        mailsMax: number;
-        sinceMs: number;
-      },
-    ): Promise<DraftTestResult | undefined> {
-      const { origin, organisation, version, mailsMax, sinceMs } = request;
-      const currentPolicy = () => policy.get(organisation ?? null);
-      const untilMs = performance.now() + DRAFT_WAIT_MS;
-      while (currentPolicy().version < version && performance.now() < untilMs) await sleep(POLL_MS);
-      const { draft } = currentPolicy();
-      const published = currentPolicy().published ?? policy.published;
-      if (currentPolicy().version !== version || !published || !draft) return undefined;
-      const otherOrganisations = organisations.names().filter((name) => policy.get(name).published !== null);
-      const ruleSets = {
-        published: published.book,
-        draft: draft.book,
-        excludedOrganisations: otherOrganisations,
-        organisation,
-      };
-      return reader.run('testDraft', { ...ruleSets, origin, mailsMax, sinceMs });
-    },
   };
 }

@@ -146,6 +146,7 @@ function findDifferences(
 ): ReplayDifference[] {
   const recorded = withoutWording(original);
   const replayed = withoutWording(replayedPlan);
+  // Reasons that count as reproduced are compared in their recorded form, so that they show no difference.
   const expected = areReproduced(original.reasons, replayedPlan.reasons)
     ? original.reasons
     : replayedPlan.reasons;

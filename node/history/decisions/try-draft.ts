@@ -24,6 +24,9 @@ import { type Change, compareDecisions } from './changed-decision.ts';
 
 const RECIPIENTS_MAX = 200_000; // Bounds newsletters: the results must fit in memory and in one response.
 
+/** The values of `UnknownRecipient.asked` that are neither a header field nor an address. */
+const MISSING = { newerVocabulary: '*', directory: '*people', content: '*content', tls: '*tls' } as const;
+
 export interface DraftTestRequest {
   readonly published: RuleSet;
   readonly draft: RuleSet;
@@ -144,7 +147,8 @@ export class DraftEvaluator {
     this.#unknownRecipients.delete(key);
     const recordedView = singleRecipientView(view, recipient);
     try {
-      if (vocabularyVersion < this.#draftVocabularyVersion) throw new NotRecordedError('*');
+      if (vocabularyVersion < this.#draftVocabularyVersion)
+        throw new NotRecordedError(MISSING.newerVocabulary);
       const difference = findDifference(this.#published, this.#draft, recordedView, recipient);
       if (!difference) return;
       const { change, looksForKey } = difference;
@@ -193,13 +197,13 @@ function decidePlan({ compiled }: PreparedRuleSet, view: DecisionView): Recipien
   const recipient = view.recipients[0]!;
   const { mail, past: skippedRules } = view;
   if (plan.inDoubt && requiredDirectoryLookups(compiled, mail, recipient, skippedRules).length > 0)
-    throw new NotRecordedError('*people');
+    throw new NotRecordedError(MISSING.directory);
   if (requiredSearches(compiled, mail, recipient, skippedRules).length > 0)
-    throw new NotRecordedError('*content');
-  if (needsDecryptedTypes(compiled.source, mail, recipient)) throw new NotRecordedError('*content');
+    throw new NotRecordedError(MISSING.content);
+  if (needsDecryptedTypes(compiled.source, mail, recipient)) throw new NotRecordedError(MISSING.content);
   if (!mail.detectedFiles && needsDetectedTypes(compiled.source, mail, recipient))
-    throw new NotRecordedError('*content');
-  if (plan.reasons.some((step) => isTlsCause(step, 'notLookedUp'))) throw new NotRecordedError('*tls');
+    throw new NotRecordedError(MISSING.content);
+  if (plan.reasons.some((step) => isTlsCause(step, 'notLookedUp'))) throw new NotRecordedError(MISSING.tls);
   return plan;
 }
 

@@ -64,14 +64,15 @@ export interface ReplicatorPorts {
 
 export class HistoryReplicator {
   readonly #ports: ReplicatorPorts;
-  /** By origin. They run side by side, so that a first transfer does not delay the others. */
+  /** By origin. They run concurrently, so that a long first transfer does not delay the others. */
   readonly #transfers = new Map<string, Promise<void>>();
   readonly #lastErrors = new Map<string, string>();
   /** When each gateway last responded, or was first surveyed. */
   readonly #seenAt = new Map<string, number>();
   /** Since when each history has had only one copy, by its gateway's name. */
   #uncopiedSince = new Map<string, number>();
-  #served = 0;
+  /** Shows a gateway that waits for the handover that the transfers are advancing. */
+  #servedRequests = 0;
   #restartRequestedAt = Number.NEGATIVE_INFINITY;
 
   constructor(ports: ReplicatorPorts) {
@@ -90,12 +91,12 @@ export class HistoryReplicator {
         const source = parts.get(part);
         if (!source) throw Object.assign(new Error('not understood'), { code: 'malformed' });
         const response = await source.respond(origin, request);
-        this.#served += 1;
+        this.#servedRequests += 1;
         return { erasures: erasures === appliedErasures() ? erasures : null, response };
       }),
       peerHandler(HANDOVER, async ({ sinceMs }) => ({
         isDone: isHandedOver(await survey(), sinceMs),
-        progress: this.#served,
+        progress: this.#servedRequests,
       })),
     ];
   }

@@ -137,7 +137,7 @@ export class LocalHistory {
     return this.#isEnded;
   }
 
-  /** Whether this gateway's own history continues the copy. If the copy has more, ends the history, as a restore does. */
+  /** Whether this gateway's own history continues the copy. If the copy is ahead, ends the history, as a restore does. */
   checkContinues({ origin, version, mark }: Pick<HistorySummary, 'origin' | 'version' | 'mark'>): boolean {
     if (this.#isEnded || origin !== toOrigin(this.#own)) return false;
     if (mark === null || !isUnknownMark(this.#own, mark)) return true;

@@ -24,6 +24,7 @@ import type { HistoryPart } from './history-part.ts';
 
 /** Outsiders can keep changing these files, so a large one is offered less often. */
 const OFFERED_BYTES_PER_MS = 200;
+const THROTTLED_BYTES_MIN = 1024 * 1024;
 
 /** Like `fileTag`, but after each change it stays the same for a time that grows with the file. */
 export function watchListFile(path: string): () => string {
@@ -33,7 +34,7 @@ export function watchListFile(path: string): () => string {
     if (performance.now() < frozenUntilMs || fileTag(path) === tag) return tag;
     tag = fileTag(path);
     const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-    frozenUntilMs = size < 1024 * 1024 ? 0 : performance.now() + size / OFFERED_BYTES_PER_MS;
+    frozenUntilMs = size < THROTTLED_BYTES_MIN ? 0 : performance.now() + size / OFFERED_BYTES_PER_MS;
     return tag;
   };
 }

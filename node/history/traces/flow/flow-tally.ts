@@ -46,79 +46,114 @@ export type FlowTotals = Readonly<Pick<Tally, 'totals' | 'transit'>>;
 export type MailFlowCounters = ReturnType<typeof openFlowTally>;
 
 export function openFlowTally(layout: Layout, log: Log, isInternalAddress: IsInternalAddress) {
-  const path = layout.flowCounts;
-  const saved = readJsonFile(path, tallySchema);
-  const tally = saved ?? { tails: {}, totals: {}, transit: { within: {}, count: 0, sumMs: 0 }, hours: {} };
-  const logFromMs = saved ? 0 : performance.timeOrigin; // Do not log 90 days of history on a recount.
-  let savedAtMs = performance.now();
-  let isDirty = false;
-  let hasIdleHours = false;
-  const lock = new Lock();
+  const counter = new FlowCounter(layout, log, isInternalAddress);
+  const { tally } = counter;
+  const logFailure = (error: Error): void => log.error({ error: error.message }, 'cannot count mail flow');
+  const stop = poll(POLL_INTERVAL_MS, () => counter.follow(), logFailure);
+  return {
+    totals: (): Promise<FlowTotals> => counter.catchUp().then(() => tally),
+    steps: (query: FlowQuery) => counter.catchUp().then(() => buildSteps(tally.hours, query)),
+    hours: (): Promise<FlowHours> => counter.catchUp().then(() => tally.hours),
+    recordQueueAge: (atMs: number, ageMs: number): void => counter.recordQueueAge(atMs, ageMs),
+    expire: (nowMs: number): Promise<void> => counter.expire(nowMs),
+    close(): Promise<void> {
+      counter.includeIdleHours();
+      return stop()
+        .then(() => counter.catchUp())
+        .then(() => counter.save())
+        .catch(logFailure);
+    },
+  };
+}
 
-  async function ingest(journal: CountedJournal): Promise<void> {
-    const from = tally.tails[journal] ?? null;
+class FlowCounter {
+  readonly tally: Tally;
+  readonly #path: string;
+  readonly #journalFolder: string;
+  readonly #log: Log;
+  readonly #isInternalAddress: IsInternalAddress;
+  readonly #logFromMs: number;
+  readonly #lock = new Lock();
+  #savedAtMs: number;
+  #isDirty = false;
+  #hasIdleHours = false;
+
+  constructor(layout: Layout, log: Log, isInternalAddress: IsInternalAddress) {
+    this.#path = layout.flowCounts;
+    this.#journalFolder = layout.trace;
+    this.#log = log;
+    this.#isInternalAddress = isInternalAddress;
+    const saved = readJsonFile(this.#path, tallySchema);
+    this.tally = saved ?? { tails: {}, totals: {}, transit: { within: {}, count: 0, sumMs: 0 }, hours: {} };
+    this.#logFromMs = saved ? 0 : performance.timeOrigin; // Do not log 90 days of history on a recount.
+    this.#savedAtMs = performance.now();
+  }
+
+  /** Counts the new lines. */
+  catchUp(): Promise<void> {
+    return this.#lock.run(async () => {
+      for (const journal of COUNTED_JOURNALS) await this.#ingest(journal);
+    });
+  }
+
+  /** Counts the new lines, and saves the counts from time to time. */
+  async follow(): Promise<void> {
+    await this.catchUp();
+    if (performance.now() - this.#savedAtMs > SAVE_INTERVAL_MS) this.save();
+  }
+
+  /** Records the current age of the oldest queued message, which the journals do not contain. */
+  recordQueueAge(atMs: number, ageMs: number): void {
+    const hour = hourBucket(this.tally, atMs);
+    if (hour.queueAgeMs !== null && hour.queueAgeMs >= ageMs) return;
+    hour.queueAgeMs = ageMs;
+    // An hour with an empty queue is saved with the next message or on close, so that an idle gateway writes nothing.
+    if (ageMs > 0) this.#isDirty = true;
+    else this.#hasIdleHours = true;
+  }
+
+  /** Makes the next `save` write the hours with an empty queue, even if nothing else has changed. */
+  includeIdleHours(): void {
+    this.#isDirty ||= this.#hasIdleHours;
+  }
+
+  /** Counts the new lines, and drops the hours that no chart shows. */
+  async expire(nowMs: number): Promise<void> {
+    await this.catchUp();
+    const { hours } = this.tally;
+    const oldest = nowMs / HOUR_MS - RETENTION_HOURS;
+    for (const hour of Object.keys(hours)) if (Number(hour) < oldest) delete hours[hour];
+  }
+
+  save(): void {
+    this.#savedAtMs = performance.now();
+    if (!this.#isDirty) return;
+    writeDurable(this.#path, JSON.stringify(this.tally));
+    this.#isDirty = false;
+  }
+
+  async #ingest(journal: CountedJournal): Promise<void> {
+    const from = this.tally.tails[journal] ?? null;
     let countedUntilMs: number | undefined;
     let newestMs = from?.newestMs ?? 0;
-    for (const { lines, checkpoint } of readNewLines(layout.trace, journal, from)) {
+    for (const { lines, checkpoint } of readNewLines(this.#journalFolder, journal, from)) {
       // A file with another inode may be a copy of the one already counted, for example after the data folder was
       // moved.
       countedUntilMs ??= checkpoint.inode === from?.inode ? 0 : newestMs;
       for (const line of lines) {
-        const counted = countLine(journal, line, isInternalAddress);
+        const counted = countLine(journal, line, this.#isInternalAddress);
         if (counted === null || counted.atMs < countedUntilMs) continue;
-        addLine(tally, counted);
+        addLine(this.tally, counted);
         const { atMs, logEntry } = counted;
         newestMs = Math.max(newestMs, atMs + 1);
-        if (logEntry && atMs >= logFromMs) log.info({ ...logEntry.fields, atMs }, logEntry.message);
+        if (logEntry && atMs >= this.#logFromMs)
+          this.#log.info({ ...logEntry.fields, atMs }, logEntry.message);
       }
-      tally.tails[journal] = { ...checkpoint, newestMs };
-      isDirty = true;
+      this.tally.tails[journal] = { ...checkpoint, newestMs };
+      this.#isDirty = true;
       await nextTurn();
     }
   }
-
-  const catchUp = (): Promise<void> =>
-    lock.run(async () => {
-      for (const journal of COUNTED_JOURNALS) await ingest(journal);
-    });
-
-  function save(): void {
-    savedAtMs = performance.now();
-    if (!isDirty) return;
-    writeDurable(path, JSON.stringify(tally));
-    isDirty = false;
-  }
-
-  const logFailure = (error: Error): void => log.error({ error: error.message }, 'cannot count mail flow');
-  const follow = async (): Promise<void> => {
-    await catchUp();
-    if (performance.now() - savedAtMs > SAVE_INTERVAL_MS) save();
-  };
-  const stop = poll(POLL_INTERVAL_MS, follow, logFailure);
-  return {
-    totals: (): Promise<FlowTotals> => catchUp().then(() => tally),
-    steps: (query: FlowQuery) => catchUp().then(() => buildSteps(tally.hours, query)),
-    hours: (): Promise<FlowHours> => catchUp().then(() => tally.hours),
-    /** Records the current age of the oldest queued message, which the journals do not contain. */
-    recordQueueAge(atMs: number, ageMs: number): void {
-      const hour = hourBucket(tally, atMs);
-      if (hour.queueAgeMs !== null && hour.queueAgeMs >= ageMs) return;
-      hour.queueAgeMs = ageMs;
-      // An hour with an empty queue is saved with the next message or on close, so that an idle gateway writes nothing.
-      if (ageMs > 0) isDirty = true;
-      else hasIdleHours = true;
-    },
-    /** Counts the new lines, and drops the hours that no chart shows. */
-    async expire(nowMs: number): Promise<void> {
-      await catchUp();
-      const oldest = nowMs / HOUR_MS - RETENTION_HOURS;
-      for (const hour of Object.keys(tally.hours)) if (Number(hour) < oldest) delete tally.hours[hour];
-    },
-    close(): Promise<void> {
-      isDirty ||= hasIdleHours;
-      return stop().then(catchUp).then(save).catch(logFailure);
-    },
-  };
 }
 
 function hourBucket({ hours }: Tally, atMs: number): Tally['hours'][string] {

@@ -4,6 +4,7 @@
  */
 
 import { spoolIdFromTimeKey } from '#node/history/traces/model/build-trace.ts';
+import type { MessageRecords } from '#node/history/traces/model/trace-records.ts';
 import {
   createClusterTraces,
   type GatewayResponse,
@@ -39,14 +40,8 @@ export async function findDeliveries(queryGateways: QueryGateways, ciphertext: s
       const sources = collectSources(
         await queryGateways({ ask: 'parts', spoolIds: spoolIds.slice(offset, offset + ROWS_MAX) }),
       );
-      for (const { decided } of sources.flatMap(({ mails: messages }) =>
-        messages.map(({ parts }) => parts),
-      )) {
-        // The search also matches a Message-ID, which the sender chooses.
-        if (!decided?.ciphertexts?.includes(ciphertext)) continue;
-        for (const { recipient, copies, atMs = decided.atMs } of decided.recipients)
-          if (copies.some(({ deliverTo }) => deliverTo === recipient)) deliveries.push({ recipient, atMs });
-      }
+      for (const { parts } of sources.flatMap(({ mails: messages }) => messages))
+        deliveries.push(...listDeliveries(parts, ciphertext));
     }
     before =
       matches
@@ -56,6 +51,14 @@ export async function findDeliveries(queryGateways: QueryGateways, ciphertext: s
     if (before === null) return { deliveries, isComplete };
   }
   return { deliveries, isComplete: false };
+}
+
+function listDeliveries({ decided }: MessageRecords, ciphertext: string): Deliveries['deliveries'] {
+  // The search also matches a Message-ID, which the sender chooses.
+  if (!decided?.ciphertexts?.includes(ciphertext)) return [];
+  return decided.recipients
+    .filter(({ recipient, copies }) => copies.some(({ deliverTo }) => deliverTo === recipient))
+    .map(({ recipient, atMs = decided.atMs }) => ({ recipient, atMs }));
 }
 
 export function serveDeliveries(

@@ -38,7 +38,7 @@ export function createSentMessageFinder(traces: Pick<ClusterTraces, 'get' | 'sea
       const earlier = rows.filter((row) => row.atMs <= atMs);
       const recentAfterMs = atMs - REPLACEMENT_WINDOW_MS;
       const older = earlier.filter((row) => row.atMs <= recentAfterMs).sort((a, b) => b.atMs - a.atMs);
-      // Of the recent ones, the first is the original.
+      // Among the recent messages, the oldest is the original and any later one its replacement.
       const recent = earlier.filter((row) => row.atMs > recentAfterMs).sort((a, b) => a.atMs - b.atMs);
       for (const { spoolId } of [...older, ...recent]) {
         const message = await byId(spoolId);
@@ -84,7 +84,7 @@ function toSentRecipient({
   };
 }
 
-/** Those of a recipient's copies that are in webmail. */
+/** A recipient's copies that are in webmail. */
 export function toOnlineCopies(copies: readonly CopyTrace[]): OnlineCopy[] {
   return copies.flatMap(({ queueId, deliverTo: address, protection, webmail }): OnlineCopy[] => {
     const [, copyId] = QUEUE_ID_PATTERN.exec(queueId) ?? [];

@@ -78,12 +78,18 @@ export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
     const recipients = recipient === '' ? [] : [recipient];
     events.push({ ...EMPTY_FIELDS, atMs, what: `proof-${act}`, recipients, answer: reason });
   }
+  for (const event of attemptEvents(parts)) events.push(event);
+  const ordered = mergeRecipients(events).sort((a, b) => a.atMs - b.atMs);
+  return ordered.map((event, i) => ({ ...event, afterMs: event.atMs - (ordered[i - 1] ?? event).atMs }));
+}
+
+function* attemptEvents(parts: MessageRecords): Generator<TimelineEvent> {
   for (const { record, notice } of attemptRecords(parts)) {
     const { atMs, recipients, nextHop: host, reply, by = '', reason = '' } = record;
     const outcome = attemptOutcome(record);
     const proof = record.evidence && { proof: `${formatSecurity(record)}; ${record.evidence}` };
     if (outcome)
-      events.push({
+      yield {
         atMs,
         what: `attempt-${outcome}`,
         recipients,
@@ -93,10 +99,8 @@ export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
         reason,
         ...proof,
         ...(notice && { notice }),
-      });
+      };
   }
-  const ordered = mergeRecipients(events).sort((a, b) => a.atMs - b.atMs);
-  return ordered.map((event, i) => ({ ...event, afterMs: event.atMs - (ordered[i - 1] ?? event).atMs }));
 }
 
 /** The records of `send`, and those of the message's notices. */

@@ -154,7 +154,7 @@ async function searchAll(
   request: TraceSearch,
 ): Promise<MessagePage> {
   const { compare } = sortDirection(request);
-  const { before, limit, state, status } = request;
+  const { before, limit } = request;
   const searchResults = selectSources(
     await queryGateways({ ask: 'find', ...(view.narrowSearch?.(request) ?? request) }),
   );
@@ -179,27 +179,39 @@ async function searchAll(
   if (timeKeysById.size === 0) return { rows: [], ...page, silent: searchResults.unreachable };
   const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...timeKeysById.keys()] }));
   const rows = [...timeKeysById].flatMap(([id, timeKeysOnPage]) => {
-    if (isSharedNoticeId(id)) return []; // Earlier versions indexed these.
-    const { parts, gateways, partsByGateway } = combineSources(fetched, id);
-    const [timeKey = ''] = [
-      ...timeKeysOnPage,
-      ...(partsByGateway.length > 1 ? matchingTimeKeys(request, id, partsByGateway) : []),
-    ].sort();
-    const visible = partsByGateway.length === 0 ? null : view.visibleParts(parts);
-    if (visible === null || !view.matchesVisible(request, id, visible)) return [];
-    if (isRemnant(visible)) return [];
-    const trace = buildTrace(id, visible);
-    const row = { ...toMessageRow(trace), ...summarizeMessage(trace) };
-    // One gateway's records of a message that was taken over may be out of date.
-    const matches =
-      (state === null || row.state === state) &&
-      (!status || [trace, ...trace.outcomes].some((outcome) => outcome.status === status));
-    return isOnPage(timeKey) && matches ? [{ timeKey, row: { ...row, gateways } }] : [];
+    const found = buildRow(id, timeKeysOnPage, fetched, view, request);
+    return found && isOnPage(found.timeKey) ? [found] : [];
   });
   rows.sort((a, b) => compare(a.timeKey, b.timeKey));
   // A gateway running an earlier version may understand only the second query.
   const unreachable = mergeUnreachable([...fetched.unreachable, ...searchResults.unreachable]);
   return { rows: rows.map(({ row }) => row), ...page, silent: unreachable };
+}
+
+/** A message's row, at the earliest time key at which it is found. Null if it is hidden, or no longer matches the search. */
+function buildRow(
+  id: string,
+  timeKeysOnPage: readonly string[],
+  fetched: SelectedSources,
+  view: TraceView,
+  request: TraceSearch,
+): { timeKey: string; row: MessagePage['rows'][number] } | null {
+  if (isSharedNoticeId(id)) return null; // Earlier versions indexed these.
+  const { parts, gateways, partsByGateway } = combineSources(fetched, id);
+  const [timeKey = ''] = [
+    ...timeKeysOnPage,
+    ...(partsByGateway.length > 1 ? matchingTimeKeys(request, id, partsByGateway) : []),
+  ].sort();
+  const visible = partsByGateway.length === 0 ? null : view.visibleParts(parts);
+  if (visible === null || !view.matchesVisible(request, id, visible) || isRemnant(visible)) return null;
+  const trace = buildTrace(id, visible);
+  const row = { ...toMessageRow(trace), ...summarizeMessage(trace), gateways };
+  const { state, status } = request;
+  // One gateway's records of a message that was taken over may be out of date.
+  const matches =
+    (state === null || row.state === state) &&
+    (!status || [trace, ...trace.outcomes].some((outcome) => outcome.status === status));
+  return matches ? { timeKey, row } : null;
 }
 
 /** True if the message's trace has expired, and only later events remain. */

@@ -7,7 +7,7 @@ import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
-import type { LocalRecords } from '#node/history/decisions/record-reader.ts';
+import type { LocalRecords } from '#node/history/decisions/local-records.ts';
 import type { IsInternalAddress } from '#node/history/traces/flow/flow-counts.ts';
 import { buildSteps } from '#node/history/traces/flow/flow-steps.ts';
 import { type MailFlowCounters, openFlowTally } from '#node/history/traces/flow/flow-tally.ts';
@@ -53,49 +53,18 @@ export async function openLocalTraces(
   const flow = openFlowTally(layout, log, isInternalAddress);
   const folders = { journals: layout.trace, index: layout.traceIndex };
   const ownIndex = await openTraceIndex(folders, log, isInternalAddress);
-  const replicaIndexes = new Map<string, Promise<TraceIndex>>();
-  const replicaFolders = (owner: string): TraceFolders => ({
-    journals: join(layout.traceReplicas, owner),
-    index: join(layout.traceReplicaIndexes, owner),
-  });
-  /** The replica that is being deleted, and must not be opened again. */
-  let removingOwner: string | null = null;
-  let isClosed = false;
-
-  /** Replicas appear at run time. */
-  async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
-    if (isClosed) throw new Error('the traces are closed');
-    for (const owner of [layout.traceReplicas, layout.traceReplicaIndexes].flatMap(listFileNames))
-      if (ORIGIN_PATTERN.test(owner) && !replicaIndexes.has(owner) && owner !== removingOwner)
-        replicaIndexes.set(owner, openTraceIndex(replicaFolders(owner), log, isInternalAddress));
-    return Promise.all(
-      [...replicaIndexes].map(async ([owner, index]): Promise<[string, TraceIndex]> => [owner, await index]),
-    );
-  }
+  const replicas = new ReplicaIndexes(
+    layout,
+    (replica) => openTraceIndex(replica, log, isInternalAddress),
+    onReplicaExpired,
+  );
 
   async function findIndex(origin: string | null): Promise<TraceIndex | undefined> {
-    return origin === null ? ownIndex : new Map(await syncReplicaIndexes()).get(origin);
-  }
-
-  /** Deletes the whole replica once it is empty and its gateway has been inactive for the retention period. */
-  async function expireReplica(owner: string, index: TraceIndex, expiry: TraceExpiry): Promise<void> {
-    if (await index.expire(expiry)) return;
-    const replica = replicaFolders(owner);
-    const offsetFiles = listFileNames(replica.journals).filter((name) => name.endsWith('.at'));
-    if (offsetFiles.some((name) => statSync(join(replica.journals, name)).mtimeMs >= expiry.beforeMs)) return;
-    rmSync(replica.journals, { recursive: true, force: true });
-    removingOwner = owner;
-    replicaIndexes.delete(owner);
-    await index.close().finally(() => {
-      rmSync(replica.index, { recursive: true, force: true });
-      removingOwner = null;
-    });
-    onReplicaExpired(owner);
+    return origin === null ? ownIndex : new Map(await replicas.list()).get(origin);
   }
 
   async function writeRows(origin: string, rows: readonly Row[]): Promise<void> {
-    if (!isClosed && !replicaIndexes.has(origin))
-      replicaIndexes.set(origin, openTraceIndex(replicaFolders(origin), log, isInternalAddress));
+    replicas.create(origin);
     await (await findIndex(origin))!.writeRows(rows);
   }
 
@@ -108,11 +77,11 @@ export async function openLocalTraces(
     },
     async handleQuery(query) {
       if (query.ask === 'find' || query.ask === 'parts') {
-        const replicas = (await syncReplicaIndexes()).map(async ([origin, index]) => {
+        const copies = (await replicas.list()).map(async ([origin, index]) => {
           const { node, isRestored } = findOwner(origin);
           return { ...(await queryIndex(node, index, query)), ...(isRestored && { isBeforeRestore: true }) };
         });
-        return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...replicas]) };
+        return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...copies]) };
       }
       const { origin = null } = query;
       if (query.ask === 'flow') {
@@ -132,22 +101,92 @@ export async function openLocalTraces(
     writeRows,
     async scrub(scrubber) {
       await ownIndex.scrub(scrubber);
-      for (const [, index] of await syncReplicaIndexes()) await index.scrub(scrubber);
+      for (const [, index] of await replicas.list()) await index.scrub(scrubber);
     },
     async expire(expiry) {
       await flow.expire(expiry.nowMs);
       const errors: unknown[] = [];
       await ownIndex.expire(expiry).catch((error) => errors.push(error));
-      for (const [owner, index] of await syncReplicaIndexes())
-        await expireReplica(owner, index, expiry).catch((error) => errors.push(error));
+      for (const [origin, index] of await replicas.list())
+        await replicas.expire(origin, index, expiry).catch((error) => errors.push(error));
       if (errors.length > 0) throw errors[0];
     },
     async close() {
-      isClosed = true;
+      replicas.stopOpening();
       await flow.close();
-      for (const index of [ownIndex, ...replicaIndexes.values()]) await (await index).close();
+      for (const index of [ownIndex, ...replicas.opened()]) await (await index).close();
     },
   };
+}
+
+/** The indexes of other gateways' traces, by origin. Replicas appear and expire at run time. */
+class ReplicaIndexes {
+  readonly #layout: Layout;
+  readonly #openIndex: (folders: TraceFolders) => Promise<TraceIndex>;
+  readonly #onExpired: (origin: string) => void;
+  readonly #indexes = new Map<string, Promise<TraceIndex>>();
+  /** The replica that is being deleted, and must not be opened again. */
+  #removingOrigin: string | null = null;
+  #isClosed = false;
+
+  constructor(
+    layout: Layout,
+    openIndex: (folders: TraceFolders) => Promise<TraceIndex>,
+    onExpired: (origin: string) => void,
+  ) {
+    this.#layout = layout;
+    this.#openIndex = openIndex;
+    this.#onExpired = onExpired;
+  }
+
+  /** First opens the replicas that have appeared on disk. */
+  async list(): Promise<[string, TraceIndex][]> {
+    if (this.#isClosed) throw new Error('the traces are closed');
+    const { traceReplicas, traceReplicaIndexes } = this.#layout;
+    for (const origin of [traceReplicas, traceReplicaIndexes].flatMap(listFileNames))
+      if (ORIGIN_PATTERN.test(origin) && origin !== this.#removingOrigin) this.create(origin);
+    return Promise.all(
+      [...this.#indexes].map(async ([origin, index]): Promise<[string, TraceIndex]> => [origin, await index]),
+    );
+  }
+
+  /** Does nothing if the index is already open. */
+  create(origin: string): void {
+    if (!this.#isClosed && !this.#indexes.has(origin))
+      this.#indexes.set(origin, this.#openIndex(this.#folders(origin)));
+  }
+
+  /** Deletes the whole replica once it is empty and its gateway has been inactive for the retention period. */
+  async expire(origin: string, index: TraceIndex, expiry: TraceExpiry): Promise<void> {
+    if (await index.expire(expiry)) return;
+    const replica = this.#folders(origin);
+    const offsetFiles = listFileNames(replica.journals).filter((name) => name.endsWith('.at'));
+    if (offsetFiles.some((name) => statSync(join(replica.journals, name)).mtimeMs >= expiry.beforeMs)) return;
+    rmSync(replica.journals, { recursive: true, force: true });
+    this.#removingOrigin = origin;
+    this.#indexes.delete(origin);
+    await index.close().finally(() => {
+      rmSync(replica.index, { recursive: true, force: true });
+      this.#removingOrigin = null;
+    });
+    this.#onExpired(origin);
+  }
+
+  stopOpening(): void {
+    this.#isClosed = true;
+  }
+
+  /** For closing them, after `stopOpening`. */
+  opened(): Iterable<Promise<TraceIndex>> {
+    return this.#indexes.values();
+  }
+
+  #folders(origin: string): TraceFolders {
+    return {
+      journals: join(this.#layout.traceReplicas, origin),
+      index: join(this.#layout.traceReplicaIndexes, origin),
+    };
+  }
 }
 
 /** `of` is the gateway whose replica responds (null for this one), and `moments` are the time keys of the matches. */

@@ -1,20 +1,16 @@
-/** Trace queries between gateways: sending one to all of them, and serving those of the others. */
+/** Sends a trace query to all gateways, and reads a copy of the history for those that do not respond. */
 
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
-import type { WebPort } from '#node/cluster/peer/web-routes.ts';
 import {
   type HistoryCopy,
   type ListHistoryCopies,
   readMissingHistories,
 } from '#node/cluster/requests/history-copies.ts';
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
-import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import type { GatewayResponse, QueryGateways } from './cluster-traces.ts';
 import type { LocalTraces } from './local-traces.ts';
-import { type TraceQuery, traceQuerySchema, traceResponseSchema } from './trace-query.ts';
+import { type TraceQuery, traceResponseSchema } from './trace-query.ts';
 
 /** Sends a trace query to every gateway in the cluster: directly to this one, and through `peer` to the others. */
 export function createGatewayQuerier(
@@ -44,7 +40,7 @@ export function createGatewayQuerier(
 
 /**
  * Adds a response for each gateway that is unreachable or no longer a member, read from one copy of its history. An
- * unreachable gateway also keeps its empty response, because it may have more.
+ * unreachable gateway is still reported as such, because the copy may lack its latest records.
  */
 export function withHistoryCopies(
   queryGateways: QueryGateways,
@@ -82,23 +78,3 @@ function toCopyQuery(
 /** Returns null for a missing response, or an incompatible one from another version. */
 const parseSources = (responseText: string | null): GatewayResponse['sources'] =>
   traceResponseSchema.safeParse(parseJsonOrNull(responseText ?? '')).data?.sources ?? null;
-
-/** Serves other gateways' queries about local traces and waiting messages, which arrive through `peer`. */
-export function serveTraces(
-  layout: Layout,
-  local: LocalTraces,
-  handleAdminRequest: (query: unknown) => Promise<unknown>,
-  log: Log,
-): Promise<IpcServer> {
-  return startIpcServer<WebPort>(layout.traceSocket, {
-    calls: {
-      async trace({ query }) {
-        const request = traceQuerySchema.safeParse(parseJsonOrNull(query));
-        if (!request.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
-        return JSON.stringify(await local.handleQuery(request.data));
-      },
-      adminRequest: ({ query }) => handleAdminRequest(query),
-    },
-    onError: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
-  });
-}
