@@ -27,14 +27,18 @@ const RETRY_MS = 3000;
 /** A keepalived that has run for this long is no longer reported as failing. */
 const STABLE_AFTER_MS = 5000;
 
+/** The highest that VRRP allows, since 255 is reserved for the owner of an address (RFC 5798 §5.2.4). */
+const READY_HOLDER_PRIORITY = 254;
+const BASE_PRIORITY = { ready: 50, degraded: 30, 'not-ready': 20 } as const;
+
 /** Any `ready` gateway outranks a `degraded` one, which outranks a `not-ready` one. Within a level, the holder wins. */
 export function vrrpPriority(
   healthLevel: Exclude<HealthLevel, 'down'>,
   isHolder: boolean,
   configured: number,
 ): number {
-  if (healthLevel === 'ready') return isHolder ? 254 : 50 + configured;
-  return { degraded: 30, 'not-ready': 20 }[healthLevel] + Number(isHolder);
+  if (healthLevel === 'ready') return isHolder ? READY_HOLDER_PRIORITY : BASE_PRIORITY.ready + configured;
+  return BASE_PRIORITY[healthLevel] + Number(isHolder);
 }
 
 /** Connects only to this machine. */
@@ -127,7 +131,7 @@ export class AddressHolder {
 
   #setPriority(priority: number, healthLevel: HealthLevel): void {
     if (priority === this.#priority) return;
-    replaceFile(this.#priorityFile, `${priority - 1}\n`);
+    replaceFile(this.#priorityFile, `${priority - 1}\n`); // keepalived adds it to its configured priority of 1.
     this.#priority = priority;
     this.#log.info({ standing: healthLevel, priority }, 'VRRP priority changed');
   }

@@ -65,11 +65,11 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
           await applyPlan(this.#root, plan);
           await waitUntilApplied(this.#root, change);
         } catch (error) {
-          return this.#undo('failed', (error as Error).message);
+          return this.#rollBack('failed', (error as Error).message);
         }
         this.#stage = 'waits';
         this.#deadlineMs = performance.now() + seconds * 1000;
-        this.#schedule(seconds * 1000, () => this.#undo('not-confirmed'));
+        this.#schedule(seconds * 1000, () => this.#rollBack('not-confirmed'));
       });
     });
   }
@@ -79,7 +79,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
       this.#requireOpenTrial(id);
       if (this.#stage !== 'waits')
         throw new NetworkRefusal('The change is not in effect yet. Wait a moment.');
-      this.#finish('kept', '');
+      this.#closeTrial('kept', '');
     });
   }
 
@@ -87,13 +87,13 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
     return this.#lock.run(async () => {
       this.#requireOpenTrial(id);
       this.#stage = 'undoing';
-      this.#schedule(RESPONSE_GRACE_MS, () => this.#undo('asked'));
+      this.#schedule(RESPONSE_GRACE_MS, () => this.#rollBack('asked'));
     });
   }
 
   /** Rolls back an open trial. Called at start-up and shutdown, because nothing else supervises it. */
   interrupt(): Promise<void> {
-    return this.#lock.run(() => this.#undo('interrupted'));
+    return this.#lock.run(() => this.#rollBack('interrupted'));
   }
 
   #requireOpenTrial(id: string): void {
@@ -103,23 +103,23 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
       );
   }
 
-  async #undo(outcome: EndedTrial['end'], problem = ''): Promise<void> {
+  async #rollBack(outcome: EndedTrial['end'], problem = ''): Promise<void> {
     const { open } = this.#state;
     if (!open) return;
     this.#stage = 'undoing';
     try {
       await applyPlan(this.#root, open.back);
-      this.#finish(outcome, problem);
+      this.#closeTrial(outcome, problem);
     } catch (error) {
       this.#log.error(
         { trial: open.id, error: (error as Error).message },
         'network rollback failed; will retry',
       );
-      this.#schedule(UNDO_RETRY_MS, () => this.#undo(outcome, problem));
+      this.#schedule(UNDO_RETRY_MS, () => this.#rollBack(outcome, problem));
     }
   }
 
-  #finish(outcome: EndedTrial['end'], problem: string): void {
+  #closeTrial(outcome: EndedTrial['end'], problem: string): void {
     const id = this.#state.open?.id ?? '';
     this.#save({ open: null, last: { id, end: outcome, problem, atMs: Date.now() } });
     clearTimeout(this.#timer);

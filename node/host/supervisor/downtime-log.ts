@@ -20,6 +20,9 @@ const TOUCH_INTERVAL_MS = 10_000; // The recorded time of a crash is at most thi
 const START_MS_MAX = 60_000; // After this, only the supervisor knows whether a start is still making progress.
 const ENTRIES_MAX = 100; // `web` reads them every second.
 
+/** The `subject` of a downtime of the whole gateway. */
+const GATEWAY = '';
+
 const downtimeSchema = z.object({
   id: z.string(),
   /** `crash` and `stop` concern the gateway, the others a process. */
@@ -48,7 +51,7 @@ export const isStarting = (
 ): boolean =>
   downtimes.some(({ kind, subject, sinceMs, untilMs }) => {
     if (untilMs !== null) return false;
-    if (subject === '') return uptimeMs < START_MS_MAX;
+    if (subject === GATEWAY) return uptimeMs < START_MS_MAX;
     return subject === name && kind === 'process-stop' && nowMs - sinceMs < START_MS_MAX;
   });
 
@@ -114,13 +117,13 @@ export function openDowntimeLog({ layout, log }: Pick<ProcessContext, 'layout' |
   }
 
   // A missing record means a new or just upgraded gateway, not a crash.
-  if (previous === null && !isDamaged(layout)) begin('stop', '', 0);
+  if (previous === null && !isDamaged(layout)) begin('stop', GATEWAY, 0);
   else {
     const lastRunningMs = Math.min(Math.round(lstatSync(layout.downtimeLog).mtimeMs), Date.now());
     for (const entry of entries)
-      if (entry.subject !== '') entry.untilMs ??= Math.max(entry.sinceMs, lastRunningMs);
-    if (findOpen('')) save();
-    else begin('crash', '', lastRunningMs);
+      if (entry.subject !== GATEWAY) entry.untilMs ??= Math.max(entry.sinceMs, lastRunningMs);
+    if (findOpen(GATEWAY)) save();
+    else begin('crash', GATEWAY, lastRunningMs);
   }
   const timer = setInterval(touch, TOUCH_INTERVAL_MS).unref();
 
@@ -128,10 +131,10 @@ export function openDowntimeLog({ layout, log }: Pick<ProcessContext, 'layout' |
     processDown: (name, isPlanned, sinceMs = Date.now()) =>
       begin(isPlanned ? 'process-stop' : 'process-crash', name, sinceMs),
     processReady: end,
-    gatewayReady: () => end(''),
+    gatewayReady: () => end(GATEWAY),
     gatewayStopping() {
       clearInterval(timer);
-      begin('stop', '', Date.now());
+      begin('stop', GATEWAY, Date.now());
       isStopping = true;
     },
   };

@@ -62,12 +62,7 @@ export class PendingStart {
     this.status = NO_STATUS;
     this.#crashes += 1;
     if (this.#crashes < CRASHES_MAX) return;
-    const ending = signal
-      ? `it was killed by ${signal}`
-      : code === null
-        ? 'it was killed'
-        : `exit status ${code}`;
-    this.fail(`It crashed ${CRASHES_MAX} times while starting: ${cause ?? ending}`);
+    this.fail(`It crashed ${CRASHES_MAX} times while starting: ${cause ?? describeExit(code, signal)}`);
   }
 
   #noteStatus(status: StartStatus): void {
@@ -81,4 +76,9 @@ export class PendingStart {
     if (this.problem === undefined) this.problem = problem;
     this.#outcome.resolve();
   }
+}
+
+function describeExit(code: ExitDetails['code'], signal: ExitDetails['signal']): string {
+  if (signal) return `it was killed by ${signal}`;
+  return code === null ? 'it was killed' : `exit status ${code}`;
 }

@@ -57,7 +57,7 @@ export class Restarter {
     return settings;
   }
 
-  /** For settings that have failed but stay in the file, where a process may still find them. */
+  /** Marks failed settings that stay in the file as unknown, so that a process that reads them is restarted later. */
   forget(settings: Settings): void {
     this.#knownVersions.delete(settings.fileVersion);
   }
@@ -79,7 +79,10 @@ export class Restarter {
     return monitor.waitFor(names.flatMap((name) => processes.get(name)?.reload(settings) ?? []));
   }
 
-  /** Stops all before starting any, because one may take over another's port. */
+  /**
+   * Stops all before starting any, because one may take over another's port. With `isInFile`, the processes read the
+   * settings from the file; otherwise they are handed `settings`.
+   */
   async restart(
     names: readonly ProcessName[],
     settings: Settings,

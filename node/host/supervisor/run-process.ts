@@ -118,18 +118,7 @@ async function startProcess(
     extendListeners(getVirtualListeners(context.settings), context.log);
   }
   const { start } = await load();
-  const running = await start(context).catch(async (error: Error) => {
-    if (error instanceof ExtensionError) throw new SettingsError(error.message);
-    const { isUnavailable } = await import('#node/storage/ledger/execute.ts');
-    if (isUnavailable(error)) {
-      context.log.fatal({ error: error.message }, 'cannot start');
-      beginWait(`another process: ${error.message}`);
-      process.exit(1); // Not a fault of the program, so no stack trace. The supervisor tries again.
-    }
-    const { describePortProblem } = await import('#node/platform/config/start-problem.ts');
-    const problem = describePortProblem(error, context.settings);
-    throw problem === null ? error : new SettingsError(problem);
-  });
+  const running = await start(context).catch((error: Error) => failStart(error, context));
   stop = stopOnSignals(running, context);
   endStartUp();
   link?.onReload(async (next) => {
@@ -138,6 +127,20 @@ async function startProcess(
   });
   void link?.report('ready');
   releaseMemoryWhenIdle(STARTUP_CHECK_INTERVALS_MS);
+}
+
+/** Exits if another process is unavailable. Otherwise throws, a `SettingsError` if the operator can solve the problem. */
+async function failStart(error: Error, context: ProcessContext): Promise<never> {
+  if (error instanceof ExtensionError) throw new SettingsError(error.message);
+  const { isUnavailable } = await import('#node/storage/ledger/execute.ts');
+  if (isUnavailable(error)) {
+    context.log.fatal({ error: error.message }, 'cannot start');
+    beginWait(`another process: ${error.message}`);
+    process.exit(1); // Not a fault of the program, so no stack trace. The supervisor tries again.
+  }
+  const { describePortProblem } = await import('#node/platform/config/start-problem.ts');
+  const problem = describePortProblem(error, context.settings);
+  throw problem === null ? error : new SettingsError(problem);
 }
 
 async function reloadProcess(

@@ -43,131 +43,179 @@ export interface SupervisedProcess {
   stop(): Promise<void>;
 }
 
-interface Run extends LaunchedProcess {
-  readonly exited: Promise<void>;
+/** One run of the process, from its launch to its exit. */
+interface Run {
+  readonly startedAtMs: number;
   readonly permissionArgs: readonly string[];
-  isUp(): boolean;
+  readonly heartbeatSocket: string | null;
+  readonly exited: PromiseWithResolvers<void>;
+  isUp: boolean;
+  stopHangWatch?: () => void;
 }
 
-/** `args` follow the process name on the command line. `getContext` returns the context with the current settings. */
-export function createSupervisedProcess(
-  name: ProcessName,
-  { main, args }: { readonly main: string; readonly args: readonly string[] },
-  getContext: () => ProcessContext,
-  downtimes?: Pick<DowntimeLog, 'processDown' | 'processReady'>,
-): SupervisedProcess {
-  const { log, layout } = getContext();
-  let currentRun: Run | null = null;
-  let timer: NodeJS.Timeout | undefined;
-  let isSupervised = false;
-  let backoffMs = BACKOFF_MIN_MS;
-  let pending: PendingStart | null = null;
-  const ready = Promise.withResolvers<void>();
-  const getPid = (): number | null => currentRun?.getPid() ?? null;
+interface Command {
+  readonly main: string;
+  readonly args: readonly string[];
+}
 
-  function launch(settings: Settings | null): void {
-    const context = getContext();
-    const startedAtMs = performance.now();
-    const permissionArgs = buildPermissionArgs(name, context.settings, layout);
-    const { promise: exited, resolve: resolveExited } = Promise.withResolvers<void>();
-    const heartbeatSocket = findHeartbeatSocket(name, layout);
-    let isUp = false;
-    let stopHangWatch: (() => void) | undefined;
+type Downtimes = Pick<DowntimeLog, 'processDown' | 'processReady'>;
+
+/** `args` follow the process name on the command line. `getContext` returns the context with the current settings. */
+export const createSupervisedProcess = (
+  name: ProcessName,
+  command: Command,
+  getContext: () => ProcessContext,
+  downtimes?: Downtimes,
+): SupervisedProcess => new RestartingProcess(name, command, getContext, downtimes);
+
+class RestartingProcess implements SupervisedProcess {
+  readonly #name: ProcessName;
+  readonly #command: Command;
+  readonly #getContext: () => ProcessContext;
+  readonly #downtimes: Downtimes | undefined;
+  readonly #log: ProcessContext['log'];
+  readonly #layout: ProcessContext['layout'];
+  readonly #ready = Promise.withResolvers<void>();
+  #current: { readonly run: Run; readonly launched: LaunchedProcess } | null = null;
+  #restartTimer: NodeJS.Timeout | undefined;
+  #isSupervised = false;
+  #backoffMs = BACKOFF_MIN_MS;
+  #pending: PendingStart | null = null;
+
+  constructor(name: ProcessName, command: Command, getContext: () => ProcessContext, downtimes?: Downtimes) {
+    const { log, layout } = getContext();
+    this.#name = name;
+    this.#command = command;
+    this.#getContext = getContext;
+    this.#downtimes = downtimes;
+    this.#log = log;
+    this.#layout = layout;
+  }
+
+  get ready(): Promise<void> {
+    return this.#ready.promise;
+  }
+
+  isSupervised(): boolean {
+    return this.#isSupervised;
+  }
+
+  isUp(): boolean {
+    return this.#current?.run.isUp ?? false;
+  }
+
+  getPid(): number | null {
+    return this.#current?.launched.getPid() ?? null;
+  }
+
+  start(initialSettings?: Settings): PendingStart {
+    this.#isSupervised = true;
+    this.#backoffMs = BACKOFF_MIN_MS;
+    this.#pending = new PendingStart(this.#name, () => this.getPid());
+    this.#launch(initialSettings ?? null);
+    return this.#pending;
+  }
+
+  canReload(settings: Settings): boolean {
+    const run = this.#current?.run;
+    if (!run?.isUp || this.#pending?.isAwaitingReply) return false;
+    return buildPermissionArgs(this.#name, settings, this.#layout).every((arg) =>
+      run.permissionArgs.includes(arg),
+    );
+  }
+
+  reload(settings: Settings): PendingStart {
+    this.#pending = new PendingStart(this.#name, () => this.getPid());
+    this.#current?.launched.reload(settings);
+    return this.#pending;
+  }
+
+  async stop(): Promise<void> {
+    if (this.#isSupervised) this.#downtimes?.processDown(this.#name, true);
+    this.#isSupervised = false;
+    clearTimeout(this.#restartTimer);
+    this.#pending?.fail('It was stopped before it was ready.');
+    if (!this.#current) return;
+    const { run, launched } = this.#current;
+    launched.stop();
+    const killTimer = setTimeout(() => {
+      this.#log.error({ process: this.#name }, 'did not stop in time');
+      launched.kill();
+    }, STOP_WAIT_MS);
+    await run.exited.promise;
+    clearTimeout(killTimer);
+  }
+
+  #launch(settings: Settings | null): void {
+    const name = this.#name;
+    const { main, args } = this.#command;
+    const context = this.#getContext();
+    const run: Run = {
+      startedAtMs: performance.now(),
+      permissionArgs: buildPermissionArgs(name, context.settings, this.#layout),
+      heartbeatSocket: findHeartbeatSocket(name, this.#layout),
+      exited: Promise.withResolvers<void>(),
+      isUp: false,
+    };
     const launched: LaunchedProcess = (isPackaged() ? launchUnit : launchChild)({
       name,
-      args: [...heapOptions(name), ...permissionArgs, main, name, ...args],
+      args: [...heapOptions(name), ...run.permissionArgs, main, name, ...args],
       environment: {
-        ...processEnvironment(name, context, permissionArgs.length > 0),
+        ...processEnvironment(name, context, run.permissionArgs.length > 0),
         [REPORTS_VARIABLE]: '1',
       },
       forwards: forwardLog(context),
       settings,
-      onReport: handleReport,
-      onFault(error) {
-        log.error({ process: name, error: error.message }, 'cannot start');
-        pending?.noteReport({ crash: error.message });
+      onReport: (report) => this.#handleReport(run, launched, report),
+      onFault: (error) => {
+        this.#log.error({ process: name, error: error.message }, 'cannot start');
+        this.#pending?.noteReport({ crash: error.message });
       },
-      onExit: handleExit,
+      onExit: (details) => this.#handleExit(run, details),
     });
-    currentRun = { ...launched, exited, permissionArgs, isUp: () => isUp };
-
-    function handleReport(report: ProcessReport): void {
-      if (report === 'ready' && !isUp) handleReady();
-      // `systemctl status sealgate` shows only the supervisor's lines.
-      if (isPackaged() && !isUp && report !== 'ready' && 'problem' in report)
-        log.error({ process: name, problem: report.problem }, 'process failed to start');
-      pending?.noteReport(report);
-    }
-
-    function handleReady(): void {
-      isUp = true;
-      downtimes?.processReady(name);
-      if (heartbeatSocket !== null)
-        stopHangWatch ??= watchHeartbeat(heartbeatSocket, {
-          getActivity: () => readActivity(launched.getPid()),
-          onHang: ({ stalledMs }) => handleHang(stalledMs),
-        });
-      ready.resolve();
-    }
-
-    function handleHang(silentMs: number): void {
-      downtimes?.processDown(name, false, Date.now() - silentMs);
-      isUp = false;
-      log.error({ process: name }, 'process hangs, killing it');
-      launched.kill();
-    }
-
-    function handleExit(details: ExitDetails): void {
-      currentRun = null;
-      stopHangWatch?.();
-      resolveExited();
-      if (!isSupervised) return;
-      // A failed start only prolongs the downtime. A process exits with 0 if it was asked to stop.
-      if (isUp) downtimes?.processDown(name, details.code === 0);
-      if (performance.now() - startedAtMs > STABLE_AFTER_MS) backoffMs = BACKOFF_MIN_MS;
-      log.warn({ process: name, ...details, againInMs: backoffMs }, 'process ended, starting it again');
-      pending?.noteExit(details);
-      timer = setTimeout(launch, backoffMs, null);
-      backoffMs = Math.min(backoffMs * 2, BACKOFF_MAX_MS);
-    }
+    this.#current = { run, launched };
   }
 
-  return {
-    isSupervised: () => isSupervised,
-    isUp: () => currentRun?.isUp() ?? false,
-    getPid,
-    ready: ready.promise,
-    start(initialSettings) {
-      isSupervised = true;
-      backoffMs = BACKOFF_MIN_MS;
-      pending = new PendingStart(name, getPid);
-      launch(initialSettings ?? null);
-      return pending;
-    },
-    canReload(settings) {
-      const run = currentRun;
-      if (!run?.isUp() || pending?.isAwaitingReply) return false;
-      return buildPermissionArgs(name, settings, layout).every((arg) => run.permissionArgs.includes(arg));
-    },
-    reload(settings) {
-      pending = new PendingStart(name, getPid);
-      currentRun?.reload(settings);
-      return pending;
-    },
-    async stop() {
-      if (isSupervised) downtimes?.processDown(name, true);
-      isSupervised = false;
-      clearTimeout(timer);
-      pending?.fail('It was stopped before it was ready.');
-      const running = currentRun;
-      if (!running) return;
-      running.stop();
-      const killTimer = setTimeout(() => {
-        log.error({ process: name }, 'did not stop in time');
-        running.kill();
-      }, STOP_WAIT_MS);
-      await running.exited;
-      clearTimeout(killTimer);
-    },
-  };
+  #handleReport(run: Run, launched: LaunchedProcess, report: ProcessReport): void {
+    if (report === 'ready' && !run.isUp) this.#handleReady(run, launched);
+    // `systemctl status sealgate` shows only the supervisor's lines.
+    if (isPackaged() && !run.isUp && report !== 'ready' && 'problem' in report)
+      this.#log.error({ process: this.#name, problem: report.problem }, 'process failed to start');
+    this.#pending?.noteReport(report);
+  }
+
+  #handleReady(run: Run, launched: LaunchedProcess): void {
+    run.isUp = true;
+    this.#downtimes?.processReady(this.#name);
+    if (run.heartbeatSocket !== null)
+      run.stopHangWatch ??= watchHeartbeat(run.heartbeatSocket, {
+        getActivity: () => readActivity(launched.getPid()),
+        onHang: ({ stalledMs }) => this.#handleHang(run, launched, stalledMs),
+      });
+    this.#ready.resolve();
+  }
+
+  #handleHang(run: Run, launched: LaunchedProcess, silentMs: number): void {
+    this.#downtimes?.processDown(this.#name, false, Date.now() - silentMs);
+    run.isUp = false;
+    this.#log.error({ process: this.#name }, 'process hangs, killing it');
+    launched.kill();
+  }
+
+  #handleExit(run: Run, details: ExitDetails): void {
+    this.#current = null;
+    run.stopHangWatch?.();
+    run.exited.resolve();
+    if (!this.#isSupervised) return;
+    // A failed start only prolongs the downtime. A process exits with 0 if it was asked to stop.
+    if (run.isUp) this.#downtimes?.processDown(this.#name, details.code === 0);
+    if (performance.now() - run.startedAtMs > STABLE_AFTER_MS) this.#backoffMs = BACKOFF_MIN_MS;
+    this.#log.warn(
+      { process: this.#name, ...details, againInMs: this.#backoffMs },
+      'process ended, starting it again',
+    );
+    this.#pending?.noteExit(details);
+    this.#restartTimer = setTimeout(() => this.#launch(null), this.#backoffMs);
+    this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MAX_MS);
+  }
 }

@@ -66,17 +66,20 @@ export function applySettingsPermissions(file: string, users: SystemUsers): void
     chownSync(file, isReadOnly ? 0 : users.web.uid, users.web.gid);
     chmodSync(file, isReadOnly ? 0o444 : SETTINGS_MODE);
   }
-  for (const referenced of listReferencedPaths(file)) {
-    const readers = listReaders(referenced).map((principal) => users[principal].uid);
-    const path = existsSync(referenced.path) ? realpathSync(referenced.path) : '';
-    if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
-    const grant = (modes: string): string => readers.map((uid) => `user:${uid}:${modes}`).join(',');
-    setfacl(['-R', '-P', '-m', grant('rX'), path]);
-    // Also grant access along the path to a symbolic link.
-    for (const leaf of new Set([path, join(realpathSync(dirname(referenced.path)), 'file')]))
-      for (let ancestor = dirname(leaf); ancestor.startsWith(`${folder}/`); ancestor = dirname(ancestor))
-        setfacl(['-m', grant('rx'), ancestor]);
-  }
+  for (const referenced of listReferencedPaths(file)) grantReadAccess(referenced, folder, users);
+}
+
+/** Does nothing for a path outside `folder`. */
+function grantReadAccess(referenced: NamedPath, folder: string, users: SystemUsers): void {
+  const readers = listReaders(referenced).map((principal) => users[principal].uid);
+  const path = existsSync(referenced.path) ? realpathSync(referenced.path) : '';
+  if (readers.length === 0 || !path.startsWith(`${folder}/`)) return;
+  const grant = (modes: string): string => readers.map((uid) => `user:${uid}:${modes}`).join(',');
+  setfacl(['-R', '-P', '-m', grant('rX'), path]);
+  // Also grant access along the path to a symbolic link. Only the folders of each path count, not its last name.
+  for (const leaf of new Set([path, join(realpathSync(dirname(referenced.path)), 'file')]))
+    for (let ancestor = dirname(leaf); ancestor.startsWith(`${folder}/`); ancestor = dirname(ancestor))
+      setfacl(['-m', grant('rx'), ancestor]);
 }
 
 function listReferencedPaths(file: string): NamedPath[] {
