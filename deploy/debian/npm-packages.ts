@@ -28,7 +28,7 @@ const UNUSED_FILES = [
   // Upstream development files.
   '**/.{eslintrc*,npmignore,git*}',
   '{@fastify/*,fastify,pino}/{test,integration,index.html}',
-  // `readSlice` in node/formats/pdf/text/typeface.ts reads only two weights, in WOFF.
+  // `readSlice` in node/formats/pdf/text/font-files.ts reads only two weights, in WOFF.
   '@fontsource/*/{*.css,scss}',
   '@fontsource/*/files/!(*-[47]00-*.woff)',
 ];

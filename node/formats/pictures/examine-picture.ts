@@ -1,4 +1,4 @@
-/** What the pixels of a picture show without OCR. Call it only in a confined process. */
+/** Finds out without OCR whether a picture is a photo, and how much writing it has. Call it only in a confined process. */
 import { findWriting, PHRASE_LETTERS_MIN, type Phrase } from './find-writing.ts';
 import { decodeGreyPicture, type GreyPicture, orient } from './grey-picture.ts';
 import { drawOcrSheet, type OcrSheet } from './ocr-sheet.ts';
@@ -84,6 +84,7 @@ function measureContinuousTone({ width, height, pixels }: GreyPicture, phrases: 
   return tonedBlocks / Math.max(1, hasWriting.length);
 }
 
+/** May sort `block`, which the caller refills for each call. */
 function hasContinuousTone(block: Uint8Array): boolean {
   const last = BLOCK - 1;
   const slopeX = (block[last]! - block[0]!) / last;

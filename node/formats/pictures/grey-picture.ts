@@ -48,7 +48,7 @@ function fromRgba(size: Dimensions, samples: Uint8Array): GreyPicture {
   return flatten(fromRgb(size, samples, 4), alpha);
 }
 
-/** Puts a transparent picture on white, or on black if it would not show on white. */
+/** Puts a transparent picture on white, or on black if it would not show on white. Changes its pixels in place. */
 function flatten(picture: GreyPicture, alpha: Uint8Array): GreyPicture {
   const { pixels } = picture;
   let outlineSum = 0;

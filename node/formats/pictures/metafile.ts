@@ -1,5 +1,5 @@
 /**
- * What Windows wraps in a metafile when something is pasted as a picture: a bitmap ([MS-WMF] §2.2.2.3), or the text of a
+ * Reads the content that Windows puts in a metafile when it is pasted as a picture: a bitmap ([MS-WMF] §2.2.2.3), or the text of a
  * table ([MS-EMF] §2.3.5.8, [MS-WMF] §2.3.3.5 and §2.3.3.6).
  */
 import { decodeCodePage, WESTERN_CODE_PAGE } from '#domain/formats/tnef/code-page.ts';

@@ -89,8 +89,8 @@ function interceptRequests(devTools: DevTools, request: PrintRequest): void {
   const ignore = (): void => {}; // The browser is killed at the timeout, which fails the pending print.
   devTools.on(
     'Fetch.requestPaused',
-    ({ requestId, request }: { requestId: string; request: { url: string } }) => {
-      const response = responses.get(request.url);
+    ({ requestId, request: { url } }: { requestId: string; request: { url: string } }) => {
+      const response = responses.get(url);
       if (response === undefined) {
         devTools.call('Fetch.failRequest', { requestId, errorReason: 'BlockedByClient' }).catch(ignore);
         return;

@@ -6,9 +6,10 @@
 import { z } from 'zod';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
-import { detectConfinement } from '#node/platform/runtime/confinement.ts';
+import { type Confinement, detectConfinement } from '#node/platform/runtime/confinement.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { printOnce } from './chromium.ts';
+import { type ChromiumSettings, printOnce } from './chromium.ts';
 import type { PrintRequest, PrintResult, RenderPort } from './port.ts';
 
 /** Each browser has several processes of about 100 MB. */
@@ -45,24 +46,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const { render } = settings;
   if (!render) throw new Error('`render` is not configured');
   const confinement = detectConfinement();
-  /** Chromium's sandbox is not available on some systems and containers. */
-  const sandboxed = (async () => {
-    const probe = await printOnce(PROBE, render, confinement, { sandbox: true });
-    if (probe.kind === 'printed') {
-      log.info({ network: confinement.network }, 'Chromium prints in its own sandbox');
-      return true;
-    }
-    // Without a usable sandbox Chromium exits at once. A timeout only means a busy host, so keep it.
-    if (probe.isTimeout) {
-      log.warn({ why: probe.reason }, 'Chromium could not be tested, and keeps its own sandbox');
-      return true;
-    }
-    const result = await printOnce(PROBE, render, confinement, { sandbox: false });
-    const logFields = { network: confinement.network, otherUser: confinement.user !== null };
-    if (result.kind === 'failed') log.error({ ...logFields, why: result.reason }, 'Chromium does not print');
-    else log.warn(logFields, 'Chromium prints without its own sandbox');
-    return false;
-  })();
+  const sandboxed = probeSandbox(render, confinement, log);
   const withBrowser = concurrencyLimit(BROWSERS_MAX);
   let pending = 0;
 
@@ -85,3 +69,22 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   });
   return { stop: () => server.close() };
 };
+
+/** Whether to use Chromium's own sandbox, which is not available on some systems and containers. */
+async function probeSandbox(render: ChromiumSettings, confinement: Confinement, log: Log): Promise<boolean> {
+  const probe = await printOnce(PROBE, render, confinement, { sandbox: true });
+  if (probe.kind === 'printed') {
+    log.info({ network: confinement.network }, 'Chromium prints in its own sandbox');
+    return true;
+  }
+  // Without a usable sandbox Chromium exits at once. A timeout only means a busy host, so keep it.
+  if (probe.isTimeout) {
+    log.warn({ why: probe.reason }, 'Chromium could not be tested, and keeps its own sandbox');
+    return true;
+  }
+  const result = await printOnce(PROBE, render, confinement, { sandbox: false });
+  const logFields = { network: confinement.network, otherUser: confinement.user !== null };
+  if (result.kind === 'failed') log.error({ ...logFields, why: result.reason }, 'Chromium does not print');
+  else log.warn(logFields, 'Chromium prints without its own sandbox');
+  return false;
+}

@@ -73,10 +73,10 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
   });
 
   it('include every font that a PDF can use', () => {
-    // The two functions that choose a font's file. They are private to their module, and resolve from its location.
-    const source = stripTypeScriptTypes(readFileSync('node/formats/pdf/text/typeface.ts', 'utf8'));
+    // The functions that choose a font's file resolve from their module's location, so evaluate its source in both places.
+    const source = stripTypeScriptTypes(readFileSync('node/formats/pdf/text/font-files.ts', 'utf8'));
     const readable = `
-      ${source.replace(/^import .* from ['"][#.].*$/gm, '').split(/^export class /m)[0]}
+      ${source.replace(/^import .* from ['"][#.].*$/gm, '')}
       import { globSync } from 'node:fs';
       for (const list of globSync('node_modules/@fontsource/*/unicode.json').sort())
         for (const key of Object.keys(JSON.parse(readFileSync(list)))) {

@@ -9,6 +9,14 @@ const IMAGE_SEPARATOR = 0x2c;
 const GRAPHIC_CONTROL_LABEL = 0xf9;
 const HAS_COLOUR_TABLE = 0x80;
 const IS_INTERLACED = 0x40;
+const HAS_TRANSPARENT_COLOUR = 0x01;
+/** The header and the logical screen descriptor (§17, §18), which the global colour table follows. */
+const HEADER_BYTES = 13;
+const SCREEN_FLAGS_OFFSET = 10;
+/** The local colour table follows it (§20). */
+const IMAGE_DESCRIPTOR_BYTES = 10;
+const CODE_BITS_MAX = 12;
+const NO_CODE = -1;
 /** Decoding takes one or two bytes per pixel. */
 const PIXELS_MAX = 8_000_000;
 
@@ -23,14 +31,17 @@ export function readGif(octets: Buffer): PdfImage | null {
 }
 
 function readFirstFrame(octets: Buffer): PdfImage | null {
-  const tableBytes = colourTableBytes(octets.readUInt8(10));
-  const colours = tableBytes > 0 ? octets.subarray(13, 13 + tableBytes) : null;
-  let cursor = 13 + tableBytes;
-  let transparentIndex = -1;
+  const tableBytes = colourTableBytes(octets.readUInt8(SCREEN_FLAGS_OFFSET));
+  const colours = tableBytes > 0 ? octets.subarray(HEADER_BYTES, HEADER_BYTES + tableBytes) : null;
+  let cursor = HEADER_BYTES + tableBytes;
+  let transparentIndex: number | null = null;
   while (true) {
     const block = octets.readUInt8(cursor);
     if (block === EXTENSION_INTRODUCER) {
-      if (octets.readUInt8(cursor + 1) === GRAPHIC_CONTROL_LABEL && octets.readUInt8(cursor + 3) & 1)
+      if (
+        octets.readUInt8(cursor + 1) === GRAPHIC_CONTROL_LABEL &&
+        octets.readUInt8(cursor + 3) & HAS_TRANSPARENT_COLOUR
+      )
         transparentIndex = octets.readUInt8(cursor + 6);
       cursor = skipSubBlocks(octets, cursor + 2);
     } else if (block === IMAGE_SEPARATOR) return readFrame(octets, cursor, colours, transparentIndex);
@@ -50,14 +61,14 @@ function readFrame(
   octets: Buffer,
   start: number,
   globalColours: Buffer | null,
-  transparentIndex: number,
+  transparentIndex: number | null,
 ): PdfImage | null {
   const width = octets.readUInt16LE(start + 5);
   const height = octets.readUInt16LE(start + 7);
   const flags = octets.readUInt8(start + 9);
   const tableBytes = colourTableBytes(flags);
-  const cursor = start + 10 + tableBytes;
-  const colours = tableBytes > 0 ? octets.subarray(start + 10, cursor) : globalColours;
+  const cursor = start + IMAGE_DESCRIPTOR_BYTES + tableBytes;
+  const colours = tableBytes > 0 ? octets.subarray(start + IMAGE_DESCRIPTOR_BYTES, cursor) : globalColours;
   if (colours === null || !isDrawable(width, height) || width * height > PIXELS_MAX) return null;
   const codeBits = octets.readUInt8(cursor);
   const end = skipSubBlocks(octets, cursor + 1);
@@ -77,7 +88,7 @@ function readFrame(
     },
     octets: ordered,
     deflate: true,
-    mask: transparentIndex === -1 ? null : ordered.map((index) => (index === transparentIndex ? 0 : 255)),
+    mask: transparentIndex === null ? null : ordered.map((index) => (index === transparentIndex ? 0 : 255)),
   };
 }
 
@@ -85,13 +96,14 @@ function readFrame(
 function decodeLzw(data: Buffer, codeBits: number, count: number): Uint8Array | null {
   if (codeBits < 1 || codeBits > 8) return null;
   const clear = 1 << codeBits;
+  const endOfInformation = clear + 1;
   const prefix = new Uint16Array(CODES_MAX);
   const suffix = new Uint8Array(CODES_MAX);
   const stack = new Uint8Array(CODES_MAX);
   const out = new Uint8Array(count);
   let bits = codeBits + 1;
   let next = clear + 2;
-  let previous = -1;
+  let previous = NO_CODE;
   let first = 0;
   let written = 0;
   let bitBuffer = 0;
@@ -106,11 +118,11 @@ function decodeLzw(data: Buffer, codeBits: number, count: number): Uint8Array | 
       if (code === clear) {
         bits = codeBits + 1;
         next = clear + 2;
-        previous = -1;
+        previous = NO_CODE;
         continue;
       }
-      if (code === clear + 1) return written === count ? out : null;
-      if (code > next || (code === next && previous === -1)) return null;
+      if (code === endOfInformation) return written === count ? out : null;
+      if (code > next || (code === next && previous === NO_CODE)) return null;
       let depth = 0;
       let cursor = code;
       if (code === next) {
@@ -124,10 +136,10 @@ function decodeLzw(data: Buffer, codeBits: number, count: number): Uint8Array | 
       first = cursor;
       stack[depth++] = first;
       while (depth > 0 && written < count) out[written++] = stack[--depth]!;
-      if (previous !== -1 && next < CODES_MAX) {
+      if (previous !== NO_CODE && next < CODES_MAX) {
         prefix[next] = previous;
         suffix[next++] = first;
-        if (next === 1 << bits && bits < 12) bits += 1;
+        if (next === 1 << bits && bits < CODE_BITS_MAX) bits += 1;
       }
       previous = code;
     }

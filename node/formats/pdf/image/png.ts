@@ -8,9 +8,24 @@ import { inflateSync } from 'node:zlib';
 import { name, type PdfValue } from '#node/formats/pdf/write/values.ts';
 import { isDrawable, type PdfImage } from './image.ts';
 
-/** By colour type (§11.2.2): grey, colour, palette, grey with opacity, colour with opacity. */
-const CHANNELS: Readonly<Record<number, number>> = { 0: 1, 2: 3, 3: 1, 4: 2, 6: 4 };
+/** The colour types (§11.2.2). */
+const GREY = 0;
+const COLOUR = 2;
 const PALETTE = 3;
+const GREY_WITH_ALPHA = 4;
+const COLOUR_WITH_ALPHA = 6;
+const CHANNELS: Readonly<Record<number, number>> = {
+  [GREY]: 1,
+  [COLOUR]: 3,
+  [PALETTE]: 1,
+  [GREY_WITH_ALPHA]: 2,
+  [COLOUR_WITH_ALPHA]: 4,
+};
+/** The filter types (§9.2). */
+const FILTER_SUB = 1;
+const FILTER_UP = 2;
+const FILTER_AVERAGE = 3;
+const FILTER_PAETH = 4;
 /** A lower limit for images that must be decoded, which takes up to five bytes per pixel. */
 const UNPACKED_PIXELS_MAX = 8_000_000;
 
@@ -22,13 +37,16 @@ interface PngChunks {
   readonly data: Buffer;
 }
 
+const hasAlphaChannel = (type: number): boolean => type === GREY_WITH_ALPHA || type === COLOUR_WITH_ALPHA;
+
 /** Returns null for a malformed or truncated PNG. */
 export function readPng(octets: Buffer): PdfImage | null {
   const chunks = readChunks(octets);
   if (chunks === null) return null;
   const { header, type, palette, transparency } = chunks;
   if (!isDrawable(header.width, header.height) || (type === PALETTE && palette === null)) return null;
-  const needsDecoding = type > PALETTE || header.isInterlaced || (type === PALETTE && transparency !== null);
+  const needsDecoding =
+    hasAlphaChannel(type) || header.isInterlaced || (type === PALETTE && transparency !== null);
   if (needsDecoding && header.width * header.height > UNPACKED_PIXELS_MAX) return null;
   const raw = inflateScanlines(chunks);
   if (raw === null) return null;
@@ -72,7 +90,7 @@ export function decodePngPixels(octets: Buffer): Uint8Array {
       else pixels[to + c] = header.channels < 3 ? first * scale : samples[from + c]!;
     }
     if (type === PALETTE) pixels[to + 3] = transparency?.[first] ?? 255;
-    else pixels[to + 3] = type > PALETTE ? samples[from + header.channels - 1]! : 255;
+    else pixels[to + 3] = hasAlphaChannel(type) ? samples[from + header.channels - 1]! : 255;
   }
   return pixels;
 }
@@ -142,7 +160,7 @@ const lineBytes = ({ bits, channels }: PngHeader, width: number): number =>
 function colourSpace(type: number, palette: Buffer | null): PdfValue {
   if (type === PALETTE)
     return [name('Indexed'), name('DeviceRGB'), Math.floor(palette!.length / 3) - 1, palette!];
-  return name(type === 0 || type === 4 ? 'DeviceGray' : 'DeviceRGB');
+  return name(type === GREY || type === GREY_WITH_ALPHA ? 'DeviceGray' : 'DeviceRGB');
 }
 
 /** Separates the colour samples from the alpha mask. */
@@ -153,7 +171,7 @@ function splitAlpha(
 ): PdfImage {
   const { width, height, channels } = header;
   const pixels = width * height;
-  const hasAlpha = type > PALETTE;
+  const hasAlpha = hasAlphaChannel(type);
   const colourChannels = hasAlpha ? channels - 1 : channels;
   let colours = hasAlpha ? new Uint8Array(pixels * colourChannels) : samples;
   const dictionary = { ColorSpace, BitsPerComponent: 8 };
@@ -164,7 +182,7 @@ function splitAlpha(
       for (let c = 0; c < colourChannels; c += 1) colours[to++] = samples[from++]!;
       mask[i] = samples[from++]!;
     }
-  } else if (type === 0 && header.bits < 8) {
+  } else if (type === GREY && header.bits < 8) {
     const maxSample = (1 << header.bits) - 1;
     colours = samples.map((grey) => (grey * 255) / maxSample);
   } else if (type === PALETTE && transparency !== null) {
@@ -223,12 +241,12 @@ function decodeSamples(raw: Buffer, header: PngHeader): Uint8Array {
   let offset = 0;
   for (const pass of interlacePasses(header)) {
     if (pass.width === 0) continue;
-    const lineBytes = Math.ceil((pass.width * bits * channels) / 8);
-    let previousLine = new Uint8Array(lineBytes);
+    const sampleBytes = Math.ceil((pass.width * bits * channels) / 8);
+    let previousLine = new Uint8Array(sampleBytes);
     for (let row = 0; row < pass.height; row += 1) {
-      const line = Uint8Array.from(raw.subarray(offset + 1, offset + 1 + lineBytes));
+      const line = Uint8Array.from(raw.subarray(offset + 1, offset + 1 + sampleBytes));
       undoFilter(raw[offset]!, line, previousLine, distance);
-      offset += 1 + lineBytes;
+      offset += 1 + sampleBytes;
       previousLine = line;
       const start = (pass.y + row * pass.dy) * width + pass.x;
       for (let column = 0; column < pass.width; column += 1) {
@@ -247,15 +265,17 @@ function readSample(line: Uint8Array, index: number, bits: number): number {
   return (line[bit >> 3]! >> (8 - bits - (bit & 7))) & ((1 << bits) - 1);
 }
 
+/** Changes `line` in place. `distance` is the number of bytes per pixel. */
 function undoFilter(filter: number, line: Uint8Array, previousLine: Uint8Array, distance: number): void {
   for (let i = 0; i < line.length; i += 1) {
     const left = i >= distance ? line[i - distance]! : 0;
     const up = previousLine[i]!;
     let predictor = 0;
-    if (filter === 1) predictor = left;
-    else if (filter === 2) predictor = up;
-    else if (filter === 3) predictor = (left + up) >> 1;
-    else if (filter === 4) predictor = paeth(left, up, i >= distance ? previousLine[i - distance]! : 0);
+    if (filter === FILTER_SUB) predictor = left;
+    else if (filter === FILTER_UP) predictor = up;
+    else if (filter === FILTER_AVERAGE) predictor = (left + up) >> 1;
+    else if (filter === FILTER_PAETH)
+      predictor = paeth(left, up, i >= distance ? previousLine[i - distance]! : 0);
     line[i] = (line[i]! + predictor) & 0xff;
   }
 }

@@ -18,8 +18,20 @@ export function readImage(octets: Buffer): PdfImage | null {
   return /^GIF8[79]a/.test(start) ? readGif(octets) : null;
 }
 
-// Colour spaces by a JPEG's number of components.
+/** JPEG markers (ITU-T T.81 table B.1). Those from SOF0 to SOF15 start a frame, except for DHT and DAC. */
+const MARKER = {
+  SOF0: 0xc0,
+  SOF2: 0xc2,
+  DHT: 0xc4,
+  DAC: 0xcc,
+  SOF15: 0xcf,
+  EOI: 0xd9,
+  SOS: 0xda,
+  APP1: 0xe1,
+  APP14: 0xee,
+} as const;
 
+/** By a JPEG's number of components. */
 const COLOUR_SPACES: Readonly<Record<number, string>> = { 1: 'DeviceGray', 3: 'DeviceRGB', 4: 'DeviceCMYK' };
 
 /**
@@ -38,13 +50,16 @@ function readJpeg(octets: Buffer): PdfImage | null {
       continue;
     }
     const sizeBytes = octets.readUInt16BE(offset + 2);
-    if (marker === 0xee && octets.toString('latin1', offset + 4, offset + 9) === 'Adobe') isInverted = true;
-    if (marker === 0xe1 && orientation === 1)
+    if (marker === MARKER.APP14 && octets.toString('latin1', offset + 4, offset + 9) === 'Adobe')
+      isInverted = true;
+    if (marker === MARKER.APP1 && orientation === 1)
       orientation = readExifOrientation(octets.subarray(offset + 4, offset + 2 + sizeBytes));
     // Baseline, extended and progressive frames. No reader supports lossless or arithmetic coding.
-    if (marker >= 0xc0 && marker <= 0xc2) return readJpegFrame(octets, offset + 4, isInverted, orientation);
-    const isScanOrEnd = marker === 0xda || marker === 0xd9;
-    const isUnsupportedFrame = marker > 0xc2 && marker <= 0xcf && marker !== 0xc4 && marker !== 0xcc;
+    if (marker >= MARKER.SOF0 && marker <= MARKER.SOF2)
+      return readJpegFrame(octets, offset + 4, isInverted, orientation);
+    const isScanOrEnd = marker === MARKER.SOS || marker === MARKER.EOI;
+    const isUnsupportedFrame =
+      marker > MARKER.SOF2 && marker <= MARKER.SOF15 && marker !== MARKER.DHT && marker !== MARKER.DAC;
     if (isScanOrEnd || isUnsupportedFrame) return null;
     offset += 2 + Math.max(2, sizeBytes);
   }

@@ -106,8 +106,8 @@ function paragraphStrips(
   const side = align === 'start' ? startSide : align;
   return lines.map((line, i): Strip => {
     const dx = alignedOffset(side, width - line.width);
-    // Avoid widows and orphans.
     const isEmpty = line.parts.length === 0;
+    // Avoid widows and orphans.
     const keepsWithNext = isHeading || (lines.length > 1 && (i === 0 || i === lines.length - 2));
     return {
       height: line.height,

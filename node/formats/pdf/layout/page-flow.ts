@@ -1,6 +1,7 @@
 /** Places strips (horizontal slices of content that cannot be split) on pages. */
 
 import type { Sides } from '#node/formats/pdf/text/model.ts';
+import { LENGTH_TOLERANCE } from '#node/formats/pdf/text/model.ts';
 import type { Painter } from './painter.ts';
 import type { Strip } from './strip.ts';
 
@@ -52,7 +53,7 @@ export class PageFlow {
     const pageHeight = contentHeight(this.#format);
     for (let i = 0; i < strips.length; i += 1) {
       const strip = strips[i]!;
-      const limit = margin.top + pageHeight + 0.01;
+      const limit = margin.top + pageHeight + LENGTH_TOLERANCE;
       const remaining = limit - this.#y;
       const canShrinkToFit =
         strip.height > pageHeight * PICTURE_HEIGHT_RATIO && remaining > strip.height * PICTURE_SCALE_MIN;
@@ -67,7 +68,7 @@ export class PageFlow {
       if (strip.isGap && this.#y === margin.top) continue;
       const painter = this.painters.at(-1)!;
       const available = margin.top + pageHeight - this.#y;
-      const factor = strip.height <= available + 0.02 ? 1 : available / strip.height;
+      const factor = strip.height <= available + 2 * LENGTH_TOLERANCE ? 1 : available / strip.height;
       if (factor === 1) strip.paint(painter, margin.left, this.#y);
       else painter.scaled(factor, margin.left, this.#y, () => strip.paint(painter, 0, 0));
       this.#y += strip.height * factor;

@@ -4,9 +4,11 @@
  *
  * bidi-js (UAX #9) runs only if there is a right-to-left character or base direction.
  */
+
 import bidiModule, { type Bidi } from 'bidi-js';
 import { unbreakableRanges } from '#node/formats/pdf/text/break-text.ts';
 import type { Inline, Paragraph, TextStyle } from '#node/formats/pdf/text/model.ts';
+import { LENGTH_TOLERANCE } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, shapeText } from '#node/formats/pdf/text/shape-text.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 
@@ -171,9 +173,9 @@ export function fillLines(prepared: PreparedParagraph, width: number, typefaces:
     spacesWidth = 0;
   };
   for (const word of prepared.words) {
-    if (lineParts.length > 0 && lineWidth + spacesWidth + word.width > width + 0.01) endLine();
+    if (lineParts.length > 0 && lineWidth + spacesWidth + word.width > width + LENGTH_TOLERANCE) endLine();
     let fragments: readonly (readonly Part[])[] = [word.parts];
-    if (word.width > width + 0.01) fragments = breakToFit(word.parts, width, typefaces);
+    if (word.width > width + LENGTH_TOLERANCE) fragments = breakToFit(word.parts, width, typefaces);
     fragments.forEach((fragment, i) => {
       if (i > 0) endLine();
       lineParts.push(...spaces);
@@ -195,7 +197,7 @@ function breakToFit(parts: readonly Part[], width: number, typefaces: TypefaceCa
   const fragments: Part[][] = [[]];
   let available = width;
   const append = (part: Part) => {
-    if (part.width > available + 0.01 && fragments.at(-1)!.length > 0) {
+    if (part.width > available + LENGTH_TOLERANCE && fragments.at(-1)!.length > 0) {
       fragments.push([]);
       available = width;
     }

@@ -4,6 +4,7 @@
  */
 
 import type { BoxStyle, Colour, Table } from '#node/formats/pdf/text/model.ts';
+import { LENGTH_TOLERANCE } from '#node/formats/pdf/text/model.ts';
 import { buildGrid, type Grid, type GridCell } from '#node/formats/pdf/text/table-grid.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { name } from '#node/formats/pdf/write/values.ts';
@@ -164,7 +165,7 @@ function layOutTable(
   const outer = Math.max(specified, Math.min(required, width));
   const widths = columnWidths(columns, Math.max(10, outer - extra));
   const node = parent.add(table.isData ? 'Table' : 'Div');
-  const isSqueezed = columns.some(({ min }, i) => widths[i]! < min - 0.01);
+  const isSqueezed = columns.some(({ min }, i) => widths[i]! < min - LENGTH_TOLERANCE);
   const rows = layOutRows(table, { grid, widths, isSqueezed }, node, context);
   const strips: Strip[] = [];
   for (let row = 0; row < rows.length; ) {
@@ -314,12 +315,14 @@ function splitRanges(cells: readonly PlacedCell[], total: number, context: Layou
   );
   const cutsLine = (y: number) =>
     cells.some(({ lines }) =>
-      lines.some((line) => line.y < y - 0.01 && line.y + line.strip.height > y + 0.01),
+      lines.some(
+        (line) => line.y < y - LENGTH_TOLERANCE && line.y + line.strip.height > y + LENGTH_TOLERANCE,
+      ),
     );
   const ranges: Range[] = [];
   let from = 0;
   for (const y of candidates) {
-    if (y <= from + 0.01 || cutsLine(y)) continue;
+    if (y <= from + LENGTH_TOLERANCE || cutsLine(y)) continue;
     ranges.push({ from, to: y });
     from = y;
   }
@@ -352,6 +355,7 @@ function paintPart(
   const { padding, border } = cell.inner;
   const dx = cell.x + padding.left + (border.left?.width ?? 0);
   for (const line of cell.lines) {
-    if (line.y >= from - 0.01 && line.y < to - 0.01) line.strip.paint(painter, x + dx, y + line.y - from);
+    if (line.y >= from - LENGTH_TOLERANCE && line.y < to - LENGTH_TOLERANCE)
+      line.strip.paint(painter, x + dx, y + line.y - from);
   }
 }

@@ -119,3 +119,13 @@ export function asList(value: ImportedValue): readonly ImportedValue[] {
   if (value === null) return [];
   return hasKind(value, 'list') ? value.list : [value];
 }
+
+/** §7.9.2.2 */
+export function decodeTextString(value: ImportedValue): string | null {
+  if (!hasKind(value, 'text')) return null;
+  const octets = Buffer.from(value.text);
+  if (octets.length === 0) return null;
+  if (octets[0] !== 0xfe || octets[1] !== 0xff) return octets.toString('latin1');
+  const even = octets.subarray(2, octets.length - (octets.length % 2));
+  return Buffer.from(even).swap16().toString('utf16le');
+}

@@ -8,77 +8,9 @@
 import { Buffer } from 'node:buffer';
 import { inflateSync } from 'node:zlib';
 import type { ImportedObject, ImportedPage, ImportedPages, ImportedValue } from './imported-pages.ts';
-import {
-  type ImportedLink,
-  type ImportedMark,
-  type ImportedNode,
-  LENGTH_MAX,
-  LINK_PREFIX,
-  MARK_MAX,
-} from './imported-pages.ts';
-import { asList, asName, asNumber, getEntry, hasKind, PdfObjects } from './pdf-objects.ts';
-
-/** Messages nest tables 60 deep, each with rows and cells. */
-const DEPTH_MAX = 300;
-const NODES_MAX = 200_000;
-
-/** `pages` maps object numbers to page indexes. Returns an empty list if there is no structure tree. */
-function readStructure(
-  file: PdfObjects,
-  root: ImportedValue,
-  pages: ReadonlyMap<number, number>,
-): ImportedNode[] {
-  let nodes = 0;
-
-  const readMark = (kid: ImportedValue, page: number | undefined): ImportedMark[] => {
-    const mark = asNumber(kid);
-    return page === undefined || !Number.isSafeInteger(mark) || mark < 0 || mark > MARK_MAX
-      ? []
-      : [{ page, mark }];
-  };
-
-  const readKids = (
-    element: ImportedValue,
-    parentPage: number | undefined,
-    depth: number,
-  ): ImportedNode['kids'] => {
-    if (depth > DEPTH_MAX) return [];
-    const elementPage = findPageIndex(getEntry(element, 'Pg'), pages) ?? parentPage;
-    return asList(file.resolveEntry(element, 'K')).flatMap((item): (ImportedNode | ImportedMark)[] => {
-      const kid = file.resolve(item);
-      if (kid === null || typeof kid !== 'object') return [];
-      if ('numeral' in kid) return readMark(kid, elementPage);
-      const type = asName(getEntry(kid, 'Type'));
-      if (type === 'OBJR') return []; // Links are dropped.
-      if (type === 'MCR')
-        return readMark(
-          file.resolveEntry(kid, 'MCID'),
-          findPageIndex(getEntry(kid, 'Pg'), pages) ?? elementPage,
-        );
-      nodes += 1;
-      if (nodes > NODES_MAX) throw new SyntaxError('too many tags');
-      const alt = file.resolveEntry(kid, 'Alt');
-      const tag = asName(file.resolveEntry(kid, 'S'));
-      return [{ tag, alt: decodeTextString(alt), kids: readKids(kid, elementPage, depth + 1) }];
-    });
-  };
-
-  return readKids(file.resolve(root), undefined, 0).filter((kid) => 'kids' in kid);
-}
-
-function findPageIndex(value: ImportedValue, pages: ReadonlyMap<number, number>): number | undefined {
-  return hasKind(value, 'ref') ? pages.get(value.ref) : undefined;
-}
-
-/** §7.9.2.2 */
-function decodeTextString(value: ImportedValue): string | null {
-  if (!hasKind(value, 'text')) return null;
-  const octets = Buffer.from(value.text);
-  if (octets.length === 0) return null;
-  if (octets[0] !== 0xfe || octets[1] !== 0xff) return octets.toString('latin1');
-  const even = octets.subarray(2, octets.length - (octets.length % 2));
-  return Buffer.from(even).swap16().toString('utf16le');
-}
+import { type ImportedLink, LENGTH_MAX, LINK_PREFIX } from './imported-pages.ts';
+import { asList, asName, asNumber, decodeTextString, getEntry, hasKind, PdfObjects } from './pdf-objects.ts';
+import { readStructure } from './read-structure.ts';
 
 /** A thousand pages with a dozen objects each. */
 const OBJECTS_MAX = 100_000;

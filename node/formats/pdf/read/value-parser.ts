@@ -71,10 +71,8 @@ export class PdfValueParser {
 
   /** Reads the rest of `12 0 R`, after the first number. */
   #readReference(first: string): { ref: number } | null {
-    const pattern = /^\d+$/.test(first)
-      ? /[\0\t\n\f\r ]+0[\0\t\n\f\r ]+R(?![^\0\t\n\f\r ()<>[\]{}/%])/y
-      : null;
-    if (pattern === null) return null;
+    if (!/^\d+$/.test(first)) return null;
+    const pattern = /[\0\t\n\f\r ]+0[\0\t\n\f\r ]+R(?![^\0\t\n\f\r ()<>[\]{}/%])/y;
     pattern.lastIndex = this.position;
     if (!pattern.test(this.text)) return null;
     this.position = pattern.lastIndex;

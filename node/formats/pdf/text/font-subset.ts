@@ -8,6 +8,9 @@ import { writeTables } from './woff.ts';
 
 /** What a PDF reader needs to draw by glyph number. */
 const TABLES = ['cvt ', 'fpgm', 'glyf', 'head', 'hhea', 'hmtx', 'loca', 'maxp', 'prep'];
+const TRUETYPE_VERSION = 0x00010000;
+/** The offset of `indexToLocFormat` in `head`. */
+const LOCA_FORMAT_OFFSET = 50;
 const LONG_OFFSETS = 1;
 /** OpenType `glyf`, composite glyph flags. */
 const ARGS_ARE_WORDS = 0x0001;
@@ -57,7 +60,7 @@ export function subsetFont(font: FontTables, used: Iterable<number>): Buffer {
   }
   loca.writeUInt32BE(offset, count * 4);
   const head = Buffer.from(font.getRequired('head'));
-  head.writeInt16BE(LONG_OFFSETS, 50);
+  head.writeInt16BE(LONG_OFFSETS, LOCA_FORMAT_OFFSET);
   const changed = new Map([
     ['glyf', Buffer.concat(chunks)],
     ['head', head],
@@ -67,13 +70,13 @@ export function subsetFont(font: FontTables, used: Iterable<number>): Buffer {
     const body = changed.get(tag) ?? font.get(tag);
     return body === null ? [] : [{ tag: Buffer.from(tag).readUInt32BE(), checksum: checksum(body), body }];
   });
-  return writeTables(0x00010000, tables);
+  return writeTables(TRUETYPE_VERSION, tables);
 }
 
 function createOutlineReader(font: FontTables): (glyph: number) => Buffer {
   const loca = font.getRequired('loca');
   const glyf = font.getRequired('glyf');
-  const isLong = font.getRequired('head').readInt16BE(50) === LONG_OFFSETS;
+  const isLong = font.getRequired('head').readInt16BE(LOCA_FORMAT_OFFSET) === LONG_OFFSETS;
   const offset = (i: number) => (isLong ? loca.readUInt32BE(i * 4) : loca.readUInt16BE(i * 2) * 2);
   return (glyph) => glyf.subarray(offset(glyph), offset(glyph + 1));
 }

@@ -5,6 +5,9 @@
  */
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 
+/** Lengths that differ by less than this count as equal, so that rounding errors do not break a line or a page. */
+export const LENGTH_TOLERANCE = 0.01;
+
 /** Red, green, blue from 0 to 1. */
 export type Colour = readonly [number, number, number];
 export const BLACK: Colour = [0, 0, 0];

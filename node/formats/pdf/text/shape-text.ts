@@ -23,6 +23,11 @@ const INVISIBLE =
 const COMBINING = /\p{M}|\u200c|\u200d|[\u{1f3fb}-\u{1f3ff}]/u;
 const EMOJI = /\p{Emoji_Presentation}/u;
 const EMOJI_SELECTOR = '\ufe0f';
+const TAB = 0x09;
+const NO_BREAK_SPACE = 0xa0;
+/** The copyright sign. */
+const FIRST_EMOJI = 0xa9;
+const FIRST_COMBINING_MARK = 0x300;
 const REPLACEMENT_CHARACTER = 0xfffd;
 
 /** `text` has a single style and level, and no line breaks. */
@@ -47,14 +52,18 @@ export function shapeText(
     i += char.length;
     if (codePoint > 0x7e || codePoint < 0x20) {
       if (INVISIBLE.test(char)) continue;
-      if (face !== null && COMBINING.test(char) && (codePoint < 0x300 || face.has(codePoint))) {
+      if (
+        face !== null &&
+        COMBINING.test(char) &&
+        (codePoint < FIRST_COMBINING_MARK || face.has(codePoint))
+      ) {
         drawn += char;
         original += char;
         continue;
       }
     }
-    const asEmoji = codePoint > 0xa8 && (text[i] === EMOJI_SELECTOR || EMOJI.test(char));
-    const plain = codePoint === 9 || codePoint === 0xa0 ? ' ' : char;
+    const asEmoji = codePoint >= FIRST_EMOJI && (text[i] === EMOJI_SELECTOR || EMOJI.test(char));
+    const plain = codePoint === TAB || codePoint === NO_BREAK_SPACE ? ' ' : char;
     let next = typefaces.findFace(plain.codePointAt(0)!, style, { asEmoji });
     const isKnown = next !== null;
     next ??= typefaces.findFace(REPLACEMENT_CHARACTER, style);
