@@ -2,7 +2,7 @@
  * Enrols a user and provisions their keys and certificates in one batch of events.
  *
  * The batch expects the user's stream at the version that was read, so the loser of a race (a message on another
- * gateway, an operator) uses the winner's keys. Its own are never recorded and are discarded.
+ * gateway, an operator) uses the winner's keys. The loser's keys are never recorded and are discarded.
  */
 
 import type { NewEvent } from '#consensus/event-log.ts';
@@ -100,9 +100,10 @@ export async function enrolUser(
     if (enrolled.kind === 'refused') return enrolled;
     // The same request may recur at the next renewal, and its events then need different ids.
     const batchMeta = metaForStep(meta, version);
-    const keys = reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
+    const keysToRecertify =
+      reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
-    const toCertify = { ca, profile, ocspUrl, address, keys, replacedKeyIds, validKeys };
+    const toCertify = { ca, profile, ocspUrl, address, keysToRecertify, replacedKeyIds, validKeys };
     created ??= await certifyUser(ports, toCertify, batchMeta);
     const newEvents = await buildEnrolmentEvents(
       ports,
@@ -188,8 +189,8 @@ export interface UserCertificationRequest {
   /** Canonical. */
   readonly address: string;
   /** The keys to certify again, or null to generate new ones. */
-  readonly keys: SmimeKeys | null;
-  /** Those of `keys` that are generated anew nevertheless. */
+  readonly keysToRecertify: SmimeKeys | null;
+  /** The IDs of those `keysToRecertify` that must be replaced instead. */
   readonly replacedKeyIds: readonly string[];
   /** Valid keys to keep. Only the post-quantum keys are added. */
   readonly validKeys: SmimeKeys | null;
@@ -228,15 +229,15 @@ async function certifyUser(
 }
 
 function classicalKeyRequests({
-  keys,
+  keysToRecertify,
   replacedKeyIds,
   profile,
   address,
 }: UserCertificationRequest): KeyRequest[] {
   const unlessReplaced = (keyId: string | undefined): string | undefined =>
     keyId && replacedKeyIds.includes(keyId) ? undefined : keyId;
-  const signingKeyId = unlessReplaced(keys?.signature.keyId);
-  const decryptionKeyId = unlessReplaced(keys?.encryption.keyId);
+  const signingKeyId = unlessReplaced(keysToRecertify?.signature.keyId);
+  const decryptionKeyId = unlessReplaced(keysToRecertify?.encryption.keyId);
   const { algorithm, certificates } = profile;
   // Partners must install domain certificates by hand, so a domain gets only one.
   const prefersSeparateKeys = certificates === 'two' && parseDomainKeysAddress(address) === null;

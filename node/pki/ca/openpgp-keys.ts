@@ -84,40 +84,7 @@ export async function provisionOpenPgpKey(
     const enrol = { type: 'EnrolPerson', address, name, language, isOnDemand, at: meta.atMs } as const;
     const enrolled = userDecider.decide(enrol, user);
     if (enrolled.kind === 'refused') return enrolled;
-    const keyId = randomUUID();
-    const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
-    const created = await generateOpenPgpKey(ports, {
-      userId: { name, address },
-      subject: `person/${address}`,
-      eventRef,
-      expiresInSeconds: VALIDITY_MS / 1000,
-    });
-    const companyCertifier = await getCompanyCertifier(ports, meta);
-    const publicKey = companyCertifier
-      ? await certifyKey(created.publicKey, companyCertifier, 'public', meta.atMs)
-      : created.publicKey;
-    const generated: KeyEvent = {
-      type: 'KeyGenerated',
-      keyId,
-      technology: 'openpgp',
-      usage: 'both',
-      owner: { kind: 'person', address },
-      publicKey: toBase64Url(publicKey),
-      fingerprint: created.fingerprint,
-      ...created.storage,
-      at: meta.atMs,
-    };
-    const notAfter = meta.atMs + VALIDITY_MS;
-    const assigned: UserEvent = {
-      type: 'PersonEquippedWithOpenPgp',
-      openPgp: { keyId, fingerprint: created.fingerprint, notAfter },
-      at: meta.atMs,
-    };
-    const userEvents = [...enrolled.events, assigned];
-    const newEvents = [
-      ...userEvents.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i)),
-      toNewEvent(keyRecordDecider, eventRef.stream, generated, meta, userEvents.length),
-    ];
+    const newEvents = await buildProvisionEvents(ports, { address, name }, enrolled.events, meta);
     await tryAppend(
       ports.ledger,
       newEvents,
@@ -126,6 +93,49 @@ export async function provisionOpenPgpKey(
     );
     // The next iteration finds this key, or the one that another gateway recorded.
   }
+}
+
+/** Generates and certifies a key, and returns the events that enrol the user, assign the key and record it. */
+async function buildProvisionEvents(
+  ports: CompanyKeyPorts,
+  { address, name }: { readonly address: string; readonly name: string },
+  enrolmentEvents: readonly UserEvent[],
+  meta: CommandMeta,
+): Promise<NewEvent[]> {
+  const keyId = randomUUID();
+  const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
+  const created = await generateOpenPgpKey(ports, {
+    userId: { name, address },
+    subject: `person/${address}`,
+    eventRef,
+    expiresInSeconds: VALIDITY_MS / 1000,
+  });
+  const companyCertifier = await getCompanyCertifier(ports, meta);
+  const publicKey = companyCertifier
+    ? await certifyKey(created.publicKey, companyCertifier, 'public', meta.atMs)
+    : created.publicKey;
+  const generated: KeyEvent = {
+    type: 'KeyGenerated',
+    keyId,
+    technology: 'openpgp',
+    usage: 'both',
+    owner: { kind: 'person', address },
+    publicKey: toBase64Url(publicKey),
+    fingerprint: created.fingerprint,
+    ...created.storage,
+    at: meta.atMs,
+  };
+  const notAfter = meta.atMs + VALIDITY_MS;
+  const assigned: UserEvent = {
+    type: 'PersonEquippedWithOpenPgp',
+    openPgp: { keyId, fingerprint: created.fingerprint, notAfter },
+    at: meta.atMs,
+  };
+  const userEvents = [...enrolmentEvents, assigned];
+  return [
+    ...userEvents.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i)),
+    toNewEvent(keyRecordDecider, eventRef.stream, generated, meta, userEvents.length),
+  ];
 }
 
 // Renewal of our OpenPGP keys: a new encryption subkey and two more years. The key keeps the fingerprint that partners

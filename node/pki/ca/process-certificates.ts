@@ -109,10 +109,11 @@ function checkCertificateState(
 const pemToSpki = (pem: Buffer): Buffer => createPublicKey(pem).export({ type: 'spki', format: 'der' });
 
 async function issueCertificate(
-  { ports, node, nowMs }: CertificateIssuerPorts,
+  issuerPorts: CertificateIssuerPorts,
   { folder, issue }: RequestedCertificate,
   publicKeyPem: Buffer,
 ): Promise<boolean> {
+  const { ports, node, nowMs } = issuerPorts;
   const issued = await issue(pemToSpki(publicKeyPem));
   if (!issued) return false; // The first start has not finished.
   // Record first, so that no certificate is in use without being in the log.
@@ -131,19 +132,24 @@ async function issueCertificate(
   replaceFile(certificatePath(folder), pem, WORLD_READABLE_MODE);
   const [sampleCertificate] =
     replaced && isForExampleHost(replaced) && !isForExampleHost(pem) ? parsePemCertificates(replaced) : [];
-  if (sampleCertificate) {
-    // It may have been issued moments before the setup changed the host name, too late to be removed with the sample data.
-    const { sha256 } = readCertificate(sampleCertificate);
-    const meta = {
-      requestId: `erase|${sha256}`,
-      actor: `node/${node}`,
-      reason: 'the host name was set',
-      atMs: nowMs(),
-    };
-    const command = { type: 'EraseCertificate', at: meta.atMs } as const;
-    await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
-  }
+  if (sampleCertificate) await eraseSampleCertificate(issuerPorts, sampleCertificate);
   return true;
+}
+
+/** It may have been issued moments before the setup changed the host name, too late to be removed with the sample data. */
+async function eraseSampleCertificate(
+  { ports, node, nowMs }: CertificateIssuerPorts,
+  der: Uint8Array,
+): Promise<void> {
+  const { sha256 } = readCertificate(der);
+  const meta = {
+    requestId: `erase|${sha256}`,
+    actor: `node/${node}`,
+    reason: 'the host name was set',
+    atMs: nowMs(),
+  };
+  const command = { type: 'EraseCertificate', at: meta.atMs } as const;
+  await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
 }
 
 const isForExampleHost = (pem: Buffer | string): boolean =>

@@ -64,35 +64,40 @@ const certificateIds = (smime: SmimeKeys | null): string[] =>
 
 /** The returned function performs one unit of work, and returns false if there is nothing to do now. */
 export function createReissueStep(ports: ReissuePorts): () => Promise<boolean> {
-  const { ledger, certificateAuthority, models, feed, nowMs } = ports;
-  const attempts = new Map<string, { count: number; reason: string }>();
-  let startedAt = 0;
+  const job = new ReissueJob(ports);
+  return () => job.step();
+}
 
-  const createMeta = (): CommandMeta => ({
-    requestId: randomUUID(),
-    actor: `node/${ports.node}`,
-    reason: 'bulk certificate reissue',
-    atMs: nowMs(),
-  });
-  const submit = (command: ReissueCommand) =>
-    execute(ledger, reissueDecider, REISSUE_STREAM, command, createMeta());
+class ReissueJob {
+  readonly #ports: ReissuePorts;
+  /** Failed attempts in the current reissue, by address. */
+  readonly #attempts = new Map<string, { count: number; reason: string }>();
+  #startedAt = 0;
 
-  return async () => {
+  constructor(ports: ReissuePorts) {
+    this.#ports = ports;
+  }
+
+  /** Performs one unit of work. Returns false if there is nothing to do now. */
+  async step(): Promise<boolean> {
+    const { ledger, models } = this.#ports;
     const reissue = await loadState(ledger, reissueDecider, REISSUE_STREAM);
     if (reissue.status !== 'running') return false;
-    if (startedAt !== reissue.begunAt) attempts.clear();
-    startedAt = reissue.begunAt;
-    await feed.waitForPosition((await ledger.head()).position);
+    if (this.#startedAt !== reissue.begunAt) this.#attempts.clear();
+    this.#startedAt = reissue.begunAt;
+    await this.#waitForModels();
     const { plan, people } = reissue;
-    const pending = [...usersToReissue(models, plan.scope, startedAt, issuedAt)];
-    const routes = await planRoutes(ports.external, pending, startedAt);
+    const pending = [...usersToReissue(models, plan.scope, this.#startedAt, issuedAt)];
+    const routes = await planRoutes(this.#ports.external, pending, this.#startedAt);
     for (const route of routes)
       if (route.kind === 'failed')
-        attempts.set(route.user.address, { count: ATTEMPTS_MAX, reason: route.reason });
-    const remaining = routes.filter(({ user }) => (attempts.get(user.address)?.count ?? 0) < ATTEMPTS_MAX);
+        this.#attempts.set(route.user.address, { count: ATTEMPTS_MAX, reason: route.reason });
+    const remaining = routes.filter(
+      ({ user }) => (this.#attempts.get(user.address)?.count ?? 0) < ATTEMPTS_MAX,
+    );
     const doneCount = people - pending.length;
     if (remaining.length > 0 && !reissue.isFirstStageDone && doneCount >= (plan.first ?? 0)) {
-      await submit({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });
+      await this.#submit({ type: 'PauseReissue', after: 'first-stage', at: this.#ports.nowMs() });
       return false;
     }
     if (remaining.length > 0) {
@@ -102,82 +107,132 @@ export function createReissueStep(ports: ReissuePorts): () => Promise<boolean> {
         : Math.min(BATCH_SIZE, (plan.first ?? 0) - startedCount);
       const ready = remaining.filter(({ kind }) => kind === 'built-in' || kind === 'order');
       const batch = ready.slice(0, Math.max(0, batchLimit));
-      await issueBatch(reissue, batch);
+      await this.#issueBatch(reissue, batch);
       return batch.length > 0;
     }
-    if (plan.revoke !== 'never' && (await revokeOldCertificates(reissue, pending))) return true;
-    await certificateAuthority.ensureCrl(createMeta());
-    const failed = listUsersWithOldCertificates(models, plan.scope, startedAt, nowMs()).map(
-      ({ address }): ReissueFailure => ({ address, why: attempts.get(address)?.reason ?? IMPORTED_IN_USE }),
+    if (plan.revoke !== 'never' && (await this.#revokeOldCertificates(reissue, pending))) return true;
+    await this.#end(reissue);
+    return false;
+  }
+
+  /** Publishes the CRLs and records the report. */
+  async #end({ plan, people }: RunningReissue): Promise<void> {
+    const { certificateAuthority, models } = this.#ports;
+    await certificateAuthority.ensureCrl(this.#createMeta());
+    const failed = listUsersWithOldCertificates(models, plan.scope, this.#startedAt, this.#ports.nowMs()).map(
+      ({ address }): ReissueFailure => ({
+        address,
+        why: this.#attempts.get(address)?.reason ?? IMPORTED_IN_USE,
+      }),
     );
     const done = Math.max(0, people - failed.length);
     const reported = failed.slice(0, REPORTED_FAILURES_MAX);
-    await submit({ type: 'EndReissue', done, failed: reported, cancelled: false, at: nowMs() });
-    return false;
-  };
+    await this.#submit({
+      type: 'EndReissue',
+      done,
+      failed: reported,
+      cancelled: false,
+      at: this.#ports.nowMs(),
+    });
+  }
 
-  async function issueBatch({ plan }: RunningReissue, batch: readonly ReissueRoute[]): Promise<void> {
-    const startMs = nowMs();
+  async #issueBatch({ plan }: RunningReissue, batch: readonly ReissueRoute[]): Promise<void> {
+    const startMs = this.#ports.nowMs();
     const before = new Map(batch.map(({ user: { address, smime } }) => [address, smime]));
-    const recordAttempt = async (address: string, outcome: Promise<string | null>): Promise<void> => {
-      const reason = await outcome.catch((error: Error) => error.message);
-      if (reason === null) attempts.delete(address);
-      else attempts.set(address, { count: (attempts.get(address)?.count ?? 0) + 1, reason });
-    };
     await Promise.all(
       batch.map(async (route) => {
-        if (route.kind !== 'built-in') return;
-        const { user, keepExternalCertificate } = route;
-        const { address, name } = user;
-        const reissue = {
-          before: startedAt,
-          keepKeys: plan.keepKeys && !keepExternalCertificate,
-          keepExternalCertificate,
-        };
-        const enrolled = certificateAuthority.enrol(
-          { address, name, isOnDemand: true, reissue },
-          createMeta(),
-        );
-        await recordAttempt(
-          address,
-          enrolled.then((result) => (result.kind === 'done' ? null : result.refusal)),
-        );
+        if (route.kind === 'built-in') await this.#issueFromBuiltInCa(plan, route);
       }),
     );
     for (const route of batch)
       if (route.kind === 'order')
-        await recordAttempt(
+        await this.#recordAttempt(
           route.user.address,
-          placeReissueOrder(ports.external, route, startedAt, createMeta()),
+          placeReissueOrder(this.#ports.external, route, this.#startedAt, this.#createMeta()),
         );
-    if (plan.revoke === 'at-once') {
-      await feed.waitForPosition((await ledger.head()).position);
-      // A certificate that an external CA replaces later is revoked at the end.
-      const old = [...before].flatMap(([address, smime]) => {
-        const inUse = certificateIds(models.users.findEnrolled(address)?.smime ?? smime);
-        const ordered = models.externalIssuing.findLatestCertificate(address);
-        if (ordered && ordered.at >= startedAt) inUse.push(ordered.sha256);
-        return certificateIds(smime).filter((sha256) => !inUse.includes(sha256));
-      });
-      const certificates = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
-      const unrevoked = certificates.filter(({ status }) => status === 'known');
-      await revokeMany(ports.ca, unrevoked, plan.reason, createMeta());
-    }
+    if (plan.revoke === 'at-once') await this.#revokeReplacedCertificates(plan, before);
     if (plan.perMinute === null) return;
-    await ports.wait(Math.max(0, (batch.length * MINUTE_MS) / plan.perMinute - (nowMs() - startMs)));
+    await this.#ports.wait(
+      Math.max(0, (batch.length * MINUTE_MS) / plan.perMinute - (this.#ports.nowMs() - startMs)),
+    );
+  }
+
+  async #issueFromBuiltInCa(
+    plan: RunningReissue['plan'],
+    route: Extract<ReissueRoute, { kind: 'built-in' }>,
+  ): Promise<void> {
+    const { certificateAuthority } = this.#ports;
+    const { user, keepExternalCertificate } = route;
+    const { address, name } = user;
+    const reissue = {
+      before: this.#startedAt,
+      keepKeys: plan.keepKeys && !keepExternalCertificate,
+      keepExternalCertificate,
+    };
+    const enrolled = certificateAuthority.enrol(
+      { address, name, isOnDemand: true, reissue },
+      this.#createMeta(),
+    );
+    await this.#recordAttempt(
+      address,
+      enrolled.then((result) => (result.kind === 'done' ? null : result.refusal)),
+    );
+  }
+
+  /** `outcome` resolves to the reason for a failure, or to null. */
+  async #recordAttempt(address: string, outcome: Promise<string | null>): Promise<void> {
+    const reason = await outcome.catch((error: Error) => error.message);
+    if (reason === null) this.#attempts.delete(address);
+    else this.#attempts.set(address, { count: (this.#attempts.get(address)?.count ?? 0) + 1, reason });
+  }
+
+  /** `before` holds the keys that each user had before this batch, by address. */
+  async #revokeReplacedCertificates(
+    plan: RunningReissue['plan'],
+    before: ReadonlyMap<string, SmimeKeys | null>,
+  ): Promise<void> {
+    const { models } = this.#ports;
+    await this.#waitForModels();
+    // A certificate that an external CA replaces later is revoked at the end.
+    const old = [...before].flatMap(([address, smime]) => {
+      const inUse = certificateIds(models.users.findEnrolled(address)?.smime ?? smime);
+      const ordered = models.externalIssuing.findLatestCertificate(address);
+      if (ordered && ordered.at >= this.#startedAt) inUse.push(ordered.sha256);
+      return certificateIds(smime).filter((sha256) => !inUse.includes(sha256));
+    });
+    const certificates = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
+    const unrevoked = certificates.filter(({ status }) => status === 'known');
+    await revokeMany(this.#ports.ca, unrevoked, plan.reason, this.#createMeta());
   }
 
   /** Skips users who got no new certificate, since partners still need the old one. Returns true if there may be more. */
-  async function revokeOldCertificates(
-    { plan }: RunningReissue,
-    failed: readonly EnrolledUser[],
-  ): Promise<boolean> {
+  async #revokeOldCertificates({ plan }: RunningReissue, failed: readonly EnrolledUser[]): Promise<boolean> {
+    const { models } = this.#ports;
     const skipped = new Set(failed.map(({ address }) => address));
     const old = [
-      ...certificatesToRevoke(models, plan.scope, startedAt, nowMs(), issuedAt),
-      ...orderedCertificatesToRevoke(models, plan.scope, startedAt, nowMs()),
+      ...certificatesToRevoke(models, plan.scope, this.#startedAt, this.#ports.nowMs(), issuedAt),
+      ...orderedCertificatesToRevoke(models, plan.scope, this.#startedAt, this.#ports.nowMs()),
     ].filter(({ facts }) => !facts.addresses.some((address) => skipped.has(address)));
-    await revokeMany(ports.ca, old.slice(0, REVOKE_BATCH_SIZE), plan.reason, createMeta());
+    await revokeMany(this.#ports.ca, old.slice(0, REVOKE_BATCH_SIZE), plan.reason, this.#createMeta());
     return old.length > 0;
+  }
+
+  async #waitForModels(): Promise<void> {
+    const { feed, ledger } = this.#ports;
+    await feed.waitForPosition((await ledger.head()).position);
+  }
+
+  async #submit(command: ReissueCommand): Promise<void> {
+    await execute(this.#ports.ledger, reissueDecider, REISSUE_STREAM, command, this.#createMeta());
+  }
+
+  #createMeta(): CommandMeta {
+    const { node, nowMs } = this.#ports;
+    return {
+      requestId: randomUUID(),
+      actor: `node/${node}`,
+      reason: 'bulk certificate reissue',
+      atMs: nowMs(),
+    };
   }
 }

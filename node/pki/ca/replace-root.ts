@@ -72,7 +72,7 @@ export async function replaceRoot(
   if (companyKey !== null)
     await addEvents(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
   const revoke = { type: 'RevokeCertificate', reason: 'superseded', at } as const;
-  // The CAs come first, so their certificates are unusable even before those that do not fit are revoked.
+  // The CAs come first, so a certificate that does not fit into this batch is unusable even before it is revoked.
   const remaining: string[] = [];
   for (const sha256 of await listIssued()) {
     if (newEvents.length >= BATCH_EVENTS_MAX) remaining.push(sha256);

@@ -59,7 +59,8 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
       : null;
   }
 
-  async function discover(domain: string, lookup: () => Lookup): Promise<string | null> {
+  /** Returns the reason for a failure, or null. `onSummary` is called unless the domain's statement was recorded. */
+  async function discover(domain: string, onSummary: (summary: Message) => void): Promise<string | null> {
     const found = await lookUpDomain(ports, domain);
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: DISCOVERY_SOURCE, atMs: nowMs() };
     const results = [found.dnssec, found.https];
@@ -71,15 +72,20 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
       failure = isLogUnavailable(error) ? 'the event log is not writable' : (error as Error).message;
     }
     const code = found.dnssec.kind === 'unvalidated' ? 'domainKeyLookup.unvalidated' : 'domainKeyLookup.none';
-    lookup().summary = reason(failure === null ? code : 'domainKeyLookup.failed', {
-      domain,
-      detail: failure ?? '',
-    });
+    onSummary(
+      reason(failure === null ? code : 'domainKeyLookup.failed', {
+        domain,
+        detail: failure ?? '',
+      }),
+    );
     return failure;
   }
 
   function start(domain: string): Lookup {
-    const failure = discover(domain, () => lookup).then((failureReason) => {
+    const setSummary = (summary: Message): void => {
+      lookup.summary = summary;
+    };
+    const failure = discover(domain, setSummary).then((failureReason) => {
       const { keys, issued } = getAcceptedStatement(domain) ?? {};
       const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
       lookup.expiresAtMs = nowMs() + (failureReason !== null || hasExpired ? MINUTE_MS : HOUR_MS);

@@ -55,29 +55,32 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
   if (
     response.kind === 'ok' ||
     !(response.isHostNotFound || response.code === 'EUNRESOLVED' || response.code === 'EAI_AGAIN')
-  ) {
-    const result = await toWkdResult(response, advanced, request);
-    if (result.kind !== 'success' || !result.noDirectoryReason) return result;
-    // Unless it comes from a DNS wildcard, this host name exists only for the directory, so the directory is down.
-    const wildcardProbe = await request(`https://openpgpkey-${randomBytes(6).toString('hex')}.${domain}/`, {
-      method: 'HEAD',
-      redirects: 'none',
-    });
-    if (wildcardProbe.kind === 'ok' || !(wildcardProbe.isHostNotFound || wildcardProbe.code === 'EAI_AGAIN'))
-      return result;
-    return {
-      kind: 'unavailable',
-      reason: `${result.noDirectoryReason}, although openpgpkey.${domain} exists`,
-      isRequestSpecific: true,
-      refusedBy: result.refusedBy,
-    };
-  }
+  )
+    return detectOutage(await toWkdResult(response, advanced, request), domain, request);
   const direct = `https://${domain}/.well-known/openpgpkey/${file}`;
   const result = await toWkdResult(await request(direct), direct, request);
   // After a DNS failure the first host may exist, so only a key is conclusive.
   const isConclusive =
     response.code !== 'EAI_AGAIN' || (result.kind === 'success' && result.found.openPgp.length > 0);
   return isConclusive ? result : toFailedLookup(response);
+}
+
+/** `result` is from `openpgpkey.<domain>`. Turns "no directory" into a temporary failure if that host really exists. */
+async function detectOutage(result: WkdResult, domain: string, request: HttpRequest): Promise<WkdResult> {
+  if (result.kind !== 'success' || !result.noDirectoryReason) return result;
+  // Unless it comes from a DNS wildcard, this host name exists only for the directory, so the directory is down.
+  const wildcardProbe = await request(`https://openpgpkey-${randomBytes(6).toString('hex')}.${domain}/`, {
+    method: 'HEAD',
+    redirects: 'none',
+  });
+  if (wildcardProbe.kind === 'ok' || !(wildcardProbe.isHostNotFound || wildcardProbe.code === 'EAI_AGAIN'))
+    return result;
+  return {
+    kind: 'unavailable',
+    reason: `${result.noDirectoryReason}, although openpgpkey.${domain} exists`,
+    isRequestSpecific: true,
+    refusedBy: result.refusedBy,
+  };
 }
 
 const noDirectory = (detail: string): LookupResult & { kind: 'success' } => ({
@@ -157,7 +160,7 @@ export function queryHkp(server: Server, lookup: LookupRequest): Promise<LookupR
   const { address, fingerprint } = lookup;
   const search = fingerprint ? `0x${fingerprint.toUpperCase()}` : encodeURIComponent(address);
   const query = `op=get&options=mr&exact=on&search=${search}`;
-  return send(`${toHttpOrigin(server.server)}/pks/lookup?${query}`, server, lookup);
+  return queryKeyServer(`${toHttpOrigin(server.server)}/pks/lookup?${query}`, server, lookup);
 }
 
 function queryVks(server: Server, lookup: LookupRequest): Promise<LookupResult> {
@@ -165,10 +168,14 @@ function queryVks(server: Server, lookup: LookupRequest): Promise<LookupResult> 
   const path = fingerprint
     ? `by-fingerprint/${fingerprint.toUpperCase()}`
     : `by-email/${encodeURIComponent(address)}`;
-  return send(`${toHttpOrigin(server.server)}/vks/v1/${path}`, server, lookup);
+  return queryKeyServer(`${toHttpOrigin(server.server)}/vks/v1/${path}`, server, lookup);
 }
 
-async function send(url: string, { authority }: Server, lookup: LookupRequest): Promise<LookupResult> {
+async function queryKeyServer(
+  url: string,
+  { authority }: Server,
+  lookup: LookupRequest,
+): Promise<LookupResult> {
   const response = await lookup.fetch.exchange({
     method: 'GET',
     url,
@@ -212,9 +219,9 @@ export function daneName(address: string, technology: 'smime' | 'openpgp'): stri
 }
 
 export async function queryDane({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
-  const send = (type: number, technology: 'smime' | 'openpgp'): Promise<DnsResult> =>
+  const lookUp = (type: number, technology: 'smime' | 'openpgp'): Promise<DnsResult> =>
     fetch.lookUpDns({ type, name: daneName(address, technology), timeoutMs });
-  const [openPgp, smime] = await Promise.all([send(OPENPGPKEY, 'openpgp'), send(SMIMEA, 'smime')]);
+  const [openPgp, smime] = await Promise.all([lookUp(OPENPGPKEY, 'openpgp'), lookUp(SMIMEA, 'smime')]);
   const records = [openPgp, smime].map(validatedRecords);
   const failure = [openPgp, smime].find((response) => response.kind !== 'ok');
   if (failure && records.every((list) => list.length === 0)) return toFailedLookup(failure);

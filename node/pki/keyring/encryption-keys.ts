@@ -134,10 +134,8 @@ export function findEncryptionOpenPgpKey(
   });
 }
 
-const containsKey = <K extends { readonly firstPosition: bigint }>(
-  byAddress: readonly K[],
-  item: K,
-): boolean => byAddress.some((other) => other.firstPosition === item.firstPosition);
+const containsKey = <K extends { readonly firstPosition: bigint }>(keys: readonly K[], item: K): boolean =>
+  keys.some((other) => other.firstPosition === item.firstPosition);
 
 export async function selectEncryptionCertificate(
   certificates: readonly EncryptionCandidate[],

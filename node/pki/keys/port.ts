@@ -62,7 +62,7 @@ export interface WrappedKey {
   readonly privateKey: Uint8Array;
 }
 
-/** Why keys cannot travel between two tokens. */
+/** Why keys cannot be copied between two tokens. */
 export interface ReplicationLimit {
   /** The gateway whose token is the cause. */
   readonly node: string;

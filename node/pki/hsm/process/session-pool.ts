@@ -54,134 +54,154 @@ const DRAIN_MS_MAX = 1000;
 const BACKOFF_MS = 60_000;
 const RELOAD: ThreadJob = { operation: 'finalize', request: null };
 
-export function createSessionPool(selector: TokenSelector, sessionsMax: number): SessionPool {
-  const threads = new Set<Thread>();
-  const queue: PendingJob[] = [];
-  const openLock = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  let reloading: Promise<boolean> | null = null;
-  let isFinalizing = false;
-  let onIdle = (): void => {};
-  const isIdle = (): boolean => [...threads].every(({ current }) => current === null);
+export const createSessionPool = (selector: TokenSelector, sessionsMax: number): SessionPool =>
+  new ThreadPool(selector, sessionsMax);
 
-  function availableThreads(): Thread[] {
-    const nowMs = performance.now();
-    return [...threads].filter(({ backoffUntilMs }) => backoffUntilMs <= nowMs);
+class ThreadPool implements SessionPool {
+  readonly #selector: TokenSelector;
+  readonly #sessionsMax: number;
+  readonly #threads = new Set<Thread>();
+  readonly #queue: PendingJob[] = [];
+  readonly #openLock = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  #reloading: Promise<boolean> | null = null;
+  #isFinalizing = false;
+  #onIdle = (): void => {};
+
+  constructor(selector: TokenSelector, sessionsMax: number) {
+    this.#selector = selector;
+    this.#sessionsMax = sessionsMax;
   }
 
-  function spawnThread(): Thread {
+  run(job: ThreadJob, timeoutMs: number, threadId?: number): Promise<ThreadResult> {
+    return new Promise((resolve, reject) => {
+      const pending: PendingJob = {
+        job,
+        threadId,
+        settle(response) {
+          clearTimeout(timer);
+          resolve(response);
+        },
+      };
+      const timer = setTimeout(() => {
+        pending.isTimedOut = true;
+        const index = this.#queue.indexOf(pending);
+        if (index >= 0) this.#queue.splice(index, 1);
+        reject(new HsmError('slow', `the token did not respond within ${timeoutMs / 1000} s`));
+      }, timeoutMs);
+      this.#queue.push(pending);
+      this.#dispatch();
+    });
+  }
+
+  get inUse(): number {
+    return [...this.#threads].filter(({ current }) => current !== null).length;
+  }
+
+  reload(timeoutMs: number): Promise<boolean> {
+    return this.#reloadThreads(timeoutMs, this.#threads);
+  }
+
+  isStuck(durationMs: number): boolean {
+    const beforeMs = performance.now() - durationMs;
+    const hanging = [...this.#threads].filter(
+      ({ current, sinceMs }) => current !== null && sinceMs < beforeMs,
+    );
+    return hanging.length === (this.#isFinalizing ? 1 : this.#sessionsMax);
+  }
+
+  async stop(): Promise<void> {
+    this.#queue.length = 0;
+    // Some devices keep sessions that are not closed.
+    if (this.#isIdle()) await this.#reloadThreads(STOP_MS_MAX, [...this.#threads].slice(0, 1));
+    // A thread hanging in the module cannot be terminated; it ends with the process.
+    const idle = [...this.#threads].filter(({ current }) => current === null);
+    await Promise.all(idle.map(({ worker }) => worker.terminate()));
+  }
+
+  #availableThreads(): Thread[] {
+    const nowMs = performance.now();
+    return [...this.#threads].filter(({ backoffUntilMs }) => backoffUntilMs <= nowMs);
+  }
+
+  #spawnThread(): Thread {
     const worker = new Worker(new URL('../thread/session-thread.ts', import.meta.url), {
-      workerData: { selector, openLock } satisfies ThreadData,
+      workerData: { selector: this.#selector, openLock: this.#openLock } satisfies ThreadData,
       resourceLimits: { maxOldGenerationSizeMb: THREAD_HEAP_MB },
     });
     const thread: Thread = { worker, id: worker.threadId, current: null, sinceMs: 0, backoffUntilMs: 0 };
-    threads.add(thread);
+    this.#threads.add(thread);
     let exitReason = 'the thread ended';
     worker.on('message', (response: ThreadResult) => {
       const { current } = thread;
       thread.current = null;
-      if (response.kind === 'no-session' && availableThreads().some((other) => other !== thread)) {
+      if (response.kind === 'no-session' && this.#availableThreads().some((other) => other !== thread)) {
         thread.backoffUntilMs = performance.now() + BACKOFF_MS;
-        if (current && !current.isTimedOut) queue.unshift(current);
+        if (current && !current.isTimedOut) this.#queue.unshift(current);
       } else current?.settle(response);
-      dispatch();
+      this.#dispatch();
     });
     worker.on('error', (error: Error) => {
       exitReason = error.message;
     });
     worker.on('exit', () => {
-      threads.delete(thread);
+      this.#threads.delete(thread);
       thread.current?.settle({ kind: 'failed', message: exitReason });
-      dispatch();
+      this.#dispatch();
     });
     return thread;
   }
 
-  function assign(thread: Thread, pending: PendingJob): void {
+  #assign(thread: Thread, pending: PendingJob): void {
     thread.current = pending;
     thread.sinceMs = performance.now();
     thread.worker.postMessage(pending.job);
   }
 
-  function findFreeThread(): Thread | null {
-    const ready = availableThreads();
+  #findFreeThread(): Thread | null {
+    const ready = this.#availableThreads();
     const idle = ready.find(({ current }) => current === null);
     if (idle) return idle;
-    if (ready.length < threads.size) return ready.length === 0 ? [...threads][0]! : null;
-    return threads.size < sessionsMax ? spawnThread() : null;
+    if (ready.length < this.#threads.size) return ready.length === 0 ? [...this.#threads][0]! : null;
+    return this.#threads.size < this.#sessionsMax ? this.#spawnThread() : null;
   }
 
-  function dispatch(): void {
-    if (isIdle()) onIdle();
-    for (let index = 0; index < queue.length && !reloading; ) {
-      const { threadId } = queue[index]!;
-      const thread = availableThreads().find(({ id }) => id === threadId) ?? findFreeThread();
+  #dispatch(): void {
+    if (this.#isIdle()) this.#onIdle();
+    for (let index = 0; index < this.#queue.length && !this.#reloading; ) {
+      const { threadId } = this.#queue[index]!;
+      const thread = this.#availableThreads().find(({ id }) => id === threadId) ?? this.#findFreeThread();
       if (!thread) return;
-      if (thread.current === null) assign(thread, queue.splice(index, 1)[0]!);
+      if (thread.current === null) this.#assign(thread, this.#queue.splice(index, 1)[0]!);
       else index += 1;
     }
   }
 
-  function waitForDrain(): Promise<boolean> {
+  #waitForDrain(): Promise<boolean> {
     const idle = new Promise<boolean>((resolve) => {
-      onIdle = () => resolve(true);
+      this.#onIdle = () => resolve(true);
     });
     return withTimeout(idle, DRAIN_MS_MAX, () => false);
   }
 
   /** Finalises in every thread, because some modules, such as p11-kit's client, open a connection per thread. */
-  async function finalize(targets: Iterable<Thread>): Promise<boolean> {
-    if (!isIdle() && !(await waitForDrain())) return false;
-    isFinalizing = true;
+  async #finalize(targets: Iterable<Thread>): Promise<boolean> {
+    if (!this.#isIdle() && !(await this.#waitForDrain())) return false;
+    this.#isFinalizing = true;
     for (const thread of targets)
-      await new Promise((resolve) => assign(thread, { job: RELOAD, settle: resolve }));
-    isFinalizing = false;
+      await new Promise((resolve) => this.#assign(thread, { job: RELOAD, settle: resolve }));
+    this.#isFinalizing = false;
     return true;
   }
 
-  function reload(timeoutMs: number, targets: Iterable<Thread>): Promise<boolean> {
-    reloading ??= finalize(targets).finally(() => {
-      reloading = null;
-      dispatch();
+  #reloadThreads(timeoutMs: number, targets: Iterable<Thread>): Promise<boolean> {
+    this.#reloading ??= this.#finalize(targets).finally(() => {
+      this.#reloading = null;
+      this.#dispatch();
     });
-    return withTimeout(reloading, timeoutMs, () => false);
+    return withTimeout(this.#reloading, timeoutMs, () => false);
   }
 
-  return {
-    run: (job, timeoutMs, threadId) =>
-      new Promise((resolve, reject) => {
-        const pending: PendingJob = {
-          job,
-          threadId,
-          settle(response) {
-            clearTimeout(timer);
-            resolve(response);
-          },
-        };
-        const timer = setTimeout(() => {
-          pending.isTimedOut = true;
-          const index = queue.indexOf(pending);
-          if (index >= 0) queue.splice(index, 1);
-          reject(new HsmError('slow', `the token did not respond within ${timeoutMs / 1000} s`));
-        }, timeoutMs);
-        queue.push(pending);
-        dispatch();
-      }),
-    get inUse() {
-      return [...threads].filter(({ current }) => current !== null).length;
-    },
-    reload: (timeoutMs) => reload(timeoutMs, threads),
-    isStuck(durationMs) {
-      const beforeMs = performance.now() - durationMs;
-      const hanging = [...threads].filter(({ current, sinceMs }) => current !== null && sinceMs < beforeMs);
-      return hanging.length === (isFinalizing ? 1 : sessionsMax);
-    },
-    async stop() {
-      queue.length = 0;
-      // Some devices keep sessions that are not closed.
-      if (isIdle()) await reload(STOP_MS_MAX, [...threads].slice(0, 1));
-      // A thread hanging in the module cannot be terminated; it ends with the process.
-      const idle = [...threads].filter(({ current }) => current === null);
-      await Promise.all(idle.map(({ worker }) => worker.terminate()));
-    },
-  };
+  #isIdle(): boolean {
+    return [...this.#threads].every(({ current }) => current === null);
+  }
 }

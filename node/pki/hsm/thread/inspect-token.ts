@@ -1,4 +1,4 @@
-/** What `sealgate hsm setup` and `hsm trust` find out in their own process, without the gateway. All errors are `unavailable`. */
+/** Inspects a token for `sealgate hsm setup` and `hsm trust`, which run without the gateway. All errors are `unavailable`. */
 import pkcs11, { type PKCS11 } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { type LoginResult, logIn, OPERATIONS, type TokenInfo } from './operations.ts';
@@ -60,7 +60,7 @@ export function testToken(selector: TokenSelector, pin: string): TestedToken {
   });
 }
 
-/** A library that cannot start gives only CKR_GENERAL_ERROR, and does not yet say who made it. */
+/** A library that cannot start returns only CKR_GENERAL_ERROR and no vendor name, so SoftHSM is recognised by its path. */
 function adviseOnConfiguration(module: string): string {
   return /softhsm/i.test(module)
     ? "Check SoftHSM's configuration file (softhsm2.conf, or the one that SOFTHSM2_CONF names): this user must be able to read it and the token folder in directories.tokendir, which must exist."

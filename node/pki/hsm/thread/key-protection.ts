@@ -18,11 +18,11 @@ import {
 } from './sealing-keys.ts';
 import {
   findObject,
-  isRejected,
   isTemplateError,
   pkcs11ErrorCode,
   readAttributes,
   type TokenSession,
+  tokenRefuses,
 } from './token-session.ts';
 
 const LEAK_MESSAGES: Readonly<Record<ProtectionAttribute, string>> = {
@@ -91,13 +91,13 @@ function findUnenforcedAttribute(session: TokenSession, key: Handle): Protection
   const { p11, handle } = session;
   wrappingKey(session); // Generated locally, and not marked as trusted.
   const untrusted = findObject(session, wrappingKeyTemplate(pkcs11.CKO_PUBLIC_KEY), 'wrapping key');
-  if (!isRejected(() => readAttributes(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
+  if (!tokenRefuses(() => readAttributes(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
   const variants = [
     () => wrapWithNewKey(session, key),
     () => p11.C_WrapKey(handle, OAEP, untrusted, key, Buffer.alloc(1024)),
     () => p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_RSA_PKCS }, untrusted, key, Buffer.alloc(1024)),
   ];
-  if (!variants.every(isRejected)) return 'CKA_WRAP_WITH_TRUSTED';
+  if (!variants.every(tokenRefuses)) return 'CKA_WRAP_WITH_TRUSTED';
   // A token that has disappeared would also refuse everything. This throws in that case.
   for (const object of [key, untrusted]) readAttributes(session, object, [pkcs11.CKA_LABEL]);
   return null;

@@ -179,7 +179,8 @@ export function isRefusal(error: unknown): boolean {
   return rv !== null && !TRANSIENT_ERRORS.includes(rv);
 }
 
-export function isRejected(attempt: () => unknown): boolean {
+/** Makes the call, and returns whether the token refused it. */
+export function tokenRefuses(attempt: () => unknown): boolean {
   try {
     attempt();
     return false;

@@ -13,9 +13,9 @@ import { thumbprint } from './public-key.ts';
 import {
   findObjects,
   isRefusal,
-  isRejected,
   readAttributes,
   type TokenSession,
+  tokenRefuses,
   tryVariants,
 } from './token-session.ts';
 
@@ -99,7 +99,7 @@ function assertRestricted(session: TokenSession, key: Handle): void {
     CKA_ALLOWED_MECHANISMS: () => wrapWithOtherMechanism(session, key),
   };
   for (const [attribute, attempt] of Object.entries(attempts))
-    if (!isRejected(attempt)) throw new HsmError('not-supported', `the token ignores ${attribute}`);
+    if (!tokenRefuses(attempt)) throw new HsmError('not-supported', `the token ignores ${attribute}`);
 }
 
 /** Throws unless one of the common mechanisms works. */

@@ -8,7 +8,7 @@ import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { generatePair, privateKeyAttributes } from './key-pairs.ts';
 import { findSealingLimit, findUnenforcedProtection } from './key-protection.ts';
 import { listMissingMechanisms } from './mechanisms.ts';
-import { isRefusal, isRejected, readAttributes, type TokenSession } from './token-session.ts';
+import { isRefusal, readAttributes, type TokenSession, tokenRefuses } from './token-session.ts';
 import { getKeyWrapMechanism, testTransportKey } from './transport-keys.ts';
 import { unwrapPrivateKey, WRAPPED_BYTES_MAX } from './wrap-key.ts';
 
@@ -26,9 +26,13 @@ export function findWrappingLimit(session: TokenSession, { type }: { type: HsmKe
   const limit = findSecretKeyLimit(session);
   if (limit !== null) return limit;
   const created: Handle[] = [];
+  const destroyLater = (object: Handle): Handle => {
+    created.push(object);
+    return object;
+  };
   try {
     testTransportKey(session);
-    return testPrivateKeys(session, type, created);
+    return testPrivateKeys(session, type, destroyLater);
   } catch (error) {
     if (error instanceof HsmError && error.code === 'not-supported') return error.message;
     if (!isRefusal(error)) throw error;
@@ -50,25 +54,25 @@ function findSecretKeyLimit(session: TokenSession): string | null {
   return unenforced && `the token ignores ${unenforced}`;
 }
 
-/** Adds each object that it creates to `created`. */
-function testPrivateKeys(session: TokenSession, type: HsmKeyType, created: Handle[]): string | null {
+/** Passes each object that it creates through `destroyLater`. */
+function testPrivateKeys(
+  session: TokenSession,
+  type: HsmKeyType,
+  destroyLater: (object: Handle) => Handle,
+): string | null {
   const { p11, handle } = session;
   const generate = (attributes: Template): Handle => {
     const pair = generatePair(session, TEST_KEYS[type].algorithm, [inSession], attributes);
-    created.push(pair.publicKey, pair.privateKey);
-    return pair.privateKey;
+    destroyLater(pair.publicKey);
+    return destroyLater(pair.privateKey);
   };
   const inSession = { type: pkcs11.CKA_TOKEN, value: false };
   const restricted = privateKeyAttributes(TEST_ID, { wrappable: true }).map((attribute) =>
     attribute.type === pkcs11.CKA_TOKEN ? inSession : attribute,
   );
   const unrestricted = restricted.filter((attribute) => attribute.type !== pkcs11.CKA_WRAP_WITH_TRUSTED);
-  const keep = (object: Handle): Handle => {
-    created.push(object);
-    return object;
-  };
   const generateAesKey = (...attributes: Template): Handle =>
-    keep(
+    destroyLater(
       p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
         inSession,
         { type: pkcs11.CKA_VALUE_LEN, value: 32 },
@@ -83,23 +87,23 @@ function testPrivateKeys(session: TokenSession, type: HsmKeyType, created: Handl
 
   // Only the security officer can create a trusted key, so the transfer is tested with a key that needs none.
   const wrapped = wrap(generate(unrestricted));
-  const imported = keep(
+  const imported = destroyLater(
     unwrapPrivateKey(session, { type, transportKey: untrustedKey, wrapped, attributes: restricted }),
   );
   const secret = type === 'rsa' ? pkcs11.CKA_PRIVATE_EXPONENT : pkcs11.CKA_VALUE;
   const trusted = { type: pkcs11.CKA_TRUSTED, value: true };
   const withoutWrapRestriction = { type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: false };
   for (const key of [imported, generate(restricted)]) {
-    if (!isRejected(() => readAttributes(session, key, [secret]))) return 'the token ignores CKA_SENSITIVE';
-    if (!isRejected(() => wrap(key, generateAesKey(trusted))))
+    if (!tokenRefuses(() => readAttributes(session, key, [secret]))) return 'the token ignores CKA_SENSITIVE';
+    if (!tokenRefuses(() => wrap(key, generateAesKey(trusted))))
       return 'the token lets its user create trusted keys';
     // A token may accept these changes and ignore them, so only the wrapping counts.
-    isRejected(() => p11.C_SetAttributeValue(handle, key, [withoutWrapRestriction]));
+    tokenRefuses(() => p11.C_SetAttributeValue(handle, key, [withoutWrapRestriction]));
     const attempts = [
       () => wrap(key),
-      () => wrap(keep(p11.C_CopyObject(handle, key, [withoutWrapRestriction]))),
+      () => wrap(destroyLater(p11.C_CopyObject(handle, key, [withoutWrapRestriction]))),
     ];
-    if (!attempts.every(isRejected)) return 'the token ignores CKA_WRAP_WITH_TRUSTED';
+    if (!attempts.every(tokenRefuses)) return 'the token ignores CKA_WRAP_WITH_TRUSTED';
   }
   return null;
 }

@@ -3,8 +3,7 @@
  * status MAC.
  *
  * They are stored in the vault under the cluster key, so every gateway can open what another spooled and verify its
- * MACs. A removed gateway knows them, so its removal starts a new series (key version).
- * The newest series seals and signs.
+ * MACs. A removed gateway knows them, so its removal starts a new key version. The newest version seals and signs.
  */
 
 import { createHash, createHmac, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
@@ -26,18 +25,18 @@ import type { VaultKeys } from './vault-keys.ts';
 
 // Sealing key pairs: the private key is in the vault, and the public key in a file for the processes that seal.
 //
-// The newest series seals. Older ones still open what was sealed to them.
+// The newest version seals. Older ones still open what was sealed to them.
 
 export const FIRST_KEY_VERSION = 0;
 
-/** The first series has no number in its name. */
+/** The first version has no number in its name. */
 const versionedName = (name: string, keyVersion: number): string =>
   keyVersion === FIRST_KEY_VERSION ? name : `${name}/${keyVersion}`;
 
 export class SealingKeys {
   readonly #vaultKeys: VaultKeys;
   readonly #name: string;
-  /** Keyed by series. */
+  /** Keyed by version. */
   readonly #keys = new Map<number, KeyObject>();
 
   /** `name` is the key's name in the vault. */
@@ -46,14 +45,14 @@ export class SealingKeys {
     this.#name = name;
   }
 
-  /** Starts a series, unless this or another gateway already has. */
+  /** Starts a version, unless this or another gateway already has. */
   async createVersion(keyVersion: number): Promise<void> {
     const generate = (): Buffer => newBoxKey().privateKey;
     const pkcs8 = await this.#vaultKeys.getOrCreateSecret(versionedName(this.#name, keyVersion), generate);
     pkcs8.fill(0);
   }
 
-  /** Loads the series that other gateways have started. `keyVersion` must exist, even if it is not listed yet. */
+  /** Loads the versions that other gateways have started. `keyVersion` must exist, even if it is not listed yet. */
   async refresh(keyVersion: number): Promise<void> {
     const versions = new Set([
       ...(await this.#vaultKeys.listVersions(this.#name)),
@@ -78,7 +77,7 @@ export class SealingKeys {
   async deriveBoxSecret(sealedBox: Uint8Array): Promise<BoxSecret> {
     const found = this.#tryAll(sealedBox);
     if (found) return found;
-    await this.refresh(this.#newestVersion()); // It may have been sealed by a gateway that learnt of a new series first.
+    await this.refresh(this.#newestVersion()); // It may have been sealed by a gateway that learnt of a new version first.
     const retried = this.#tryAll(sealedBox);
     if (!retried)
       throw new KeysError('malformed', `the box is not sealed to a ${this.#name} of this cluster`);
@@ -108,7 +107,7 @@ export class SealingKeys {
         // Return a copy: the cached secret is zeroed on eviction, possibly before this one is sent.
         return { ...secret, shared: Uint8Array.from(secret.shared) };
       } catch {
-        // Sealed to another series, or to none.
+        // Sealed to another version, or to none.
       }
     }
     return null;
@@ -135,7 +134,7 @@ export class ClusterSecrets {
   }
 
   /**
-   * Creates the first series if it is missing, except for `decisions` (see `createDecisionsKey`). Anything that cannot be
+   * Creates the first version if it is missing, except for `decisions` (see `createDecisionsKey`). Anything that cannot be
    * loaded now is loaded on first use.
    */
   async load(): Promise<void> {
@@ -152,7 +151,7 @@ export class ClusterSecrets {
     await this.decisions.refresh(FIRST_KEY_VERSION);
   }
 
-  /** Starts a series, unless this or another gateway already has. */
+  /** Starts a version, unless this or another gateway already has. */
   async createVersion(keyVersion: number): Promise<void> {
     await this.#createMailKeys(keyVersion);
     await this.decisions.createVersion(keyVersion);
@@ -166,7 +165,7 @@ export class ClusterSecrets {
     mac.fill(0);
   }
 
-  /** Loads the series that other gateways have started. `keyVersion` must exist, even if it is not listed yet. */
+  /** Loads the versions that other gateways have started. `keyVersion` must exist, even if it is not listed yet. */
   async refresh(keyVersion: number): Promise<void> {
     await this.spool.refresh(keyVersion);
     await this.decisions.refresh(keyVersion);
