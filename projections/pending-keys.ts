@@ -14,10 +14,11 @@ export interface UndecidedKey {
   readonly inUse: string | null;
 }
 
-export function listUndecidedKeys(
-  { partnerKeys, certificates, partners }: ReadModels,
-  atMs: number,
-): UndecidedKey[] {
+export function listUndecidedKeys(models: ReadModels, atMs: number): UndecidedKey[] {
+  return [...listUndecidedOpenPgpKeys(models, atMs), ...listConflictingCertificates(models, atMs)];
+}
+
+function listUndecidedOpenPgpKeys({ partnerKeys, partners }: ReadModels, atMs: number): UndecidedKey[] {
   const undecided: UndecidedKey[] = [];
   const findTrustedKey = memoiseByAddress((address) => {
     const keys = partnerKeys.listByAddress(address);
@@ -38,6 +39,11 @@ export function listUndecidedKeys(
       inUse: keyInUse ? `openpgp/${keyInUse.fingerprint}` : null,
     });
   }
+  return undecided;
+}
+
+function listConflictingCertificates({ certificates }: ReadModels, atMs: number): UndecidedKey[] {
+  const undecided: UndecidedKey[] = [];
   const listUsable = memoiseByAddress((address) =>
     certificates
       .listByAddress(address)

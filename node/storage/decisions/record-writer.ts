@@ -54,103 +54,117 @@ interface OpenFile {
   sizeBytes: number;
 }
 
-export function createRecordWriter(options: RecordWriterOptions): RecordWriter {
-  const { folder, nowMs, onError, fileBytesMax = FILE_BYTES_MAX } = options;
-  let lines: string[] = [];
-  let batchChars = 0;
-  let waitingChars = 0;
-  let batchStartMs = 0;
-  let timer: NodeJS.Timeout | null = null;
-  let failing = false;
-  let file: OpenFile | null = null;
-  const writeLock = new Lock();
+export const createRecordWriter = (options: RecordWriterOptions): RecordWriter => new BatchingWriter(options);
 
-  function reportFailure(error: Error): void {
-    if (!failing) onError(error);
-    failing = true;
+class BatchingWriter implements RecordWriter {
+  readonly #options: RecordWriterOptions;
+  readonly #writeLock = new Lock();
+  readonly #pruneTimer: NodeJS.Timeout;
+  #batch: string[] = [];
+  #batchChars = 0;
+  #batchStartMs = 0;
+  #batchTimer: NodeJS.Timeout | null = null;
+  /** In this batch and in the earlier ones that have not been written yet. */
+  #waitingChars = 0;
+  #isFailing = false;
+  #file: OpenFile | null = null;
+
+  constructor(options: RecordWriterOptions) {
+    this.#options = options;
+    this.#removeOld();
+    this.#pruneTimer = setInterval(() => this.#removeOld(), PRUNE_INTERVAL_MS);
+    this.#pruneTimer.unref();
   }
-  const removeOld = (): void => {
-    try {
-      prune(folder, options.totalBytesMax ?? TOTAL_BYTES_MAX);
-    } catch (error) {
-      reportFailure(error as Error);
-    }
-    // An open file would stay on the disk after it has expired.
-    void writeLock.run(async () => {
-      if (file && nowMs() - file.startMs > FILE_SPAN_MS) await closeFile().catch(reportFailure);
-    });
-  };
-  removeOld();
-  const pruneTimer = setInterval(removeOld, PRUNE_INTERVAL_MS);
-  pruneTimer.unref();
 
-  async function ensureFile(bytes: number, startMs: number): Promise<OpenFile> {
+  write(line: string): void {
+    if (this.#waitingChars + line.length > WAITING_CHARS_MAX) {
+      this.#reportFailure(new Error('the disk is too slow'));
+      return;
+    }
+    if (this.#batch.length === 0) this.#batchStartMs = this.#options.nowMs();
+    this.#batch.push(line);
+    this.#batchChars += line.length;
+    this.#waitingChars += line.length;
+    if (this.#batchChars > BATCH_CHARS_MAX) this.#flush();
+    else this.#batchTimer ??= setTimeout(() => this.#flush(), BATCH_MS);
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#pruneTimer);
+    this.#flush();
+    await this.#writeLock.idle();
+    await this.#closeFile();
+  }
+
+  async #ensureFile(addedBytes: number, startMs: number): Promise<OpenFile> {
+    const { folder, nowMs, fileBytesMax = FILE_BYTES_MAX } = this.#options;
     const isFull =
-      file !== null && (file.sizeBytes + bytes > fileBytesMax || nowMs() - file.startMs > FILE_SPAN_MS);
+      this.#file !== null &&
+      (this.#file.sizeBytes + addedBytes > fileBytesMax || nowMs() - this.#file.startMs > FILE_SPAN_MS);
     // An erasure renames the file before it rewrites it (erase-records.ts).
-    if (file !== null && !isFull && existsSync(file.path)) return file;
-    await closeFile();
-    const key = readFileSync(options.publicKeyPath); // Read for each file, because the key changes when a gateway is removed.
+    if (this.#file !== null && !isFull && existsSync(this.#file.path)) return this.#file;
+    await this.#closeFile();
+    const publicKey = readFileSync(this.#options.publicKeyPath); // Read for each file, because the key changes when a gateway is removed.
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     const path = join(folder, newRecordFileName(startMs));
     const handle = await open(path, 'ax', FILE_MODE);
     const sealer = new RecordSealer();
-    const header = sealer.header(key);
-    file = { path, handle, sealer, startMs, sizeBytes: header.length }; // Set first, so that the file is closed even if the header write fails.
+    const header = sealer.header(publicKey);
+    this.#file = { path, handle, sealer, startMs, sizeBytes: header.length }; // Set first, so that the file is closed even if the header write fails.
     await handle.appendFile(header);
-    return file;
+    return this.#file;
   }
 
   /** Also called after a failure, since nothing can follow a partly written block. */
-  async function closeFile(): Promise<void> {
-    const closing = file;
-    file = null;
+  async #closeFile(): Promise<void> {
+    const closing = this.#file;
+    this.#file = null;
     await closing?.handle.close();
   }
 
-  function flush(): void {
-    if (timer) clearTimeout(timer);
-    timer = null;
-    if (lines.length === 0) return;
-    const batch = lines;
-    const chars = batchChars;
-    const sinceMs = batchStartMs;
-    lines = [];
-    batchChars = 0;
-    void writeLock.run(async () => {
+  #flush(): void {
+    if (this.#batchTimer) clearTimeout(this.#batchTimer);
+    this.#batchTimer = null;
+    if (this.#batch.length === 0) return;
+    const batch = this.#batch;
+    const chars = this.#batchChars;
+    const sinceMs = this.#batchStartMs;
+    this.#batch = [];
+    this.#batchChars = 0;
+    void this.#writeLock.run(async () => {
       try {
-        const target = await ensureFile(chars / ESTIMATED_COMPRESSION_RATIO, sinceMs);
+        const target = await this.#ensureFile(chars / ESTIMATED_COMPRESSION_RATIO, sinceMs);
         const bytes = await target.sealer.sealBlock(batch);
         await target.handle.appendFile(bytes);
         target.sizeBytes += bytes.length;
-        failing = false;
+        this.#isFailing = false;
       } catch (error) {
-        reportFailure(error as Error);
-        await closeFile().catch(() => {});
+        this.#reportFailure(error as Error);
+        await this.#closeFile().catch(() => {});
       } finally {
-        waitingChars -= chars;
+        this.#waitingChars -= chars;
       }
     });
   }
 
-  return {
-    write(line) {
-      if (waitingChars + line.length > WAITING_CHARS_MAX)
-        return reportFailure(new Error('the disk is too slow'));
-      if (lines.length === 0) batchStartMs = nowMs();
-      lines.push(line);
-      batchChars += line.length;
-      waitingChars += line.length;
-      if (batchChars > BATCH_CHARS_MAX) flush();
-      else timer ??= setTimeout(flush, BATCH_MS);
-    },
-    async close() {
-      clearInterval(pruneTimer);
-      flush();
-      await writeLock.idle();
-      await closeFile();
-    },
-  };
+  #removeOld(): void {
+    const { folder, nowMs, totalBytesMax = TOTAL_BYTES_MAX } = this.#options;
+    try {
+      prune(folder, totalBytesMax);
+    } catch (error) {
+      this.#reportFailure(error as Error);
+    }
+    // An open file would stay on the disk after it has expired.
+    void this.#writeLock.run(async () => {
+      if (this.#file && nowMs() - this.#file.startMs > FILE_SPAN_MS)
+        await this.#closeFile().catch((error) => this.#reportFailure(error));
+    });
+  }
+
+  #reportFailure(error: Error): void {
+    if (!this.#isFailing) this.#options.onError(error);
+    this.#isFailing = true;
+  }
 }
 
 /** Deletes the oldest files if the total is too large. */

@@ -122,121 +122,173 @@ interface FeedOptions {
   readonly until?: bigint | undefined;
 }
 
+type FeedLedger = Pick<LedgerPort, 'subscribe' | 'snapshots' | 'read' | 'head'>;
+
+/** Holds back the events after `afterPosition` until it is resolved. */
+interface Pause extends PromiseWithResolvers<void> {
+  readonly afterPosition: bigint;
+}
+
 /** Feeds fresh models. Resolves when they first catch up with the head of the log. */
 export async function subscribeReadModels(
-  ledger: Pick<LedgerPort, 'subscribe' | 'snapshots' | 'read' | 'head'>,
+  ledger: FeedLedger,
   models: ReadModels,
-  { saveSnapshots = false, saveEveryEvents = SAVE_INTERVAL_EVENTS, until }: FeedOptions = {},
+  options: FeedOptions = {},
 ): Promise<ModelsFeed> {
-  /** The redactions up to here were applied to the log before the models read it. */
-  let redactedTo = (await ledger.head()).position;
-  /** A redaction that the models have passed without being rebuilt. */
-  let staleFrom: bigint | null = null;
+  const startPosition = (await ledger.head()).position;
   await restoreModels(ledger, models);
-  const waiters: { position: bigint; resolve: () => void }[] = [];
-  const caughtUp = Promise.withResolvers<void>();
-  let head: Head | null = null;
   const restoredPosition = models.position;
   const isLarge = models.certificates.size > LONG_REPLAY_EVENTS;
-  let savedPosition = restoredPosition;
-  const saveLock = new Lock();
-  let pause = until === undefined ? null : { at: until, ...Promise.withResolvers<void>() };
-  let isStopped = false;
-  const save = async (minNewEvents: bigint): Promise<void> => {
-    if (pause || staleFrom !== null) return;
-    if (!head || head.position !== models.position || head.position - savedPosition < minNewEvents) return;
-    savedPosition = head.position;
-    await saveModels(ledger, models, head);
-  };
-  const apply = (event: StoredEvent): void => {
-    if (event.position <= models.position) return; // Already applied when a fork ended.
-    models.apply(event);
-    head = event;
-    if (isRedaction(event) && event.position > redactedTo) staleFrom ??= event.position;
-  };
-  const rebuild = async (): Promise<void> => {
-    while (staleFrom !== null && !isStopped) {
-      while (pause && !isStopped) await pause.promise;
-      if (isStopped) return;
-      const { successor, last } = await replayLog(ledger, models);
-      if (pause || successor.position < models.position) continue; // A fork has intervened.
-      models.adopt(successor);
-      head = last;
-      redactedTo = last.position;
-      staleFrom = null;
-      savedPosition = 0n;
+  const feed = new SubscribedFeed(ledger, models, startPosition, options);
+  await Promise.race([feed.caughtUp, feed.done]);
+  if (isLarge || models.position - restoredPosition > LONG_REPLAY_EVENTS) collectGarbage();
+  return feed;
+}
+
+class SubscribedFeed implements ModelsFeed {
+  readonly #ledger: FeedLedger;
+  readonly #models: ReadModels;
+  readonly #savesSnapshots: boolean;
+  readonly #saveEveryEvents: bigint;
+  readonly #saveLock = new Lock();
+  readonly #waiters: { position: bigint; resolve: () => void }[] = [];
+  readonly #firstCatchUp = Promise.withResolvers<void>();
+  readonly #subscription: ReturnType<FeedLedger['subscribe']>;
+  /** The redactions up to here were applied to the log before the models read it. */
+  #redactedTo: bigint;
+  /** The position of a redaction that the models have passed without being rebuilt. */
+  #staleFrom: bigint | null = null;
+  #head: Head | null = null;
+  #savedPosition: bigint;
+  #pause: Pause | null;
+  #isStopped = false;
+  readonly caughtUp = this.#firstCatchUp.promise;
+  readonly done: Promise<void>;
+
+  constructor(ledger: FeedLedger, models: ReadModels, redactedTo: bigint, options: FeedOptions) {
+    const { saveSnapshots = false, saveEveryEvents = SAVE_INTERVAL_EVENTS, until } = options;
+    this.#ledger = ledger;
+    this.#models = models;
+    this.#savesSnapshots = saveSnapshots;
+    this.#saveEveryEvents = saveEveryEvents;
+    this.#redactedTo = redactedTo;
+    this.#savedPosition = models.position;
+    this.#pause = until === undefined ? null : { ...Promise.withResolvers<void>(), afterPosition: until };
+    this.#subscription = ledger.subscribe(models.position + 1n, (batch) =>
+      this.#applyBatch(batch.events, batch.caughtUp),
+    );
+    this.done = this.#subscription.done;
+  }
+
+  waitForPosition(position: bigint): Promise<void> {
+    if (this.#hasReached(position)) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#waiters.push({ position, resolve });
+    });
+  }
+
+  fork(): ModelsFork {
+    const models = this.#models;
+    const base = models.position;
+    const rows = serialize(models.saveRows());
+    const pause = { ...(this.#pause ?? Promise.withResolvers<void>()), afterPosition: base };
+    this.#pause = pause;
+    this.#wakeWaiters();
+    return {
+      base,
+      apply(events) {
+        for (const event of events) models.applyProvisional(event);
+      },
+      end: async (onSwitch) => {
+        const events = await this.#ledger.read(
+          base + 1n,
+          Number((await this.#ledger.head()).position - base),
+        );
+        models.restoreRows(deserialize(rows));
+        for (const event of events) this.#apply(event);
+        this.#pause = null;
+        onSwitch();
+        pause.resolve();
+        this.#wakeWaiters();
+      },
+    };
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#pause?.resolve();
+    this.#subscription.stop();
+    if (!this.#savesSnapshots) return;
+    const finalSave = this.#saveLock.run(() => this.#save(1n));
+    await withTimeout(finalSave, FINAL_SAVE_TIMEOUT_MS);
+  }
+
+  async #applyBatch(events: readonly StoredEvent[], isCaughtUp: boolean): Promise<void> {
+    for (const event of events) {
+      while (this.#pause && event.position > this.#pause.afterPosition) {
+        this.#firstCatchUp.resolve();
+        await this.#pause.promise;
+        if (this.#isStopped) return;
+      }
+      this.#apply(event);
+      if (this.#staleFrom !== null) await this.#rebuild();
+    }
+    this.#wakeWaiters();
+    if (!isCaughtUp) return reportStartProgress(() => `read ${formatCount(this.#models.position)} events`);
+    if (this.#savesSnapshots && this.#models.position - this.#savedPosition >= this.#saveEveryEvents)
+      void this.#saveLock.run(() => this.#save(this.#saveEveryEvents));
+    this.#firstCatchUp.resolve();
+  }
+
+  #apply(event: StoredEvent): void {
+    if (event.position <= this.#models.position) return; // Already applied when a fork ended.
+    this.#models.apply(event);
+    this.#head = event;
+    if (isRedaction(event) && event.position > this.#redactedTo) this.#staleFrom ??= event.position;
+  }
+
+  async #rebuild(): Promise<void> {
+    while (this.#staleFrom !== null && !this.#isStopped) {
+      while (this.#pause && !this.#isStopped) await this.#pause.promise;
+      if (this.#isStopped) return;
+      const { successor, last } = await replayLog(this.#ledger, this.#models);
+      if (this.#pause || successor.position < this.#models.position) continue; // A fork has intervened.
+      this.#models.adopt(successor);
+      this.#head = last;
+      this.#redactedTo = last.position;
+      this.#staleFrom = null;
+      this.#savedPosition = 0n;
       collectGarbage();
     }
-  };
-  const hasReached = (position: bigint): boolean =>
-    position <= models.position && (staleFrom === null || position < staleFrom || pause !== null);
-  const wakeWaiters = (): void => {
-    for (let i = waiters.length - 1; i >= 0; i--) {
-      const waiter = waiters[i];
-      if (waiter && hasReached(waiter.position)) {
-        waiters.splice(i, 1);
+  }
+
+  async #save(minNewEvents: bigint): Promise<void> {
+    if (this.#pause || this.#staleFrom !== null) return;
+    const head = this.#head;
+    if (
+      !head ||
+      head.position !== this.#models.position ||
+      head.position - this.#savedPosition < minNewEvents
+    )
+      return;
+    this.#savedPosition = head.position;
+    await saveModels(this.#ledger, this.#models, head);
+  }
+
+  #hasReached(position: bigint): boolean {
+    if (position > this.#models.position) return false;
+    return this.#staleFrom === null || position < this.#staleFrom || this.#pause !== null;
+  }
+
+  #wakeWaiters(): void {
+    for (let i = this.#waiters.length - 1; i >= 0; i--) {
+      const waiter = this.#waiters[i];
+      if (waiter && this.#hasReached(waiter.position)) {
+        this.#waiters.splice(i, 1);
         waiter.resolve();
       }
     }
-  };
-  const subscription = ledger.subscribe(models.position + 1n, async (batch) => {
-    for (const event of batch.events) {
-      while (pause && event.position > pause.at) {
-        caughtUp.resolve();
-        await pause.promise;
-        if (isStopped) return;
-      }
-      apply(event);
-      if (staleFrom !== null) await rebuild();
-    }
-    wakeWaiters();
-    if (!batch.caughtUp) reportStartProgress(() => `read ${formatCount(models.position)} events`);
-    if (saveSnapshots && batch.caughtUp && models.position - savedPosition >= saveEveryEvents) {
-      void saveLock.run(() => save(saveEveryEvents));
-    }
-    if (batch.caughtUp) caughtUp.resolve();
-  });
-  await Promise.race([caughtUp.promise, subscription.done]);
-  if (isLarge || models.position - restoredPosition > LONG_REPLAY_EVENTS) collectGarbage();
-  return {
-    done: subscription.done,
-    async stop() {
-      isStopped = true;
-      pause?.resolve();
-      subscription.stop();
-      if (!saveSnapshots) return;
-      const finalSave = saveLock.run(() => save(1n));
-      await withTimeout(finalSave, FINAL_SAVE_TIMEOUT_MS);
-    },
-    fork() {
-      const base = models.position;
-      const rows = serialize(models.saveRows());
-      const forkPause = { ...(pause ?? Promise.withResolvers<void>()), at: base };
-      pause = forkPause;
-      wakeWaiters();
-      return {
-        base,
-        apply(events) {
-          for (const event of events) models.applyProvisional(event);
-        },
-        async end(onSwitch) {
-          const events = await ledger.read(base + 1n, Number((await ledger.head()).position - base));
-          models.restoreRows(deserialize(rows));
-          for (const event of events) apply(event);
-          pause = null;
-          onSwitch();
-          forkPause.resolve();
-          wakeWaiters();
-        },
-      };
-    },
-    waitForPosition(position) {
-      if (hasReached(position)) return Promise.resolve();
-      return new Promise((resolve) => {
-        waiters.push({ position, resolve });
-      });
-    },
-  };
+  }
 }
 
 /** Resolves when the read models include everything that is in the event log now. */

@@ -62,109 +62,125 @@ interface TextFiles {
   readonly isPersistent: boolean;
 }
 
+/** Once the process that writes the persistent file has restored a snapshot, both are the same descriptor. */
+interface Descriptors {
+  snapshot: number | null;
+  appended: number | null;
+}
+
+function closeDescriptors(descriptors: Descriptors): void {
+  for (const fd of new Set([descriptors.snapshot, descriptors.appended])) if (fd !== null) closeSync(fd);
+  descriptors.snapshot = null;
+  descriptors.appended = null;
+}
+
 /** A replaced store keeps its files open for as long as a certificate or key refers to it. */
-const closeOnCollect = new FinalizationRegistry<() => void>((close) => close());
+const closeOnCollect = new FinalizationRegistry(closeDescriptors);
 
-export function createTextStore(files: TextFiles): TextStore {
-  const { create, remove, openExisting, isPersistent } = files;
-  /** Bytes before `snapshotEnd` are in `snapshotFile`, and all others in `file`, at the same offset. */
-  let snapshotFile: number | null = null;
-  let file: number | null = null;
-  let snapshotEnd = 0;
-  let hash = createHash('sha256');
-  let unwritten: Block[] = [];
-  let buffer: Block = { start: 0, bytes: Buffer.alloc(BLOCK_BYTES) };
-  let bufferedBytes = 0;
+export const createTextStore = (files: TextFiles): TextStore => new FileTextStore(files);
 
-  function appendBlock(block: Block): void {
-    if (isPersistent) hash.update(block.bytes);
-    write(block);
+class FileTextStore implements TextStore {
+  readonly #files: TextFiles;
+  readonly #descriptors: Descriptors = { snapshot: null, appended: null };
+  /** Bytes before this offset are in the snapshot's file, and all others in the appended one, at the same offset. */
+  #snapshotEnd = 0;
+  #hash = createHash('sha256');
+  #unwritten: Block[] = [];
+  #buffer: Block = { start: 0, bytes: Buffer.alloc(BLOCK_BYTES) };
+  #bufferedBytes = 0;
+
+  constructor(files: TextFiles) {
+    this.#files = files;
   }
 
-  function write({ start, bytes }: Block): void {
+  createSuccessor(): TextStore {
+    this.#files.remove?.();
+    closeOnCollect.register(this, this.#descriptors);
+    return new FileTextStore(this.#files);
+  }
+
+  put(text: string): number {
+    const bytes = Buffer.from(text, 'base64url');
+    if (bytes.length >= TEXT_BYTES_MAX)
+      throw new RangeError(`a read model text of ${bytes.length} bytes is too large`);
+    if (this.#bufferedBytes + bytes.length > BLOCK_BYTES) this.#flushBuffer();
+    const start = this.#buffer.start + this.#bufferedBytes;
+    if (bytes.length > BLOCK_BYTES) {
+      this.#appendBlock({ start, bytes });
+      this.#buffer = { start: start + bytes.length, bytes: this.#buffer.bytes };
+    } else {
+      this.#buffer.bytes.set(bytes, this.#bufferedBytes);
+      this.#bufferedBytes += bytes.length;
+    }
+    return start * TEXT_BYTES_MAX + bytes.length;
+  }
+
+  get(handle: number): string {
+    const length = handle % TEXT_BYTES_MAX;
+    const start = (handle - length) / TEXT_BYTES_MAX;
+    const buffered =
+      start >= this.#buffer.start
+        ? this.#buffer
+        : this.#unwritten.find((block) => start >= block.start && start < block.start + block.bytes.length);
+    if (buffered)
+      return buffered.bytes.toString('base64url', start - buffered.start, start - buffered.start + length);
+    const bytes = Buffer.allocUnsafe(length);
+    const source = start < this.#snapshotEnd ? this.#descriptors.snapshot : this.#descriptors.appended;
+    if (readSync(source ?? -1, bytes, 0, length, start) !== length)
+      throw new Error('a read model text is truncated');
+    return bytes.toString('base64url');
+  }
+
+  save(): SavedTexts {
+    if (!this.#files.isPersistent) throw new Error('a temporary text store cannot be saved');
+    if (this.#bufferedBytes > 0) this.#flushBuffer();
+    const pending = this.#unwritten; // There may be disk space again.
+    this.#unwritten = [];
+    for (const block of pending) this.#write(block);
+    if (this.#unwritten.length > 0) throw new Error('could not write read model texts');
+    return { bytes: this.#buffer.start, sha256: this.#hash.copy().digest('hex') };
+  }
+
+  restore(saved: unknown): void {
+    const { bytes, sha256 } = (saved as SavedTexts | null) ?? EMPTY;
+    closeDescriptors(this.#descriptors);
+    if (bytes === 0) this.#files.remove?.();
+    this.#snapshotEnd = bytes;
+    this.#unwritten = [];
+    this.#bufferedBytes = 0;
+    this.#buffer = { start: bytes, bytes: this.#buffer.bytes };
+    this.#hash = createHash('sha256');
+    if (bytes > 0) {
+      this.#descriptors.snapshot = this.#files.openExisting();
+      this.#hash = hashFile(this.#descriptors.snapshot, bytes);
+      if (this.#files.isPersistent) this.#descriptors.appended = this.#descriptors.snapshot;
+    }
+    if (this.#hash.copy().digest('hex') !== sha256) throw new Error('the texts of the snapshot are missing');
+  }
+
+  #appendBlock(block: Block): void {
+    if (this.#files.isPersistent) this.#hash.update(block.bytes);
+    this.#write(block);
+  }
+
+  #write({ start, bytes }: Block): void {
     try {
-      file ??= create();
+      this.#descriptors.appended ??= this.#files.create();
       for (let offset = 0; offset < bytes.length; )
-        offset += writeSync(file, bytes, offset, bytes.length - offset, start + offset);
+        offset += writeSync(this.#descriptors.appended, bytes, offset, bytes.length - offset, start + offset);
     } catch {
-      unwritten.push({ start, bytes: Buffer.from(bytes) });
+      this.#unwritten.push({ start, bytes: Buffer.from(bytes) });
     }
   }
 
-  function flushBuffer(): void {
-    appendBlock({ start: buffer.start, bytes: buffer.bytes.subarray(0, bufferedBytes) });
-    buffer = { start: buffer.start + bufferedBytes, bytes: buffer.bytes };
-    bufferedBytes = 0;
+  #flushBuffer(): void {
+    this.#appendBlock({
+      start: this.#buffer.start,
+      bytes: this.#buffer.bytes.subarray(0, this.#bufferedBytes),
+    });
+    this.#buffer = { start: this.#buffer.start + this.#bufferedBytes, bytes: this.#buffer.bytes };
+    this.#bufferedBytes = 0;
   }
-
-  function close(): void {
-    for (const fd of new Set([snapshotFile, file])) if (fd !== null) closeSync(fd);
-    snapshotFile = null;
-    file = null;
-  }
-
-  return {
-    createSuccessor() {
-      remove?.();
-      closeOnCollect.register(this, close);
-      return createTextStore(files);
-    },
-    put(text) {
-      const bytes = Buffer.from(text, 'base64url');
-      if (bytes.length >= TEXT_BYTES_MAX)
-        throw new RangeError(`a read model text of ${bytes.length} bytes is too large`);
-      if (bufferedBytes + bytes.length > BLOCK_BYTES) flushBuffer();
-      const start = buffer.start + bufferedBytes;
-      if (bytes.length > BLOCK_BYTES) {
-        appendBlock({ start, bytes });
-        buffer = { start: start + bytes.length, bytes: buffer.bytes };
-      } else {
-        buffer.bytes.set(bytes, bufferedBytes);
-        bufferedBytes += bytes.length;
-      }
-      return start * TEXT_BYTES_MAX + bytes.length;
-    },
-    get(handle) {
-      const length = handle % TEXT_BYTES_MAX;
-      const start = (handle - length) / TEXT_BYTES_MAX;
-      const buffered =
-        start >= buffer.start
-          ? buffer
-          : unwritten.find((block) => start >= block.start && start < block.start + block.bytes.length);
-      if (buffered)
-        return buffered.bytes.toString('base64url', start - buffered.start, start - buffered.start + length);
-      const bytes = Buffer.allocUnsafe(length);
-      const source = start < snapshotEnd ? snapshotFile : file;
-      if (readSync(source ?? -1, bytes, 0, length, start) !== length)
-        throw new Error('a read model text is truncated');
-      return bytes.toString('base64url');
-    },
-    save(): SavedTexts {
-      if (!isPersistent) throw new Error('a temporary text store cannot be saved');
-      if (bufferedBytes > 0) flushBuffer();
-      const pending = unwritten; // There may be disk space again.
-      unwritten = [];
-      for (const block of pending) write(block);
-      if (unwritten.length > 0) throw new Error('could not write read model texts');
-      return { bytes: buffer.start, sha256: hash.copy().digest('hex') };
-    },
-    restore(saved) {
-      const { bytes, sha256 } = (saved as SavedTexts | null) ?? EMPTY;
-      close();
-      if (bytes === 0) remove?.();
-      snapshotEnd = bytes;
-      unwritten = [];
-      bufferedBytes = 0;
-      buffer = { start: bytes, bytes: buffer.bytes };
-      hash = createHash('sha256');
-      if (bytes > 0) {
-        snapshotFile = openExisting();
-        hash = hashFile(snapshotFile, bytes);
-        if (isPersistent) file = snapshotFile;
-      }
-      if (hash.copy().digest('hex') !== sha256) throw new Error('the texts of the snapshot are missing');
-    },
-  };
 }
 
 function hashFile(file: number, bytes: number): Hash {

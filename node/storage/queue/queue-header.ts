@@ -132,8 +132,8 @@ export function buildQueueId(
   recipients: readonly string[],
   variant: readonly string[] = [],
 ): string {
-  const variantSuffix = variant.length > 0 ? `-${recipientsDigest(variant)}` : '';
-  return `${spoolId}.${group}${variantSuffix}.${recipientsDigest(recipients)}`;
+  const variantSuffix = variant.length > 0 ? `-${namesDigest(variant)}` : '';
+  return `${spoolId}.${group}${variantSuffix}.${namesDigest(recipients)}`;
 }
 
 /** The part of a queue id that stays the same when some of the entry's recipients are finished. */
@@ -145,7 +145,7 @@ export const DELAY_NOTICE_SERIAL = 'd';
 export const isDelayNoticeId = (id: string): boolean =>
   id.endsWith(`.${DELAY_NOTICE_SERIAL}`) && isQueueId(id);
 
-const recipientsDigest = (names: readonly string[]): string =>
+const namesDigest = (names: readonly string[]): string =>
   hash('sha256', names.join('\n')).slice(0, RECIPIENTS_DIGEST_CHARS);
 
 /**

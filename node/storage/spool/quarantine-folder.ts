@@ -119,14 +119,14 @@ function scanFolder(layout: QuarantineDir): { holdId: string; spoolId: string }[
   return listNames(layout).flatMap((name) => {
     if (!name.endsWith(SPOOL_FILE_SUFFIX)) return [];
     const holdId = name.slice(0, -SPOOL_FILE_SUFFIX.length);
-    const spoolId = parseHoldId(holdId);
+    const spoolId = spoolIdOfHold(holdId);
     return spoolId === null ? [] : [{ holdId, spoolId }];
   });
 }
 
 /** Returns null if no such message is quarantined. */
 export function findQuarantineEntry(layout: QuarantineLayout, holdId: string): QuarantineEntry | null {
-  const spoolId = parseHoldId(holdId);
+  const spoolId = spoolIdOfHold(holdId);
   return spoolId !== null && isInQuarantine(layout, holdId) ? readEntry(layout, holdId, spoolId) : null;
 }
 
@@ -149,7 +149,7 @@ export function requestRelease(layout: QuarantineLayout, holdId: string, request
 
 /** True from `requestRelease` until the pipeline has processed the message again, or `protect` has abandoned the request. */
 export function isBeingReleased(layout: QuarantineLayout, holdId: string): boolean {
-  const spooled = join(layout.spoolReady, `${parseHoldId(holdId)}${SPOOL_FILE_SUFFIX}`);
+  const spooled = join(layout.spoolReady, `${spoolIdOfHold(holdId)}${SPOOL_FILE_SUFFIX}`);
   if (existsSync(releaseFilePath(layout, holdId))) return true;
   // In the order of `releaseQuarantineEntry`, so that a message is not missed between two of its steps.
   return (isInQuarantine(layout, holdId) && !existsSync(sidecarPath(layout, holdId))) || existsSync(spooled);
@@ -186,7 +186,7 @@ export function releaseQuarantineEntry(
   holdId: string,
 ): 'released' | 'busy' | 'gone' {
   const requestFile = releaseFilePath(layout, holdId);
-  const spoolId = parseHoldId(holdId);
+  const spoolId = spoolIdOfHold(holdId);
   if (spoolId === null || !isInQuarantine(layout, holdId)) {
     rmSync(requestFile, { force: true });
     return 'gone';
@@ -228,15 +228,15 @@ function removeEntryFiles(layout: QuarantineLayout, holdId: string): void {
 }
 
 /** Whether the text is a valid hold id, and so not a path. */
-export const isQuarantineId = (text: string): boolean => parseHoldId(text) !== null;
+export const isQuarantineId = (text: string): boolean => spoolIdOfHold(text) !== null;
 
-function parseHoldId(holdId: string): string | null {
+function spoolIdOfHold(holdId: string): string | null {
   const spoolId = HOLD_ID.exec(holdId)?.groups?.spoolId ?? '';
   return parseSpoolFileName(`${spoolId}${SPOOL_FILE_SUFFIX}`);
 }
 
 function isInQuarantine(layout: QuarantineLayout, holdId: string): boolean {
-  return parseHoldId(holdId) !== null && existsSync(quarantineFilePath(layout, holdId));
+  return spoolIdOfHold(holdId) !== null && existsSync(quarantineFilePath(layout, holdId));
 }
 
 function listNames({ spoolQuarantine }: QuarantineDir): string[] {

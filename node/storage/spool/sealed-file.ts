@@ -264,8 +264,8 @@ class DecryptingReader {
   readonly #key: KeyObject;
   readonly #chunkCount: number;
   readonly #sealedBytes: number;
-  #cachedIndex = -1;
-  #cached: Buffer | null = null;
+  /** Kept even if it does not fit in the cache. */
+  #lastDecrypted: { readonly index: number; readonly plain: Buffer } | null = null;
   readonly #chunkCache = new Map<number, Buffer>();
 
   constructor(fd: number, start: number, key: Uint8Array) {
@@ -292,7 +292,7 @@ class DecryptingReader {
   }
 
   #chunk(index: number): Buffer {
-    if (this.#cached && index === this.#cachedIndex) return this.#cached;
+    if (this.#lastDecrypted?.index === index) return this.#lastDecrypted.plain;
     const cached = this.#chunkCache.get(index);
     if (cached) return cached;
     const offset = index * (CHUNK_BYTES + TAG_BYTES);
@@ -320,8 +320,7 @@ class DecryptingReader {
       this.#chunkCache.set(index, plain);
       cachedBuffers.add(plain.buffer);
     } else if (plain.length === CHUNK_BYTES) trackGarbage(CHUNK_BYTES);
-    this.#cachedIndex = index;
-    this.#cached = plain;
+    this.#lastDecrypted = { index, plain };
     return plain;
   }
 

@@ -33,26 +33,23 @@ const MEGABYTE = 1024 * 1024;
 const PURGE_DELAY_BYTES_PER_HOUR = 20 * MEGABYTE;
 const PURGE_DELAY_MS_MAX = 7 * DAY_MS;
 
+type Store<Value> = ClassicLevel<string, Value>;
+
+/** A rewrite writes `copy`, renames `current` to `old`, and then renames `copy` to `current`. */
+interface Folders {
+  readonly current: string;
+  readonly copy: string;
+  readonly old: string;
+}
+
 /** Returns what to store in place of these rows. They come in key order. */
 export type EditRows<Value> = (rows: [string, Value][]) => Promise<Iterable<[string, Value]>>;
 
-export interface HistoryDatabase<Value> {
-  /** The store is not replaced while `work` runs. Calls must not be nested. */
-  use<T>(work: (store: ClassicLevel<string, Value>) => Promise<T>): Promise<T>;
-  /** Must not overlap with another rewrite, or with deletions. */
-  rewrite(edit: (store: ClassicLevel<string, Value>) => EditRows<Value>): Promise<void>;
-  /** Whether a rewrite is due, to remove deleted records from the files. Rejects if there is no room for it. */
-  needsRewrite(expiry: TraceExpiry): Promise<boolean>;
-  /** Aborted by `close`. Long work must check it. */
-  readonly closeSignal: AbortSignal;
-  close(): Promise<void>;
-}
-
-const readOldestDeleted = async <Value>(store: ClassicLevel<string, Value>): Promise<number> =>
+const readOldestDeleted = async <Value>(store: Store<Value>): Promise<number> =>
   Number((await store.get(OLDEST_DELETED, AS_TEXT)) ?? 0);
 
 /** Call this before deleting a record from the time `atMs`. */
-export async function recordDeletion<Value>(store: ClassicLevel<string, Value>, atMs: number): Promise<void> {
+export async function recordDeletion<Value>(store: Store<Value>, atMs: number): Promise<void> {
   if (atMs < (await readOldestDeleted(store))) await store.put(OLDEST_DELETED, String(atMs), AS_TEXT);
 }
 
@@ -60,106 +57,133 @@ export async function openHistoryDatabase<Value>(
   location: string,
   options: DatabaseOptions<string, Value>,
 ): Promise<HistoryDatabase<Value>> {
-  type Store = ClassicLevel<string, Value>;
-  // An operator may have moved it to another disk. Replacing only the link would leave the old data there.
-  const isLink = lstatSync(location, { throwIfNoEntry: false })?.isSymbolicLink();
-  const folder = isLink ? resolve(dirname(location), readlinkSync(location)) : location;
-  const copyFolder = `${folder}.new`;
-  const oldFolder = `${folder}.tmp`;
-  const closeController = new AbortController();
-  const activeCalls = new Set<Promise<unknown>>();
-  let switching: Promise<void> | null = null;
+  const folders = resolveFolders(location);
+  cleanUpFolders(folders);
+  return new HistoryDatabase(folders, options, await openStore(folders.current, options));
+}
 
-  async function open(path: string): Promise<Store> {
-    const isNew = !existsSync(path);
-    mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
-    const opened: Store = new ClassicLevel(path, options);
-    await opened.open();
-    if (isNew) await opened.put(OLDEST_DELETED, NOTHING_DELETED, AS_TEXT);
-    return opened;
+export class HistoryDatabase<Value> {
+  readonly #folders: Folders;
+  readonly #options: DatabaseOptions<string, Value>;
+  readonly #closeController = new AbortController();
+  readonly #activeCalls = new Set<Promise<unknown>>();
+  #store: Store<Value>;
+  /** Set while the store is being replaced by its copy. Never rejects. */
+  #switching: Promise<void> | null = null;
+
+  constructor(folders: Folders, options: DatabaseOptions<string, Value>, store: Store<Value>) {
+    this.#folders = folders;
+    this.#options = options;
+    this.#store = store;
   }
 
-  /** Also completes a switch that a crash interrupted. */
-  function cleanUpFolders(): void {
-    if (existsSync(oldFolder) && !existsSync(folder)) {
-      renameSync(copyFolder, folder);
-      syncFolder(dirname(folder));
-    }
-    for (const path of [oldFolder, copyFolder]) rmSync(path, { recursive: true, force: true });
+  /** Aborted by `close`. Long work must check it. */
+  get closeSignal(): AbortSignal {
+    return this.#closeController.signal;
   }
 
-  cleanUpFolders();
-  let store = await open(folder);
-
-  async function use<T>(work: (store: Store) => Promise<T>): Promise<T> {
-    while (switching) await switching;
-    const result = work(store);
-    activeCalls.add(result);
-    return result.finally(() => activeCalls.delete(result));
+  /** The store is not replaced while `work` runs. Calls must not be nested. */
+  async use<T>(work: (store: Store<Value>) => Promise<T>): Promise<T> {
+    while (this.#switching) await this.#switching;
+    const result = work(this.#store);
+    this.#activeCalls.add(result);
+    return result.finally(() => this.#activeCalls.delete(result));
   }
 
-  async function writeCopy(edit: EditRows<Value>): Promise<void> {
-    const copy = await open(copyFolder);
+  /** Whether a rewrite is due, to remove deleted records from the files. Rejects if there is no room for it. */
+  async needsRewrite({ beforeMs, freeBytesMin }: TraceExpiry): Promise<boolean> {
+    const folder = this.#folders.current;
+    const overdueMs = beforeMs - (await this.use(readOldestDeleted));
+    const sizeBytes = folderBytes(folder);
+    const delayMs = Math.floor(sizeBytes / PURGE_DELAY_BYTES_PER_HOUR) * HOUR_MS;
+    if (overdueMs <= Math.min(delayMs, PURGE_DELAY_MS_MAX)) return false;
+    const { bavail, bsize } = statfsSync(folder);
+    const neededBytes = sizeBytes + freeBytesMin;
+    if (bavail * bsize >= neededBytes) return true;
+    throw new Error(`rewriting ${folder} needs ${Math.ceil(neededBytes / MEGABYTE)} MB of free space`);
+  }
+
+  /** Must not overlap with another rewrite, or with deletions. */
+  async rewrite(edit: (store: Store<Value>) => EditRows<Value>): Promise<void> {
+    this.closeSignal.throwIfAborted();
+    cleanUpFolders(this.#folders);
+    await this.use((store) => this.#writeCopy(edit(store)));
+    this.closeSignal.throwIfAborted();
+    const switched = this.#switchToCopy();
+    this.#switching = switched
+      .catch(() => {})
+      .then(() => {
+        this.#switching = null;
+      });
+    await switched;
+  }
+
+  async close(): Promise<void> {
+    this.#closeController.abort();
+    await this.#switching;
+    await Promise.allSettled(this.#activeCalls);
+    await this.#store.close();
+  }
+
+  async #writeCopy(edit: EditRows<Value>): Promise<void> {
+    const copyFolder = this.#folders.copy;
+    const copy = await openStore(copyFolder, this.#options);
     try {
-      await copyRows(store, copy, edit, closeController.signal).finally(() => copy.close());
+      await copyRows(this.#store, copy, edit, this.closeSignal).finally(() => copy.close());
       for (const name of readdirSync(copyFolder))
         await withFileForEdit(join(copyFolder, name), (file) => file.datasync());
       syncFolder(copyFolder);
     } catch (error) {
-      cleanUpFolders();
+      cleanUpFolders(this.#folders);
       throw error;
     }
   }
 
-  async function switchToCopy(): Promise<void> {
-    await Promise.allSettled(activeCalls);
-    await store.close();
+  async #switchToCopy(): Promise<void> {
+    const { current, old } = this.#folders;
+    await Promise.allSettled(this.#activeCalls);
+    await this.#store.close();
     try {
-      renameSync(folder, oldFolder);
-      cleanUpFolders();
+      renameSync(current, old);
+      cleanUpFolders(this.#folders);
     } finally {
-      if (existsSync(folder)) store = await open(folder); // An empty one would displace both at the next start.
+      // Opening a missing folder would create an empty database, which would displace the data at the next start.
+      if (existsSync(current)) this.#store = await openStore(current, this.#options);
     }
   }
+}
 
-  return {
-    use,
-    closeSignal: closeController.signal,
-    async rewrite(edit) {
-      closeController.signal.throwIfAborted();
-      cleanUpFolders();
-      await use(() => writeCopy(edit(store)));
-      closeController.signal.throwIfAborted();
-      const switched = switchToCopy();
-      switching = switched
-        .catch(() => {})
-        .then(() => {
-          switching = null;
-        });
-      await switched;
-    },
-    async needsRewrite({ beforeMs, freeBytesMin }) {
-      const overdueMs = beforeMs - (await use(readOldestDeleted));
-      const sizeBytes = folderBytes(folder);
-      const delayMs = Math.floor(sizeBytes / PURGE_DELAY_BYTES_PER_HOUR) * HOUR_MS;
-      if (overdueMs <= Math.min(delayMs, PURGE_DELAY_MS_MAX)) return false;
-      const { bavail, bsize } = statfsSync(folder);
-      const neededBytes = sizeBytes + freeBytesMin;
-      if (bavail * bsize >= neededBytes) return true;
-      throw new Error(`rewriting ${folder} needs ${Math.ceil(neededBytes / MEGABYTE)} MB of free space`);
-    },
-    async close() {
-      closeController.abort();
-      await switching;
-      await Promise.allSettled(activeCalls);
-      await store.close();
-    },
-  };
+function resolveFolders(location: string): Folders {
+  // An operator may have moved it to another disk. Replacing only the link would leave the old data there.
+  const isLink = lstatSync(location, { throwIfNoEntry: false })?.isSymbolicLink();
+  const current = isLink ? resolve(dirname(location), readlinkSync(location)) : location;
+  return { current, copy: `${current}.new`, old: `${current}.tmp` };
+}
+
+/** Also completes a switch that a crash interrupted. */
+function cleanUpFolders({ current, copy, old }: Folders): void {
+  if (existsSync(old) && !existsSync(current)) {
+    renameSync(copy, current);
+    syncFolder(dirname(current));
+  }
+  for (const path of [old, copy]) rmSync(path, { recursive: true, force: true });
+}
+
+async function openStore<Value>(
+  path: string,
+  options: DatabaseOptions<string, Value>,
+): Promise<Store<Value>> {
+  const isNew = !existsSync(path);
+  mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
+  const store: Store<Value> = new ClassicLevel(path, options);
+  await store.open();
+  if (isNew) await store.put(OLDEST_DELETED, NOTHING_DELETED, AS_TEXT);
+  return store;
 }
 
 async function copyRows<Value>(
-  from: ClassicLevel<string, Value>,
-  to: ClassicLevel<string, Value>,
+  from: Store<Value>,
+  to: Store<Value>,
   edit: EditRows<Value>,
   signal: AbortSignal,
 ): Promise<void> {

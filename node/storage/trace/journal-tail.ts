@@ -91,19 +91,19 @@ export function* readNewLinesInLockstep<Name extends string>(
 ): Generator<(TailChunk & { readonly journal: Name })[]> {
   const tails = journals.map((journal) => ({
     journal,
-    pieces: readNewLines(folder, journal, from[journal] ?? null),
+    chunks: readNewLines(folder, journal, from[journal] ?? null),
   }));
   try {
     for (;;) {
-      const round = tails.flatMap(({ journal, pieces }) => {
-        const { done, value } = pieces.next();
+      const round = tails.flatMap(({ journal, chunks }) => {
+        const { done, value } = chunks.next();
         return done ? [] : [{ ...value, journal }];
       });
       if (round.length === 0) return;
       yield round;
     }
   } finally {
-    for (const { pieces } of tails) pieces.return(undefined); // Closes its files.
+    for (const { chunks } of tails) chunks.return(undefined); // Closes its files.
   }
 }
 

@@ -31,7 +31,8 @@ export function openCountCopies(folder: string, isDemo: boolean) {
     /** Null unless all rows have been copied at least once. */
     async find(origin: string): Promise<CountReader | null> {
       if (!exists(origin)) return null;
-      const { use } = await open(origin);
+      const database = await open(origin);
+      const use = database.use.bind(database);
       return (await use((store) => store.has('progress'))) ? createCountReader(use, isDemo) : null;
     },
     async readRows(origin: string, cursor: string): Promise<RowPage> {
