@@ -69,7 +69,7 @@ export interface RecordingPorts {
   readonly record: (
     stream: string,
     command: ErasureCommand,
-    actor: CommandMeta,
+    meta: CommandMeta,
   ) => Promise<ErasureInProgress | null>;
   /** Appends the disclosures that wait outside the event log, so that the redaction reaches them. */
   readonly flushDisclosures: () => Promise<void>;
@@ -94,7 +94,7 @@ export function runErasure(
   deps: ErasurePorts,
   address: string,
   extraRetained: readonly RemainingData[] | null,
-  actor: CommandMeta,
+  meta: CommandMeta,
 ): Promise<ErasureOutcome> {
   const inProgress = memoised(
     erasuresInProgress,
@@ -103,8 +103,8 @@ export function runErasure(
   );
   return memoised(inProgress, address, () =>
     (isPseudonym(address)
-      ? finishErasure(deps, address, [], actor)
-      : eraseInRounds(deps, address, extraRetained, actor)
+      ? finishErasure(deps, address, [], meta)
+      : eraseInRounds(deps, address, extraRetained, meta)
     ).finally(() => inProgress.delete(address)),
   );
 }
@@ -124,14 +124,14 @@ async function eraseInRounds(
   deps: ErasurePorts,
   address: string,
   extraRetained: readonly RemainingData[] | null,
-  actor: CommandMeta,
+  meta: CommandMeta,
 ): Promise<ErasureOutcome> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     await deps.awaitReadModels();
     const mayBegin = round === 0 && extraRetained !== null;
     // Another gateway has finished the erasure, so any data found now is newer.
     if (!mayBegin && !isInProgress(deps.models, address)) return 'done';
-    const findings = await recordFindings(deps, address, extraRetained ?? [], metaForStep(actor, round));
+    const findings = await recordFindings(deps, address, extraRetained ?? [], metaForStep(meta, round));
     if (findings === null) return 'done';
     if (round === 0 || countErasable(findings.data.erasable).length > 0) {
       await eraseItems(deps, address, findings);
@@ -139,7 +139,7 @@ async function eraseInRounds(
       continue;
     }
     const remains = await redactLog(deps, address, findings);
-    if (remains !== null) return finishErasure(deps, findings.pseudonym.pseudonym, remains, findings.actor);
+    if (remains !== null) return finishErasure(deps, findings.pseudonym.pseudonym, remains, findings.meta);
   }
   return 'mail-keeps-arriving';
 }
@@ -157,7 +157,7 @@ interface RoundFindings {
   readonly recorded: Erasable;
   readonly pseudonym: Pseudonym;
   /** With the round's own request ID and time. */
-  readonly actor: CommandMeta;
+  readonly meta: CommandMeta;
 }
 
 /** Returns null if no erasure is in progress afterwards. */
@@ -169,37 +169,37 @@ async function recordFindings(
 ): Promise<RoundFindings | null> {
   const data = await findPersonalData(deps, address);
   const identity = await identifySubject(deps, address, data);
-  const actor = { ...roundMeta, atMs: deps.nowMs() };
+  const meta = { ...roundMeta, atMs: deps.nowMs() };
   const begin: ErasureCommand = {
     type: 'BeginErasure',
     address,
     goes: data.erasable,
     remains: [...data.remains, ...extraRetained],
-    at: actor.atMs,
+    at: meta.atMs,
     pseudonym: choosePseudonym(deps.models, identity),
   };
-  const state = await deps.record(erasureStream(address), begin, actor);
+  const state = await deps.record(erasureStream(address), begin, meta);
   if (!state?.pseudonym) return null;
-  return { data, identity, recorded: state.goes, pseudonym: state.pseudonym, actor };
+  return { data, identity, recorded: state.goes, pseudonym: state.pseudonym, meta };
 }
 
 async function eraseItems(
   deps: ErasurePorts,
   address: string,
-  { data, recorded, actor }: RoundFindings,
+  { data, recorded, meta }: RoundFindings,
 ): Promise<void> {
   // Take data keys from the recorded list: once an imported key is out of use, nothing else names its data key.
   const toErase = { ...data.erasable, 'data-key': recorded['data-key'] ?? [] };
   const stepsByKind = createSteps(deps, address, recorded);
   for (const kind of ERASED_KINDS)
-    for (const id of toErase[kind] ?? []) await stepsByKind[kind](id, metaForStep(actor, `${kind}|${id}`));
+    for (const id of toErase[kind] ?? []) await stepsByKind[kind](id, metaForStep(meta, `${kind}|${id}`));
 }
 
 /** Returns the data that the log must retain, or null if something has changed and another round is needed. */
 async function redactLog(
   deps: ErasurePorts,
   address: string,
-  { data, identity, recorded, pseudonym, actor }: RoundFindings,
+  { data, identity, recorded, pseudonym, meta }: RoundFindings,
 ): Promise<readonly RemainingData[] | null> {
   const ports = { ...deps, node: deps.settings.node };
   for (const [password, sender] of (recorded['pdf-password'] ?? []).map(splitId))
@@ -209,7 +209,7 @@ async function redactLog(
   // Searching a large log takes long enough for a message to bring a new key or password.
   await deps.awaitReadModels();
   if (countErasable((await findPersonalData(deps, address)).erasable).length > 0) return null;
-  return (await applyRedaction(deps, redaction, actor)) ? redaction.remains : null;
+  return (await applyRedaction(deps, redaction, meta)) ? redaction.remains : null;
 }
 
 export function choosePseudonym({ erasures, users }: ReadModels, { address, aliases }: Identity): Pseudonym {
@@ -227,7 +227,7 @@ async function finishErasure(
   deps: ErasurePorts,
   pseudonym: string,
   remains: readonly RemainingData[],
-  actor: CommandMeta,
+  meta: CommandMeta,
 ): Promise<'done'> {
   await deps.awaitReadModels();
   const record = deps.models.erasures.findLatest(pseudonym);
@@ -241,12 +241,12 @@ async function finishErasure(
   const statement = buildErasureStatement(countErasable(erasable), mergeRemaining(recorded, remains)).map(
     anonymise,
   );
-  const meta = { ...metaForStep(actor, 'end'), reason: anonymise(record.reason), atMs: deps.nowMs() };
-  await deps.record(erasureStream(pseudonym), { type: 'EndErasure', statement, at: meta.atMs }, meta);
+  const endMeta = { ...metaForStep(meta, 'end'), reason: anonymise(record.reason), atMs: deps.nowMs() };
+  await deps.record(erasureStream(pseudonym), { type: 'EndErasure', statement, at: endMeta.atMs }, endMeta);
   return 'done';
 }
 
-type Step = (id: string, actor: CommandMeta) => Promise<unknown>;
+type Step = (id: string, meta: CommandMeta) => Promise<unknown>;
 
 /** A refusal means that the item has changed in the meantime. The next round finds what is left of it. */
 function createSteps(deps: ErasurePorts, address: string, recorded: Erasable): Record<ErasedKind, Step> {
@@ -256,54 +256,49 @@ function createSteps(deps: ErasurePorts, address: string, recorded: Erasable): R
     decider: Decider<C, E, S, R>,
     stream: string,
     command: NoInfer<C>,
-    actor: CommandMeta,
-  ) => execute(ledger, decider, stream, command, actor);
-  const eraseCertificate: Step = (id, actor) =>
-    run(certificateDecider, certificateStream(id), { type: 'EraseCertificate', at }, actor);
+    meta: CommandMeta,
+  ) => execute(ledger, decider, stream, command, meta);
+  const eraseCertificate: Step = (id, meta) =>
+    run(certificateDecider, certificateStream(id), { type: 'EraseCertificate', at }, meta);
   return {
-    seat: (_, actor) => run(userDecider, userStream(address), { type: 'RemoveUser', at }, actor),
-    request: (_, actor) =>
-      run(
-        externalRequestDecider,
-        externalRequestStream(address),
-        { type: 'EraseExternalRequest', at },
-        actor,
-      ),
-    deputy: (absentUser, actor) =>
-      run(delegationDecider, delegationStream(absentUser), { type: 'RemoveDelegate', at }, actor),
-    'upload-link': (id, actor) =>
-      run(uploadLinkDecider, uploadLinkStream(id), { type: 'EraseUploadLink', at }, actor),
-    assignment(id, actor) {
+    seat: (_, meta) => run(userDecider, userStream(address), { type: 'RemoveUser', at }, meta),
+    request: (_, meta) =>
+      run(externalRequestDecider, externalRequestStream(address), { type: 'EraseExternalRequest', at }, meta),
+    deputy: (absentUser, meta) =>
+      run(delegationDecider, delegationStream(absentUser), { type: 'RemoveDelegate', at }, meta),
+    'upload-link': (id, meta) =>
+      run(uploadLinkDecider, uploadLinkStream(id), { type: 'EraseUploadLink', at }, meta),
+    assignment(id, meta) {
       const [key, target] = splitId(id);
       const command = { type: 'UnassignKey', target, key, at } as const;
-      return run(keyAssignmentDecider, keyAssignmentStream(target), command, actor);
+      return run(keyAssignmentDecider, keyAssignmentStream(target), command, meta);
     },
-    async 'own-certificate'(id, actor) {
+    async 'own-certificate'(id, meta) {
       // External senders must stop encrypting to a key that no longer exists.
       if ((models.certificates.get(id)?.facts.notAfter ?? 0) > at)
-        await deps.ca.revoke(id, 'cessationOfOperation', metaForStep(actor, 'revoke'));
-      await eraseCertificate(id, actor);
+        await deps.ca.revoke(id, 'cessationOfOperation', metaForStep(meta, 'revoke'));
+      await eraseCertificate(id, meta);
     },
     certificate: eraseCertificate,
-    'openpgp-key': (id, actor) =>
-      run(partnerKeyDecider, partnerKeyStream(id), { type: 'ErasePartnerKey', at }, actor),
-    'private-key': (id, actor) => run(keyRecordDecider, keyStream(id), { type: 'EraseKey', at }, actor),
-    profile: (_, actor) => run(partnerDecider, partnerStream(address), { type: 'ErasePartner', at }, actor),
-    'pdf-password': (id, actor) =>
-      run(pdfPairDecider, pdfPairStream(splitId(id)[1], address), { type: 'ErasePdfPasswords', at }, actor),
-    async mailbox(_, actor) {
+    'openpgp-key': (id, meta) =>
+      run(partnerKeyDecider, partnerKeyStream(id), { type: 'ErasePartnerKey', at }, meta),
+    'private-key': (id, meta) => run(keyRecordDecider, keyStream(id), { type: 'EraseKey', at }, meta),
+    profile: (_, meta) => run(partnerDecider, partnerStream(address), { type: 'ErasePartner', at }, meta),
+    'pdf-password': (id, meta) =>
+      run(pdfPairDecider, pdfPairStream(splitId(id)[1], address), { type: 'ErasePdfPasswords', at }, meta),
+    async mailbox(_, meta) {
       const command = { type: 'EraseWebmailAccount', publicKey: generateUnusableKey(), at } as const;
       for (const { suffix } of models.webmail.listAccounts(address))
         await run(
           webmailAccountDecider,
           webmailAccountStream(address, suffix),
           command,
-          metaForStep(actor, suffix),
+          metaForStep(meta, suffix),
         );
     },
-    'phone-number': (_, actor) =>
-      run(phoneRecordDecider, phoneNumberStream(address), { type: 'RemovePhoneNumber', at }, actor),
-    async 'list-row'(list, actor) {
+    'phone-number': (_, meta) =>
+      run(phoneRecordDecider, phoneNumberStream(address), { type: 'RemovePhoneNumber', at }, meta),
+    async 'list-row'(list, meta) {
       const { kind = null, size = 0, version = 0 } = models.directory.list(list)?.state ?? {};
       if (kind === null) return;
       const change = {
@@ -316,7 +311,7 @@ function createSteps(deps: ErasurePorts, address: string, recorded: Erasable): R
         losing: 1,
         confirmed: true,
       };
-      await run(userListDecider, userListStream(list), { type: 'ImportUserList', ...change, at }, actor);
+      await run(userListDecider, userListStream(list), { type: 'ImportUserList', ...change, at }, meta);
     },
     'data-key': (subject) => keys.eraseDataKey({ subject, keyIds: recorded['private-key'] ?? [] }),
   };

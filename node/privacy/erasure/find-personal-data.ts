@@ -245,7 +245,7 @@ async function findRetainedData(
   keys: PersonalKeys,
   erasable: Erasable,
 ): Promise<RemainingData[]> {
-  const { models, ledger } = deps;
+  const { models } = deps;
   const remains: RemainingData[] = [];
   const addRemaining = (kind: RemainingKind, applies: boolean): void => {
     if (applies) remains.push({ kind, count: 0, names: [] });
@@ -263,18 +263,8 @@ async function findRetainedData(
   const mayHavePdfCopies = models.webmail.hasServers() && 'pdf-password' in erasable;
   addRemaining('webmail-servers', erasable.mailbox !== undefined || mayHavePdfCopies);
   const hsmKeys = keys.privateKeys.filter(({ facts }) => facts.resident !== undefined);
-  const hsmLocations = hsmKeys.flatMap(({ facts }) => {
-    const uris = Object.values(facts.resident ?? {});
-    const parts = Object.values(facts.hsmParts ?? {}).map((id) => `pkcs11:id=${id};type=private`);
-    if (parts.length > 0) return parts;
-    return uris.length > 0 ? uris : [facts.keyId];
-  });
-  addCounted('hsm-key', hsmKeys.length, [...new Set(hsmLocations)]);
-  let exported = 0;
-  for (const { facts } of keys.privateKeys) {
-    const events = await ledger.readStream(exportStream(facts.keyId));
-    if (events.some(({ kind }) => kind === 'PrivateKeyExported')) exported += 1;
-  }
+  addCounted('hsm-key', hsmKeys.length, [...new Set(hsmKeys.flatMap(listHsmLocations))]);
+  const exported = await countExported(deps, keys.privateKeys);
   addCounted('exported-key', Math.min(keys.privateKeys.length, exported + keys.counts.imported));
   addCounted('shared-key', keys.counts.shared);
   addCounted('blocked-key', keys.blocked.length);
@@ -289,7 +279,23 @@ async function findRetainedData(
   return remains;
 }
 
-/** Those of the certificates that an external CA has yet to revoke. */
+function listHsmLocations({ facts }: OwnKey): string[] {
+  const uris = Object.values(facts.resident ?? {});
+  const parts = Object.values(facts.hsmParts ?? {}).map((id) => `pkcs11:id=${id};type=private`);
+  if (parts.length > 0) return parts;
+  return uris.length > 0 ? uris : [facts.keyId];
+}
+
+async function countExported({ ledger }: LogPorts, privateKeys: readonly OwnKey[]): Promise<number> {
+  let exported = 0;
+  for (const { facts } of privateKeys) {
+    const events = await ledger.readStream(exportStream(facts.keyId));
+    if (events.some(({ kind }) => kind === 'PrivateKeyExported')) exported += 1;
+  }
+  return exported;
+}
+
+/** The fingerprints of the certificates that an external CA has yet to revoke. */
 function listAwaitingRevocation(deps: PersonalDataDeps, ordered: readonly OrderedCertificate[]): string[] {
   const { externalIssuing } = deps.models;
   return ordered

@@ -57,20 +57,10 @@ export async function identifySubject(
   );
   const aliases = relatedAddresses.filter(isAlias);
 
-  const attributeValues = (pattern: RegExp): string[] =>
-    rows.flatMap((row) =>
-      Object.entries(row.attributes).flatMap(([name, values]) =>
-        pattern.test(name.replace(/\W/g, '')) ? values : [],
-      ),
-    );
   const rawNames = [
     ...(await readRecordedNames(deps, address, data)),
-    // Only the first part of a distinguished name is the entry's own, and a cloud directory has the ID there.
-    ...aliasKeys
-      .filter((key) => /^cn=/i.test(key) || !/^(?:id|group):|=/.test(key))
-      .map((key) => commonName(key) ?? stripNamePrefix(key))
-      .filter((name) => !aliasKeys.includes(idKey(name))),
-    ...attributeValues(NAME_ATTRIBUTE),
+    ...namesInAliasKeys(aliasKeys),
+    ...attributeValues(rows, NAME_ATTRIBUTE),
   ];
   const names = [...new Set(rawNames.flatMap(nameVariants))].filter(
     (name) => name !== '' && !name.includes('@'),
@@ -83,12 +73,26 @@ export async function identifySubject(
     accounts: aliasKeys
       .filter((key) => !isAddress(key) && !/^(?:id|group):/.test(key) && isExclusiveToSubject(key))
       .map(entryKey),
-    names: [...names, ...attributeValues(PHONE_ATTRIBUTE)],
+    names: [...names, ...attributeValues(rows, PHONE_ATTRIBUTE)],
     uniqueNames: hasNamesake ? [] : fullNames,
     otherAddresses: relatedAddresses.filter((other) => !aliases.includes(other)),
     hasNamesake,
   };
 }
+
+const attributeValues = (entries: readonly ListEntry[], attributePattern: RegExp): string[] =>
+  entries.flatMap(({ attributes }) =>
+    Object.entries(attributes).flatMap(([name, values]) =>
+      attributePattern.test(name.replace(/\W/g, '')) ? values : [],
+    ),
+  );
+
+/** Only the first part of a distinguished name is the entry's own, and a cloud directory has the ID there. */
+const namesInAliasKeys = (aliasKeys: readonly string[]): string[] =>
+  aliasKeys
+    .filter((key) => /^cn=/i.test(key) || !/^(?:id|group):|=/.test(key))
+    .map((key) => commonName(key) ?? stripNamePrefix(key))
+    .filter((name) => !aliasKeys.includes(idKey(name)));
 
 const commonName = (distinguishedName: string): string | null =>
   /(?:^|,\s*)CN=((?:\\.|[^,\\])+)/i

@@ -79,6 +79,13 @@ interface SearchContext {
   readonly keptLists: Set<string>;
 }
 
+interface SearchResult {
+  readonly changes: Change[];
+  /** For each setting's stream that has mentioned the data subject, whether its current value does. */
+  readonly isStillMentioned: Map<string, boolean>;
+  readonly hasNewerData: boolean;
+}
+
 /** Changes nothing. */
 export async function planRedaction(
   deps: LogPorts,
@@ -104,6 +111,22 @@ export async function planRedaction(
     keptKeys: new Set(),
     keptLists: new Set(),
   };
+  const { changes, isStillMentioned, hasNewerData } = await searchLog(deps, search);
+  if (settingsFileMentions(deps.settings, subject))
+    isStillMentioned.set(settingsStream(deps.settings.node), true);
+  const otherAddresses = [...identity.otherAddresses, ...[...inUse.keys()].filter(isInUse)];
+  const activeSettings = [...isStillMentioned.keys()].filter((stream) => isStillMentioned.get(stream));
+  const remains = [
+    ...listKeptData(search, activeSettings),
+    ...toRemaining('other-address', otherAddresses.length),
+    ...toRemaining('namesake', Number(identity.hasNamesake)),
+    ...toRemaining('newer-data', Number(hasNewerData)),
+  ];
+  return { subject, changes, remains, otherAddresses, oversizedStream: await findOversizedStream(changes) };
+}
+
+async function searchLog(deps: LogPorts, search: SearchContext): Promise<SearchResult> {
+  const { subject } = search;
   const redactedStreams = new Set<string>();
   let hasNewerData = false;
   const isStillMentioned = new Map<string, boolean>();
@@ -132,32 +155,28 @@ export async function planRedaction(
     );
     if (!isSame) changes.push({ event, content: effectiveContent });
   }
-  if (settingsFileMentions(deps.settings, subject))
-    isStillMentioned.set(settingsStream(deps.settings.node), true);
-  const otherAddresses = [...identity.otherAddresses, ...[...inUse.keys()].filter(isInUse)];
-  const activeStreams = [...isStillMentioned.keys()].filter((stream) => isStillMentioned.get(stream));
-  const isRuleSetStream = (stream: string): boolean => stream.startsWith('policy/rule-book');
-  const toRemaining = (
-    kind: RemainingKind,
-    names: readonly string[],
-    count = names.length,
-  ): RemainingData[] =>
-    count === 0 ? [] : [{ kind, count, names: names.map((name) => subject.redactMentions(name, true)) }];
-  const remains = [
-    ...toRemaining('shared-key', [], search.keptKeys.difference(data.streamsToRevoke).size),
-    ...toRemaining('external-revocation', [], search.keptKeys.intersection(data.streamsToRevoke).size),
-    ...toRemaining('directory', [...search.keptLists]),
-    ...toRemaining('rules', [], activeStreams.filter(isRuleSetStream).length),
-    ...toRemaining(
-      'settings',
-      activeStreams.filter((stream) => !isRuleSetStream(stream)),
-    ),
-    ...toRemaining('other-address', [], otherAddresses.length),
-    ...toRemaining('namesake', [], Number(identity.hasNamesake)),
-    ...toRemaining('newer-data', [], Number(hasNewerData)),
-  ];
-  return { subject, changes, remains, otherAddresses, oversizedStream: await findOversizedStream(changes) };
+  return { changes, isStillMentioned, hasNewerData };
 }
+
+/** The keys, lists, rules and settings that name the data subject and are still in use. */
+function listKeptData(
+  { subject, data, keptKeys, keptLists }: SearchContext,
+  activeSettings: readonly string[],
+): RemainingData[] {
+  const isRuleSetStream = (stream: string): boolean => stream.startsWith('policy/rule-book');
+  const otherSettings = activeSettings.filter((stream) => !isRuleSetStream(stream));
+  const redactName = (name: string): string => subject.redactMentions(name, true);
+  return [
+    ...toRemaining('shared-key', keptKeys.difference(data.streamsToRevoke).size),
+    ...toRemaining('external-revocation', keptKeys.intersection(data.streamsToRevoke).size),
+    ...toRemaining('directory', keptLists.size, [...keptLists].map(redactName)),
+    ...toRemaining('rules', activeSettings.filter(isRuleSetStream).length),
+    ...toRemaining('settings', otherSettings.length, otherSettings.map(redactName)),
+  ];
+}
+
+const toRemaining = (kind: RemainingKind, count: number, names: readonly string[] = []): RemainingData[] =>
+  count === 0 ? [] : [{ kind, count, names }];
 
 const estimateBytes = (changes: readonly Change[]): number =>
   changes.reduce((sum, { event }) => sum + event.payload.length + EVENT_OVERHEAD_BYTES, 0);
@@ -287,7 +306,7 @@ function staysInUse(category: string, id: string, { models, data, subject }: Sea
 export async function applyRedaction(
   deps: LogPorts,
   { changes, subject }: Redaction,
-  actor: CommandMeta,
+  { actor }: CommandMeta,
 ): Promise<boolean> {
   const { ledger, feed } = deps;
   try {
@@ -295,7 +314,7 @@ export async function applyRedaction(
     for (const call of splitIntoCalls(changes)) {
       const contents: RedactedContent[] = [];
       for (const change of call) contents.push(await withMovedPassword(deps, change, subject));
-      last = (await ledger.redact(contents, { actor: actor.actor, atMs: deps.nowMs() })) ?? last;
+      last = (await ledger.redact(contents, { actor, atMs: deps.nowMs() })) ?? last;
     }
     if (last !== null) await feed.waitForPosition(last);
     return true;
@@ -305,17 +324,20 @@ export async function applyRedaction(
   }
 }
 
+/** The streams that an interrupted erasure needs in order to resume are redacted last. */
+const REDACTION_PHASES = ['other', 'identity', 'erasure'] as const;
+
+function redactionPhase({ event }: Change): (typeof REDACTION_PHASES)[number] {
+  const category = streamCategory(event.stream);
+  if (category === 'erasure') return 'erasure';
+  return IDENTITY_SOURCES.has(category) ? 'identity' : 'other';
+}
+
 /** Each call makes every process rebuild its read models, so there are as few as an interruption allows. */
 function splitIntoCalls(changes: readonly Change[]): Change[][] {
   if (changes.length <= ATOMIC_MAX.events && estimateBytes(changes) <= ATOMIC_MAX.bytes)
     return [[...changes]];
-  // The streams that an interrupted erasure needs in order to resume are redacted last.
-  const redactionPhase = ({ event: { stream } }: Change): number => {
-    const category = streamCategory(stream);
-    if (category === 'erasure') return 2;
-    return IDENTITY_SOURCES.has(category) ? 1 : 0;
-  };
-  return [0, 1, 2].flatMap((phase) => {
+  return REDACTION_PHASES.flatMap((phase) => {
     // A stream is renamed in one call.
     const units = Map.groupBy(
       changes.filter((change) => redactionPhase(change) === phase),
