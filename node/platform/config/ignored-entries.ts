@@ -36,23 +36,7 @@ export function withoutIgnored(
   if (lacksProxyPassword(data, fetch)) report(['fetch', 'proxy', 'user'], NO_PROXY_PASSWORD, 'proxy');
   return {
     ...settings,
-    send: {
-      ...send,
-      routes: send.routes.flatMap((route, i) => {
-        const path = ['send', 'routes', i];
-        const hasPort = rawValueAt([...path, 'port']) !== undefined;
-        const needsPassword = route.user !== undefined && !route.passwordFile;
-        if (settings.shared?.includes('send.routes') && needsPassword && !hasStoredPassword(data, route))
-          report([...path, 'user'], missingPasswordMessage(route), 'route');
-        if (route.name !== undefined && send.routes.findIndex(({ name }) => name === route.name) < i)
-          report([...path, 'name'], `an earlier route is also named '${route.name}'`);
-        return expandRoute(
-          withValidFallbackHosts(withParsedHost(route, hasPort, path, report), path, report),
-          path,
-          report,
-        );
-      }),
-    },
+    send: { ...send, routes: normaliseRoutes(settings, rawValueAt, data, report) },
     web: { ...web, trustedProxies: keepValid(['web', 'trustedProxies'], web.trustedProxies, isProxyRange) },
     portal: portal && {
       ...withCompleteTlsFiles(portal, report),
@@ -68,6 +52,28 @@ export function withoutIgnored(
     },
     fetch: { ...fetch, allowPrivate: keepValid(['fetch', 'allowPrivate'], fetch.allowPrivate, isRange) },
   };
+}
+
+function normaliseRoutes(
+  { send, shared }: Settings,
+  rawValueAt: (path: Path) => unknown,
+  data: string,
+  report: Report,
+): Route[] {
+  return send.routes.flatMap((route, i) => {
+    const path = ['send', 'routes', i];
+    const hasPort = rawValueAt([...path, 'port']) !== undefined;
+    const needsPassword = route.user !== undefined && !route.passwordFile;
+    if (shared?.includes('send.routes') && needsPassword && !hasStoredPassword(data, route))
+      report([...path, 'user'], missingPasswordMessage(route), 'route');
+    if (route.name !== undefined && send.routes.findIndex(({ name }) => name === route.name) < i)
+      report([...path, 'name'], `an earlier route is also named '${route.name}'`);
+    return expandRoute(
+      withValidFallbackHosts(withParsedHost(route, hasPort, path, report), path, report),
+      path,
+      report,
+    );
+  });
 }
 
 const NO_PROXY_PASSWORD = 'this gateway has no password for the proxy, so requests fail: add passwordFile';

@@ -5,9 +5,11 @@
  * Without a file, the gateway runs in demo mode in `data/`: it listens on loopback only, and all outgoing mail goes to
  * the demo mailbox.
  */
+
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
+import type { ZodError } from 'zod';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
@@ -83,40 +85,50 @@ function parseSettings(
   };
   // Compiling the schema would take longer than this one use of it.
   const parsed = settingsSchema.safeParse(merged, { jitless: true });
-  if (parsed.success) {
-    rejectUnshareable(parsed.data, shared, merged, fileValues);
-    const openRelay = findOpenRelay(parsed.data);
-    if (openRelay)
-      throw new SettingsError(
-        `${formatLocation(['receive', 'listeners', openRelay.index, 'peers'])}: ${openRelay.problem}`,
-      );
-    const conflict = findServiceConflict(parsed.data);
-    if (conflict) throw new SettingsError(`${formatLocation(conflict.path)}: ${conflict.problem}`);
-    const ignored: SettingFinding[] = [];
-    const settings = withoutIgnored(
-      withCredentials({ ...parsed.data, ...(shared.length > 0 && { shared }) }),
-      (path) => valueAt(merged, path),
-      data,
-      (path, problem, missingPassword) => {
-        ignored.push({ place: formatLocation(path), problem, ...(missingPassword && { missingPassword }) });
-      },
-    );
-    const warnings = yaml.warnings.map(({ line, key, message }) => ({
-      place: `${name}:${line}`,
-      problem: `${key}: ${message}`,
-    }));
-    return {
-      ...resolveWebmailSection(settings),
-      ignored,
-      warnings,
-      fileVersion: hashSettingsFile(fileValues),
-    };
-  }
-  const messages = parsed.error.issues.map((issue) => {
+  if (!parsed.success) throw new SettingsError(describeIssues(parsed.error, merged, formatLocation));
+  rejectUnshareable(parsed.data, shared, merged, fileValues);
+  rejectUnsafeListeners(parsed.data, formatLocation);
+  const ignored: SettingFinding[] = [];
+  const settings = withoutIgnored(
+    withCredentials({ ...parsed.data, ...(shared.length > 0 && { shared }) }),
+    (path) => valueAt(merged, path),
+    data,
+    (path, problem, missingPassword) => {
+      ignored.push({ place: formatLocation(path), problem, ...(missingPassword && { missingPassword }) });
+    },
+  );
+  const warnings = yaml.warnings.map(({ line, key, message }) => ({
+    place: `${name}:${line}`,
+    problem: `${key}: ${message}`,
+  }));
+  return {
+    ...resolveWebmailSection(settings),
+    ignored,
+    warnings,
+    fileVersion: hashSettingsFile(fileValues),
+  };
+}
+
+/** Names the place of an entry: a line of the file, or a shared setting. */
+type LocationFormatter = (path: readonly PropertyKey[], unknownKey?: readonly string[]) => string;
+
+function describeIssues(error: ZodError, merged: unknown, formatLocation: LocationFormatter): string {
+  const messages = error.issues.map((issue) => {
     const unknownKeys = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
     return `${formatLocation(issue.path, unknownKeys)}: ${valueProblem(issue, valueAt(merged, issue.path))}`;
   });
-  throw new SettingsError(messages.join('\n'));
+  return messages.join('\n');
+}
+
+/** Throws for an open relay, or for a setting that would fail after a failover. */
+function rejectUnsafeListeners(settings: Settings, formatLocation: LocationFormatter): void {
+  const openRelay = findOpenRelay(settings);
+  if (openRelay)
+    throw new SettingsError(
+      `${formatLocation(['receive', 'listeners', openRelay.index, 'peers'])}: ${openRelay.problem}`,
+    );
+  const conflict = findServiceConflict(settings);
+  if (conflict) throw new SettingsError(`${formatLocation(conflict.path)}: ${conflict.problem}`);
 }
 
 /** If `file` is given, it must exist. Relative paths in it are resolved against its folder. */

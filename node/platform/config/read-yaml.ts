@@ -102,7 +102,7 @@ function describeSyntaxErrors(
 }
 
 /** Why a value was probably meant differently. */
-interface Doubt {
+interface Suspicion {
   readonly kind: 'ambiguous' | 'implausible';
   readonly message: string;
 }
@@ -112,8 +112,8 @@ function readNumbers(
   document: Document,
   lineAt: (offset: number) => number,
   { keepUnits }: ReadOptions,
-): Record<Doubt['kind'], YamlWarning[]> {
-  const found: Record<Doubt['kind'], YamlWarning[]> = { ambiguous: [], implausible: [] };
+): Record<Suspicion['kind'], YamlWarning[]> {
+  const found: Record<Suspicion['kind'], YamlWarning[]> = { ambiguous: [], implausible: [] };
   visit(document, {
     Scalar(role, node, path) {
       if (role === 'key') return;
@@ -122,27 +122,27 @@ function readNumbers(
       const asWritten = [checkUnquotedColour(node), checkNumber(key, node)];
       if (typeof node.value === 'string' && !keepUnits)
         node.value = parseQuantity(key, node.value.replace(/\s+/g, ' ')) ?? node.value;
-      for (const doubt of [...asWritten, checkTimer(key, node)])
-        if (doubt) found[doubt.kind].push({ line, key, message: doubt.message });
+      for (const suspicion of [...asWritten, checkTimer(key, node)])
+        if (suspicion) found[suspicion.kind].push({ line, key, message: suspicion.message });
     },
   });
   return found;
 }
 
 /** In `accent: #0b4f8a`, the value is a comment. */
-function checkUnquotedColour({ source, comment }: Scalar): Doubt | null {
+function checkUnquotedColour({ source, comment }: Scalar): Suspicion | null {
   if (source !== '' || !/^[\da-f]{6}\s*$/i.test(comment ?? '')) return null;
   return { kind: 'ambiguous', message: quotingAdvice(`#${comment?.trim()}`) };
 }
 
-function checkNumber(key: string, { value, source }: Scalar): Doubt | null {
+function checkNumber(key: string, { value, source }: Scalar): Suspicion | null {
   if (typeof value !== 'number') return null;
   const ambiguity = checkAmbiguousNumber(source ?? '');
   const message = ambiguity ?? checkImplausibleNumber(key, value);
   return message === null ? null : { kind: ambiguity ? 'ambiguous' : 'implausible', message };
 }
 
-function checkTimer(key: string, { value }: Scalar): Doubt | null {
+function checkTimer(key: string, { value }: Scalar): Suspicion | null {
   const isTooLong = TIMER_KEY.test(key) && typeof value === 'number' && value > TIMER_MS_MAX;
   if (!isTooLong) return null;
   return { kind: 'implausible', message: 'too long for a timer, which may expire at once: use 12d at most' };

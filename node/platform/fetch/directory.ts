@@ -1,6 +1,6 @@
 /**
- * LDAP searches that return complete results or fail: pages and ranged attributes are read to the end. Referrals are
- * followed only to servers listed in the request.
+ * The LDAP calls of the fetch port. A search returns complete results or fails: pages and ranged attributes are read to
+ * the end. Referrals are followed only to servers listed in the request.
  *
  * See RFC 4511, RFC 2696 (paging), MS-ADTS 3.1.1.3.1.3.3 (ranged attributes), and RFC 4516 (LDAP URLs, as used in RFC
  * 5280 §4.2.1.13 and §4.2.2.1).
@@ -10,6 +10,7 @@ import type { BlockList } from 'node:net';
 import type { Client, Entry } from 'ldapts';
 import { Attribute, Change } from 'ldapts';
 import { TooLargeError, withDirectory } from './directory-connection.ts';
+import { selectReferrals } from './ldap-referrals.ts';
 import { describeLdapError } from './ldap-result.ts';
 import type {
   DirectoryChange,
@@ -269,49 +270,4 @@ function toLdapChanges({ attribute, add, remove }: DirectoryChange['values'][num
     return [new Change({ operation, modification: new Attribute({ type: attribute, values: bytes }) })];
   };
   return [...toChanges('delete', remove), ...toChanges('add', add)];
-}
-
-const PORTS = { 'ldap:': '389', 'ldaps:': '636' };
-
-/** Active Directory refers to these partitions in every response. They contain no users. */
-const SYSTEM_PARTITIONS = /^(?:CN=Configuration|CN=Schema|DC=ForestDnsZones|DC=DomainDnsZones),/i;
-
-export interface ReferredServers {
-  readonly follow: readonly { readonly server: string; readonly base: string }[];
-  /** The `host` or `host:port` of servers that may not be contacted. */
-  readonly skipped: readonly string[];
-}
-
-/**
- * Selects the LDAP referrals to follow (RFC 4511 §4.5.3). A referral is untrusted, so only hosts listed in the request
- * are contacted, and always with the first connection's protocol.
- */
-export function selectReferrals(
-  { server, follow: allowed = [], base }: Pick<DirectorySearch, 'server' | 'follow' | 'base'>,
-  references: readonly string[],
-): ReferredServers {
-  const { protocol } = new URL(server) as URL & { protocol: keyof typeof PORTS };
-  const hosts = new Set(allowed.map((host) => host.toLowerCase()));
-  const follow: { server: string; base: string }[] = [];
-  const skipped: string[] = [];
-  for (const text of references) {
-    const url = URL.parse(text);
-    if (!url || !(url.protocol in PORTS) || url.hostname === '') continue;
-    if (SYSTEM_PARTITIONS.test(decodeBaseDn(url.pathname))) continue;
-    // A port given for another protocol does not apply to ours.
-    const port = url.protocol === protocol && url.port !== PORTS[protocol] ? url.port : '';
-    const host = `${url.hostname}${port && `:${port}`}`.toLowerCase();
-    if (hosts.has(host))
-      follow.push({ server: `${protocol}//${host}`, base: decodeBaseDn(url.pathname) || base });
-    else skipped.push(host);
-  }
-  return { follow, skipped };
-}
-
-function decodeBaseDn(path: string): string {
-  try {
-    return decodeURIComponent(path.slice(1));
-  } catch {
-    return '';
-  }
 }

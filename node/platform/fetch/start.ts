@@ -126,50 +126,13 @@ const secureRequest = z.strictObject({
 });
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  const allowed = parseAllowedRanges(settings.fetch.allowPrivate);
-  const resolver = parseResolver(settings.fetch.resolver ?? '');
-  const lookUpRecords = createDnsRecordLookup(resolver);
-  const dns = secureDnsFromSettings(settings) ?? insecureDns;
-  const withRetryAfter = createRetryAfterGate(Date.now);
+  const calls = createFetchCalls(settings);
   const variable = Object.keys(process.env).find((name) => /^https?_proxy$/i.test(name));
   if (variable && !settings.fetch.proxy)
     log.info({ variable }, 'proxy variable ignored: set fetch.proxy in sealgate.yaml to use a proxy');
   const scanning = await startScanners(settings, log);
   const server = await startIpcServer<FetchPort & Partial<ScanCalls>>(layout.fetchSocket, {
-    calls: {
-      ...scanning?.calls,
-      get: (params: unknown) => {
-        const request = getRequest.parse(params);
-        return /^ldaps?:/i.test(request.url)
-          ? getFromDirectory(request, allowed)
-          : guardedGet(request, allowed, settings.fetch);
-      },
-      post: (params: unknown) => {
-        const request = postRequest.parse(params);
-        return withRetryAfter(request.url, () => guardedPost(request, allowed, settings.fetch));
-      },
-      exchange: (params: unknown) => {
-        const request = exchangeRequest.parse(params);
-        const send = (): Promise<ExchangeResult> => guardedExchange(request, allowed, settings.fetch);
-        return request.honoursRetryAfter ? withRetryAfter(request.url, send) : send();
-      },
-      searchDirectory: (params: unknown) => searchDirectory(directoryRequest.parse(params), allowed),
-      modifyDirectory: (params: unknown) => modifyDirectory(changesRequest.parse(params), allowed),
-      resolveRecords: (params: unknown) => lookUpRecords(recordsRequest.parse(params)),
-      resolveSecureRecords: async (params: unknown): Promise<SecureResult> => {
-        const { name, type } = secureRequest.parse(params);
-        return dns(name, type).then(
-          (response) => ({ kind: 'ok', ...response }),
-          (error: Error) => ({ kind: 'failed', detail: error.message }),
-        );
-      },
-      lookUpDns: async (params: unknown): Promise<DnsResult> => {
-        const request = dnsRequest.parse(params);
-        if (resolver) return queryDns(request, resolver);
-        if (request.type === TXT_RECORD_TYPE) return querySystemTxt(request);
-        return { kind: 'refused', detail: 'no validating resolver is configured (fetch.resolver)' };
-      },
-    },
+    calls: { ...scanning?.calls, ...calls },
     onError: (error, method) => log.error({ method, error: (error as Error).message }, 'fetch fault'),
   });
   return {
@@ -179,6 +142,48 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     },
   };
 };
+
+/** Each call validates its request first. */
+function createFetchCalls(settings: Settings): FetchPort {
+  const allowed = parseAllowedRanges(settings.fetch.allowPrivate);
+  const resolver = parseResolver(settings.fetch.resolver ?? '');
+  const lookUpRecords = createDnsRecordLookup(resolver);
+  const dns = secureDnsFromSettings(settings) ?? insecureDns;
+  const withRetryAfter = createRetryAfterGate(Date.now);
+  return {
+    get: (params: unknown) => {
+      const request = getRequest.parse(params);
+      return /^ldaps?:/i.test(request.url)
+        ? getFromDirectory(request, allowed)
+        : guardedGet(request, allowed, settings.fetch);
+    },
+    post: (params: unknown) => {
+      const request = postRequest.parse(params);
+      return withRetryAfter(request.url, () => guardedPost(request, allowed, settings.fetch));
+    },
+    exchange: (params: unknown) => {
+      const request = exchangeRequest.parse(params);
+      const send = (): Promise<ExchangeResult> => guardedExchange(request, allowed, settings.fetch);
+      return request.honoursRetryAfter ? withRetryAfter(request.url, send) : send();
+    },
+    searchDirectory: (params: unknown) => searchDirectory(directoryRequest.parse(params), allowed),
+    modifyDirectory: (params: unknown) => modifyDirectory(changesRequest.parse(params), allowed),
+    resolveRecords: (params: unknown) => lookUpRecords(recordsRequest.parse(params)),
+    resolveSecureRecords: async (params: unknown): Promise<SecureResult> => {
+      const { name, type } = secureRequest.parse(params);
+      return dns(name, type).then(
+        (response) => ({ kind: 'ok', ...response }),
+        (error: Error) => ({ kind: 'failed', detail: error.message }),
+      );
+    },
+    lookUpDns: async (params: unknown): Promise<DnsResult> => {
+      const request = dnsRequest.parse(params);
+      if (resolver) return queryDns(request, resolver);
+      if (request.type === TXT_RECORD_TYPE) return querySystemTxt(request);
+      return { kind: 'refused', detail: 'no validating resolver is configured (fetch.resolver)' };
+    },
+  };
+}
 
 async function startScanners({ scan, fetch }: Settings, log: Log) {
   if (scan.scanners.length === 0) return null;

@@ -44,6 +44,14 @@ export interface IpcStream {
   stop(): void;
 }
 
+/** A call's result, a stream's next item, or the error that ends either. */
+interface ServerFrame {
+  readonly id: number;
+  readonly ok?: unknown;
+  readonly item?: unknown;
+  readonly error?: { code: string; message: string; subcode?: ErrorSubcode };
+}
+
 interface PendingCall {
   resolve(value: unknown): void;
   reject(error: Error): void;
@@ -61,52 +69,73 @@ export function createIpcClient<Port, Streams = unknown>(
   socketPath: string,
   tokenFile: string | null = tokenFilePath(socketPath),
 ): IpcClient<Port, Streams> {
-  let socket: Socket | null = null;
-  let nextId = 1;
-  const pending = new Map<number, PendingCall>();
+  const connection = new ClientConnection(socketPath, tokenFile);
+  return {
+    call: (method, request) =>
+      new Promise((resolve, reject) => connection.send(method, request, { resolve, reject })),
+    stream(method, request, onItem) {
+      const { promise: done, resolve, reject } = Promise.withResolvers<void>();
+      const id = connection.send(method, request, { resolve: () => resolve(), reject, onItem });
+      return {
+        done,
+        stop() {
+          connection.stopStream(id);
+          resolve();
+        },
+      };
+    },
+    close: () => connection.disconnect(new IpcError('disconnected', 'closed here')),
+  };
+}
 
-  const serverDownError = (): IpcError =>
-    new IpcError('disconnected', `the ${socketServerName(socketPath)} process is not responding`);
-  const toDisconnection = ({ code = '', message }: NodeJS.ErrnoException): IpcError =>
-    SERVER_DOWN_CODES.includes(code) ? serverDownError() : new IpcError('disconnected', message);
+/** The socket to a server, opened on demand, and the calls that await its responses. */
+class ClientConnection {
+  readonly #socketPath: string;
+  readonly #tokenFile: string | null;
+  readonly #pending = new Map<number, PendingCall>();
+  #socket: Socket | null = null;
+  #nextId = 1;
 
-  function disconnect(error: Error): void {
-    socket?.uncork();
-    socket?.destroy();
-    socket = null;
-    const waiting = [...pending.values()];
-    pending.clear();
+  constructor(socketPath: string, tokenFile: string | null) {
+    this.#socketPath = socketPath;
+    this.#tokenFile = tokenFile;
+  }
+
+  /** Returns the ID of the call. */
+  send(method: string, params: unknown, call: PendingCall): number {
+    const id = this.#nextId++;
+    try {
+      const opened = this.#open();
+      this.#pending.set(id, call);
+      if (opened.writableCorked === 0) {
+        opened.cork(); // Batch the calls of one tick into one write.
+        process.nextTick(() => opened.uncork());
+      }
+      opened.write(encodeFrame({ id, method, params }));
+    } catch (error) {
+      this.#pending.delete(id);
+      call.reject(this.#toDisconnection(error as Error));
+    }
+    return id;
+  }
+
+  /** Tells the server to end a stream, unless it has already ended. */
+  stopStream(id: number): void {
+    if (this.#pending.delete(id)) this.#socket?.write(encodeFrame({ id, stop: true }));
+  }
+
+  disconnect(error: Error): void {
+    this.#socket?.uncork();
+    this.#socket?.destroy();
+    this.#socket = null;
+    const waiting = [...this.#pending.values()];
+    this.#pending.clear();
     for (const call of waiting) call.reject(error);
   }
 
-  function receive(message: unknown): void {
-    const frame = message as {
-      id: number;
-      ok?: unknown;
-      item?: unknown;
-      error?: { code: string; message: string; subcode?: ErrorSubcode };
-    };
-    const call = pending.get(frame.id);
-    if (!call) return;
-    if ('item' in frame) {
-      Promise.resolve(call.onItem?.(frame.item)).then(
-        () => socket?.write(encodeFrame({ id: frame.id, more: true })),
-        (error: Error) => {
-          pending.delete(frame.id);
-          socket?.write(encodeFrame({ id: frame.id, stop: true }));
-          call.reject(error);
-        },
-      );
-      return;
-    }
-    pending.delete(frame.id);
-    if (frame.error) call.reject(new IpcError(frame.error.code, frame.error.message, frame.error.subcode));
-    else call.resolve(frame.ok);
-  }
-
-  function open(): Socket {
-    if (socket) return socket;
-    const read = createFrameReader(receive);
+  #open(): Socket {
+    if (this.#socket) return this.#socket;
+    const read = createFrameReader((frame) => this.#receive(frame as ServerFrame));
     const onRead = (count: number): boolean => {
       const chunk = Buffer.allocUnsafeSlow(count); // Not pooled: responses keep slices of it, and some are secrets.
       readBuffer.copy(chunk, 0, 0, count);
@@ -114,54 +143,51 @@ export function createIpcClient<Port, Streams = unknown>(
       try {
         read(chunk);
       } catch (error) {
-        disconnect(new IpcError('disconnected', (error as Error).message));
+        this.disconnect(new IpcError('disconnected', (error as Error).message));
       }
       return true;
     };
-    const connection = connect({ path: socketPath, onread: { buffer: readBuffer, callback: onRead } });
-    socket = connection;
-    connection.on('error', (error) => {
-      if (socket === connection) disconnect(toDisconnection(error));
+    const opened = connect({ path: this.#socketPath, onread: { buffer: readBuffer, callback: onRead } });
+    this.#socket = opened;
+    opened.on('error', (error) => {
+      if (this.#socket === opened) this.disconnect(this.#toDisconnection(error));
     });
-    connection.on('close', () => {
-      if (socket === connection) disconnect(serverDownError());
+    opened.on('close', () => {
+      if (this.#socket === opened) this.disconnect(this.#serverDownError());
     });
-    if (tokenFile !== null) connection.write(encodeFrame({ token: readFileSync(tokenFile, 'utf8') }));
-    return connection;
+    if (this.#tokenFile !== null) opened.write(encodeFrame({ token: readFileSync(this.#tokenFile, 'utf8') }));
+    return opened;
   }
 
-  function send(method: string, params: unknown, entry: PendingCall): number {
-    const id = nextId++;
-    try {
-      const connection = open();
-      pending.set(id, entry);
-      if (connection.writableCorked === 0) {
-        connection.cork(); // Batch the calls of one tick into one write.
-        process.nextTick(() => connection.uncork());
-      }
-      connection.write(encodeFrame({ id, method, params }));
-    } catch (error) {
-      pending.delete(id);
-      entry.reject(toDisconnection(error as Error));
-    }
-    return id;
-  }
-
-  return {
-    call: (method, request) => new Promise((resolve, reject) => send(method, request, { resolve, reject })),
-    stream(method, request, onItem) {
-      const { promise: done, resolve, reject } = Promise.withResolvers<void>();
-      const id = send(method, request, { resolve: () => resolve(), reject, onItem });
-      return {
-        done,
-        stop() {
-          if (pending.delete(id)) socket?.write(encodeFrame({ id, stop: true }));
-          resolve();
+  #receive(frame: ServerFrame): void {
+    const call = this.#pending.get(frame.id);
+    if (!call) return;
+    if ('item' in frame) {
+      Promise.resolve(call.onItem?.(frame.item)).then(
+        () => this.#socket?.write(encodeFrame({ id: frame.id, more: true })),
+        (error: Error) => {
+          this.#pending.delete(frame.id);
+          this.#socket?.write(encodeFrame({ id: frame.id, stop: true }));
+          call.reject(error);
         },
-      };
-    },
-    close: () => disconnect(new IpcError('disconnected', 'closed here')),
-  };
+      );
+      return;
+    }
+    this.#pending.delete(frame.id);
+    if (frame.error) call.reject(new IpcError(frame.error.code, frame.error.message, frame.error.subcode));
+    else call.resolve(frame.ok);
+  }
+
+  #serverDownError(): IpcError {
+    return new IpcError(
+      'disconnected',
+      `the ${socketServerName(this.#socketPath)} process is not responding`,
+    );
+  }
+
+  #toDisconnection({ code = '', message }: NodeJS.ErrnoException): IpcError {
+    return SERVER_DOWN_CODES.includes(code) ? this.#serverDownError() : new IpcError('disconnected', message);
+  }
 }
 
 /** Opens a connection for each call, for a server that is rarely called and may not be running. */

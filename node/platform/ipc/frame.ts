@@ -10,32 +10,37 @@ export const FRAME_BYTES_MAX = 64 * 1024 * 1024; // Fits an imported PKCS #12 fi
 /** The size of each length field. */
 const LENGTH_BYTES = 4;
 
+interface Blobs {
+  readonly arrays: Uint8Array[];
+  totalBytes: number;
+}
+
 export function encodeFrame(message: unknown): Buffer {
-  const blobs: Uint8Array[] = [];
-  const json = Buffer.from(JSON.stringify(extractBlobs(message, blobs, { offset: 0 })));
-  const blobBytes = blobs.reduce((sum, blob) => sum + blob.length, 0);
+  const blobs: Blobs = { arrays: [], totalBytes: 0 };
+  const json = Buffer.from(JSON.stringify(extractBlobs(message, blobs)));
   const head = Buffer.allocUnsafe(2 * LENGTH_BYTES);
-  head.writeUInt32BE(LENGTH_BYTES + json.length + blobBytes, 0);
+  head.writeUInt32BE(LENGTH_BYTES + json.length + blobs.totalBytes, 0);
   head.writeUInt32BE(json.length, LENGTH_BYTES);
-  return Buffer.concat([head, json, ...blobs]);
+  return Buffer.concat([head, json, ...blobs.arrays]);
 }
 
 /**
  * Moves the message's byte arrays into `blobs`. A JSON.stringify replacer would see a Buffer only after toJSON has
  * turned it into an array of numbers.
  */
-function extractBlobs(value: unknown, blobs: Uint8Array[], cursor: { offset: number }): unknown {
+function extractBlobs(value: unknown, blobs: Blobs): unknown {
   if (typeof value === 'bigint') return { $n: value.toString() };
   if (value === null || typeof value !== 'object') return value;
   if (value instanceof Uint8Array) {
-    blobs.push(value);
-    cursor.offset += value.length;
-    return { $b: [cursor.offset - value.length, value.length] };
+    const offset = blobs.totalBytes;
+    blobs.arrays.push(value);
+    blobs.totalBytes += value.length;
+    return { $b: [offset, value.length] };
   }
-  if (Array.isArray(value)) return value.map((item) => extractBlobs(item, blobs, cursor));
+  if (Array.isArray(value)) return value.map((item) => extractBlobs(item, blobs));
   if ('toJSON' in value) return value;
   const out: Record<string, unknown> = {};
-  for (const [name, field] of Object.entries(value)) out[name] = extractBlobs(field, blobs, cursor);
+  for (const [name, field] of Object.entries(value)) out[name] = extractBlobs(field, blobs);
   return out;
 }
 

@@ -57,7 +57,7 @@ export async function startIpcServer<Port = never, Streams = unknown>(
 ): Promise<IpcServer> {
   const token = randomBytes(32).toString('base64url');
   const { close } = await listenOnUnixSocket(socketPath, {
-    onConnection: (socket) => serveConnection(socket, Buffer.from(token), service),
+    onConnection: (socket) => new ServerConnection(socket, Buffer.from(token), service).serve(),
     onLoss: (error) => service.onError(error, 'socket'),
     mode: service.mode,
     companionFile: service.withoutToken ? undefined : { path: tokenFilePath(socketPath), text: token },
@@ -65,97 +65,118 @@ export async function startIpcServer<Port = never, Streams = unknown>(
   return { socketPath, close };
 }
 
-function serveConnection<Port, Streams>(
-  socket: Socket,
-  token: Buffer,
-  service: IpcService<Port, Streams>,
-): void {
-  let isAuthenticated = false;
-  const streams = new Map<number, { more: () => void; controller: AbortController }>();
-  socket.on('error', () => {}); // `close` follows and aborts any streams.
-  socket.on('close', () => {
-    for (const stream of streams.values()) stream.controller.abort();
-  });
-  const send = (message: unknown): void => {
-    if (!socket.destroyed) socket.write(encodeFrame(message));
-  };
-  const receive = (raw: unknown): void => {
-    const frame = raw as {
-      token?: string;
-      id: number;
-      method?: string;
-      params?: unknown;
-      more?: true;
-      stop?: true;
-    };
-    if (!isAuthenticated && !service.withoutToken) {
-      const received = Buffer.from(typeof frame.token === 'string' ? frame.token : '');
-      if (received.length !== token.length || !timingSafeEqual(received, token)) {
-        socket.destroy();
-        return;
-      }
-      isAuthenticated = true;
-    } else if (frame.more) streams.get(frame.id)?.more();
-    else if (frame.stop) streams.get(frame.id)?.controller.abort();
-    else void respond(frame.id, String(frame.method), frame.params);
-  };
-  const read = createFrameReader(receive, () => (isAuthenticated ? FRAME_BYTES_MAX : TOKEN_FRAME_BYTES_MAX));
+/** The token, a call, or a request to continue or stop a stream. */
+interface ClientFrame {
+  readonly token?: string;
+  readonly id: number;
+  readonly method?: string;
+  readonly params?: unknown;
+  readonly more?: true;
+  readonly stop?: true;
+}
 
-  async function respond(id: number, method: string, params: unknown): Promise<void> {
+interface OpenStream {
+  /** Resolves the pending `push`. */
+  more(): void;
+  readonly controller: AbortController;
+}
+
+class ServerConnection<Port, Streams> {
+  readonly #socket: Socket;
+  readonly #token: Buffer;
+  readonly #service: IpcService<Port, Streams>;
+  readonly #streams = new Map<number, OpenStream>();
+  #isAuthenticated = false;
+
+  constructor(socket: Socket, token: Buffer, service: IpcService<Port, Streams>) {
+    this.#socket = socket;
+    this.#token = token;
+    this.#service = service;
+  }
+
+  serve(): void {
+    const read = createFrameReader(
+      (frame) => this.#receive(frame as ClientFrame),
+      () => (this.#isAuthenticated ? FRAME_BYTES_MAX : TOKEN_FRAME_BYTES_MAX),
+    );
+    this.#socket.on('error', () => {}); // `close` follows and aborts any streams.
+    this.#socket.on('close', () => {
+      for (const stream of this.#streams.values()) stream.controller.abort();
+    });
+    this.#socket.on('data', (chunk) => {
+      try {
+        read(chunk);
+      } catch (error) {
+        this.#service.onError(error, 'frame');
+        this.#socket.destroy();
+      }
+    });
+  }
+
+  #receive(frame: ClientFrame): void {
+    if (!this.#isAuthenticated && !this.#service.withoutToken) this.#authenticate(frame);
+    else if (frame.more) this.#streams.get(frame.id)?.more();
+    else if (frame.stop) this.#streams.get(frame.id)?.controller.abort();
+    else void this.#respond(frame.id, String(frame.method), frame.params);
+  }
+
+  #authenticate(frame: ClientFrame): void {
+    const received = Buffer.from(typeof frame.token === 'string' ? frame.token : '');
+    if (received.length === this.#token.length && timingSafeEqual(received, this.#token))
+      this.#isAuthenticated = true;
+    else this.#socket.destroy();
+  }
+
+  async #respond(id: number, method: string, params: unknown): Promise<void> {
     try {
-      const call = findHandler(service.calls, method);
+      const call = findHandler(this.#service.calls, method);
       if (call) {
-        send({ id, ok: (await call(params)) ?? null });
+        this.#send({ id, ok: (await call(params)) ?? null });
         return;
       }
-      const streamMethod = findHandler<StreamHandler<unknown, unknown>>(service.streams ?? {}, method);
+      const streamMethod = findHandler<StreamHandler<unknown, unknown>>(this.#service.streams ?? {}, method);
       if (!streamMethod) throw Object.assign(new Error(`no method ${method}`), { code: 'no-such-method' });
-      await serveStream(id, (push, signal) => streamMethod(params, push, signal));
-      send({ id, ok: null });
+      await this.#serveStream(id, (push, signal) => streamMethod(params, push, signal));
+      this.#send({ id, ok: null });
     } catch (error) {
       const code = (error as { code?: unknown }).code;
       if (typeof code === 'string' && !code.startsWith('ERR_')) {
-        send({ id, error: { code, message: (error as Error).message, subcode: errorSubcode(error) } });
+        this.#send({ id, error: { code, message: (error as Error).message, subcode: errorSubcode(error) } });
       } else {
-        service.onError(error, method);
-        send({ id, error: { code: 'internal', message: 'internal error' } });
+        this.#service.onError(error, method);
+        this.#send({ id, error: { code: 'internal', message: 'internal error' } });
       }
     }
   }
 
-  async function serveStream(
+  async #serveStream(
     id: number,
     run: (push: (item: unknown) => Promise<void>, signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
     const controller = new AbortController();
-    const entry = { more: () => {}, controller };
-    streams.set(id, entry);
+    const stream: OpenStream = { more: () => {}, controller };
+    this.#streams.set(id, stream);
     const push = (item: unknown): Promise<void> =>
       new Promise((resolve, reject) => {
         const onAbort = (): void => reject(Object.assign(new Error('stream stopped'), { code: 'stopped' }));
         if (controller.signal.aborted) return onAbort();
         controller.signal.addEventListener('abort', onAbort, { once: true });
-        entry.more = () => {
+        stream.more = () => {
           controller.signal.removeEventListener('abort', onAbort);
           resolve();
         };
-        send({ id, item });
+        this.#send({ id, item });
       });
     try {
       await run(push, controller.signal);
     } catch (error) {
       if (!controller.signal.aborted) throw error;
     } finally {
-      streams.delete(id);
+      this.#streams.delete(id);
     }
   }
 
-  socket.on('data', (chunk) => {
-    try {
-      read(chunk);
-    } catch (error) {
-      service.onError(error, 'frame');
-      socket.destroy();
-    }
-  });
+  #send(message: unknown): void {
+    if (!this.#socket.destroyed) this.#socket.write(encodeFrame(message));
+  }
 }

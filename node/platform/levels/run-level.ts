@@ -45,11 +45,13 @@ export function readRunLevel(layout: Layout): RunLevelState | null {
   return text === null ? null : unlessExpired(parse(text));
 }
 
-/** Ends the drain that preceded a reboot or shutdown. A damaged file is left to its readers, which report it. */
+/** Ends the drain that preceded a reboot or shutdown. */
 export function endPowerDrain(layout: Layout): void {
   try {
     if (readRunLevel(layout)?.power) rmSync(runLevelPath(layout));
-  } catch {}
+  } catch {
+    // A damaged file is left to its readers, which report it.
+  }
 }
 
 /** The returned function is cheap enough to call for each message. A change takes effect within a second. */

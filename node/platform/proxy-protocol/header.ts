@@ -23,8 +23,10 @@ const V2_FIXED_BYTES = 16;
 const V2_BYTES_MAX = 16 * 1024; // Room for a client certificate among the TLVs.
 const V2_LOCAL = 0x20;
 const V2_PROXY = 0x21;
-/** The length of an address, by the byte for family and transport: TCP over IPv4 (0x11) and over IPv6 (0x21). */
-const V2_ADDRESS_BYTES: Readonly<Record<number, number>> = { 17: 4, 33: 16 };
+const V2_TCP_OVER_IPV4 = 0x11;
+const V2_TCP_OVER_IPV6 = 0x21;
+/** The length of an address, by the byte for family and transport. */
+const V2_ADDRESS_BYTES: Readonly<Record<number, number>> = { [V2_TCP_OVER_IPV4]: 4, [V2_TCP_OVER_IPV6]: 16 };
 const TLV_CRC32C = 3;
 
 const INCOMPLETE = { kind: 'incomplete' } as const;
