@@ -16,10 +16,11 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { issueRoot } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { computeSignatureValue, toSigningKeyObject } from '#node/pki/keys/process/openpgp-key-object.ts';
+import { toSigningKeyObject } from '#node/pki/keys/process/openpgp-key-object.ts';
 import { generateOpenPgpKeyPair, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-keys.ts';
 import { unlockedPackets } from '#node/pki/keys/process/openpgp-packet.ts';
 import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
+import { computeSignatureValue } from '#node/pki/keys/process/openpgp-signature.ts';
 import { computeSharedSecret, decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';

@@ -132,8 +132,13 @@ export async function checkCertificateStatus(
     cached = checkCachedCrls(ports, request, urls);
   }
   if (cached.kind === 'revoked') return cached;
-  const reasons: string[] = [];
-  const pending = queryServers(ports, request, reasons, Math.min(HEAD_START_MS, timeoutMs / 2));
+  const ocspProblems: string[] = [];
+  const pending = queryServers(
+    ports,
+    request,
+    (problem) => ocspProblems.push(problem),
+    Math.min(HEAD_START_MS, timeoutMs / 2),
+  );
   // While a cached CRL is current, wait only briefly for a newer one.
   const waitMs = cached.kind === 'good' ? Math.min(timeoutMs, REFRESH_TIMEOUT_MS) : timeoutMs;
   const definite = await withTimeout(pending, waitMs);
@@ -142,7 +147,7 @@ export async function checkCertificateStatus(
   if (afterwards.kind !== 'unknown') return afterwards;
   const untilMs = ports.responders.goodUntil(certificate, issuer);
   if (untilMs > ports.nowMs()) return { kind: 'good', untilMs };
-  const problems = [...reasons, ...ports.crls.problems(urls)];
+  const problems = [...ocspProblems, ...ports.crls.problems(urls)];
   const reason = problems.join('; ') || 'no current CRL covers the certificate';
   return { kind: 'unknown', why: reason, noSource: false };
 }
@@ -154,12 +159,12 @@ const allCrlUrls = ({ extensions }: X509Certificate): string[] => [
 async function queryServers(
   ports: StatusPorts,
   request: StatusQuery,
-  reasons: string[],
+  onOcspProblem: (problem: string) => void,
   headStartMs: number,
 ): Promise<DefiniteStatus | null> {
   const { certificate } = request;
   const hasResponder = certificate.extensions.ocspUrls.length > 0;
-  const ocspResult = hasResponder ? checkOcsp(ports, request, reasons) : Promise.resolve(null);
+  const ocspResult = hasResponder ? checkOcsp(ports, request, onOcspProblem) : Promise.resolve(null);
   const earlyResult = await withTimeout(ocspResult, headStartMs);
   if (earlyResult) return earlyResult;
   return firstDefinite([ocspResult, checkFetchedCrls(ports, request, allCrlUrls(certificate))]);
@@ -174,11 +179,11 @@ function firstDefinite(pending: readonly Promise<DefiniteStatus | null>[]): Prom
 async function checkOcsp(
   ports: StatusPorts,
   { certificate, issuer, anchor, otherCertificates }: StatusQuery,
-  reasons: string[],
+  onOcspProblem: (problem: string) => void,
 ): Promise<DefiniteStatus | null> {
   const result = await ports.responders.query(certificate, issuer);
   if (result.kind === 'none') {
-    reasons.push(result.detail);
+    onOcspProblem(result.detail);
     return null;
   }
   if (result.delegate) {
@@ -188,7 +193,7 @@ async function checkOcsp(
       crlUrls.length === 0 ? null : await checkFetchedCrls(ports, delegateQuery, crlUrls);
     // A responder certificate that names no CRL is accepted on account of its short life (RFC 6960 §4.2.2.2.1).
     if (crlUrls.length > 0 && delegateStatus?.kind !== 'good') {
-      reasons.push('the revocation status of the OCSP responder certificate is unknown');
+      onOcspProblem('the revocation status of the OCSP responder certificate is unknown');
       return null;
     }
   }

@@ -52,22 +52,64 @@ export function createCrlCache(
   cacheBytesMax = CACHE_BYTES_MAX,
   waitMs = WAIT_MS,
 ): CrlCache {
-  /** In LRU order, most recent last. */
-  const entries = new Map<string, CacheEntry>();
+  return new FetchingCrlCache(fetch, store, nowMs, cacheBytesMax, waitMs);
+}
 
-  function evict(): void {
+class FetchingCrlCache implements CrlCache {
+  readonly #fetch: Pick<FetchPort, 'get'>;
+  readonly #store: CrlStore;
+  readonly #nowMs: () => number;
+  readonly #cacheBytesMax: number;
+  readonly #waitMs: number;
+  /** In LRU order, most recent last. */
+  readonly #entries = new Map<string, CacheEntry>();
+
+  constructor(
+    fetch: Pick<FetchPort, 'get'>,
+    store: CrlStore,
+    nowMs: () => number,
+    cacheBytesMax: number,
+    waitMs: number,
+  ) {
+    this.#fetch = fetch;
+    this.#store = store;
+    this.#nowMs = nowMs;
+    this.#cacheBytesMax = cacheBytesMax;
+    this.#waitMs = waitMs;
+  }
+
+  async refresh(urls: readonly string[]): Promise<void> {
+    await Promise.all(urls.map((url) => this.#refreshOne(url)));
+  }
+
+  getCached(urls: readonly string[]): ReturnType<CrlCache['getCached']> {
+    return urls.flatMap((url) => {
+      const entry = this.#entries.get(url);
+      return [entry?.crl, entry?.olderCrl].flatMap((crl) => (crl ? [{ url, crl }] : []));
+    });
+  }
+
+  problems(urls: readonly string[]): readonly string[] {
+    return urls.flatMap((url) => {
+      const entry = this.#entries.get(url);
+      const problem = entry?.running ? 'the download has not finished' : entry?.problem;
+      return problem ? [`${url}: ${problem}`] : [];
+    });
+  }
+
+  #evict(): void {
     let bytes = 0;
-    for (const entry of entries.values()) bytes += sizeOf(entry);
-    for (const [url, entry] of entries) {
-      if (bytes <= cacheBytesMax && entries.size <= ENTRIES_MAX) return;
+    for (const entry of this.#entries.values()) bytes += sizeOf(entry);
+    for (const [url, entry] of this.#entries) {
+      if (bytes <= this.#cacheBytesMax && this.#entries.size <= ENTRIES_MAX) return;
       if (entry.running) continue;
       bytes -= sizeOf(entry);
-      entries.delete(url);
+      this.#entries.delete(url);
     }
   }
 
-  async function fill(entry: CacheEntry, url: string): Promise<void> {
-    const stored = entry.problem === null ? await store.read(url) : null;
+  async #fill(entry: CacheEntry, url: string): Promise<void> {
+    const stored = entry.problem === null ? await this.#store.read(url) : null;
     const storedCrl = stored && parseCrl(stored.octets);
     entry.problem = '';
     if (stored && storedCrl && typeof storedCrl !== 'string') {
@@ -75,70 +117,57 @@ export function createCrlCache(
       entry.validators = stored.validators;
       entry.untilMs = dueTime(storedCrl, stored.fetchedAtMs);
     }
-    if (entry.untilMs <= nowMs()) await download(entry, url);
+    if (entry.untilMs <= this.#nowMs()) await this.#download(entry, url);
   }
 
-  async function download(entry: CacheEntry, url: string): Promise<void> {
+  async #download(entry: CacheEntry, url: string): Promise<void> {
     const limits = { timeoutMs: DOWNLOAD_MS, idleTimeoutMs: IDLE_TIMEOUT_MS, bytesMax: BYTES_MAX };
-    const response = await fetch.get({ url, ...limits, validators: entry.validators });
-    if (response.kind !== 'ok') return postpone(entry, response.detail, response.retryAtMs);
+    const response = await this.#fetch.get({ url, ...limits, validators: entry.validators });
+    if (response.kind !== 'ok') return this.#postpone(entry, response.detail, response.retryAtMs);
     const found = response.notModified && entry.crl ? entry.crl : parseCrl(response.bytes);
-    if (typeof found === 'string') return postpone(entry, found);
+    if (typeof found === 'string') return this.#postpone(entry, found);
     // A mirror that lags behind must not undo a revocation, nor replace a current CRL with an expired one.
     const { thisUpdateMs = 0, nextUpdateMs = 0 } = entry.crl ?? {};
     const isRollback =
-      found.thisUpdateMs < thisUpdateMs && thisUpdateMs <= nowMs() && nowMs() < (nextUpdateMs ?? 0);
+      found.thisUpdateMs < thisUpdateMs &&
+      thisUpdateMs <= this.#nowMs() &&
+      this.#nowMs() < (nextUpdateMs ?? 0);
     entry.olderCrl = isRollback ? found : undefined;
     if (isRollback && entry.crl) {
       entry.validators = undefined;
-      entry.untilMs = dueTime(entry.crl, nowMs());
+      entry.untilMs = dueTime(entry.crl, this.#nowMs());
       return;
     }
     if (!response.notModified) entry.validators = response.validators;
     entry.crl = found;
-    entry.untilMs = dueTime(found, nowMs());
-    store.write(url, found.der, entry.validators);
-    if (entry.untilMs <= nowMs())
-      postpone(entry, `the CRL expired at ${new Date(entry.untilMs).toISOString()}`);
+    entry.untilMs = dueTime(found, this.#nowMs());
+    this.#store.write(url, found.der, entry.validators);
+    if (entry.untilMs <= this.#nowMs())
+      this.#postpone(entry, `the CRL expired at ${new Date(entry.untilMs).toISOString()}`);
   }
 
-  function postpone(entry: CacheEntry, problem: string, retryAtMs?: number): void {
+  #postpone(entry: CacheEntry, problem: string, retryAtMs?: number): void {
     entry.problem = problem;
-    entry.untilMs = computeRetryTime(nowMs(), retryAtMs);
+    entry.untilMs = computeRetryTime(this.#nowMs(), retryAtMs);
   }
 
-  function start(entry: CacheEntry, url: string): Promise<void> {
-    const filling = fill(entry, url)
-      .catch((error: Error) => postpone(entry, error.message))
+  #start(entry: CacheEntry, url: string): Promise<void> {
+    const filling = this.#fill(entry, url)
+      .catch((error: Error) => this.#postpone(entry, error.message))
       .finally(() => {
         entry.running = null;
-        evict();
+        this.#evict();
       });
-    return withTimeout(filling, waitMs, () => undefined);
+    return withTimeout(filling, this.#waitMs, () => undefined);
   }
 
-  function refreshOne(url: string): Promise<void> {
-    const entry = entries.get(url) ?? { crl: null, problem: null, untilMs: 0, running: null };
-    entries.delete(url);
-    entries.set(url, entry);
-    if (entry.running === null && entry.untilMs <= nowMs()) entry.running = start(entry, url);
+  #refreshOne(url: string): Promise<void> {
+    const entry = this.#entries.get(url) ?? { crl: null, problem: null, untilMs: 0, running: null };
+    this.#entries.delete(url);
+    this.#entries.set(url, entry);
+    if (entry.running === null && entry.untilMs <= this.#nowMs()) entry.running = this.#start(entry, url);
     return entry.running ?? Promise.resolve();
   }
-
-  return {
-    refresh: async (urls) => void (await Promise.all(urls.map(refreshOne))),
-    getCached: (urls) =>
-      urls.flatMap((url) => {
-        const entry = entries.get(url);
-        return [entry?.crl, entry?.olderCrl].flatMap((crl) => (crl ? [{ url, crl }] : []));
-      }),
-    problems: (urls) =>
-      urls.flatMap((url) => {
-        const entry = entries.get(url);
-        const problem = entry?.running ? 'the download has not finished' : entry?.problem;
-        return problem ? [`${url}: ${problem}`] : [];
-      }),
-  };
 }
 
 const sizeOf = ({ crl, olderCrl }: CacheEntry): number =>

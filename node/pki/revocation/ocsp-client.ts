@@ -60,20 +60,61 @@ export function createOcspClient(
   store?: CrlStore,
   waitMs = WAIT_MS,
 ): OcspClient {
-  const cache = boundedCache<DefiniteVerdict & { readonly untilMs: number }>(CACHE_MAX);
-  const backoffs = new Map<string, Backoff>();
-  const inFlight = new Map<string, Promise<OcspResult>>();
+  return new CachingOcspClient(fetch, nowMs, store, waitMs);
+}
 
-  async function queryResponder(
+class CachingOcspClient implements OcspClient {
+  readonly #fetch: Pick<FetchPort, 'exchange'>;
+  readonly #nowMs: () => number;
+  readonly #store: CrlStore | undefined;
+  readonly #waitMs: number;
+  readonly #cache = boundedCache<DefiniteVerdict & { readonly untilMs: number }>(CACHE_MAX);
+  readonly #backoffs = new Map<string, Backoff>();
+  readonly #inFlight = new Map<string, Promise<OcspResult>>();
+
+  constructor(
+    fetch: Pick<FetchPort, 'exchange'>,
+    nowMs: () => number,
+    store: CrlStore | undefined,
+    waitMs: number,
+  ) {
+    this.#fetch = fetch;
+    this.#nowMs = nowMs;
+    this.#store = store;
+    this.#waitMs = waitMs;
+  }
+
+  async query(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult> {
+    const key = cacheKey(certificate, issuer);
+    if (!this.#cache.has(key)) await this.#loadRevocation(certificate, issuer);
+    const cached = this.#cache.get(key);
+    if (cached && cached.untilMs > this.#nowMs()) return cached;
+    const pending =
+      this.#inFlight.get(key) ??
+      this.#queryAll(certificate, issuer).finally(() => this.#inFlight.delete(key));
+    this.#inFlight.set(key, pending);
+    if (cached?.kind !== 'revoked') return pending;
+    const newer = await withTimeout(pending, RECHECK_WAIT_MS);
+    return newer && newer.kind !== 'none' ? newer : cached;
+  }
+
+  goodUntil(certificate: X509Certificate, issuer: X509Certificate): number {
+    const cached = this.#cache.get(cacheKey(certificate, issuer));
+    // A delegate that can be revoked needs a check of its own.
+    const isUnconditional = cached?.kind === 'good' && !cached.delegate?.extensions.crlUrls.length;
+    return isUnconditional ? (cached.nextUpdateMs ?? 0) : 0;
+  }
+
+  async #queryResponder(
     url: string,
     certificate: X509Certificate,
     issuer: X509Certificate,
     nonce: Uint8Array | null,
   ): Promise<OcspResult> {
-    const backoff = backoffs.get(url);
-    if (backoff && backoff.untilMs > nowMs()) return { kind: 'none', detail: backoff.reason };
+    const backoff = this.#backoffs.get(url);
+    if (backoff && backoff.untilMs > this.#nowMs()) return { kind: 'none', detail: backoff.reason };
     const id = createCertificateId(certificate, issuer);
-    const result = await fetch.exchange({
+    const result = await this.#fetch.exchange({
       method: 'POST',
       url,
       redirects: 'any', // Responses are signed.
@@ -84,92 +125,73 @@ export function createOcspClient(
     });
     const postpone = (problem: string): OcspResult => {
       const reason = `${url}: ${problem}`;
-      backoffs.set(url, { reason, untilMs: computeRetryTime(nowMs(), result.retryAtMs) });
+      this.#backoffs.set(url, { reason, untilMs: computeRetryTime(this.#nowMs(), result.retryAtMs) });
       return { kind: 'none', detail: reason };
     };
     if (result.kind !== 'ok') return postpone(result.detail);
     if (result.status !== 200) return postpone(`status ${result.status}`);
-    backoffs.delete(url);
+    this.#backoffs.delete(url);
     const response = tryParse(() => readOcspResponse(result.bytes));
     if (response instanceof X509Error)
       return { kind: 'none', detail: `${url}: not an OCSP response: ${response.message}` };
     if (typeof response === 'string') {
-      if (nonce && NONCE_REJECTIONS.includes(response)) return queryResponder(url, certificate, issuer, null);
+      if (nonce && NONCE_REJECTIONS.includes(response))
+        return this.#queryResponder(url, certificate, issuer, null);
       const problem = `the responder rejected the request: ${response}`;
       return response === 'try later' ? postpone(problem) : { kind: 'none', detail: `${url}: ${problem}` };
     }
-    const verdict = validateOcspResponse(response, { id, issuer, nonce, atMs: nowMs() });
-    return acceptVerdict(cacheKey(certificate, issuer), verdict, { url, bytes: result.bytes });
+    const verdict = validateOcspResponse(response, { id, issuer, nonce, atMs: this.#nowMs() });
+    return this.#acceptVerdict(cacheKey(certificate, issuer), verdict, { url, bytes: result.bytes });
   }
 
   /** Caches a definite verdict, and stores the response if the certificate is or was revoked. */
-  function acceptVerdict(
+  #acceptVerdict(
     key: string,
     verdict: OcspVerdict,
     { url, bytes }: { url: string; bytes: Uint8Array },
   ): OcspResult {
-    const previous = cache.get(key);
+    const previous = this.#cache.get(key);
     if (verdict.kind === 'none') {
-      if (previous?.kind === 'good') cache.delete(key);
+      if (previous?.kind === 'good') this.#cache.delete(key);
       return { kind: 'none', detail: `${url}: the response ${verdict.problem}` };
     }
     // A cache in front of the responder may still have a response from before the revocation.
     if (previous?.kind === 'revoked' && verdict.thisUpdateMs < previous.thisUpdateMs) return previous;
-    if (verdict.kind === 'revoked' || previous?.kind === 'revoked') void store?.write(key, bytes);
-    return cacheVerdict(key, verdict, nowMs());
+    if (verdict.kind === 'revoked' || previous?.kind === 'revoked') void this.#store?.write(key, bytes);
+    return this.#cacheVerdict(key, verdict, this.#nowMs());
   }
 
-  function cacheVerdict(key: string, result: DefiniteVerdict, atMs: number): OcspResult {
+  #cacheVerdict(key: string, result: DefiniteVerdict, atMs: number): OcspResult {
     const ageMs = result.nextUpdateMs === null ? NO_NEXT_UPDATE_MS : REFRESH_MS;
     const response = { ...result, untilMs: Math.min(atMs + ageMs, result.nextUpdateMs ?? Infinity) };
-    cache.set(key, response);
+    this.#cache.set(key, response);
     return response;
   }
 
-  async function loadRevocation(certificate: X509Certificate, issuer: X509Certificate): Promise<void> {
+  async #loadRevocation(certificate: X509Certificate, issuer: X509Certificate): Promise<void> {
     const key = cacheKey(certificate, issuer);
-    const stored = await store?.read(key);
-    if (!stored || cache.has(key)) return;
+    const stored = await this.#store?.read(key);
+    if (!stored || this.#cache.has(key)) return;
     const response = tryParse(() => readOcspResponse(stored.octets));
     if (response instanceof X509Error || typeof response === 'string') return;
     const id = createCertificateId(certificate, issuer);
     const verdict = validateOcspResponse(response, { id, issuer, nonce: null, atMs: stored.fetchedAtMs });
-    if (verdict.kind === 'revoked') cacheVerdict(key, verdict, 0);
+    if (verdict.kind === 'revoked') this.#cacheVerdict(key, verdict, 0);
   }
 
-  async function queryAll(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult> {
+  async #queryAll(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult> {
     const urls = certificate.extensions.ocspUrls.filter((url) => /^https?:/i.test(url)).slice(0, URLS_MAX);
     const reasons: string[] = [];
     for (const url of urls) {
       const result = await withTimeout(
-        queryResponder(url, certificate, issuer, randomBytes(NONCE_BYTES)),
-        waitMs,
+        this.#queryResponder(url, certificate, issuer, randomBytes(NONCE_BYTES)),
+        this.#waitMs,
       );
       if (result && result.kind !== 'none') return result;
-      const reason = result?.detail ?? `${url}: no answer within ${waitMs} ms`;
-      if (result === null) backoffs.set(url, { reason, untilMs: computeRetryTime(nowMs()) });
+      const reason = result?.detail ?? `${url}: no answer within ${this.#waitMs} ms`;
+      if (result === null) this.#backoffs.set(url, { reason, untilMs: computeRetryTime(this.#nowMs()) });
       reasons.push(reason);
     }
     return { kind: 'none', detail: reasons.join('; ') };
   }
-
-  return {
-    async query(certificate, issuer) {
-      const key = cacheKey(certificate, issuer);
-      if (!cache.has(key)) await loadRevocation(certificate, issuer);
-      const cached = cache.get(key);
-      if (cached && cached.untilMs > nowMs()) return cached;
-      const pending = inFlight.get(key) ?? queryAll(certificate, issuer).finally(() => inFlight.delete(key));
-      inFlight.set(key, pending);
-      if (cached?.kind !== 'revoked') return pending;
-      const newer = await withTimeout(pending, RECHECK_WAIT_MS);
-      return newer && newer.kind !== 'none' ? newer : cached;
-    },
-    goodUntil(certificate, issuer) {
-      const cached = cache.get(cacheKey(certificate, issuer));
-      // A delegate that can be revoked needs a check of its own.
-      const isUnconditional = cached?.kind === 'good' && !cached.delegate?.extensions.crlUrls.length;
-      return isUnconditional ? (cached.nextUpdateMs ?? 0) : 0;
-    },
-  };
 }

@@ -6,18 +6,16 @@
  * domain's own host name takes precedence.
  */
 
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readPemFile } from '#node/platform/config/read-text-file.ts';
-import type { IgnoredSetting, Settings } from '#node/platform/config/settings.ts';
-import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { formatSettingLocation } from '#node/platform/config/start-problem.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import { readIfExists, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { beginWait } from '#node/platform/runtime/start-status.ts';
 import { type ServerCertificate, watchCertificate } from './certificate-folder.ts';
+import { loadConfiguredCertificate } from './configured-certificate.ts';
 import { certificatesByHost, hostCertificatesPath, parseHostCertificates } from './host-certificates.ts';
 import { sharedCertificatePath } from './shared-certificate-file.ts';
 import { STRICT_TLS } from './strict-tls.ts';
@@ -74,87 +72,10 @@ export async function loadListenerCertificate(
   section: TlsSection,
   pollMs: number = POLL_MS,
 ): Promise<ListenerCertificate> {
-  let currentSettings = { ...settings, [section]: { ...settings[section] } }; // A reload changes `settings` in place.
-  let sources: Sources = { files: loadConfiguredCertificate(settings, section), shared: null, ownCa: null };
-  let inUse = sources.files;
-  let listener: CertificateListener = () => {};
-  /** The listener's result for the certificate in use. */
-  let switched: unknown;
-  let stopWatchingOwnCa: (() => void) | null = null;
-  const availableCertificates = (from = sources): ServerCertificate[] =>
-    Object.values(from).filter((item) => item !== null);
-
-  /** Throws, and changes nothing, if the server cannot use the new default certificate. */
-  function update(found: Partial<Sources>, nextSettings = currentSettings): void {
-    const nextSources = { ...sources, ...found };
-    // TLS stays on, with the previous certificate, until the built-in CA has issued one.
-    const [next = findOwnCaFolder(nextSettings, layout, section) ? inUse : null] =
-      availableCertificates(nextSources);
-    if (next !== inUse) {
-      switched = listener(next);
-      log.info({}, next ? 'a new certificate is in use' : 'there is no certificate; TLS is off');
-    }
-    inUse = next;
-    sources = nextSources;
-    currentSettings = nextSettings;
-  }
-
-  function followOwnCa(): void {
-    const folder = findOwnCaFolder(currentSettings, layout, section);
-    if (folder !== null) {
-      stopWatchingOwnCa ??= watchCertificate(folder, log, (ownCa) => update({ ownCa }));
-      return;
-    }
-    stopWatchingOwnCa?.();
-    stopWatchingOwnCa = null;
-  }
-
-  const stopFunctions: (() => void)[] = [];
-  function watch(load: () => void): void {
-    let lastError = '';
-    // The files may be half written. Keep the old certificate and retry.
-    const onError = ({ message }: Error): void => {
-      if (message !== lastError) log.warn({ error: message }, 'could not load the renewed certificate');
-      lastError = message;
-    };
-    stopFunctions.push(poll(pollMs, async () => load(), onError));
-  }
-
-  const loadFiles = (from: Settings): ServerCertificate | null =>
-    loadConfiguredCertificate(from, section, sources.files ?? undefined);
-  function reloadFiles(next: Settings): ServerCertificate | null {
-    try {
-      return loadFiles(next);
-    } catch (error) {
-      // A bad renewal of unchanged files must not fail a change of other settings.
-      if (isSameFiles(next, currentSettings, section)) return sources.files;
-      throw error;
-    }
-  }
-  const loadShared = (): ServerCertificate | null =>
-    readSharedCertificate(sharedCertificatePath(layout, section), sources.shared);
-  watch(() => update({ files: loadFiles(currentSettings) }));
-  watch(() => update({ shared: loadShared() }));
-  let hosts = { text: null as string | null, byName: certificatesByHost([]) };
-  if (section === 'portal')
-    watch(() => {
-      const text = readTextIfExists(hostCertificatesPath(layout, section));
-      if (text !== hosts.text) hosts = { text, byName: certificatesByHost(parseHostCertificates(text)) };
-    });
-  const initialFolder = findOwnCaFolder(settings, layout, section);
-  // `receive` does not wait, and accepts mail without STARTTLS meanwhile.
-  if (initialFolder !== null && section !== 'receive' && availableCertificates().length === 0)
-    update({ ownCa: await awaitOwnCaCertificate(initialFolder, log) });
-  followOwnCa();
-
-  const selectForName: CertificateForName = (name) => {
-    const hostCertificate = hosts.byName.get(name.toLowerCase());
-    if (hostCertificate) return hostCertificate;
-    const certificates = availableCertificates();
-    const found = certificates.length > 1 ? certificates.find((item) => coversHost(item, name)) : undefined;
-    return found && found !== certificates[0] ? found : null;
-  };
-  const initial = inUse;
+  const watcher = new CertificateWatcher({ settings, layout, log }, section, pollMs);
+  await watcher.start(settings);
+  const initial = watcher.inUse;
+  const selectForName: CertificateForName = (name) => watcher.selectForName(name);
   const options = section === 'web' ? STRICT_TLS : ({ minVersion: 'TLSv1.2' } as const);
   const SNICallback = createSniCallback(selectForName, (item) =>
     createSecureContext({ ...item, ...options }),
@@ -163,26 +84,155 @@ export async function loadListenerCertificate(
     initial,
     selectForName,
     SNICallback,
-    onChange(newListener) {
-      listener = newListener;
-      if (inUse !== initial) listener(inUse); // It changed while the server was starting.
-    },
-    async reload(next) {
-      const folder = findOwnCaFolder(next, layout, section);
-      let ownCa = folder === null ? null : sources.ownCa;
-      if (folder !== null && stopWatchingOwnCa === null) ownCa = await awaitOwnCaCertificate(folder, log);
-      const files = reloadFiles(next);
-      switched = undefined;
-      update({ files, ownCa }, next);
-      followOwnCa();
-      await switched;
-    },
-    stop() {
-      for (const stop of stopFunctions) stop();
-      stopWatchingOwnCa?.();
-    },
+    onChange: (listener) => watcher.onChange(listener, initial),
+    reload: (next) => watcher.reload(next),
+    stop: () => watcher.stop(),
   };
 }
+
+/** Follows the sources of one listener's certificates. */
+class CertificateWatcher {
+  readonly #layout: Layout;
+  readonly #log: Log;
+  readonly #section: TlsSection;
+  readonly #pollMs: number;
+  readonly #stopFunctions: (() => void)[] = [];
+  #currentSettings: Settings;
+  #sources: Sources;
+  #inUse: ServerCertificate | null;
+  #listener: CertificateListener = () => {};
+  /** The listener's result for the certificate in use. */
+  #switched: unknown;
+  #stopWatchingOwnCa: (() => void) | null = null;
+  /** The portal's certificates for domains' own host names, and the file that they were parsed from. */
+  #hosts = { text: null as string | null, byName: certificatesByHost([]) };
+
+  constructor(
+    { settings, layout, log }: { settings: Settings; layout: Layout; log: Log },
+    section: TlsSection,
+    pollMs: number,
+  ) {
+    this.#layout = layout;
+    this.#log = log;
+    this.#section = section;
+    this.#pollMs = pollMs;
+    this.#currentSettings = { ...settings, [section]: { ...settings[section] } }; // A reload changes `settings` in place.
+    this.#sources = { files: loadConfiguredCertificate(settings, section), shared: null, ownCa: null };
+    this.#inUse = this.#sources.files;
+  }
+
+  get inUse(): ServerCertificate | null {
+    return this.#inUse;
+  }
+
+  /** Starts polling. Waits if the only certificate is to come from our CA. */
+  async start(settings: Settings): Promise<void> {
+    this.#watch(() => this.#update({ files: this.#loadFiles(this.#currentSettings) }));
+    this.#watch(() => this.#update({ shared: this.#loadShared() }));
+    if (this.#section === 'portal')
+      this.#watch(() => {
+        const text = readTextIfExists(hostCertificatesPath(this.#layout, 'portal'));
+        if (text !== this.#hosts.text)
+          this.#hosts = { text, byName: certificatesByHost(parseHostCertificates(text)) };
+      });
+    const initialFolder = findOwnCaFolder(settings, this.#layout, this.#section);
+    // `receive` does not wait, and accepts mail without STARTTLS meanwhile.
+    if (
+      initialFolder !== null &&
+      this.#section !== 'receive' &&
+      availableCertificates(this.#sources).length === 0
+    )
+      this.#update({ ownCa: await awaitOwnCaCertificate(initialFolder, this.#log) });
+    this.#followOwnCa();
+  }
+
+  selectForName(name: string): ServerCertificate | null {
+    const hostCertificate = this.#hosts.byName.get(name.toLowerCase());
+    if (hostCertificate) return hostCertificate;
+    const certificates = availableCertificates(this.#sources);
+    const found = certificates.length > 1 ? certificates.find((item) => coversHost(item, name)) : undefined;
+    return found && found !== certificates[0] ? found : null;
+  }
+
+  /** `initial` is the certificate that the server was created with. */
+  onChange(newListener: CertificateListener, initial: ServerCertificate | null): void {
+    this.#listener = newListener;
+    if (this.#inUse !== initial) this.#listener(this.#inUse); // It changed while the server was starting.
+  }
+
+  async reload(next: Settings): Promise<void> {
+    const folder = findOwnCaFolder(next, this.#layout, this.#section);
+    let ownCa = folder === null ? null : this.#sources.ownCa;
+    if (folder !== null && this.#stopWatchingOwnCa === null)
+      ownCa = await awaitOwnCaCertificate(folder, this.#log);
+    const files = this.#reloadFiles(next);
+    this.#switched = undefined;
+    this.#update({ files, ownCa }, next);
+    this.#followOwnCa();
+    await this.#switched;
+  }
+
+  stop(): void {
+    for (const stop of this.#stopFunctions) stop();
+    this.#stopWatchingOwnCa?.();
+  }
+
+  /** Throws, and changes nothing, if the server cannot use the new default certificate. */
+  #update(found: Partial<Sources>, nextSettings = this.#currentSettings): void {
+    const nextSources = { ...this.#sources, ...found };
+    // TLS stays on, with the previous certificate, until the built-in CA has issued one.
+    const [next = findOwnCaFolder(nextSettings, this.#layout, this.#section) ? this.#inUse : null] =
+      availableCertificates(nextSources);
+    if (next !== this.#inUse) {
+      this.#switched = this.#listener(next);
+      this.#log.info({}, next ? 'a new certificate is in use' : 'there is no certificate; TLS is off');
+    }
+    this.#inUse = next;
+    this.#sources = nextSources;
+    this.#currentSettings = nextSettings;
+  }
+
+  #followOwnCa(): void {
+    const folder = findOwnCaFolder(this.#currentSettings, this.#layout, this.#section);
+    if (folder !== null) {
+      this.#stopWatchingOwnCa ??= watchCertificate(folder, this.#log, (ownCa) => this.#update({ ownCa }));
+      return;
+    }
+    this.#stopWatchingOwnCa?.();
+    this.#stopWatchingOwnCa = null;
+  }
+
+  #watch(load: () => void): void {
+    let lastError = '';
+    // The files may be half written. Keep the old certificate and retry.
+    const onError = ({ message }: Error): void => {
+      if (message !== lastError) this.#log.warn({ error: message }, 'could not load the renewed certificate');
+      lastError = message;
+    };
+    this.#stopFunctions.push(poll(this.#pollMs, async () => load(), onError));
+  }
+
+  #loadFiles(from: Settings): ServerCertificate | null {
+    return loadConfiguredCertificate(from, this.#section, this.#sources.files ?? undefined);
+  }
+
+  #reloadFiles(next: Settings): ServerCertificate | null {
+    try {
+      return this.#loadFiles(next);
+    } catch (error) {
+      // A bad renewal of unchanged files must not fail a change of other settings.
+      if (isSameFiles(next, this.#currentSettings, this.#section)) return this.#sources.files;
+      throw error;
+    }
+  }
+
+  #loadShared(): ServerCertificate | null {
+    return readSharedCertificate(sharedCertificatePath(this.#layout, this.#section), this.#sources.shared);
+  }
+}
+
+const availableCertificates = (sources: Sources): ServerCertificate[] =>
+  Object.values(sources).filter((item) => item !== null);
 
 /** Has no time limit. The supervisor notices if the CA makes no progress. */
 async function awaitOwnCaCertificate(folder: string, log: Log): Promise<ServerCertificate> {
@@ -225,85 +275,4 @@ function readSharedCertificate(path: string, current: ServerCertificate | null):
   const certificate = { cert: pem, key: pem };
   createSecureContext(certificate);
   return certificate;
-}
-
-/** The TLS servers for which `sealgate.yaml` can name PEM files. */
-export const TLS_SECTIONS = ['receive', 'web', 'portal', 'publish', 'webmail'] as const;
-
-class CertificateFileError extends SettingsError {
-  readonly entry: IgnoredSetting;
-
-  constructor(entry: IgnoredSetting) {
-    super(`${entry.place}: ${entry.problem}`);
-    this.entry = entry;
-  }
-}
-
-/**
- * The settings whose files are invalid. After a bad renewal, a running server keeps its previous certificate until that
- * expires.
- */
-export function findInvalidCertificateFiles(settings: Settings): IgnoredSetting[] {
-  return TLS_SECTIONS.flatMap((section) => {
-    try {
-      loadConfiguredCertificate(settings, section);
-      return [];
-    } catch (error) {
-      if (error instanceof CertificateFileError) return [error.entry];
-      throw error;
-    }
-  });
-}
-
-/**
- * Returns null if no files are configured, and `current` without validating it again if the files are unchanged. Throws
- * SettingsError.
- */
-export function loadConfiguredCertificate(
-  settings: Settings,
-  section: (typeof TLS_SECTIONS)[number],
-  current?: ServerCertificate,
-): ServerCertificate | null {
-  const { tlsCertificate, tlsKey } = settings[section] ?? {};
-  if (!tlsCertificate || !tlsKey) return null;
-  const fail = (name: string, path: string, problem: string): never => {
-    throw new CertificateFileError({
-      place: formatSettingLocation(settings, [section, name]),
-      problem: `${path} ${problem}`,
-    });
-  };
-  const read = (name: string, path: string): string => {
-    let text: string;
-    try {
-      text = readPemFile(path);
-    } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      return fail(name, path, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`);
-    }
-    return text.includes('-----BEGIN ') ? text : fail(name, path, 'is not PEM: convert it with openssl');
-  };
-  const cert = read('tlsCertificate', tlsCertificate);
-  const key = read('tlsKey', tlsKey);
-  if (current?.cert.toString() === cert && current.key.toString() === key) return current;
-  if (!/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----/.test(cert)) {
-    const found = /PRIVATE KEY-----/.test(cert) ? 'a key and ' : '';
-    fail('tlsCertificate', tlsCertificate, `holds ${found}no certificate`);
-  }
-  if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(key)) {
-    const found = /CERTIFICATE-----/.test(key) ? 'a certificate and ' : '';
-    fail('tlsKey', tlsKey, `holds ${found}no private key`);
-  }
-  if (/-----BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(key))
-    fail('tlsKey', tlsKey, 'is password-protected: remove the password with openssl pkey');
-  if (!keyMatches(cert, key)) fail('tlsKey', tlsKey, `is not the key of ${tlsCertificate}`);
-  return { cert: Buffer.from(cert), key: Buffer.from(key) };
-}
-
-/** If OpenSSL cannot parse them here, the server fails later with OpenSSL's own message. */
-function keyMatches(cert: string, key: string): boolean {
-  try {
-    return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
-  } catch {
-    return true;
-  }
 }

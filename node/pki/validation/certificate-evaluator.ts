@@ -150,7 +150,7 @@ export class CertificateEvaluator {
     this.#verdicts.set(key, { ...verdict, untilMs: Math.min(this.#nowMs() + ttlMs, ...expiries) });
   }
 
-  /** Each holds its parsed certificates, so expired ones do not stay until the cache is full. */
+  /** Verdicts hold parsed certificates, so expired ones are dropped without waiting for the cache to fill. */
   #dropOldVerdicts(): void {
     for (const [key, { untilMs }] of this.#verdicts) {
       if (untilMs > this.#nowMs() && this.#verdicts.size < VERDICTS_MAX) return;
@@ -158,17 +158,17 @@ export class CertificateEvaluator {
     }
   }
 
-  /** Adds to `problems` if the server is unreachable. */
+  /** Returns none if the server is unreachable. */
   async #fetchIssuers(
     { der: certificate }: X509Certificate,
-    problems: string[] = [],
+    onUnreachable?: (problem: string) => void,
   ): Promise<readonly X509Certificate[]> {
     try {
       return (await this.#validate.fetchIssuerCertificates({ certificate })).flatMap(parseIfReadable);
     } catch (error) {
       const { code, message } = error as Error & { code?: unknown };
       if (code !== ISSUER_UNAVAILABLE) throw error;
-      problems.push(message);
+      onUnreachable?.(message);
       return [];
     }
   }
@@ -192,7 +192,7 @@ export class CertificateEvaluator {
     const request = { ...constraints, intermediates: this.#cas.buildIntermediatePool(suppliedCertificates) };
     const problems: string[] = [];
     const fetched = await fetchMissingIssuers(leaf, request, (item, isRequired) =>
-      this.#fetchIssuers(item, isRequired ? problems : []),
+      this.#fetchIssuers(item, isRequired ? (problem) => problems.push(problem) : undefined),
     );
     const others = [...suppliedCertificates, ...fetched];
     const intermediates = this.#cas.buildIntermediatePool(others);

@@ -7,7 +7,7 @@ import { existsSync, statSync } from 'node:fs';
 import { applicableScopes } from '#domain/admin/setup/shared-settings.ts';
 import { CommandFailed, isAccessDenied, noGatewayError } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
+import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/configured-certificate.ts';
 import { findPortClashes } from '#node/platform/config/listening-ports.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';

@@ -8,7 +8,7 @@ import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { getWebmailState, WEBMAIL_STATE_TEXTS } from '#node/host/supervisor/webmail-state.ts';
 import { openPairing } from '#node/partners/webmail/link/pairing.ts';
 import { readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
-import { loadConfiguredCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { loadConfiguredCertificate } from '#node/pki/tls/configured-certificate.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

@@ -6,8 +6,7 @@
  * MACs. A removed gateway knows them, so its removal starts a new key version. The newest version seals and signs.
  */
 
-import { createHash, createHmac, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { type KeyObject, randomBytes } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
@@ -21,6 +20,7 @@ import {
   newBoxKey,
   openWithSecret,
 } from '#node/storage/spool/sealed-box.ts';
+import { macWithKey } from './status-key.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 // Sealing key pairs: the private key is in the vault, and the public key in a file for the processes that seal.
@@ -190,19 +190,3 @@ export class ClusterSecrets {
     this.decisions.publish(decisionsPublicKey);
   }
 }
-
-// The status MAC key shared by gateways that are not a cluster, such as one before and one after a content scanner. A
-// cluster uses one of its own secrets instead.
-
-const CHARACTERS_MIN = 32; // `openssl rand -base64 32` gives 44.
-
-/** Throws with the path if the file is unusable, since a status signed with a different key would be discarded. */
-export function readStatusKey(path: string): Buffer {
-  const text = readFileSync(path, 'utf8').trim();
-  if (text.length < CHARACTERS_MIN)
-    throw new Error(`statusKeyFile ${path}: at least ${CHARACTERS_MIN} characters are needed`);
-  return createHash('sha256').update(`sealgate status key\n${text}`).digest();
-}
-
-export const macWithKey = (key: Buffer, data: Uint8Array): Buffer =>
-  createHmac('sha256', createSecretKey(key)).update(data).digest();

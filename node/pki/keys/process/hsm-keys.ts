@@ -154,7 +154,7 @@ export class HsmKeys {
       }
       return isWrappable ? { gateway: node, uri, wrappable: true } : { gateway: node, uri };
     } catch (error) {
-      for (const uri of added) await hsm.remove({ uri }).catch(() => {}); // A retry finds what remains.
+      for (const addedUri of added) await hsm.remove({ uri: addedUri }).catch(() => {}); // A retry finds what remains.
       throw error;
     }
   }
@@ -170,7 +170,7 @@ export class HsmKeys {
       try {
         return verifyResult(key, operation, await performLocally(hsm, part ? uriById(part) : uri, operation));
       } catch (error) {
-        // A handle only proves that the module can sign. Another gateway's may have a mechanism that this one lacks.
+        // A recorded URI only proves that the module can sign. Another gateway's may have a mechanism that this one lacks.
         const { code } = error as KeysError;
         if ((code !== 'unavailable' && code !== 'wrong-key-type') || otherGateways.length === 0) throw error;
       }

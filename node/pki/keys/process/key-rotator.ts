@@ -4,7 +4,7 @@
  *
  *   spread   every gateway gets the new key in addition to the current one
  *   switch   the new key becomes current on every gateway; old keys still unwrap
- *   begin    a new series (version) of the cluster secrets is started under the new key
+ *   begin    a new version of the cluster secrets is started under the new key
  *   wrap     each value is rewrapped by compare-and-swap, so one erased meanwhile stays erased
  *   drop     only for a move: the older keys are removed from every gateway
  *   done

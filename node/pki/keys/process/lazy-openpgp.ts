@@ -15,7 +15,7 @@ export const toSigningKeyObject = lazy(
 );
 export const decryptSessionKey = lazy(async () => (await import('./openpgp-session.ts')).decryptSessionKey);
 export const computeSignatureValue = lazy(
-  async () => (await import('./openpgp-key-object.ts')).computeSignatureValue,
+  async () => (await import('./openpgp-signature.ts')).computeSignatureValue,
 );
 export const signInHsm = lazy(async () => (await import('./openpgp-in-hsm.ts')).signInHsm);
 export const decryptSessionKeyInHsm = lazy(

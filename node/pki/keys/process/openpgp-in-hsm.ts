@@ -14,8 +14,8 @@ import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { HsmKeyTestResult } from '#node/pki/keys/port.ts';
 import { type HsmKeyRef, type HsmKeys, type HsmOpenPgpRef, wrongKeyError } from './hsm-keys.ts';
-import { encodeMpiPair, type SigningInput, signingDigest } from './openpgp-key-object.ts';
 import { findSessionKey, type Pkesk, parseSessionKey, payloadLengths } from './openpgp-session.ts';
+import { encodeMpiPair, type SigningInput, signingDigest } from './openpgp-signature.ts';
 
 /** In the order of the public key. */
 export async function listHsmKeyParts({

@@ -17,7 +17,7 @@ import {
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
-import { type ClusterSecrets, macWithKey } from './cluster-secrets.ts';
+import type { ClusterSecrets } from './cluster-secrets.ts';
 import { type DivergedSecretDeps, resealDivergedSecret } from './diverged-secrets.ts';
 import { createHsmKeyRef, type HsmKeys } from './hsm-keys.ts';
 import { type KeyCache, keyIdFromEventRef, type LoadedKey } from './key-cache.ts';
@@ -41,15 +41,11 @@ import {
 import { createNodeCaOperations } from './node-authorities.ts';
 import type { NewOpenPgpKey } from './openpgp-keys.ts';
 import { unlockedPackets } from './openpgp-packet.ts';
-import { type PdfPasswords, pdfMailboxName } from './pdf-passwords.ts';
+import { pdfMailboxName } from './pdf-mailboxes.ts';
+import type { PdfPasswords } from './pdf-passwords.ts';
 import { createPhoneNumberOperations } from './phone-numbers.ts';
-import {
-  generatePkcs8Key,
-  keyFromPkcs12,
-  keysToPkcs12,
-  listPkcs12,
-  parseAndValidateKey,
-} from './pkcs8-keys.ts';
+import { generatePkcs8Key, parseAndValidateKey } from './pkcs8-keys.ts';
+import { keyFromPkcs12, keysToPkcs12, listPkcs12 } from './pkcs12-keys.ts';
 import {
   computeSharedSecret,
   decapsulateWith,
@@ -60,6 +56,7 @@ import {
   unwrapRsaKey,
 } from './private-operations.ts';
 import { createTokenOperations } from './sealed-tokens.ts';
+import { macWithKey } from './status-key.ts';
 import type { VaultKeys } from './vault-keys.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
 
@@ -75,7 +72,7 @@ export interface KeysDeps {
   readonly cluster: ClusterSecrets;
   /** A shared status MAC key that overrides the cluster's, or null. */
   readonly statusKey: Buffer | null;
-  /** Loads a new series of the cluster secrets and publishes its public keys. */
+  /** Loads a new version of the cluster secrets and publishes its public keys. */
   loadSecrets(keyVersion: number): Promise<void>;
   masterKeyProblem(): string;
   lacksClusterKey(): boolean;

@@ -13,17 +13,20 @@ import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { ClusterKey } from './cluster-key.ts';
-import { ClusterSecrets, readStatusKey } from './cluster-secrets.ts';
+import { ClusterSecrets } from './cluster-secrets.ts';
 import { createForwardingClient, HsmKeys, type HsmKeysDeps } from './hsm-keys.ts';
 import { KeyCache } from './key-cache.ts';
 import { KeyRotator } from './key-rotator.ts';
-import { MasterKeyJob, OwnToken } from './master-key-job.ts';
+import { MasterKeyJob } from './master-key-job.ts';
 import { loadNodeKey } from './node-key.ts';
-import { PdfMailboxes, PdfPasswords } from './pdf-passwords.ts';
+import { OwnToken } from './own-token.ts';
+import { PdfMailboxes } from './pdf-mailboxes.ts';
+import { PdfPasswords } from './pdf-passwords.ts';
 import { createKeysService } from './private-keys.ts';
 import { GATEWAY_REQUESTS, PDF_REQUESTS, REQUESTS, WEB_REQUESTS } from './requests.ts';
 import { createTokenKeys, deriveSignInSecret } from './sealed-tokens.ts';
 import { serveKeys } from './serve.ts';
+import { readStatusKey } from './status-key.ts';
 import { TokenKeys } from './token-keys.ts';
 import { type OfflineKeys, VaultKeys } from './vault-keys.ts';
 import { WebmailKeys } from './webmail-keys.ts';
@@ -80,7 +83,6 @@ export async function runKeys(
   const keyRotator = new KeyRotator(vault, clusterKey, clusterSecrets);
   const passwords = new PdfPasswords(ledger, vaultKeys);
   const webmail = new WebmailKeys(ledger, vaultKeys);
-  const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
   const keyCache = new KeyCache(ledger, vaultKeys);
   const forwarder = createForwardingClient(layout);
   const hsmKeys = new HsmKeys({ node, hsm, ledger, forward: forwarder.forward });
@@ -120,7 +122,30 @@ export async function runKeys(
     passwords,
     webmail,
   });
-  const protectPort: PdfKeysPort = {
+  const protectPort = createProtectPort(vaultKeys, passwords, webmail);
+  const webPort = createWebPort(vaultKeys, clusterSecrets);
+  const forwardingPort = hsmKeys.createForwardedOperationsPort((keyId) => keyCache.findLocation(keyId));
+  const servers = await openSockets(layout, { forwardingPort, webPort, protectPort, keys }, log);
+  const stopLoading = retryUntilDone(async () => {
+    await load();
+    await clusterSecrets.createDecisionsKey();
+    clusterSecrets.publish(layout);
+  });
+  const stopPreparing = retryUntilDone(() => prepareOfflineKeys(ledger, vaultKeys, webmail));
+  masterKeyJob?.start();
+  return {
+    async stop() {
+      await Promise.all([stopLoading(), stopPreparing(), masterKeyJob?.close()]);
+      await Promise.all(servers.map((server) => server.close()));
+      forwarder.close();
+      clusterKey.close();
+    },
+  };
+}
+
+function createProtectPort(vaultKeys: VaultKeys, passwords: PdfPasswords, webmail: WebmailKeys): PdfKeysPort {
+  const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
+  return {
     pdfPassword: async ({ stream, version }) => (await passwords.open(stream, version)).password,
     pdfMailbox: ({ stream, version }) => mailboxes.getMailbox(stream, version),
     webmailPassword: ({ stream, version }) => webmail.getPassword(stream, version),
@@ -130,13 +155,29 @@ export async function runKeys(
     webmailCodeKeys: ({ stream, createdVersion }) => webmail.getCodeKeys(stream, createdVersion),
     webmailNameKey: () => webmail.getNameKey(),
   };
-  const webPort: WebKeysPort = {
+}
+
+function createWebPort(vaultKeys: VaultKeys, clusterSecrets: ClusterSecrets): WebKeysPort {
+  return {
     openDecisionFileKey: ({ box }) => clusterSecrets.decisions.openBox(box),
     sealServerKey: ({ pkcs8 }) => vaultKeys.seal(`tls-server/${randomUUID()}`, SERVER_KEY, 'pkcs8', pkcs8),
     openServerKey: async ({ secret }) => (await vaultKeys.open(secret, SERVER_KEY)).secret,
   };
-  const forwardingPort = hsmKeys.createForwardedOperationsPort((keyId) => keyCache.findLocation(keyId));
-  const servers = [
+}
+
+interface ServedPorts {
+  readonly forwardingPort: ForwardedOperationsPort;
+  readonly webPort: WebKeysPort;
+  readonly protectPort: PdfKeysPort;
+  readonly keys: KeysPort;
+}
+
+async function openSockets(
+  layout: Layout,
+  { forwardingPort, webPort, protectPort, keys }: ServedPorts,
+  log: Log,
+): Promise<{ close(): Promise<void> }[]> {
+  return [
     await serveKeys<ForwardedOperationsPort>(
       layout.keysGatewaysSocket,
       forwardingPort,
@@ -147,29 +188,20 @@ export async function runKeys(
     await serveKeys<PdfKeysPort>(layout.keysPdfSocket, protectPort, PDF_REQUESTS, log),
     await serveKeys<KeysPort>(layout.keysSocket, keys, REQUESTS, log),
   ];
-  const stopLoading = retryUntilDone(async () => {
-    await load();
-    await clusterSecrets.createDecisionsKey();
-    clusterSecrets.publish(layout);
-  });
-  // These are otherwise created on first use, which may come when there is no majority.
-  const stopPreparing = retryUntilDone(async () => {
-    if (!ledger.offline) return;
-    if ((await ledger.offline.status()).untilMs === null)
-      throw new Error('offline operation is not available yet');
-    await vaultKeys.prepareJournal();
-    await createTokenKeys(vaultKeys);
-    (await webmail.getNameKey()).fill(0);
-  });
-  masterKeyJob?.start();
-  return {
-    async stop() {
-      await Promise.all([stopLoading(), stopPreparing(), masterKeyJob?.close()]);
-      await Promise.all(servers.map((server) => server.close()));
-      forwarder.close();
-      clusterKey.close();
-    },
-  };
+}
+
+/** Creates the keys that are otherwise created on first use, which may come when there is no majority. */
+async function prepareOfflineKeys(
+  ledger: KeysLedger,
+  vaultKeys: VaultKeys,
+  webmail: WebmailKeys,
+): Promise<void> {
+  if (!ledger.offline) return;
+  if ((await ledger.offline.status()).untilMs === null)
+    throw new Error('offline operation is not available yet');
+  await vaultKeys.prepareJournal();
+  await createTokenKeys(vaultKeys);
+  (await webmail.getNameKey()).fill(0);
 }
 
 /** Retries until the attempt succeeds, for example once the log is writable. Returns a function that stops retrying. */

@@ -2,10 +2,9 @@
  * The keys stored in the vault under the cluster key: each subject's data key, the cluster secrets (spool, status
  * header), and the private keys of the cluster's internal CAs.
  *
- * Vault names: `data-key/<subject>`, `spool-key[-decisions][/<series>]`, `mac-key/<purpose>[/<series>]`,
- * `node-ca/<authority>-<series>`, `token-key/<purpose>`, `order-key`, `webmail-names`. Deleting `data-key/<subject>`
- * erases the subject, since data keys are never cached here. A subject is the owner of a secret, such as a user. A
- * series is a key version.
+ * Vault names: `data-key/<subject>`, `spool-key[-decisions][/<version>]`, `mac-key/<purpose>[/<version>]`,
+ * `node-ca/<authority>-<version>`, `token-key/<purpose>`, `order-key`, `webmail-names`. Deleting `data-key/<subject>`
+ * erases the subject, since data keys are never cached here. A subject is the owner of a secret, such as a user.
  *
  * Without a majority, a new data key goes into the offline journal instead, under a subject with a unique suffix. It is
  * wrapped with JOURNAL_KEY, because the other gateways may discard the cluster key before the journal is merged.
@@ -139,7 +138,7 @@ export class VaultKeys {
     return wrapped && this.#clusterKey.unwrap(name, wrapped);
   }
 
-  /** The series numbers of a secret (`<name>/<number>`) that have replicated to this gateway. */
+  /** The version numbers of a secret (`<name>/<number>`) that have replicated to this gateway. */
   async listVersions(name: string): Promise<number[]> {
     const names = await this.#vault.names(`${name}/`);
     return names

@@ -25,7 +25,7 @@ import { type PipelineState, readPipelineState } from '#node/mail/protect/port/p
 import { readLastUnverified } from '#node/mail/receive/cloud/unverified-connections.ts';
 import { listExpiries, summarizeExpiring } from '#node/pki/ca/expiries.ts';
 import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
-import { findInvalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
+import { findInvalidCertificateFiles } from '#node/pki/tls/configured-certificate.ts';
 import { listIgnoredSettings } from '#node/platform/config/ignored-entries.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

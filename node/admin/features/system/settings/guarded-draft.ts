@@ -6,7 +6,7 @@ import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
+import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/configured-certificate.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { EntryChange } from '#node/platform/config/apply-yaml-changes.ts';
 import {

@@ -10,7 +10,7 @@ import { after, describe, it } from 'node:test';
 import {
   findInvalidCertificateFiles,
   loadConfiguredCertificate,
-} from '#node/pki/tls/listener-certificate.ts';
+} from '#node/pki/tls/configured-certificate.ts';
 import { resolveHealthEndpoint } from '#node/platform/config/listening-ports.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';

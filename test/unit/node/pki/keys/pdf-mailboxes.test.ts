@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decryptWithPassword } from '#node/formats/crypto/password-lock.ts';
-import { PdfMailboxes } from '#node/pki/keys/process/pdf-passwords.ts';
+import { PdfMailboxes } from '#node/pki/keys/process/pdf-mailboxes.ts';
 import { exportRawPublicKey, importBoxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 
 const STREAM = 'pdf-pair/alice@example.org/bob@partner.example';

@@ -8,12 +8,8 @@ import {
   keyStoreDecider,
 } from '#domain/cluster/master-key-store.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import {
-  MasterKeyJob,
-  type MasterKeyJobPorts,
-  OwnToken,
-  type OwnTokenPorts,
-} from '#node/pki/keys/process/master-key-job.ts';
+import { MasterKeyJob, type MasterKeyJobPorts } from '#node/pki/keys/process/master-key-job.ts';
+import { OwnToken, type OwnTokenPorts } from '#node/pki/keys/process/own-token.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
