@@ -103,14 +103,12 @@ const OPERATOR_MESSAGES: readonly (readonly [RegExp, string])[] = [
   [/^(?:Deadline exceeded|etcdserver: request timed out)/, 'did not answer in time'],
   [/^(?:Connection dropped|Received RST_STREAM|read ECONNRESET)/, 'connection lost'],
   [/^etcdserver: no leader/, 'cannot reach a majority of the voters'],
-  [/^etcdserver: /, ''],
 ];
 
-function withAddress(address: string, message: string): string {
+function describeFailure(address: string, message: string): string {
   const text = message.startsWith(`${address}: `) ? message.slice(address.length + 2) : message;
-  const [pattern, replacement] = OPERATOR_MESSAGES.find(([known]) => known.test(text)) ?? [];
-  const description = pattern && replacement === '' ? text.replace(pattern, '') : (replacement ?? text);
-  return `${address}: ${description}`;
+  const known = OPERATOR_MESSAGES.find(([pattern]) => pattern.test(text));
+  return `${address}: ${known?.[1] ?? text.replace(/^etcdserver: /, '')}`;
 }
 
 /** A write gets all the time that is left, because it cannot be repeated at another member. */
@@ -124,7 +122,7 @@ const isTransient = (error: unknown): error is QuorumError =>
 function recordFailure(endpoint: Endpoint, error: unknown, signal: AbortSignal | undefined): QuorumError {
   if (!isTransient(error)) throw error;
   if (!signal?.aborted) endpoint.markFailing();
-  return new QuorumError(error.code, withAddress(endpoint.address, error.message));
+  return new QuorumError(error.code, describeFailure(endpoint.address, error.message));
 }
 
 function finalError(lastError: QuorumError | null, mayBeApplied: boolean): QuorumError {

@@ -13,8 +13,9 @@
 import { crc32c } from '../leveldb/crc32c.ts';
 import { bytes, encode, FieldReader, oneofInteger, ProtobufError } from './protobuf.ts';
 
-const FRAME_BYTES = 8;
+const LENGTH_WORD_BYTES = 8;
 const LENGTH_MASK = (1n << 56n) - 1n;
+// Record types.
 const ENTRY = 2n;
 const STATE = 3n;
 const CRC = 4n;
@@ -72,10 +73,10 @@ interface WalRecord {
 
 /** Stops at the first incomplete record. */
 function* readRecords(segment: Buffer): Generator<WalRecord> {
-  for (let offset = 0; offset + FRAME_BYTES <= segment.length; ) {
+  for (let offset = 0; offset + LENGTH_WORD_BYTES <= segment.length; ) {
     const frame = segment.readBigUInt64LE(offset);
     const padding = Number((frame >> 56n) & 0x7n);
-    const from = offset + FRAME_BYTES;
+    const from = offset + LENGTH_WORD_BYTES;
     const to = from + Number(frame & LENGTH_MASK);
     offset = to + padding;
     if (to === from || offset > segment.length) return;
@@ -98,7 +99,7 @@ function* readRecords(segment: Buffer): Generator<WalRecord> {
 }
 
 function decodeHardState(data: Uint8Array): HardState {
-  const values = [0n, 0n, 0n, 0n];
+  const values = [0n, 0n, 0n, 0n]; // Indexed by field number, which starts at 1.
   const reader = new FieldReader(data);
   while (reader.next()) if (reader.number <= 3) values[reader.number] = reader.unsigned();
   const [, term = 0n, vote = 0n, commit = 0n] = values;
@@ -112,10 +113,10 @@ function decodeEntryIndex(entry: Uint8Array): bigint {
 }
 
 function toFrame(record: Uint8Array): Buffer {
-  const padding = (FRAME_BYTES - (record.length % FRAME_BYTES)) % FRAME_BYTES;
-  const out = Buffer.alloc(FRAME_BYTES + record.length + padding);
+  const padding = (LENGTH_WORD_BYTES - (record.length % LENGTH_WORD_BYTES)) % LENGTH_WORD_BYTES;
+  const out = Buffer.alloc(LENGTH_WORD_BYTES + record.length + padding);
   const paddingFlag = padding === 0 ? 0n : BigInt(0x80 | padding) << 56n;
   out.writeBigUInt64LE(BigInt(record.length) | paddingFlag, 0);
-  out.set(record, FRAME_BYTES);
+  out.set(record, LENGTH_WORD_BYTES);
   return out;
 }
