@@ -57,7 +57,7 @@ export function AuthGate() {
 }
 
 function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
-  // The server is satisfied once a factor exists, but the setup page must stay until the recovery codes have been seen.
+  // The server clears the flag once a factor exists, but the setup page must stay until the recovery codes have been seen.
   const [isSettingUp, setSettingUp] = useState(false);
   if (mustSetUpFactor && !isSettingUp) setSettingUp(true);
   if (isSettingUp)

@@ -1,4 +1,4 @@
-/** The form fields that the global search finds, besides the entries of `sealgate.yaml` and the switches of settings. */
+/** The form fields that the global search finds, in addition to the settings in `sealgate.yaml` and the on/off switches. */
 import type { TFunction } from 'i18next';
 
 interface SearchableForm {
@@ -78,7 +78,7 @@ export const SEARCHABLE_FORMS: readonly SearchableForm[] = [
   },
 ];
 
-/** A group also holds buttons, toasts and help texts. */
+// A group of translations also holds buttons, toasts and help texts. These patterns exclude them by key and by text.
 const NOT_A_LABEL = /^(?:save|never)|Help$/;
 const SENTENCE = /\.$|\{\{/;
 

@@ -3,6 +3,7 @@
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQueries, useQuery } from '@tanstack/react-query';
 import type { LinkProps } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { type QueryScope, trpc } from '#ui/api/query-client.ts';
@@ -12,7 +13,7 @@ import { formatDateTime } from '#ui/components/format.tsx';
 import { loadManualSearch } from '#ui/manual/search-index.ts';
 import { SWITCHES } from '#ui/pages/system/settings/declared-settings.ts';
 import { searchableSettings } from '#ui/pages/system/settings/setting-texts.ts';
-import { MENU, PAGES } from './navigation.ts';
+import { MENU, PAGES, type Page } from './navigation.ts';
 import { fieldLabels, SEARCHABLE_FORMS } from './search-fields.ts';
 import { linkTo, useIsPageAvailable } from './use-navigation.ts';
 
@@ -120,58 +121,71 @@ const LOOKUPS: readonly Lookup[] = [
   },
 ];
 
-function useLocalResults(search: string): { before: ResultGroup[]; after: ResultGroup } {
-  const { t } = useTranslation();
-  const can = useCan();
-  const availablePages = PAGES.filter(useIsPageAvailable());
-  const pages = availablePages.map((page) => {
+const SEARCHABLE_LISTS = [
+  { name: 'messages', requires: 'mails.list', to: '/mails' },
+  { name: 'certificates', requires: 'certificates.list', to: '/certificates' },
+  { name: 'auditLog', requires: 'audit.events', to: '/log' },
+] as const;
+
+function pageCandidates(availablePages: readonly Page[], t: TFunction) {
+  return availablePages.map((page) => {
     const item = MENU.find((candidate) => candidate.pages.includes(page));
     const section = item && t(item.pages.length > 1 ? item.label : `nav.group.${item.group}`);
     const keywords = `${section ?? ''} ${t(`keywords.${page.name}`, '')}`;
     return { label: t(`nav.page.${page.name}`), detail: section, keywords, link: linkTo(page) };
   });
-  const settings = (can('settings.state') ? searchableSettings(t) : []).map(
-    ({ name, formPage, ...texts }) => ({
-      ...texts,
-      detail: name,
-      link: linkTo(formPage ? { to: formPage } : { to: '/system/settings', search: { open: name } }),
-    }),
-  );
+}
+
+function settingCandidates(t: TFunction) {
+  return searchableSettings(t).map(({ name, formPage, ...texts }) => ({
+    ...texts,
+    detail: name,
+    link: linkTo(formPage ? { to: formPage } : { to: '/system/settings', search: { open: name } }),
+  }));
+}
+
+function fieldCandidates(availablePages: readonly Page[], t: TFunction) {
   const switches: typeof SEARCHABLE_FORMS = SWITCHES.map(({ name, page }) => ({
     page,
     labels: [`switches.${name}.label`],
   }));
-  const fields = [...SEARCHABLE_FORMS, ...switches].flatMap((form) => {
+  return [...SEARCHABLE_FORMS, ...switches].flatMap((form) => {
     const page = availablePages.find(({ name }) => name === form.page);
     if (!page) return [];
     const detail = t(`nav.page.${page.name}`);
     const link = linkTo(form.tab ? { to: page.to, search: { tab: form.tab } } : page);
     return fieldLabels(t, form).map((label) => ({ label, detail, keywords: '', link }));
   });
-  // Every address and domain has a page, even one that the gateway has only sent mail to.
-  const domain = settings.some(({ detail }) => detail === search) ? undefined : DOMAIN.exec(search)?.[1];
-  const directLinks: SearchResult[] = [];
-  if (ADDRESS.test(search)) directLinks.push({ label: search, link: addressLink(search.toLowerCase()) });
-  else if (domain) directLinks.push({ label: domain, link: domainLink(domain.toLowerCase()) });
-  const lists = [
-    { name: 'messages', requires: 'mails.list', to: '/mails' },
-    { name: 'certificates', requires: 'certificates.list', to: '/certificates' },
-    { name: 'auditLog', requires: 'audit.events', to: '/log' },
-  ] as const;
+}
+
+/** Every address and domain has a page, even one that the gateway has only sent mail to. */
+function directLinks(search: string): SearchResult[] {
+  if (ADDRESS.test(search)) return [{ label: search, link: addressLink(search.toLowerCase()) }];
+  const domain = DOMAIN.exec(search)?.[1];
+  return domain ? [{ label: domain, link: domainLink(domain.toLowerCase()) }] : [];
+}
+
+/** The results that need no call to the server. `listLinks` repeat the search on the page of a list. */
+function useLocalResults(search: string): { matches: ResultGroup[]; listLinks: ResultGroup } {
+  const { t } = useTranslation();
+  const can = useCan();
+  const availablePages = PAGES.filter(useIsPageAvailable());
+  const pages = pageCandidates(availablePages, t);
+  const settings = can('settings.state') ? settingCandidates(t) : [];
+  const fields = fieldCandidates(availablePages, t);
+  const isSettingName = settings.some(({ detail }) => detail === search); // Its dots make it look like a domain.
   return {
-    before: [
+    matches: [
       { name: 'pages', results: bestMatches(pages, search).slice(0, GROUP_ROWS) },
       { name: 'settings', results: bestMatches([...settings, ...fields], search).slice(0, GROUP_ROWS) },
-      { name: 'direct', results: directLinks },
+      { name: 'direct', results: isSettingName ? [] : directLinks(search) },
     ],
-    after: {
+    listLinks: {
       name: 'lists',
-      results: lists
-        .filter(({ requires }) => can(requires))
-        .map(({ name, to }) => ({
-          label: t(`globalSearch.in.${name}`, { search }),
-          link: { to, search: { search } },
-        })),
+      results: SEARCHABLE_LISTS.filter(({ requires }) => can(requires)).map(({ name, to }) => ({
+        label: t(`globalSearch.in.${name}`, { search }),
+        link: { to, search: { search } },
+      })),
     },
   };
 }
@@ -205,7 +219,7 @@ export function useSearchResults(search: string): {
   isLoading: boolean;
 } {
   const can = useCan();
-  const { before, after } = useLocalResults(search);
+  const { matches, listLinks } = useLocalResults(search);
   const manual = useManualResults(search);
   const [debounced] = useDebouncedValue(search, DEBOUNCE_MS);
   const lookups = LOOKUPS.filter(
@@ -223,9 +237,9 @@ export function useSearchResults(search: string): {
   // A user or domain that was found appears under its own heading.
   const isFound = ({ label }: SearchResult): boolean =>
     found.some(({ results }) => results.some((other) => other.label === label.toLowerCase()));
-  const local = before.filter(({ name, results }) => name !== 'direct' || !results.some(isFound));
+  const local = matches.filter(({ name, results }) => name !== 'direct' || !results.some(isFound));
   // The manual comes last, so that Enter never opens it in place of a search of the gateway's own data.
-  const groups = [...local, ...found, after, manual.group];
+  const groups = [...local, ...found, listLinks, manual.group];
   const failed = lookups.filter((_, index) => queries[index]?.isError).map(({ name }) => name);
   return {
     groups: search === '' ? [] : groups.filter(({ results }) => results.length > 0),

@@ -26,8 +26,6 @@ const HEADER_PARTS = { tabs: <PageTabs />, help: <HelpLink /> };
 export function Shell({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
   const { opened, isHidden, burger, open, close } = useMobileMenu();
-  const session = useSession();
-  const signOut = useSignOut();
   return (
     <div className="sg-frame">
       <a className="sg-skip" href="#main">
@@ -62,28 +60,7 @@ export function Shell({ children }: { children: ReactNode }) {
               </Box>
               <LanguageSelect />
             </Group>
-            <Group justify="space-between" wrap="nowrap" gap="xs">
-              <Box style={{ minWidth: 0 }}>
-                <Link to="/password" className="sg-me" title={t('account.title')} onClick={close}>
-                  {session.name}
-                </Link>
-                <Caption truncate>
-                  {[
-                    session.organisation ?? [],
-                    session.roles.map((role) => t(`role.${role}`)),
-                    session.ownRoles,
-                  ]
-                    .flat()
-                    .join(', ')}
-                </Caption>
-              </Box>
-              <SubtleButton
-                leftSection={<IconLogout size={16} aria-hidden />}
-                onClick={() => signOut().catch(toastError)}
-              >
-                {t('signOut')}
-              </SubtleButton>
-            </Group>
+            <SignedInOperator onNavigate={close} />
             <Caption truncate>{t('timeZone', { zone: timeZone() })}</Caption>
           </Stack>
         </nav>
@@ -97,6 +74,32 @@ export function Shell({ children }: { children: ReactNode }) {
         </Stack>
       </main>
     </div>
+  );
+}
+
+function SignedInOperator({ onNavigate }: { onNavigate(): void }) {
+  const { t } = useTranslation();
+  const session = useSession();
+  const signOut = useSignOut();
+  return (
+    <Group justify="space-between" wrap="nowrap" gap="xs">
+      <Box style={{ minWidth: 0 }}>
+        <Link to="/password" className="sg-me" title={t('account.title')} onClick={onNavigate}>
+          {session.name}
+        </Link>
+        <Caption truncate>
+          {[session.organisation ?? [], session.roles.map((role) => t(`role.${role}`)), session.ownRoles]
+            .flat()
+            .join(', ')}
+        </Caption>
+      </Box>
+      <SubtleButton
+        leftSection={<IconLogout size={16} aria-hidden />}
+        onClick={() => signOut().catch(toastError)}
+      >
+        {t('signOut')}
+      </SubtleButton>
+    </Group>
   );
 }
 
@@ -158,7 +161,7 @@ function PointInTimeButton() {
   );
 }
 
-/** Some pages can render without making a forbidden call, so nothing else would show that access is denied. */
+/** Reports that access to the page is denied. Some pages make no call that the server could refuse, so it is checked here. */
 function RequirePermission({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
   const can = useCan();

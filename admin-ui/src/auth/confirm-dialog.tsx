@@ -74,7 +74,7 @@ function SsoReauthentication({
     refetchInterval: POLL_MS,
     refetchIntervalInBackground: true,
   });
-  useFactors(isRedirected ? POLL_MS : false); // The operator may be setting one up in the other tab.
+  useFactors(isRedirected ? POLL_MS : false); // The operator may be setting up a second factor in the other tab.
   useEffect(() => {
     if (isRecent) onAuthenticated();
   }, [isRecent, onAuthenticated]);

@@ -47,39 +47,47 @@ export function cellText<Row>(column: Column<Row>, row: Row): string {
   return column.isTime && typeof value === 'number' ? toWallTime(value).replace('T', ' ') : String(value);
 }
 
-/** Every search word must occur in some column. Empty cells sort last in both directions. */
 export function applyView<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
   { search, filters, order }: ListView,
 ): readonly Row[] {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  const matching = rows.filter((row) => {
-    if (
-      columns.some(
-        (column) => Object.hasOwn(filters, column.label) && filters[column.label] !== cellText(column, row),
-      )
-    )
-      return false;
-    if (words.length === 0) return true;
-    const cellTexts = columns.map((column) => cellText(column, row).toLowerCase());
-    return words.every((word) => cellTexts.some((text) => text.includes(word)));
-  });
+  const matching = rows.filter(
+    (row) => matchesFilters(row, columns, filters) && containsWords(row, columns, words),
+  );
   const sortColumn = order === '' ? undefined : columns[Math.abs(Number(order))];
-  if (!sortColumn) return matching;
-  const sign = order.startsWith('-') ? -1 : 1;
+  return sortColumn ? matching.sort(compareBy(sortColumn, order.startsWith('-'))) : matching;
+}
+
+function matchesFilters<Row>(
+  row: Row,
+  columns: readonly Column<Row>[],
+  filters: ListView['filters'],
+): boolean {
+  return columns.every(
+    (column) => !Object.hasOwn(filters, column.label) || filters[column.label] === cellText(column, row),
+  );
+}
+
+/** Every word must occur in some column. */
+function containsWords<Row>(row: Row, columns: readonly Column<Row>[], words: readonly string[]): boolean {
+  if (words.length === 0) return true;
+  const cellTexts = columns.map((column) => cellText(column, row).toLowerCase());
+  return words.every((word) => cellTexts.some((text) => text.includes(word)));
+}
+
+/** Empty cells sort last in both directions. */
+function compareBy<Row>(column: Column<Row>, isDescending: boolean): (a: Row, b: Row) => number {
+  const sign = isDescending ? -1 : 1;
   const { compare } = new Intl.Collator(undefined, { numeric: true });
-  return matching.sort((a, b) => {
-    const left = sortColumn.value(a);
-    const right = sortColumn.value(b);
+  return (a, b) => {
+    const left = column.value(a);
+    const right = column.value(b);
     if (left === null || right === null) return Number(left === null) - Number(right === null);
-    return (
-      sign *
-      (typeof left === 'number' && typeof right === 'number'
-        ? left - right
-        : compare(String(left), String(right)))
-    );
-  });
+    if (typeof left === 'number' && typeof right === 'number') return sign * (left - right);
+    return sign * compare(String(left), String(right));
+  };
 }
 
 /**

@@ -55,12 +55,10 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
   const isFiltered = view.search !== '' || Object.keys(view.filters).length > 0;
   const hasFields = isFiltered || rows.length > SHORT_LIST_ROWS_MAX;
   const matching = applyView(rows, columns, view);
-  const [followedIndex, setFollowedIndex] = useState(-1);
-  const position = props.followKey ? matching.findIndex((row) => props.rowKey(row) === props.followKey) : -1;
-  if (position !== followedIndex) {
-    setFollowedIndex(position);
-    if (position !== -1) setPage(Math.floor(position / PAGE_ROWS));
-  }
+  const followedIndex = props.followKey
+    ? matching.findIndex((row) => props.rowKey(row) === props.followKey)
+    : -1;
+  useFollowRow(followedIndex, setPage);
   const page = Math.max(0, Math.min(requestedPage, Math.ceil(matching.length / PAGE_ROWS) - 1));
   const onViewChange = (change: Partial<ListView>): void => {
     setView({ ...view, ...change });
@@ -104,6 +102,14 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
       {content}
     </Surface>
   );
+}
+
+/** Turns to the page of the row at `index` whenever the index changes. -1 means that there is no such row. */
+function useFollowRow(index: number, setPage: (page: number) => void): void {
+  const [previousIndex, setPreviousIndex] = useState(-1);
+  if (index === previousIndex) return;
+  setPreviousIndex(index);
+  if (index !== -1) setPage(Math.floor(index / PAGE_ROWS));
 }
 
 interface ViewFieldsProps<Row> extends Pick<TableProps<Row>, 'rows' | 'columns'> {
@@ -202,8 +208,8 @@ interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps
   onSearch?(search: string): void;
 }
 
-/** A long table that the server searches, sorts and paginates. Columns with an `order` can be sorted. */
-export function PagedTable<Row>(props: PagedTableProps<Row>) {
+/** Holds the search, order and page, and fetches the rows for them. A new search, order or filter returns to the first page. */
+function usePagedRows<Row>(props: PagedTableProps<Row>) {
   const [searchInput, setSearchInput] = useRestoredState(`${props.name} search`, props.initialSearch ?? '');
   const [search] = useDebouncedValue(searchInput, DEBOUNCE_MS);
   const [order, setOrder] = useRestoredState(`${props.name} order`, '');
@@ -224,6 +230,14 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
   if (paging.criteriaKey !== criteriaKey) setPage(0);
   // Go back a page if the last row of the last page was removed.
   else if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
+  return { query, pageQuery, searchInput, setSearchInput, search, order, setOrder, page, setPage };
+}
+
+/** A long table that the server searches, sorts and paginates. Columns with an `order` can be sorted. */
+export function PagedTable<Row>(props: PagedTableProps<Row>) {
+  const { query, pageQuery, searchInput, setSearchInput, search, order, setOrder, page, setPage } =
+    usePagedRows(props);
+  // Once shown, the toolbars stay, so that a search with few results does not remove its own field.
   const [wasLong, setWasLong] = useState(false);
   if (!wasLong && (query.data?.total ?? 0) > SHORT_LIST_ROWS_MAX) setWasLong(true);
   const { rowActions, dialog } = useRowButtons(props);

@@ -1,5 +1,13 @@
 /** A dialog that edits one configuration record, with errors at its fields. */
-import { Checkbox, FileInput, NumberInput, SimpleGrid, Textarea, TextInput } from '@mantine/core';
+import {
+  Checkbox,
+  FileInput,
+  type InputWrapperProps,
+  NumberInput,
+  SimpleGrid,
+  Textarea,
+  TextInput,
+} from '@mantine/core';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { TextError } from '#ui/api/error-text.ts';
@@ -100,6 +108,9 @@ export function RecordDialog(props: RecordDialogProps) {
   );
 }
 
+/** The description is below the input, so that inputs in one row line up. */
+const INPUT_PARTS_ORDER: InputWrapperProps['inputWrapperOrder'] = ['label', 'input', 'error', 'description'];
+
 interface FieldInputProps {
   readonly topic: string;
   readonly field: Field;
@@ -112,7 +123,7 @@ function FieldInput({ topic, field, form, isFirst }: FieldInputProps) {
   const id = fieldId(field);
   const name = t(field.labelKey ?? `${topic}.field.${id}`);
   const { value, onChange, error } = form.field(id);
-  const texts = {
+  const captions = {
     label: field.unit ? `${name} (${t(`record.unit.${field.unit}`)})` : name,
     description: (!error && t(`${topic}.help.${id}`, { defaultValue: '' })) || undefined,
     error,
@@ -120,24 +131,18 @@ function FieldInput({ topic, field, form, isFirst }: FieldInputProps) {
   if (field.kind === 'switch')
     return (
       <Checkbox
-        {...texts}
+        {...captions}
         checked={value !== ''}
         onChange={(event) => onChange(event.currentTarget.checked ? 'true' : '')}
       />
     );
   const input = {
-    ...texts,
+    ...captions,
     value,
     onChange,
     withAsterisk: field.required,
     'aria-required': field.required,
-    // Below the input, so that inputs in one row line up.
-    inputWrapperOrder: ['label', 'input', 'error', 'description'] as (
-      | 'label'
-      | 'input'
-      | 'error'
-      | 'description'
-    )[],
+    inputWrapperOrder: INPUT_PARTS_ORDER,
     ...(isFirst && { 'data-autofocus': true }),
   };
   const placeholder = field.emptyAs ? undefined : field.fallback?.toString();

@@ -102,23 +102,15 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
                 </td>
               )}
               {columns.map((column, index) => (
-                <td
-                  key={column.label}
-                  data-label={column.label}
-                  data-fit={column.fit ?? (column.isTime && 'nowrap')}
-                  style={column.width ? { width: column.width } : undefined}
-                  title={column.fit === 'truncate' ? cellText(column, row) : undefined}
-                >
-                  <div>
-                    {onOpen && index === 0 ? (
-                      <button type="button" className="sg-opener" onClick={() => onOpen(row)}>
-                        {renderCell(column, row) ?? getRowLabel(row)}
-                      </button>
-                    ) : (
-                      renderCell(column, row)
-                    )}
-                  </div>
-                </td>
+                <BodyCell key={column.label} column={column} row={row}>
+                  {onOpen && index === 0 ? (
+                    <button type="button" className="sg-opener" onClick={() => onOpen(row)}>
+                      {renderCell(column, row) ?? getRowLabel(row)}
+                    </button>
+                  ) : (
+                    renderCell(column, row)
+                  )}
+                </BodyCell>
               ))}
               {rowActions && (
                 <td className="sg-actions">
@@ -137,6 +129,19 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
         </section>
       )}
     </div>
+  );
+}
+
+function BodyCell<Row>({ column, row, children }: { column: Column<Row>; row: Row; children: ReactNode }) {
+  return (
+    <td
+      data-label={column.label}
+      data-fit={column.fit ?? (column.isTime && 'nowrap')}
+      style={column.width ? { width: column.width } : undefined}
+      title={column.fit === 'truncate' ? cellText(column, row) : undefined}
+    >
+      <div>{children}</div>
+    </td>
   );
 }
 

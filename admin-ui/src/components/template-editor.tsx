@@ -13,6 +13,8 @@ import { QueryResult } from './query-result.tsx';
 import { SelectField } from './select-field.tsx';
 
 const ALL_DOMAINS = '*';
+/** The API's name for the organisation that a domain belongs to unless it is assigned to another. */
+const FIRST_ORGANISATION = 'first';
 
 export const MAIL_LANGUAGES = INPUTS.people.setDomainLanguage.language;
 
@@ -54,7 +56,7 @@ export function TemplateEditor<Template>({ title, source, load, renderForm }: Te
           ...new Set([ALL_DOMAINS, ...[...domains, ...templates].map((row) => row.domain)]),
         ];
         const own = templates.find((row) => row.domain === domain)?.template ?? null;
-        const { language = null, organisation = 'first' } =
+        const { language = null, organisation = FIRST_ORGANISATION } =
           domains.find((row) => row.domain === domain) ?? {};
         const fallback = templates.find((row) => row.domain === ALL_DOMAINS)?.template ?? null;
         return (
@@ -70,7 +72,7 @@ export function TemplateEditor<Template>({ title, source, load, renderForm }: Te
               }))}
             />
             <div key={`${domain} ${JSON.stringify(own)}`}>
-              {renderForm(domain, own, language, organisation === 'first' ? fallback : null)}
+              {renderForm(domain, own, language, organisation === FIRST_ORGANISATION ? fallback : null)}
             </div>
           </Surface>
         );

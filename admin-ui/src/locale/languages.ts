@@ -29,7 +29,7 @@ const loaded = new Set<string>();
 let selected: Language = 'en';
 const neededParts = new Set<Part>(['start']);
 
-async function load(language: Language, part: Part): Promise<void> {
+async function fetchPart(language: Language, part: Part): Promise<void> {
   if (loaded.has(language + part)) return;
   const texts = await wrapLoadError(CATALOGUES[language][part]());
   if (loaded.has(language + part)) return;
@@ -37,13 +37,14 @@ async function load(language: Language, part: Part): Promise<void> {
   i18next.addResourceBundle(language, 'translation', texts.default, true);
 }
 
-async function loadPart(part: Part): Promise<void> {
+/** Loads a part now, and with every language that is selected later. */
+async function requirePart(part: Part): Promise<void> {
   neededParts.add(part);
-  // These differ while a newly selected language is loading.
-  await Promise.all([load(i18next.language as Language, part), load(selected, part)]);
+  // The active and the selected language differ while the selected one is loading.
+  await Promise.all([fetchPart(i18next.language as Language, part), fetchPart(selected, part)]);
 }
 
-export const loadErrorTexts = (): Promise<void> => loadPart('errors');
+export const loadErrorTexts = (): Promise<void> => requirePart('errors');
 
 /**
  * The build wraps this around every `import()` of a component.
@@ -51,7 +52,7 @@ export const loadErrorTexts = (): Promise<void> => loadPart('errors');
  * @public
  */
 export async function withTexts<Module>(loading: Promise<Module>): Promise<Module> {
-  const [module] = await Promise.all([wrapLoadError(loading), loadPart('rest')]);
+  const [module] = await Promise.all([wrapLoadError(loading), requirePart('rest')]);
   return module;
 }
 
@@ -60,13 +61,13 @@ function onMissingText(key: string, fallback?: string): string {
   const part = key.startsWith('refused.') ? 'errors' : 'rest'; // A report may quote a refusal.
   if (loaded.has(i18next.language + part) || START_PREFIXES.some((prefix) => key.startsWith(prefix)))
     return fallback ?? key;
-  loadPart(part).catch(() => undefined); // The next page load reports a failure.
+  requirePart(part).catch(() => undefined); // The next page load reports a failure.
   return fallback ?? '';
 }
 
 async function activate(language: Language): Promise<void> {
   selected = language;
-  await Promise.all([...neededParts].map((part) => load(language, part)));
+  await Promise.all([...neededParts].map((part) => fetchPart(language, part)));
   if (selected !== language) return;
   await i18next.changeLanguage(language);
   document.documentElement.lang = language;

@@ -8,8 +8,11 @@ import {
   shadows,
 } from '../../../admin-ui/src/pages/mail-flow/connection-rules/rule-order.ts';
 
-// Imported by URL, because the module's types need the DOM library.
-const { findRulePosition, RULE_TEMPLATES } = await import(
+// Imported by URL, because the modules' types need the DOM library.
+const { findRulePosition } = await import(
+  import.meta.resolve('../../../admin-ui/src/pages/policy/editor/rule-position.ts')
+);
+const { RULE_TEMPLATES } = await import(
   import.meta.resolve('../../../admin-ui/src/pages/policy/editor/rule-templates.ts')
 );
 

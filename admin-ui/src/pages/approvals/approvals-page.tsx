@@ -6,26 +6,28 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { Fragment, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api, isApiError } from '#ui/api/client.ts';
+import { api } from '#ui/api/client.ts';
 import { errorText } from '#ui/api/error-text.ts';
 import { ALL_QUERIES, trpc } from '#ui/api/query-client.ts';
-import type { ApprovalPolicy, ApprovalRow } from '#ui/api/types.ts';
+import type { ApprovalRow } from '#ui/api/types.ts';
 import { useCan, useSession } from '#ui/auth/use-session.ts';
 import { runForEach } from '#ui/components/bulk-action.ts';
-import { DangerButton, RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
-import { EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
+import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { certificateLink, TextLink } from '#ui/components/links.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { organisationName } from '#ui/components/organisation-select.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
-import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
+import { Caption, LongText, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
+import { ApprovalPolicyCard } from './approval-policy.tsx';
 import { ChangeFields } from './change-fields.tsx';
 import { ContentProtectionCard } from './content-protection.tsx';
 
@@ -36,6 +38,7 @@ const isOpen = ({ state }: ApprovalRow): boolean => state === 'waiting' || state
 const mayApprove = (row: ApprovalRow): boolean => row.state === 'waiting' && row.mayApprove;
 const mayApply = (row: ApprovalRow): boolean =>
   row.state === 'approved' && row.isOwn && row.isStored === true;
+/** The action was performed without an approver's decision. */
 const isWaived = (row: ApprovalRow): boolean => row.state === 'used' && !row.decision;
 const stateKey = (row: ApprovalRow) => `approvals.state.${isWaived(row) ? 'waived' : row.state}` as const;
 const stateTone = (row: ApprovalRow): Tone => (isWaived(row) ? 'warn' : TONES[row.state]);
@@ -93,33 +96,7 @@ export function ApprovalsPage() {
       truncationNote={truncationNote}
       name={title}
       empty={<EmptyList icon={IconUsers} topic="approvals.none" />}
-      columns={[
-        {
-          label: t('approvals.column.action'),
-          value: (row) => t(`guardedAct.${row.act}`, row.act),
-          filter: true,
-          fit: 'words',
-        },
-        { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true, fit: 'words' },
-        { label: t('approvals.column.requester'), value: (row) => operatorName(row.askedBy), filter: true },
-        {
-          label: t('organisations.owner'),
-          value: (row) => (row.organisation ? organisationName(row.organisation, t) : null),
-          hidden: organisation !== null || rows.every((row) => !row.organisation),
-        },
-        { label: t('reason.label'), value: (row) => row.reason, fit: 'truncate' },
-        { label: t('list.details'), value: (row) => Object.values(row.about).join(' '), hidden: true },
-        {
-          label: t('approvals.column.decider'),
-          value: ({ decision }) => (decision ? operatorName(decision.by) : null),
-          hidden: rows.every(({ decision }) => !decision),
-        },
-        {
-          ...badgeColumn(t('list.state'), (row: ApprovalRow) => t(stateKey(row)), stateTone),
-          fit: 'words',
-          hidden: rows.every(mayApprove), // The buttons already imply the state, and need the space.
-        },
-      ]}
+      columns={requestColumns(rows, organisation !== null, t)}
       rowKey={(row) => row.id}
       isSelectable={isSelectable}
       bulkActions={can('approvals.decide') && rows.filter(isSelectable).length > 1 && bulkActions}
@@ -165,12 +142,46 @@ export function ApprovalsPage() {
           </Group>
         </SidePanel>
       )}
-      <DecideDialog pendingDecision={pendingDecision} onClose={() => setPendingDecision(null)} />
+      <DecisionDialog pendingDecision={pendingDecision} onClose={() => setPendingDecision(null)} />
     </>
   );
 }
 
-function DecideDialog({
+function requestColumns(
+  rows: readonly ApprovalRow[],
+  isLimitedToOrganisation: boolean,
+  t: TFunction,
+): Column<ApprovalRow>[] {
+  return [
+    {
+      label: t('approvals.column.action'),
+      value: (row) => t(`guardedAct.${row.act}`, row.act),
+      filter: true,
+      fit: 'words',
+    },
+    { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true, fit: 'words' },
+    { label: t('approvals.column.requester'), value: (row) => operatorName(row.askedBy), filter: true },
+    {
+      label: t('organisations.owner'),
+      value: (row) => (row.organisation ? organisationName(row.organisation, t) : null),
+      hidden: isLimitedToOrganisation || rows.every((row) => !row.organisation),
+    },
+    { label: t('reason.label'), value: (row) => row.reason, fit: 'truncate' },
+    { label: t('list.details'), value: (row) => Object.values(row.about).join(' '), hidden: true },
+    {
+      label: t('approvals.column.decider'),
+      value: ({ decision }) => (decision ? operatorName(decision.by) : null),
+      hidden: rows.every(({ decision }) => !decision),
+    },
+    {
+      ...badgeColumn(t('list.state'), (row: ApprovalRow) => t(stateKey(row)), stateTone),
+      fit: 'words',
+      hidden: rows.every(mayApprove), // The buttons already imply the state, and need the space.
+    },
+  ];
+}
+
+function DecisionDialog({
   pendingDecision,
   onClose,
 }: {
@@ -357,79 +368,5 @@ function SubjectValue({ name, value }: { name: string; value: string }) {
     <TextLink size="sm" underline="always" {...certificateLink(value)}>
       {t(`technology.${technology}`)} {fingerprint.slice(0, 16)}…
     </TextLink>
-  );
-}
-
-/** Chooses which actions require four-eyes approval. An action can be selected only if at least two operators may perform it. */
-function ApprovalPolicyCard() {
-  const { t } = useTranslation();
-  const query = useQuery(trpc.approvals.policy.queryOptions());
-  if (query.data?.protectsContent) return null;
-  return (
-    <Surface title={t('consentPolicy.title')}>
-      <QueryResult query={query}>{(policy) => <ApprovalPolicyForm policy={policy} />}</QueryResult>
-    </Surface>
-  );
-}
-
-function ApprovalPolicyForm({ policy }: { policy: ApprovalPolicy }) {
-  const { t } = useTranslation();
-  const can = useCan();
-  const [draft, setDraft] = useState<ApprovalPolicy['demandedFor'] | null>(null);
-  const { demandedFor: requiredFor, acts: actions, ownActs: editableActions } = policy;
-  const selected = draft ?? requiredFor;
-  const isChanged = actions.some((action) => selected.includes(action) !== requiredFor.includes(action));
-  const isRelaxed = requiredFor.some((action) => !selected.includes(action));
-  const [saving, setSaving] = useState(false);
-  // `persons` counts the operators who may perform each action.
-  const canRequire = (action: string): boolean => (policy.persons[action] ?? 0) > 1;
-
-  const save = async (reason: string): Promise<void> => {
-    try {
-      await api.approvals.setPolicy.mutate({ acts: [...selected], reason });
-      toast(t('consentPolicy.done'));
-    } catch (error) {
-      if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
-      toast(t('approvals.asked'));
-    }
-    setDraft(null);
-  };
-  return (
-    <Stack gap="sm">
-      <BodyText>{t('consentPolicy.text')}</BodyText>
-      {!actions.some(canRequire) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
-      {actions.map((action) => (
-        <Checkbox
-          key={action}
-          label={t(`guardedAct.${action}`)}
-          checked={selected.includes(action)}
-          description={!canRequire(action) && actions.some(canRequire) && t('consentPolicy.noSecond')}
-          disabled={
-            !can('approvals.setPolicy') ||
-            !editableActions.includes(action) ||
-            (!canRequire(action) && !requiredFor.includes(action))
-          }
-          onChange={({ currentTarget: { checked } }) =>
-            setDraft(checked ? [...selected, action] : selected.filter((other) => other !== action))
-          }
-        />
-      ))}
-      {isChanged && (
-        <Group>
-          <Button onClick={() => setSaving(true)}>{t('consentPolicy.save')}</Button>
-          <SecondaryButton onClick={() => setDraft(null)}>{t('cancel')}</SecondaryButton>
-          <BodyText role="status">{t('consentPolicy.unsaved')}</BodyText>
-        </Group>
-      )}
-      <ReasonDialog
-        opened={saving}
-        title={t('consentPolicy.saveTitle')}
-        explanation={t(isRelaxed ? 'consentPolicy.less' : 'consentPolicy.more')}
-        action={t('consentPolicy.save')}
-        onClose={() => setSaving(false)}
-        onConfirm={save}
-        invalidates={[trpc.approvals]}
-      />
-    </Stack>
   );
 }

@@ -213,7 +213,7 @@ function FilterFields({ form, names }: { form: Form<Filters>; names: EventNames 
   );
 }
 
-async function download(reason: string): Promise<void> {
+async function downloadLog(reason: string): Promise<void> {
   const link = document.createElement('a');
   link.href = (await api.logExport.begin.mutate({ reason })).path;
   link.download = '';
@@ -232,7 +232,7 @@ function LogExportButton() {
       explanation={t('logExport.text')}
       action={t('logExport.download')}
       needsReason={false}
-      onConfirm={download}
+      onConfirm={downloadLog}
     />
   );
 }

@@ -62,7 +62,7 @@ function RangeForm({ onRefresh, ...current }: { from: string; to: string; onRefr
   const { from, to } = form.values;
   const compare = (range: typeof current): void => {
     if (range.from === current.from && range.to === current.to)
-      onRefresh(); // `now` has moved on.
+      onRefresh(); // The result can differ, because an open-ended range lasts until now.
     else void navigate({ search: { from: range.from, to: range.to || undefined } });
   };
   return (
@@ -103,6 +103,7 @@ function RangeForm({ onRefresh, ...current }: { from: string; to: string; onRefr
 }
 
 function Comparison({ from, to }: { from: string; to: string }) {
+  // The first response resolves `now` to a fixed moment, which the later polls must keep using.
   const until = useRef(to);
   const query = useQuery({
     queryKey: trpc.audit.difference.queryKey({ from, to }),

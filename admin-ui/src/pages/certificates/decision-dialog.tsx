@@ -47,13 +47,13 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
     toast(t(`decision.${decision}.done`));
   };
   const dialogDecision = decision ?? 'trusted';
-  const keySuffix = dialogDecision === 'revoke' && certificate.kind === 'partner' ? 'OfPartner' : '';
+  const textSuffix = dialogDecision === 'revoke' && certificate.kind === 'partner' ? 'OfPartner' : '';
   return (
     <ReasonDialog
       needsReason={decision !== 'renew'}
       opened={decision !== null}
       title={t(`decision.${dialogDecision}.title`)}
-      explanation={t(`decision.${dialogDecision}.text${keySuffix}`, { name })}
+      explanation={t(`decision.${dialogDecision}.text${textSuffix}`, { name })}
       action={t(`decision.${dialogDecision}.action`)}
       dangerous={dialogDecision === 'revoke' || dialogDecision === 'distrusted'}
       onClose={onClose}
@@ -74,7 +74,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       )}
       {dialogDecision === 'revoke' && (
         <SelectField
-          label={t(`revocation.label${keySuffix}`)}
+          label={t(`revocation.label${textSuffix}`)}
           {...form.field('revocationReason')}
           data={REVOCATION_REASONS.map((value) => ({ value, label: t(`revocation.${value}`) }))}
         />

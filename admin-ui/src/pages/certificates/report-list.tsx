@@ -64,7 +64,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
   );
 }
 
-/** Offers to trust an imported CA. Once it is trusted, the note of the import is out of date. */
+/** Offers to trust an imported CA. Once it is trusted, the import's note no longer applies and is hidden. */
 function CaNote({ entry: { id, name, note, noteCode } }: { entry: ImportReport['entries'][number] }) {
   const { t } = useTranslation();
   const can = useCan();

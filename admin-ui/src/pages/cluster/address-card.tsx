@@ -10,6 +10,7 @@ import type { ServiceAddressStatus } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
 import { Card } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { LoadFailure } from '#ui/components/query-result.tsx';
@@ -63,25 +64,7 @@ export function AddressCard() {
             bare
             name={t('serviceAddress.title')}
             rows={gateways}
-            columns={[
-              {
-                label: t('list.name'),
-                value: ({ name, isThis }) => (isThis ? t('cluster.here', { name }) : name),
-                fit: 'nowrap',
-              },
-              { label: t('list.state'), value: (row) => describeState(row, t) },
-              {
-                label: t('list.address'),
-                value: (row) => (holdsAddress(row) ? t('serviceAddress.holds') : null),
-                render: (row) =>
-                  holdsAddress(row) && (
-                    <StatusBadge tone={isHealthy(row) ? 'good' : 'warn'}>
-                      {t('serviceAddress.holds')}
-                    </StatusBadge>
-                  ),
-              },
-              { label: t('list.details'), value: (row) => formatDetails(row, t) },
-            ]}
+            columns={gatewayColumns(t)}
             rowKey={(row) => row.name}
             rowActions={(row) =>
               canChange &&
@@ -128,6 +111,24 @@ function ChangeProgress() {
   const { data } = useSettings();
   return data ? <RestartNotice state={data} /> : null;
 }
+
+const gatewayColumns = (t: TFunction): Column<GatewayRow>[] => [
+  {
+    label: t('list.name'),
+    value: ({ name, isThis }) => (isThis ? t('cluster.here', { name }) : name),
+    fit: 'nowrap',
+  },
+  { label: t('list.state'), value: (row) => describeState(row, t) },
+  {
+    label: t('list.address'),
+    value: (row) => (holdsAddress(row) ? t('serviceAddress.holds') : null),
+    render: (row) =>
+      holdsAddress(row) && (
+        <StatusBadge tone={isHealthy(row) ? 'good' : 'warn'}>{t('serviceAddress.holds')}</StatusBadge>
+      ),
+  },
+  { label: t('list.details'), value: (row) => formatDetails(row, t) },
+];
 
 function describeState({ state }: GatewayRow, t: TFunction): string {
   if (state === null) return t('serviceAddress.state.silent');

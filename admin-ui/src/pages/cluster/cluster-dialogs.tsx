@@ -1,6 +1,6 @@
 /**
- * The dialogs of the Cluster page. A witness only votes. A pair is a cluster of one voter and one standby. A generation is the life
- * of one etcd cluster.
+ * The dialogs of the Cluster page. A witness only votes. A pair is a cluster of one voter and one standby. The generation is a number
+ * that increases with each recovery from a lost quorum.
  */
 
 import { Checkbox, Stack, TextInput } from '@mantine/core';
@@ -19,7 +19,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
-import { useForm } from '#ui/components/use-form.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
 import { DivergenceLossNotice } from './divergence-card.tsx';
 import { HistoryLossNotice } from './history-copies.tsx';
 import { KeyLossNotice } from './key-loss-notice.tsx';
@@ -256,32 +256,38 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
         </Checkbox.Group>
         <KeyLossNotice members={others.filter(({ node }) => deadNodes.includes(node))} />
         <BodyText>{t(isExternal ? 'cluster.recover.external' : 'cluster.recover.follow')}</BodyText>
-        {needsApproval && (
-          <>
-            <TextInput
-              label={t('cluster.recover.second')}
-              description={t('cluster.recover.secondText')}
-              {...form.field('name')}
-              autoComplete="off"
-              required
-            />
-            <TextInput
-              type="password"
-              label={t('cluster.recover.secondPassword')}
-              {...form.field('password')}
-              autoComplete="off"
-              required
-            />
-            <TextInput
-              label={t('secondStep.ofSecond')}
-              autoComplete="off"
-              inputMode="numeric"
-              {...form.field('code')}
-            />
-          </>
-        )}
+        {needsApproval && <ApproverFields form={form} />}
       </Stack>
     </ReasonDialog>
+  );
+}
+
+/** The second operator approves by entering their credentials here. */
+function ApproverFields({ form }: { form: Form<{ name: string; password: string; code: string }> }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <TextInput
+        label={t('cluster.recover.second')}
+        description={t('cluster.recover.secondText')}
+        {...form.field('name')}
+        autoComplete="off"
+        required
+      />
+      <TextInput
+        type="password"
+        label={t('cluster.recover.secondPassword')}
+        {...form.field('password')}
+        autoComplete="off"
+        required
+      />
+      <TextInput
+        label={t('secondStep.ofSecond')}
+        autoComplete="off"
+        inputMode="numeric"
+        {...form.field('code')}
+      />
+    </>
   );
 }
 

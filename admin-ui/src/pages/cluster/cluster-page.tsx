@@ -26,7 +26,7 @@ import { UpgradeCard } from './upgrade-card.tsx';
 const REFRESH_MS = 5_000;
 const ACTIVE_POLL_MS = 2_000; // While a member is leaving or being replaced.
 
-const COMMANDS = [
+const DEMO_PAIR_COMMANDS = [
   { installation: 'clone', command: 'npm run pair' },
   { installation: 'installed', command: 'sealgate demo pair' },
 ] as const;
@@ -146,7 +146,7 @@ function DemoPairCard() {
   return (
     <Card title={t('cluster.demoPair.title')} gap="md">
       <BodyText>{t('cluster.demoPair.text')}</BodyText>
-      {COMMANDS.map(({ installation, command }) => (
+      {DEMO_PAIR_COMMANDS.map(({ installation, command }) => (
         <Group key={installation} gap="sm">
           <BodyText>{t(`cluster.demoPair.${installation}`)}</BodyText>
           <pre className="sg-source sg-surface">{command}</pre>

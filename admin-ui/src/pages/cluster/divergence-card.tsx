@@ -1,4 +1,7 @@
-/** The changes that a recovery missed and a returning gateway brought back: their events, the merge and the dismissal. */
+/**
+ * Diverged events: changes that were lost in a recovery and still exist on a gateway that has rejoined.
+ * An operator can view, merge or dismiss them.
+ */
 
 import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';

@@ -51,7 +51,7 @@ export function HistoryCard() {
   );
 }
 
-/** Names the history that would leave the cluster with this gateway. A gateway that is drained hands it over first. */
+/** Warns of history that is stored only on this gateway and would be lost with it. Draining copies it to the others first. */
 export function HistoryLossNotice({ member, isDrained }: { member: ClusterMember; isDrained: boolean }) {
   const { t } = useTranslation();
   const { data, error } = useHistory();

@@ -1,7 +1,4 @@
-/**
- * The columns and the menu of a cluster member. Its spool's epoch increases with each
- * takeover or hand-back.
- */
+/** The columns and the menu of a cluster member. */
 
 import { IconArrowsExchange, IconReplace, IconTransferOut, IconTrash } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
@@ -109,6 +106,7 @@ function describeEtcd({ engine: etcd }: ClusterMember, t: TFunction): string[] {
   return details;
 }
 
+/** The epoch increases whenever another gateway takes the spool over or returns it. */
 function describeSpool(
   { node, role, spoolOwner, spoolEpoch: epoch }: ClusterMember,
   members: readonly ClusterMember[],

@@ -9,7 +9,13 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { ClusterCondition, ClusterDeparture, ClusterStatus, MemberSummary } from '#ui/api/types.ts';
+import type {
+  ClusterCondition,
+  ClusterDeparture,
+  ClusterMember,
+  ClusterStatus,
+  MemberSummary,
+} from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
 import { formatNumber } from '#ui/components/format.tsx';
@@ -69,7 +75,7 @@ const RECOVERABLE_CONDITIONS: readonly ClusterStatus['condition'][] = [
 export function Members({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const { condition, departure, members, reason, replacement, switchover, writable } = status;
+  const { condition, departure, members, reason, replacement, switchover } = status;
   const createDialogOpener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
     can(procedure) ? () => onOpen(dialog) : null;
   const overview = useQuery(
@@ -78,10 +84,10 @@ export function Members({ status, onOpen }: MembersProps) {
   // The notices below already cover the condition and a drain.
   const coveredCodes = [condition, 'log-not-writable', 'gateway-leaving', 'member-drained'];
   const alerts = overview?.clusterAlarms ?? [];
-  const hasCondition = condition !== null && (condition !== 'well' || alerts.length === 0);
+  const showsCondition = condition !== null && (condition !== 'well' || alerts.length === 0);
   return (
     <Stack gap="lg">
-      {hasCondition && <ConditionNotice condition={condition} members={members} reason={reason} />}
+      {showsCondition && <ConditionNotice condition={condition} members={members} reason={reason} />}
       <AlertList alerts={alerts.filter(({ code }) => !coveredCodes.includes(code))} currentPage="/cluster" />
       <Recovery status={status} onOpen={onOpen} />
       {departure !== null && (
@@ -105,35 +111,39 @@ export function Members({ status, onOpen }: MembersProps) {
         rows={members}
         columns={memberColumns(members, t)}
         rowKey={(member) => member.node}
-        rowActions={(member) => {
-          const { node, isSelf } = member;
-          const canRemove = members.length > 1;
-          const canReplace = canRemove && !isSelf && writable && replacement === null;
-          const isGateway = (candidate: typeof member): boolean => candidate.role !== 'witness';
-          const canDrain =
-            isGateway(member) && members.filter(isGateway).length > 1 && writable && departure === null;
-          const isPair = members.length === 2 && members.some(({ role }) => role === 'voter');
-          const isSwitching = switchover !== null && switchover.stage !== 'undone';
-          const canSwitch = isPair && member.role !== 'voter' && writable && !isSwitching;
-          const available = {
-            switchover: canSwitch,
-            replace: canReplace,
-            drain: canDrain,
-            remove: canRemove,
-          };
-          const actions = (Object.keys(available) as MemberAction[]).filter(
-            (action) => available[action] && can(`cluster.${action}`),
-          );
-          return (
-            <MemberMenu name={member.name} actions={actions} onAction={(kind) => onOpen({ kind, node })} />
-          );
-        }}
+        rowActions={(member) => (
+          <MemberMenu
+            name={member.name}
+            actions={possibleActions(member, status).filter((action) => can(`cluster.${action}`))}
+            onAction={(kind) => onOpen({ kind, node: member.node })}
+          />
+        )}
       />
       <CopiesCard />
       <HistoryCard />
       <ClusterDetails status={status} />
     </Stack>
   );
+}
+
+/** The actions that the state of the cluster allows, regardless of the operator's permissions. */
+function possibleActions(member: ClusterMember, status: ClusterStatus): MemberAction[] {
+  const { members, writable, departure, replacement, switchover } = status;
+  const canRemove = members.length > 1;
+  const canReplace = canRemove && !member.isSelf && writable && replacement === null;
+  const isGateway = (candidate: ClusterMember): boolean => candidate.role !== 'witness';
+  const canDrain =
+    isGateway(member) && members.filter(isGateway).length > 1 && writable && departure === null;
+  const isPair = members.length === 2 && members.some(({ role }) => role === 'voter');
+  const isSwitching = switchover !== null && switchover.stage !== 'undone';
+  const canSwitch = isPair && member.role !== 'voter' && writable && !isSwitching;
+  const available = {
+    switchover: canSwitch,
+    replace: canReplace,
+    drain: canDrain,
+    remove: canRemove,
+  };
+  return (Object.keys(available) as MemberAction[]).filter((action) => available[action]);
 }
 
 /** Offers to recover from the loss of quorum, or to cancel a recovery while that is still possible. */

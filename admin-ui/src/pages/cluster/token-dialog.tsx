@@ -18,7 +18,8 @@ type TokenRole = NonNullable<TokenRequest['role']>;
 
 const ROLES = INPUTS.cluster.token.role;
 
-const PARTITION_POLICY_OPTIONS = ['later', 'accept', 'defer'] as const;
+const CUT_OFF_CHOICES = ['later', 'accept', 'defer'] as const;
+/** The value of the setting `spool.shadow` for each choice. */
 const SHADOW_MODES = { accept: 'prefer', defer: 'require' } as const;
 
 /** `needsCutOffChoice` is true until an operator has chosen how an isolated site handles mail. */
@@ -26,7 +27,7 @@ export function TokenDialog({ needsCutOffChoice, onClose }: { needsCutOffChoice:
   const { t } = useTranslation();
   const form = useForm({
     role: 'auto' as TokenRole,
-    whenCutOff: 'later' as (typeof PARTITION_POLICY_OPTIONS)[number],
+    whenCutOff: 'later' as (typeof CUT_OFF_CHOICES)[number],
     reason: '',
   });
   const { role, whenCutOff, reason } = form.values;
@@ -76,7 +77,7 @@ export function TokenDialog({ needsCutOffChoice, onClose }: { needsCutOffChoice:
           {...form.field('whenCutOff')}
         >
           <Stack gap="xs" mt="xs">
-            {PARTITION_POLICY_OPTIONS.map((value) => (
+            {CUT_OFF_CHOICES.map((value) => (
               <Radio
                 key={value}
                 value={value}

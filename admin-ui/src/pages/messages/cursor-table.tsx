@@ -25,7 +25,7 @@ const EXPORT_BATCHES_MAX = 20; // Limits the wait for one file. More rows are sp
 export interface Gap {
   readonly title: string;
   readonly text: string;
-  /** The export file is complete in spite of it. */
+  /** The rows are missing only from the table, not from an export. */
   readonly isExportComplete?: boolean;
 }
 
@@ -97,6 +97,28 @@ export function GapNotices({ gaps }: { gaps: readonly Gap[] }) {
   );
 }
 
+/** Fetches the rows of the first export file. Each file is sorted separately. */
+function fetchExportRows<Row>(
+  fetchPage: CursorTableProps<Row>['pages']['fetchPage'],
+  sort: (rows: readonly Row[]) => readonly Row[],
+): Promise<PartialRows<Row>> {
+  const fetchBatch = async (after: string | null) => {
+    const page = await fetchPage({ after, limit: EXPORT_BATCH_ROWS, isExport: true });
+    return {
+      ...page,
+      warnings: page.warnings.flatMap(({ title, text, isExportComplete }) =>
+        isExportComplete ? [] : `${title}. ${text}`,
+      ),
+    };
+  };
+  const sortFile = ({ rows, fetchRest, ...file }: PartialRows<Row>): PartialRows<Row> => ({
+    ...file,
+    rows: sort(rows),
+    ...(fetchRest && { fetchRest: () => fetchRest().then(sortFile) }),
+  });
+  return fetchByCursor(fetchBatch, EXPORT_BATCHES_MAX).then(sortFile);
+}
+
 interface CursorTableProps<Row> extends Omit<TableProps<Row>, 'rows' | 'onOpen' | 'openKey' | 'rowLabel'> {
   readonly pages: ReturnType<typeof useCursorPages<CursorPage<Row>>>;
   readonly order: string | undefined;
@@ -113,20 +135,6 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
   const { t } = useTranslation();
   const { open, change } = useTrackingUrl();
   const footer = useRef<HTMLDivElement>(null);
-  const fetchBatch = async (after: string | null) => {
-    const page = await fetchPage({ after, limit: EXPORT_BATCH_ROWS, isExport: true });
-    return {
-      ...page,
-      warnings: page.warnings.flatMap(({ title, text, isExportComplete }) =>
-        isExportComplete ? [] : `${title}. ${text}`,
-      ),
-    };
-  };
-  const sortFile = ({ rows, fetchRest, ...file }: PartialRows<Row>): PartialRows<Row> => ({
-    ...file,
-    rows: sort(rows),
-    ...(fetchRest && { fetchRest: () => fetchRest().then(sortFile) }),
-  });
   const renderPagerButton = (direction: 'previous' | 'next', target: readonly string[] | null) => (
     <RowButton
       disabled={target === null}
@@ -182,7 +190,7 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
                   key={filterKey}
                   name={table.name}
                   columns={table.columns}
-                  rows={() => fetchByCursor(fetchBatch, EXPORT_BATCHES_MAX).then(sortFile)}
+                  rows={() => fetchExportRows(fetchPage, sort)}
                 />
               </div>
             )}

@@ -21,7 +21,7 @@ import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatNumber } from '#ui/components/format.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { toast, toastError } from '#ui/components/toast.tsx';
-import { useForm } from '#ui/components/use-form.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
 import {
   applyMessageAction,
   FINDINGS,
@@ -46,7 +46,7 @@ const isDestructive = (action: MessageAction): boolean => action === 'bounce' ||
 
 /** The messages to act on. */
 interface Target {
-  /** Identifies the row or selection that the buttons belong to. */
+  /** Identifies the row that the buttons belong to. Empty for buttons outside a row. */
   readonly id: string;
   findMessages(action: MessageAction): WaitingMessages | Promise<WaitingMessages>;
   onDone?(): void;
@@ -92,25 +92,49 @@ export function useMessageActions() {
         : toastError(error),
   });
   const dialog = confirmation && (
-    <ReasonDialog
-      size="lg"
-      title={t(`messageAction.${confirmation.action}.title`, { count: countMessages(confirmation.waiting) })}
-      explanation={
-        confirmation.action === 'release'
-          ? releaseText(t, quarantineRules(confirmation.waiting))
-          : t(`messageAction.${confirmation.action}.text`)
-      }
-      action={t(`messageAction.${confirmation.action}.action`)}
-      dangerous={
-        isDestructive(confirmation.action) ||
-        (confirmation.action === 'release' && hasVirus(confirmation.waiting))
-      }
+    <ConfirmationDialog
+      action={confirmation.action}
+      waiting={confirmation.waiting}
       form={form}
       onConfirm={(reason) => run(confirmation, confirmation.waiting, reason)}
       onClose={() => setConfirmation(null)}
+    />
+  );
+  return {
+    dialog,
+    running: start.isPending ? start.variables : null,
+    start(request: ActionRequest): void {
+      if (!start.isPending) start.mutate(request);
+    },
+  };
+}
+
+interface ConfirmationDialogProps {
+  readonly action: MessageAction;
+  readonly waiting: WaitingMessages;
+  /** Holds the text of a bounce. */
+  readonly form: Form<{ text: string }>;
+  onConfirm(reason: string): Promise<void>;
+  onClose(): void;
+}
+
+function ConfirmationDialog({ action, waiting, form, onConfirm, onClose }: ConfirmationDialogProps) {
+  const { t } = useTranslation();
+  return (
+    <ReasonDialog
+      size="lg"
+      title={t(`messageAction.${action}.title`, { count: countMessages(waiting) })}
+      explanation={
+        action === 'release' ? releaseText(t, quarantineRules(waiting)) : t(`messageAction.${action}.text`)
+      }
+      action={t(`messageAction.${action}.action`)}
+      dangerous={isDestructive(action) || (action === 'release' && hasVirus(waiting))}
+      form={form}
+      onConfirm={onConfirm}
+      onClose={onClose}
     >
-      <AffectedMessages {...confirmation.waiting} />
-      {confirmation.action === 'bounce' && (
+      <AffectedMessages {...waiting} />
+      {action === 'bounce' && (
         <TextField
           label={t('messageAction.bounce.label')}
           description={t('messageAction.bounce.help')}
@@ -120,13 +144,6 @@ export function useMessageActions() {
       )}
     </ReasonDialog>
   );
-  return {
-    dialog,
-    running: start.isPending ? start.variables : null,
-    start(request: ActionRequest): void {
-      if (!start.isPending) start.mutate(request);
-    },
-  };
 }
 
 /** Names the messages, because the dialog covers their rows. */

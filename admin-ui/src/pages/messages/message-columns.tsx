@@ -127,7 +127,7 @@ function summariseProtection({ encryption }: TrackedMessage, t: TFunction) {
   };
 }
 
-/** A notice has no protection, so that column says what it is. */
+/** For a notice, the protection column shows its purpose instead. */
 const noticeLabel = ({ purpose, channel }: NonNullable<MessageRow['notice']>, t: TFunction): string =>
   `${t(`neededNotice.purpose.${purpose}`)}${channel === 'sms' ? ' (SMS)' : ''}`;
 
@@ -159,7 +159,85 @@ type ColumnName =
   | 'id'
   | 'gateway';
 
-/** `rows` decides whether the gateway is shown. */
+const directionColumn = (t: TFunction): Column<TrackedMessage> => ({
+  label: t('tracking.direction'),
+  value: ({ direction }) => direction && t(`tracking.directions.${direction}`),
+  fit: 'nowrap',
+  render({ direction }) {
+    if (direction === null) return null;
+    const Icon = DIRECTION_ICONS[direction];
+    return (
+      <span className="sg-icon-label">
+        <Icon size={14} aria-hidden />
+        {t(`tracking.directions.${direction}`)}
+      </span>
+    );
+  },
+});
+
+const recipientColumn = (t: TFunction): Column<TrackedMessage> => ({
+  label: t('list.recipient'),
+  value: ({ recipients }) => recipients.join(' ') || null,
+  fit: 'truncate',
+  width: '20%',
+  render: ({ recipients: [first, ...others] }) =>
+    first && (
+      <span className="sg-first-of">
+        <span>{first}</span>
+        {others.length > 0 && <span className="sg-share">+{formatNumber(others.length)}</span>}
+      </span>
+    ),
+});
+
+const protectionColumn = (t: TFunction): Column<TrackedMessage> => ({
+  label: t('tracking.protection'),
+  fit: 'nowrap',
+  value(row) {
+    if (row.notice) return noticeLabel(row.notice, t);
+    const protection = summariseProtection(row, t);
+    return protection && withFraction(protection.label, protection.fraction);
+  },
+  render(row) {
+    if (row.notice) return noticeLabel(row.notice, t);
+    const protection = summariseProtection(row, t);
+    if (protection === null) return null;
+    const { isEncrypted, label } = protection;
+    const isExposed = !isEncrypted && row.direction === 'outbound';
+    return (
+      <>
+        <span
+          className="sg-icon-label"
+          title={protectionDetails(row, t)}
+          data-encrypted={isEncrypted}
+          data-exposed={isExposed || undefined}
+        >
+          {isEncrypted && <IconLock size={15} role="img" aria-label={t('tracking.encryption.encrypted')} />}
+          {isExposed && <IconLockOpen size={15} aria-hidden />}
+          {label}
+        </span>
+        {renderFraction(protection.fraction, t)}
+      </>
+    );
+  },
+});
+
+const statusColumn = (t: TFunction): Column<TrackedMessage> => ({
+  label: t('list.state'),
+  fit: 'nowrap',
+  value: (row) =>
+    withFraction(
+      isRejected(row.status) ? t(`tracking.${row.status}`) : statusLabel({ ...row, status: row.status }, t),
+      statusFraction(row),
+    ),
+  render: (row) => (
+    <>
+      <RowStatus row={row} t={t} />
+      {renderFraction(statusFraction(row), t)}
+    </>
+  ),
+});
+
+/** The gateway column is shown only if one of `rows` names a gateway. */
 export function messageColumns(
   t: TFunction,
   rows: readonly TrackedMessage[] = [],
@@ -171,85 +249,11 @@ export function messageColumns(
       isTime: true,
       render: (row) => renderExactTime(row.atMs),
     },
-    direction: {
-      label: t('tracking.direction'),
-      value: ({ direction }) => direction && t(`tracking.directions.${direction}`),
-      fit: 'nowrap',
-      render({ direction }) {
-        if (direction === null) return null;
-        const Icon = DIRECTION_ICONS[direction];
-        return (
-          <span className="sg-icon-label">
-            <Icon size={14} aria-hidden />
-            {t(`tracking.directions.${direction}`)}
-          </span>
-        );
-      },
-    },
+    direction: directionColumn(t),
     sender: { label: t('list.sender'), value: (row) => senderLabel(row, t), fit: 'truncate', width: '20%' },
-    recipient: {
-      label: t('list.recipient'),
-      value: ({ recipients }) => recipients.join(' ') || null,
-      fit: 'truncate',
-      width: '20%',
-      render: ({ recipients: [first, ...others] }) =>
-        first && (
-          <span className="sg-first-of">
-            <span>{first}</span>
-            {others.length > 0 && <span className="sg-share">+{formatNumber(others.length)}</span>}
-          </span>
-        ),
-    },
-    protection: {
-      label: t('tracking.protection'),
-      fit: 'nowrap',
-      value(row) {
-        if (row.notice) return noticeLabel(row.notice, t);
-        const protection = summariseProtection(row, t);
-        return protection && withFraction(protection.label, protection.fraction);
-      },
-      render(row) {
-        if (row.notice) return noticeLabel(row.notice, t);
-        const protection = summariseProtection(row, t);
-        if (protection === null) return null;
-        const { isEncrypted, label } = protection;
-        const isExposed = !isEncrypted && row.direction === 'outbound';
-        return (
-          <>
-            <span
-              className="sg-icon-label"
-              title={protectionDetails(row, t)}
-              data-encrypted={isEncrypted}
-              data-exposed={isExposed || undefined}
-            >
-              {isEncrypted && (
-                <IconLock size={15} role="img" aria-label={t('tracking.encryption.encrypted')} />
-              )}
-              {isExposed && <IconLockOpen size={15} aria-hidden />}
-              {label}
-            </span>
-            {renderFraction(protection.fraction, t)}
-          </>
-        );
-      },
-    },
-    status: {
-      label: t('list.state'),
-      fit: 'nowrap',
-      value: (row) =>
-        withFraction(
-          isRejected(row.status)
-            ? t(`tracking.${row.status}`)
-            : statusLabel({ ...row, status: row.status }, t),
-          statusFraction(row),
-        ),
-      render: (row) => (
-        <>
-          <RowStatus row={row} t={t} />
-          {renderFraction(statusFraction(row), t)}
-        </>
-      ),
-    },
+    recipient: recipientColumn(t),
+    protection: protectionColumn(t),
+    status: statusColumn(t),
     rule: {
       label: t('list.rule'),
       // For a rejection without a rule, the reply is the reason.

@@ -23,6 +23,7 @@ export function useTrackingUrl() {
   const navigate = route.useNavigate();
   const change = (changes: UrlState, { replace = true } = {}): void =>
     void navigate({ search: (previous) => ({ ...previous, ...changes }), replace, resetScroll: false });
+  // `at` is the past moment being viewed, not a filter.
   const isFiltered = Object.entries(filters).some(([name, value]) => value && name !== 'at');
   const clear = (): void => void navigate({ search: { view, group, order }, replace: true });
   return { view, group, order, open, filters, isFiltered, change, clear };

@@ -1,6 +1,7 @@
 /** The quarantine of all gateways. */
 
 import { IconMailCheck } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
@@ -37,13 +38,32 @@ const ORDERS = (['heldAtMs', 'sender', 'recipients', 'reason'] as const).flatMap
 
 type Row = TrackedMessage & QuarantineRow;
 
-export function QuarantineView() {
+function quarantineColumns(t: TFunction, rows: readonly Row[] | undefined): Column<Row>[] {
+  const commonColumns = messageColumns(t, rows);
+  return [
+    { ...commonColumns.time, order: 'heldAtMs' },
+    commonColumns.direction,
+    { ...commonColumns.sender, order: 'sender' },
+    { ...commonColumns.recipient, order: 'recipients' },
+    {
+      label: t('held.why'),
+      value({ finding, findingCode, rule: name, reason }) {
+        if (finding !== undefined) return capitalise(reasonText(findingCode, finding, t));
+        return name === null ? failureText(reason, t) : t('held.byRule', { rule: name });
+      },
+      order: 'reason',
+      fit: 'truncate',
+      width: '30%',
+    },
+    commonColumns.id,
+    commonColumns.gateway,
+  ];
+}
+
+/** Fetches the rows for the filters and the order in the URL. */
+function useQuarantinePages() {
   const { t } = useTranslation();
-  const can = useCan();
-  const { filters, order: urlOrder, isFiltered } = useTrackingUrl();
-  const actions = useMessageActions();
-  const preview = usePreview();
-  const canAct = can('queue.actOnHeld');
+  const { filters, order: urlOrder } = useTrackingUrl();
   const age = findChoice(AGES_HOURS, filters.age);
   const kind = findChoice(KINDS, filters.kind);
   const order = findChoice(ORDERS, urlOrder);
@@ -64,25 +84,17 @@ export function QuarantineView() {
     );
     return { ...list, rows, warnings: gatewayGaps(list, t) };
   });
-  const commonColumns = messageColumns(t, pages.query.data?.rows);
-  const columns: Column<Row>[] = [
-    { ...commonColumns.time, order: 'heldAtMs' },
-    commonColumns.direction,
-    { ...commonColumns.sender, order: 'sender' },
-    { ...commonColumns.recipient, order: 'recipients' },
-    {
-      label: t('held.why'),
-      value({ finding, findingCode, rule: name, reason }) {
-        if (finding !== undefined) return capitalise(reasonText(findingCode, finding, t));
-        return name === null ? failureText(reason, t) : t('held.byRule', { rule: name });
-      },
-      order: 'reason',
-      fit: 'truncate',
-      width: '30%',
-    },
-    commonColumns.id,
-    commonColumns.gateway,
-  ];
+  return { pages, age, kind, order };
+}
+
+export function QuarantineView() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { isFiltered } = useTrackingUrl();
+  const actions = useMessageActions();
+  const preview = usePreview();
+  const canAct = can('queue.actOnHeld');
+  const { pages, age, kind, order } = useQuarantinePages();
   const countByKind = (target: string): number =>
     pages.query.data?.kinds.find((entry) => entry.kind === target)?.mails ?? 0;
   return (
@@ -107,7 +119,7 @@ export function QuarantineView() {
         <CursorTable
           name={t('held.page')}
           pages={pages}
-          columns={columns}
+          columns={quarantineColumns(t, pages.query.data?.rows)}
           order={order}
           rowKey={(row) => `${row.gateway} ${row.holdId}`}
           empty={

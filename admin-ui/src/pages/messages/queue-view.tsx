@@ -1,6 +1,7 @@
 /** The delivery queues of all gateways, by message or by domain. In the API, `stopped` means on hold. */
 
 import { IconMailCheck, IconWorld } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
@@ -49,34 +50,9 @@ const createTargetFinder = (rows: readonly Row[]) => (action: MessageAction) => 
   return { queued, skipped: rows.length - queued.length };
 };
 
-export function QueueView() {
-  const { t } = useTranslation();
-  const can = useCan();
-  const { filters, order: urlOrder, group, isFiltered, change } = useTrackingUrl();
-  const actions = useMessageActions();
-  const state = findChoice(STATES, filters.state);
-  const order = findChoice(ORDERS, urlOrder);
-  const request = {
-    search: filters.search,
-    sender: filters.from,
-    domain: filters.domain?.trim(),
-    state,
-    order,
-  };
-  const pages = useCursorPages([...trpc.queue.queuedEverywhere.pathKey(), request], async (page) => {
-    const list = await api.queue.queuedEverywhere.query({ ...request, ...page });
-    const getSummary = await fetchSummaries(list.rows.map(({ queueId }) => queueId));
-    const rows = list.rows.map((row): Row => {
-      const summary = getSummary(row.queueId);
-      const status = queueStatus(row, summary.isQuarantined);
-      return { ...summary, ...row, id: row.spoolId, atMs: row.queuedAtMs, recipients: row.waiting, status };
-    });
-    // `fresh` counts the queued messages that have not been read for this list yet.
-    const unreadGap = { title: t('queue.freshTitle'), text: t('queue.fresh', { count: list.fresh }) };
-    return { ...list, rows, warnings: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unreadGap] : [])] };
-  });
+function queueColumns(t: TFunction): Column<Row>[] {
   const commonColumns = messageColumns(t);
-  const columns: Column<Row>[] = [
+  return [
     { ...commonColumns.time, order: 'queuedAtMs' },
     { ...commonColumns.direction, hidden: true },
     { ...commonColumns.sender, order: 'sender' },
@@ -104,6 +80,42 @@ export function QueueView() {
     commonColumns.id,
     commonColumns.gateway,
   ];
+}
+
+/** Fetches the rows for the filters and the order in the URL. */
+function useQueuePages() {
+  const { t } = useTranslation();
+  const { filters, order: urlOrder } = useTrackingUrl();
+  const state = findChoice(STATES, filters.state);
+  const order = findChoice(ORDERS, urlOrder);
+  const request = {
+    search: filters.search,
+    sender: filters.from,
+    domain: filters.domain?.trim(),
+    state,
+    order,
+  };
+  const pages = useCursorPages([...trpc.queue.queuedEverywhere.pathKey(), request], async (page) => {
+    const list = await api.queue.queuedEverywhere.query({ ...request, ...page });
+    const getSummary = await fetchSummaries(list.rows.map(({ queueId }) => queueId));
+    const rows = list.rows.map((row): Row => {
+      const summary = getSummary(row.queueId);
+      const status = queueStatus(row, summary.isQuarantined);
+      return { ...summary, ...row, id: row.spoolId, atMs: row.queuedAtMs, recipients: row.waiting, status };
+    });
+    // `fresh` counts the queued messages that have not been read for this list yet.
+    const unreadGap = { title: t('queue.freshTitle'), text: t('queue.fresh', { count: list.fresh }) };
+    return { ...list, rows, warnings: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unreadGap] : [])] };
+  });
+  return { pages, state, order };
+}
+
+export function QueueView() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { group, isFiltered, change } = useTrackingUrl();
+  const actions = useMessageActions();
+  const { pages, state, order } = useQueuePages();
   const isByDomain = group === 'domain';
   const empty = isFiltered ? (
     <NoResults />
@@ -149,7 +161,7 @@ export function QueueView() {
           <CursorTable
             name={t('queue.title')}
             pages={pages}
-            columns={columns}
+            columns={queueColumns(t)}
             order={order}
             empty={empty}
             rowKey={(row) => `${row.gateway} ${row.queueId}`}

@@ -305,7 +305,7 @@ function RejectionFilterBar() {
       placeholder={t('tracking.rejectedPlaceholder')}
       fields={['from', 'to', 'address', 'rule', 'since', 'until']}
     >
-      <DirectionFilter choices={DIRECTIONS.slice(0, 2)} />
+      <DirectionFilter choices={DIRECTIONS.filter((direction) => direction !== 'internal')} />
     </FilterBar>
   );
 }

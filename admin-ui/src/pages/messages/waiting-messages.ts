@@ -80,6 +80,7 @@ const QUEUE_COMMANDS = {
   delete: 'remove',
 } as const;
 
+/** Returns one function for each batch of IDs, so that the caller can run them one after the other. */
 function batchCalls(ids: readonly string[], call: (ids: string[]) => Promise<Results>) {
   return Array.from(
     { length: Math.ceil(ids.length / IDS_PER_CALL) },
@@ -87,37 +88,54 @@ function batchCalls(ids: readonly string[], call: (ids: string[]) => Promise<Res
   );
 }
 
+interface ActionInput {
+  readonly reason: string;
+  /** The text of a bounce. */
+  readonly text: string;
+}
+
+function quarantineCommand(action: MessageAction, rule: string | null) {
+  if (action !== 'release') return QUARANTINE_COMMANDS[action as keyof typeof QUARANTINE_COMMANDS];
+  return rule === null ? 'release' : 'pastRule';
+}
+
+function quarantineCalls(
+  action: MessageAction,
+  quarantined: readonly Pick<QuarantineRow, 'holdId' | 'rule'>[],
+  input: ActionInput,
+) {
+  const byCommand = Map.groupBy(quarantined, ({ rule }) => quarantineCommand(action, rule));
+  return [...byCommand].flatMap(([act, parts]) =>
+    batchCalls(
+      parts.map(({ holdId }) => holdId),
+      (holdIds) => api.queue.actOnHeld.mutate({ act, holdIds, ...input }),
+    ),
+  );
+}
+
+function queueCalls(
+  action: MessageAction,
+  queued: NonNullable<WaitingMessages['queued']>,
+  input: ActionInput,
+) {
+  const act = QUEUE_COMMANDS[action as keyof typeof QUEUE_COMMANDS];
+  return batchCalls(
+    queued.map(({ queueId }) => queueId),
+    (queueIds) => api.queue.actOnQueued.mutate({ act, queueIds, ...input }),
+  );
+}
+
 /** If a call fails, the results of the earlier ones are still reported. */
 export async function applyMessageAction(
   action: MessageAction,
   { quarantined: selected = [], queued = [], skipped: inapplicable = 0 }: WaitingMessages,
-  input: { readonly reason: string; readonly text: string },
+  input: ActionInput,
   t: TFunction,
 ): Promise<void> {
   const lookUp = async (search: string) => (await api.queue.heldEverywhere.query({ search })).rows;
   const quarantined = action === 'release' ? await filterUnchangedRule(selected, lookUp) : selected;
   const skipped = inapplicable + selected.length - quarantined.length;
-  const quarantineCommand = (rule: string | null) => {
-    if (action !== 'release') return QUARANTINE_COMMANDS[action as keyof typeof QUARANTINE_COMMANDS];
-    return rule === null ? 'release' : 'pastRule';
-  };
-  const calls = [
-    ...[...Map.groupBy(quarantined, ({ rule }) => quarantineCommand(rule))].flatMap(([act, parts]) =>
-      batchCalls(
-        parts.map(({ holdId }) => holdId),
-        (holdIds) => api.queue.actOnHeld.mutate({ act, holdIds, ...input }),
-      ),
-    ),
-    ...batchCalls(
-      queued.map(({ queueId }) => queueId),
-      (queueIds) =>
-        api.queue.actOnQueued.mutate({
-          act: QUEUE_COMMANDS[action as keyof typeof QUEUE_COMMANDS],
-          queueIds,
-          ...input,
-        }),
-    ),
-  ];
+  const calls = [...quarantineCalls(action, quarantined, input), ...queueCalls(action, queued, input)];
   const results: Results = [];
   try {
     for (const call of calls) results.push(...(await call()));

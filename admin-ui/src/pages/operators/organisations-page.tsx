@@ -2,6 +2,7 @@
 
 import { Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -12,6 +13,7 @@ import { DomainLink } from '#ui/components/address-link.tsx';
 import { AddButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { organisationName } from '#ui/components/organisation-select.tsx';
@@ -35,7 +37,6 @@ export function OrganisationsPage() {
   const [pending, setPending] = useState<PendingAction | null>(null);
   const getOtherDomains = (name: string): string[] =>
     query.data?.flatMap((row) => (row.name === name ? [] : row.domains)) ?? [];
-  const describeRules = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
   const createButtonSpec = (
     action: PendingAction['action'],
     name: string,
@@ -73,47 +74,11 @@ export function OrganisationsPage() {
       <QueryResult query={query}>
         {(rows) => (
           <>
-            {rows
-              .filter((row) => row.domains.length > 0 && row.readElsewhere.length > 0)
-              .map((row) => (
-                <Notice key={row.name} tone="warn" title={organisationName(row.name, t)}>
-                  {t('organisations.readElsewhere', { readers: row.readElsewhere.join(', ') })}
-                </Notice>
-              ))}
-            {rows
-              .filter((row) => row.needsIsolation)
-              .map((row) => (
-                <Notice key={row.name} tone="warn" title={organisationName(row.name, t)}>
-                  {t('organisations.notIsolated')}
-                </Notice>
-              ))}
+            <IsolationWarnings rows={rows} />
             <DataTable
               name={title}
               rows={rows}
-              columns={[
-                { label: t('list.name'), value: (row) => organisationName(row.name, t) },
-                {
-                  label: t('organisations.domains'),
-                  value: (row) => row.domains.join(', '),
-                  render: ({ domains }) =>
-                    domains.length === 0 ? (
-                      t('organisations.noDomain')
-                    ) : (
-                      <Group gap="0 0.75rem">
-                        {domains.map((domain) => (
-                          <DomainLink key={domain} domain={domain} />
-                        ))}
-                      </Group>
-                    ),
-                },
-                { label: t('organisation.whoseRules'), value: describeRules, filter: true },
-                { label: t('operators.title'), value: (row) => row.operators.join(', ') },
-                {
-                  label: t('organisations.lists'),
-                  value: (row) => row.lists.join(', '),
-                  hidden: rows.every((row) => row.lists.length === 0),
-                },
-              ]}
+              columns={organisationColumns(rows, t)}
               rowKey={(row) => row.name}
               rowButtons={rowButtons}
             />
@@ -126,6 +91,57 @@ export function OrganisationsPage() {
     </>
   );
 }
+
+function IsolationWarnings({ rows }: { rows: readonly Organisation[] }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      {rows
+        .filter((row) => row.domains.length > 0 && row.readElsewhere.length > 0)
+        .map((row) => (
+          <Notice key={row.name} tone="warn" title={organisationName(row.name, t)}>
+            {t('organisations.readElsewhere', { readers: row.readElsewhere.join(', ') })}
+          </Notice>
+        ))}
+      {rows
+        .filter((row) => row.needsIsolation)
+        .map((row) => (
+          <Notice key={row.name} tone="warn" title={organisationName(row.name, t)}>
+            {t('organisations.notIsolated')}
+          </Notice>
+        ))}
+    </>
+  );
+}
+
+const organisationColumns = (rows: readonly Organisation[], t: TFunction): Column<Organisation>[] => [
+  { label: t('list.name'), value: (row) => organisationName(row.name, t) },
+  {
+    label: t('organisations.domains'),
+    value: (row) => row.domains.join(', '),
+    render: ({ domains }) =>
+      domains.length === 0 ? (
+        t('organisations.noDomain')
+      ) : (
+        <Group gap="0 0.75rem">
+          {domains.map((domain) => (
+            <DomainLink key={domain} domain={domain} />
+          ))}
+        </Group>
+      ),
+  },
+  {
+    label: t('organisation.whoseRules'),
+    value: (row) => t(`organisations.${row.ownRules ? 'own' : 'common'}`),
+    filter: true,
+  },
+  { label: t('operators.title'), value: (row) => row.operators.join(', ') },
+  {
+    label: t('organisations.lists'),
+    value: (row) => row.lists.join(', '),
+    hidden: rows.every((row) => row.lists.length === 0),
+  },
+];
 
 function ActionDialog({
   action,

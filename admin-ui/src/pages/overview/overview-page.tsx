@@ -38,18 +38,18 @@ export function OverviewPage() {
   const [range, setRange] = useState<Period>('7d');
   const query = useQuery(trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const ocr = useQuery(trpc.status.ocr.queryOptions(undefined, { staleTime: 0 }));
-  const hasSummary = can('reports.summary');
+  const canSeeSummary = can('reports.summary');
   const summary = useQuery(
     trpc.reports.summary.queryOptions(
       { range },
-      { refetchInterval: SUMMARY_REFRESH_MS, placeholderData: keepPreviousData, enabled: hasSummary },
+      { refetchInterval: SUMMARY_REFRESH_MS, placeholderData: keepPreviousData, enabled: canSeeSummary },
     ),
   );
   return (
     <>
       <PageHeader
         title={t('overview.title')}
-        actions={hasSummary && <PeriodSelect value={range} onChange={setRange} />}
+        actions={canSeeSummary && <PeriodSelect value={range} onChange={setRange} />}
       />
       <QueryResult query={query}>
         {(overview) => (
@@ -63,7 +63,7 @@ export function OverviewPage() {
             {session.mailbox && can('mailbox.list') && <FirstSteps />}
             <KeyFigures summary={summary} />
             {can('checklist.list') && <ChecklistCard />}
-            {hasSummary && (
+            {canSeeSummary && (
               <QueryResult query={summary}>{(data) => <ProtectionCards summary={data} />}</QueryResult>
             )}
             <div className="sg-cards">
@@ -88,12 +88,12 @@ export function OverviewPage() {
 function Health({ overview: { status, alarms: alerts } }: { overview: Overview }) {
   const { t } = useTranslation();
   const demoNote = status.tryOut ? t('overview.tryOut') : undefined;
-  const troubled = useOtherGateways({ topic: 'status' }).filter(({ name, counts, isOutdated }) => {
-    // A gateway that is down has an alert here already.
+  const unhealthyGateways = useOtherGateways({ topic: 'status' }).filter(({ name, counts, isOutdated }) => {
+    // A gateway that is down is left out, because this gateway already raises an alert for it.
     const isRunning = status.cluster?.members.some((member) => member.name === name && member.alive);
     return counts ? counts.alerts !== 0 : isRunning && !isOutdated;
   });
-  if (status.hasMailDomain && alerts.length === 0 && troubled.length === 0)
+  if (status.hasMailDomain && alerts.length === 0 && unhealthyGateways.length === 0)
     return (
       <Notice tone="good" title={t('overview.healthy')}>
         {demoNote}
@@ -102,7 +102,7 @@ function Health({ overview: { status, alarms: alerts } }: { overview: Overview }
   return (
     <>
       {demoNote && <Notice tone="calm">{demoNote}</Notice>}
-      {troubled.map(({ name, counts }) => (
+      {unhealthyGateways.map(({ name, counts }) => (
         <Notice key={name} tone="warn">
           {counts
             ? `${t('otherGateways.hasAlerts', { name, count: counts.alerts ?? 0 })}. ${t('otherGateways.details')}`

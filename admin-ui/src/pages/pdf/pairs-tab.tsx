@@ -1,6 +1,6 @@
 /** Lists pairs (one sender and one recipient, who share a PDF password), with each password's state and actions. */
 
-import { SimpleGrid, Stack } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { IconBell, IconEye, IconFileText, IconLockOpen, IconRefresh } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
@@ -9,21 +9,21 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { AUDIT_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { PdfPairRow, PdfStatistics } from '#ui/api/types.ts';
+import type { PdfPairRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '#ui/components/format.tsx';
-import { EmptyList, Figure } from '#ui/components/layout.tsx';
+import { EmptyList } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { PagedTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
-import { QueryResult } from '#ui/components/query-result.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { Caption, Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
+import { PdfFigures } from './pdf-figures.tsx';
 
 export function PairsTab() {
   const can = useCan();
@@ -222,61 +222,5 @@ function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClos
         </Stack>
       </Dialog>
     </>
-  );
-}
-
-/** PDF mail statistics: active passwords, open invitations, locked accounts and passwords per day. */
-function PdfFigures() {
-  const { t } = useTranslation();
-  const query = useQuery(trpc.pdf.statistics.queryOptions());
-  return (
-    <QueryResult query={query}>
-      {(statistics) => (
-        <SimpleGrid cols={{ base: 2, lg: 4 }} spacing={{ base: 'sm', sm: 'lg' }}>
-          <Figure name={t('pdf.figure.inForce')} value={statistics.byState['in-force']} />
-          <Figure name={t('pdf.figure.invited')} value={statistics.openInvitations} />
-          <Figure name={t('pdf.figure.locked')} value={statistics.lockedAccounts} />
-          <PasswordsPerDay days={statistics.perDay} />
-        </SimpleGrid>
-      )}
-    </QueryResult>
-  );
-}
-
-const BAR_HEIGHT = 36;
-const BAR_SPACING = 6;
-
-function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
-  const { t } = useTranslation();
-  const maxPerDay = Math.max(1, ...days.map((day) => day.passwords));
-  const total = days.reduce((sum, day) => sum + day.passwords, 0);
-  const name = t('pdf.figure.perDay', { count: total });
-  return (
-    <Stack className="sg-surface sg-figure" p="md" gap={4}>
-      <Hint>{name}</Hint>
-      <svg
-        viewBox={`0 0 ${days.length * BAR_SPACING} ${BAR_HEIGHT}`}
-        height={BAR_HEIGHT}
-        role="img"
-        aria-label={name}
-      >
-        {days.map((day, index) => {
-          const height = day.passwords === 0 ? 1 : Math.max(3, (day.passwords / maxPerDay) * BAR_HEIGHT);
-          return (
-            <rect
-              key={day.dayMs}
-              x={index * BAR_SPACING}
-              y={BAR_HEIGHT - height}
-              width={BAR_SPACING - 2}
-              height={height}
-              fill="currentColor"
-              opacity={day.passwords === 0 ? 0.25 : 0.8}
-            >
-              <title>{`${formatDate(day.dayMs)}: ${day.passwords}`}</title>
-            </rect>
-          );
-        })}
-      </svg>
-    </Stack>
   );
 }

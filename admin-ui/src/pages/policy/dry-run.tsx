@@ -19,24 +19,21 @@ import {
 import { IconMail } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { TextError } from '#ui/api/error-text.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { reasonText, resultText } from '#ui/api/reasons.ts';
 import type { DryRunDecision } from '#ui/api/types.ts';
 import { NumberField } from '#ui/components/fields.tsx';
-import { fileAsBase64 } from '#ui/components/files.ts';
 import { StackForm } from '#ui/components/forms.tsx';
 import { Card, Surface } from '#ui/components/layout.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText, LongText, RowTitle } from '#ui/components/text.tsx';
-import { fromWallTime } from '#ui/components/time-zone.ts';
 import { useAction } from '#ui/components/use-action.ts';
-import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 import { usePolicyScope } from './editor/policy-context.ts';
 import { EvaluatedRules } from './evaluated-rules.tsx';
+import { EMPTY_MESSAGE, evaluateMessage, type TestMessage } from './test-message.ts';
 
 const ZONES = INPUTS.policy.explain.mail.zone;
 const RULE_SETS = INPUTS.policy.explain.book;
@@ -46,7 +43,7 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const [ruleSet, setRuleSet] = useState<(typeof RULE_SETS)[number]>(hasDraft ? 'draft' : 'published');
   const scope = usePolicyScope();
   const form = useForm(EMPTY_MESSAGE);
-  const dryRun = useAction(() => runDryRun(form.values, { ...scope, book: ruleSet }));
+  const dryRun = useAction(() => evaluateMessage(form.values, { ...scope, book: ruleSet }));
   return (
     <Stack gap="md">
       <Surface title={t('dryRun.title')}>
@@ -195,96 +192,6 @@ interface ConditionSwitchProps extends DryRunFieldsProps {
 function ConditionSwitch({ kind, name, form }: ConditionSwitchProps) {
   const { t } = useTranslation();
   return <Switch label={conditionText(t, `${kind}.name`)} {...form.checkbox(name)} />;
-}
-
-interface TestMessage {
-  /** A message file. If set, it supplies everything except the connection details and the envelope. */
-  readonly file: File | null;
-  readonly zone: 'inside' | 'outside';
-  readonly tls: boolean;
-  /** In the gateway's time zone, as given by the input. Empty means now. */
-  readonly receivedAt: string;
-  readonly sender: string;
-  readonly recipients: string;
-  readonly subject: string;
-  readonly text: string;
-  readonly sizeKb: number;
-  readonly attachment: string;
-  readonly priority: string;
-  /** Empty if the message has no Sensitivity field. */
-  readonly sensitivity: string;
-  readonly encrypted: boolean;
-  readonly signed: boolean;
-  readonly calendar: boolean;
-}
-
-const KILOBYTE = 1024;
-const DEFAULT_SIZE_KB = 20;
-const FILE_BYTES_MAX = 10 * KILOBYTE * KILOBYTE; // The server's limit.
-const SNIFF_BYTES = 1000; // Enough for the first field's name, and an mbox `From ` line before it.
-
-const EMPTY_MESSAGE: TestMessage = {
-  file: null,
-  zone: 'inside',
-  tls: false,
-  receivedAt: '',
-  sender: '',
-  recipients: '',
-  subject: '',
-  text: '',
-  sizeKb: DEFAULT_SIZE_KB,
-  attachment: '',
-  priority: 'normal',
-  sensitivity: '',
-  encrypted: false,
-  signed: false,
-  calendar: false,
-};
-
-async function runDryRun(
-  message: TestMessage,
-  /** The rule set to evaluate. */
-  target: { readonly book: 'published' | 'draft'; readonly organisation?: string },
-): Promise<readonly DryRunDecision[]> {
-  const { file, zone, tls, receivedAt, subject, encrypted, signed, calendar } = message;
-  const receivedTime = receivedAt === '' ? {} : { receivedAtMs: fromWallTime(receivedAt) };
-  const connection = { zone, listener: zone, tls, ...receivedTime };
-  const envelope = {
-    sender: message.sender.trim(),
-    recipients: splitList(message.recipients),
-  };
-  if (file !== null) {
-    if (file.size > FILE_BYTES_MAX) throw new TextError('dryRun.tooBig');
-    if (!(await startsWithHeaderField(file))) throw new TextError('dryRun.noMail');
-    const base64 = await fileAsBase64(file);
-    return api.policy.explainFile.mutate({ ...target, file: { ...connection, ...envelope, base64 } });
-  }
-  const attachment = message.attachment.trim();
-  const headers = [
-    { name: 'Importance', value: message.priority },
-    { name: 'Sensitivity', value: message.sensitivity },
-  ];
-  return api.policy.explain.mutate({
-    ...target,
-    mail: {
-      ...connection,
-      ...envelope,
-      subject,
-      ...(message.text !== '' && { text: message.text }),
-      sizeBytes: message.sizeKb * KILOBYTE,
-      encrypted,
-      signed,
-      calendar,
-      headers: headers.filter(({ value }) => value !== '' && value !== 'normal'),
-      attachments: attachment === '' ? [] : [{ name: attachment, type: '' }],
-    },
-  });
-}
-
-/** A quick check that the file starts with a header field. The server validates it fully. */
-async function startsWithHeaderField(file: File): Promise<boolean> {
-  const start = await file.slice(0, SNIFF_BYTES).text();
-  return /^(?:>?From [^\r\n]*\r?\n)?[!-9;-~]+[ \t]*:/.test(start);
 }
 
 /** The dry-run result for one recipient, with each rule that was evaluated. */

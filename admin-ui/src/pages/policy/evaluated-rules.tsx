@@ -19,9 +19,9 @@ function conditionResult(evaluated: EvaluatedCondition): Result {
   const decided = evaluated.holds ? 'holds' : 'holdsNot';
   if ('condition' in evaluated) return evaluated.isUndecided ? 'undecided' : decided;
   const results = evaluated.members.map(conditionResult);
-  const isSettled =
+  const isDecidedByMember =
     evaluated.group !== 'not' && results.includes(evaluated.group === 'all' ? 'holdsNot' : 'holds');
-  return results.includes('undecided') && !isSettled ? 'undecided' : decided;
+  return results.includes('undecided') && !isDecidedByMember ? 'undecided' : decided;
 }
 
 function ruleVerdict(matched: boolean, when: EvaluatedCondition, isMonitor = false): string {

@@ -43,12 +43,12 @@ interface NoticeFormProps {
   setLanguage(language: MailLanguage): void;
 }
 
-/** Edits the branding, and one notice in one language, next to a preview. An empty text uses the built-in one. */
-function NoticeForm(props: NoticeFormProps) {
-  const { domain, domainTemplates, inherited, placeholders, kind, language, setKind, setLanguage } = props;
+/** The unsaved notice texts and branding, and the actions that save or remove them. */
+function useTemplateDrafts(
+  { domain, domainTemplates, inherited, kind, language }: NoticeFormProps,
+  kinds: readonly NoticeKind[],
+) {
   const { t } = useTranslation();
-  const can = useCan();
-  const kinds = Object.keys(placeholders) as NoticeKind[];
   // A domain starts from the default templates, and keeps following each until it is edited.
   const [saved] = useState(() => ({
     texts: domainTemplates?.texts ?? inherited?.texts ?? emptyTemplate(kinds),
@@ -75,11 +75,43 @@ function NoticeForm(props: NoticeFormProps) {
   }, actionOptions);
   const remove = useAction(() => api.notices.removeTemplate.mutate({ domain }), actionOptions);
   const { subject, text } = draft[language][kind] ?? { subject: '', text: '' };
-  const update = (change: Partial<{ subject: string; text: string }>): void =>
+  const updateNotice = (change: Partial<{ subject: string; text: string }>): void =>
     setDraft({
       ...draft,
       [language]: { ...draft[language], [kind]: { subject, text, ...change } },
     });
+  return {
+    draft,
+    branding,
+    isRebranded,
+    brandingProps,
+    subject,
+    text,
+    setFooter,
+    updateNotice,
+    save,
+    remove,
+  };
+}
+
+/** Edits the branding, and one notice in one language, next to a preview. An empty text uses the built-in one. */
+function NoticeForm(props: NoticeFormProps) {
+  const { domain, domainTemplates, placeholders, kind, language, setKind, setLanguage } = props;
+  const { t } = useTranslation();
+  const can = useCan();
+  const kinds = Object.keys(placeholders) as NoticeKind[];
+  const {
+    draft,
+    branding,
+    isRebranded,
+    brandingProps,
+    subject,
+    text,
+    setFooter,
+    updateNotice,
+    save,
+    remove,
+  } = useTemplateDrafts(props, kinds);
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="xl">
       <fieldset disabled={!can('notices.setTemplate')} className="sg-fieldset">
@@ -112,7 +144,7 @@ function NoticeForm(props: NoticeFormProps) {
               placeholder={t('pdf.template.builtIn')}
               {...INPUTS.notices.setTemplate.template.en.newMessage.subject}
               value={subject}
-              onChange={(input) => update({ subject: input })}
+              onChange={(input) => updateNotice({ subject: input })}
             />
           )}
           <Textarea
@@ -122,17 +154,10 @@ function NoticeForm(props: NoticeFormProps) {
             minRows={6}
             {...INPUTS.notices.setTemplate.template.en.newMessage.text}
             value={text}
-            onChange={(event) => update({ text: event.currentTarget.value })}
+            onChange={(event) => updateNotice({ text: event.currentTarget.value })}
           />
           <Hint>{t('notices.words')}</Hint>
-          <ul className="sg-words">
-            {placeholders[kind].map((placeholder, index) => (
-              <li key={placeholder}>
-                <code>{`{${placeholder}}`}</code> {t(`notices.word.${placeholder}`)}
-                {index === 0 && ` ${t('notices.needed')}`}
-              </li>
-            ))}
-          </ul>
+          <PlaceholderList placeholders={placeholders[kind]} />
           <Textarea
             label={t('branding.footer')}
             description={t('branding.footerHelp')}
@@ -160,6 +185,21 @@ function NoticeForm(props: NoticeFormProps) {
         branding={isRebranded ? branding : undefined}
       />
     </SimpleGrid>
+  );
+}
+
+/** The first placeholder is required. */
+function PlaceholderList({ placeholders }: { placeholders: readonly string[] }) {
+  const { t } = useTranslation();
+  return (
+    <ul className="sg-words">
+      {placeholders.map((placeholder, index) => (
+        <li key={placeholder}>
+          <code>{`{${placeholder}}`}</code> {t(`notices.word.${placeholder}`)}
+          {index === 0 && ` ${t('notices.needed')}`}
+        </li>
+      ))}
+    </ul>
   );
 }
 

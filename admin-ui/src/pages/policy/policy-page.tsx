@@ -22,21 +22,15 @@ import { conditionKindsQuery } from './editor/condition-kinds.ts';
 import { AddContentTemplate } from './editor/content-templates.tsx';
 import { MissingConversationRule } from './editor/conversations.tsx';
 import { PolicyScope } from './editor/policy-context.ts';
-import { AddRuleMenu, RulePanel, useRuleEditing } from './editor/rule-panel.tsx';
+import { AddRuleMenu, type RuleEditing, RulePanel, useRuleEditing } from './editor/rule-panel.tsx';
 import { SettingsTab } from './editor/settings-tab.tsx';
 import { SourceTab } from './editor/source-tab.tsx';
 import { TemplateUpdateNotice } from './editor/template-update.tsx';
 import { type Draft, EMPTY_RULE_SET, useDraft } from './editor/use-draft.ts';
 import { NoticesTab } from './notices-tab.tsx';
-import {
-  type DraftAction,
-  DraftDialog,
-  DraftErrors,
-  DraftNotice,
-  RuleSetNotes,
-  UndoButton,
-} from './publishing.tsx';
+import { type DraftAction, DraftDialog, DraftErrors, DraftNotice, UndoButton } from './publishing.tsx';
 import { RuleChanges } from './rule-changes.tsx';
+import { RuleSetNotes } from './rule-set-findings.tsx';
 import { getLinkedRule, RuleTable } from './rule-table.tsx';
 import './policy.css';
 
@@ -132,14 +126,8 @@ function useShownRules(state: PolicyState, draft: Draft, hasChanges: boolean) {
 
 type ShownRules = ReturnType<typeof useShownRules>;
 
-function RuleSetView({ state }: { state: PolicyState }) {
-  const { t } = useTranslation();
-  const draft = useDraft(state);
-  const editing = useRuleEditing(draft);
-  const hasChanges = state.draft !== null || draft.isEdited;
-  const { tabs, tab, select } = useTab(draft, hasChanges);
-  const shown = useShownRules(state, draft, hasChanges);
-  const { workingDraft, editableDraft, saved, ruleSet } = shown;
+/** The action whose dialog is open. Publishing and scheduling save the edits first. */
+function useDraftAction(state: PolicyState, draft: Draft, editing: RuleEditing) {
   const [action, setAction] = useState<DraftAction | null>(null);
   const startAction = (name: DraftAction['name']): void => {
     if (name !== 'publish' && name !== 'schedule') setAction({ name, version: state.version });
@@ -152,6 +140,18 @@ function RuleSetView({ state }: { state: PolicyState }) {
         },
       });
   };
+  return { action, startAction, closeAction: () => setAction(null) };
+}
+
+function RuleSetView({ state }: { state: PolicyState }) {
+  const { t } = useTranslation();
+  const draft = useDraft(state);
+  const editing = useRuleEditing(draft);
+  const hasChanges = state.draft !== null || draft.isEdited;
+  const { tabs, tab, select } = useTab(draft, hasChanges);
+  const shown = useShownRules(state, draft, hasChanges);
+  const { workingDraft, editableDraft, saved, ruleSet } = shown;
+  const { action, startAction, closeAction } = useDraftAction(state, draft, editing);
   return (
     <Tabs
       value={tab}
@@ -223,7 +223,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
         </Tabs.Panel>
       </Stack>
       <RulePanel draft={draft} editing={editing} onPublish={() => startAction('publish')} />
-      {action && <DraftDialog state={state} draft={draft} action={action} onClose={() => setAction(null)} />}
+      {action && <DraftDialog state={state} draft={draft} action={action} onClose={closeAction} />}
     </Tabs>
   );
 }

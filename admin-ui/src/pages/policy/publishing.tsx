@@ -1,11 +1,11 @@
 /** Saving, publishing, scheduling and discarding a draft, and reverting to the previous rule set. The API calls a rule set `book`. */
 import { Button, Group, List, Stack, TextInput, Title } from '@mantine/core';
-import { skipToken, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { POLICY_QUERIES } from '#ui/api/queries.ts';
-import { previewKey, trpc } from '#ui/api/query-client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { problemText } from '#ui/api/reasons.ts';
 import type { PolicyState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -17,13 +17,13 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { fromWallTime, timeZone } from '#ui/components/time-zone.ts';
 import { toast } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { AlertList } from '#ui/pages/system/alerts/alert-text.tsx';
 import { ComparisonResult, losesProtection, useComparison } from './draft-comparison.tsx';
 import { DraftDiff } from './draft-diff.tsx';
 import { MissingConversationRule } from './editor/conversations.tsx';
 import { usePolicyScope } from './editor/policy-context.ts';
 import { type Draft, EMPTY_RULE_SET } from './editor/use-draft.ts';
 import { RuleChanges } from './rule-changes.tsx';
+import { ConfigurationFindings, RuleSetNotes, useConfigurationCheck } from './rule-set-findings.tsx';
 
 /** An open dialog. It acts on the version that the operator saw, so the server rejects it if someone else has saved since. */
 export interface DraftAction {
@@ -263,53 +263,6 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
           }
         </QueryResult>
       </ReasonDialog>
-    </>
-  );
-}
-
-type AnalysedRuleSet = Pick<NonNullable<PolicyState['draft']>, 'book' | 'problems' | 'gaps'>;
-
-/** Asks the gateway whether a recipient without a key can open what the rule set sends. */
-function useConfigurationCheck(ruleSet: AnalysedRuleSet['book'] | undefined) {
-  const scope = usePolicyScope();
-  return useQuery({
-    queryKey: previewKey(trpc.policy.check, scope, ruleSet),
-    queryFn: ruleSet ? () => api.policy.check.mutate({ ...scope, book: ruleSet }) : skipToken,
-    // The operator may have fixed a finding on another page since the dialog was last open.
-    staleTime: 0,
-    gcTime: 0,
-  });
-}
-
-function ConfigurationFindings({ check }: { check: ReturnType<typeof useConfigurationCheck> }) {
-  return (
-    <>
-      <ErrorNotice error={check.error} />
-      <AlertList alerts={check.data ?? []} currentPage="/rules" />
-    </>
-  );
-}
-
-/** Warns of likely mistakes in a rule set: rules that can never match, and mail that no rule covers. */
-export function RuleSetNotes({ ruleSet: { book, problems, gaps } }: { ruleSet: AnalysedRuleSet }) {
-  const { t } = useTranslation();
-  return (
-    <>
-      {problems.length > 0 && (
-        <Notice tone="bad" title={t('rules.neverHold')}>
-          <List size="sm">
-            {problems.map((problem) => (
-              <List.Item key={`${problem.path} ${problem.message}`}>
-                <strong>{book.rules[Number(problem.path.split('.')[1])]?.name ?? t('rules.settings')}</strong>
-                : {problemText(problem, t)}
-              </List.Item>
-            ))}
-          </List>
-        </Notice>
-      )}
-      {gaps.map(({ direction, covered }) => (
-        <Notice key={direction} tone="warn" title={t(`rules.gap.${direction}.${covered}`)} />
-      ))}
     </>
   );
 }

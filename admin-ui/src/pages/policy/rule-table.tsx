@@ -74,7 +74,6 @@ interface RuleTableProps {
 
 export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableProps) {
   const { t } = useTranslation();
-  const kinds = useConditionKinds();
   const scope = usePolicyScope();
   const hits = useHits(state);
   const [linkedRule] = useState(getLinkedRule);
@@ -88,11 +87,54 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
     update((current) => current.toSpliced(index, 1).toSpliced(to, 0, rule));
     setMoved({ rule: rule.name, position: to + 1 });
   };
+  const columns = [...useRuleColumns(draft, linkedRule, update), ...hits.columns];
+  return (
+    <>
+      {hits.warning && <Notice tone="warn" title={hits.warning} />}
+      <DataTable
+        name={t('rules.tab')}
+        ordered
+        rows={rows}
+        columns={columns}
+        rowKey={({ key }) => key}
+        openKey={openKey}
+        followKey={openIndex === undefined ? (moved?.rule ?? linkedRule) : openKey}
+        {...(draft && { onOpen: ({ index }: Row) => onOpen(index) })}
+        empty={<EmptyList icon={IconListDetails} topic="rules.none" />}
+        rowActions={(row) => (
+          <>
+            {publishedNames.has(row.rule.name) && (
+              <HistoryLink of="rule" id={row.rule.name} {...(!state.isCommon && scope)} />
+            )}
+            {draft && (
+              <RuleActions
+                row={row}
+                lastIndex={rules.length - 1}
+                move={move}
+                update={update}
+                onOpen={onOpen}
+              />
+            )}
+          </>
+        )}
+      />
+      <VisuallyHidden role="status">{moved && t('ruleChanges.moved', moved)}</VisuallyHidden>
+    </>
+  );
+}
+
+function useRuleColumns(
+  draft: Draft | null,
+  linkedRule: string | undefined,
+  update: RuleActionsProps['update'],
+): Column<Row>[] {
+  const { t } = useTranslation();
+  const kinds = useConditionKinds();
   const stateLabel = ({ disabled, monitor }: Rule): string => {
     if (disabled) return t('rules.off');
     return t(monitor ? 'monitorRule.label' : 'rules.on');
   };
-  const columns: Column<Row>[] = [
+  return [
     {
       label: t('rules.column.rule'),
       value: ({ rule }) => rule.name,
@@ -137,41 +179,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
       value: ({ rule }) => rule.passes.map((pass) => formatChips(passChips(pass, t))).join(' / '),
       render: ({ rule }) => <ActionChips rule={rule} brief={draft !== null} />,
     },
-    ...hits.columns,
   ];
-  return (
-    <>
-      {hits.warning && <Notice tone="warn" title={hits.warning} />}
-      <DataTable
-        name={t('rules.tab')}
-        ordered
-        rows={rows}
-        columns={columns}
-        rowKey={({ key }) => key}
-        openKey={openKey}
-        followKey={openIndex === undefined ? (moved?.rule ?? linkedRule) : openKey}
-        {...(draft && { onOpen: ({ index }: Row) => onOpen(index) })}
-        empty={<EmptyList icon={IconListDetails} topic="rules.none" />}
-        rowActions={(row) => (
-          <>
-            {publishedNames.has(row.rule.name) && (
-              <HistoryLink of="rule" id={row.rule.name} {...(!state.isCommon && scope)} />
-            )}
-            {draft && (
-              <RuleActions
-                row={row}
-                lastIndex={rules.length - 1}
-                move={move}
-                update={update}
-                onOpen={onOpen}
-              />
-            )}
-          </>
-        )}
-      />
-      <VisuallyHidden role="status">{moved && t('ruleChanges.moved', moved)}</VisuallyHidden>
-    </>
-  );
 }
 
 const scrollIntoView = (element: HTMLElement | null): void =>

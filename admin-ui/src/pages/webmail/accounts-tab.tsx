@@ -1,6 +1,6 @@
 /** The webmail accounts of external users, with the state and actions of each. */
 
-import { Checkbox, Menu, SimpleGrid, Stack } from '@mantine/core';
+import { Menu, SimpleGrid } from '@mantine/core';
 import {
   IconDeviceMobileOff,
   IconHistory,
@@ -15,24 +15,18 @@ import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { AUDIT_QUERIES, WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { WebmailAccountRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
-import { Dialog } from '#ui/components/dialog.tsx';
-import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatBytes, formatDate, locale } from '#ui/components/format.tsx';
 import { EmptyState, Figure } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
-import { DataTable, PagedTable, TableFilter } from '#ui/components/lists.tsx';
-import { Notice } from '#ui/components/notice.tsx';
+import { PagedTable, TableFilter } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
-import { toast } from '#ui/components/toast.tsx';
+import { ChangeDialog, HistoryDialog, PasswordDialog } from './account-dialogs.tsx';
 
 /** `told` (legacy name): the account still has its generated password. `chosen`: the user has set their own. */
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
@@ -211,120 +205,5 @@ function WebmailFigures() {
         </SimpleGrid>
       )}
     </QueryResult>
-  );
-}
-
-interface PasswordDialogProps {
-  readonly action: 'reset' | 'reopen';
-  /** Null while the dialog is closed. */
-  readonly address: string | null;
-  onClose(): void;
-}
-
-/** Resets an account's password or reopens a closed account. Asks for a reason and shows the new password once. */
-function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
-  const { t } = useTranslation();
-  const [newPassword, setNewPassword] = useState<{ address: string; password: string } | null>(null);
-  const [toSender, setToSender] = useState(false);
-  const createPassword = async (reason: string): Promise<void> => {
-    if (address === null) return;
-    if (action === 'reset' && toSender) {
-      const { sender } = await api.webmail.resetForSender.mutate({ address, reason });
-      toast(t('webmail.toSender.done', { sender }));
-      return;
-    }
-    const procedure = action === 'reset' ? api.webmail.resetPassword : api.webmail.reopen;
-    const { password } = await procedure.mutate({ address, reason });
-    setNewPassword({ address, password });
-  };
-  return (
-    <>
-      <ReasonDialog
-        opened={address !== null}
-        title={t(`webmail.action.${action}`)}
-        explanation={t(
-          toSender && action === 'reset' ? 'webmail.toSender.text' : `webmail.explain.${action}`,
-          { address },
-        )}
-        onClose={onClose}
-        onConfirm={createPassword}
-        invalidates={[...WEBMAIL_QUERIES, ...AUDIT_QUERIES]}
-      >
-        {action === 'reset' && (
-          <Checkbox
-            label={t('webmail.toSender.label')}
-            checked={toSender}
-            onChange={({ currentTarget }) => setToSender(currentTarget.checked)}
-          />
-        )}
-      </ReasonDialog>
-      <Dialog
-        opened={newPassword !== null}
-        onClose={() => setNewPassword(null)}
-        title={t('webmail.passwordOf', { address: newPassword?.address })}
-      >
-        <Stack>
-          <Notice tone="calm">{t('webmail.shownText')}</Notice>
-          <RevealedSecret secret={newPassword?.password ?? ''} />
-        </Stack>
-      </Dialog>
-    </>
-  );
-}
-
-const CHANGES = {
-  close: { procedure: api.webmail.close, successKey: 'webmail.closed' },
-  secondStep: { procedure: api.webmail.removeSecondStep, successKey: 'webmail.secondStepRemoved' },
-} as const;
-
-interface ChangeDialogProps {
-  readonly action: keyof typeof CHANGES;
-  /** Null while the dialog is closed. */
-  readonly address: string | null;
-  onClose(): void;
-}
-
-/** Closes an account or removes its two-factor authentication, asking for a reason. */
-function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
-  const { t } = useTranslation();
-  return (
-    <ReasonDialog
-      opened={address !== null}
-      title={t(`webmail.action.${action}`)}
-      explanation={t(`webmail.explain.${action}`, { address })}
-      dangerous
-      onClose={onClose}
-      onConfirm={async (reason) => address && CHANGES[action].procedure.mutate({ address, reason })}
-      success={t(CHANGES[action].successKey, { address })}
-      invalidates={[...WEBMAIL_QUERIES, ...AUDIT_QUERIES]}
-    />
-  );
-}
-
-/** The dialog is closed while `address` is null. */
-function HistoryDialog({ address, onClose }: { address: string | null; onClose(): void }) {
-  const { t } = useTranslation();
-  const query = useQuery(
-    trpc.webmail.history.queryOptions({ address: address ?? '' }, { enabled: address !== null }),
-  );
-  return (
-    <Dialog opened={address !== null} onClose={onClose} size="lg" title={t('webmail.historyOf', { address })}>
-      <QueryResult query={query}>
-        {(events) => (
-          <DataTable
-            bare
-            name={t('webmail.action.history')}
-            rows={events}
-            columns={[
-              { label: t('list.time'), value: (row) => row.atMs, isTime: true },
-              { label: t('log.column.event'), value: (row) => t(`event.${row.kind}`, row.kind) },
-              { label: t('list.who'), value: (row) => row.actor.replace(/^(?:operator|partner|node)\//, '') },
-              { label: t('reason.label'), value: (row) => row.reason },
-            ]}
-            rowKey={(row) => `${row.suffix}/${row.version}/${row.kind}`}
-          />
-        )}
-      </QueryResult>
-    </Dialog>
   );
 }

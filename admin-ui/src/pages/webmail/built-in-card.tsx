@@ -132,7 +132,7 @@ function DisableDialog({ onClose }: { onClose(): void }) {
   const trackChange = useTrackSettingsChange();
   const [force, setForce] = useState(false);
   const servers = useWebmailServers().data ?? [];
-  const isLast = servers.every(({ isBuiltIn }) => isBuiltIn);
+  const hasNoOtherServer = servers.every(({ isBuiltIn }) => isBuiltIn);
   const hasMailboxes = servers.some(({ health }) => health?.counts?.mailboxes !== 0);
   return (
     <ReasonDialog
@@ -142,7 +142,7 @@ function DisableDialog({ onClose }: { onClose(): void }) {
       onConfirm={(reason) => api.webmail.disable.mutate({ force, reason }).then(trackChange)}
       invalidates={WEBMAIL_QUERIES}
     >
-      {isLast && hasMailboxes && <Notice tone="warn">{t('webmail.builtIn.onlyCopy')}</Notice>}
+      {hasNoOtherServer && hasMailboxes && <Notice tone="warn">{t('webmail.builtIn.onlyCopy')}</Notice>}
       {hasMailboxes && (
         <Checkbox
           label={t('webmail.builtIn.force')}

@@ -76,22 +76,9 @@ export function DomainKeysCard() {
             rowActions={({ domain, keys }) =>
               canEdit &&
               domain !== '' && (
-                <RowMenu<PendingAction['action']>
-                  label={t('domainKeys.actionsFor', { domain })}
-                  items={[
-                    ...TECHNOLOGIES.map((action) => ({ action, icon: IconKey, visible: true })),
-                    { action: 'retire', icon: IconKeyOff, dangerous: true, visible: keys.length > 0 },
-                  ]}
-                  getLabel={(action) =>
-                    action === 'retire'
-                      ? t('domainKeys.retire.action')
-                      : t(
-                          keys.some(({ technology }) => technology === action)
-                            ? 'domainKeys.anew'
-                            : 'domainKeys.make',
-                          { technology: t(`technology.${action}`) },
-                        )
-                  }
+                <DomainMenu
+                  domain={domain}
+                  keys={keys}
                   onAction={(action) => setPending({ domain, action })}
                 />
               )
@@ -114,6 +101,30 @@ export function DomainKeysCard() {
 
 /** The company key has an empty domain. */
 type DomainRow = DomainKeyList['domains'][number];
+
+interface DomainMenuProps extends Pick<DomainRow, 'domain' | 'keys'> {
+  onAction(action: PendingAction['action']): void;
+}
+
+function DomainMenu({ domain, keys, onAction }: DomainMenuProps) {
+  const { t } = useTranslation();
+  const getLabel = (action: PendingAction['action']): string => {
+    if (action === 'retire') return t('domainKeys.retire.action');
+    const hasKey = keys.some(({ technology }) => technology === action);
+    return t(hasKey ? 'domainKeys.anew' : 'domainKeys.make', { technology: t(`technology.${action}`) });
+  };
+  return (
+    <RowMenu<PendingAction['action']>
+      label={t('domainKeys.actionsFor', { domain })}
+      items={[
+        ...TECHNOLOGIES.map((action) => ({ action, icon: IconKey, visible: true })),
+        { action: 'retire', icon: IconKeyOff, dangerous: true, visible: keys.length > 0 },
+      ]}
+      getLabel={getLabel}
+      onAction={onAction}
+    />
+  );
+}
 
 function KeysCell({ row, owner, technology }: { row: DomainRow; owner: string; technology: Technology }) {
   const { t } = useTranslation();

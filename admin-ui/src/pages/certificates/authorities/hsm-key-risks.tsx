@@ -44,7 +44,7 @@ export function HsmKeyRisks({ hsm: { keys, accepted } }: { hsm: HsmKeys }) {
   const alerts = useQuery(trpc.status.overview.queryOptions()).data?.alarms ?? [];
   const copies = keys.filter(({ sealedCopy }) => sealedCopy).length;
   const unwrappable = keys.filter(({ wrappable }) => !wrappable).length;
-  // No alert covers a single gateway, or gateways that share a token.
+  // The server raises no alert for these keys if there is only one gateway, or if the gateways share a token.
   const onOneToken = keys.filter(
     ({ availability, tokens, usage }) =>
       availability === 'available' && tokens === 1 && /encrypt|both/.test(usage),
@@ -112,7 +112,7 @@ function proposeAcceptance(keys: readonly HsmKey[]): { selector: string; decisio
   if (keys.some(({ availability }) => availability === 'lost')) return { selector: 'all', decision: 'lost' };
   const single = keys.find(({ availability }) => availability === 'single' || availability === 'pending');
   if (!single) return { selector: '', decision: 'single' };
-  // A kind does not cover wrappable keys.
+  // Accepting a kind does not cover its wrappable keys, so such a key is proposed by its id.
   return { selector: single.wrappable ? single.keyId : single.kind, decision: 'single' };
 }
 

@@ -26,8 +26,8 @@ interface Report {
   readonly summary: string;
   readonly isComplete: boolean;
   readonly rows: readonly Row[];
-  /** No message is left in the quarantine for a lost key. */
-  readonly isReleased: boolean;
+  /** All messages that were quarantined because of a lost key have been released. */
+  readonly isQuarantineReleased: boolean;
 }
 
 /** Replaces the notes that recommend a CLI command for something that the dialog's own field can do. */
@@ -52,6 +52,29 @@ function formatNotes(rows: readonly Row[], t: TFunction): string[] {
     const shown = [...names].slice(0, OWNERS_SHOWN).join(', ');
     return `${shown}${names.size > OWNERS_SHOWN ? ', …' : ''}: ${text}`;
   });
+}
+
+/** Keeps the keys of one owner in the same call. */
+async function replaceInBatches(
+  planned: readonly Row[],
+  reason: string,
+): Promise<{ results: Row[]; isQuarantineReleased: boolean }> {
+  const owners = [...new Set(planned.map(({ owner }) => owner))];
+  const results: Row[] = [];
+  let isQuarantineReleased = true;
+  try {
+    while (owners.length > 0) {
+      const batch = owners.splice(0, OWNERS_PER_BATCH);
+      const keyIds = planned.filter(({ owner }) => batch.includes(owner)).map(({ keyId }) => keyId);
+      const response = await api.residentKeys.replace.mutate({ keyIds, reason });
+      results.push(...response.rows);
+      isQuarantineReleased = response.quarantine.isComplete;
+      if (response.isStopped) break;
+    }
+  } finally {
+    await invalidate(trpc.residentKeys, trpc.authorities, trpc.status);
+  }
+  return { results, isQuarantineReleased };
 }
 
 export function HsmReplaceButton() {
@@ -79,28 +102,14 @@ function ReplaceDialog({ onClose }: { onClose(): void }) {
   const planNotes = formatNotes(rows, t).filter((note) => !reportedNotes.includes(note));
 
   const run = async (reason: string): Promise<void> => {
-    const owners = [...new Set(planned.map(({ owner }) => owner))];
-    const results: Row[] = [];
-    let isReleased = true;
-    try {
-      while (owners.length > 0) {
-        const batch = owners.splice(0, OWNERS_PER_BATCH);
-        const keyIds = planned.filter(({ owner }) => batch.includes(owner)).map(({ keyId }) => keyId);
-        const result = await api.residentKeys.replace.mutate({ keyIds, reason });
-        results.push(...result.rows);
-        isReleased = result.quarantine.isComplete;
-        if (result.isStopped) break;
-      }
-    } finally {
-      await invalidate(trpc.residentKeys, trpc.authorities, trpc.status);
-    }
+    const { results, isQuarantineReleased } = await replaceInBatches(planned, reason);
     const done = results.filter(({ outcome }) =>
       ['replaced', 'retired', 'unneeded'].includes(outcome),
     ).length;
     const summary = t('residentKeys.replace.done', { done, of: rows.length });
     const isComplete = done === rows.length;
-    if (!isComplete || !isReleased || results.some(({ note }) => note !== ''))
-      return setReport({ summary, isComplete, rows: results, isReleased });
+    if (!isComplete || !isQuarantineReleased || results.some(({ note }) => note !== ''))
+      return setReport({ summary, isComplete, rows: results, isQuarantineReleased });
     toast(summary);
     onClose();
   };
@@ -128,7 +137,11 @@ function ReplaceDialog({ onClose }: { onClose(): void }) {
   );
 }
 
-function ReplacementReport({ report: { summary, isComplete, rows, isReleased } }: { report: Report }) {
+function ReplacementReport({
+  report: { summary, isComplete, rows, isQuarantineReleased },
+}: {
+  report: Report;
+}) {
   const { t } = useTranslation();
   const failed = rows.filter(({ outcome }) => outcome === 'failed');
   const others = rows.filter(({ outcome }) => outcome !== 'failed');
@@ -142,7 +155,7 @@ function ReplacementReport({ report: { summary, isComplete, rows, isReleased } }
           {note}
         </Notice>
       ))}
-      {!isReleased && <Notice tone="warn">{t('residentKeys.replace.quarantined')}</Notice>}
+      {!isQuarantineReleased && <Notice tone="warn">{t('residentKeys.replace.quarantined')}</Notice>}
       {formatNotes(others, t).map((note) => (
         <LongText key={note}>{note}</LongText>
       ))}

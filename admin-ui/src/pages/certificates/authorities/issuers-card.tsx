@@ -2,6 +2,7 @@
 
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -13,6 +14,7 @@ import { TextField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate, formatDateTime, formatNumber } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -32,9 +34,6 @@ export function IssuersCard() {
   const canEdit = can('issuers.set');
   const [openKey, setOpenKey] = useState<string>();
   const openRow = query.data?.find((row) => issuerKey(row) === openKey);
-  const issuerLabel = ({ domain, group }: IssuerRow): string =>
-    [domain === '*' ? t('profiles.all') : domain, group].filter(Boolean).join(' · ');
-  const countFailures = (row: IssuerRow): number => row.problems.length + (row.moreProblems ?? 0);
   const rowButtons = (row: IssuerRow): RowButtonSpec[] => [
     { label: t('issuers.change'), shown: canEdit, onClick: () => setEditing(row) },
     {
@@ -63,23 +62,7 @@ export function IssuersCard() {
             bare
             name={t('issuers.title')}
             rows={rows}
-            columns={[
-              { label: t('list.domain'), value: issuerLabel },
-              { label: t('issuers.column.server'), value: (row) => row.url, fit: 'truncate' },
-              { label: t('issuers.column.issued'), value: (row) => row.issued, fit: 'number' },
-              { label: t('issuers.column.pending'), value: (row) => row.waiting, fit: 'number' },
-              {
-                label: t('list.failed'),
-                value: countFailures,
-                render: (row) =>
-                  countFailures(row) > 0 ? (
-                    <StatusBadge tone="bad">{formatNumber(countFailures(row))}</StatusBadge>
-                  ) : (
-                    0
-                  ),
-                fit: 'number',
-              },
-            ]}
+            columns={issuerColumns(t)}
             rowKey={issuerKey}
             onOpen={(row) => setOpenKey(issuerKey(row))}
             openKey={openKey}
@@ -88,12 +71,12 @@ export function IssuersCard() {
         )}
       </QueryResult>
       {openRow && (
-        <SidePanel title={issuerLabel(openRow)} onClose={() => setOpenKey(undefined)}>
+        <SidePanel title={issuerLabel(openRow, t)} onClose={() => setOpenKey(undefined)}>
           <IssuerDetails row={openRow} />
         </SidePanel>
       )}
       <Stack gap="md" p="md">
-        {outcome && <Outcome outcome={outcome} />}
+        {outcome && <TestOrderOutcome outcome={outcome} />}
         {canEdit && (
           <Group>
             <SigningRequest />
@@ -130,6 +113,25 @@ export function IssuersCard() {
 
 const issuerKey = ({ domain, group }: IssuerRow): string => `${domain}/${group}`;
 
+const issuerLabel = ({ domain, group }: IssuerRow, t: TFunction): string =>
+  [domain === '*' ? t('profiles.all') : domain, group].filter(Boolean).join(' · ');
+
+const countFailures = (row: IssuerRow): number => row.problems.length + (row.moreProblems ?? 0);
+
+const issuerColumns = (t: TFunction): Column<IssuerRow>[] => [
+  { label: t('list.domain'), value: (row) => issuerLabel(row, t) },
+  { label: t('issuers.column.server'), value: (row) => row.url, fit: 'truncate' },
+  { label: t('issuers.column.issued'), value: (row) => row.issued, fit: 'number' },
+  { label: t('issuers.column.pending'), value: (row) => row.waiting, fit: 'number' },
+  {
+    label: t('list.failed'),
+    value: countFailures,
+    render: (row) =>
+      countFailures(row) > 0 ? <StatusBadge tone="bad">{formatNumber(countFailures(row))}</StatusBadge> : 0,
+    fit: 'number',
+  },
+];
+
 function IssuerDetails({ row }: { readonly row: IssuerRow }) {
   const { t } = useTranslation();
   const { url, issued, waiting, problems, identityUntilMs } = row;
@@ -160,7 +162,7 @@ function IssuerDetails({ row }: { readonly row: IssuerRow }) {
   );
 }
 
-function Outcome({ outcome }: { readonly outcome: IssuerOutcome }) {
+function TestOrderOutcome({ outcome }: { readonly outcome: IssuerOutcome }) {
   const { t } = useTranslation();
   if (outcome.kind === 'issued') {
     const day = formatDate(outcome.notAfterMs);

@@ -21,9 +21,10 @@ import { BodyText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { DomainSelect } from './domain-select.tsx';
 
-const KEYS = INPUTS.issuance.setProfile.profile.key;
+const KEY_TYPES = INPUTS.issuance.setProfile.profile.key;
+const formatKeyType = (key: string): string => key.toUpperCase().replace('RSA-', 'RSA ');
 /** For example, `ML-KEM-768 + ML-DSA-65`. */
-const formatAlgorithms = (keys: string): string => keys.toUpperCase().replace('+', ' + ');
+const formatPostQuantum = (keys: string): string => keys.toUpperCase().replace('+', ' + ');
 const DEFAULT_PROFILE: ProfileRow = {
   domain: '*',
   profile: { validityDays: 730, key: 'rsa-3072', certificates: 'two', organization: null },
@@ -80,7 +81,7 @@ export function ProfilesCard() {
               { label: t('profiles.validity'), value: ({ profile }) => profile.validityDays, fit: 'number' },
               {
                 label: t('profiles.key'),
-                value: ({ profile }) => profile.key.toUpperCase().replace('RSA-', 'RSA '),
+                value: ({ profile }) => formatKeyType(profile.key),
               },
               {
                 label: t('profiles.number'),
@@ -88,7 +89,7 @@ export function ProfilesCard() {
               },
               {
                 label: t('profiles.postQuantum'),
-                value: ({ profile }) => formatAlgorithms(profile.postQuantum ?? ''),
+                value: ({ profile }) => formatPostQuantum(profile.postQuantum ?? ''),
               },
               {
                 label: t('profiles.organization'),
@@ -137,7 +138,7 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
         label={t('profiles.key')}
         description={t('profiles.keyHelp')}
         {...form.field('profile.key')}
-        data={KEYS.map((value) => ({ value, label: value.toUpperCase().replace('RSA-', 'RSA ') }))}
+        data={KEY_TYPES.map((value) => ({ value, label: formatKeyType(value) }))}
       />
       <SelectField
         label={t('profiles.number')}
@@ -156,7 +157,7 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
           { value: '', label: t('profiles.noPostQuantum') },
           ...INPUTS.issuance.setProfile.profile.postQuantum.map((value) => ({
             value,
-            label: formatAlgorithms(value),
+            label: formatPostQuantum(value),
           })),
         ]}
       />

@@ -33,7 +33,7 @@ export function ReissueCard({ authorities }: { authorities: readonly CaRow[] }) 
     }),
   );
   const progress = query.data ?? null;
-  const isOpen = progress !== null && progress.state !== 'ended';
+  const isUnfinished = progress !== null && progress.state !== 'ended';
   const perform = async (reason: string): Promise<void> => {
     if (action === 'pause') await api.issuance.pauseReissue.mutate({ reason });
     else if (action === 'cancel') await api.issuance.cancelReissue.mutate({ reason });
@@ -46,7 +46,7 @@ export function ReissueCard({ authorities }: { authorities: readonly CaRow[] }) 
       {progress && <ProgressReport progress={progress} />}
       {can('issuance.beginReissue') && query.data !== undefined && (
         <Group>
-          {isOpen ? (
+          {isUnfinished ? (
             <>
               <SecondaryButton onClick={() => setAction(progress.state === 'running' ? 'pause' : 'resume')}>
                 {t(progress.state === 'running' ? 'reissue.pause' : 'reissue.resume')}

@@ -2,19 +2,15 @@
 
 import { Button, FileInput, Group, PasswordInput, Progress, Stack, TextInput } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { TextError } from '#ui/api/error-text.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
-import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
-import { invalidate, trpc } from '#ui/api/query-client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ImportJob } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
-import { fileAsBase64, saveFile } from '#ui/components/files.ts';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
@@ -24,11 +20,11 @@ import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { BodyText, Caption, LongText } from '#ui/components/text.tsx';
-import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 import { formatFingerprint } from '../certificate-text.ts';
 import { noteText } from '../note-text.ts';
 import { EntryDetails, OUTCOME_TONES } from '../report-list.tsx';
+import { type Content, useImportJob } from './use-import-job.ts';
 
 /** The content types, each with the procedure whose permission is required to import it. */
 const CONTENTS = [
@@ -37,7 +33,6 @@ const CONTENTS = [
   ['trusted-cas', 'certificates.chooseFirstUse'],
   ['pdf-passwords', 'pdf.show'],
 ] as const;
-type Content = (typeof CONTENTS)[number][0];
 
 export function BulkImportPage() {
   const { t } = useTranslation();
@@ -119,7 +114,7 @@ export function BulkImportPage() {
         <JobReport
           job={job.state}
           fileName={isPreview ? job.request?.file.name : undefined}
-          onSave={job.save}
+          onSave={job.saveReport}
         >
           {isPreview &&
             job.state.state === 'done' &&
@@ -262,88 +257,4 @@ function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[];
       )}
     </>
   );
-}
-
-const CHUNK_BYTES = 4 * 1024 * 1024;
-const POLL_MS = 1_000;
-const RETRIES = 5;
-
-interface ImportRequest {
-  readonly file: File;
-  readonly content: Content;
-  readonly passwords: File | null;
-  readonly domains: File | null;
-  readonly zipPassword: string;
-  readonly password: string;
-  readonly reason: string;
-  /** Preview only: report the file's content without importing it. */
-  readonly isPreview: boolean;
-}
-
-/** Uploads a large file in chunks, resuming after a lost connection, and then polls the import job. */
-function useImportJob() {
-  const [id, setId] = useState<string | null>(null);
-  const [uploadProgress, setUploadProgress] = useState<number | null>(null);
-  const save = useAction(() => api.imports.report.query({ id: id ?? '' }).then(saveFile));
-  const start = useMutation({
-    mutationFn: async ({ file, passwords, domains, isPreview, ...options }: ImportRequest) => {
-      const jobId = crypto.randomUUID();
-      setId(null);
-      save.reset();
-      for (let offset = 0; offset < file.size; ) {
-        setUploadProgress(offset / file.size);
-        const base64 = await fileAsBase64(new File([file.slice(offset, offset + CHUNK_BYTES)], file.name));
-        offset = await withRetries(
-          async () => (await api.imports.upload.mutate({ id: jobId, offset, base64 })).receivedBytes,
-        );
-      }
-      const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
-      const domainsBase64 = domains && options.content === 'domain-keys' ? await fileAsBase64(domains) : '';
-      const request = {
-        ...options,
-        id: jobId,
-        fileName: file.name,
-        passwordsBase64,
-        domainsBase64,
-        look: isPreview, // The API's name for a dry run.
-      };
-      await withRetries(() => api.imports.start.mutate(request));
-      setId(jobId);
-    },
-    onSettled: () => setUploadProgress(null),
-  });
-  const query = useQuery({
-    queryKey: [...trpc.imports.state.pathKey(), id],
-    queryFn: async (): Promise<ImportJob> => {
-      const state = await api.imports.state.query({ id: id ?? '' });
-      if (state.state === 'gone') throw new TextError('importMany.gone');
-      if (state.state === 'done') await invalidate(...CERTIFICATE_QUERIES, trpc.pdf);
-      return state;
-    },
-    enabled: id !== null,
-    refetchInterval: ({ state }) => (state.data?.state === 'done' || state.error ? false : POLL_MS),
-  });
-  return {
-    start: (request: ImportRequest): void => start.mutate(request),
-    /** The most recent request. */
-    request: start.variables,
-    uploadProgress,
-    state: query.data,
-    error: start.error ?? query.error ?? save.error,
-    isRunning: start.isPending || (id !== null && query.data?.state !== 'done' && !query.error),
-    save: (): void => save.mutate(),
-  };
-}
-
-/** Retries after a network error. This is safe because the server tracks what it has received. */
-async function withRetries<T>(send: () => Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await send();
-    } catch (error) {
-      const isNetworkError = !(error as { data?: unknown }).data; // There was no response from the server.
-      if (!isNetworkError || attempt >= RETRIES) throw error;
-      await new Promise((resolve) => setTimeout(resolve, attempt * POLL_MS));
-    }
-  }
 }

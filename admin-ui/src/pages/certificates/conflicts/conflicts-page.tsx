@@ -14,6 +14,7 @@ import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { dateColumn } from '#ui/components/columns.tsx';
 import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { ButtonLink, certificateLink, TextLink } from '#ui/components/links.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { PagedTable } from '#ui/components/lists.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { BodyText, Caption, LongText } from '#ui/components/text.tsx';
@@ -68,37 +69,7 @@ export function ConflictsPage() {
           name={t('conflicts.list')}
           placeholder={t('conflicts.placeholder')}
           pageQuery={(request) => trpc.certificates.conflicts.queryOptions(request)}
-          columns={[
-            {
-              label: t('list.address'),
-              value: (row: Conflict) => row.address,
-              order: 'address',
-              fit: 'truncate',
-            },
-            {
-              label: t('certificate.technology'),
-              value: ({ came: received }) => t(`certificateType.${received.technology}`),
-              fit: 'nowrap',
-            },
-            {
-              label: t('certificate.origin'),
-              value: ({ came: received }) => originLabel(received, t),
-              fit: 'truncate',
-              width: '15%',
-            },
-            dateColumn(t('certificate.until'), ({ came: received }) => received.notAfterMs),
-            {
-              label: t('conflicts.inUse'),
-              value: (row) => row.inUse?.fingerprint ?? null,
-              hidden: true,
-            },
-            {
-              label: t('conflicts.came'),
-              value: (row) => row.came.fingerprint,
-              render: ({ came: received }) => renderShortFingerprint(received),
-              fit: 'nowrap',
-            },
-          ]}
+          columns={conflictColumns(t)}
           rowKey={conflictKey}
           onOpen={setOpenConflict}
           openKey={openConflict ? conflictKey(openConflict) : undefined}
@@ -110,9 +81,7 @@ export function ConflictsPage() {
                 <BulkTrustButton
                   key={trust}
                   trust={trust}
-                  items={[
-                    ...new Map(rows.map(({ address, came: { id } }) => [id, { id, name: address }])).values(),
-                  ]}
+                  items={distinctReceivedKeys(rows)}
                   procedure={api.certificates.setTrust}
                   onDone={clear}
                 />
@@ -144,11 +113,47 @@ export function ConflictsPage() {
 }
 
 const conflictKey = ({ address, came: received }: Conflict): string => `${address} ${received.id}`;
+/** One key can be in conflict for several addresses. */
+const distinctReceivedKeys = (conflicts: readonly Conflict[]) => [
+  ...new Map(conflicts.map(({ address, came: { id } }) => [id, { id, name: address }])).values(),
+];
 const renderShortFingerprint = (row: CertificateRow) => (
   <code>{formatFingerprint(row.fingerprint.slice(0, 8))}…</code>
 );
 const originLabel = (row: CertificateRow, t: TFunction): string =>
   t(`origin.${row.isAutocrypt ? 'autocrypt' : row.origin}`);
+
+const conflictColumns = (t: TFunction): Column<Conflict>[] => [
+  {
+    label: t('list.address'),
+    value: (row) => row.address,
+    order: 'address',
+    fit: 'truncate',
+  },
+  {
+    label: t('certificate.technology'),
+    value: ({ came: received }) => t(`certificateType.${received.technology}`),
+    fit: 'nowrap',
+  },
+  {
+    label: t('certificate.origin'),
+    value: ({ came: received }) => originLabel(received, t),
+    fit: 'truncate',
+    width: '15%',
+  },
+  dateColumn(t('certificate.until'), ({ came: received }) => received.notAfterMs),
+  {
+    label: t('conflicts.inUse'),
+    value: (row) => row.inUse?.fingerprint ?? null,
+    hidden: true,
+  },
+  {
+    label: t('conflicts.came'),
+    value: (row) => row.came.fingerprint,
+    render: ({ came: received }) => renderShortFingerprint(received),
+    fit: 'nowrap',
+  },
+];
 
 /** One side of the comparison: the key's distinguishing details, and its fingerprint for verification by telephone. */
 function ComparedKey({ title, row }: { title: string; row: CertificateRow | null }) {

@@ -123,29 +123,42 @@ function DomainActions({ domain, publication, hasKeyServer, check }: DomainActio
           title={t('discovery.records')}
           size="lg"
         >
-          <Stack gap="sm">
-            <SigningKey value={publication.signingKey} />
-            <LongText>{t('discovery.httpsHelp', { url: publication.url })}</LongText>
-            {!hasKeyServer && <Notice tone="warn">{t('discovery.noKeyServer')}</Notice>}
-            <MonoText>{publication.httpsRecord}</MonoText>
-            <Group>
-              <CopyTextButton text={publication.httpsRecord} />
-              <SecondaryButton onClick={() => saveBlob(domain, new Blob([publication.document]))}>
-                {t('discovery.download')}
-              </SecondaryButton>
-            </Group>
-            <BodyText>{t('discovery.dnssecHelp')}</BodyText>
-            {publication.dnssecRecords.map((line) => (
-              <MonoText key={line} lineClamp={4}>
-                {line}
-              </MonoText>
-            ))}
-            <Group>
-              <CopyTextButton text={publication.dnssecRecords.join('\n')} />
-            </Group>
-          </Stack>
+          <PublicationRecords publication={publication} hasKeyServer={hasKeyServer} />
         </Dialog>
       )}
     </>
+  );
+}
+
+function PublicationRecords({
+  publication,
+  hasKeyServer,
+}: {
+  publication: Publication;
+  hasKeyServer: boolean;
+}) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap="sm">
+      <SigningKey value={publication.signingKey} />
+      <LongText>{t('discovery.httpsHelp', { url: publication.url })}</LongText>
+      {!hasKeyServer && <Notice tone="warn">{t('discovery.noKeyServer')}</Notice>}
+      <MonoText>{publication.httpsRecord}</MonoText>
+      <Group>
+        <CopyTextButton text={publication.httpsRecord} />
+        <SecondaryButton onClick={() => saveBlob(publication.domain, new Blob([publication.document]))}>
+          {t('discovery.download')}
+        </SecondaryButton>
+      </Group>
+      <BodyText>{t('discovery.dnssecHelp')}</BodyText>
+      {publication.dnssecRecords.map((line) => (
+        <MonoText key={line} lineClamp={4}>
+          {line}
+        </MonoText>
+      ))}
+      <Group>
+        <CopyTextButton text={publication.dnssecRecords.join('\n')} />
+      </Group>
+    </Stack>
   );
 }

@@ -2,6 +2,7 @@
 
 import { Button, Group, Menu, PasswordInput, TextInput } from '@mantine/core';
 import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -20,6 +21,7 @@ import {
 } from '#ui/components/fields.tsx';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Card, EmptyList, Surface } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, Caption } from '#ui/components/text.tsx';
@@ -102,27 +104,7 @@ function SourcesTable({ sources, onChange, onEdit }: SourcesTableProps) {
         ordered
         name={t('keyServers.title')}
         rows={[...sources.entries()]}
-        columns={[
-          { label: t('keyServers.column.position'), value: ([index]) => index + 1 },
-          { label: t('list.name'), value: ([, source]) => source.name },
-          {
-            label: t('certificate.technology'),
-            value: ([, source]) => t(`keyServers.kind.${source.kind}.name`),
-            filter: true,
-          },
-          { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
-          {
-            label: t('keyServers.column.addresses'),
-            value: ([, { addresses }]) =>
-              addresses.length > 0
-                ? t('keyServers.for', { addresses: addresses.join(', ') })
-                : t('keyServers.forAll'),
-          },
-          {
-            label: t('certificate.trust'),
-            value: ([, { vouches }]) => t(vouches ? 'keyServers.believed' : 'keyServers.checked'),
-          },
-        ]}
+        columns={sourceColumns(t)}
         rowKey={([, { name }]) => name}
         rowActions={([index, source]) =>
           canEdit && (
@@ -154,6 +136,28 @@ function SourcesTable({ sources, onChange, onEdit }: SourcesTableProps) {
     </Surface>
   );
 }
+
+const sourceColumns = (t: TFunction): Column<[index: number, source: KeySource]>[] => [
+  { label: t('keyServers.column.position'), value: ([index]) => index + 1 },
+  { label: t('list.name'), value: ([, source]) => source.name },
+  {
+    label: t('certificate.technology'),
+    value: ([, source]) => t(`keyServers.kind.${source.kind}.name`),
+    filter: true,
+  },
+  { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
+  {
+    label: t('keyServers.column.addresses'),
+    value: ([, { addresses }]) =>
+      addresses.length > 0
+        ? t('keyServers.for', { addresses: addresses.join(', ') })
+        : t('keyServers.forAll'),
+  },
+  {
+    label: t('certificate.trust'),
+    value: ([, { vouches }]) => t(vouches ? 'keyServers.believed' : 'keyServers.checked'),
+  },
+];
 
 function LimitsCard({ form, disabled }: { form: Form<SearchValues>; disabled: boolean }) {
   const { t } = useTranslation();
@@ -243,7 +247,7 @@ function SourceDialog({ source, otherNames, onClose, onDone }: SourceDialogProps
   const form = useForm<SourceValues>({ ...source, addressList: source.addresses.join(', ') });
   const { addressList, ...draft } = form.values;
   const isDuplicateName = otherNames.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase());
-  const isServerMissing = 'server' in draft && !/^\w+:\/\/[^\s/]+\/?$/.test(draft.server);
+  const isServerInvalid = 'server' in draft && !/^\w+:\/\/[^\s/]+\/?$/.test(draft.server);
   const name = draft.name.trim();
   const apply = (): void => {
     if (name !== '') onDone({ ...draft, name, addresses: splitList(addressList) });
@@ -252,7 +256,7 @@ function SourceDialog({ source, otherNames, onClose, onDone }: SourceDialogProps
     <FormDialog
       title={t(`keyServers.kind.${source.kind}.name`)}
       action={t('keyServers.take')}
-      blocked={isDuplicateName || isServerMissing}
+      blocked={isDuplicateName || isServerInvalid}
       staysOpen
       onClose={onClose}
       onSubmit={apply}

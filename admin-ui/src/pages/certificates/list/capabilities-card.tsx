@@ -35,7 +35,7 @@ const HEADER_MODES = [BY_RULES, 'hidden'] as const;
 export function CapabilitiesCard({ capabilities }: { capabilities: Capabilities }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { content } = capabilities;
+  const { content: cipher } = capabilities;
   const renderItem = (label: string, value: string) => (
     <DataListEntry label={t(`abilities.${label}`)}>{value}</DataListEntry>
   );
@@ -46,7 +46,7 @@ export function CapabilitiesCard({ capabilities }: { capabilities: Capabilities 
   return (
     <Card title={t('abilities.title', { address: capabilities.address })} align="flex-start">
       <DataList labelWidth={160}>
-        {renderItem('content', content)}
+        {renderItem('content', cipher)}
         {renderItem(
           'keyTransport',
           t(`keyTransport.${capabilities.keyTransport}`, capabilities.keyTransport),
@@ -57,8 +57,8 @@ export function CapabilitiesCard({ capabilities }: { capabilities: Capabilities 
         {renderItem('signForm', t(`mailForm.${capabilities.form.signForm ?? BY_RULES}`))}
         {renderItem('headers', t(`mailForm.${capabilities.form.headers ?? BY_RULES}`))}
       </DataList>
-      {content.endsWith('-GCM') && !capabilities.announced.includes(content) && (
-        <CipherWarning target={capabilities.address} cipher={content} />
+      {cipher.endsWith('-GCM') && !capabilities.announced.includes(cipher) && (
+        <CipherWarning target={capabilities.address} cipher={cipher} />
       )}
       {can('certificates.chooseProfile') && <ChooseProfileButton capabilities={capabilities} />}
     </Card>

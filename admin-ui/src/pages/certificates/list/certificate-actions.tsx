@@ -23,8 +23,8 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
   const { trust, kind, technology, revoked } = certificate;
   // The company key has no address, because nobody encrypts to it.
   const isOwnOpenPgp = kind === 'own' && technology === 'openpgp' && certificate.addresses.length > 0;
-  const mayChange = useCanChangeCertificate()(kind) && !revoked;
-  const canDecide = can('certificates.setTrust') && mayChange;
+  const isChangeable = useCanChangeCertificate()(kind) && !revoked;
+  const canDecide = can('certificates.setTrust') && isChangeable;
   return (
     <>
       <ExportMenu
@@ -43,7 +43,7 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
       {can('certificates.renewKey') && !revoked && isOwnOpenPgp && (
         <SecondaryButton onClick={() => setDecision('renew')}>{t('decision.renew.action')}</SecondaryButton>
       )}
-      {can('certificates.revoke') && mayChange && kind !== 'authority' && (
+      {can('certificates.revoke') && isChangeable && kind !== 'authority' && (
         <SecondaryButton c="var(--mantine-color-error)" onClick={() => setDecision('revoke')}>
           {t('decision.revoke.action')}
         </SecondaryButton>

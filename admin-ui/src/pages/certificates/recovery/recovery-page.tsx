@@ -19,6 +19,7 @@ import { formatDate } from '#ui/components/format.tsx';
 import { InlineForm } from '#ui/components/forms.tsx';
 import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { certificateLink, TextLink } from '#ui/components/links.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { Tone } from '#ui/components/text.tsx';
@@ -95,24 +96,7 @@ function RecoverableKeys({ address }: { address: string }) {
                     />
                   ),
                 },
-                {
-                  label: t('list.name'),
-                  value: (row) => row.name,
-                  render: (row) => <TextLink {...certificateLink(row.id)}>{shortName(row.name)}</TextLink>,
-                },
-                {
-                  label: t('certificate.technology'),
-                  value: (row) => t(`technology.${row.id.split('/')[0]}`),
-                  fit: 'nowrap',
-                },
-                dateColumn(t('certificate.from'), (row) => row.fromMs),
-                dateColumn(t('certificate.until'), (row) => row.untilMs),
-                badgeColumn(
-                  t('list.state'),
-                  (row) => t(`recovery.state.${row.state}`),
-                  (row) => TONES[row.state],
-                ),
-                { label: t('list.details'), value: (row) => formatNotes(row, t), width: '30%' },
+                ...keyColumns(t),
               ]}
               rowKey={(row) => row.keyId}
               empty={<EmptyList icon={IconKeyOff} topic="recovery.none" />}
@@ -149,6 +133,27 @@ function RecoverableKeys({ address }: { address: string }) {
     </QueryResult>
   );
 }
+
+const keyColumns = (t: TFunction): Column<RecoverableKey>[] => [
+  {
+    label: t('list.name'),
+    value: (row) => row.name,
+    render: (row) => <TextLink {...certificateLink(row.id)}>{shortName(row.name)}</TextLink>,
+  },
+  {
+    label: t('certificate.technology'),
+    value: (row) => t(`technology.${row.id.split('/')[0]}`),
+    fit: 'nowrap',
+  },
+  dateColumn(t('certificate.from'), (row) => row.fromMs),
+  dateColumn(t('certificate.until'), (row) => row.untilMs),
+  badgeColumn(
+    t('list.state'),
+    (row) => t(`recovery.state.${row.state}`),
+    (row) => TONES[row.state],
+  ),
+  { label: t('list.details'), value: (row) => formatNotes(row, t), width: '30%' },
+];
 
 /** `reach` is the key's scope: a whole domain, or an address that it was assigned to. */
 function formatNotes({ reach, alsoFor }: RecoverableKey, t: TFunction): string {

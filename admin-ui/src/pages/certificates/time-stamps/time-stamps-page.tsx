@@ -1,28 +1,30 @@
 /** The servers that timestamp signatures, and the timestamping of the event log. */
 
-import { FileInput, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
+import { FileInput, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { IconClockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { TimeStampServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { AddButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { AddButton } from '#ui/components/buttons.tsx';
 import { fileAsBase64 } from '#ui/components/files.ts';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '#ui/components/format.tsx';
-import { EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
+import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
-import { SelectField } from '#ui/components/select-field.tsx';
-import { Hint, LongText, RowTitle } from '#ui/components/text.tsx';
+import { Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 import { shortName } from '../certificate-text.ts';
+import { LogTimestampsCard } from './log-timestamps-card.tsx';
 
 export function TimeStampsPage() {
   const { t } = useTranslation();
@@ -68,21 +70,7 @@ export function TimeStampsPage() {
               ordered
               name={t('timeStamps.title')}
               rows={servers}
-              columns={[
-                { label: t('timeStamps.field.url'), value: (row) => row.url },
-                { label: t('timeStamps.field.user'), value: (row) => row.user },
-                { label: t('timeStamps.policy'), value: (row) => row.policy },
-                {
-                  label: t('timeStamps.trustedCas'),
-                  value: ({ trusted }) =>
-                    trusted
-                      .map(
-                        ({ name, notAfterMs }) =>
-                          `${shortName(name)} (${t('certificates.until', { day: formatDate(notAfterMs) })})`,
-                      )
-                      .join(', '),
-                },
-              ]}
+              columns={serverColumns(t)}
               rowKey={(row) => row.url}
               rowButtons={rowButtons}
               empty={
@@ -115,6 +103,22 @@ export function TimeStampsPage() {
     </>
   );
 }
+
+const serverColumns = (t: TFunction): Column<TimeStampServerRow>[] => [
+  { label: t('timeStamps.field.url'), value: (row) => row.url },
+  { label: t('timeStamps.field.user'), value: (row) => row.user },
+  { label: t('timeStamps.policy'), value: (row) => row.policy },
+  {
+    label: t('timeStamps.trustedCas'),
+    value: ({ trusted }) =>
+      trusted
+        .map(
+          ({ name, notAfterMs }) =>
+            `${shortName(name)} (${t('certificates.until', { day: formatDate(notAfterMs) })})`,
+        )
+        .join(', '),
+  },
+];
 
 interface ServerDialogProps {
   /** Null for a new server. */
@@ -184,74 +188,5 @@ function TimeStampServerDialog({ server, onClose }: ServerDialogProps) {
         {...form.field('policy')}
       />
     </ReasonDialog>
-  );
-}
-
-const OFF = 0;
-const MINUTES_PER_HOUR = 60;
-const INTERVALS_MINUTES = [OFF, 10, MINUTES_PER_HOUR, 24 * MINUTES_PER_HOUR];
-const REFRESH_MS = 5000; // The first timestamp arrives within seconds.
-
-/** Timestamping of the event log: the interval, the latest timestamp and any failure. */
-function LogTimestampsCard() {
-  const { t } = useTranslation();
-  const can = useCan();
-  const [selectedMinutes, setSelectedMinutes] = useState<number | null>(null);
-  const query = useQuery(
-    trpc.checkpointStamps.state.queryOptions(undefined, { refetchInterval: REFRESH_MS }),
-  );
-  const currentMinutes = query.data?.everyMinutes ?? OFF;
-  const formatInterval = (minutes: number): string => {
-    if (minutes === OFF) return t('logStamps.off');
-    return minutes % MINUTES_PER_HOUR === 0
-      ? t('logStamps.hours', { hours: minutes / MINUTES_PER_HOUR })
-      : t('logStamps.minutes', { minutes });
-  };
-  const saveInterval = async (reason: string): Promise<void> => {
-    await api.checkpointStamps.choose.mutate({ everyMinutes: selectedMinutes || null, reason });
-    await query.refetch();
-  };
-  return (
-    <Surface title={t('logStamps.title')}>
-      <QueryResult query={query}>
-        {({ last, failure }) => (
-          <Stack gap="sm">
-            <Hint>{t('logStamps.text')}</Hint>
-            <RowTitle>{formatInterval(currentMinutes)}</RowTitle>
-            {last && <LongText>{t('logStamps.last', { ...last, time: formatDateTime(last.atMs) })}</LongText>}
-            {failure && (
-              <Notice tone="warn" title={t('alarm.log-not-stamped.what', failure)}>
-                {t('alarm.log-not-stamped.do', failure)}
-              </Notice>
-            )}
-            {can('checkpointStamps.choose') && (
-              <Group>
-                <SecondaryButton onClick={() => setSelectedMinutes(currentMinutes || MINUTES_PER_HOUR)}>
-                  {t('logStamps.change')}
-                </SecondaryButton>
-              </Group>
-            )}
-          </Stack>
-        )}
-      </QueryResult>
-      <ReasonDialog
-        opened={selectedMinutes !== null}
-        title={t('logStamps.title')}
-        explanation={t('logStamps.ask')}
-        action={t('logStamps.save')}
-        onClose={() => setSelectedMinutes(null)}
-        onConfirm={saveInterval}
-      >
-        <SelectField
-          label={t('logStamps.howOften')}
-          value={String(selectedMinutes ?? OFF)}
-          data={[...new Set([...INTERVALS_MINUTES, currentMinutes])].map((minutes) => ({
-            value: String(minutes),
-            label: formatInterval(minutes),
-          }))}
-          onChange={(choice) => setSelectedMinutes(Number(choice))}
-        />
-      </ReasonDialog>
-    </Surface>
   );
 }

@@ -63,15 +63,8 @@ export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; stor
   const { enabled, origin, url, additions, roots } = store;
   const hasSettings = purpose === 'smime';
   const close = (): void => setDialog(null);
-  const canDecide = enabled && can('publicRoots.decide');
-  const procedure = api.publicRoots.decide;
   const switchTopic = enabled ? 'publicRoots.disable' : 'publicRoots.enable';
   const SwitchButton = enabled ? SecondaryButton : Button;
-  const rows = roots.toSorted(
-    (a, b) =>
-      STATE_ORDER.indexOf(a.state) - STATE_ORDER.indexOf(b.state) ||
-      shortName(a.subject).localeCompare(shortName(b.subject)),
-  );
   return (
     <Surface title={t('publicRoots.title')} flush>
       <Stack gap="xs" px="md" pb="md">
@@ -110,67 +103,82 @@ export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; stor
           </Group>
         )}
       </Stack>
-      <DataTable<Root>
-        bare
-        name={t('publicRoots.title')}
-        rows={rows}
-        columns={[
-          {
-            label: t('list.name'),
-            value: (row) => shortName(row.subject),
-            render: ({ subject, distrustAfterMs }) => (
-              <>
-                {shortName(subject)}
-                {distrustAfterMs !== null && (
-                  <Caption>{t('publicRoots.distrustAfter', { day: formatDate(distrustAfterMs) })}</Caption>
-                )}
-              </>
-            ),
-          },
-          { label: t('certificate.subject'), value: (row) => row.subject, fit: 'truncate' },
-          dateColumn(t('certificate.until'), (row) => row.notAfterMs),
-          trustColumn(t),
-          { label: t('list.id'), value: (row) => row.id, hidden: true },
-        ]}
-        rowKey={(row) => row.id}
-        rowActions={(row) =>
-          DECISIONS.map(
-            (trust) =>
-              canDecide &&
-              canChangeTrust(row, trust) && (
-                <TrustButton
-                  key={trust}
-                  id={row.id}
-                  name={row.subject}
-                  trust={trust}
-                  procedure={procedure}
-                  note={t(`publicRoots.decision.${trust}`)}
-                />
-              ),
-          )
-        }
-        bulkActions={
-          canDecide &&
-          ((selected, onDone) =>
-            DECISIONS.map((trust) => (
-              <BulkTrustButton
-                key={trust}
-                items={selected
-                  .filter((row) => canChangeTrust(row, trust))
-                  .map(({ id, subject }) => ({ id, name: subject }))}
-                trust={trust}
-                procedure={procedure}
-                note={t(`publicRoots.decision.${trust}`)}
-                onDone={onDone}
-              />
-            )))
-        }
-      />
+      <RootsTable roots={roots} canDecide={enabled && can('publicRoots.decide')} />
       {dialog === 'update' && <UpdateDialog purpose={purpose} canDownload={url !== null} onClose={close} />}
       {dialog === 'settings' && <SettingsDialog store={store} onClose={close} />}
     </Surface>
   );
 }
+
+function RootsTable({ roots, canDecide }: { roots: readonly Root[]; canDecide: boolean }) {
+  const { t } = useTranslation();
+  const procedure = api.publicRoots.decide;
+  const rows = roots.toSorted(
+    (a, b) =>
+      STATE_ORDER.indexOf(a.state) - STATE_ORDER.indexOf(b.state) ||
+      shortName(a.subject).localeCompare(shortName(b.subject)),
+  );
+  return (
+    <DataTable<Root>
+      bare
+      name={t('publicRoots.title')}
+      rows={rows}
+      columns={rootColumns(t)}
+      rowKey={(row) => row.id}
+      rowActions={(row) =>
+        DECISIONS.map(
+          (trust) =>
+            canDecide &&
+            canChangeTrust(row, trust) && (
+              <TrustButton
+                key={trust}
+                id={row.id}
+                name={row.subject}
+                trust={trust}
+                procedure={procedure}
+                note={t(`publicRoots.decision.${trust}`)}
+              />
+            ),
+        )
+      }
+      bulkActions={
+        canDecide &&
+        ((selected, onDone) =>
+          DECISIONS.map((trust) => (
+            <BulkTrustButton
+              key={trust}
+              items={selected
+                .filter((row) => canChangeTrust(row, trust))
+                .map(({ id, subject }) => ({ id, name: subject }))}
+              trust={trust}
+              procedure={procedure}
+              note={t(`publicRoots.decision.${trust}`)}
+              onDone={onDone}
+            />
+          )))
+      }
+    />
+  );
+}
+
+const rootColumns = (t: TFunction): Column<Root>[] => [
+  {
+    label: t('list.name'),
+    value: (row) => shortName(row.subject),
+    render: ({ subject, distrustAfterMs }) => (
+      <>
+        {shortName(subject)}
+        {distrustAfterMs !== null && (
+          <Caption>{t('publicRoots.distrustAfter', { day: formatDate(distrustAfterMs) })}</Caption>
+        )}
+      </>
+    ),
+  },
+  { label: t('certificate.subject'), value: (row) => row.subject, fit: 'truncate' },
+  dateColumn(t('certificate.until'), (row) => row.notAfterMs),
+  trustColumn(t),
+  { label: t('list.id'), value: (row) => row.id, hidden: true },
+];
 
 function SettingsDialog({ store, onClose }: { store: PublicRootStore; onClose(): void }) {
   const { t } = useTranslation();

@@ -45,45 +45,7 @@ export function TrustedPage() {
       <Stack gap="lg">
         {can('authorities.undecided') && <PendingCasCard />}
         <QueryResult query={privateCas}>
-          {(rows) => (
-            <DataTable<(typeof rows)[number]>
-              title={t('trustedCas.private')}
-              name={t('trustedCas.private')}
-              rows={rows}
-              columns={[
-                {
-                  label: t('list.name'),
-                  value: (row) => shortName(row.name),
-                  render: (row) => <TextLink {...certificateLink(row.id)}>{shortName(row.name)}</TextLink>,
-                },
-                { label: t('certificate.subject'), value: (row) => row.name, fit: 'truncate' },
-                dateColumn(t('certificate.until'), (row) => row.notAfterMs),
-                trustColumn(t),
-                { label: t('list.id'), value: (row) => row.id, hidden: true },
-              ]}
-              rowKey={(row) => row.id}
-              rowActions={({ id, name, state }) => {
-                const trust = state === 'trusted' ? 'distrusted' : 'trusted';
-                const canDecide = mayChange && state !== 'revoked' && state !== 'expired';
-                return (
-                  canDecide && (
-                    <TrustButton
-                      key={trust}
-                      id={id}
-                      name={name}
-                      trust={trust}
-                      procedure={api.certificates.setTrust}
-                    />
-                  )
-                );
-              }}
-              empty={
-                <Hint px="md" pb="md">
-                  {t('trustedCas.noPrivate')}
-                </Hint>
-              }
-            />
-          )}
+          {(rows) => <PrivateCasTable rows={rows} mayChange={mayChange} />}
         </QueryResult>
         <SegmentedControl
           aria-label={t('publicRoots.title')}
@@ -102,5 +64,50 @@ export function TrustedPage() {
       </Stack>
       <ImportDialog opened={isImporting} onClose={() => setImporting(false)} />
     </>
+  );
+}
+
+type PrivateCa = Awaited<ReturnType<typeof api.authorities.private.query>>[number];
+
+function PrivateCasTable({ rows, mayChange }: { rows: readonly PrivateCa[]; mayChange: boolean }) {
+  const { t } = useTranslation();
+  return (
+    <DataTable<PrivateCa>
+      title={t('trustedCas.private')}
+      name={t('trustedCas.private')}
+      rows={rows}
+      columns={[
+        {
+          label: t('list.name'),
+          value: (row) => shortName(row.name),
+          render: (row) => <TextLink {...certificateLink(row.id)}>{shortName(row.name)}</TextLink>,
+        },
+        { label: t('certificate.subject'), value: (row) => row.name, fit: 'truncate' },
+        dateColumn(t('certificate.until'), (row) => row.notAfterMs),
+        trustColumn(t),
+        { label: t('list.id'), value: (row) => row.id, hidden: true },
+      ]}
+      rowKey={(row) => row.id}
+      rowActions={({ id, name, state }) => {
+        const trust = state === 'trusted' ? 'distrusted' : 'trusted';
+        const canDecide = mayChange && state !== 'revoked' && state !== 'expired';
+        return (
+          canDecide && (
+            <TrustButton
+              key={trust}
+              id={id}
+              name={name}
+              trust={trust}
+              procedure={api.certificates.setTrust}
+            />
+          )
+        );
+      }}
+      empty={
+        <Hint px="md" pb="md">
+          {t('trustedCas.noPrivate')}
+        </Hint>
+      }
+    />
   );
 }

@@ -1,10 +1,7 @@
-/**
- * A step-by-step guide for connecting a cloud mail server, with a test for each step. Mail flow switches over only at the end. The
- * API calls the shared secrets `words`.
- */
+/** A step-by-step guide for connecting a cloud mail server, with a test for each step. Mail flow switches over only at the end. */
 
 import { Button, Group, Stack } from '@mantine/core';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Navigate, useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -13,19 +10,18 @@ import { CLOUD_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { CloudServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
-import { ReasonButton, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { ReasonButton } from '#ui/components/form-dialog.tsx';
 import { Card, PageHeader } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
-import { ErrorNotice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { CertificateStep } from './certificate-step.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
 import { BounceStep, InboundTestStep, OutboundTestStep, ReturnStep, StartStep } from './mail-flow-steps.tsx';
 import { ExchangeStep, GoogleStep } from './provider-steps.tsx';
+import { SecretsCard } from './secrets-card.tsx';
 
 const ACME_POLL_MS = 3000; // An order takes seconds.
 
@@ -119,71 +115,6 @@ function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, '
           onDone={() => void navigate({ to: '/mail-flow/cloud' })}
         />
       </Group>
-    </Card>
-  );
-}
-
-type SecretUse = CloudServerRow['oldWords'][number];
-
-const SECRET_USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly SecretUse[]>> = {
-  'exchange-online': ['outgoing', 'incoming'],
-  'google-workspace': ['proof', 'outgoing', 'incoming'],
-};
-
-/** Rotates the secrets shared between the gateway and the provider's rules. Both secrets are valid until the old one is dropped. */
-function SecretsCard({ server }: { server: CloudServerRow }) {
-  const { t } = useTranslation();
-  const { name, settings, oldWords: usesWithOldSecret } = server;
-  const can = useCan();
-  const [selectedUse, setSelectedUse] = useState<SecretUse | null>(null);
-  const secrets = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
-  if (!can('cloud.changeWord')) return null;
-  const hasOldSecret = selectedUse !== null && usesWithOldSecret.includes(selectedUse);
-  const actionLabel = t(hasOldSecret ? 'cloud.words.drop' : 'cloud.words.change');
-  const confirm = async (reason: string): Promise<void> => {
-    if (selectedUse === null) return;
-    await (hasOldSecret ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({
-      name,
-      use: selectedUse,
-      reason,
-    });
-    secrets.reset();
-  };
-  return (
-    <Card title={t('cloud.words.title')}>
-      <BodyText>{t('cloud.words.text')}</BodyText>
-      {SECRET_USES[settings.kind].map((secretUse) => (
-        <Group key={secretUse} justify="space-between" gap="xs">
-          <Stack gap={4}>
-            <BodyText>{t(`cloud.words.${secretUse}`)}</BodyText>
-            {secrets.data && <RevealedSecret secret={secrets.data[secretUse]} />}
-          </Stack>
-          <RowButton onClick={() => setSelectedUse(secretUse)}>
-            {t(usesWithOldSecret.includes(secretUse) ? 'cloud.words.drop' : 'cloud.words.change')}
-          </RowButton>
-        </Group>
-      ))}
-      {can('cloud.words') && (
-        <Group>
-          <SecondaryButton
-            loading={secrets.isPending}
-            onClick={() => (secrets.data ? secrets.reset() : secrets.mutate())}
-          >
-            {t(secrets.data ? 'cloud.words.hide' : 'cloud.words.show')}
-          </SecondaryButton>
-        </Group>
-      )}
-      <ErrorNotice error={secrets.error} />
-      <ReasonDialog
-        needsReason={false}
-        opened={selectedUse !== null}
-        title={actionLabel}
-        explanation={t(hasOldSecret ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}
-        dangerous={hasOldSecret}
-        onClose={() => setSelectedUse(null)}
-        onConfirm={confirm}
-        invalidates={CLOUD_QUERIES}
-      />
     </Card>
   );
 }

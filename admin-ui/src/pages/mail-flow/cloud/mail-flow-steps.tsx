@@ -86,6 +86,7 @@ interface TestResultProps {
   readonly test: TestDirection;
   readonly address: string;
   readonly sinceMs: number;
+  /** The gateway has already recorded that mail from the provider arrives. */
   readonly isRecorded: boolean;
 }
 
@@ -158,13 +159,13 @@ export function BounceStep({ number, server: { name, settings, passed, certifica
       done={tests.every((test) => passed[test] !== undefined)}
     >
       {tests.map((test) => (
-        <Bounce key={test} name={name} test={test} isReady={isReady} />
+        <BounceTestForm key={test} name={name} test={test} isReady={isReady} />
       ))}
     </CloudStep>
   );
 }
 
-function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isReady: boolean }) {
+function BounceTestForm({ name, test, isReady }: { name: string; test: BounceTest; isReady: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
   const form = useForm({ address: '' });

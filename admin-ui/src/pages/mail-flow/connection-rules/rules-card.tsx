@@ -67,6 +67,25 @@ async function saveRules(
   ));
 }
 
+function validateRule(
+  rule: ConnectionRule,
+  {
+    others,
+    isNew,
+    listeners,
+  }: { others: readonly ConnectionRule[]; isNew: boolean; listeners: readonly string[] },
+  t: TFunction,
+) {
+  const duplicate = isNew && others.find((other) => shadows(other, rule) && shadows(rule, other));
+  return {
+    name: others.some(({ name }) => name === rule.name) && t('record.problem.nameTaken'),
+    peers: duplicate && t('connectionRules.sameClients', { name: duplicate.name }),
+    listeners:
+      rule.listeners?.some((name) => !listeners.includes(name)) &&
+      t('connectionRules.unknownListener', { names: listeners.join(', ') }),
+  };
+}
+
 export function RulesCard({ state }: { state: ConnectionRulesState }) {
   const { t } = useTranslation();
   const canEdit = useCan()('door.setRules');
@@ -82,16 +101,8 @@ export function RulesCard({ state }: { state: ConnectionRulesState }) {
     isOrdered: true,
     findPosition: findInsertPosition,
     getLabel: ({ name }) => name,
-    validate(rule, others, _texts, previous) {
-      const duplicate = !previous && others.find((other) => shadows(other, rule) && shadows(rule, other));
-      return {
-        name: others.some(({ name }) => name === rule.name) && t('record.problem.nameTaken'),
-        peers: duplicate && t('connectionRules.sameClients', { name: duplicate.name }),
-        listeners:
-          rule.listeners?.some((name) => !listeners.includes(name)) &&
-          t('connectionRules.unknownListener', { names: listeners.join(', ') }),
-      };
-    },
+    validate: (rule, others, _texts, previous) =>
+      validateRule(rule, { others, isNew: !previous, listeners }, t),
     save: (change) => saveRules(change, version, t),
   };
   const isShadowed = (rule: ConnectionRule): boolean =>
@@ -134,7 +145,7 @@ export function RulesCard({ state }: { state: ConnectionRulesState }) {
           { label: t('connectionRules.restrictions'), value: (rule) => describeEffects(rule, t).join(' · ') },
         ]}
       />
-      {editing && <RulesDialog state={editing} onClose={() => setEditing(null)} />}
+      {editing && <YamlEditorDialog state={editing} onClose={() => setEditing(null)} />}
     </>
   );
 }
@@ -150,7 +161,7 @@ const EXAMPLE = `- name: Scanner in the hall
 `;
 
 /** Edits the connection rules as text. Before saving, a dry run shows which recent messages they would have rejected. */
-function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(): void }) {
+function YamlEditorDialog({ state, onClose }: { state: ConnectionRulesState; onClose(): void }) {
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
   const form = useForm({ anyway: false });

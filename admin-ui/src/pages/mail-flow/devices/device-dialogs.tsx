@@ -26,6 +26,36 @@ interface DeviceActionDialogProps {
   onClose(): void;
 }
 
+async function downloadNewCertificate(name: string, reason: string): Promise<void> {
+  const created = await api.devices.issueCertificate.mutate({ name, reason });
+  const base64 = await fileAsBase64(new Blob([created.key + created.certificate]));
+  saveFile({ fileName: `${name}.pem`, mediaType: 'application/x-pem-file', base64 });
+}
+
+/** With a host name, `certificate` is that of the CA, and optional. Without one, it is the device's own. */
+async function trust(
+  name: string,
+  { certificate, host }: { certificate: string; host: string },
+  reason: string,
+): Promise<void> {
+  if (host === '') await api.devices.trustCertificate.mutate({ name, certificate, reason });
+  else await api.devices.trustName.mutate({ name, host, authority: certificate.trim() || null, reason });
+}
+
+/** `credential` is `password`, or the index of one of the device's certificates. */
+async function distrust(
+  { name, certificates }: DeviceRow,
+  credential: string,
+  reason: string,
+): Promise<void> {
+  if (credential === 'password') {
+    await api.devices.dropPasswords.mutate({ name, reason });
+    return;
+  }
+  const certificate = certificates[Number(credential)];
+  if (certificate) await api.devices.distrust.mutate({ name, certificate, reason });
+}
+
 /** The actions on a device: set a new password (shown once), issue or trust a certificate, enable, disable or remove it. */
 export function DeviceActionDialog({ action, device, onClose }: DeviceActionDialogProps) {
   const { t } = useTranslation();
@@ -46,42 +76,30 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
   });
   const { oldForHours, certificate, host, credential } = form.values;
   const run = async (reason: string): Promise<void> => {
-    if (action === 'password') {
-      const created = await api.devices.newPassword.mutate({
-        name,
-        oldForHours: Number(oldForHours),
-        reason,
-      });
-      setPassword(created.password);
-    } else if (action === 'certificate') {
-      const created = await api.devices.issueCertificate.mutate({ name, reason });
-      const base64 = await fileAsBase64(new Blob([created.key + created.certificate]));
-      saveFile({ fileName: `${name}.pem`, mediaType: 'application/x-pem-file', base64 });
-    } else if (action === 'trust' && host.trim() !== '') {
-      const authority = certificate.trim() || null;
-      await api.devices.trustName.mutate({ name, host: host.trim(), authority, reason });
-    } else if (action === 'trust') await api.devices.trustCertificate.mutate({ name, certificate, reason });
-    else if (action === 'distrust' && credential === 'password')
-      await api.devices.dropPasswords.mutate({ name, reason });
-    else if (action === 'distrust') {
-      const selected = device.certificates[Number(credential)];
-      if (selected) await api.devices.distrust.mutate({ name, certificate: selected, reason });
-    } else if (action === 'remove') await api.devices.remove.mutate({ name, reason });
-    else await api.devices.switch.mutate({ name, on: action === 'enable', reason });
+    switch (action) {
+      case 'password': {
+        const created = await api.devices.newPassword.mutate({
+          name,
+          oldForHours: Number(oldForHours),
+          reason,
+        });
+        return setPassword(created.password);
+      }
+      case 'certificate':
+        return downloadNewCertificate(name, reason);
+      case 'trust':
+        return trust(name, { certificate, host: host.trim() }, reason);
+      case 'distrust':
+        return distrust(device, credential, reason);
+      case 'remove':
+        await api.devices.remove.mutate({ name, reason });
+        return;
+      case 'enable':
+      case 'disable':
+        await api.devices.switch.mutate({ name, on: action === 'enable', reason });
+    }
   };
-  if (password !== null) {
-    return (
-      <Dialog opened onClose={onClose} title={t('devices.passwordTitle', { name })}>
-        <Stack>
-          <BodyText>{t('devices.passwordText', { name })}</BodyText>
-          <RevealedSecret secret={password} />
-          <Group justify="flex-end">
-            <Button onClick={onClose}>{t('close')}</Button>
-          </Group>
-        </Stack>
-      </Dialog>
-    );
-  }
+  if (password !== null) return <NewPasswordDialog name={name} password={password} onClose={onClose} />;
   return (
     <ReasonDialog
       {...dialogTexts(t, `devices.act.${action}`, { name })}
@@ -123,6 +141,21 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
         </>
       )}
     </ReasonDialog>
+  );
+}
+
+function NewPasswordDialog({ name, password, onClose }: { name: string; password: string; onClose(): void }) {
+  const { t } = useTranslation();
+  return (
+    <Dialog opened onClose={onClose} title={t('devices.passwordTitle', { name })}>
+      <Stack>
+        <BodyText>{t('devices.passwordText', { name })}</BodyText>
+        <RevealedSecret secret={password} />
+        <Group justify="flex-end">
+          <Button onClick={onClose}>{t('close')}</Button>
+        </Group>
+      </Stack>
+    </Dialog>
   );
 }
 

@@ -1,6 +1,6 @@
 /** The mail domains' DKIM keys, and the authentication checks for incoming mail. */
 
-import { Button, Checkbox, Group, Stack } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { IconSignature } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useRef, useState } from 'react';
@@ -10,17 +10,16 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { DkimState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, RowButton, SubtleButton } from '#ui/components/buttons.tsx';
-import { ReasonButton, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate } from '#ui/components/format.tsx';
-import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
+import { EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText, Hint, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
-import { useForm } from '#ui/components/use-form.ts';
 import { DkimRecord } from './dkim-record.tsx';
+import { MailChecksCard } from './mail-checks-card.tsx';
 
 export function DkimPage() {
   const { t } = useTranslation();
@@ -128,7 +127,7 @@ function DkimDomainCard({ row: { domain, keys }, onAction }: DomainCardProps) {
         </BodyText>
       )}
       {keys.toReversed().map((keyPair) => (
-        <DkimKeysItem key={keyPair.name} keys={keyPair} domain={domain} onAction={onAction} />
+        <KeyPairItem key={keyPair.name} keyPair={keyPair} domain={domain} onAction={onAction} />
       ))}
       {can('dkim.make') && (
         <Group gap="xs" p="md">
@@ -163,17 +162,17 @@ interface DkimAction {
   readonly name?: string;
 }
 
-interface DkimKeysItemProps {
-  readonly keys: DkimKeyPair;
+interface KeyPairItemProps {
+  readonly keyPair: DkimKeyPair;
   readonly domain: string;
   onAction(action: DkimAction): void;
 }
 
 /** A pair of DKIM keys: its status, its DNS records and whether they are published. */
-function DkimKeysItem({ keys, domain, onAction }: DkimKeysItemProps) {
+function KeyPairItem({ keyPair, domain, onAction }: KeyPairItemProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const { name, status, records, recordsUntilMs } = keys;
+  const { name, status, records, recordsUntilMs } = keyPair;
   const dnsCheck = useAction(() => api.dkim.look.mutate({ domain, name }));
   const recordState = (record: string) => dnsCheck.data?.find((result) => result.name === record)?.found;
   // `ours` means that DNS has the record for this key.
@@ -221,70 +220,5 @@ function DkimKeysItem({ keys, domain, onAction }: DkimKeysItemProps) {
       </Group>
       <ErrorNotice error={dnsCheck.error} />
     </div>
-  );
-}
-
-/** Chooses which incoming mail is authenticated on behalf of the internal mail server, and which mail domain seals the results. */
-function MailChecksCard({ state }: { state: DkimState }) {
-  const { t } = useTranslation();
-  const canEdit = useCan()('dkim.chooseChecks');
-  const form = useForm(state.checks);
-  const draft = form.values;
-  const { listeners, seals, sealer } = draft;
-  const checked = listeners === 'all' ? state.listeners : listeners;
-  const selectListeners = (names: string[]): void =>
-    form.setValues({ listeners: state.listeners.every((name) => names.includes(name)) ? 'all' : names });
-  const signingDomains = state.domains.filter(({ keys }) => keys.some(({ status }) => status === 'signing'));
-  return (
-    <Card title={t('dkim.checks.title')} gap="md">
-      <BodyText>{t('dkim.checks.text', { name: state.resultsName })}</BodyText>
-      <Checkbox.Group label={t('dkim.checks.listeners')} value={[...checked]} onChange={selectListeners}>
-        <Stack gap="xs" mt="xs">
-          {state.listeners.map((name) => (
-            <Checkbox key={name} value={name} label={name} disabled={!canEdit} />
-          ))}
-        </Stack>
-      </Checkbox.Group>
-      <Checkbox
-        label={t('dkim.checks.seals')}
-        description={t('dkim.checks.sealsHelp')}
-        {...form.checkbox('seals')}
-        disabled={!canEdit}
-      />
-      {seals && (
-        <SelectField
-          label={t('dkim.checks.sealer')}
-          {...form.parsed('sealer', (domain) => domain || null)}
-          disabled={!canEdit}
-          data={[
-            { value: '', label: t('dkim.checks.recipient') },
-            ...new Set([...signingDomains.map(({ domain }) => domain), ...(sealer === null ? [] : [sealer])]),
-          ]}
-        />
-      )}
-      {canEdit && (
-        <Group>
-          <ReasonButton
-            needsReason={false}
-            button={
-              <Button disabled={JSON.stringify(draft) === JSON.stringify(state.checks)}>
-                {t('dkim.checks.save')}
-              </Button>
-            }
-            title={t('dkim.checks.title')}
-            explanation={t('dkim.checks.why')}
-            action={t('dkim.checks.save')}
-            onConfirm={(reason) =>
-              api.dkim.chooseChecks.mutate({
-                ...draft,
-                listeners: listeners === 'all' ? 'all' : [...listeners],
-                reason,
-              })
-            }
-            invalidates={[trpc.dkim]}
-          />
-        </Group>
-      )}
-    </Card>
   );
 }

@@ -1,5 +1,6 @@
 /** The addresses and ports on which the gateway accepts mail. */
 import { Group } from '@mantine/core';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -21,6 +22,9 @@ import { type SettingsState, WithSettings } from '#ui/pages/system/settings/sett
 const LISTENERS_SETTING = 'receive.listeners';
 const SUBMISSION_SETTING = 'receive.submission';
 const LOOPBACK = '127.0.0.1';
+const LOOPBACK_PATTERN = /^(?:127\.|::1$|localhost$)/;
+/** A range such as `0.0.0.0/0`, which contains every address. */
+const ZERO_PREFIX = /\/0+$/;
 
 type Listener = {
   readonly name: string;
@@ -71,6 +75,28 @@ export function ListenersPage() {
 
 const allowedPeers = ({ peers = [] }: Listener): readonly string[] => [peers].flat();
 
+function validateListener(
+  row: Listener,
+  others: readonly Listener[],
+  bindAddress: (listener: Listener) => string,
+  t: TFunction,
+) {
+  const address = bindAddress(row);
+  const isLocal = LOOPBACK_PATTERN.test(address);
+  const acceptsAnyClient =
+    allowedPeers(row).length === 0 || allowedPeers(row).some((range) => ZERO_PREFIX.test(range));
+  const conflicting = others.find(
+    (other) =>
+      other.port === row.port &&
+      (bindAddress(other) === address || [address, bindAddress(other)].includes('0.0.0.0')),
+  );
+  return {
+    name: others.some(({ name }) => name === row.name) && t('record.problem.nameTaken'),
+    port: conflicting && t('listeners.portTaken', { name: conflicting.name }),
+    peers: row.zone === 'inside' && !isLocal && acceptsAnyClient && t('listeners.openRelay'),
+  };
+}
+
 function Listeners({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
   const form = useSettingsForm(state);
@@ -84,22 +110,7 @@ function Listeners({ state }: { state: SettingsState }) {
     blank: { zone: 'outside', address: '0.0.0.0' },
     canEdit: form.canEdit(LISTENERS_SETTING),
     getLabel: ({ name }) => name,
-    validate(row, others) {
-      const address = bindAddress(row);
-      const isLocal = /^(?:127\.|::1$|localhost$)/.test(address);
-      const acceptsAnyClient =
-        allowedPeers(row).length === 0 || allowedPeers(row).some((range) => /\/0+$/.test(range));
-      const conflicting = others.find(
-        (other) =>
-          other.port === row.port &&
-          (bindAddress(other) === address || [address, bindAddress(other)].includes('0.0.0.0')),
-      );
-      return {
-        name: others.some(({ name }) => name === row.name) && t('record.problem.nameTaken'),
-        port: conflicting && t('listeners.portTaken', { name: conflicting.name }),
-        peers: row.zone === 'inside' && !isLocal && acceptsAnyClient && t('listeners.openRelay'),
-      };
-    },
+    validate: (row, others) => validateListener(row, others, bindAddress, t),
     renderNotes: () => <SaveNote state={state} names={[LISTENERS_SETTING]} />,
     save: ({ rows, reason }) => form.save({ [LISTENERS_SETTING]: rows }, reason),
   };

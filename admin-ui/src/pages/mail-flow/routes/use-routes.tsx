@@ -95,6 +95,43 @@ const SECRET_FIELDS = { entra: 'clientSecret', google: 'keyFile' };
 const hasSameTarget = (a: Route, b: Route): boolean =>
   JSON.stringify(passwordTarget(a)) === JSON.stringify(passwordTarget(b));
 
+interface ValidationContext {
+  readonly others: readonly Route[];
+  /** The route before it was edited. */
+  readonly previous: Route | undefined;
+  /** The servers and users for which a secret is stored. */
+  readonly credentials: readonly Route[];
+  /** The secret that was entered, or empty. */
+  readonly secret: string;
+}
+
+function validateRoute(
+  route: Route,
+  { others, previous, credentials, secret }: ValidationContext,
+  t: TFunction,
+) {
+  const { oauth } = route;
+  const hasStoredSecret = [...(previous ? [previous] : []), ...credentials].some((existing) =>
+    hasSameTarget(existing, route),
+  );
+  const hadSameAuthentication = !!previous?.user && previous.oauth?.provider === oauth?.provider;
+  const enterAgainKey = oauth ? 'routes.secretAgain' : 'routes.passwordAgain';
+  const isDuplicate = others.some((other) => shadows(other, route) && shadows(route, other));
+  return {
+    domain: route.domain !== previous?.domain && isDuplicate && t('routes.duplicate'),
+    name: !!route.name && others.some(({ name }) => name === route.name) && t('routes.named.duplicate'),
+    tls:
+      (!!oauth && route.tls !== 'verified' && t('routes.oauthNeedsTls')) ||
+      (!!route.tlsMethod && route.tls === 'none' && t('routes.needsTls')),
+    user: !route.user && (!!secret || !!oauth) && t('record.problem.required'),
+    [oauth ? SECRET_FIELDS[oauth.provider] : 'password']:
+      !!route.user &&
+      !secret &&
+      !hasStoredSecret &&
+      t(hadSameAuthentication ? enterAgainKey : 'record.problem.required'),
+  };
+}
+
 export function useRoutes(state: SettingsState): RecordList<Route> {
   const { t } = useTranslation();
   const form = useSettingsForm(state);
@@ -108,26 +145,8 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
     isOrdered: true,
     getLabel: (route) => (isSmartHost(route) ? t('routes.allOthers') : (route.name ?? route.domain ?? '')),
     findPosition: findRoutePosition,
-    validate(route, others, texts, previous) {
-      const password = getSecret(texts);
-      const { oauth } = route;
-      const hasPassword = [...(previous ? [previous] : []), ...credentials].some((existing) =>
-        hasSameTarget(existing, route),
-      );
-      const isChanged = !!previous?.user && previous.oauth?.provider === oauth?.provider;
-      const enterAgain = oauth ? 'routes.secretAgain' : 'routes.passwordAgain';
-      const isDuplicate = others.some((other) => shadows(other, route) && shadows(route, other));
-      return {
-        domain: route.domain !== previous?.domain && isDuplicate && t('routes.duplicate'),
-        name: !!route.name && others.some(({ name }) => name === route.name) && t('routes.named.duplicate'),
-        tls:
-          (!!oauth && route.tls !== 'verified' && t('routes.oauthNeedsTls')) ||
-          (!!route.tlsMethod && route.tls === 'none' && t('routes.needsTls')),
-        user: !route.user && (!!password || !!oauth) && t('record.problem.required'),
-        [oauth ? SECRET_FIELDS[oauth.provider] : 'password']:
-          !!route.user && !password && !hasPassword && t(isChanged ? enterAgain : 'record.problem.required'),
-      };
-    },
+    validate: (route, others, texts, previous) =>
+      validateRoute(route, { others, previous, credentials, secret: getSecret(texts) }, t),
     renderNotes: (route) => (
       <>
         {route?.user && route.tls === 'none' && <Notice tone="warn">{t('routes.plainPassword')}</Notice>}
@@ -135,18 +154,18 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
       </>
     ),
     async save({ rows, reason, edited }) {
-      const password = edited && getSecret(edited.texts);
-      if (edited && password) {
+      const secret = edited && getSecret(edited.texts);
+      if (edited && secret) {
         const { missingOn } = await api.settings.setRoutePassword.mutate({
           ...passwordTarget(edited.row),
-          password,
+          password: secret,
           reason,
         });
         if (missingOn.length > 0) toast(t('routes.passwordMissing', { names: missingOn.join(', ') }), 'warn');
       }
       // A password file would take precedence over the new password.
       const shouldDropPasswordFile = (route: Route): boolean =>
-        route === edited?.row && (!!password || !route.user);
+        route === edited?.row && (!!secret || !route.user);
       const routes = rows.map((route) =>
         shouldDropPasswordFile(route) ? withValue(route, 'passwordFile', undefined) : route,
       );

@@ -1,11 +1,13 @@
 /** The virus scanners for the `scan` action: their settings, their state, and a test. */
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -100,6 +102,30 @@ function ScannerSettings({ state }: { state: SettingsState }) {
   );
 }
 
+type ScannerState = Awaited<ReturnType<typeof api.scanners.state.query>>['scanners'][number];
+
+const stateColumns = (t: TFunction): Column<ScannerState>[] => [
+  { label: t('scanners.scanner'), value: ({ name }) => name },
+  {
+    label: t('scanners.stateColumn'),
+    value: ({ state }) => t(`scanners.state.${state}`),
+    render: ({ state, problem, weaknesses }) => (
+      <div>
+        <StatusBadge tone={STATE_TONES[state]}>{t(`scanners.state.${state}`)}</StatusBadge>
+        {problem && <Caption>{problem}</Caption>}
+        {weaknesses.map((weakness) => (
+          <Caption key={weakness}>{t(`scanners.weakness.${weakness}`)}</Caption>
+        ))}
+      </div>
+    ),
+  },
+  ...(['clean', 'infected', 'unscannable'] as const).map((result) => ({
+    label: t(`scanners.count.${result}`),
+    value: ({ counts }: ScannerState) => counts[result],
+    fit: 'number' as const,
+  })),
+];
+
 function ScannerStates() {
   const { t } = useTranslation();
   const can = useCan();
@@ -126,27 +152,7 @@ function ScannerStates() {
               }
               rows={scanners}
               rowKey={({ name }) => name}
-              columns={[
-                { label: t('scanners.scanner'), value: ({ name }) => name },
-                {
-                  label: t('scanners.stateColumn'),
-                  value: ({ state }) => t(`scanners.state.${state}`),
-                  render: ({ state, problem, weaknesses }) => (
-                    <div>
-                      <StatusBadge tone={STATE_TONES[state]}>{t(`scanners.state.${state}`)}</StatusBadge>
-                      {problem && <Caption>{problem}</Caption>}
-                      {weaknesses.map((weakness) => (
-                        <Caption key={weakness}>{t(`scanners.weakness.${weakness}`)}</Caption>
-                      ))}
-                    </div>
-                  ),
-                },
-                ...(['clean', 'infected', 'unscannable'] as const).map((result) => ({
-                  label: t(`scanners.count.${result}`),
-                  value: ({ counts }: (typeof scanners)[number]) => counts[result],
-                  fit: 'number' as const,
-                })),
-              ]}
+              columns={stateColumns(t)}
             />
             {test.error && <ErrorNotice error={test.error} />}
             {test.data?.map(({ name, result, detail, weaknesses, passesEncryptedOffice }) => (

@@ -1,32 +1,28 @@
 /** The API tokens, with the creator, scope and expiry of each. */
 
-import { Anchor, Button, Group, Stack, TagsInput, TextInput } from '@mantine/core';
+import { Anchor, Button, Group } from '@mantine/core';
 import { IconApi } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { browserKeyHeader } from '#ui/api/browser-key.ts';
 import { api } from '#ui/api/client.ts';
-import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { TokenRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { runForEach } from '#ui/components/bulk-action.ts';
 import { DangerButton } from '#ui/components/buttons.tsx';
 import { dateColumn, ExpiryBadge, expiresSoon } from '#ui/components/columns.tsx';
-import { NumberField, RadioGroupField } from '#ui/components/fields.tsx';
 import { saveBlob } from '#ui/components/files.ts';
-import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { EmptyState, PageHeader } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
-import { Notice } from '#ui/components/notice.tsx';
-import { OrganisationSelect } from '#ui/components/organisation-select.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { StatusBadge } from '#ui/components/text.tsx';
 import { toastError } from '#ui/components/toast.tsx';
-import { type Form, useForm } from '#ui/components/use-form.ts';
+import { CreateTokenDialog } from './create-token-dialog.tsx';
 
 const creatorName = ({ maker: creator }: TokenRow): string => creator.replace('operator/', '');
 
@@ -38,23 +34,6 @@ export function TokensPage() {
   const canRevoke = can('tokens.revoke');
   const isRevocable = ({ state }: TokenRow): boolean => state !== 'expired' && state !== 'revoked';
   const query = useQuery(trpc.tokens.list.queryOptions());
-  const columns: Column<TokenRow>[] = [
-    { label: t('tokens.name'), value: (row) => row.id },
-    { label: t('tokens.maker'), value: creatorName, filter: true },
-    { label: t('tokens.scope'), value: (row) => row.scope.join(' ') },
-    {
-      label: t('tokens.organisation'),
-      value: (row) => row.organisation,
-      hidden: query.data?.every((row) => row.organisation === null) ?? true,
-    },
-    dateColumn(t('tokens.until'), (row) => row.untilMs),
-    {
-      label: t('tokens.stateName'),
-      value: (row) => t(`tokens.state.${row.state}`),
-      filter: true,
-      render: (row) => <TokenState row={row} />,
-    },
-  ];
   const actions = (
     <Group>
       <Anchor component="button" size="sm" onClick={() => downloadOpenApi().catch(toastError)}>
@@ -76,7 +55,7 @@ export function TokensPage() {
           <DataTable
             name={t('tokens.title')}
             rows={rows}
-            columns={columns}
+            columns={tokenColumns(rows, t)}
             empty={empty}
             rowKey={(row) => row.id}
             rowButtons={(row) => [
@@ -121,102 +100,30 @@ export function TokensPage() {
   );
 }
 
+const tokenColumns = (rows: readonly TokenRow[], t: TFunction): Column<TokenRow>[] => [
+  { label: t('tokens.name'), value: (row) => row.id },
+  { label: t('tokens.maker'), value: creatorName, filter: true },
+  { label: t('tokens.scope'), value: (row) => row.scope.join(' ') },
+  {
+    label: t('tokens.organisation'),
+    value: (row) => row.organisation,
+    hidden: rows.every((row) => row.organisation === null),
+  },
+  dateColumn(t('tokens.until'), (row) => row.untilMs),
+  {
+    label: t('tokens.stateName'),
+    value: (row) => t(`tokens.state.${row.state}`),
+    filter: true,
+    render: (row) => <TokenState row={row} />,
+  },
+];
+
 function TokenState({ row: { state, untilMs } }: { row: TokenRow }) {
   const { t } = useTranslation();
   if (state === 'valid' && expiresSoon(untilMs)) return <ExpiryBadge atMs={untilMs} />;
   const inactiveTone = state === 'suspended' ? 'warn' : 'none';
   const tone = state === 'valid' ? 'good' : inactiveTone;
   return <StatusBadge tone={tone}>{t(`tokens.state.${state}`)}</StatusBadge>;
-}
-
-const DEFAULT_DAYS = 90;
-const SUGGESTIONS_MAX = 30;
-
-interface TokenOptions {
-  readonly name: string;
-  readonly kind: 'read' | 'metrics' | 'all' | 'chosen';
-  readonly chosen: string[];
-  readonly days: number;
-  readonly organisation: string;
-}
-
-/** Creates a token with a name, scope and lifetime, and shows it once. */
-function CreateTokenDialog({ onClose }: { onClose(): void }) {
-  const { t } = useTranslation();
-  const form = useForm<TokenOptions>({
-    name: '',
-    kind: 'read',
-    chosen: [],
-    days: DEFAULT_DAYS,
-    organisation: '',
-  });
-  const { name, kind, chosen, days, organisation } = form.values;
-  const scope = kind === 'chosen' ? chosen : [kind];
-  return (
-    <FormDialog
-      title={t('tokens.make')}
-      blocked={name === '' || scope.length === 0}
-      onClose={onClose}
-      onSubmit={() =>
-        api.tokens.make.mutate({ name, scope, days, ...(organisation !== '' && { organisation }) })
-      }
-      invalidates={[trpc.tokens.list]}
-      renderResult={({ id, token }) => (
-        <Stack>
-          <Notice tone="calm" title={t('tokens.onceTitle', { id })}>
-            {t('tokens.onceText')}
-          </Notice>
-          <RevealedSecret secret={token} />
-          <Button onClick={onClose}>{t('close')}</Button>
-        </Stack>
-      )}
-    >
-      <TokenFields form={form} />
-    </FormDialog>
-  );
-}
-
-function TokenFields({ form }: { form: Form<TokenOptions> }) {
-  const { t } = useTranslation();
-  const { data: scopes = [] } = useQuery(trpc.tokens.scopes.queryOptions());
-  const kinds = ['read', ...(scopes.includes('metrics') ? ['metrics'] : []), 'chosen', 'all'];
-  return (
-    <>
-      <TextInput
-        label={t('tokens.name')}
-        description={t('tokens.nameHelp')}
-        {...form.parsed('name', (text) => text.trim().toLowerCase())}
-        required
-        data-autofocus
-      />
-      <RadioGroupField
-        label={t('tokens.scope')}
-        description={t('tokens.scopeHelp')}
-        {...form.field('kind')}
-        choices={Object.fromEntries(kinds.map((kind) => [kind, t(`tokens.kind.${kind}`)]))}
-      />
-      {form.values.kind === 'chosen' && (
-        <TagsInput
-          label={t('tokens.chosen')}
-          description={t('tokens.chosenHelp')}
-          data={scopes}
-          limit={SUGGESTIONS_MAX}
-          {...form.field('chosen')}
-        />
-      )}
-      <NumberField
-        label={t('tokens.days')}
-        {...INPUTS.tokens.make.days}
-        hideControls
-        {...form.field('days')}
-      />
-      <OrganisationSelect
-        label={t('organisation.sees')}
-        emptyLabel={t('organisation.seesAll')}
-        {...form.field('organisation')}
-      />
-    </>
-  );
 }
 
 /** Uses `fetch`, because a plain link would send the session cookie without the browser key header. */

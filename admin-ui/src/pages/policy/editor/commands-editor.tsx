@@ -19,17 +19,18 @@ const COMMAND_NAME = /^[a-z][a-z0-9_]*$/; // The rule language's syntax for a co
 
 export function CommandsEditor({ value: commands, onChange }: FieldProps<Commands>) {
   const { t } = useTranslation();
-  const form = useForm({ word: '' });
-  const { word } = form.values;
+  const form = useForm({ newName: '' });
+  const { newName } = form.values;
   const { field } = useConditionKinds().command;
   const defaultWords = field.type === 'command' ? field.defaultWords : {};
   const builtIn = Object.keys(defaultWords);
-  const isValid = COMMAND_NAME.test(word) && !Object.hasOwn(commands, word) && !builtIn.includes(word);
+  const isValid =
+    COMMAND_NAME.test(newName) && !Object.hasOwn(commands, newName) && !builtIn.includes(newName);
   const customCommands = Object.entries(commands).filter(([name]) => !builtIn.includes(name));
   const add = form.onSubmit(() => {
     if (!isValid) return;
-    onChange({ ...commands, [word]: word });
-    form.setValues({ word: '' });
+    onChange({ ...commands, [newName]: newName });
+    form.setValues({ newName: '' });
   });
   return (
     <Card title={t('commands.title')}>
@@ -67,7 +68,7 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
         <TextInput
           label={t('commands.word')}
           placeholder="encrypt"
-          {...form.parsed('word', (text) => text.trim())}
+          {...form.parsed('newName', (text) => text.trim())}
         />
         <SecondaryButton type="submit" disabled={!isValid}>
           {t('add')}

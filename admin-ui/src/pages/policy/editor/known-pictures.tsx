@@ -34,7 +34,7 @@ export function KnownPicturesEditor({ value: pictures, onChange }: FieldProps<Kn
       name: picture.name || file.name,
       isKnown: pictures.some((known) => known.sha256 === picture.sha256),
     }));
-    // All pictures are shown, or a screenshot could be mistaken for a logo that is readable or known.
+    // If any picture needs to be added, the others are listed too, so that the operator does not confuse it with one of them.
     return candidates.some(({ isKnown, isReadable }) => !isKnown && !isReadable) ? candidates : [];
   });
   return (
@@ -85,7 +85,7 @@ interface PictureDialogProps {
   onClose(): void;
 }
 
-/** Among several pictures, none is selected at first: one of them may be a scan. */
+/** If there are several pictures, none is preselected, because one may be a scanned document that must not be ignored. */
 function PictureDialog({ found, onAdd, onClose }: PictureDialogProps) {
   const { t } = useTranslation();
   const [choices, setChoices] = useState(() =>

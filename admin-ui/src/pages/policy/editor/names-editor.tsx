@@ -41,7 +41,7 @@ export function NamesEditor({ topic, lists, problems, onChange }: NamesEditorPro
         <Group key={listName} gap="sm" align="flex-start" wrap="nowrap">
           <Entries
             label={listName}
-            name={t(`${topic}.entries`, { name: listName })}
+            ariaLabel={t(`${topic}.entries`, { name: listName })}
             entries={entries}
             onChange={(changed) => onChange({ ...editable, [listName]: changed })}
           />
@@ -69,18 +69,18 @@ export function NamesEditor({ topic, lists, problems, onChange }: NamesEditorPro
 
 interface EntriesProps {
   readonly label: string;
-  readonly name: string;
+  readonly ariaLabel: string;
   readonly entries: readonly string[];
   onChange(entries: string[]): void;
 }
 
 /** Keeps the text as typed, including empty lines. */
-function Entries({ label, name, entries, onChange }: EntriesProps) {
+function Entries({ label, ariaLabel, entries, onChange }: EntriesProps) {
   const [text, setText] = useState(() => entries.join('\n'));
   return (
     <Textarea
       label={label}
-      aria-label={name}
+      aria-label={ariaLabel}
       w={{ base: '100%', sm: 420 }}
       autosize
       minRows={2}

@@ -10,9 +10,9 @@ import { SidePanel } from '#ui/components/side-panel.tsx';
 import { Hint, Problems } from '#ui/components/text.tsx';
 import { RuleSetNamesProvider } from './policy-context.ts';
 import { hasEmptyValue, RuleEditor } from './rule-editor.tsx';
+import { findRulePosition } from './rule-position.ts';
 import {
   enteredValues,
-  findRulePosition,
   RULE_TEMPLATES,
   type RuleTemplate,
   ruleFromTemplate,

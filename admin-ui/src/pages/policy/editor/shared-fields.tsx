@@ -1,13 +1,11 @@
 /** Fields that several actions share. */
 
-import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '#ui/api/types.ts';
-import { type FieldProps, NumberField, TextField } from '#ui/components/fields.tsx';
+import { type FieldProps, TextField } from '#ui/components/fields.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { splitList } from '#ui/components/use-form.ts';
-import { SignInField } from './sign-in-field.tsx';
 
 type KeyKind = 'smime' | 'openpgp';
 const KEY_KINDS: readonly (readonly KeyKind[])[] = [['smime', 'openpgp'], ['smime'], ['openpgp']];
@@ -68,71 +66,6 @@ export function ExpiryField({ value, onChange }: FieldProps<number | ''>) {
 export interface ActionProps<Kind extends Action['do'] = Action['do']> {
   readonly action: Extract<Action, { do: Kind }>;
   onChange(action: Action): void;
-}
-
-export function LinkFilesFields({ action, onChange }: ActionProps<'linkFiles'>) {
-  const { t } = useTranslation();
-  return (
-    <Group gap="xs">
-      <NumberField
-        aria-label={t('action.field.above')}
-        placeholder={t('action.field.above')}
-        w={110}
-        min={0.1}
-        max={1000}
-        suffix=" MB"
-        allowDecimal
-        value={action.above}
-        onChange={(thresholdMb) => onChange({ ...action, above: thresholdMb })}
-      />
-      <OptionSelect
-        name="otherwise"
-        topic="filesOtherwise"
-        options={['in-the-mail', 'back-to-sender', 'hold']}
-        value={action.otherwise}
-        onChange={(otherwise) => onChange({ ...action, otherwise })}
-      />
-      <SignInField
-        value={action.signIn ?? ''}
-        onChange={(signIn) => onChange(withOptional(action, 'signIn', signIn))}
-      />
-    </Group>
-  );
-}
-
-/** Maps the select's string values to the action's values. */
-const TAG_SUBJECT: Readonly<Record<string, Extract<Action, { do: 'verify' }>['tagSubject']>> = {
-  problems: 'problems',
-  true: true,
-  false: false,
-};
-
-export function VerifyFields({ action, onChange }: ActionProps<'verify'>) {
-  const { t } = useTranslation();
-  return (
-    <Group gap="xs">
-      <SelectField
-        aria-label={t('action.field.tagSubject')}
-        value={String(action.tagSubject)}
-        onChange={(choice) => onChange({ ...action, tagSubject: TAG_SUBJECT[choice] ?? false })}
-        data={Object.keys(TAG_SUBJECT).map((value) => ({ value, label: t(`tagSubject.${value}`) }))}
-      />
-      <OptionSelect
-        name="inBody"
-        topic="inBody"
-        options={['none', 'top', 'bottom']}
-        value={action.inBody ?? 'none'}
-        onChange={(position) => onChange(withOptional(action, 'inBody', position === 'none' ? '' : position))}
-      />
-      <OptionSelect
-        name="verifiedSignature"
-        topic="verifiedSignature"
-        options={['kept', 'removed']}
-        value={action.removeSignature ? 'removed' : 'kept'}
-        onChange={(choice) => onChange(withOptional(action, 'removeSignature', choice === 'removed' || ''))}
-      />
-    </Group>
-  );
 }
 
 interface OptionSelectProps<Value> extends FieldProps<Value> {

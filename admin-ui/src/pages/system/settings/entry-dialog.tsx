@@ -36,19 +36,24 @@ function getScopedValue({ name, source, value, shared }: SettingsEntry, scope: s
   return withUnits(name, scope === source ? value : (sharedValue(scope) ?? sharedValue('cluster') ?? value));
 }
 
-/** Changes one setting, after previewing the difference and asking for a reason. */
-export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
-  const { t } = useTranslation();
-  const trackChange = useTrackSettingsChange();
-  const scopeName = useScopeName();
+/** The scopes in which the setting can be stored. */
+function useScopes(entry: SettingsEntry, hasScopes: boolean): ReadonlySet<string> {
   const gateways = useComparison(hasScopes).data?.gateways ?? [];
-  const scopes = new Set([
+  return new Set([
     'cluster',
     ...gateways.filter(({ site }) => site !== '').map(({ site }) => `site:${site}`),
     ...gateways.map(({ name }) => `gateway:${name}`),
     ...entry.shared.map(({ scope }) => scope),
     'file',
   ]);
+}
+
+/** Changes one setting, after previewing the difference and asking for a reason. */
+export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
+  const { t } = useTranslation();
+  const trackChange = useTrackSettingsChange();
+  const scopeName = useScopeName();
+  const scopes = useScopes(entry, hasScopes);
   const form: Form<{ text: string; scope: string }> = useForm(
     { text: getScopedValue(entry, entry.defaultScope), scope: entry.defaultScope },
     () => preview.reset(),

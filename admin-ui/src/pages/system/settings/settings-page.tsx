@@ -156,14 +156,29 @@ function Entries({ state }: { state: SettingsState }) {
             onClose={() => setOpenName()}
           />
         ) : (
-          <Dialog opened title={settingLabel(t, openEntry.name)} size="lg" onClose={() => setOpenName()}>
-            <BodyText>
-              {settingDescription(t, openEntry.name)}{' '}
-              {(openEntry.keeper === null || !isWritable) && t('settings.editFile', { file })}
-            </BodyText>
-            <pre className="sg-source">{`${openEntry.name}:\n${(openEntry.value || t('settings.none')).replace(/^/gm, '  ')}`}</pre>
-          </Dialog>
+          <ReadOnlyDialog entry={openEntry} state={state} onClose={() => setOpenName()} />
         ))}
     </>
+  );
+}
+
+function ReadOnlyDialog({
+  entry,
+  state: { isWritable, file },
+  onClose,
+}: {
+  entry: SettingsEntry;
+  state: SettingsState;
+  onClose(): void;
+}) {
+  const { t } = useTranslation();
+  return (
+    <Dialog opened title={settingLabel(t, entry.name)} size="lg" onClose={onClose}>
+      <BodyText>
+        {settingDescription(t, entry.name)}{' '}
+        {(entry.keeper === null || !isWritable) && t('settings.editFile', { file })}
+      </BodyText>
+      <pre className="sg-source">{`${entry.name}:\n${(entry.value || t('settings.none')).replace(/^/gm, '  ')}`}</pre>
+    </Dialog>
   );
 }

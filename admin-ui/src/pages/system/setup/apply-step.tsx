@@ -77,18 +77,23 @@ function PartlyAppliedNotice({ attempted, plan, state }: { attempted: Plan; plan
   );
 }
 
-/** Outlives the step, because a new gateway asks for a password and 2FA as soon as it has left demo mode. */
+/**
+ * Not React state, because the step is unmounted when the gateway leaves demo mode: the operator is then asked for a
+ * password and 2FA before returning here.
+ */
 let isLeavingDemo = false;
 
-export function ApplyStep({ state, onNext }: StepProps) {
-  const { t } = useTranslation();
+interface ApplyOptions {
+  readonly leaveDemo: boolean;
+  readonly replaceCa: boolean;
+  readonly reason: string;
+}
+
+/** Loads and applies the plan. Moves on to the next step once the gateway runs with the new settings. */
+function useApplyPlan({ state, onNext }: StepProps, { leaveDemo, replaceCa, reason }: ApplyOptions) {
   const trackChange = useTrackSettingsChange();
-  const form = useForm({ mode: 'stay', reason: t('setup.title') });
-  const { mode, reason } = form.values;
-  const leaveDemo = mode === 'leave';
   const settings = useSettings().data;
   const isRestarting = settings?.isRestarting === true;
-  const [replaceCa, setReplaceCa] = useState(false);
   const [attempted, setAttempted] = useState<{ plan: Plan | undefined; leaveDemo: boolean } | null>(null);
   const plan = useQuery({ ...planQuery(leaveDemo, replaceCa), enabled: !isRestarting });
   const apply = useMutation({
@@ -116,6 +121,19 @@ export function ApplyStep({ state, onNext }: StepProps) {
     isLeavingDemo = false;
     onNext();
   }, [isBackInProduction, onNext]);
+  return { settings, isRestarting, plan, apply, attempted, outcome };
+}
+
+export function ApplyStep({ state, onNext }: StepProps) {
+  const { t } = useTranslation();
+  const form = useForm({ mode: 'stay', reason: t('setup.title') });
+  const { mode, reason } = form.values;
+  const leaveDemo = mode === 'leave';
+  const [replaceCa, setReplaceCa] = useState(false);
+  const { settings, isRestarting, plan, apply, attempted, outcome } = useApplyPlan(
+    { state, onNext },
+    { leaveDemo, replaceCa, reason },
+  );
   if (settings && isRestarting) return <RestartNotice state={settings} />;
   const modes = { stay: t('setup.mode.stay'), leave: t('setup.mode.leave') };
   return (

@@ -92,25 +92,15 @@ export function describePlan(plan: Plan, state: SetupState, t: TFunction): strin
 }
 
 export function isPlanEmpty(plan: Plan): boolean {
-  const {
-    authority,
-    book: ruleSetTemplate,
-    encryption,
-    company,
-    language,
-    inboundChecks,
-    webmailUrl,
-    webmailCertificate,
-  } = plan;
   const changes = [
-    authority,
-    ruleSetTemplate,
-    encryption,
-    company,
-    language,
-    inboundChecks,
-    webmailUrl,
-    webmailCertificate,
+    plan.authority,
+    plan.book,
+    plan.encryption,
+    plan.company,
+    plan.language,
+    plan.inboundChecks,
+    plan.webmailUrl,
+    plan.webmailCertificate,
   ];
   return (
     !plan.leavesTryOut &&

@@ -14,7 +14,7 @@ import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { DataListEntry, Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
-import { CheckResult } from '#ui/pages/mail-flow/tls/tls-page.tsx';
+import { CheckResult } from '#ui/pages/mail-flow/tls/check-card.tsx';
 
 export function DomainDelivery({ domain, isInternal }: { domain: string; isInternal: boolean }) {
   const { t } = useTranslation();

@@ -2,14 +2,17 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { viewedNowMs } from '#ui/api/past.ts';
 import { trpc } from '#ui/api/query-client.ts';
+import type { CertificateRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { formatDate } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { certificateLink } from '#ui/components/links.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { Hint } from '#ui/components/text.tsx';
@@ -48,31 +51,7 @@ export function KeysSection({ owner, title, emptyText, aside }: KeysProps) {
             bare
             name={title}
             rows={rows}
-            columns={[
-              {
-                label: t('person.key.type'),
-                value: (row) => t(`technology.${row.technology}`),
-                fit: 'nowrap',
-              },
-              { label: t('list.name'), value: (row) => shortName(row.name) },
-              {
-                label: t('person.key.usage'),
-                value: (row) => row.usage.map((usage) => t(`person.key.${usage}`)).join(', '),
-              },
-              { label: t('list.issuer'), value: (row) => shortName(row.issuer) },
-              {
-                label: t('person.key.expires'),
-                value: (row) => row.notAfterMs,
-                render: (row) =>
-                  row.notAfterMs === null ? t('person.key.never') : formatDate(row.notAfterMs),
-                isTime: true,
-              },
-              {
-                label: t('list.state'),
-                value: (row) => t(`certificateState.${getCertificateState(row, viewedNowMs())}`),
-                render: (row) => <CertificateState row={row} />,
-              },
-            ]}
+            columns={keyColumns(t)}
             rowKey={(row) => row.id}
             onOpen={(row) => void navigate(certificateLink(row.id))}
             empty={
@@ -86,6 +65,31 @@ export function KeysSection({ owner, title, emptyText, aside }: KeysProps) {
     </Surface>
   );
 }
+
+const keyColumns = (t: TFunction): Column<CertificateRow>[] => [
+  {
+    label: t('person.key.type'),
+    value: (row) => t(`technology.${row.technology}`),
+    fit: 'nowrap',
+  },
+  { label: t('list.name'), value: (row) => shortName(row.name) },
+  {
+    label: t('person.key.usage'),
+    value: (row) => row.usage.map((usage) => t(`person.key.${usage}`)).join(', '),
+  },
+  { label: t('list.issuer'), value: (row) => shortName(row.issuer) },
+  {
+    label: t('person.key.expires'),
+    value: (row) => row.notAfterMs,
+    render: (row) => (row.notAfterMs === null ? t('person.key.never') : formatDate(row.notAfterMs)),
+    isTime: true,
+  },
+  {
+    label: t('list.state'),
+    value: (row) => t(`certificateState.${getCertificateState(row, viewedNowMs())}`),
+    render: (row) => <CertificateState row={row} />,
+  },
+];
 
 export function ActivitySections({ kind, id }: { kind: 'person' | 'domain'; id: string }) {
   const can = useCan();

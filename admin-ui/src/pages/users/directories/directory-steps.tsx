@@ -229,9 +229,9 @@ const DEFAULT_LOOKUP: Lookup = {
   otherwise: 'hold',
 };
 const LOOKUP_FIELDS = [
-  ['answerMinutes', 1, 1440],
-  ['lastKnownHours', 0, 720],
-  ['waitMinutes', 0, 120],
+  { name: 'answerMinutes', min: 1, max: 1440 },
+  { name: 'lastKnownHours', min: 0, max: 720 },
+  { name: 'waitMinutes', min: 0, max: 120 },
 ] as const;
 
 /** Chooses whether the directory is queried per message, and what happens to a message while it is unreachable. */
@@ -258,7 +258,7 @@ export function LookupStep({ form }: StepProps) {
             acceptValueOnBlur
             onChange={form.field('lookup.partners').onChange}
           />
-          {LOOKUP_FIELDS.map(([name, min, max]) => (
+          {LOOKUP_FIELDS.map(({ name, min, max }) => (
             <NumberField
               key={name}
               label={t(`directories.lookup.${name}`)}
@@ -304,9 +304,9 @@ export function CertificatesStep({ form }: StepProps) {
 }
 
 const SYNC_FIELDS = [
-  ['everyMinutes', 5, 10_080],
-  ['vanishPercentMax', 0, 100],
-  ['patienceHours', 1, 8760],
+  { name: 'everyMinutes', min: 5, max: 10_080 },
+  { name: 'vanishPercentMax', min: 0, max: 100 },
+  { name: 'patienceHours', min: 1, max: 8760 },
 ] as const;
 
 /** The sync interval, the thresholds for confirmation and alerts, and the lists to import into. */
@@ -314,7 +314,7 @@ export function SyncStep({ form }: StepProps) {
   const { t } = useTranslation();
   return (
     <>
-      {SYNC_FIELDS.map(([name, min, max]) => (
+      {SYNC_FIELDS.map(({ name, min, max }) => (
         <NumberField
           key={name}
           label={t(`directories.reading.${name}`)}

@@ -1,13 +1,11 @@
 /** Imports a file of users or groups: a preview with the column mapping, then the result for each row. */
 import { Checkbox, FileInput, Textarea } from '@mantine/core';
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useMemo, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { AUDIT_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
-import { previewKey, trpc } from '#ui/api/query-client.ts';
-import type { FileImport } from '#ui/api/types.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { gzipAsBase64 } from '#ui/components/files.ts';
 import { FormDialog, toSingleLine } from '#ui/components/form-dialog.tsx';
@@ -18,6 +16,7 @@ import { useForm } from '#ui/components/use-form.ts';
 import { ColumnMapping, FileOptions, type ImportOptions, ListOptions } from './import-options.tsx';
 import { SkippedReferrals } from './import-preview.tsx';
 import { ImportResult, ImportRows, ImportSummary, KEY_CHOICES, type KeyChoice } from './import-result.tsx';
+import { useImportPreview } from './use-import-preview.ts';
 
 interface ImportDialogProps {
   /** Start with adding users rather than with replacing a list. */
@@ -54,7 +53,7 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
     if (file) return () => (base64 ??= gzipAsBase64(file));
     return directoryData ? async () => directoryData.base64 : null;
   }, [file, directoryData]);
-  const { preview, latest, error, isReading } = usePreview(readContent, options);
+  const { preview, latest, error, isReading } = useImportPreview(readContent, options);
   const change = (next: Partial<ImportOptions>): void => {
     setOptions({ ...options, ...next });
     form.setValues({ confirmed: false });
@@ -132,42 +131,4 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
       />
     </FormDialog>
   );
-}
-
-type ContentReader = () => Promise<string>;
-
-let previewCounter = 0;
-
-/**
- * Requests one preview at a time, because a large file keeps the server busy. `latest` outlasts an error, so that the
- * choice that caused it can be undone.
- */
-function usePreview(content: ContentReader | null, options: ImportOptions) {
-  const [request, setRequest] = useState({ content, options, id: ++previewCounter });
-  const [latest, setLatest] = useState<{ content: ContentReader; preview: FileImport } | null>(null);
-  const query = useQuery({
-    queryKey: previewKey(trpc.directory.preview, request.id),
-    async queryFn() {
-      if (!request.content) return null;
-      const preview = await api.directory.preview.mutate({
-        ...request.options,
-        base64: await request.content(),
-      });
-      setLatest({ content: request.content, preview });
-      return preview;
-    },
-    placeholderData: keepPreviousData,
-    retry: false,
-    staleTime: Infinity,
-    gcTime: 0,
-  });
-  const isOutdated = request.content !== content || request.options !== options;
-  if (isOutdated && !query.isFetching) setRequest({ content, options, id: ++previewCounter });
-  const isCurrentFile = latest?.content === content;
-  return {
-    preview: isCurrentFile && !query.isError ? (query.data ?? null) : null,
-    latest: isCurrentFile ? latest.preview : null,
-    error: query.error,
-    isReading: content !== null && (isOutdated || query.isFetching),
-  };
 }

@@ -1,4 +1,4 @@
-/** Defaults and input helpers for a directory's settings. */
+/** The defaults of a directory's settings, and the normalisation and checks of their input. */
 import type { DirectorySettings } from '#ui/api/types.ts';
 
 export type CloudDirectory = NonNullable<DirectorySettings['cloud']>;

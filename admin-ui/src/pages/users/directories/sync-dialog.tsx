@@ -8,7 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { CERTIFICATE_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
 import { previewKey, trpc } from '#ui/api/query-client.ts';
-import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '#ui/api/types.ts';
+import type { ClientCertificatesPreview, HaltReason, PublishedPreview, SeatsPreview } from '#ui/api/types.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -56,23 +56,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
           warnings,
         }) => (
           <Stack gap="sm">
-            {halts.length > 0 && (
-              <Notice
-                tone="warn"
-                title={t(
-                  halts.every(({ what: kind }) => kind === 'namesake')
-                    ? 'directories.checkNamesakes'
-                    : 'directories.muchVanishes',
-                )}
-              >
-                {halts.map((reason) => (
-                  <div key={`${reason.what} ${reason.name}`}>{describeHalt(reason, t)}</div>
-                ))}
-                {halts.some(({ what: kind }) => kind === 'rule') && (
-                  <RowTitle>{t('directories.ruleFirst')}</RowTitle>
-                )}
-              </Notice>
-            )}
+            {halts.length > 0 && <HaltNotice halts={halts} />}
             {warnings.map(({ kind, names: { first, count } }) => (
               <Notice key={kind} tone="warn" title={t(`directories.warning.${kind}`)}>
                 {first.join(', ')}
@@ -96,6 +80,25 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
         )}
       </QueryResult>
     </ReasonDialog>
+  );
+}
+
+function HaltNotice({ halts }: { halts: readonly HaltReason[] }) {
+  const { t } = useTranslation();
+  return (
+    <Notice
+      tone="warn"
+      title={t(
+        halts.every(({ what: kind }) => kind === 'namesake')
+          ? 'directories.checkNamesakes'
+          : 'directories.muchVanishes',
+      )}
+    >
+      {halts.map((reason) => (
+        <div key={`${reason.what} ${reason.name}`}>{describeHalt(reason, t)}</div>
+      ))}
+      {halts.some(({ what: kind }) => kind === 'rule') && <RowTitle>{t('directories.ruleFirst')}</RowTitle>}
+    </Notice>
   );
 }
 
