@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { PendingCa } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import type { PendingCa } from '#node/admin/features/pki/authorities/other-cas.ts';
 import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
 import { opensslCa } from '#test/support/gateway/openssl-ca.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';

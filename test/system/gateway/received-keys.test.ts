@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import type { PendingCa } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import type { PendingCa } from '#node/admin/features/pki/authorities/other-cas.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';

@@ -3,12 +3,8 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type CaPurpose, crlEntries } from '#domain/pki/certificates/certificate-authority.ts';
 import { type CaRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
-import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
-import { isTrustedCa } from '#node/admin/features/pki/certificates/known-certificates.ts';
-import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
 import {
   type AvailabilityDeps,
   type KeyAvailability,
@@ -22,24 +18,24 @@ import {
   effectiveNowMs,
   perform,
   refusal,
-  type ServiceDeps,
   throwRefusal,
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';
-import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
-import type { SeenCa } from '#node/pki/validation/untrusted-authorities.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
+import {
+  createTrustDecisionMethods,
+  listPrivateCas,
+  type PrivateCa,
+  type TrustDecisionDeps,
+} from './other-cas.ts';
 
 export interface CaRow {
   readonly authorityId: string;
@@ -66,33 +62,6 @@ export interface CaRow {
   readonly list: { readonly number: number; readonly nextUpdateMs: number; readonly lines: number } | null;
 }
 
-/** A CA seen in signed mail that is neither trusted nor distrusted. */
-export interface PendingCa {
-  /** `smime/<sha256 hex>` of its certificate. */
-  readonly id: string;
-  readonly name: string;
-  /** The issuer's name; the CA's own for a root. */
-  readonly issuer: string;
-  readonly notBeforeMs: number;
-  readonly notAfterMs: number;
-  /** Some addresses that signed with its certificates, most recent first. */
-  readonly addresses: readonly string[];
-  /** Number of signed messages in which it was seen. */
-  readonly mails: number;
-  readonly firstAtMs: number;
-  readonly lastAtMs: number;
-}
-
-/** Another organisation's CA that an operator has imported or decided on. */
-export interface PrivateCa {
-  /** `smime/<sha256 hex>` of its certificate. */
-  readonly id: string;
-  readonly name: string;
-  readonly notAfterMs: number;
-  /** `untrusted`: imported, but neither it nor a CA above it is trusted. */
-  readonly state: 'trusted' | 'untrusted' | 'distrusted' | 'revoked' | 'expired';
-}
-
 export interface KeyFileRequest {
   readonly p12: Uint8Array;
   readonly password: string;
@@ -104,102 +73,8 @@ export interface PendingAuthorityRequest {
   readonly pem: string;
 }
 
-export interface AuthoritiesDeps extends AvailabilityDeps {
+export interface AuthoritiesDeps extends AvailabilityDeps, TrustDecisionDeps {
   readonly ca: CertificateAuthority;
-  /** Queries all gateways for the CAs they have seen in mail. */
-  readonly queryGateways: QueryGateways;
-}
-
-/** Methods for the CAs that any gateway has seen in signed mail and that await a trust decision. */
-export function createTrustDecisionMethods(deps: AuthoritiesDeps) {
-  return {
-    /** Most recently seen first. */
-    undecided: async (): Promise<readonly PendingCa[]> => (await listUndecided(deps)).map(toUndecidedRow),
-    /** `id` may be a prefix. A distrusted CA stays distrusted even if a CA above it is trusted. */
-    async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, actor: Actor) {
-      const undecidedCas = await listUndecided(deps);
-      const candidates = undecidedCas.map((ca) => ({ id: `smime/${ca.sha256}`, recipients: [], ca }));
-      const { ca } = resolveShortId(id, candidates, 'ca.notUndecided');
-      const entry = await importCertificate(deps, readCertificate(fromBase64Url(ca.der)), null, actor, 0);
-      if (entry.outcome === 'refused')
-        throw new AdminRefusal(
-          'not-allowed',
-          quotedText({ message: entry.note, messageCode: entry.noteCode }),
-        );
-      await awaitReadModels(deps);
-      const stored = deps.models.certificates.get(ca.sha256);
-      if (!stored) throw new Error('the imported CA is missing from the read model');
-      await trustCertificate(deps, stored, trust, actor);
-    },
-  };
-}
-
-/** Omits our own CAs, public roots, and intermediate CAs that are trusted through their root. */
-function listPrivateCas(deps: ServiceDeps): PrivateCa[] {
-  const { models } = deps;
-  const ownHashes = new Set([...models.cas.listActive()].map(({ facts }) => facts.sha256));
-  return models.certificates.listCas().flatMap((stored) => {
-    const { sha256, subject: name, notAfter: notAfterMs } = stored.facts;
-    if (ownHashes.has(sha256) || stored.origin === 'own-ca') return [];
-    const toRows = (state: PrivateCa['state']) => [{ id: `smime/${sha256}`, name, notAfterMs, state }];
-    if (stored.status === 'revoked') return toRows('revoked');
-    if (stored.trust === 'distrusted') return toRows('distrusted');
-    const isAnchor = models.cas.findAnchor(sha256)?.status === 'trusted';
-    if (!isAnchor && isDistrustedRoot(models.publicRoots.store, stored.facts.publicKeySha256)) return [];
-    if (!isAnchor && (stored.origin !== 'operator' || isTrustedCa(models, stored))) return [];
-    if (notAfterMs < effectiveNowMs(deps)) return toRows('expired');
-    return toRows(isAnchor ? 'trusted' : 'untrusted');
-  });
-}
-
-async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promise<SeenCa[]> {
-  const isDecided = ({ sha256, der }: SeenCa): boolean => {
-    const stored = models.certificates.get(sha256);
-    const isTrusted = models.cas.findAnchor(sha256)?.status === 'trusted';
-    if (isTrusted || stored?.trust === 'distrusted' || stored?.status === 'revoked') return true;
-    const certificate = readCertificate(fromBase64Url(der));
-    const facts = toCertificateDetails(certificate, null);
-    return (
-      isTrustedCa(models, { facts, status: 'known', trust: 'by-path', origin: 'signed-mail' }) ||
-      publicTrustStatus(models, [certificate]) !== null
-    );
-  };
-  const gatewaySources = (await queryGateways({ ask: 'authorities' })).flatMap(
-    ({ sources }) => sources ?? [],
-  );
-  const bySha256 = new Map<string, SeenCa>();
-  const sightings = gatewaySources.flatMap(({ authorities = [] }) => authorities);
-  for (const sighting of sightings.sort((a, b) => b.lastAtMs - a.lastAtMs)) {
-    const existing = bySha256.get(sighting.sha256);
-    bySha256.set(sighting.sha256, existing ? mergeSightings(existing, sighting) : sighting);
-  }
-  return [...bySha256.values()]
-    .filter((sighting) => !isDecided(sighting))
-    .sort((a, b) => b.lastAtMs - a.lastAtMs);
-}
-
-/** Merges what two gateways have seen of one CA. A restored gateway shares the first sightings with its earlier history. */
-const mergeSightings = (a: SeenCa, b: SeenCa): SeenCa => ({
-  ...a,
-  addresses: [...new Set([...a.addresses, ...b.addresses])],
-  mails: a.firstAtMs === b.firstAtMs ? Math.max(a.mails, b.mails) : a.mails + b.mails,
-  firstAtMs: Math.min(a.firstAtMs, b.firstAtMs),
-  lastAtMs: Math.max(a.lastAtMs, b.lastAtMs),
-});
-
-function toUndecidedRow({ sha256, der, addresses, mails, firstAtMs, lastAtMs }: SeenCa): PendingCa {
-  const facts = toCertificateDetails(readCertificate(fromBase64Url(der)), null);
-  return {
-    id: `smime/${sha256}`,
-    name: facts.subject,
-    issuer: facts.issuer,
-    notBeforeMs: facts.notBefore,
-    notAfterMs: facts.notAfter,
-    addresses,
-    mails,
-    firstAtMs,
-    lastAtMs,
-  };
 }
 
 const ROOT_KEY_ERRORS: Readonly<Record<RootKeyRefusal, PlainTextCode>> = {
@@ -218,7 +93,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
   const { ca, ledger } = deps;
   const { rootKey } = ca;
 
-  async function unwrap<T>(pending: Promise<RootKeyResult<T>>): Promise<T> {
+  async function completeRootKeyOperation<T>(pending: Promise<RootKeyResult<T>>): Promise<T> {
     const result = await pending.catch(throwRefusal);
     if (result.kind === 'refused') throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS[result.refusal]);
     await awaitReadModels(deps);
@@ -248,17 +123,17 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       if (isRootKeyOffline()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-offline']);
       const action = { kind: 'take-root-key', about: {} } as const;
       return withApproval(deps, action, actor, async () => {
-        const bytes = await unwrap(rootKey.save(password, actor));
+        const bytes = await completeRootKeyOperation(rootKey.save(password, actor));
         return { fileName: 'root-key.p12', mediaType: 'application/x-pkcs12', bytes };
       });
     },
     /** Destroys the root's private key on all gateways. The given file must contain that key. */
     async removeKey(file: KeyFileRequest, actor: Actor) {
-      await unwrap(rootKey.remove(file, actor));
+      await completeRootKeyOperation(rootKey.remove(file, actor));
     },
     /** Loads the offline root key into this gateway's memory until the returned time. */
     async lendKey(file: KeyFileRequest, actor: Actor): Promise<{ readonly untilMs: number }> {
-      return { untilMs: await unwrap(rootKey.loadTemporarily(file, actor)) };
+      return { untilMs: await completeRootKeyOperation(rootKey.loadTemporarily(file, actor)) };
     },
     /** Pending CSRs for issuing CAs under an external root. */
     requests: async (): Promise<readonly PendingAuthorityRequest[]> =>

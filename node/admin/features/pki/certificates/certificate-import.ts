@@ -6,31 +6,19 @@
  */
 
 import { hash } from 'node:crypto';
-import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { isImported } from '#domain/pki/keys/key-record.ts';
-import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { joinTexts, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
-  refusal,
   type ServiceDeps,
   throwRefusal,
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
-import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
-import {
-  findStandaloneRevocations,
-  type StandaloneRevocation,
-} from '#node/formats/crypto/openpgp/standalone-revocations.ts';
-import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { certificateAddresses, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { findOwnKey, findUpdatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
-import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
 import type { ImportEntry, ImportReport } from './certificates-types.ts';
 import { importCertificate, previewCertificate } from './import-certificate.ts';
 import {
@@ -40,18 +28,19 @@ import {
   toOpenPgpDomainKey,
   toSmimeDomainKey,
 } from './import-domain-keys.ts';
-import { errorNote, keyNote, type Note } from './import-notes.ts';
-import { type DecryptedOpenPgpKey, decryptOpenPgpKey, importOwnOpenPgp } from './import-openpgp-keys.ts';
+import { errorNote, keyNote } from './import-notes.ts';
+import { importOwnOpenPgp } from './import-openpgp-keys.ts';
 import { importPartnerKey, previewPartnerKey } from './import-partner-key.ts';
 import { trustRoot } from './import-roots.ts';
+import { importSmimeKey } from './import-smime-keys.ts';
 import {
-  type DecryptedKeyFile,
-  decryptPkcs12File,
-  decryptPrivateKeyFile,
-  importSmimeKey,
-  refusedKeyEntry,
-} from './import-smime-keys.ts';
-import { loadOpenPgpCapabilities, loadOpenPgpKeys } from './lazy-openpgp.ts';
+  collectCertificates,
+  type ParsedImport,
+  parseImportFile,
+  readableCertificates,
+  unreadableEntry,
+} from './parse-import-file.ts';
+import { assignKeys } from './select-imported-keys.ts';
 
 export interface ImportPurpose {
   /** Set to import domain keys for these domains. If empty, the domains are taken from the keys. */
@@ -84,8 +73,10 @@ export async function importFile(
     if (request.trustsRoots || request.domains) await awaitReadModels(deps);
     return {
       entries: [
-        ...(request.trustsRoots ? await trustRoots(deps, parsed, entries, actor, false) : entries),
-        ...(await assignDomainKeys(deps, domainKeys, entries, actor, false)),
+        ...(request.trustsRoots
+          ? await trustRoots(deps, parsed, entries, actor, { isPreview: false })
+          : entries),
+        ...(await assignDomainKeys(deps, domainKeys, entries, actor, { isPreview: false })),
       ],
     };
   } catch (error) {
@@ -121,8 +112,10 @@ export async function previewFile(
   const domainKeys = await findDomainKeys(deps, parsed, request.domains, atMs);
   return {
     entries: [
-      ...(request.trustsRoots ? await trustRoots(deps, parsed, entries, actor, true) : entries),
-      ...(await assignDomainKeys(deps, domainKeys, entries, actor, true)),
+      ...(request.trustsRoots
+        ? await trustRoots(deps, parsed, entries, actor, { isPreview: true })
+        : entries),
+      ...(await assignDomainKeys(deps, domainKeys, entries, actor, { isPreview: true })),
     ],
   };
 }
@@ -132,7 +125,7 @@ async function trustRoots(
   parsed: ParsedImport,
   entries: readonly ImportEntry[],
   actor: Actor,
-  isPreview: boolean,
+  { isPreview }: { isPreview: boolean },
 ): Promise<ImportEntry[]> {
   const byId = new Map(
     readableCertificates(parsed).map((certificate) => [`smime/${certificate.sha256}`, certificate]),
@@ -191,11 +184,6 @@ async function findDomainKeys(
   return keys;
 }
 
-const readableCertificates = (parsed: ParsedImport): X509Certificate[] =>
-  readCertificateBundle(collectCertificates(parsed)).flatMap((entry) =>
-    entry.ok ? [entry.certificate] : [],
-  );
-
 function requireReadableEntry(entries: readonly ImportEntry[]): void {
   if (entries.some((entry) => entry.what !== 'unreadable')) return;
   const problem =
@@ -208,96 +196,6 @@ function requireReadableEntry(entries: readonly ImportEntry[]): void {
       : refusalText('certificates.emptyFile');
   throw new AdminRefusal('malformed', 'certificates.nothingReadable', { problem });
 }
-
-const collectCertificates = (parsed: ParsedImport): Uint8Array[] => [
-  ...parsed.smime.flatMap((file) => file.certificates),
-  ...parsed.certificates,
-];
-
-interface ParsedImport {
-  readonly smime: DecryptedKeyFile[];
-  readonly ownOpenPgp: DecryptedOpenPgpKey[];
-  readonly partnerKeys: (Uint8Array | StandaloneRevocation)[];
-  readonly certificates: Uint8Array[];
-  /** Unusable entries, each with its reason. */
-  readonly entries: ImportEntry[];
-}
-
-/** Rejects with `wrong-password` if the password decrypts none of the private keys. */
-async function parseImportFile(deps: ServiceDeps, request: ImportRequest): Promise<ParsedImport> {
-  const { bytes, password } = request;
-  const parsed: ParsedImport = { smime: [], ownOpenPgp: [], partnerKeys: [], certificates: [], entries: [] };
-  let passwordError: unknown = null;
-  const tryDecrypt = async (name: string, decrypt: () => Promise<void>): Promise<void> => {
-    try {
-      await decrypt();
-    } catch (error) {
-      const { code, message } = error as Error & { code?: string };
-      if (code !== 'wrong-password' && code !== 'malformed') throw error;
-      if (code === 'malformed') parsed.entries.push(unreadableEntry(name, errorNote(message)));
-      else {
-        passwordError ??= error;
-        const note = keyNote('wrongPassword');
-        parsed.entries.push(refusedKeyEntry(name, note));
-      }
-    }
-  };
-  const parsePart = async (part: KeyFilePart, name: string): Promise<void> => {
-    switch (part.kind) {
-      case 'unreadable':
-        parsed.entries.push(unreadableEntry(part.name, errorNote(part.reason)));
-        return;
-      case 'certificates':
-        parsed.certificates.push(part.octets);
-        return;
-      case 'pkcs12':
-        return tryDecrypt(name, async () => {
-          parsed.smime.push(await decryptPkcs12File(deps, part.octets, password));
-        });
-      case 'private-key':
-        return tryDecrypt(name, async () => {
-          parsed.smime.push(await decryptPrivateKeyFile(deps, part.octets, password));
-        });
-      case 'openpgp': {
-        const { keys, parseError } = splitKeys(part.octets);
-        const revocations = findStandaloneRevocations(part.octets);
-        if (parseError !== null || keys.length + revocations.length === 0) {
-          parsed.entries.push(
-            unreadableEntry(
-              'OpenPGP key',
-              parseError ? errorNote(`damaged: ${parseError}`) : keyNote('noKey'),
-            ),
-          );
-        }
-        for (const key of keys) {
-          if (!key.isSecret) parsed.partnerKeys.push(key.octets);
-          else {
-            await tryDecrypt('OpenPGP key', async () => {
-              parsed.ownOpenPgp.push(await decryptOpenPgpKey(deps, key, password));
-            });
-          }
-        }
-        for (const revocation of revocations) parsed.partnerKeys.push(revocation);
-      }
-    }
-  };
-  for (const [index, part] of readKeyFile(bytes).entries()) await parsePart(part, `private key ${index + 1}`);
-  if (passwordError && parsed.smime.length + parsed.ownOpenPgp.length === 0) {
-    if (password !== '') throw passwordError;
-    throw new AdminRefusal('wrong-password', 'certificates.protectedFile');
-  }
-  if (request.caOnly && hasUserKeys(parsed)) {
-    throw new AdminRefusal('not-allowed', 'certificates.caCertificatesOnly');
-  }
-  return parsed;
-}
-
-const hasUserKeys = (parsed: ParsedImport): boolean =>
-  parsed.smime.some(({ keys }) => keys.length > 0) ||
-  parsed.ownOpenPgp.length + parsed.partnerKeys.length > 0 ||
-  readableCertificates(parsed).some(
-    (certificate) => !toCertificateDetails(certificate, null).usages.includes('ca'),
-  );
 
 async function importSmime(
   deps: ServiceDeps,
@@ -359,78 +257,4 @@ async function importOpenPgp(
     entries.push(await importPartnerKey(deps, key, actor, index));
   }
   return entries;
-}
-
-async function assignKeys(
-  deps: ServiceDeps,
-  users: ReadonlySet<string>,
-  technology: 'smime' | 'openpgp',
-  actor: Actor,
-): Promise<void> {
-  if (users.size === 0) return;
-  await awaitReadModels(deps);
-  for (const address of users) await assignBestKeys(deps, address, technology, actor);
-}
-
-const unreadableEntry = (name: string, note: Note): ImportEntry => ({
-  what: 'unreadable',
-  name,
-  outcome: 'refused',
-  ...note,
-  id: null,
-});
-
-/** The read models must already reflect the import. */
-async function assignBestKeys(
-  deps: ServiceDeps,
-  address: string,
-  technology: 'smime' | 'openpgp',
-  actor: Actor,
-): Promise<void> {
-  const command =
-    technology === 'smime'
-      ? selectBestSmimeKeys(deps, address, actor)
-      : await selectBestOpenPgpKey(deps, address, actor);
-  if (!command) return;
-  const meta = metaForStep(actor, `${technology}|${addressKey(address)}`);
-  const result = await execute(deps.ledger, userDecider, userStream(addressKey(address)), command, meta);
-  if (result.kind === 'refused') throw refusal(result.refusal);
-}
-
-function selectBestSmimeKeys({ models }: ServiceDeps, address: string, { atMs }: Actor): UserCommand | null {
-  const smime = findUpdatedSmimeKeys(models, address, atMs);
-  return smime && { type: 'ProvisionSmime', smime, at: atMs };
-}
-
-/** Prefers a key that can receive encrypted replies, then an imported key, then the one that expires last. */
-async function selectBestOpenPgpKey(
-  { models }: ServiceDeps,
-  address: string,
-  actor: Actor,
-): Promise<UserCommand | null> {
-  const { describeKey } = await loadOpenPgpKeys();
-  const { getKeyCapabilities } = await loadOpenPgpCapabilities();
-  const candidates = [];
-  for (const { facts, status } of models.ownKeys.listByAddress(address)) {
-    if (facts.technology !== 'openpgp' || status !== 'active') continue;
-    const publicKey = fromBase64Url(facts.publicKey);
-    const { sign, encrypt } = await getKeyCapabilities(publicKey, actor.atMs);
-    if (!sign.isUsable || facts.usage === 'encrypt') continue;
-    const { expiresAtMs, fingerprint, createdAtMs } = await describeKey(publicKey, actor.atMs);
-    const rank = [
-      Number(encrypt.isUsable && facts.usage !== 'sign'),
-      Number(isImported(facts)),
-      expiresAtMs ?? Infinity,
-      createdAtMs,
-    ];
-    candidates.push({ rank, openPgp: { keyId: facts.keyId, fingerprint, notAfter: expiresAtMs } });
-  }
-  // Compare the ranks element by element, highest first.
-  const [best] = candidates.sort((a, b) => {
-    const index = a.rank.findIndex((value, i) => value !== b.rank[i]);
-    if (index < 0) return 0;
-    return a.rank[index]! < b.rank[index]! ? 1 : -1;
-  });
-  if (!best || best.openPgp.keyId === models.users.findEnrolled(address)?.openPgp?.keyId) return null;
-  return { type: 'ProvisionOpenPgp', openPgp: best.openPgp, at: actor.atMs };
 }

@@ -1,59 +1,37 @@
 /** Keys and certificates: search, import, export, trust, revocation and creation. */
 
-import { cloudKey } from '#domain/admin/system/shared-certificates.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { exportStream } from '#domain/pki/keys/key-export.ts';
-import { keyStream } from '#domain/pki/keys/key-record.ts';
-import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { KeyHolds, WithdrawnKey } from '#node/admin/features/mail/queue/key-holds.ts';
-import { findActiveOrder } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
-import { SERVERS } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
-import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
+import type { Actor, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
   effectiveNowMs,
-  matchesSearch,
-  paginate,
   refusal,
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type ExpiryRow, isAutoRenewed, isRoutineCrlExpiry, listExpiries } from '#node/pki/ca/expiries.ts';
 import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
-import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
+import { loadDetail } from './certificate-detail.ts';
 import { exportFile, exportMany } from './certificate-export.ts';
 import { type ImportRequest, importFile, previewFile } from './certificate-import.ts';
 import { type CertificateListRequest, listCertificates, listConflicts } from './certificate-list.ts';
-import {
-  buildIssuerChain,
-  certificateKind,
-  type RowDeps,
-  readSerialAndSubject,
-  toCertificateRow,
-  toOwnKeyRow,
-  toPartnerKeyRow,
-} from './certificate-rows.ts';
-import type {
-  CertificateDetail,
-  CertificateRow,
-  RecoverableKey,
-  RevocationReason,
-} from './certificates-types.ts';
+import { certificateKind, type RowDeps } from './certificate-rows.ts';
+import type { CertificateRow, RecoverableKey, RevocationReason } from './certificates-types.ts';
 import { createKeys, renewOwnKey } from './create-keys.ts';
+import { type ExpiryRequest, listExpiring } from './expiry-list.ts';
 import { listFirstUseKeys, listFirstUseSettings, setFirstUse } from './first-use.ts';
-import { assignKey, getKeyAssignments, setSubaddressSeparator } from './key-assignments.ts';
-import { findRecoverableKeys, recoverKeys } from './key-recovery.ts';
-import { findCertificate, fingerprintFromId, isTrustedCa, listOwnCas } from './known-certificates.ts';
+import { assignKey, setSubaddressSeparator } from './key-assignments.ts';
+import { recoverKeys } from './key-recovery.ts';
+import { fingerprintFromId, isTrustedCa } from './known-certificates.ts';
 import { listOwnerKeys } from './owner-keys.ts';
-import { checkProfile, chooseProfile, listPartnerCapabilities } from './partner-profiles.ts';
-import { exportPrivateKey, isHsmKey } from './private-export.ts';
+import { checkProfile, chooseProfile } from './partner-profiles.ts';
+import { exportPrivateKey } from './private-export.ts';
+import { findRecoverableKeys } from './recoverable-keys.ts';
 import { exportRevocation, revokeOpenPgp } from './revoke-openpgp.ts';
 import { trustCertificate, trustPartnerKey } from './trust-certificate.ts';
 
@@ -64,13 +42,6 @@ export interface CertificatesDeps extends ServiceDeps {
   readonly ca: CertificateAuthority;
   readonly holdForKey?: (key: WithdrawnKey, actor: Actor) => Promise<KeyHolds>;
 }
-
-type ExpiryRequest = PageRequest & {
-  days: number;
-  whose: 'all' | 'ours' | 'partners';
-  routine: boolean;
-  renewal?: 'all' | 'manual' | 'automatic';
-};
 
 export type CertificatesService = ReturnType<typeof certificatesService>;
 
@@ -119,32 +90,7 @@ export function certificatesService(deps: CertificatesDeps) {
      * Items that expire within `days` or expired recently, earliest first. `routine` includes CRLs that are not overdue.
      * `renewal` selects those that need an operator, or those that the gateway renews. `whose` filters by owner.
      */
-    async listExpiring({
-      days,
-      whose,
-      routine,
-      renewal = 'all',
-      search,
-      ...request
-    }: ExpiryRequest): Promise<Page<ExpiryRow>> {
-      const nowMs = effectiveNowMs(deps);
-      const untilMs = nowMs + days * DAY_MS;
-      const matchesOwner = (kind: ExpiryRow['what']): boolean =>
-        whose === 'all' || kind.startsWith('partner-') === (whose === 'partners');
-      const rows = listExpiries(deps, nowMs, untilMs).filter(
-        ({ what, name, endsAtMs }) =>
-          endsAtMs <= untilMs &&
-          (routine || !isRoutineCrlExpiry({ what, endsAtMs }, nowMs)) &&
-          !(deps.pastView && what === 'server-file') && // Files on disk have no history.
-          matchesOwner(what) &&
-          matchesSearch(search, name),
-      );
-      const isAutomatic = (row: ExpiryRow): boolean => isAutoRenewed(row, nowMs, isOrderedByAcme(deps, row));
-      return paginate(
-        renewal === 'all' ? rows : rows.filter((row) => isAutomatic(row) === (renewal === 'automatic')),
-        request,
-      );
-    },
+    listExpiring: (request: ExpiryRequest) => listExpiring(deps, request),
     /** All keys that have ever been able to decrypt an address's mail, its own first. */
     async recoverable({ address }: { address: string }): Promise<readonly RecoverableKey[]> {
       return (await findRecoverableKeys(deps, parseAddressInput(address))).map(({ row }) => row);
@@ -220,16 +166,6 @@ async function holdQueued(
   );
 }
 
-function isOrderedByAcme(deps: CertificatesDeps, { what, name }: ExpiryRow): boolean {
-  if (what === 'cloud-certificate') return deps.models.sharedCertificates.get(cloudKey(name)).order !== null;
-  if (what !== 'server-file') return false;
-  const shared = SHARED_CERTIFICATE_SERVERS.find((server) => name === `${server}/shared`);
-  if (shared) return Boolean(deps.models.sharedCertificates.get(shared).order);
-  if (deps.models.sharedCertificates.hosts().some(({ key, order }) => key === name && order)) return true;
-  const local = SERVERS.find((server) => name === `${server}.tlsCertificate`);
-  return local !== undefined && findActiveOrder(deps, local) !== null;
-}
-
 /** The current issuing CA cannot be revoked, because nobody would trust what it issues afterwards. */
 async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: string): Promise<void> {
   const authority = [...models.cas.listActive()].find(({ facts }) => facts.sha256 === sha256);
@@ -237,105 +173,4 @@ async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: s
   const { people: usersCa, servers: serversCa } = (await readIssuingCas({ ledger })).state;
   if (![usersCa, serversCa].includes(authority.facts.authorityId)) return;
   throw new AdminRefusal('not-allowed', 'ca.currentIssuer');
-}
-
-async function loadDetail(
-  deps: CertificatesDeps,
-  id: string,
-  rowDeps: RowDeps,
-): Promise<CertificateDetail | null> {
-  const { models } = deps;
-  const stored = findCertificate(models, fingerprintFromId(id));
-  if (stored) {
-    const row = await toCertificateRow(stored, rowDeps);
-    const keyIds = stored.facts.keyId === null ? [] : [stored.facts.keyId];
-    const history = await loadHistory(deps, [certificateStream(stored.facts.sha256), ...keyStreams(keyIds)]);
-    return {
-      ...row,
-      ...readSerialAndSubject(stored),
-      chain: buildIssuerChain(stored, [...listOwnCas(models), ...models.certificates.listCas()]),
-      problems: listProblems(row, rowDeps),
-      revokedAtMs: stored.revocation?.at ?? null,
-      revocationReason: stored.revocation?.reason ?? '',
-      ...(stored.revocation && getCaRevocationStatus(models, stored.facts.sha256)),
-      importedAtMs: history.at(-1)?.atMs ?? null,
-      importedBy: stored.importedBy,
-      exports:
-        row.kind === 'own' && keyIds.some((keyId) => !isHsmKey(models, keyId))
-          ? ['pem', 'der', 'p7b', 'p12']
-          : ['pem', 'der', 'p7b'],
-      abilities: listPartnerCapabilities(models, stored),
-      reach: getKeyAssignments(models, row.id, row.addresses),
-      history,
-    };
-  }
-  const partnerKey = models.partnerKeys.getWithContents(fingerprintFromId(id));
-  const ownKey = models.ownKeys.findByFingerprint(fingerprintFromId(id));
-  let row: CertificateRow;
-  if (partnerKey) row = await toPartnerKeyRow(partnerKey, rowDeps);
-  else if (ownKey) row = await toOwnKeyRow(ownKey, rowDeps);
-  else return null;
-  const keyIds = models.ownKeys.listByFingerprint(fingerprintFromId(id)).map(({ facts }) => facts.keyId);
-  const streams = partnerKey ? [partnerKeyStream(partnerKey.fingerprint)] : keyStreams(keyIds);
-  return {
-    ...row,
-    serial: '',
-    subject: row.name,
-    chain: [],
-    problems: listProblems(row, rowDeps),
-    revokedAtMs: null,
-    revocationReason: '',
-    importedAtMs: partnerKey?.importedAtMs ?? ownKey?.since ?? null,
-    importedBy: partnerKey?.importedBy ?? '',
-    exports: [
-      'openpgp-armored',
-      'openpgp-binary',
-      ...(ownKey && !ownKey.facts.resident ? (['openpgp-secret'] as const) : []),
-      ...(ownKey ? (['openpgp-revocation'] as const) : []),
-    ],
-    abilities: [],
-    reach: getKeyAssignments(models, row.id, row.addresses),
-    history: await loadHistory(deps, streams),
-  };
-}
-
-function listProblems(row: CertificateRow, { nowMs, undecidedIds }: RowDeps): string[] {
-  if (row.usable) return [];
-  if (row.revoked) return ['revoked'];
-  if (row.notAfterMs !== null && nowMs > row.notAfterMs) return ['expired'];
-  if (nowMs < row.notBeforeMs) return ['not-yet-valid'];
-  if (row.isRetired) return [];
-  if (undecidedIds.has(row.id) && row.technology === 'smime') return ['another-in-use'];
-  return [row.trust === 'distrusted' ? 'distrusted' : 'not-trusted'];
-}
-
-/** The streams that record private keys' life cycle and exports. */
-const keyStreams = (keyIds: readonly string[]): string[] =>
-  keyIds.flatMap((keyId) => [keyStream(keyId), exportStream(keyId)]);
-
-async function loadHistory(
-  deps: ServiceDeps,
-  streams: readonly string[],
-): Promise<CertificateDetail['history']> {
-  const events = (await Promise.all(streams.map((stream) => deps.ledger.readStream(stream)))).flat();
-  return events
-    .sort((a, b) => Number(a.position - b.position))
-    .map(({ position, kind, atMs, actor, reason }) => ({
-      position: position.toString(),
-      kind,
-      atMs,
-      actor,
-      reason,
-    }))
-    .reverse();
-}
-
-function getCaRevocationStatus(
-  { externalIssuing }: CertificatesDeps['models'],
-  sha256: string,
-): Pick<CertificateDetail, 'revocationAtCa'> {
-  const ordered = externalIssuing.listOrderedCertificates().find((order) => order.sha256 === sha256);
-  if (!ordered) return {};
-  if (externalIssuing.getRevocation(sha256).status === 'confirmed') return { revocationAtCa: 'confirmed' };
-  return { revocationAtCa: ordered.autoRevoke ? 'outstanding' : 'not-requested' };
 }

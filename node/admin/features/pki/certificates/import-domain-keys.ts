@@ -85,7 +85,7 @@ export async function assignDomainKeys(
   keys: readonly DomainKey[],
   imported: readonly ImportEntry[],
   actor: Actor,
-  isPreview: boolean,
+  { isPreview }: { isPreview: boolean },
 ): Promise<ImportEntry[]> {
   const entries: ImportEntry[] = [];
   const hasFailed = imported.some(({ what, outcome }) => what === 'private-key' && outcome === 'refused');

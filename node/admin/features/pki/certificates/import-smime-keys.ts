@@ -3,12 +3,13 @@
 import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { CertificateDetails } from '#domain/pki/certificates/certificate.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { ImportEntry } from './certificates-types.ts';
-import { errorNote, formatDate, joinNotes, keyNote, type Note, namedNote } from './import-notes.ts';
+import { errorNote, formatDate, joinNotes, keyNote, NO_NOTE, type Note, namedNote } from './import-notes.ts';
 import { createSealTarget, notInMailDomainsNote, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
 
 /** A decrypted private key. Its certificates identify the owner. */
@@ -110,9 +111,7 @@ export async function importSmimeKey(
   const externalAddresses = addresses.filter((address) => !internalAddresses.includes(address));
   if (internalAddresses.length === 0)
     return reject(addresses.join(', '), notInMailDomainsNote(externalAddresses));
-  const usages = new Set(facts.flatMap((details) => details.usages));
-  const signingUsage = usages.has('encrypt') ? 'both' : 'sign';
-  const usage = usages.has('sign') ? signingUsage : 'encrypt';
+  const usage = determineUsage(facts);
   const users: string[] = [];
   const notes: Note[] = [];
   let keyId: string | null = null;
@@ -125,11 +124,7 @@ export async function importSmimeKey(
     isNew ||= recorded.isNew;
   }
   if (users.length === 0) return reject(internalAddresses.join(', '), joinNotes(...notes));
-  const expiresAtMs = Math.max(...facts.map((details) => details.notAfter));
-  if (expiresAtMs < actor.atMs) notes.push(keyNote('certificateExpired', { day: formatDate(expiresAtMs) }));
-  else if (usage === 'sign') {
-    notes.push(keyNote('signsOnly'));
-  } else if (usage === 'encrypt') notes.push(keyNote('otherSigns'));
+  notes.push(describeLimitation(facts, usage, actor.atMs));
   if (externalAddresses.length > 0) notes.push(keyNote('notForAddresses', { addresses: externalAddresses }));
   const entry: ImportEntry = {
     what: 'private-key',
@@ -139,6 +134,23 @@ export async function importSmimeKey(
     id: null,
   };
   return { entry, publicKeySha256, keyId, users };
+}
+
+function determineUsage(certificates: readonly CertificateDetails[]): OwnKeySource['usage'] {
+  const usages = new Set(certificates.flatMap((details) => details.usages));
+  if (!usages.has('sign')) return 'encrypt';
+  return usages.has('encrypt') ? 'both' : 'sign';
+}
+
+function describeLimitation(
+  certificates: readonly CertificateDetails[],
+  usage: OwnKeySource['usage'],
+  atMs: number,
+): Note {
+  const expiresAtMs = Math.max(...certificates.map((details) => details.notAfter));
+  if (expiresAtMs < atMs) return keyNote('certificateExpired', { day: formatDate(expiresAtMs) });
+  if (usage === 'both') return NO_NOTE;
+  return keyNote(usage === 'sign' ? 'signsOnly' : 'otherSigns');
 }
 
 export const refusedKeyEntry = (name: string, note: Note): ImportEntry => ({

@@ -16,7 +16,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { awaitReadModels, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { ownerName } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { selectKeys } from './import-keys.ts';
+import { selectKeys } from './key-selection.ts';
 
 const REPLACED = 'replaced';
 

@@ -53,26 +53,51 @@ interface HsmKey {
   readonly isCopyable: boolean;
 }
 
-export type HandleReconciler = ReturnType<typeof createHandleReconciler>;
-
 type Outcome = 'unchanged' | keyof HandleCheckResult;
 
-export function createHandleReconciler({ ledger, keys, models }: HandleDeps, nowMs: () => number) {
-  const backoffByKey = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
-  let newestCheckedAtMs = Number.NEGATIVE_INFINITY;
-  let allCheckedAtMs = nowMs();
+export class HandleReconciler {
+  readonly #deps: HandleDeps;
+  readonly #nowMs: () => number;
+  readonly #backoffByKey = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
+  #newestCheckedAtMs = Number.NEGATIVE_INFINITY;
+  #allCheckedAtMs: number;
 
-  async function recordCommand(keyId: string, command: KeyCommand & { gateway: string }, reason: string) {
-    // A random request ID, because a handle may come and go many times. The decider ignores no-op commands.
-    const meta = { requestId: randomUUID(), actor: `node/${command.gateway}`, reason, atMs: command.at };
-    await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta);
+  constructor(deps: HandleDeps, nowMs: () => number) {
+    this.#deps = deps;
+    this.#nowMs = nowMs;
+    this.#allCheckedAtMs = nowMs();
   }
 
-  async function findOrCopy({ keyId, isCopyable }: HsmKey): Promise<HsmKeyTestResult> {
-    const result = await keys.testHsmKey({ keyId });
+  /**
+   * Checks the keys that are `due`, those that this gateway has a handle for (`own`), or `all` HSM keys. Rejects with
+   * errors from the event log and `keys`.
+   */
+  async check(scope: 'due' | 'own' | 'all'): Promise<HandleCheckResult> {
+    const { node } = await this.#deps.ledger.identity();
+    const hsmKeys = listHsmKeys(this.#deps.models);
+    const hasLocalHandle = ({ resident }: HsmKey): boolean => Object.hasOwn(resident, node);
+    const shouldCheckOwn =
+      scope !== 'due' || (await this.#needsFullCheck(hsmKeys.findLast(hasLocalHandle), node));
+    const isSkipped = (key: HsmKey): boolean =>
+      !hasLocalHandle(key) && (scope === 'own' || (scope === 'due' && !this.#isDue(key)));
+    const candidates = shouldCheckOwn ? hsmKeys : hsmKeys.filter((key) => !hasLocalHandle(key));
+    const { counts, failures } = await this.#reconcileAll(candidates, node, isSkipped);
+    if (shouldCheckOwn) this.#allCheckedAtMs = this.#nowMs();
+    if (failures.length > 0) throw failures[0];
+    return counts;
+  }
+
+  async #recordCommand(keyId: string, command: KeyCommand & { gateway: string }, reason: string) {
+    // A random request ID, because a handle may come and go many times. The decider ignores no-op commands.
+    const meta = { requestId: randomUUID(), actor: `node/${command.gateway}`, reason, atMs: command.at };
+    await execute(this.#deps.ledger, keyRecordDecider, keyStream(keyId), command, meta);
+  }
+
+  async #findOrCopy({ keyId, isCopyable }: HsmKey): Promise<HsmKeyTestResult> {
+    const result = await this.#deps.keys.testHsmKey({ keyId });
     if (result.kind !== 'missing' || !isCopyable) return result;
     try {
-      return { kind: 'verified', uri: (await keys.copyToHsm({ keyId })).uri };
+      return { kind: 'verified', uri: (await this.#deps.keys.copyToHsm({ keyId })).uri };
     } catch (error) {
       // The token may be full or write-protected. It has just responded, so the key still counts as missing.
       if (errorCode(error) === null) throw error;
@@ -80,28 +105,28 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
     }
   }
 
-  async function reconcile(key: HsmKey, gateway: string): Promise<Outcome> {
+  async #reconcile(key: HsmKey, gateway: string): Promise<Outcome> {
     const { keyId, resident } = key;
-    const result = await findOrCopy(key);
+    const result = await this.#findOrCopy(key);
     const recordedUri = resident[gateway];
-    const at = nowMs();
+    const at = this.#nowMs();
     if (result.kind === 'verified') {
       const { uri } = result;
       if (uri !== recordedUri)
-        await recordCommand(
+        await this.#recordCommand(
           keyId,
           { type: 'AddKeyHandle', gateway, uri, at },
           'its security module has this key',
         );
-      backoffByKey.delete(keyId);
+      this.#backoffByKey.delete(keyId);
       return uri === recordedUri ? 'unchanged' : 'added';
     }
     if (recordedUri !== undefined && result.kind === 'unverified') return 'unchanged';
-    const previousWaitMs = backoffByKey.get(keyId)?.waitMs;
+    const previousWaitMs = this.#backoffByKey.get(keyId)?.waitMs;
     const waitMs = previousWaitMs === undefined ? RETRY_MS_MIN : Math.min(2 * previousWaitMs, RETRY_MS_MAX);
-    backoffByKey.set(keyId, { atMs: at, waitMs });
+    this.#backoffByKey.set(keyId, { atMs: at, waitMs });
     if (recordedUri === undefined) return 'lacking';
-    await recordCommand(
+    await this.#recordCommand(
       keyId,
       { type: 'WithdrawKeyHandle', gateway, at },
       'it no longer has a token with this key',
@@ -109,27 +134,23 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
     return 'withdrawn';
   }
 
-  function isDue({ keyId, resident }: HsmKey): boolean {
-    const backoff = backoffByKey.get(keyId);
+  #isDue({ keyId, resident }: HsmKey): boolean {
+    const backoff = this.#backoffByKey.get(keyId);
     const waitMsMax = Object.keys(resident).length === 0 ? UNREACHABLE_RETRY_MS_MAX : RETRY_MS_MAX;
-    return !backoff || nowMs() >= backoff.atMs + Math.min(backoff.waitMs, waitMsMax);
+    return !backoff || this.#nowMs() >= backoff.atMs + Math.min(backoff.waitMs, waitMsMax);
   }
 
   /** Records nothing. The newest handle is reconciled last, so that an interrupted round starts over. */
-  async function needsFullCheck(newest: HsmKey | undefined, gateway: string): Promise<boolean> {
-    if (!newest || nowMs() < newestCheckedAtMs + RETRY_MS_MIN) return false;
-    newestCheckedAtMs = nowMs();
-    if (nowMs() >= allCheckedAtMs + RETRY_MS_MAX) return true;
-    const result = await keys.testHsmKey({ keyId: newest.keyId });
+  async #needsFullCheck(newest: HsmKey | undefined, gateway: string): Promise<boolean> {
+    if (!newest || this.#nowMs() < this.#newestCheckedAtMs + RETRY_MS_MIN) return false;
+    this.#newestCheckedAtMs = this.#nowMs();
+    if (this.#nowMs() >= this.#allCheckedAtMs + RETRY_MS_MAX) return true;
+    const result = await this.#deps.keys.testHsmKey({ keyId: newest.keyId });
     return result.kind === 'verified' ? result.uri !== newest.resident[gateway] : result.kind === 'missing';
   }
 
   /** A skipped key counts as lacking. Rejects once several keys in a row have failed. */
-  async function reconcileAll(
-    hsmKeys: readonly HsmKey[],
-    gateway: string,
-    isSkipped: (key: HsmKey) => boolean,
-  ) {
+  async #reconcileAll(hsmKeys: readonly HsmKey[], gateway: string, isSkipped: (key: HsmKey) => boolean) {
     const counts = { added: 0, lacking: 0, withdrawn: 0 };
     const failures: unknown[] = [];
     let consecutiveFailures = 0;
@@ -139,7 +160,7 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
         continue;
       }
       try {
-        const outcome = await reconcile(key, gateway);
+        const outcome = await this.#reconcile(key, gateway);
         if (outcome !== 'unchanged') counts[outcome] += 1;
         consecutiveFailures = 0;
       } catch (error) {
@@ -149,27 +170,6 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
     }
     return { counts, failures };
   }
-
-  return {
-    /**
-     * Checks the keys that are `due`, those that this gateway has a handle for (`own`), or `all` HSM keys. Rejects with
-     * errors from the event log and `keys`.
-     */
-    async check(scope: 'due' | 'own' | 'all'): Promise<HandleCheckResult> {
-      const { node } = await ledger.identity();
-      const hsmKeys = listHsmKeys(models);
-      const hasLocalHandle = ({ resident }: HsmKey): boolean => Object.hasOwn(resident, node);
-      const shouldCheckOwn =
-        scope !== 'due' || (await needsFullCheck(hsmKeys.findLast(hasLocalHandle), node));
-      const isSkipped = (key: HsmKey): boolean =>
-        !hasLocalHandle(key) && (scope === 'own' || (scope === 'due' && !isDue(key)));
-      const candidates = shouldCheckOwn ? hsmKeys : hsmKeys.filter((key) => !hasLocalHandle(key));
-      const { counts, failures } = await reconcileAll(candidates, node, isSkipped);
-      if (shouldCheckOwn) allCheckedAtMs = nowMs();
-      if (failures.length > 0) throw failures[0];
-      return counts;
-    },
-  };
 }
 
 const listHsmKeys = ({ ownKeys }: HandleDeps['models']): HsmKey[] =>
@@ -182,7 +182,7 @@ const listHsmKeys = ({ ownKeys }: HandleDeps['models']): HsmKey[] =>
 /** Keeps the recorded key handles in line with the HSM. Without an HSM, one successful run withdraws all of this gateway's handles. */
 export function createHsmHandlesJob(deps: HandleDeps & Pick<ServiceDeps, 'settings' | 'log'>): Job {
   const { log, settings } = deps;
-  const reconciler = createHandleReconciler(deps, Date.now);
+  const reconciler = new HandleReconciler(deps, Date.now);
   let isDone = false;
   async function run(): Promise<void> {
     if (isDone) return;

@@ -21,8 +21,9 @@ import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import type { HsmKeyUsage } from '#node/pki/keys/port.ts';
 import { ownerName } from '#projections/own-keys.ts';
 import { type AcceptanceRequest, acceptRisks } from './accept-risks.ts';
-import { createHandleReconciler, type HandleCheckResult } from './find-handles.ts';
-import { eraseCopies, findSealedCopies, importKeys, planErasure, planImport } from './import-keys.ts';
+import { eraseCopies, findSealedCopies, planErasure } from './erase-copies.ts';
+import { type HandleCheckResult, HandleReconciler } from './find-handles.ts';
+import { importKeys, planImport } from './import-keys.ts';
 import { requireReadyToken } from './own-token.ts';
 import { type StorageChoiceRequest, setStoragePolicy } from './storage-choice.ts';
 
@@ -82,7 +83,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
     /** Searches this gateway's token for all HSM keys now, as the background job does periodically. */
     async find(): Promise<HandleCheckResult> {
       if (!hasHsm) throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
-      const result = await createHandleReconciler(deps, Date.now).check('all').catch(throwRefusal);
+      const result = await new HandleReconciler(deps, Date.now).check('all').catch(throwRefusal);
       await awaitReadModels(deps);
       return result;
     },

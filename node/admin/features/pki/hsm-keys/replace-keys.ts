@@ -23,7 +23,7 @@ import { PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
 import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { errorCode, isUnavailable } from '#node/storage/ledger/execute.ts';
 import { ownerName } from '#projections/own-keys.ts';
-import { requireKey } from './import-keys.ts';
+import { requireKey } from './key-selection.ts';
 import { planReplacement, type Replacement } from './replacement-plan.ts';
 import { performStep, type StepDeps } from './replacement-steps.ts';
 

@@ -19,7 +19,7 @@ import { canReplaceRoot } from '#node/pki/ca/replace-root.ts';
 import type { ActiveCa } from '#projections/authorities.ts';
 import { ownerName } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { isNamed, selectKeys } from './import-keys.ts';
+import { isNamed, selectKeys } from './key-selection.ts';
 
 export type ReplacementStep =
   | { readonly kind: 'root' }
@@ -87,7 +87,7 @@ export async function planReplacement(
     .map(({ key: { facts }, holders }) => toReplacement(context, facts, holders.length === 0))
     .sort((a, b) => rank(a.step) - rank(b.step));
   const lostKeyIds = stranded.flatMap(({ key, holders }) => (holders.length === 0 ? key.facts.keyId : []));
-  return skipBlocked(models, skipUnapproved(models, replacements), new Set(lostKeyIds));
+  return skipBlocked(models, skipUnapproved(models, replacements), lostKeyIds);
 }
 
 /** New certificates for several users are a bulk reissue. If that needs approval, only `reissue start` can obtain it. */
@@ -103,7 +103,7 @@ function skipUnapproved(
   );
 }
 
-/** No further token can ever get the key. */
+/** Whether the key can never be copied to another token. */
 const isStranded = ({ key: { facts }, holders }: JudgedKey): boolean =>
   !hasSealedCopy(facts) && (holders.length === 0 || (holders.length === 1 && !facts.wrappable));
 
@@ -198,8 +198,9 @@ const toCertificate = ({ facts }: ActiveCa) => readCertificateCached(fromBase64U
 function skipBlocked(
   models: ReadModels,
   replacements: readonly Replacement[],
-  lostKeyIds: Set<string>,
+  lostKeyIds: readonly string[],
 ): Replacement[] {
+  const stillLost = new Set(lostKeyIds);
   const keyOfCa = (id: string) => models.ownKeys.get(findCa(models, id)?.facts.keyId ?? '');
   const companyKey = models.ownKeys.companyKey();
   const issuers = new Map([
@@ -211,10 +212,10 @@ function skipBlocked(
   return replacements.map((replacement) => {
     const { facts, step } = replacement;
     const issuer = issuers.get(step.kind)?.facts;
-    if (issuer && lostKeyIds.has(issuer.keyId))
+    if (issuer && stillLost.has(issuer.keyId))
       return { ...replacement, step: skip('issuerLost', { name: ownerName(issuer) }) };
     if (step.kind === 'root') issuers.clear(); // It replaces them all.
-    if (step.kind !== 'skip') lostKeyIds.delete(facts.keyId);
+    if (step.kind !== 'skip') stillLost.delete(facts.keyId);
     return replacement;
   });
 }

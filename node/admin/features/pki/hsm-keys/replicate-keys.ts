@@ -31,7 +31,7 @@ export function createKeyReplicator(
   const backoffs = new Map<string, { readonly untilMs: number; readonly waitMs: number }>();
   const lastProblemByGateway = new Map<string, string>();
 
-  /** A key that cannot be wrapped is retried rarely: only a token that got it another way changes the outcome. */
+  /** A permanent failure, such as a key that cannot be wrapped, is retried with exponential backoff. */
   function backOff(name: string, isPermanent: boolean): void {
     const previousMs = backoffs.get(name)?.waitMs;
     const waitMs = isPermanent ? Math.min(2 * (previousMs ?? MINUTE_MS), DAY_MS) : 2 * POLL_MS;

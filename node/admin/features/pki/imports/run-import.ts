@@ -39,7 +39,7 @@ export interface ImportTask {
   readonly actor: Actor;
 }
 
-/** Grows while the import runs. */
+/** Collects the report of an import while it runs. */
 export class ImportProgress {
   readonly entries: JobEntry[] = [];
   files = 0;

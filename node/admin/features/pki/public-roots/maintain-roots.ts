@@ -9,7 +9,7 @@ import {
   type RootPurpose,
 } from '#domain/pki/certificates/public-roots.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
@@ -65,43 +65,112 @@ export function createRootMaintenance(
   deps: Deps,
   purpose: RootPurpose,
 ): { readonly job: Job; readonly alerts: AlertSource } {
-  const { models, ledger, nowMs } = deps;
-  const currentStore = () => getRecordedStore(models, purpose);
-  /** Turning off the S/MIME roots stops the scheduled downloads of both lists. */
-  const scheduledUrl = (): string | null =>
-    models.publicRoots.store.settings.enabled ? currentStore().settings.url : null;
-  let downloadAtMs: number | undefined;
-  /** Applies only to the URL and list for which it occurred. */
-  let failure: { readonly sourceKey: string; readonly reason: string; readonly alertAtMs: number } | null =
-    null;
-  const currentSourceKey = (): string => `${scheduledUrl()} ${currentStore().origin?.asOf}`;
-  const currentFailure = () => (failure?.sourceKey === currentSourceKey() ? failure : null);
+  const maintainer = new RootMaintainer(deps, purpose);
+  const job = {
+    name: purpose === 'tls' ? 'update the TLS roots' : 'update the public roots',
+    intervalMs: MINUTE_MS,
+    runAtStart: true,
+    detached: true,
+    run: () => maintainer.run(),
+  };
+  return { job, alerts: (atMs) => maintainer.listAlerts(atMs) };
+}
 
-  let lostTrustCache = { version: -1, untilMs: 0, count: 0 };
+interface DownloadFailure {
+  /** The failure applies only to the URL and list for which it occurred. */
+  readonly sourceKey: string;
+  readonly reason: string;
+  readonly alertAtMs: number;
+}
 
-  /** The number of external users' certificates that recent updates have left untrusted. */
-  function countRecentlyUntrusted(atMs: number): number {
-    const { version } = currentStore();
-    if (lostTrustCache.version !== version || atMs >= lostTrustCache.untilMs)
-      lostTrustCache = {
-        version,
-        untilMs: atMs + RECOUNT_MS,
-        count: countLostTrust(models, atMs - REMOVAL_ALERT_MS, atMs),
-      };
-    return lostTrustCache.count;
+class RootMaintainer {
+  readonly #deps: Deps;
+  readonly #purpose: RootPurpose;
+  #downloadAtMs: number | undefined;
+  #failure: DownloadFailure | null = null;
+  #lostTrustCache = { version: -1, untilMs: 0, count: 0 };
+
+  constructor(deps: Deps, purpose: RootPurpose) {
+    this.#deps = deps;
+    this.#purpose = purpose;
   }
 
-  async function applyList(list: RootList, force: boolean, reason: string) {
-    const at = nowMs();
-    const lostCount = purpose === 'smime' ? countLosingTrust(models, list, at) : 0;
+  async run(): Promise<void> {
+    this.#downloadAtMs ??= this.#deps.nowMs() + FIRST_DOWNLOAD_MS;
+    const { settings, origin } = this.#currentStore();
+    if (!settings.enabled || !(await this.#deps.isLeader())) {
+      this.#failure = null;
+      return;
+    }
+    const shipped = origin && (await findShippedUpdate(this.#deps.models, this.#purpose));
+    if (shipped) await this.#applyList(shipped, true, 'software upgrade');
+    const url = this.#scheduledUrl();
+    if (this.#deps.mayDownload && url !== null && this.#deps.nowMs() >= this.#downloadAtMs)
+      await this.#download(url);
+  }
+
+  async listAlerts(atMs: number): Promise<Alert[]> {
+    const { settings, origin, roots } = this.#currentStore();
+    if (!settings.enabled) return [];
+    const { asOf } = origin ?? (await loadShippedSummary(this.#purpose));
+    const enabledAt = this.#deps.models.publicRoots.store.enabledAt ?? 0;
+    const prefix = this.#purpose === 'tls' ? 'tls-roots' : 'public-roots';
+    const unapproved = roots.filter(({ needsApproval, notAfter }) => needsApproval && notAfter >= atMs);
+    const distrusted =
+      unapproved.length > 0 ? getDistrustedKeys(this.#deps.models, this.#purpose) : new Set();
+    const pendingCount = unapproved.filter(({ publicKeySha256 }) => !distrusted.has(publicKeySha256)).length;
+    const isStale = atMs > Math.max(asOf + STALE_MS, enabledAt + GRACE_MS);
+    const days = Math.floor((atMs - asOf) / DAY_MS);
+    const { reason = '', alertAtMs = Infinity } = this.#currentFailure() ?? {};
+    const lostCount = this.#purpose === 'smime' ? this.#countRecentlyUntrusted(atMs) : 0;
+    return [
+      ...(lostCount > 0 ? [createAlert('amber', 'public-roots-removed', { number: lostCount })] : []),
+      ...(isStale ? [createAlert('amber', `${prefix}-stale`, { days })] : []),
+      ...(atMs >= alertAtMs ? [createAlert('amber', `${prefix}-not-updated`, { why: reason })] : []),
+      ...(pendingCount > 0 ? [createAlert('amber', `${prefix}-pending`, { count: pendingCount })] : []),
+    ];
+  }
+
+  #currentStore() {
+    return getRecordedStore(this.#deps.models, this.#purpose);
+  }
+
+  /** Turning off the S/MIME roots stops the scheduled downloads of both lists. */
+  #scheduledUrl(): string | null {
+    return this.#deps.models.publicRoots.store.settings.enabled ? this.#currentStore().settings.url : null;
+  }
+
+  #currentSourceKey(): string {
+    return `${this.#scheduledUrl()} ${this.#currentStore().origin?.asOf}`;
+  }
+
+  #currentFailure(): DownloadFailure | null {
+    return this.#failure?.sourceKey === this.#currentSourceKey() ? this.#failure : null;
+  }
+
+  /** The number of external users' certificates that recent updates have left untrusted. */
+  #countRecentlyUntrusted(atMs: number): number {
+    const { version } = this.#currentStore();
+    if (this.#lostTrustCache.version !== version || atMs >= this.#lostTrustCache.untilMs)
+      this.#lostTrustCache = {
+        version,
+        untilMs: atMs + RECOUNT_MS,
+        count: countLostTrust(this.#deps.models, atMs - REMOVAL_ALERT_MS, atMs),
+      };
+    return this.#lostTrustCache.count;
+  }
+
+  async #applyList(list: RootList, force: boolean, reason: string) {
+    const at = this.#deps.nowMs();
+    const lostCount = this.#purpose === 'smime' ? countLosingTrust(this.#deps.models, list, at) : 0;
     const result = await executeCommand(
-      ledger,
-      purpose,
+      this.#deps.ledger,
+      this.#purpose,
       { type: 'UpdatePublicRoots', ...list, force, at },
       reason,
     );
     if (lostCount > 0 && result.kind !== 'refused') {
-      deps.log.warn(
+      this.#deps.log.warn(
         { certificates: lostCount },
         'removed public roots leave external certificates untrusted',
       );
@@ -109,76 +178,37 @@ export function createRootMaintenance(
     return result;
   }
 
-  function recordFailure(reason: string, alertAtMs: number): void {
-    deps.log.warn({ purpose, error: reason }, 'cannot update the public roots');
-    failure = {
-      sourceKey: currentSourceKey(),
+  #recordFailure(reason: string, alertAtMs: number): void {
+    this.#deps.log.warn({ purpose: this.#purpose, error: reason }, 'cannot update the public roots');
+    this.#failure = {
+      sourceKey: this.#currentSourceKey(),
       reason,
-      alertAtMs: Math.min(alertAtMs, currentFailure()?.alertAtMs ?? Infinity),
+      alertAtMs: Math.min(alertAtMs, this.#currentFailure()?.alertAtMs ?? Infinity),
     };
   }
 
-  async function download(url: string): Promise<void> {
-    downloadAtMs = nowMs() + RETRY_MS;
+  async #download(url: string): Promise<void> {
+    this.#downloadAtMs = this.#deps.nowMs() + RETRY_MS;
     try {
-      const list = await downloadList(deps.fetch, url, purpose, nowMs());
-      if (scheduledUrl() !== url) return; // Changed during the download.
+      const list = await downloadList(this.#deps.fetch, url, this.#purpose, this.#deps.nowMs());
+      if (this.#scheduledUrl() !== url) return; // Changed during the download.
       // The first download, too, is compared with a known list.
-      if (currentStore().origin === null) {
-        await applyList(await loadShippedList(purpose), false, 'first list');
-        await deps.waitForCatchUp();
+      if (this.#currentStore().origin === null) {
+        await this.#applyList(await loadShippedList(this.#purpose), false, 'first list');
+        await this.#deps.waitForCatchUp();
       }
-      const result = await applyList(await markForApproval(models, purpose, list), false, 'scheduled update');
-      downloadAtMs = nowMs() + DAY_MS;
+      const result = await this.#applyList(
+        await markForApproval(this.#deps.models, this.#purpose, list),
+        false,
+        'scheduled update',
+      );
+      this.#downloadAtMs = this.#deps.nowMs() + DAY_MS;
       if (result.kind === 'refused')
-        recordFailure('The downloaded list looks truncated or outdated.', nowMs());
-      else failure = null;
+        this.#recordFailure('The downloaded list looks truncated or outdated.', this.#deps.nowMs());
+      else this.#failure = null;
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;
-      recordFailure(error.message, nowMs() + FAILING_MS);
+      this.#recordFailure(error.message, this.#deps.nowMs() + FAILING_MS);
     }
   }
-
-  async function run(): Promise<void> {
-    downloadAtMs ??= nowMs() + FIRST_DOWNLOAD_MS;
-    const { settings, origin } = currentStore();
-    if (!settings.enabled || !(await deps.isLeader())) {
-      failure = null;
-      return;
-    }
-    const shipped = origin && (await findShippedUpdate(models, purpose));
-    if (shipped) await applyList(shipped, true, 'software upgrade');
-    const url = scheduledUrl();
-    if (deps.mayDownload && url !== null && nowMs() >= downloadAtMs) await download(url);
-  }
-
-  const alerts: AlertSource = async (atMs) => {
-    const { settings, origin, roots } = currentStore();
-    if (!settings.enabled) return [];
-    const { asOf } = origin ?? (await loadShippedSummary(purpose));
-    const enabledAt = models.publicRoots.store.enabledAt ?? 0;
-    const prefix = purpose === 'tls' ? 'tls-roots' : 'public-roots';
-    const unapproved = roots.filter(({ needsApproval, notAfter }) => needsApproval && notAfter >= atMs);
-    const distrusted = unapproved.length > 0 ? getDistrustedKeys(models, purpose) : new Set();
-    const count = unapproved.filter(({ publicKeySha256 }) => !distrusted.has(publicKeySha256)).length;
-    const isStale = atMs > Math.max(asOf + STALE_MS, enabledAt + GRACE_MS);
-    const days = Math.floor((atMs - asOf) / DAY_MS);
-    const { reason = '', alertAtMs = Infinity } = currentFailure() ?? {};
-    const lostCount = purpose === 'smime' ? countRecentlyUntrusted(atMs) : 0;
-    return [
-      ...(lostCount > 0 ? [createAlert('amber', 'public-roots-removed', { number: lostCount })] : []),
-      ...(isStale ? [createAlert('amber', `${prefix}-stale`, { days })] : []),
-      ...(atMs >= alertAtMs ? [createAlert('amber', `${prefix}-not-updated`, { why: reason })] : []),
-      ...(count > 0 ? [createAlert('amber', `${prefix}-pending`, { count })] : []),
-    ];
-  };
-
-  const job = {
-    name: purpose === 'tls' ? 'update the TLS roots' : 'update the public roots',
-    intervalMs: MINUTE_MS,
-    runAtStart: true,
-    detached: true,
-    run,
-  };
-  return { job, alerts };
 }

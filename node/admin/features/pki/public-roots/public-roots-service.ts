@@ -138,7 +138,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
     await perform(deps, publicRootsDecider, ROOT_STREAMS[purpose], command, meta);
   }
 
-  async function execute(
+  async function recordChange(
     purpose: RootPurpose,
     command: WithOptionalTime<PublicRootsCommand>,
     actor: Actor,
@@ -232,7 +232,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
         ...(additions !== undefined && { additions }),
         ...(url !== undefined && { url }),
       };
-      await execute('smime', { type: 'ConfigurePublicRoots', ...settings }, actor);
+      await recordChange('smime', { type: 'ConfigurePublicRoots', ...settings }, actor);
     },
 
     /** Replaces the list. A list with concerns is returned, but not applied, unless `force` is set. */
@@ -248,7 +248,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
       const losingTrust = purpose === 'smime' ? countLosingTrust(models, list, nowMs()) : 0;
       const applied = !request.dryRun && (request.force || concerns.length === 0);
       if (applied)
-        await execute(purpose, { type: 'UpdatePublicRoots', ...list, force: request.force }, actor);
+        await recordChange(purpose, { type: 'UpdatePublicRoots', ...list, force: request.force }, actor);
       const changes = toChangeRows(purpose, diffRootList(store, list));
       return { origin: toOriginRow(list.origin), changes, concerns, losingTrust, digest, applied };
     },
@@ -273,7 +273,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
       }
       const type = trust === 'trusted' ? 'TrustPublicRoot' : 'DistrustPublicRoot';
       for (const { purpose, sha256 } of roots)
-        await execute(
+        await recordChange(
           purpose,
           { type, sha256 },
           purpose === 'tls' ? { ...actor, ...metaForStep(actor, purpose) } : actor,

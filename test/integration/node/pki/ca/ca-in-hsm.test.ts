@@ -14,7 +14,7 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
-import { createHandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { HandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -170,7 +170,7 @@ describe('keys that another gateway has generated', () => {
       keys: { testHsmKey, copyToHsm: gateway.ports.keys.copyToHsm },
       models: { ownKeys },
     };
-    const reconciler = createHandleReconciler(parts, () => nowMs);
+    const reconciler = new HandleReconciler(parts, () => nowMs);
     await updateProjection();
     assert.deepEqual(await reconciler.check('due'), { added: 1, lacking: 2, withdrawn: 0 });
     await updateProjection();

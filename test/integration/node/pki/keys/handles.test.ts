@@ -9,10 +9,7 @@ import { renameSync } from 'node:fs';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type HsmKeyUris, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import {
-  createHandleReconciler,
-  type HandleReconciler,
-} from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { HandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { HsmError, type HsmPort } from '#node/pki/hsm/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
@@ -83,7 +80,7 @@ beforeEach(async () => {
       return ownKeys();
     },
   };
-  reconciler = createHandleReconciler({ ledger, keys: running.keys, models }, () => nowMs);
+  reconciler = new HandleReconciler({ ledger, keys: running.keys, models }, () => nowMs);
 });
 after(async () => {
   await running.stop();
@@ -122,9 +119,7 @@ describe("a gateway's key handles", () => {
   it('are removed when the settings no longer name a module', async () => {
     const withoutModule = await runningKeys({ ...memoryLedger(), readStream: ledger.readStream });
     const parts = { ledger, keys: withoutModule.keys, models: { ownKeys: ownKeys() } };
-    await createHandleReconciler(parts, () => nowMs)
-      .check('own')
-      .finally(withoutModule.stop);
+    await new HandleReconciler(parts, () => nowMs).check('own').finally(withoutModule.stop);
     assert.deepEqual(listReachableKeys(), []);
   });
 

@@ -26,13 +26,9 @@ import {
 } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
-import { createHandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
-import {
-  eraseCopies,
-  importKeys,
-  planErasure,
-  planImport,
-} from '#node/admin/features/pki/hsm-keys/import-keys.ts';
+import { eraseCopies, planErasure } from '#node/admin/features/pki/hsm-keys/erase-copies.ts';
+import { HandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { importKeys, planImport } from '#node/admin/features/pki/hsm-keys/import-keys.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import { parseKeyCached } from '#node/formats/crypto/openpgp/key-cache.ts';
 import { scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
@@ -260,7 +256,7 @@ describe('an existing key', () => {
   it('returns from its sealed copy to a token that has lost it, and the copy is not erased meanwhile', async () => {
     for (const id of Object.values(getKey(olga).hsmParts!)) await hsm.remove({ uri: `pkcs11:id=${id}` });
     assert.match((await eraseSealedCopies(olga)).join(), /does not work in this gateway's token/);
-    await createHandleReconciler(parts, Date.now).check('all');
+    await new HandleReconciler(parts, Date.now).check('all');
     await assertWorks(olga);
   });
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { AuthoritiesDeps } from '#node/admin/features/pki/authorities/authorities-service.ts';
-import { createTrustDecisionMethods } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import type { TrustDecisionDeps } from '#node/admin/features/pki/authorities/other-cas.ts';
+import { createTrustDecisionMethods } from '#node/admin/features/pki/authorities/other-cas.ts';
 import type { GatewayResponse } from '#node/history/traces/queries/cluster-traces.ts';
 import type { SeenCa } from '#node/pki/validation/untrusted-authorities.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -33,7 +33,7 @@ it('merges the sightings of a CA into one row, whichever gateway received the me
     gateway('b', [observedCa('bob@x.example', { firstAtMs: NOW - 7 })]),
     gateway('c', null),
   ];
-  const deps = { models: new ReadModels(), queryGateways } as unknown as AuthoritiesDeps;
+  const deps = { models: new ReadModels(), queryGateways } as unknown as TrustDecisionDeps;
   const [row, ...others] = await createTrustDecisionMethods(deps).undecided();
   assert.deepEqual(others, []);
   assert.deepEqual(row?.addresses, ['ann@x.example', 'bob@x.example']);

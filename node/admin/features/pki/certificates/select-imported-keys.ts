@@ -1,0 +1,77 @@
+/** After an import, makes the best of each affected user's keys the one in use. */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { isImported } from '#domain/pki/keys/key-record.ts';
+import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { awaitReadModels, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { findUpdatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import { loadOpenPgpCapabilities, loadOpenPgpKeys } from './lazy-openpgp.ts';
+
+export async function assignKeys(
+  deps: ServiceDeps,
+  users: ReadonlySet<string>,
+  technology: 'smime' | 'openpgp',
+  actor: Actor,
+): Promise<void> {
+  if (users.size === 0) return;
+  await awaitReadModels(deps);
+  for (const address of users) await assignBestKeys(deps, address, technology, actor);
+}
+
+/** The read models must already reflect the import. */
+async function assignBestKeys(
+  deps: ServiceDeps,
+  address: string,
+  technology: 'smime' | 'openpgp',
+  actor: Actor,
+): Promise<void> {
+  const command =
+    technology === 'smime'
+      ? selectBestSmimeKeys(deps, address, actor)
+      : await selectBestOpenPgpKey(deps, address, actor);
+  if (!command) return;
+  const meta = metaForStep(actor, `${technology}|${addressKey(address)}`);
+  const result = await execute(deps.ledger, userDecider, userStream(addressKey(address)), command, meta);
+  if (result.kind === 'refused') throw refusal(result.refusal);
+}
+
+function selectBestSmimeKeys({ models }: ServiceDeps, address: string, { atMs }: Actor): UserCommand | null {
+  const smime = findUpdatedSmimeKeys(models, address, atMs);
+  return smime && { type: 'ProvisionSmime', smime, at: atMs };
+}
+
+/** Prefers a key that can receive encrypted replies, then an imported key, then the one that expires last. */
+async function selectBestOpenPgpKey(
+  { models }: ServiceDeps,
+  address: string,
+  actor: Actor,
+): Promise<UserCommand | null> {
+  const { describeKey } = await loadOpenPgpKeys();
+  const { getKeyCapabilities } = await loadOpenPgpCapabilities();
+  const candidates = [];
+  for (const { facts, status } of models.ownKeys.listByAddress(address)) {
+    if (facts.technology !== 'openpgp' || status !== 'active') continue;
+    const publicKey = fromBase64Url(facts.publicKey);
+    const { sign, encrypt } = await getKeyCapabilities(publicKey, actor.atMs);
+    if (!sign.isUsable || facts.usage === 'encrypt') continue;
+    const { expiresAtMs, fingerprint, createdAtMs } = await describeKey(publicKey, actor.atMs);
+    const rank = [
+      Number(encrypt.isUsable && facts.usage !== 'sign'),
+      Number(isImported(facts)),
+      expiresAtMs ?? Infinity,
+      createdAtMs,
+    ];
+    candidates.push({ rank, openPgp: { keyId: facts.keyId, fingerprint, notAfter: expiresAtMs } });
+  }
+  // Compare the ranks element by element, highest first.
+  const [best] = candidates.sort((a, b) => {
+    const index = a.rank.findIndex((value, i) => value !== b.rank[i]);
+    if (index < 0) return 0;
+    return a.rank[index]! < b.rank[index]! ? 1 : -1;
+  });
+  if (!best || best.openPgp.keyId === models.users.findEnrolled(address)?.openPgp?.keyId) return null;
+  return { type: 'ProvisionOpenPgp', openPgp: best.openPgp, at: actor.atMs };
+}
