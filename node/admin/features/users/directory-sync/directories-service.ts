@@ -16,11 +16,11 @@ import { CloudFailure } from '#node/platform/oauth/cloud-response.ts';
 import { checkSecret } from '#node/platform/oauth/credentials.ts';
 import type { DirectoryRow, SyncPreview } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';
-import { conditionAfterSync, type PublishingDeps } from './publishing.ts';
-import type { ReadScheduler } from './synchronise.ts';
+import { CONDITION_CHARS_MAX, conditionAfterSync, type PublishingDeps } from './publishing.ts';
 import {
   haltRefusal,
   loadSyncPlan,
+  type ReadScheduler,
   recordCondition,
   sendDirectoryCommand,
   synchronise,
@@ -86,7 +86,12 @@ export function directoriesService(deps: Deps) {
       readScheduler.lastReadAtMs(name) ?? 0,
       nowMs() - stored.settings.everyMinutes * MINUTE_MS,
     );
-    await recordCondition(deps, name, { kind: 'silent', since, why: detail.slice(0, 500) }, actor);
+    await recordCondition(
+      deps,
+      name,
+      { kind: 'silent', since, why: detail.slice(0, CONDITION_CHARS_MAX) },
+      actor,
+    );
   }
 
   return {

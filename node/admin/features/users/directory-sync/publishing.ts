@@ -22,6 +22,9 @@ import {
   resolveBindUser,
 } from './read-entries.ts';
 
+/** Limits the error text in a directory's condition, which is stored in an event. */
+export const CONDITION_CHARS_MAX = 500;
+
 export type PublishingDeps = ServiceDeps &
   DirectoryReadPorts & { readonly fetch: Pick<FetchPort, 'modifyDirectory'> };
 
@@ -71,7 +74,7 @@ export function conditionAfterSync({ published, groups }: SyncPreview): Director
   const problemCount = groups?.problems.count ?? 0;
   return {
     kind: 'well',
-    ...(firstRejection !== undefined && { unwritten: firstRejection.slice(0, 500) }),
+    ...(firstRejection !== undefined && { unwritten: firstRejection.slice(0, CONDITION_CHARS_MAX) }),
     ...(problemCount > 0 && { doubts: problemCount }),
   };
 }

@@ -9,9 +9,8 @@ import { describeDirectoryFailure } from '#node/admin/features/users/directory/r
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { computeRetryTime } from '#node/platform/fetch/retry-after.ts';
 import { needsPersonalNames } from './name-attributes.ts';
-import { conditionAfterSync, type PublishingDeps } from './publishing.ts';
-import type { ReadScheduler } from './synchronise.ts';
-import { recordCondition, type SyncResult, synchronise } from './synchronise.ts';
+import { CONDITION_CHARS_MAX, conditionAfterSync, type PublishingDeps } from './publishing.ts';
+import { type ReadScheduler, recordCondition, type SyncResult, synchronise } from './synchronise.ts';
 
 const FAILURES_BEFORE_REPORT = 2; // A restarting domain controller is not worth an alert.
 
@@ -54,7 +53,7 @@ export function createDirectorySyncJob(deps: SyncJobDeps): () => Promise<void> {
     const intervalMs = everyMinutes * MINUTE_MS;
     if (result.kind === 'unreachable') {
       const failures = previous.failures + 1;
-      const reason = describeDirectoryFailure(result.failure).message.slice(0, 500);
+      const reason = describeDirectoryFailure(result.failure).message.slice(0, CONDITION_CHARS_MAX);
       log.warn({ directory: name, why: reason }, 'directory is not responding');
       if (failures >= FAILURES_BEFORE_REPORT)
         await report({ kind: 'silent', since: previous.lastSuccessMs, why: reason });

@@ -82,19 +82,19 @@ export async function synchronise(
   const existingUsers = new Set(
     certificates.changes.map(({ address }) => address).filter((address) => users.before.has(address)),
   );
-  const recordHolders = (isExistingUser: boolean): Promise<void> => {
+  const recordHolders = (step: 'new' | 'listed'): Promise<void> => {
     const changes = certificates.changes.filter(
-      ({ address }) => existingUsers.has(address) === isExistingUser,
+      ({ address }) => existingUsers.has(address) === (step === 'listed'),
     );
-    const meta = metaForStep(actor, isExistingUser ? 'listed' : 'new');
-    const newCertificates = isExistingUser ? [] : certificates.newCertificates;
+    const meta = metaForStep(actor, step);
+    const newCertificates = step === 'new' ? certificates.newCertificates : [];
     return recordClientCertificates(deps, directory, { newCertificates, changes }, meta).catch(throwRefusal);
   };
   // Record certificates at a new primary address before the list points there, so that no message finds the user
   // without them.
-  await recordHolders(false);
+  await recordHolders('new');
   for (const list of groups ? [users, groups] : [users]) await importList(deps, directory, list, actor);
-  await recordHolders(true);
+  await recordHolders('listed');
   if (seats) await recordSeats(deps, directory, seats.changes, actor).catch(throwRefusal);
   const published = publishing && (await publishCertificates(deps, publishing, actor));
   return { kind: 'done', preview: { ...preview, published } };

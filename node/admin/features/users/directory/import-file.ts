@@ -46,70 +46,98 @@ export interface ScopedImportRequest extends ImportRequest {
 /** `commit` is null for a preview. Repeating an interrupted import completes it. */
 export async function importFile(
   deps: ImportDeps,
-  { isInScope = () => true, ...request }: ScopedImportRequest,
+  scopedRequest: ScopedImportRequest,
   commit: FileJob['commit'],
 ): Promise<FileImport> {
+  // A function cannot be sent to the worker.
+  const { isInScope: _, ...request } = scopedRequest;
   if (request.forRules === false && !request.seats)
     throw new AdminRefusal('malformed', 'lists.nothingSelected');
   const plan = await planInWorker(deps.models, request, commit);
-  const progress = { hasWritten: false };
-  try {
-    await recordList(deps, plan, progress);
-    const hasSeats = request.seats && plan.preview.kind === 'people';
-    const assignSeat = hasSeats ? createSeatAssigner(deps, isInScope, commit?.actor ?? null) : null;
-    const seats = Object.fromEntries(SEAT_OUTCOMES.map((seat) => [seat, 0])) as Record<SeatOutcome, number>;
+  return new FileImporter(deps, scopedRequest, plan, commit?.actor ?? null).run();
+}
+
+class FileImporter {
+  readonly #deps: ImportDeps;
+  readonly #request: ImportRequest;
+  readonly #plan: FilePlan;
+  readonly #isPreview: boolean;
+  /** Null if the import assigns no seats. */
+  readonly #assignSeat: SeatAssigner | null;
+  readonly #seats = Object.fromEntries(SEAT_OUTCOMES.map((seat) => [seat, 0])) as Record<SeatOutcome, number>;
+  #hasWritten = false;
+
+  constructor(deps: ImportDeps, request: ScopedImportRequest, plan: FilePlan, actor: Actor | null) {
+    const { seats, isInScope = () => true } = request;
+    this.#deps = deps;
+    this.#request = request;
+    this.#plan = plan;
+    this.#isPreview = actor === null;
+    this.#assignSeat =
+      seats && plan.preview.kind === 'people' ? createSeatAssigner(deps, isInScope, actor) : null;
+  }
+
+  async run(): Promise<FileImport> {
+    try {
+      await this.#recordList();
+      const { rows, rowCount } = await this.#importRows();
+      if (!this.#isPreview) await awaitReadModels(this.#deps);
+      return { ...this.#plan.preview, seats: this.#assignSeat ? this.#seats : null, rows, rowCount };
+    } catch (error) {
+      const cause = toRefusal(error as Error);
+      if (!this.#hasWritten || !(cause instanceof AdminRefusal)) throw cause;
+      throw new AdminRefusal(cause.code, 'lists.partlyImported', { cause });
+    }
+  }
+
+  /** Atomic if the changes fit into one append. Otherwise each event is applied before the next is sent. */
+  async #recordList(): Promise<void> {
+    const { events, version, preview } = this.#plan;
+    const bytes = events.reduce((sum, event) => sum + event.size, 0);
+    const batchSize = bytes <= BATCH_BYTES_MAX && events.length <= BATCH_EVENTS_MAX ? events.length : 1;
+    const stream = userListStream(preview.list);
+    for (let offset = 0; offset < events.length; offset += batchSize) {
+      const batch = events
+        .slice(offset, offset + batchSize)
+        .map(({ size: _, ...event }) => ({ ...event, payload: inflateRawSync(event.payload) }));
+      await appendWithRetry(this.#deps.ledger, batch, { stream, version: version + offset });
+      this.#hasWritten = true;
+      await awaitReadModels(this.#deps);
+    }
+  }
+
+  /** Returns the first rows and those with a problem, unless the request asks for all. */
+  async #importRows(): Promise<Pick<FileImport, 'rows' | 'rowCount'>> {
     const rows: ImportRow[] = [];
     let rowCount = 0;
-    const processRow = async (plannedRow: PlannedRow): Promise<ImportRow> => {
-      const { line, address, name, outcome } = plannedRow;
-      const isListedAgain = outcome === 'new' && isErased(deps.models, address);
-      const { seat = null, note: seatNote } = (await assignSeat?.(plannedRow)) ?? {};
-      if (seat) seats[seat] += 1;
-      if (commit && seat === 'added') progress.hasWritten = true;
-      const note = [seatNote, isListedAgain && RELISTED_NOTE, plannedRow.note].filter(Boolean).join(' ');
-      return { line, address, name, outcome, seat, note };
-    };
-    for (const page of plan.pages) {
+    for (const page of this.#plan.pages) {
       const plannedRows = JSON.parse(inflateRawSync(page).toString()) as PlannedRow[];
       for (let offset = 0; offset < plannedRows.length; offset += CONCURRENCY) {
-        for (const row of await Promise.all(
-          plannedRows.slice(offset, offset + CONCURRENCY).map(processRow),
-        )) {
+        const batch = plannedRows.slice(offset, offset + CONCURRENCY);
+        for (const row of await Promise.all(batch.map((planned) => this.#importRow(planned)))) {
           rowCount += 1;
-          if (request.allRows || rowCount <= FIRST_ROWS || describeRowProblem(row) !== '') rows.push(row);
+          if (this.#request.allRows || rowCount <= FIRST_ROWS || describeRowProblem(row) !== '')
+            rows.push(row);
         }
       }
       await nextTurn();
     }
-    if (commit) await awaitReadModels(deps);
-    return { ...plan.preview, seats: hasSeats ? seats : null, rows, rowCount };
-  } catch (error) {
-    const cause = toRefusal(error as Error);
-    if (!progress.hasWritten || !(cause instanceof AdminRefusal)) throw cause;
-    throw new AdminRefusal(cause.code, 'lists.partlyImported', { cause });
+    return { rows, rowCount };
   }
-}
 
-/** Atomic if the changes fit into one append. Otherwise each event is applied before the next is sent. */
-async function recordList(
-  deps: ImportDeps,
-  { events, version, preview }: FilePlan,
-  progress: { hasWritten: boolean },
-) {
-  const bytes = events.reduce((sum, event) => sum + event.size, 0);
-  const batchSize = bytes <= BATCH_BYTES_MAX && events.length <= BATCH_EVENTS_MAX ? events.length : 1;
-  const stream = userListStream(preview.list);
-  for (let offset = 0; offset < events.length; offset += batchSize) {
-    const batch = events.slice(offset, offset + batchSize).map(({ size: _, ...event }) => {
-      return { ...event, payload: inflateRawSync(event.payload) };
-    });
-    await appendWithRetry(deps.ledger, batch, { stream, version: version + offset });
-    progress.hasWritten = true;
-    await awaitReadModels(deps);
+  async #importRow(plannedRow: PlannedRow): Promise<ImportRow> {
+    const { line, address, name, outcome } = plannedRow;
+    const isListedAgain = outcome === 'new' && isErased(this.#deps.models, address);
+    const { seat = null, note: seatNote } = (await this.#assignSeat?.(plannedRow)) ?? {};
+    if (seat) this.#seats[seat] += 1;
+    if (!this.#isPreview && seat === 'added') this.#hasWritten = true;
+    const note = [seatNote, isListedAgain && RELISTED_NOTE, plannedRow.note].filter(Boolean).join(' ');
+    return { line, address, name, outcome, seat, note };
   }
 }
 
 type SeatResult = Pick<ImportRow, 'seat'> & { readonly note?: string };
+type SeatAssigner = (row: PlannedRow) => Promise<SeatResult>;
 
 const ERASED_NOTE =
   'This address was erased, so it gets no seat. Remove it from the file, or add the user individually.';
@@ -128,7 +156,7 @@ function createSeatAssigner(
   { models, ledger }: Pick<ServiceDeps, 'ledger'> & { readonly models: SeatModels },
   isInScope: (address: string) => boolean,
   actor: Actor | null,
-): (row: PlannedRow) => Promise<SeatResult> {
+): SeatAssigner {
   const { users } = models;
   const seen = new Set<string>();
   return async ({ kind, address, name }) => {

@@ -26,6 +26,8 @@ import {
   type TableLayout,
 } from './table-layout.ts';
 
+const QUOTED_CHARS_MAX = 60; // Of a cell that a warning quotes.
+
 export interface ParsedList extends ListContent {
   readonly encoding: string;
   readonly isEncodingAssumed: boolean;
@@ -141,8 +143,8 @@ function warnAboutDamagedText(row: Row, warn: Warn): void {
       .map((word) => word.replace(/(?<!Ã)[\u0080-\u009f]/g, '?'))
       .find((word) => /\p{L}[?\ufffd]|[?\ufffd][\p{L}?\ufffd]/u.test(word));
     const garbled = words.find((word) => /Ã[\u0080-\u00bfŸœ„–]/.test(word));
-    if (lost) warn('lostLetters', { line: row.line, word: lost.slice(0, 60) });
-    else if (garbled) warn('garbledLetters', { line: row.line, word: garbled.slice(0, 60) });
+    if (lost) warn('lostLetters', { line: row.line, word: lost.slice(0, QUOTED_CHARS_MAX) });
+    else if (garbled) warn('garbledLetters', { line: row.line, word: garbled.slice(0, QUOTED_CHARS_MAX) });
     if (lost || garbled) return;
   }
 }

@@ -56,24 +56,78 @@ export interface ReadOptions {
 
 export function* readUsers(
   layout: TableLayout,
-  { warn, store = (entry) => entry }: ReadOptions,
+  options: ReadOptions,
   shouldInclude: (row: Row) => boolean = () => true,
 ): Passes<ParsedEntries> {
-  const entriesByAddress = new Map<string, ListEntry>();
-  const rows: ParsedRow[] = [];
-  const problems: LineProblem[] = [];
-  const groups = createGroupNames();
-  const sharedValues = new Map<string, readonly string[]>();
-  const hasAddresses = hasRole(layout, 'address', 'aliases');
-  let withoutAddress = 0;
+  const collector = new UserCollector(layout, options);
+  yield (row) => {
+    if (shouldInclude(row)) collector.add(row);
+  };
+  return collector.finish();
+}
 
-  function mergeAttributes(row: Row, existing: ListEntry['attributes'] = {}): ListEntry['attributes'] {
+class UserCollector {
+  readonly #layout: TableLayout;
+  readonly #warn: Warn;
+  readonly #store: (entry: ListEntry) => ListEntry;
+  readonly #hasAddresses: boolean;
+  readonly #entriesByAddress = new Map<string, ListEntry>();
+  readonly #rows: ParsedRow[] = [];
+  readonly #problems: LineProblem[] = [];
+  readonly #groups = createGroupNames();
+  /** Parsed cells by their text, so that users with the same value share one array. */
+  readonly #sharedValues = new Map<string, readonly string[]>();
+  #withoutAddress = 0;
+
+  constructor(layout: TableLayout, { warn, store = (entry) => entry }: ReadOptions) {
+    this.#layout = layout;
+    this.#warn = warn;
+    this.#store = store;
+    this.#hasAddresses = hasRole(layout, 'address', 'aliases');
+  }
+
+  add(row: Row): void {
+    const { line } = row;
+    const { addresses, invalid, signInColumn } = readAddresses(row, this.#warn);
+    for (const text of invalid) this.#problems.push({ line, message: `${text} is not an email address` });
+    const [address, ...otherAddresses] = addresses;
+    const name = fullName(row);
+    if (address === undefined) {
+      if (invalid.length === 0) this.#withoutAddress += 1;
+      const kind = invalid.length > 0 ? 'unreadable' : 'no-address';
+      this.#rows.push({ line, kind, address: invalid[0] ?? '', name });
+      return;
+    }
+    if (signInColumn) this.#warn('signInName', { line, column: signInColumn });
+    const isRepeated = this.#entriesByAddress.has(address);
+    this.#mergeEntry(row, address, otherAddresses);
+    const activeKind = signInColumn && this.#hasAddresses ? 'sign-in-name' : 'user';
+    const kind = isDisabled(row, this.#warn) ? 'disabled' : activeKind;
+    if (!isRepeated || this.#rows.length < ROWS_MAX) this.#rows.push({ line, kind, address, name });
+  }
+
+  finish(): ParsedEntries {
+    for (const { line, address } of this.#rows) {
+      const alias = this.#entriesByAddress
+        .get(address)
+        ?.also.find((other) => other !== address && this.#entriesByAddress.has(other));
+      if (alias) this.#warn('aliasOfOther', { line, alias });
+    }
+    return {
+      entries: [...this.#entriesByAddress.values()],
+      rows: this.#rows,
+      problems: [...this.#problems, ...this.#groups.problems],
+      withoutAddress: this.#withoutAddress,
+    };
+  }
+
+  #mergeAttributes(row: Row, existing: ListEntry['attributes'] = {}): ListEntry['attributes'] {
     const attributes = new Map(Object.entries(existing));
     for (const { attribute, text } of row.cells('attribute')) {
-      if (sharedValues.size > SHARED_VALUES_MAX) sharedValues.clear();
-      const values = memoised(sharedValues, text, () => union(parseCellValues(text)));
+      if (this.#sharedValues.size > SHARED_VALUES_MAX) this.#sharedValues.clear();
+      const values = memoised(this.#sharedValues, text, () => union(parseCellValues(text)));
       for (const value of attribute === SIGN_AS_ATTRIBUTE ? values : [])
-        if (!isAddress(value)) warn('signAsNotAddress', { line: row.line, value });
+        if (!isAddress(value)) this.#warn('signAsNotAddress', { line: row.line, value });
       const previous = attributes.get(attribute!);
       if (values.length > 0) attributes.set(attribute!, previous ? union(previous, values) : values);
     }
@@ -81,60 +135,27 @@ export function* readUsers(
   }
 
   /** Several rows may describe one user, such as one row for each group. */
-  function mergeEntry(row: Row, address: string, otherAddresses: readonly string[]): void {
+  #mergeEntry(row: Row, address: string, otherAddresses: readonly string[]): void {
     const { line } = row;
-    const existing = entriesByAddress.get(address);
-    if (existing && !hasRole(layout, 'group')) warn('repeated', { line, address });
-    if (!existing && entriesByAddress.size === ROWS_MAX)
+    const existing = this.#entriesByAddress.get(address);
+    if (existing && !hasRole(this.#layout, 'group')) this.#warn('repeated', { line, address });
+    if (!existing && this.#entriesByAddress.size === ROWS_MAX)
       throw new AdminRefusal('malformed', 'lists.tooManyUsers');
-    entriesByAddress.set(
+    this.#entriesByAddress.set(
       address,
-      store({
+      this.#store({
         name: address,
         also: union(existing?.also, [...otherAddresses, ...readOtherNames(row)]),
-        attributes: mergeAttributes(row, existing?.attributes),
+        attributes: this.#mergeAttributes(row, existing?.attributes),
         groups: union(
           existing?.groups,
           ([] as string[]).concat(
-            ...row.cells('groups', 'group').map(({ text }) => groups.parseCell(text, line)),
+            ...row.cells('groups', 'group').map(({ text }) => this.#groups.parseCell(text, line)),
           ),
         ),
       }),
     );
   }
-
-  yield (row) => {
-    if (!shouldInclude(row)) return;
-    const { line } = row;
-    const { addresses, invalid, signInColumn } = readAddresses(row, warn);
-    for (const text of invalid) problems.push({ line, message: `${text} is not an email address` });
-    const [address, ...otherAddresses] = addresses;
-    const name = fullName(row);
-    if (address === undefined) {
-      if (invalid.length === 0) withoutAddress += 1;
-      const kind = invalid.length > 0 ? 'unreadable' : 'no-address';
-      rows.push({ line, kind, address: invalid[0] ?? '', name });
-      return;
-    }
-    if (signInColumn) warn('signInName', { line, column: signInColumn });
-    const isRepeated = entriesByAddress.has(address);
-    mergeEntry(row, address, otherAddresses);
-    const activeKind = signInColumn && hasAddresses ? 'sign-in-name' : 'user';
-    const kind = isDisabled(row, warn) ? 'disabled' : activeKind;
-    if (!isRepeated || rows.length < ROWS_MAX) rows.push({ line, kind, address, name });
-  };
-  for (const { line, address } of rows) {
-    const alias = entriesByAddress
-      .get(address)
-      ?.also.find((other) => other !== address && entriesByAddress.has(other));
-    if (alias) warn('aliasOfOther', { line, alias });
-  }
-  return {
-    entries: [...entriesByAddress.values()],
-    rows,
-    problems: [...problems, ...groups.problems],
-    withoutAddress,
-  };
 }
 
 /** The other names by which group lists may refer to the user. None of them may look like an email address. */

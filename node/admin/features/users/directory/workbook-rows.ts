@@ -46,26 +46,11 @@ export async function openWorkbook(
   warn: Warn,
 ): Promise<Workbook> {
   const parsePart = await openArchive(bytes).catch(throwUnreadable);
-  const readElements = async (path: string, elementName: string): Promise<Attributes[]> => {
-    const elements: Attributes[] = [];
-    for await (const _ of parsePart(path, {
-      open: (name, attributes) => name === elementName && elements.push(attributes),
-    })) {
-      // The handler collects the elements.
-    }
-    return elements;
-  };
-  const relations = await readElements('xl/_rels/workbook.xml.rels', 'Relationship');
-  const resolvePath = ({ Target = '' }: Attributes = {}): string => posix.resolve('/xl', Target).slice(1);
-  const allSheets = (await readElements('xl/workbook.xml', 'sheet')).flatMap((attributes) => {
-    const { name = '', state = 'visible' } = attributes;
-    const id = Object.entries(attributes).find(([key]) => key.endsWith(':id'))?.[1];
-    const relation = relations.find(({ Id }) => Id === id);
-    return relation?.Type?.endsWith('/chartsheet') ? [] : [{ name, state, path: resolvePath(relation) }];
-  });
+  const relations = await readElements(parsePart, 'xl/_rels/workbook.xml.rels', 'Relationship');
+  const allSheets = await listSheets(parsePart, relations);
   const visible = allSheets.filter(({ state }) => state === 'visible');
   const sheets = visible.map(({ name }) => name);
-  const [calculation] = await readElements('xl/workbook.xml', 'calcPr');
+  const [calculation] = await readElements(parsePart, 'xl/workbook.xml', 'calcPr');
   const isStale = /1|true/.test(calculation?.fullCalcOnLoad ?? '');
   const sharedStringsRelation = relations.find(({ Type }) => Type?.endsWith('/sharedStrings'));
   const getSharedString = sharedStringsRelation
@@ -85,6 +70,29 @@ export async function openWorkbook(
   const others = sheets.filter((name) => name !== chosen.name);
   if (requested === null && others.length > 0) warn('otherSheets', { sheet: chosen.name, others });
   return { sheets, sheet: chosen.name, rows: (warnForRow) => readRows(chosen.path, warnForRow) };
+}
+
+async function readElements(parsePart: ParsePart, path: string, elementName: string): Promise<Attributes[]> {
+  const elements: Attributes[] = [];
+  const handler: XmlHandler = {
+    open: (name, attributes) => name === elementName && elements.push(attributes),
+  };
+  for await (const _ of parsePart(path, handler)) {
+    // The handler collects the elements.
+  }
+  return elements;
+}
+
+const resolvePath = ({ Target = '' }: Attributes = {}): string => posix.resolve('/xl', Target).slice(1);
+
+/** Includes hidden sheets, but not charts. */
+async function listSheets(parsePart: ParsePart, relations: readonly Attributes[]) {
+  return (await readElements(parsePart, 'xl/workbook.xml', 'sheet')).flatMap((attributes) => {
+    const { name = '', state = 'visible' } = attributes;
+    const id = Object.entries(attributes).find(([key]) => key.endsWith(':id'))?.[1];
+    const relation = relations.find(({ Id }) => Id === id);
+    return relation?.Type?.endsWith('/chartsheet') ? [] : [{ name, state, path: resolvePath(relation) }];
+  });
 }
 
 async function openArchive(bytes: Uint8Array): Promise<ParsePart> {

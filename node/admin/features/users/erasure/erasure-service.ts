@@ -217,24 +217,24 @@ async function countPendingMessages(
   { queue }: ErasureDeps,
   address: string,
 ): Promise<ErasurePreview['waiting']> {
-  const lists = await Promise.all([
+  const [quarantined, queued] = await Promise.all([
     queue.listQuarantinedEverywhere(quarantineQuerySchema.parse({ search: address })),
     queue.listQueuedEverywhere(queuedQuerySchema.parse({ search: address })),
   ]);
   const involvesAddress = ({ sender, recipients }: Pick<QueueRow, 'sender' | 'recipients'>): boolean =>
     [sender, ...recipients].map(addressKey).includes(address);
   // The queue lists some quarantined messages too.
-  const quarantinedIds = new Set(lists[0].rows.map(({ holdId }) => holdId));
-  const duplicateCount = lists[1].rows.filter(
+  const quarantinedIds = new Set(quarantined.rows.map(({ holdId }) => holdId));
+  const duplicateCount = queued.rows.filter(
     (row) =>
       involvesAddress(row) &&
       (quarantinedIds.has(row.queueId) || (row.isUnprocessed && row.nextAttemptMs === null)),
   ).length;
   let messageCount = -duplicateCount;
   // The search also matches longer addresses. Matches beyond the first page are counted regardless.
-  for (const { rows, total } of lists)
+  for (const { rows, total } of [quarantined, queued])
     messageCount += total - rows.filter((row) => !involvesAddress(row)).length;
-  return { mails: messageCount, silent: [...new Set(lists.flatMap(({ silent }) => silent))] };
+  return { mails: messageCount, silent: [...new Set([...quarantined.silent, ...queued.silent])] };
 }
 
 function requireNoPendingMail({ mails: messageCount, silent }: ErasurePreview['waiting']): void {

@@ -10,8 +10,12 @@ import {
 } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { userDecider, userStream } from '#domain/users/user.ts';
-import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  type Actor,
+  AdminRefusal,
+  type Page,
+  type PageRequest,
+} from '#node/admin/server/api/admin-request.ts';
 import {
   matchesSearch,
   paginate,

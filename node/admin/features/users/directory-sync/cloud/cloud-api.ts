@@ -45,9 +45,14 @@ export interface CloudProtocol extends OAuthClient {
   readonly permissionAdvice: string;
 }
 
+interface CallOptions {
+  readonly body?: object;
+  readonly expected?: readonly number[];
+}
+
 export interface CloudApi {
   /** `url` is absolute, or a path. Returns status 200 or an `expected` one; anything else throws. */
-  call(url: string, options?: { body?: object; expected?: readonly number[] }): Promise<ApiResponse>;
+  call(url: string, options?: CallOptions): Promise<ApiResponse>;
   /** Delays all further calls as a `Retry-After` field asks. */
   backOff(retryAfter: string | undefined): void;
   /** Fails the calls that are still waiting. */
@@ -77,36 +82,66 @@ export interface CloudApiOptions {
 }
 
 /** Creates a client for one read of the directory. */
-export function createCloudApi(
-  { fetch, nowMs, pause = sleep }: CloudPorts,
+export const createCloudApi = (
+  ports: CloudPorts,
   protocol: CloudProtocol,
-  { authority, shouldRetry }: CloudApiOptions,
-): CloudApi {
-  const deadlineMs = nowMs() + READ_MS_MAX;
-  const limitConcurrency = concurrencyLimit(CONCURRENT_REQUESTS_MAX);
-  const tokenLock = new Lock();
-  let backoffDone: Promise<unknown> = Promise.resolve();
-  let token: AccessToken | null = null;
-  let isClosed = false;
+  options: CloudApiOptions,
+): CloudApi => new CloudClient(ports, protocol, options);
 
-  function backOff(retryAfter: string | undefined, attempt = 1): void {
-    const retryAtMs = parseRetryAfter(retryAfter, nowMs());
-    const ms = retryAtMs === null ? 1000 * 2 ** (attempt - 1) : Math.max(0, retryAtMs - nowMs());
-    if (ms > PAUSE_MS_MAX) {
-      const message = `the provider is throttling requests and asks to wait ${Math.round(ms / MINUTE_MS)} minutes`;
-      throw new CloudFailure('throttled', message, nowMs() + ms);
-    }
-    backoffDone = Promise.all([backoffDone, pause(ms)]);
+type Request = Pick<ExchangeRequest, 'method' | 'headers' | 'body'>;
+
+class CloudClient implements CloudApi {
+  readonly #fetch: CloudPorts['fetch'];
+  readonly #nowMs: () => number;
+  readonly #pause: (ms: number) => Promise<void>;
+  readonly #protocol: CloudProtocol;
+  readonly #options: CloudApiOptions;
+  readonly #deadlineMs: number;
+  readonly #limitConcurrency = concurrencyLimit(CONCURRENT_REQUESTS_MAX);
+  readonly #tokenLock = new Lock();
+  #backoffDone: Promise<unknown> = Promise.resolve();
+  #token: AccessToken | null = null;
+  #isClosed = false;
+
+  constructor(
+    { fetch, nowMs, pause = sleep }: CloudPorts,
+    protocol: CloudProtocol,
+    options: CloudApiOptions,
+  ) {
+    this.#fetch = fetch;
+    this.#nowMs = nowMs;
+    this.#pause = pause;
+    this.#protocol = protocol;
+    this.#options = options;
+    this.#deadlineMs = nowMs() + READ_MS_MAX;
   }
 
-  type Request = Pick<ExchangeRequest, 'method' | 'headers' | 'body'>;
+  call(url: string, options?: CallOptions): Promise<ApiResponse> {
+    return this.#limitConcurrency(() => this.#callAuthorised(url, options));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  backOff(retryAfter: string | undefined, attempt = 1): void {
+    const retryAtMs = parseRetryAfter(retryAfter, this.#nowMs());
+    const ms = retryAtMs === null ? 1000 * 2 ** (attempt - 1) : Math.max(0, retryAtMs - this.#nowMs());
+    if (ms > PAUSE_MS_MAX) {
+      const message = `the provider is throttling requests and asks to wait ${Math.round(ms / MINUTE_MS)} minutes`;
+      throw new CloudFailure('throttled', message, this.#nowMs() + ms);
+    }
+    this.#backoffDone = Promise.all([this.#backoffDone, this.#pause(ms)]);
+  }
 
   /** One attempt, after any pause that the provider has asked for. */
-  async function exchange(url: string, buildRequest: () => Promise<Request>) {
-    await backoffDone;
-    if (isClosed) throw new CloudFailure('other', 'the read has ended');
-    if (nowMs() > deadlineMs) throw new CloudFailure('other', 'reading took more than an hour: set a filter');
-    return fetch.exchange({
+  async #exchange(url: string, buildRequest: () => Promise<Request>) {
+    await this.#backoffDone;
+    if (this.#isClosed) throw new CloudFailure('other', 'the read has ended');
+    if (this.#nowMs() > this.#deadlineMs)
+      throw new CloudFailure('other', 'reading took more than an hour: set a filter');
+    const { authority } = this.#options;
+    return this.#fetch.exchange({
       url,
       redirects: 'none',
       timeoutMs: REQUEST_TIMEOUT_MS,
@@ -117,68 +152,63 @@ export function createCloudApi(
   }
 
   /** `buildRequest` is called for each attempt, because a token or an assertion may expire during a pause. */
-  async function send(url: string, buildRequest: () => Promise<Request>): Promise<ApiResponse> {
+  async #send(url: string, buildRequest: () => Promise<Request>): Promise<ApiResponse> {
     let failedConnections = 0;
     for (let attempt = 1; ; attempt += 1) {
-      const result = await exchange(url, buildRequest);
+      const result = await this.#exchange(url, buildRequest);
       if (result.kind !== 'ok') {
         const isTransient = result.kind === 'timeout' || result.kind === 'failed';
         failedConnections += 1;
-        if (!shouldRetry || !isTransient || failedConnections >= FAILED_CONNECTIONS_MAX)
+        if (!this.#options.shouldRetry || !isTransient || failedConnections >= FAILED_CONNECTIONS_MAX)
           throw new CloudFailure(result, `${new URL(url).host}: ${result.detail}`);
-        backOff(undefined, attempt);
+        this.backOff(undefined, attempt);
         continue;
       }
       const response = { status: result.status, body: parseJson(result.bytes) };
-      const isLastAttempt = !shouldRetry || attempt >= ATTEMPTS_MAX;
+      const isLastAttempt = !this.#options.shouldRetry || attempt >= ATTEMPTS_MAX;
       if (isThrottled(response)) {
         if (isLastAttempt) throw new CloudFailure('throttled', 'the provider is throttling requests');
       } else if (response.status < 500 || isLastAttempt) return response;
-      backOff(result.headers['retry-after']?.[0], attempt);
+      this.backOff(result.headers['retry-after']?.[0], attempt);
     }
   }
 
-  const getAccessToken = (): Promise<string> =>
-    tokenLock.run(async () => {
-      if (token && nowMs() < token.renewAtMs) return token.text;
-      const response = await send(protocol.tokenUrl, async () => buildTokenRequest(protocol, nowMs()));
-      token = parseTokenResponse(protocol, response, nowMs());
-      return token.text;
+  #getAccessToken(): Promise<string> {
+    return this.#tokenLock.run(async () => {
+      if (this.#token && this.#nowMs() < this.#token.renewAtMs) return this.#token.text;
+      const response = await this.#send(this.#protocol.tokenUrl, async () =>
+        buildTokenRequest(this.#protocol, this.#nowMs()),
+      );
+      this.#token = parseTokenResponse(this.#protocol, response, this.#nowMs());
+      return this.#token.text;
     });
+  }
 
-  const call: CloudApi['call'] = async (link, { body, expected = [] } = {}) => {
-    const url = URL.parse(link, protocol.apiUrl);
-    if (url?.origin !== protocol.apiUrl)
+  async #callAuthorised(link: string, { body, expected = [] }: CallOptions = {}): Promise<ApiResponse> {
+    const url = URL.parse(link, this.#protocol.apiUrl);
+    if (url?.origin !== this.#protocol.apiUrl)
       throw new CloudFailure('other', 'the link to the next page leads to another server');
     let usedToken = '';
     const buildRequest = async (): Promise<Request> => {
-      usedToken = await getAccessToken();
+      usedToken = await this.#getAccessToken();
       const headers = { authorization: `Bearer ${usedToken}`, accept: 'application/json' };
       if (body === undefined) return { method: 'GET', headers };
       const json = Buffer.from(JSON.stringify(body));
       return { method: 'POST', headers: { ...headers, 'content-type': 'application/json' }, body: json };
     };
-    let response = await send(url.href, buildRequest);
+    let response = await this.#send(url.href, buildRequest);
     // A token can be revoked before it expires.
     if (response.status === 401) {
-      if (token?.text === usedToken) token = null;
-      response = await send(url.href, buildRequest);
+      if (this.#token?.text === usedToken) this.#token = null;
+      response = await this.#send(url.href, buildRequest);
     }
     const { status } = response;
     if (status === 200 || expected.includes(status)) return response;
     const message = sanitiseProviderText(apiErrorSchema.safeParse(response.body).data?.error.message ?? '');
     const detail = `status ${status} for ${url.pathname}${message && `: ${message}`}`;
     if (status !== 401 && status !== 403) throw new CloudFailure('other', detail);
-    throw new CloudFailure('permission', `access is denied: ${protocol.permissionAdvice} (${detail})`);
-  };
-
-  return {
-    backOff,
-    call: (url, options) => limitConcurrency(() => call(url, options)),
-    close() {
-      isClosed = true;
-    },
-  };
+    throw new CloudFailure('permission', `access is denied: ${this.#protocol.permissionAdvice} (${detail})`);
+  }
 }
 
 const ITEMS_MAX = 200_000; // As for LDAP.
