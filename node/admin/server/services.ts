@@ -233,7 +233,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
   const users = usersService(deps);
   const policy = policyService(deps, dryRunner);
   const cloud = createCloudService(deps, queryGateways);
-  const tls = createServerCertificates(deps, applier.isBusy);
+  const tls = createServerCertificates(deps, () => applier.isBusy());
   const scanners = createScannersService(deps);
   const rootMaintenanceDeps = {
     ...deps,

@@ -14,7 +14,7 @@ import { queueHandlers } from '#node/admin/features/mail/queue/queue-handlers.ts
 import { alertEmailHandler } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
 import { isAlertLeader } from '#node/admin/features/monitoring/alerts/alert-leader.ts';
 import { createAlertMonitor, createAlertsJob } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { createIncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
+import { IncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
 import { createSampler } from '#node/admin/features/monitoring/incidents/sampler.ts';
 import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
@@ -24,7 +24,7 @@ import { unreadableRecordsError } from '#node/admin/features/policy/decisions/de
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
 import type { ServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
-import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
+import { AddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
 import { detectFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { erasureRecordingPorts } from '#node/admin/features/users/erasure/execute-erasure.ts';
@@ -117,7 +117,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const queue = createClusterQueue(localQueue, gateways, peerProxy.adminRequest);
   const peerDeps = { ...deps, gateways, peerProxy };
   const sampler = shutdown.add(createSampler({ ...peerDeps, cluster }));
-  const incidents = createIncidentTracker({ ...peerDeps, takeSample: sampler.takeSample });
+  const incidents = new IncidentTracker({ ...peerDeps, takeSample: sampler.takeSample });
   const alertMonitor = createAlertMonitor({
     ...peerDeps,
     incidents,
@@ -125,7 +125,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     isLeader: () => isAlertLeader(cluster, peerProxy),
   });
   const backups = new BackupRunner(deps);
-  const addressMonitor = createAddressMonitor({ ...peerDeps, socket: process.env.SEALGATE_ADDRESS_SOCKET });
+  const addressMonitor = new AddressMonitor({ ...peerDeps, socket: process.env.SEALGATE_ADDRESS_SOCKET });
   const baseDeps = {
     ...deps,
     fetch,

@@ -46,6 +46,14 @@ async function validateInput(procedure: Procedure, rawInput: unknown): Promise<{
   return parsed?.data ?? {};
 }
 
+/** The call as `approvals.carryOut` repeats it. Undefined if its input must not be stored, or the caller needs its response. */
+function toStoredCall({ name, isMutation, discloses }: Procedure, input: object) {
+  const json = JSON.stringify(input);
+  const mayStore =
+    isMutation && discloses === 'nothing' && json.length <= STORED_INPUT_CHARS_MAX && !hasHiddenValues(input);
+  return mayStore ? { procedure: name, input: json } : undefined;
+}
+
 interface GuardedCall<Result> {
   readonly name: string;
   readonly rawInput: unknown;
@@ -102,16 +110,8 @@ export async function runWithApproval<Result>(
     return result;
   }
   if (!isAccessAction(action)) return runAndNotify();
-  const stored = withoutOmitted(rawInput ?? {});
-  const json = JSON.stringify(stored);
-  const mayStore =
-    procedure.isMutation &&
-    procedure.discloses === 'nothing' &&
-    !hooks.requiresResubmit &&
-    json.length <= STORED_INPUT_CHARS_MAX &&
-    !hasHiddenValues(stored);
   const about = { procedure: name, change: describeChange(before, displayedFields) };
-  const call = mayStore ? { procedure: name, input: json } : undefined;
+  const call = hooks.requiresResubmit ? undefined : toStoredCall(procedure, withoutOmitted(rawInput ?? {}));
   return services.guard.withApproval(
     { kind: action, about, boundInput: approvedInput, call },
     actor,

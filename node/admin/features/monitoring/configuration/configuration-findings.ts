@@ -39,7 +39,7 @@ export interface ConfigurationFinding extends Alert {
   readonly item: (typeof FINDING_ITEMS)[Finding['code']];
 }
 
-/** Without `item`, it is not on the checklist (ocr-check.ts). */
+/** A finding of the configuration check or of ocr-check.ts. The latter have no checklist item. */
 export interface RuleSetFinding extends Alert {
   readonly item?: ConfigurationFinding['item'];
 }
@@ -137,7 +137,7 @@ function gatherFacts(deps: Deps, planned: PlannedConfiguration): ConfigurationFa
   };
 }
 
-/** The domains without a route of their own. Empty if none is routed to another host than the default, which then serves them all. */
+/** The domains without a route of their own. Empty if every domain is routed to the default host, which then serves them all. */
 function unroutedDomains(models: ReadModels, { send }: Settings, domains: readonly string[]): string[] {
   const findRow = createRowFinder(send.routes);
   const defaultHost = send.routes.find(({ domain, name }) => domain === '*' && name === undefined)?.host;

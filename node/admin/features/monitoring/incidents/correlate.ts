@@ -14,11 +14,11 @@ const EFFECT_DELAY_MS_MAX = 90_000; // Except for a takeover, whose delay is a s
 const ADDRESS_DELAY_MS_MAX = 60_000;
 
 export interface Survey {
-  /** Those of this gateway and of all others that responded, on this gateway's clock. */
+  /** The observations of this gateway and of all others that responded, on this gateway's clock. */
   readonly observations: readonly Observation[];
   /** The names of all gateways. */
   readonly gateways: readonly string[];
-  /** Those that did not respond. */
+  /** The names of the gateways that did not respond. */
   readonly silent: readonly string[];
   /** Whether an incident already names the crash that has this observation ID. */
   isCrashReported(id: string): boolean;
@@ -49,7 +49,7 @@ const isGatewayDown = ({ kind }: Observation): boolean => kind === 'crash' || ki
 const isProcessDown = ({ kind, subject }: Observation, ...names: string[]): boolean =>
   (kind === 'process-crash' || kind === 'process-stop') && names.includes(subject);
 
-/** While it lasts, the gateway takes no part in the cluster. */
+/** Whether the observation is of a period in which the gateway takes no part in the cluster. */
 const isAbsence = (item: Observation): boolean =>
   isGatewayDown(item) || isProcessDown(item, 'peer', 'ledger');
 
@@ -60,7 +60,7 @@ function isEffect(effect: Observation, cause: Observation): boolean {
   return isDuring(sinceMs, cause) && (kind === 'takeover' || distanceMs < EFFECT_DELAY_MS_MAX);
 }
 
-/** Neither end of the link was down. */
+/** Whether a gateway was unreachable although neither end of the link was down. */
 const isLostLink = (item: Observation, { observations }: Survey): boolean =>
   item.kind === 'unreachable' &&
   !observations.some(
@@ -175,7 +175,7 @@ function decideCrash(own: Observation, survey: Survey): Decision | null {
   });
 }
 
-/** Some processes exit when `ledger` does. */
+/** Some processes exit when `ledger` does, so a crash during a planned stop of `ledger` is not an incident. */
 function decideProcessCrash(own: Observation, survey: Survey): Decision {
   const local = survey.observations.filter(({ gateway }) => gateway === own.gateway);
   const followsLedger = local.some(
@@ -211,7 +211,7 @@ function decideProcessCrash(own: Observation, survey: Survey): Decision {
   };
 }
 
-/** The recovery is reported instead. */
+/** Whether the outage ended in a recovery of the cluster, which is reported instead. */
 const precedesRecovery = (own: Observation, { observations, gateways }: Survey): boolean =>
   !gateways.includes(own.subject) &&
   observations.some((item) => item.kind === 'recovery' && overlaps(own, item));

@@ -90,7 +90,10 @@ export function correctDueTime(incident: Incident, nowMs: number): void {
   incident.revision += 1;
 }
 
-/** Oldest first. Every gateway retains the same ones. One that has yet to be sent may only seem old, after a wrong clock. */
+/**
+ * Returns the incidents to keep, oldest first. Every gateway keeps the same ones. An unsent incident never expires,
+ * because its age may be due to a wrong clock.
+ */
 export function retainIncidents(incidents: readonly Incident[], nowMs: number): Incident[] {
   return incidents
     .filter(({ endedAtMs, pending }) => endedAtMs > nowMs - RETENTION_MS || pending.length > 0)

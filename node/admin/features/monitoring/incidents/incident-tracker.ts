@@ -23,7 +23,7 @@ import {
   retainIncidents,
 } from './incident-history.ts';
 import { isReportedBy, isUndecided, observationSchema, type SentAlert } from './observations.ts';
-import { createObserver, observerStateSchema, type Sample } from './observer.ts';
+import { Observer, observerStateSchema, type Sample } from './observer.ts';
 
 const SAMPLE_INTERVAL_MS = 1000;
 const REVIEW_INTERVAL_MS = 5000;
@@ -42,7 +42,7 @@ const INCIDENTS = definePeerRequest(
     nowMs: z.number(),
     /** Null if they were not requested, or the gateway has just started and does not know why it was down. */
     observations: readableItems(observationSchema).nullable(),
-    /** Those that the caller lacks, or has in an earlier revision. */
+    /** The incidents that the caller lacks, or has in an earlier revision. */
     incidents: readableItems(incidentSchema),
   }),
 );
@@ -61,50 +61,121 @@ interface TrackerDeps extends Pick<ServiceDeps, 'settings' | 'layout' | 'log' | 
   takeSample(): Promise<Sample | null>;
 }
 
-export type IncidentTracker = ReturnType<typeof createIncidentTracker>;
-
-export function createIncidentTracker(deps: TrackerDeps) {
-  const { settings, layout, log, models, nowMs, gateways, peerProxy } = deps;
-  const self = settings.node;
-  const state = readJsonFile(layout.incidents, stateSchema) ?? stateSchema.parse({});
-  const applySample = createObserver(self, state);
-  let saved = JSON.stringify(state);
-  let isSaveFailing = false;
-  let hasSampled = false;
+export class IncidentTracker {
+  readonly #deps: TrackerDeps;
+  readonly #self: string;
+  readonly #state: z.infer<typeof stateSchema>;
+  readonly #observer: Observer;
+  #savedText: string;
+  #isSaveFailing = false;
+  #hasSampled = false;
   /** Nothing is sent before the first review, because another gateway may have sent this one's incidents while it was away. */
-  let hasReviewed = false;
+  #hasReviewed = false;
+
+  readonly jobs: Job[] = [
+    {
+      name: 'watch for incidents',
+      intervalMs: SAMPLE_INTERVAL_MS,
+      run: (signal) => this.#observe(signal),
+      runAtStart: true,
+      detached: true,
+    },
+    {
+      name: 'review incidents',
+      intervalMs: REVIEW_INTERVAL_MS,
+      run: (signal) => this.#review(signal),
+      detached: true,
+    },
+  ];
+
+  readonly peerHandlers = [
+    peerHandler(INCIDENTS, ({ revisions, withObservations }) => ({
+      nowMs: this.#deps.nowMs(),
+      observations: withObservations && this.#hasSampled ? this.#state.observations : null,
+      incidents: this.#state.incidents.filter(({ id, revision }) => revision > (revisions[id] ?? -1)),
+    })),
+    peerHandler(INCIDENTS_SENT, ({ incidents }) => {
+      mergeIncidents(this.#state.incidents, incidents);
+      this.#save();
+      return true;
+    }),
+  ];
+
+  constructor(deps: TrackerDeps) {
+    this.#deps = deps;
+    this.#self = deps.settings.node;
+    this.#state = readJsonFile(deps.layout.incidents, stateSchema) ?? stateSchema.parse({});
+    this.#observer = new Observer(this.#self, this.#state);
+    this.#savedText = JSON.stringify(this.#state);
+  }
+
+  /** Takes the lasting alerts that channels are notified of. Their outages are not reported again. */
+  noteSentAlerts(alerts: readonly SentAlert[]): void {
+    for (const item of this.#state.observations)
+      item.isNotified ||= alerts.some((alert) => isReportedBy(item, alert));
+    this.#save();
+  }
+
+  /** What this gateway has to send to the channel now. */
+  listDue(channel: string): Incident[] {
+    return this.#state.incidents.filter(
+      ({ sender, pending, dueAtMs }) =>
+        this.#hasReviewed &&
+        this.#deps.gateways.isMember &&
+        sender === this.#self &&
+        pending.includes(channel) &&
+        (dueAtMs ?? 0) <= this.#deps.nowMs(),
+    );
+  }
+
+  async markSent(incidents: Incident[], channel: string): Promise<void> {
+    if (incidents.length === 0) return;
+    for (const incident of incidents) dropPending(incident, (name) => name === channel);
+    this.#save();
+    await this.#deps.gateways.queryAll((node) =>
+      sendRequest(this.#deps.peerProxy, node, INCIDENTS_SENT, { incidents }),
+    );
+  }
+
+  history(): readonly Incident[] {
+    return this.#state.incidents;
+  }
 
   /** A failure is not fatal: incidents must be reported with a full disk too. */
-  function save(): void {
-    const text = JSON.stringify(state);
-    if (text === saved) return;
+  #save(): void {
+    const text = JSON.stringify(this.#state);
+    if (text === this.#savedText) return;
     try {
-      writeDurable(layout.incidents, text);
-      saved = text;
-      isSaveFailing = false;
+      writeDurable(this.#deps.layout.incidents, text);
+      this.#savedText = text;
+      this.#isSaveFailing = false;
     } catch (error) {
-      if (!isSaveFailing) log.error({ error: (error as Error).message }, 'cannot save the incidents');
-      isSaveFailing = true;
+      if (!this.#isSaveFailing)
+        this.#deps.log.error({ error: (error as Error).message }, 'cannot save the incidents');
+      this.#isSaveFailing = true;
     }
   }
 
-  async function observe(signal: AbortSignal): Promise<void> {
-    const sample = await deps.takeSample();
+  async #observe(signal: AbortSignal): Promise<void> {
+    const sample = await this.#deps.takeSample();
     if (sample === null || signal.aborted) return;
-    applySample(sample, nowMs());
-    hasSampled = true;
-    save();
+    this.#observer.applySample(sample, this.#deps.nowMs());
+    this.#hasSampled = true;
+    this.#save();
   }
 
   /** Also copies the other gateways' incidents. */
-  async function surveyGateways(withObservations: boolean): Promise<Survey> {
-    const revisions = Object.fromEntries(state.incidents.map(({ id, revision }) => [id, revision]));
-    const responses = await gateways.queryAll(async (node, isOutdated) => {
-      const response = await sendRequest(peerProxy, node, INCIDENTS, { revisions, withObservations });
+  async #surveyGateways(withObservations: boolean): Promise<Survey> {
+    const revisions = Object.fromEntries(this.#state.incidents.map(({ id, revision }) => [id, revision]));
+    const responses = await this.#deps.gateways.queryAll(async (node, isOutdated) => {
+      const response = await sendRequest(this.#deps.peerProxy, node, INCIDENTS, {
+        revisions,
+        withObservations,
+      });
       if (response === null) return isOutdated ? [] : null; // An earlier version makes no observations.
-      mergeIncidents(state.incidents, response.incidents);
+      mergeIncidents(this.#state.incidents, response.incidents);
       if (response.observations === null) return null;
-      const offsetMs = nowMs() - response.nowMs;
+      const offsetMs = this.#deps.nowMs() - response.nowMs;
       return response.observations.map((item) => ({
         ...item,
         sinceMs: item.sinceMs + offsetMs,
@@ -112,17 +183,17 @@ export function createIncidentTracker(deps: TrackerDeps) {
       }));
     });
     return {
-      observations: [...state.observations, ...responses.flatMap(({ response }) => response ?? [])],
-      gateways: [self, ...responses.map(({ name }) => name)],
+      observations: [...this.#state.observations, ...responses.flatMap(({ response }) => response ?? [])],
+      gateways: [this.#self, ...responses.map(({ name }) => name)],
       silent: responses.flatMap(({ name, response }) => (response === null ? [name] : [])),
-      isCrashReported: (id) => state.incidents.some(({ crashIds }) => crashIds.includes(id)),
+      isCrashReported: (id) => this.#state.incidents.some(({ crashIds }) => crashIds.includes(id)),
     };
   }
 
-  function decideOwn(survey: Survey): void {
-    const waitMsMax = settings.alarms.raiseAfterMs + WAIT_MARGIN_MS;
-    for (const own of state.observations) {
-      const decision = isUndecided(own) ? decide(own, survey, nowMs(), waitMsMax) : null;
+  #decideOwn(survey: Survey): void {
+    const waitMsMax = this.#deps.settings.alarms.raiseAfterMs + WAIT_MARGIN_MS;
+    for (const own of this.#state.observations) {
+      const decision = isUndecided(own) ? decide(own, survey, this.#deps.nowMs(), waitMsMax) : null;
       if (decision === null) continue;
       const { group, finding } = decision;
       for (const item of group) {
@@ -130,89 +201,40 @@ export function createIncidentTracker(deps: TrackerDeps) {
         item.isNotified ||= finding !== null;
       }
       if (finding === null) continue;
-      log.warn({ alarm: finding.alert.code, incident: finding.key }, 'incident');
-      addIncident(state.incidents, finding, {
-        sender: self,
-        channels: models.alertChannels.all(),
-        nowMs: nowMs(),
+      this.#deps.log.warn({ alarm: finding.alert.code, incident: finding.key }, 'incident');
+      addIncident(this.#state.incidents, finding, {
+        sender: this.#self,
+        channels: this.#deps.models.alertChannels.all(),
+        nowMs: this.#deps.nowMs(),
       });
     }
   }
 
   /** The first gateway by name sends what a removed gateway could not. */
-  function adoptOrphans({ gateways: names }: Survey): void {
-    if (names.some((name) => name < self)) return;
-    for (const incident of state.incidents) {
+  #adoptOrphans({ gateways: names }: Survey): void {
+    if (names.some((name) => name < this.#self)) return;
+    for (const incident of this.#state.incidents) {
       if (incident.pending.length === 0 || names.includes(incident.sender)) continue;
-      incident.sender = self;
+      incident.sender = this.#self;
       incident.revision += 1;
     }
   }
 
-  async function review(signal: AbortSignal): Promise<void> {
+  async #review(signal: AbortSignal): Promise<void> {
     // A removed gateway cannot ask what the others have reported until it rejoins.
-    if (!gateways.isMember) return;
-    const hasUndecided = state.observations.some((item) => isUndecided(item) && item.untilMs !== null);
-    const survey = await surveyGateways(hasUndecided);
+    if (!this.#deps.gateways.isMember) return;
+    const hasUndecided = this.#state.observations.some((item) => isUndecided(item) && item.untilMs !== null);
+    const survey = await this.#surveyGateways(hasUndecided);
     if (signal.aborted) return;
-    for (const incident of state.incidents) if (incident.sender === self) correctDueTime(incident, nowMs());
-    if (hasUndecided) decideOwn(survey);
-    adoptOrphans(survey);
-    const channels = models.alertChannels.all().map(({ name }) => name);
-    for (const incident of state.incidents)
-      if (incident.sender === self) dropPending(incident, (name) => !channels.includes(name));
-    state.incidents = retainIncidents(state.incidents, nowMs());
-    hasReviewed = true;
-    save();
+    for (const incident of this.#state.incidents)
+      if (incident.sender === this.#self) correctDueTime(incident, this.#deps.nowMs());
+    if (hasUndecided) this.#decideOwn(survey);
+    this.#adoptOrphans(survey);
+    const channels = this.#deps.models.alertChannels.all().map(({ name }) => name);
+    for (const incident of this.#state.incidents)
+      if (incident.sender === this.#self) dropPending(incident, (name) => !channels.includes(name));
+    this.#state.incidents = retainIncidents(this.#state.incidents, this.#deps.nowMs());
+    this.#hasReviewed = true;
+    this.#save();
   }
-
-  const jobs: Job[] = [
-    {
-      name: 'watch for incidents',
-      intervalMs: SAMPLE_INTERVAL_MS,
-      run: observe,
-      runAtStart: true,
-      detached: true,
-    },
-    { name: 'review incidents', intervalMs: REVIEW_INTERVAL_MS, run: review, detached: true },
-  ];
-
-  return {
-    jobs,
-    peerHandlers: [
-      peerHandler(INCIDENTS, ({ revisions, withObservations }) => ({
-        nowMs: nowMs(),
-        observations: withObservations && hasSampled ? state.observations : null,
-        incidents: state.incidents.filter(({ id, revision }) => revision > (revisions[id] ?? -1)),
-      })),
-      peerHandler(INCIDENTS_SENT, ({ incidents }) => {
-        mergeIncidents(state.incidents, incidents);
-        save();
-        return true;
-      }),
-    ],
-    /** Takes the lasting alerts that channels are notified of. Their outages are not reported again. */
-    noteSentAlerts(alerts: readonly SentAlert[]): void {
-      for (const item of state.observations)
-        item.isNotified ||= alerts.some((alert) => isReportedBy(item, alert));
-      save();
-    },
-    /** What this gateway has to send to the channel now. */
-    listDue: (channel: string): Incident[] =>
-      state.incidents.filter(
-        ({ sender, pending, dueAtMs }) =>
-          hasReviewed &&
-          gateways.isMember &&
-          sender === self &&
-          pending.includes(channel) &&
-          (dueAtMs ?? 0) <= nowMs(),
-      ),
-    async markSent(incidents: Incident[], channel: string): Promise<void> {
-      if (incidents.length === 0) return;
-      for (const incident of incidents) dropPending(incident, (name) => name === channel);
-      save();
-      await gateways.queryAll((node) => sendRequest(peerProxy, node, INCIDENTS_SENT, { incidents }));
-    },
-    history: (): readonly Incident[] => state.incidents,
-  };
 }

@@ -42,7 +42,7 @@ export const observationSchema = z.object({
 export type Observation = z.infer<typeof observationSchema>;
 export type ObservationKind = Observation['kind'];
 
-/** These only explain others. */
+/** Planned events are not incidents. They are recorded because they explain other observations. */
 const PLANNED_KINDS: readonly ObservationKind[] = ['stop', 'process-stop', 'maintenance', 'reconfiguration'];
 
 export const isPlanned = ({ kind }: Observation): boolean => PLANNED_KINDS.includes(kind);

@@ -62,93 +62,120 @@ const CONDITION_KINDS: readonly ObservationKind[] = [
   'maintenance',
 ];
 
-export function createObserver(gateway: string, state: ObserverState) {
+export class Observer {
+  readonly #gateway: string;
+  readonly #state: ObserverState;
   /** For each condition that has not yet lasted OUTAGE_MS_MIN: when it was first seen. */
-  let firstSeen = new Map<string, number>();
+  #firstSeen = new Map<string, number>();
 
-  function add(fields: Pick<Observation, 'kind' | 'sinceMs' | 'untilMs'> & Partial<Observation>): void {
-    state.observations.push(observationSchema.parse({ id: randomUUID(), gateway, subject: '', ...fields }));
+  constructor(gateway: string, state: ObserverState) {
+    this.#gateway = gateway;
+    this.#state = state;
   }
 
-  const findOpen = ([kind, subject]: Condition): Observation | undefined =>
-    state.observations.find(
+  applySample({ downtimes, cluster }: Sample, nowMs: number): void {
+    this.#applyDowntimes(downtimes);
+    if (cluster) this.#updateKnownMembers(cluster);
+    this.#applyConditions(cluster ? this.#listConditions(cluster) : [], nowMs);
+    if (cluster) this.#applyEvents(cluster, nowMs);
+    const logged = new Set(downtimes.map(({ id }) => id));
+    this.#closeUnlogged(logged);
+    this.#prune(logged, nowMs);
+  }
+
+  #add(fields: Pick<Observation, 'kind' | 'sinceMs' | 'untilMs'> & Partial<Observation>): void {
+    this.#state.observations.push(
+      observationSchema.parse({ id: randomUUID(), gateway: this.#gateway, subject: '', ...fields }),
+    );
+  }
+
+  #findOpen([kind, subject]: Condition): Observation | undefined {
+    return this.#state.observations.find(
       (item) => item.untilMs === null && item.kind === kind && item.subject === subject,
     );
+  }
 
-  function listConditions({ members, hasMajority, isInMaintenance }: ClusterSample): Condition[] {
-    const conditions: Condition[] = [];
-    state.knownMembers = members
-      .filter(({ node, isResponsive }) => isResponsive || state.knownMembers.includes(node))
+  #updateKnownMembers({ members }: ClusterSample): void {
+    this.#state.knownMembers = members
+      .filter(({ node, isResponsive }) => isResponsive || this.#state.knownMembers.includes(node))
       .map(({ node }) => node);
+  }
+
+  #listConditions({ members, hasMajority, isInMaintenance }: ClusterSample): Condition[] {
+    const conditions: Condition[] = [];
     for (const { node, name, isWitness, isResponsive } of members) {
       const condition: Condition = [isWitness ? 'witness-unreachable' : 'unreachable', name];
-      const isDown = isResponsive === null ? findOpen(condition) !== undefined : !isResponsive;
-      if (isDown && state.knownMembers.includes(node)) conditions.push(condition);
+      const isDown = isResponsive === null ? this.#findOpen(condition) !== undefined : !isResponsive;
+      if (isDown && this.#state.knownMembers.includes(node)) conditions.push(condition);
     }
     if (!hasMajority) conditions.push(['no-majority', '']);
     if (isInMaintenance) conditions.push(['maintenance', '']);
     return conditions;
   }
 
-  function applyConditions(conditions: readonly Condition[], nowMs: number): void {
-    const continuing = conditions.map(findOpen);
-    for (const item of state.observations)
+  #applyConditions(conditions: readonly Condition[], nowMs: number): void {
+    const continuing = conditions.map((condition) => this.#findOpen(condition));
+    for (const item of this.#state.observations)
       if (item.untilMs === null && CONDITION_KINDS.includes(item.kind) && !continuing.includes(item))
         item.untilMs = nowMs;
-    const seenBefore = firstSeen;
-    firstSeen = new Map();
-    for (const [kind, subject] of conditions.filter((condition) => !findOpen(condition))) {
+    const seenBefore = this.#firstSeen;
+    this.#firstSeen = new Map();
+    for (const [kind, subject] of conditions.filter((condition) => !this.#findOpen(condition))) {
       const key = `${kind} ${subject}`;
       const sinceMs = seenBefore.get(key) ?? nowMs;
-      if (kind !== 'maintenance' && nowMs - sinceMs < OUTAGE_MS_MIN) firstSeen.set(key, sinceMs);
-      else add({ kind, subject, sinceMs, untilMs: null });
+      if (kind !== 'maintenance' && nowMs - sinceMs < OUTAGE_MS_MIN) this.#firstSeen.set(key, sinceMs);
+      else this.#add({ kind, subject, sinceMs, untilMs: null });
     }
   }
 
-  function applyTakeover({ adopted, isHandover }: ClusterSample, nowMs: number): void {
+  #applyTakeover({ adopted, isHandover }: ClusterSample, nowMs: number): void {
     if (adopted === null) return;
-    const before = state.adopted ?? adopted;
+    const before = this.#state.adopted ?? adopted;
     const messages = adopted < before ? adopted : adopted - before; // The count starts again with `peer`.
-    state.adopted = adopted;
+    this.#state.adopted = adopted;
     if (messages === 0 || isHandover) return;
-    const running = state.observations.findLast(({ kind }) => kind === 'takeover');
+    const running = this.#state.observations.findLast(({ kind }) => kind === 'takeover');
     if (running && !running.isDecided && isDuring(nowMs, running)) {
       running.messages += messages;
       running.untilMs = nowMs;
-    } else add({ kind: 'takeover', messages, sinceMs: nowMs, untilMs: nowMs });
+    } else this.#add({ kind: 'takeover', messages, sinceMs: nowMs, untilMs: nowMs });
   }
 
-  function applyEvents(sample: ClusterSample, nowMs: number): void {
+  #applyEvents(sample: ClusterSample, nowMs: number): void {
     const { id, generation, holdsAddress, wasReconfigured } = sample;
     const now = { sinceMs: nowMs, untilMs: nowMs };
-    if (state.cluster?.id === id && generation > state.cluster.generation)
-      add({ kind: 'recovery', subject: `${generation} ${id}`, ...now });
-    if (state.cluster?.id !== id || generation > state.cluster.generation) state.cluster = { id, generation };
-    if (holdsAddress && !state.holdsAddress) add({ kind: 'address', ...now });
-    state.holdsAddress = holdsAddress;
+    if (this.#state.cluster?.id === id && generation > this.#state.cluster.generation)
+      this.#add({ kind: 'recovery', subject: `${generation} ${id}`, ...now });
+    if (this.#state.cluster?.id !== id || generation > this.#state.cluster.generation)
+      this.#state.cluster = { id, generation };
+    if (holdsAddress && !this.#state.holdsAddress) this.#add({ kind: 'address', ...now });
+    this.#state.holdsAddress = holdsAddress;
     if (wasReconfigured)
-      add({ kind: 'reconfiguration', sinceMs: nowMs, untilMs: nowMs + RECONFIGURATION_MS });
-    applyTakeover(sample, nowMs);
+      this.#add({ kind: 'reconfiguration', sinceMs: nowMs, untilMs: nowMs + RECONFIGURATION_MS });
+    this.#applyTakeover(sample, nowMs);
   }
 
-  return ({ downtimes, cluster }: Sample, nowMs: number): void => {
-    const byId = new Map(state.observations.map((item) => [item.id, item]));
+  #applyDowntimes(downtimes: Sample['downtimes']): void {
+    const byId = new Map(this.#state.observations.map((item) => [item.id, item]));
     for (const downtime of downtimes) {
       const known = byId.get(downtime.id);
       if (known) known.untilMs = downtime.untilMs;
-      else add(downtime);
+      else this.#add(downtime);
     }
-    applyConditions(cluster ? listConditions(cluster) : [], nowMs);
-    if (cluster) applyEvents(cluster, nowMs);
-    const logged = new Set(downtimes.map(({ id }) => id));
-    // A restore does not bring back the supervisor's log.
-    for (const item of state.observations)
+  }
+
+  /** Ends the downtimes that the supervisor's log no longer has, as happens after a restore. */
+  #closeUnlogged(logged: ReadonlySet<string>): void {
+    for (const item of this.#state.observations)
       if (!CONDITION_KINDS.includes(item.kind) && !logged.has(item.id)) item.untilMs ??= item.sinceMs;
-    const recent = state.observations.filter((item) => endTime(item) > nowMs - RETENTION_MS);
+  }
+
+  #prune(logged: ReadonlySet<string>, nowMs: number): void {
+    const recent = this.#state.observations.filter((item) => endTime(item) > nowMs - RETENTION_MS);
     const retained = new Set(recent.slice(-DECIDED_MAX));
-    // One that is still in the supervisor's log would be added, and reported, again.
-    state.observations = state.observations.filter(
+    // A downtime that is still in the supervisor's log would be added, and reported, again.
+    this.#state.observations = this.#state.observations.filter(
       (item) => retained.has(item) || logged.has(item.id) || item.untilMs === null || isUndecided(item),
     );
-  };
+  }
 }

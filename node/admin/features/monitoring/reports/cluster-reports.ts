@@ -7,12 +7,15 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { type PeerRequest, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
-import { type ListHistoryCopies, readMissingHistories } from '#node/cluster/requests/history-copies.ts';
+import {
+  type HistoryCopy,
+  type ListHistoryCopies,
+  readMissingHistories,
+} from '#node/cluster/requests/history-copies.ts';
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { createFlowQuery, type FlowRange } from '#node/history/traces/flow/flow-steps.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
-import type { Period } from './count-rows.ts';
-import { addCounts, emptyCounts } from './count-rows.ts';
+import { addCounts, emptyCounts, type Period } from './count-rows.ts';
 import { addRow, type LocalReport, type LocalReports, MONTH_REPORT, STEPS_REPORT } from './local-reports.ts';
 import { type ReportDirection, sumCounts } from './report-methods.ts';
 import { addMonths, monthStartMs, toMonth, utcOffsetMinutes } from './report-month.ts';
@@ -136,6 +139,25 @@ async function collectReports<Query extends object>(
       ? loadLocalReport({ ...query, origin })
       : sendRequest(peerProxy, holder, request, { ...query, origin }, PEER_ACTION_TIMEOUT_MS),
   );
+  const gaps = findGaps({ gatewayReports, copies, copied, history }, period);
+  return {
+    parts: [...gatewayReports.flatMap(({ part }) => part ?? []), ...copied.map(({ result }) => result)],
+    gaps,
+    installedAtMs: history.installedAtMs,
+  };
+}
+
+interface ReportSources {
+  /** `part` is null for a gateway that did not respond. */
+  readonly gatewayReports: readonly { node: string; name: string; part: LocalReport | null }[];
+  readonly copies: readonly HistoryCopy[];
+  /** The reports that were read from copies, for the gateways that did not respond. */
+  readonly copied: readonly { copy: HistoryCopy; result: LocalReport }[];
+  readonly history: Awaited<ReturnType<typeof loadMembershipHistory>>;
+}
+
+/** The parts of `period` for which a gateway's counts are missing. */
+function findGaps({ gatewayReports, copies, copied, history }: ReportSources, period: Period): ReportGap[] {
   const findCopy = (node: string) => copied.find(({ copy }) => !copy.endedBy && copy.nodes.includes(node));
   const gaps: ReportGap[] = [];
   const addGap = (kind: ReportGap['kind'], gateway: string, { fromMs, untilMs }: Period): void => {
@@ -170,11 +192,7 @@ async function collectReports<Query extends object>(
     for (const gap of result.gaps) if (gap.untilMs > endedBy.backupAtMs) addGap('no-records', name, gap);
     addGap('no-records', name, { fromMs: untilMs, untilMs: endedBy.atMs });
   }
-  return {
-    parts: [...gatewayReports.flatMap(({ part }) => part ?? []), ...copied.map(({ result }) => result)],
-    gaps,
-    installedAtMs: history.installedAtMs,
-  };
+  return gaps;
 }
 
 /** When each gateway, current or removed, could have handled mail. */

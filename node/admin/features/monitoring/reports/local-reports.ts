@@ -5,8 +5,7 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { definePeerRequest, type PeerHandler, peerHandler } from '#node/cluster/requests/gateway-requests.ts';
 import { flowQuerySchema } from '#node/history/traces/flow/flow-steps.ts';
 import { ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
-import type { CountReader, Counts } from './count-rows.ts';
-import { addCounts, emptyCounts } from './count-rows.ts';
+import { addCounts, type CountReader, type Counts, emptyCounts } from './count-rows.ts';
 import { REPORT_DIRECTIONS, type ReportDirection, sumCounts } from './report-methods.ts';
 import type { ReportTally } from './report-tally.ts';
 

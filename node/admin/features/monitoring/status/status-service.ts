@@ -1,6 +1,6 @@
 /** Collects the gateway's health: which processes respond, the state of the event log, and what is waiting on disk. */
 
-import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, type StatsFs, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import { buildLimitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
@@ -31,7 +31,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { listQueue } from '#node/storage/queue/queue-listing.ts';
+import { listQueue, type QueueListing } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
 import { isDamaged, listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import { listCaWarnings } from '#projections/authorities.ts';
@@ -50,7 +50,7 @@ export function statusService(
   },
   sources: AlertSources,
 ): StatusService {
-  const { settings, layout, ledger } = deps;
+  const { settings, layout } = deps;
   const hsm = createHsmConsoleClient(layout);
   const summary = createClusterSummary(deps, deps.cluster, deps.peerProxy);
   const readKeyRisks = createRiskReader(deps);
@@ -73,29 +73,14 @@ export function statusService(
     return (await deps.keys.lacksClusterKey({}).catch(() => false)) ? 'no-cluster-key' : state;
   }
 
-  async function isExpectedToBeDown(name: ProcessName): Promise<boolean> {
-    if (isStarting(readDowntimes(layout) ?? [], name, Date.now())) return true;
-    const progress = await withTimeout(supervisor.progress(), SUPERVISOR_TIMEOUT_MS);
-    return progress?.starting.some((process) => process.name === name) ?? false;
-  }
-
   return {
     async status(options): Promise<GatewayStatus> {
-      const names = PROCESS_NAMES.filter((name) => isProcessEnabled(name, settings, layout));
-      const processes = await Promise.all(
-        names.map(async (name): Promise<ProcessStatus> => {
-          const detail = await findProcessFault(name, options?.skipPortProbes ?? false);
-          if (detail === '') return { name, state: 'ready', sinceMs: null, detail };
-          const state = (await isExpectedToBeDown(name)) ? 'starting' : 'down';
-          return { name, state, sinceMs: null, detail };
-        }),
-      );
+      const processes = await listProcesses(deps, supervisor, options?.skipPortProbes ?? false);
       // Ledger clients wait for a restarting ledger, but the status must report it as down without waiting.
       const hasLedger = processes.some(({ name, state }) => name === 'ledger' && state === 'ready');
       const disk = statfsSync(layout.root);
       const queue = listQueue(layout);
       const quarantineEntries = listQuarantineEntries(layout);
-      const quarantinedInQueue = queue.deferred.filter(isQuarantined).length;
       const undecided = listUndecidedKeys(deps.models, Date.now());
       return {
         node: settings.node,
@@ -105,18 +90,8 @@ export function statusService(
         ignoredSettings: [...listIgnoredSettings(settings), ...findUnboundListeners(deps), ...invalidFiles()],
         processes,
         hsm: settings.hsm ? await readHsmState(processes) : null,
-        log: hasLedger ? await readLogStatus() : null,
-        spool: {
-          waiting: countFiles(layout.spoolReady, '.sgf'),
-          held: quarantineEntries.length + quarantinedInQueue,
-          damaged: quarantineEntries.filter(({ holdId }) => isDamaged(holdId)).length,
-          belowFloor: quarantineEntries.filter(({ cause }) => cause === 'below-floor').length,
-          undecided:
-            quarantineEntries.filter((item) => !isDamaged(item.holdId) && !item.metadata?.pdfWait).length +
-            quarantinedInQueue,
-          freeBytes: disk.bavail * disk.bsize,
-          freeBytesMin: settings.receive.freeBytesMin,
-        },
+        log: hasLedger ? await readLogStatus(deps) : null,
+        spool: summarizeSpool(deps, disk, queue, quarantineEntries),
         queue: {
           waiting: queue.fresh.length + queue.deferred.length,
           deferred: queue.deferred.length,
@@ -153,32 +128,86 @@ export function statusService(
       };
     },
   };
+}
 
-  async function findProcessFault(name: ProcessName, skipPortProbes: boolean): Promise<string> {
-    const isRunning =
-      skipPortProbes && LISTENING_PROCESSES.includes(name)
-        ? isLocked(layout.root, name)
-        : await isUp(name, settings, layout);
-    if (!isRunning) return 'does not answer';
-    return name === 'receive' && isSpoolBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
-  }
+type Supervisor = ReturnType<typeof createSupervisorClient>;
 
-  async function readLogStatus(): Promise<GatewayStatus['log']> {
-    try {
-      const [status, head] = await Promise.all([ledger.status(), ledger.head()]);
-      return {
-        mode: status.mode,
-        head: head.position.toString(),
-        headHash: Buffer.from(head.hash).toString('hex'),
-        writable: status.writable,
-        reason: status.reason,
-        damagedAt: status.damagedAt?.toString() ?? null,
-        notice: status.notice,
-      };
-    } catch {
-      return null; // The process list shows the failure.
-    }
+function listProcesses(
+  deps: ServiceDeps,
+  supervisor: Supervisor,
+  skipPortProbes: boolean,
+): Promise<ProcessStatus[]> {
+  const { settings, layout } = deps;
+  const names = PROCESS_NAMES.filter((name) => isProcessEnabled(name, settings, layout));
+  return Promise.all(
+    names.map(async (name): Promise<ProcessStatus> => {
+      const detail = await findProcessFault(deps, name, skipPortProbes);
+      if (detail === '') return { name, state: 'ready', sinceMs: null, detail };
+      const state = (await isExpectedToBeDown(layout, supervisor, name)) ? 'starting' : 'down';
+      return { name, state, sinceMs: null, detail };
+    }),
+  );
+}
+
+/** Empty if the process works. */
+async function findProcessFault(
+  { settings, layout }: ServiceDeps,
+  name: ProcessName,
+  skipPortProbes: boolean,
+): Promise<string> {
+  const isRunning =
+    skipPortProbes && LISTENING_PROCESSES.includes(name)
+      ? isLocked(layout.root, name)
+      : await isUp(name, settings, layout);
+  if (!isRunning) return 'does not answer';
+  return name === 'receive' && isSpoolBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
+}
+
+async function isExpectedToBeDown(
+  layout: Layout,
+  supervisor: Supervisor,
+  name: ProcessName,
+): Promise<boolean> {
+  if (isStarting(readDowntimes(layout) ?? [], name, Date.now())) return true;
+  const progress = await withTimeout(supervisor.progress(), SUPERVISOR_TIMEOUT_MS);
+  return progress?.starting.some((process) => process.name === name) ?? false;
+}
+
+async function readLogStatus({ ledger }: ServiceDeps): Promise<GatewayStatus['log']> {
+  try {
+    const [status, head] = await Promise.all([ledger.status(), ledger.head()]);
+    return {
+      mode: status.mode,
+      head: head.position.toString(),
+      headHash: Buffer.from(head.hash).toString('hex'),
+      writable: status.writable,
+      reason: status.reason,
+      damagedAt: status.damagedAt?.toString() ?? null,
+      notice: status.notice,
+    };
+  } catch {
+    return null; // The process list shows the failure.
   }
+}
+
+function summarizeSpool(
+  { settings, layout }: ServiceDeps,
+  disk: StatsFs,
+  queue: QueueListing,
+  quarantineEntries: ReturnType<typeof listQuarantineEntries>,
+): GatewayStatus['spool'] {
+  const quarantinedInQueue = queue.deferred.filter(isQuarantined).length;
+  return {
+    waiting: countFiles(layout.spoolReady, '.sgf'),
+    held: quarantineEntries.length + quarantinedInQueue,
+    damaged: quarantineEntries.filter(({ holdId }) => isDamaged(holdId)).length,
+    belowFloor: quarantineEntries.filter(({ cause }) => cause === 'below-floor').length,
+    undecided:
+      quarantineEntries.filter((item) => !isDamaged(item.holdId) && !item.metadata?.pdfWait).length +
+      quarantinedInQueue,
+    freeBytes: disk.bavail * disk.bsize,
+    freeBytesMin: settings.receive.freeBytesMin,
+  };
 }
 
 const CACHE_MS = 60_000; // Expiries are days away, and the UI polls every five seconds.

@@ -37,38 +37,41 @@ const FREE_BYTES_WARN = 1024 * MEGABYTE;
 /** Derives alerts from the health of the webmail servers. Pure. */
 export function webmailAlerts(health: WebmailHealth, nowMs: number): Alert[] {
   const { servers, mails, refusedPosts, awaitingUpgrade = 0 } = health;
-  const minutesSince = (atMs: number): number => Math.floor((nowMs - atMs) / MINUTE_MS);
   // One working server is enough to deliver and read messages.
   const severity = servers.some(({ problem }) => problem === null) ? 'amber' : 'red';
-  const alerts = servers.flatMap(({ name, problem, counts, behindSinceMs }): Alert[] => {
-    // The server's certificate is not the paired one, or the server does not recognise this gateway.
-    if (problem?.kind === 'another' || problem?.kind === 'unknown')
-      return [createAlert(severity, 'webmail-strange', { name })];
-    if (problem?.kind === 'damaged') return [createAlert(severity, 'webmail-damaged', { name })];
-    if (problem && problem.kind !== 'full') {
-      if (nowMs - problem.sinceMs < GRACE_MS) return [];
-      return [createAlert(severity, 'webmail-away', { name, minutes: minutesSince(problem.sinceMs), mails })];
-    }
-    const serverAlerts: Alert[] = [];
-    if (problem || (counts && counts.freeBytes < Math.max(FREE_BYTES_WARN, 2 * counts.freeBytesMin))) {
-      const megabytes = Math.floor((counts?.freeBytes ?? 0) / MEGABYTE);
-      serverAlerts.push(createAlert(severity, 'webmail-full', { name, megabytes }));
-    }
-    const expiresAtMs = counts?.pageEndsAtMs ?? Number.POSITIVE_INFINITY;
-    if (expiresAtMs - nowMs < EXPIRY_WARNING_MS) {
-      const day = new Date(expiresAtMs).toISOString().slice(0, 10);
-      serverAlerts.push(
-        createAlert(expiresAtMs < nowMs ? 'red' : 'amber', 'webmail-certificate', { name, day }),
-      );
-    }
-    if (behindSinceMs !== null && nowMs - behindSinceMs >= GRACE_MS)
-      serverAlerts.push(
-        createAlert('amber', 'webmail-behind', { name, minutes: minutesSince(behindSinceMs) }),
-      );
-    return serverAlerts;
-  });
+  const alerts = servers.flatMap((server) => serverAlerts(server, severity, mails, nowMs));
   if (awaitingUpgrade > 0 || servers.some(({ isOutdated }) => isOutdated))
     alerts.push(createAlert('amber', 'webmail-outdated', { mails: awaitingUpgrade }));
   if (refusedPosts > 0) alerts.push(createAlert('amber', 'webmail-answers', { count: refusedPosts }));
+  return alerts;
+}
+
+function serverAlerts(
+  { name, problem, counts, behindSinceMs }: WebmailServerState,
+  severity: Alert['severity'],
+  mails: number,
+  nowMs: number,
+): Alert[] {
+  const minutesSince = (atMs: number): number => Math.floor((nowMs - atMs) / MINUTE_MS);
+  // The server's certificate is not the paired one, or the server does not recognise this gateway.
+  if (problem?.kind === 'another' || problem?.kind === 'unknown')
+    return [createAlert(severity, 'webmail-strange', { name })];
+  if (problem?.kind === 'damaged') return [createAlert(severity, 'webmail-damaged', { name })];
+  if (problem && problem.kind !== 'full') {
+    if (nowMs - problem.sinceMs < GRACE_MS) return [];
+    return [createAlert(severity, 'webmail-away', { name, minutes: minutesSince(problem.sinceMs), mails })];
+  }
+  const alerts: Alert[] = [];
+  if (problem || (counts && counts.freeBytes < Math.max(FREE_BYTES_WARN, 2 * counts.freeBytesMin))) {
+    const megabytes = Math.floor((counts?.freeBytes ?? 0) / MEGABYTE);
+    alerts.push(createAlert(severity, 'webmail-full', { name, megabytes }));
+  }
+  const expiresAtMs = counts?.pageEndsAtMs ?? Number.POSITIVE_INFINITY;
+  if (expiresAtMs - nowMs < EXPIRY_WARNING_MS) {
+    const day = new Date(expiresAtMs).toISOString().slice(0, 10);
+    alerts.push(createAlert(expiresAtMs < nowMs ? 'red' : 'amber', 'webmail-certificate', { name, day }));
+  }
+  if (behindSinceMs !== null && nowMs - behindSinceMs >= GRACE_MS)
+    alerts.push(createAlert('amber', 'webmail-behind', { name, minutes: minutesSince(behindSinceMs) }));
   return alerts;
 }

@@ -288,13 +288,10 @@ function toRow({ pdf, nowMs }: PairsView, pair: PdfPair): PdfPairRow {
   const access = pdf.getAccess(sender, recipient);
   const invitation = pdf.getInvitation(sender, recipient);
   const invitedUntilMs = invitation.status === 'open' ? invitation.expiresAt : null;
-  const isExpired = newest !== undefined && newest.until === null;
-  const stateWithoutInvitation = isExpired ? 'expired' : 'none';
-  const inactiveState = invitedUntilMs === null ? stateWithoutInvitation : 'invited';
   return {
     sender,
     recipient,
-    state: currentPassword(pair, nowMs) ? 'in-force' : inactiveState,
+    state: getPasswordState(pair, invitedUntilMs !== null, nowMs),
     origin: newest?.origin ?? null,
     sinceMs: newest?.since ?? null,
     expiresAtMs: newest?.expiresAt ?? null,
@@ -303,6 +300,13 @@ function toRow({ pdf, nowMs }: PairsView, pair: PdfPair): PdfPairRow {
     lastLoginMs: access.lastLogin,
     invitedUntilMs,
   };
+}
+
+function getPasswordState(pair: PdfPair, isInvited: boolean, nowMs: number): PdfPasswordState {
+  if (currentPassword(pair, nowMs)) return 'in-force';
+  if (isInvited) return 'invited';
+  // A password that is no longer current, but was neither replaced nor reset, has expired.
+  return pair.passwords.at(-1)?.until === null ? 'expired' : 'none';
 }
 
 function toDetail(view: PairsView, pair: PdfPair): PdfPairDetail {

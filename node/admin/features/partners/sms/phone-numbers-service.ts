@@ -92,7 +92,7 @@ export function phoneNumbersService(deps: Deps) {
       );
     },
     import: ({ base64, dryRun }: { base64: string; dryRun: boolean }, actor: Actor): Promise<NumberImport> =>
-      importNumbers(deps, Buffer.from(base64, 'base64'), dryRun ? null : actor),
+      importNumbers(deps, Buffer.from(base64, 'base64'), { dryRun }, actor),
   };
 }
 
@@ -131,8 +131,13 @@ async function storeNumber(deps: Deps, { address, number }: PhoneNumberEntry, ac
   await perform(deps, phoneRecordDecider, phoneNumberStream(address), command, actor);
 }
 
-/** A null `actor` means a dry run. Repeating an interrupted import completes it. */
-async function importNumbers(deps: Deps, file: Uint8Array, actor: Actor | null): Promise<NumberImport> {
+/** Repeating an interrupted import completes it. */
+async function importNumbers(
+  deps: Deps,
+  file: Uint8Array,
+  { dryRun }: { dryRun: boolean },
+  actor: Actor,
+): Promise<NumberImport> {
   const rejected: { line: number; why: string }[] = [];
   const entries = parseNumberTable(file).flatMap(({ line, ...entry }) => {
     try {
@@ -152,7 +157,7 @@ async function importNumbers(deps: Deps, file: Uint8Array, actor: Actor | null):
     if (rows.some(({ number }) => number !== entry.number))
       reject('The table has different numbers for this address.');
     else if (!record) {
-      if (actor) await storeNumber(deps, entry, metaForStep(actor, address));
+      if (!dryRun) await storeNumber(deps, entry, metaForStep(actor, address));
       counts.imported += 1;
     } else if ((await toRow(deps, address, record)).number === entry.number) counts.known += 1;
     else reject('A different number is already stored for this address.');

@@ -186,43 +186,7 @@ export function decisionsService(deps: DecisionsDeps) {
     organisation === undefined ? null : requireKnownOrganisation(deps.models, organisation);
   return {
     /** The access is recorded in the message's trace. */
-    async replay({ spoolId }: { spoolId: string }, actor: Actor): Promise<Replay> {
-      const { mail } = await deps.traces.get(spoolId);
-      if (!mail) throw new AdminRefusal('unknown', 'policy.noMessage');
-      if (!mail.decision) throw new AdminRefusal('not-allowed', 'policy.notDecided');
-      if (
-        [mail.sender ?? '', ...mail.decision.recipients.map(({ recipient }) => recipient)].some(
-          isErasedPlaceholder,
-        )
-      )
-        throw new AdminRefusal('not-allowed', 'policy.recordErased');
-      const { records, silent } = await findRecords(mail, deps.queryGateways);
-      const access = { event: 'replayed', atMs: actor.atMs, spoolId, by: actor.actor } satisfies AccessRecord;
-      deps.journal.write(access);
-      const ruleSets = new Map<string, RuleSet>();
-      const decisions = [];
-      const gateways = new Map<string, string>();
-      for (const { record, positions, gateway, recipients } of assignToLatest(records)) {
-        const traced = mail.decision.recipients.filter(({ recipient }) => recipients.includes(recipient));
-        if (traced.length === 0) continue;
-        for (const position of positions)
-          if (!ruleSets.has(position)) ruleSets.set(position, await loadRuleSetAt(deps.ledger, position));
-        for (const { recipient } of traced) gateways.set(recipient, gateway);
-        decisions.push({ record, traced });
-      }
-      const replayed = decisions.length === 0 ? [] : await deps.reader.run('replay', { ruleSets, decisions });
-      return {
-        spoolId,
-        recipients: replayed.map((decision) => ({
-          ...decision,
-          gateway: gateways.get(decision.recipient) ?? '',
-        })),
-        missing: mail.decision.recipients
-          .map(({ recipient }) => recipient)
-          .filter((recipient) => !replayed.some((decision) => decision.recipient === recipient)),
-        silent,
-      };
-    },
+    replay: ({ spoolId }: { spoolId: string }, actor: Actor) => replayDecisions(deps, spoolId, actor),
     async hits(request: RuleSetOwner): Promise<RuleHits> {
       const owner = resolveOwner(request);
       const sinceMs = deps.nowMs() - HITS_DAYS * DAY_MS;
@@ -268,6 +232,44 @@ export function decisionsService(deps: DecisionsDeps) {
         keptDays: deps.settings.protect.decisionsKeptDays,
       };
     },
+  };
+}
+
+async function replayDecisions(deps: DecisionsDeps, spoolId: string, actor: Actor): Promise<Replay> {
+  const { mail } = await deps.traces.get(spoolId);
+  if (!mail) throw new AdminRefusal('unknown', 'policy.noMessage');
+  if (!mail.decision) throw new AdminRefusal('not-allowed', 'policy.notDecided');
+  if (
+    [mail.sender ?? '', ...mail.decision.recipients.map(({ recipient }) => recipient)].some(
+      isErasedPlaceholder,
+    )
+  )
+    throw new AdminRefusal('not-allowed', 'policy.recordErased');
+  const { records, silent } = await findRecords(mail, deps.queryGateways);
+  const access = { event: 'replayed', atMs: actor.atMs, spoolId, by: actor.actor } satisfies AccessRecord;
+  deps.journal.write(access);
+  const ruleSets = new Map<string, RuleSet>();
+  const decisions = [];
+  const gateways = new Map<string, string>();
+  for (const { record, positions, gateway, recipients } of assignToLatest(records)) {
+    const traced = mail.decision.recipients.filter(({ recipient }) => recipients.includes(recipient));
+    if (traced.length === 0) continue;
+    for (const position of positions)
+      if (!ruleSets.has(position)) ruleSets.set(position, await loadRuleSetAt(deps.ledger, position));
+    for (const { recipient } of traced) gateways.set(recipient, gateway);
+    decisions.push({ record, traced });
+  }
+  const replayed = decisions.length === 0 ? [] : await deps.reader.run('replay', { ruleSets, decisions });
+  return {
+    spoolId,
+    recipients: replayed.map((decision) => ({
+      ...decision,
+      gateway: gateways.get(decision.recipient) ?? '',
+    })),
+    missing: mail.decision.recipients
+      .map(({ recipient }) => recipient)
+      .filter((recipient) => !replayed.some((decision) => decision.recipient === recipient)),
+    silent,
   };
 }
 

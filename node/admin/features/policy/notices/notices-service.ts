@@ -112,23 +112,8 @@ export function noticesService(deps: ServiceDeps) {
         resolveTimeZone(settings),
         defaultUrls(),
       );
-      const subject = `[Test] ${renderNotice(sample.notice, sample.letterhead, 'cid').subject}`;
-      const { texts } = sample.letterhead;
-      const id = `test-${randomBytes(8).toString('hex')}`;
+      const mail = buildTestMessage(deps, sample, { kind, language, to, domain });
       const ports = { ...deps, hostname: settings.hostname };
-      const mail = buildNoticeMessage(ports, {
-        ...sample.notice,
-        id,
-        spoolId: `${settings.node}.0.${id}`,
-        language,
-        to,
-        from: `postmaster@${domain}`,
-        content: { ...sample.notice.content, subject },
-        letterhead: {
-          ...sample.letterhead,
-          texts: texts && { ...texts, [kind]: { text: texts[kind]?.text ?? '', subject: '' } },
-        },
-      });
       const signSystemMail = createSystemMailSigner(models, { ...ports, scratch: layout.scratch });
       const copy = await buildSystemMailCopy(
         { ...mail, zone: users.findDomain(to) ? 'inside' : 'outside' },
@@ -152,4 +137,29 @@ export function noticesService(deps: ServiceDeps) {
       await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, actor);
     },
   };
+}
+
+function buildTestMessage(
+  deps: ServiceDeps,
+  sample: ReturnType<typeof buildSampleNotice>,
+  { kind, language, to, domain }: Pick<NoticePreviewRequest, 'kind' | 'language' | 'domain'> & { to: string },
+) {
+  const { settings } = deps;
+  const subject = `[Test] ${renderNotice(sample.notice, sample.letterhead, 'cid').subject}`;
+  const { texts } = sample.letterhead;
+  const id = `test-${randomBytes(8).toString('hex')}`;
+  const ports = { ...deps, hostname: settings.hostname };
+  return buildNoticeMessage(ports, {
+    ...sample.notice,
+    id,
+    spoolId: `${settings.node}.0.${id}`,
+    language,
+    to,
+    from: `postmaster@${domain}`,
+    content: { ...sample.notice.content, subject },
+    letterhead: {
+      ...sample.letterhead,
+      texts: texts && { ...texts, [kind]: { text: texts[kind]?.text ?? '', subject: '' } },
+    },
+  });
 }

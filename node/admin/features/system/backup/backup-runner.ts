@@ -44,7 +44,7 @@ export class BackupRunner {
     const started = this.#begin(actor);
     this.#running = started
       .then(
-        ({ finish }) => finish(),
+        ({ runAndRecord }) => runAndRecord(),
         () => {}, // The caller gets the error.
       )
       .catch((error: Error) =>
@@ -63,7 +63,7 @@ export class BackupRunner {
     await this.#running;
   }
 
-  async #begin(actor: Actor): Promise<{ name: string; finish(): Promise<void> }> {
+  async #begin(actor: Actor): Promise<{ name: string; runAndRecord(): Promise<void> }> {
     const deps = this.#deps;
     const [{ node }] = await Promise.all([deps.ledger.identity(), awaitReadModels(deps)]).catch(throwRefusal);
     const { backups } = deps.models;
@@ -79,7 +79,7 @@ export class BackupRunner {
       this.progress = progress;
     };
     onProgress({ name, step: 'storing', doneBytes: 0, sizeBytes: null });
-    const finish = async (): Promise<void> => {
+    const runAndRecord = async (): Promise<void> => {
       const { signal } = this.#stopping;
       const result = await makeBackup(deps, { plan, name, node, madeAtMs, signal, onProgress });
       const level = 'problem' in result ? 'error' : 'info';
@@ -87,7 +87,7 @@ export class BackupRunner {
       this.#unrecordedResults.set(name, result);
       await this.#recordEnd(name);
     };
-    return { name, finish };
+    return { name, runAndRecord };
   }
 
   async #runDue(): Promise<void> {

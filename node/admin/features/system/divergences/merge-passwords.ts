@@ -118,7 +118,7 @@ async function mergeAccount(context: MergeContext, sources: readonly DivergedEve
     const stored = await log.read(first.stream);
     const { address } = foldStream(webmailAccountDecider, [...stored, ...change]);
     if (stored.length !== first.version - 1 || (await log.isErased(address))) return [];
-    // The rule takes an account's whole history with its opening, and applies an operator's closure of the address.
+    // Given the opening event, the rule merges the account's whole history, and closes it if an operator closed the address.
     const events = first.kind === ACCOUNT_OPENED ? await rule.merge([change[0]], log) : change;
     return [...events, context.copy(first, recovered, 1)];
   };

@@ -25,7 +25,7 @@ export async function planPrivateKeys(
     const key = foldStream(keyRecordDecider, events);
     if (key.status === 'absent' || key.facts.owner.kind !== 'person' || hasSuccessor(key)) continue;
     const { facts } = key;
-    if (stream !== keyStream(facts.keyId)) continue; // It would give its owner the use of another key.
+    if (stream !== keyStream(facts.keyId)) continue; // A mismatched key ID would give the owner access to another key.
     const { address } = key.facts.owner;
     const isMerged = await context.isRecorded(first);
     // Both sides may have imported it, or merged it from the same offline journal.
@@ -35,12 +35,12 @@ export async function planPrivateKeys(
         .listByAddress(address)
         .some((own) => own.facts.publicKey === facts.publicKey);
     if (isKnown && !isMerged) continue;
-    const own = byPublicKey.get(hash('sha256', fromBase64Url(facts.publicKey))) ?? [];
+    const keyCertificates = byPublicKey.get(hash('sha256', fromBase64Url(facts.publicKey))) ?? [];
     items.push({
       kind: 'private-key',
-      sources: [first, ...own.map(({ event }) => event)],
+      sources: [first, ...keyCertificates.map(({ event }) => event)],
       state: isMerged ? 'merged' : 'pending',
-      apply: () => mergeKey(context, first, { ...facts, address }, own),
+      apply: () => mergeKey(context, first, { ...facts, address }, keyCertificates),
     });
   }
   return items;

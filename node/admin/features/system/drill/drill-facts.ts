@@ -91,19 +91,24 @@ export function buildDrillFacts(
       ),
       ...findWebmailObstacles(settings, status),
     ],
-    certificates: Object.fromEntries(
-      rows
-        .filter(({ server }) => server !== 'webmail' || settings.webmail?.builtIn)
-        .map(({ server, source, certificate, shared }) => {
-          const usesShared = shared?.gateways.some(
-            ({ name, state }) => name === gateway && state === 'installed',
-          );
-          if (usesShared) return [server, `${shared?.certificate?.sha256}`];
-          const names = certificate?.names.filter((name) => name !== hostname).toSorted();
-          return [server, source === 'none' || source === 'own-ca' ? source : String(names)];
-        }),
-    ),
+    certificates: describeCertificates(settings, rows),
   };
+}
+
+function describeCertificates(settings: Settings, rows: ServerList['rows']): DrillFacts['certificates'] {
+  const { node: gateway, hostname } = settings;
+  return Object.fromEntries(
+    rows
+      .filter(({ server }) => server !== 'webmail' || settings.webmail?.builtIn)
+      .map(({ server, source, certificate, shared }) => {
+        const usesShared = shared?.gateways.some(
+          ({ name, state }) => name === gateway && state === 'installed',
+        );
+        if (usesShared) return [server, `${shared?.certificate?.sha256}`];
+        const names = certificate?.names.filter((name) => name !== hostname).toSorted();
+        return [server, source === 'none' || source === 'own-ca' ? source : String(names)];
+      }),
+  );
 }
 
 /** Assumes that a load balancer uses the gateways' port numbers, except port 25 for the first outside listener. */

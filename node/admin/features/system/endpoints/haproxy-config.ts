@@ -78,7 +78,7 @@ const servesAcmeChallenges = ({ service, name }: Endpoint): boolean =>
 
 interface Section {
   readonly label: string;
-  readonly frontendPorts: number[];
+  readonly frontendPorts: readonly number[];
   readonly lines: readonly string[];
   readonly servesAcmeChallenges: boolean;
 }
@@ -99,41 +99,67 @@ function challengeSection(gateways: readonly Gateway[]): Section {
   };
 }
 
-/** Forwards port 80 to whatever answers ACME challenges. Returns false if another service has that port. */
-function forwardChallenges(sections: Section[], gateways: readonly Gateway[]): boolean {
+/** Returns the sections with port 80 forwarded to whatever answers ACME challenges. Null if another service has that port. */
+function withChallengePort(
+  sections: readonly Section[],
+  gateways: readonly Gateway[],
+): readonly Section[] | null {
   const portOwner = sections.find(({ frontendPorts }) => frontendPorts.includes(ACME_PORT));
-  if (portOwner) return portOwner.servesAcmeChallenges;
+  if (portOwner) return portOwner.servesAcmeChallenges ? sections : null;
   const plain = sections.find((section) => section.servesAcmeChallenges);
-  if (plain) plain.frontendPorts.push(ACME_PORT);
-  else sections.push(challengeSection(gateways));
-  return true;
+  if (!plain) return [...sections, challengeSection(gateways)];
+  return sections.with(sections.indexOf(plain), {
+    ...plain,
+    frontendPorts: [...plain.frontendPorts, ACME_PORT],
+  });
 }
 
 /** `bind` has the balancer's IP addresses. If it is empty, HAProxy listens on all IPv4 addresses. */
 export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readonly string[]): HaproxyConfig {
-  const warnings = new Set(assumedListenerWarnings(gateways));
   const allServers = gateways.flatMap((gateway) =>
     gateway.listeners.map((listener): Server => ({ ...listener, gateway })),
   );
-
-  function isUsable(server: Server): boolean {
-    const { service, name, address, gateway, hasProxyProtocol } = server;
-    const [section] = SERVICES[service] ?? [];
-    const location = `${gateway.name}: ${section}${section === 'receive.listeners' ? ` (${toIdentifier(name)})` : ''}`;
-    // With `proxyProtocol`, a loopback listener is meant for a balancer on the same machine.
-    const isLocal =
-      isLoopback(address) && !isLoopback(gateway.host) && (gateways.length > 1 || !hasProxyProtocol);
-    const localProblem = isLocal ? `listens only on ${address}` : null;
-    const problem = isHost(serverHost(server)) ? localProblem : 'has no valid host name or address';
-    if (problem !== null) warnings.add(`${location} ${problem}, and is left out.`);
-    else if (!hasProxyProtocol)
-      warnings.add(`${location} counts as down until you list the load balancer under its proxyProtocol.`);
-    return problem === null;
-  }
-
-  const usable = Object.keys(SERVICES)
+  const checks = Object.keys(SERVICES)
     .flatMap((service) => allServers.filter((server) => server.service === service))
-    .filter(isUsable);
+    .map((server) => ({ server, ...checkServer(server, gateways.length) }));
+  const usable = checks.filter(({ isUsable }) => isUsable).map(({ server }) => server);
+  const { sections, portWarnings } = buildSections(usable, allServers);
+  const warnings = new Set([
+    ...assumedListenerWarnings(gateways),
+    ...checks.flatMap(({ warning }) => warning ?? []),
+    ...portWarnings,
+  ]);
+  const completeSections = sections.length === 0 ? null : withChallengePort(sections, gateways);
+  if (sections.length === 0)
+    warnings.add('No listener can be reached from another machine, so HAProxy will not start.');
+  else if (completeSections === null)
+    warnings.add('ACME challenges do not reach the gateways, because another service has port 80.');
+  return { text: formatConfig(completeSections ?? sections, bind, [...warnings]), warnings: [...warnings] };
+}
+
+function checkServer(server: Server, gatewayCount: number): { isUsable: boolean; warning: string | null } {
+  const { service, name, address, gateway, hasProxyProtocol } = server;
+  const [section] = SERVICES[service] ?? [];
+  const location = `${gateway.name}: ${section}${section === 'receive.listeners' ? ` (${toIdentifier(name)})` : ''}`;
+  // With `proxyProtocol`, a loopback listener is meant for a balancer on the same machine.
+  const isLocal = isLoopback(address) && !isLoopback(gateway.host) && (gatewayCount > 1 || !hasProxyProtocol);
+  const localProblem = isLocal ? `listens only on ${address}` : null;
+  const problem = isHost(serverHost(server)) ? localProblem : 'has no valid host name or address';
+  if (problem !== null) return { isUsable: false, warning: `${location} ${problem}, and is left out.` };
+  if (!hasProxyProtocol)
+    return {
+      isUsable: true,
+      warning: `${location} counts as down until you list the load balancer under its proxyProtocol.`,
+    };
+  return { isUsable: true, warning: null };
+}
+
+/** One section for each listener, with a unique label and front-end port. */
+function buildSections(
+  usable: readonly Server[],
+  allServers: readonly Server[],
+): { sections: Section[]; portWarnings: string[] } {
+  const portWarnings: string[] = [];
   const names = new Set<string>();
   const ports = new Set<number>();
   const sections = [...Map.groupBy(usable, ({ service, name }) => `${service} ${name}`).values()].map(
@@ -148,7 +174,7 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
         frontendPort = FALLBACK_PORT;
         while (ports.has(frontendPort) || allServers.some((server) => server.port === frontendPort))
           frontendPort++;
-        warnings.add(
+        portWarnings.push(
           `${label} is on port ${frontendPort} of the load balancer, because port ${port} is taken.`,
         );
       }
@@ -170,10 +196,14 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
       };
     },
   );
-  if (sections.length === 0)
-    warnings.add('No listener can be reached from another machine, so HAProxy will not start.');
-  else if (!forwardChallenges(sections, gateways))
-    warnings.add('ACME challenges do not reach the gateways, because another service has port 80.');
+  return { sections, portWarnings };
+}
+
+function formatConfig(
+  sections: readonly Section[],
+  bind: readonly string[],
+  warnings: readonly string[],
+): string {
   const addresses = (bind.length > 0 ? bind : ['*']).map(bracketHost);
   const blocks = sections.map(({ label, frontendPorts, lines }) => {
     const binds = frontendPorts.flatMap((port) => addresses.map((address) => `bind ${address}:${port}`));
@@ -181,7 +211,7 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
   });
   const comments = ['Generated by sealgate cluster haproxy, for HAProxy 2.4 or later.', ...warnings];
   const header = comments.map((line) => `# ${line.replace(/[^ -~]/g, '?')}`).join('\n');
-  return { text: `${[header, PREAMBLE, ...blocks].join('\n\n')}\n`, warnings: [...warnings] };
+  return `${[header, PREAMBLE, ...blocks].join('\n\n')}\n`;
 }
 
 /** The portal accepts replies as mail, so it also checks `/readyz`, provided that all its gateways serve that on the same port. */

@@ -54,7 +54,6 @@ export async function readMachineState(
     isSupervised: createSupervisorClient(layout).isAvailable(),
     bootedAtMs: Math.round(nowMs - uptime() * 1000),
     load: loadavg()[1] ?? 0, // The five-minute average.
-
     processors: availableParallelism(),
     memoryBytes: totalmem(),
     freeMemoryBytes: freemem(),

@@ -125,7 +125,6 @@ export function createRollbackRecorder(deps: RecordDeps, daemon: NetworkDaemon |
   return async () => {
     const { last } = await loadTrials(daemon);
     // `asked`: an operator reverted it, which `undo` has already recorded.
-
     if (!last || last.id === lastRecordedId || last.end === 'kept' || last.end === 'asked') return;
     const actor = {
       actor: 'system',

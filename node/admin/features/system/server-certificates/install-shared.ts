@@ -37,24 +37,23 @@ export function createSharedInstaller(deps: InstallerDeps, keys: SharedKeys): Sh
   const getState: SharedInstaller['getState'] = (server) =>
     states.get(server) ?? { sha256: null, problem: '' };
 
-  async function writeCertificateFile(
+  async function syncCertificateFile(
     server: SharedCertificateServer,
     certificate: SharedCertificate | null,
   ): Promise<void> {
     const path = sharedCertificatePath(layout, server);
     const text = readTextIfExists(path);
-    if (certificate) {
-      const { chain } = certificate;
-      if (text?.startsWith(chain) && COMPLETE_KEY_PEM.test(text.slice(chain.length))) return;
-    } else if (text === null || (await ledger.status()).damagedAt !== null) {
-      return; // A damaged log is served only as far as it is intact, which is no reason to turn TLS off.
+    if (!certificate) {
+      // A damaged log is served only as far as it is intact, which is no reason to turn TLS off.
+      if (text !== null && (await ledger.status()).damagedAt === null) rmSync(path);
+      return;
     }
-    if (certificate) {
-      const key = await keys.open(certificate);
-      mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-      writeDurable(path, `${certificate.chain}${key.export({ type: 'pkcs8', format: 'pem' })}`);
-      log.info({ server, sha256: certificate.sha256 }, 'shared certificate installed');
-    } else rmSync(path);
+    const { chain } = certificate;
+    if (text?.startsWith(chain) && COMPLETE_KEY_PEM.test(text.slice(chain.length))) return;
+    const key = await keys.open(certificate);
+    mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
+    writeDurable(path, `${chain}${key.export({ type: 'pkcs8', format: 'pem' })}`);
+    log.info({ server, sha256: certificate.sha256 }, 'shared certificate installed');
   }
 
   return {
@@ -63,7 +62,7 @@ export function createSharedInstaller(deps: InstallerDeps, keys: SharedKeys): Sh
       for (const server of SHARED_CERTIFICATE_SERVERS) {
         const certificate = settings[server] ? models.sharedCertificates.get(server).certificate : null;
         try {
-          await writeCertificateFile(server, certificate);
+          await syncCertificateFile(server, certificate);
           states.set(server, { sha256: certificate?.sha256 ?? null, problem: '' });
         } catch (error) {
           const { message: problem } = error as Error;

@@ -51,35 +51,68 @@ export const lastOrderProblem = (order: SharedOrder, nowMs: number): string =>
 
 /** Returns the job, which rejects while the event log is not writable. */
 export function createSharedRenewalJob(deps: SharedRenewalDeps): (signal: AbortSignal) => Promise<void> {
-  const { ledger, log, models, nowMs, gateway, keys } = deps;
+  const renewer = new SharedRenewer(deps);
+  return (signal) => renewer.renewDue(signal);
+}
+
+class SharedRenewer {
+  readonly #deps: SharedRenewalDeps;
   /** Results that are not recorded yet. A certificate is not ordered again because the majority was lost for a moment. */
-  const unrecordedResults = new Map<string, () => Promise<unknown>>();
+  readonly #unrecordedResults = new Map<string, () => Promise<unknown>>();
+  /** For each server, when this gateway first saw its current attempt. */
+  readonly #firstObserved = new Map<string, { readonly attempt: string; readonly atMs: number }>();
 
-  const firstObserved = new Map<string, { readonly attempt: string; readonly atMs: number }>();
-
-  /** Measured on this gateway's clock, which may be ahead of the one that recorded the attempt. */
-  function mayBeRunning(server: string, { id, attempts, attempt }: SharedOrder): boolean {
-    if (attempt?.problem !== null) return false;
-    const key = `${id}/${attempts}`;
-    if (firstObserved.get(server)?.attempt !== key)
-      firstObserved.set(server, { attempt: key, atMs: nowMs() });
-    return nowMs() < (firstObserved.get(server)?.atMs ?? 0) + ATTEMPT_MS_MAX;
+  constructor(deps: SharedRenewalDeps) {
+    this.#deps = deps;
   }
 
-  function findIssuedChain(server: string): string | null {
-    const { certificate } = models.sharedCertificates.get(server);
+  async renewDue(signal: AbortSignal): Promise<void> {
+    const { ledger, models, nowMs, gateway } = this.#deps;
+    const servers = [
+      ...SHARED_CERTIFICATE_SERVERS,
+      ...models.sharedCertificates.hosts().map(({ key }) => key),
+      ...models.cloudServers.all().map(({ name }) => cloudKey(name)),
+    ];
+    for (const server of servers) {
+      await this.#recordResult(server);
+      const { order } = models.sharedCertificates.get(server);
+      const yieldMs = order?.attempt?.gateway === gateway ? YIELD_MS : 0;
+      if (!order || signal.aborted || this.#mayBeRunning(server, order)) continue;
+      if (!isRenewalDue(models, server, nowMs() - yieldMs) && !(await this.#isRenewalAdvised(server, order)))
+        continue;
+      if (!(await ledger.status()).writable) return;
+      await this.#runAttempt(server, order, signal);
+      await this.#recordResult(server);
+    }
+  }
+
+  /** Measured on this gateway's clock, which may be ahead of the one that recorded the attempt. */
+  #mayBeRunning(server: string, { id, attempts, attempt }: SharedOrder): boolean {
+    if (attempt?.problem !== null) return false;
+    const key = `${id}/${attempts}`;
+    if (this.#firstObserved.get(server)?.attempt !== key)
+      this.#firstObserved.set(server, { attempt: key, atMs: this.#deps.nowMs() });
+    return this.#deps.nowMs() < (this.#firstObserved.get(server)?.atMs ?? 0) + ATTEMPT_MS_MAX;
+  }
+
+  #findIssuedChain(server: string): string | null {
+    const { certificate } = this.#deps.models.sharedCertificates.get(server);
     return certificate?.source === 'acme' ? certificate.chain : null;
   }
 
-  async function isRenewalAdvised(server: string, order: SharedOrder): Promise<boolean> {
-    const current = order.failures === 0 ? findIssuedChain(server) : null;
-    return current !== null && (await ledger.status()).writable && deps.isRenewalAdvised(order, current);
+  async #isRenewalAdvised(server: string, order: SharedOrder): Promise<boolean> {
+    const current = order.failures === 0 ? this.#findIssuedChain(server) : null;
+    return (
+      current !== null &&
+      (await this.#deps.ledger.status()).writable &&
+      this.#deps.isRenewalAdvised(order, current)
+    );
   }
 
-  async function executeCommand(command: Command, reason: string): Promise<boolean> {
+  async #executeCommand(command: Command, reason: string): Promise<boolean> {
     const meta = { requestId: randomUUID(), actor: 'system', reason, atMs: command.at };
     const result = await execute(
-      ledger,
+      this.#deps.ledger,
       sharedCertificatesDecider,
       SHARED_CERTIFICATES_STREAM,
       command,
@@ -88,27 +121,28 @@ export function createSharedRenewalJob(deps: SharedRenewalDeps): (signal: AbortS
     return result.kind === 'done';
   }
 
-  async function runAttempt(server: string, order: SharedOrder, signal: AbortSignal): Promise<void> {
+  async #runAttempt(server: string, order: SharedOrder, signal: AbortSignal): Promise<void> {
+    const { log, nowMs, gateway, keys } = this.#deps;
     const { id, attempts } = order;
     const reason = `ordered from ${order.directory}`;
-    const hasStarted = await executeCommand(
+    const hasStarted = await this.#executeCommand(
       { type: 'BeginAttempt', server, expected: { id, attempts }, gateway, at: nowMs() },
       reason,
     );
     if (!hasStarted) return;
     const expected: OrderVersion = { id, attempts: attempts + 1 };
     try {
-      const identity = await deps.orderCertificate(
+      const identity = await this.#deps.orderCertificate(
         order,
         AbortSignal.any([signal, AbortSignal.timeout(ATTEMPT_MS_MAX)]),
-        findIssuedChain(server),
+        this.#findIssuedChain(server),
         server,
       );
       const { validFromDate, validToDate } = identity.certificate;
       const dueAtMs = renewalTime(validFromDate.getTime(), validToDate.getTime(), nowMs());
-      unrecordedResults.set(server, async () => {
+      this.#unrecordedResults.set(server, async () => {
         const certificate = await keys.seal(identity, 'acme');
-        await executeCommand(
+        await this.#executeCommand(
           { type: 'CompleteAttempt', server, expected, certificate, dueAtMs, at: nowMs() },
           reason,
         );
@@ -117,33 +151,17 @@ export function createSharedRenewalJob(deps: SharedRenewalDeps): (signal: AbortS
       const problem = signal.aborted ? `${gateway} was stopped during the order` : (error as Error).message;
       log.error({ server, problem }, 'ACME certificate order failed');
       const retryAtMs = requestedRetryTime(error);
-      unrecordedResults.set(server, () =>
-        executeCommand({ type: 'FailAttempt', server, expected, problem, retryAtMs, at: nowMs() }, reason),
+      this.#unrecordedResults.set(server, () =>
+        this.#executeCommand(
+          { type: 'FailAttempt', server, expected, problem, retryAtMs, at: nowMs() },
+          reason,
+        ),
       );
     }
   }
 
-  async function recordResult(server: string): Promise<void> {
-    await unrecordedResults.get(server)?.();
-    unrecordedResults.delete(server);
+  async #recordResult(server: string): Promise<void> {
+    await this.#unrecordedResults.get(server)?.();
+    this.#unrecordedResults.delete(server);
   }
-
-  return async (signal) => {
-    const servers = [
-      ...SHARED_CERTIFICATE_SERVERS,
-      ...models.sharedCertificates.hosts().map(({ key }) => key),
-      ...models.cloudServers.all().map(({ name }) => cloudKey(name)),
-    ];
-    for (const server of servers) {
-      await recordResult(server);
-      const { order } = models.sharedCertificates.get(server);
-      const yieldMs = order?.attempt?.gateway === gateway ? YIELD_MS : 0;
-      if (!order || signal.aborted || mayBeRunning(server, order)) continue;
-      if (!isRenewalDue(models, server, nowMs() - yieldMs) && !(await isRenewalAdvised(server, order)))
-        continue;
-      if (!(await ledger.status()).writable) return;
-      await runAttempt(server, order, signal);
-      await recordResult(server);
-    }
-  };
 }

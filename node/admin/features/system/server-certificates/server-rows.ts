@@ -55,12 +55,14 @@ export function toServerRow(deps: ServiceDeps, server: ServerName, reports: Gate
       ? certificatePath(layout[OWN_CA_FOLDERS[server]])
       : undefined;
   const order = findActiveOrder(deps, server);
-  const fallbackSource = ownCaPath ? 'own-ca' : 'none';
-  const managedSource = order?.hasIssued ? 'acme' : 'uploaded';
-  const fileSource = usesManagedFile(settings, layout, server) ? managedSource : 'files';
+  const getSource = (): ServerRow['source'] => {
+    if (!file) return ownCaPath ? 'own-ca' : 'none';
+    if (!usesManagedFile(settings, layout, server)) return 'files';
+    return order?.hasIssued ? 'acme' : 'uploaded';
+  };
   return {
     server,
-    source: file ? fileSource : fallbackSource,
+    source: getSource(),
     certificate: describeFile(file ?? ownCaPath),
     mayUseOwnAuthority: supportsOwnCa(server),
     acme: order && {

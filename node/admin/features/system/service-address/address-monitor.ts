@@ -38,107 +38,126 @@ interface MonitorDeps extends ProcessContext {
   readonly socket: string | undefined;
 }
 
-export type AddressMonitor = ReturnType<typeof createAddressMonitor>;
+const createJob = (name: string, intervalMs: number, run: Job['run']): Job => ({
+  name,
+  intervalMs,
+  run,
+  runAtStart: true,
+  detached: true,
+});
 
-export function createAddressMonitor({ settings, layout, gateways, peerProxy, socket }: MonitorDeps) {
-  const { name: _, ...service } = settings.service;
-  const hasAddresses = service.addresses.length > 0;
+export class AddressMonitor {
+  readonly peerHandlers = [peerHandler(SERVICE_ADDRESS, () => this.#buildOwnReport())];
+  readonly jobs: Job[] = [];
+  readonly #deps: MonitorDeps;
+  readonly #service: Omit<MonitorDeps['settings']['service'], 'name'>;
+  readonly #hasAddresses: boolean;
   /** Each gateway's VRRP source address by node ID, for when it is down. Exists while the helper may be running. */
-  const peersFile = join(layout.web, 'vrrp-peers.json');
-  let peers = readJsonFile(peersFile, z.record(z.string(), ipAddressSchema)) ?? {};
-  let helperState: Pick<AddressReport, 'standing' | 'problem'> = { standing: null, problem: null };
-  let mayHelperBeRunning = existsSync(peersFile);
-  let recentPolls: readonly (readonly ReportRow[])[] = [];
+  readonly #peersFile: string;
+  #peers: Record<string, string>;
+  #helperState: Pick<AddressReport, 'standing' | 'problem'> = { standing: null, problem: null };
+  #mayHelperBeRunning: boolean;
+  #recentPolls: readonly (readonly ReportRow[])[] = [];
 
-  const buildOwnReport = (): AddressReport => ({
-    service,
-    local: localAddresses(),
-    listeners: serviceListeners(settings),
-    isManaged: socket !== undefined,
-    hasKeepalived: findKeepalived() !== undefined,
-    ...helperState,
-  });
+  constructor(deps: MonitorDeps) {
+    const { settings, layout, socket } = deps;
+    const { name: _, ...service } = settings.service;
+    this.#deps = deps;
+    this.#service = service;
+    this.#hasAddresses = service.addresses.length > 0;
+    this.#peersFile = join(layout.web, 'vrrp-peers.json');
+    this.#peers = readJsonFile(this.#peersFile, z.record(z.string(), ipAddressSchema)) ?? {};
+    this.#mayHelperBeRunning = existsSync(this.#peersFile);
+    if (this.#hasAddresses)
+      this.jobs.push(createJob('poll the service address', POLL_INTERVAL_MS, () => this.#refreshPeers()));
+    if (socket && (this.#hasAddresses || this.#mayHelperBeRunning))
+      this.jobs.push(
+        createJob('send heartbeats to keepalived', HEARTBEAT_MS, () => this.#runHeartbeat(socket)),
+      );
+  }
 
-  async function pollGateways(): Promise<(ReportRow & { node: string })[]> {
-    const responses = await gateways.queryAll((node) => sendRequest(peerProxy, node, SERVICE_ADDRESS, {}));
+  /** The last two polls, newest first. Empty without virtual addresses. */
+  recentPolls(): readonly (readonly ReportRow[])[] {
+    return this.#recentPolls;
+  }
+
+  #buildOwnReport(): AddressReport {
+    return {
+      service: this.#service,
+      local: localAddresses(),
+      listeners: serviceListeners(this.#deps.settings),
+      isManaged: this.#deps.socket !== undefined,
+      hasKeepalived: findKeepalived() !== undefined,
+      ...this.#helperState,
+    };
+  }
+
+  /** Queries every gateway now. This one is first. */
+  async pollGateways(): Promise<(ReportRow & { node: string })[]> {
+    const responses = await this.#deps.gateways.queryAll((node) =>
+      sendRequest(this.#deps.peerProxy, node, SERVICE_ADDRESS, {}),
+    );
     return [
-      { node: '', name: settings.node, isThis: true, report: buildOwnReport() },
+      { node: '', name: this.#deps.settings.node, isThis: true, report: this.#buildOwnReport() },
       ...responses.map(({ node, name, response }) => ({ node, name, isThis: false, report: response })),
     ];
   }
 
-  async function refreshPeers(): Promise<void> {
-    if (gateways.isMember === null) return;
-    const rows = await pollGateways();
+  async #refreshPeers(): Promise<void> {
+    if (this.#deps.gateways.isMember === null) return;
+    const rows = await this.pollGateways();
     const entries = rows.slice(1).flatMap(({ node, report }) => {
       // Use our addresses, because that gateway may not have them yet.
       const placement =
-        report && placeAddresses({ ...report.service, addresses: service.addresses }, report.local);
-      const source = placement && 'source' in placement ? stripCidrPrefix(placement.source) : peers[node];
+        report && placeAddresses({ ...report.service, addresses: this.#service.addresses }, report.local);
+      const source =
+        placement && 'source' in placement ? stripCidrPrefix(placement.source) : this.#peers[node];
       return ipAddressSchema.safeParse(source).success ? [[node, source]] : [];
     });
-    peers = Object.fromEntries(entries);
-    recentPolls = [rows, ...recentPolls.slice(0, 1)];
-    const text = JSON.stringify(peers);
-    if (text !== readTextIfExists(peersFile)) writeDurable(peersFile, text);
+    this.#peers = Object.fromEntries(entries);
+    this.#recentPolls = [rows, ...this.#recentPolls.slice(0, 1)];
+    const text = JSON.stringify(this.#peers);
+    if (text !== readTextIfExists(this.#peersFile)) writeDurable(this.#peersFile, text);
   }
 
-  function buildPlan(): AddressPlan | null {
-    const health = resolveHealthEndpoint(settings);
-    if (!hasAddresses || !health) return null;
+  plan(): AddressPlan | null {
+    const health = resolveHealthEndpoint(this.#deps.settings);
+    if (!this.#hasAddresses || !health) return null;
     const address = health.address === 'localhost' ? '127.0.0.1' : withoutWildcard(health.address);
-    return { ...service, peers: Object.values(peers), health: { address, port: health.port } };
+    return { ...this.#service, peers: Object.values(this.#peers), health: { address, port: health.port } };
   }
 
-  async function areProcessesUp(): Promise<boolean> {
-    const required = settings.webmail?.builtIn
+  async #areProcessesUp(): Promise<boolean> {
+    const required = this.#deps.settings.webmail?.builtIn
       ? [...REQUIRED_PROCESSES, 'webmail' as const]
       : REQUIRED_PROCESSES;
     const probes = required
-      .filter((name) => isProcessEnabled(name, settings, layout))
-      .map((name) => isUp(name, settings, layout));
+      .filter((name) => isProcessEnabled(name, this.#deps.settings, this.#deps.layout))
+      .map((name) => isUp(name, this.#deps.settings, this.#deps.layout));
     return (await withTimeout(Promise.all(probes), PROBE_TIMEOUT_MS))?.every(Boolean) ?? false;
   }
 
-  async function runHeartbeat(path: string): Promise<void> {
+  async #runHeartbeat(path: string): Promise<void> {
     // Without its peers, a gateway could take the addresses from one that has them.
-    if (hasAddresses && (gateways.isMember === null || !existsSync(peersFile))) return;
-    const hasAddressConflict = recentPolls[0]
+    if (this.#hasAddresses && (this.#deps.gateways.isMember === null || !existsSync(this.#peersFile))) return;
+    const hasAddressConflict = this.#recentPolls[0]
       ?.slice(1)
       .some(({ report }) => report?.problem?.code === 'own-address');
-    if (hasAddresses && gateways.isMember && !hasAddressConflict) {
-      mayHelperBeRunning = true;
-      helperState = await sendHeartbeat(path, {
-        plan: buildPlan(),
-        isComplete: await areProcessesUp(),
+    if (this.#hasAddresses && this.#deps.gateways.isMember && !hasAddressConflict) {
+      this.#mayHelperBeRunning = true;
+      this.#helperState = await sendHeartbeat(path, {
+        plan: this.plan(),
+        isComplete: await this.#areProcessesUp(),
       }).catch((error: Error) => ({
         standing: null,
         problem: { code: 'helper-down', detail: error.message },
       }));
-    } else if (mayHelperBeRunning) {
+    } else if (this.#mayHelperBeRunning) {
       // Only once, because each heartbeat makes systemd start the helper.
       await sendHeartbeat(path, { plan: null, isComplete: false });
-      mayHelperBeRunning = false;
-      helperState = { standing: null, problem: null };
-      if (!hasAddresses) rmSync(peersFile, { force: true });
+      this.#mayHelperBeRunning = false;
+      this.#helperState = { standing: null, problem: null };
+      if (!this.#hasAddresses) rmSync(this.#peersFile, { force: true });
     }
   }
-
-  const createJob = (name: string, intervalMs: number, run: Job['run']): Job => {
-    return { name, intervalMs, run, runAtStart: true, detached: true };
-  };
-  return {
-    /** Queries every gateway now. This one is first. */
-    pollGateways: (): Promise<readonly ReportRow[]> => pollGateways(),
-    /** The last two polls, newest first. Empty without virtual addresses. */
-    recentPolls: (): readonly (readonly ReportRow[])[] => recentPolls,
-    plan: buildPlan,
-    peerHandlers: [peerHandler(SERVICE_ADDRESS, buildOwnReport)],
-    jobs: [
-      ...(hasAddresses ? [createJob('poll the service address', POLL_INTERVAL_MS, refreshPeers)] : []),
-      ...(socket && (hasAddresses || mayHelperBeRunning)
-        ? [createJob('send heartbeats to keepalived', HEARTBEAT_MS, () => runHeartbeat(socket))]
-        : []),
-    ],
-  };
 }

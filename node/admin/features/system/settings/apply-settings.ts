@@ -17,7 +17,11 @@ import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
-import { createSupervisorClient, type RestartReport } from '#node/host/supervisor/supervisor-client.ts';
+import {
+  createSupervisorClient,
+  type RestartReport,
+  type SupervisorClient,
+} from '#node/host/supervisor/supervisor-client.ts';
 import {
   canWriteSettings,
   loadSettingsText,
@@ -63,67 +67,127 @@ export function recordSharedSettings(
   return perform(deps, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, actor);
 }
 
-export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressReplacer): SettingsApplier {
-  const { settings, layout, ledger, log } = deps;
-  const supervisor = createSupervisorClient(layout);
-  const stream = settingsStream(settings.node);
-  let isBusy = true;
+export const createSettingsApplier = (deps: ServiceDeps, pseudonymize: AddressReplacer): SettingsApplier =>
+  new SupervisedApplier(deps, pseudonymize);
 
-  async function recordRollback(problem: string): Promise<SettingsOutcome> {
+class SupervisedApplier implements SettingsApplier {
+  readonly #deps: ServiceDeps;
+  readonly #pseudonymize: AddressReplacer;
+  readonly #supervisor: SupervisorClient;
+  readonly #stream: string;
+  /** True at first, because the restart that started this process may still be running. */
+  #isBusy = true;
+
+  constructor(deps: ServiceDeps, pseudonymize: AddressReplacer) {
+    this.#deps = deps;
+    this.#pseudonymize = pseudonymize;
+    this.#supervisor = createSupervisorClient(deps.layout);
+    this.#stream = settingsStream(deps.settings.node);
+    void this.#watchRestart();
+  }
+
+  isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  apply(
+    { draft, values, revision }: ChangePlan,
+    actor: Actor,
+    beforeWrite = async (): Promise<void> => {},
+  ): Promise<SettingsOutcome> {
+    return this.runExclusive(async () => {
+      if (diffDraft(draft).length > 0 && !canWriteSettings(this.#deps.settings))
+        throw new AdminRefusal('not-allowed', 'settings.fileNotWritable', { file: draft.file });
+      await beforeWrite();
+      if (values.length === 0) return this.#changeFile(draft, actor);
+      await recordSharedSettings(
+        this.#deps,
+        { values, revision, setAsDefault: false },
+        { ...actor, ...metaForStep(actor, 'shared') },
+      );
+      const outcome = await this.#changeFile(draft, actor);
+      return ['unchanged', 'in-force'].includes(outcome.kind) ? { kind: 'restarting', problem: '' } : outcome;
+    });
+  }
+
+  async runExclusive<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#isBusy) throw new AdminRefusal('not-allowed', 'settings.changeRunning');
+    this.#isBusy = true;
+    try {
+      return await work();
+    } finally {
+      const watching = this.#watchRestart();
+      // The caller's next change must not find this one still running, unless this process is about to restart.
+      if (!(await this.#supervisor.lastRestart())?.webFollows) await watching;
+    }
+  }
+
+  writeFile(draft: SettingsDraft): Promise<SettingsOutcome> {
+    return withOwnEdit(this.#deps, draft, () => this.#writeAndReload(draft));
+  }
+
+  async #recordRollback(problem: string): Promise<SettingsOutcome> {
     const at = Date.now();
     const meta = { requestId: randomUUID(), actor: 'system', reason: 'the settings change failed', atMs: at };
-    await execute(ledger, settingsDecider, stream, { type: 'RollBackSettings', problem, at }, meta).catch(
-      (error: Error) => log.error({ error: error.message }, 'cannot record the settings rollback'),
+    await execute(
+      this.#deps.ledger,
+      settingsDecider,
+      this.#stream,
+      { type: 'RollBackSettings', problem, at },
+      meta,
+    ).catch((error: Error) =>
+      this.#deps.log.error({ error: error.message }, 'cannot record the settings rollback'),
     );
     return { kind: 'put-back', problem };
   }
 
   /** Waits for a pending restart and records a rollback, if any. The restart may have replaced this process. */
-  async function awaitRestart(): Promise<void> {
-    let lastRestart = await supervisor.lastRestart();
+  async #awaitRestart(): Promise<void> {
+    let lastRestart = await this.#supervisor.lastRestart();
     while (lastRestart?.webFollows) {
       await sleep(POLL_MS, null, { ref: false });
-      lastRestart = await supervisor.lastRestart();
+      lastRestart = await this.#supervisor.lastRestart();
     }
     if (!lastRestart?.undone) return;
     // Other features request restarts too. Ours was rolled back if the file has its previous values again.
-    const change = await loadState(ledger, settingsDecider, stream);
+    const change = await loadState(this.#deps.ledger, settingsDecider, this.#stream);
     const currentValues = new Map(
-      listSettingsEntries(loadSettingsText(settings), readSharedFile(settings.data).values).map(
-        ({ name, value }) => [name, value],
-      ),
+      listSettingsEntries(
+        loadSettingsText(this.#deps.settings),
+        readSharedFile(this.#deps.settings.data).values,
+      ).map(({ name, value }) => [name, value]),
     );
     const isUndone = change?.entries.every(({ name, before }) => currentValues.get(name) === before);
-    if (isUndone && change?.problem === null) await recordRollback(formatRestartProblem(lastRestart));
+    if (isUndone && change?.problem === null) await this.#recordRollback(formatRestartProblem(lastRestart));
   }
-  const watchRestart = (): Promise<void> =>
-    awaitRestart()
-      .catch((error: Error) => log.error({ error: error.message }, 'the result of the restart is unknown'))
-      .finally(() => {
-        isBusy = false;
-      });
-  void watchRestart();
 
-  const writeFile = (draft: SettingsDraft): Promise<SettingsOutcome> =>
-    withOwnEdit(deps, draft, () => writeAndReload(draft));
+  async #watchRestart(): Promise<void> {
+    try {
+      await this.#awaitRestart();
+    } catch (error) {
+      this.#deps.log.error({ error: (error as Error).message }, 'the result of the restart is unknown');
+    } finally {
+      this.#isBusy = false;
+    }
+  }
 
   /** Records earlier manual edits, which this change will also apply, so that they precede it in the audit log. */
-  async function recordEarlierEdits(): Promise<void> {
-    checkLogFormatFor(deps, 'SettingsChanged');
-    if (!(await ledger.status()).writable) return;
-    detectEditsBeforeReload(deps);
-    await recordFileEdits(deps, pseudonymize).catch((error: unknown) => {
+  async #recordEarlierEdits(): Promise<void> {
+    checkLogFormatFor(this.#deps, 'SettingsChanged');
+    if (!(await this.#deps.ledger.status()).writable) return;
+    detectEditsBeforeReload(this.#deps);
+    await recordFileEdits(this.#deps, this.#pseudonymize).catch((error: unknown) => {
       // The background job reports a damaged file, which must not block changes of the settings.
       if (!(error instanceof UnreadableEventError)) throw error;
     });
   }
 
-  async function writeAndReload(draft: SettingsDraft): Promise<SettingsOutcome> {
+  async #writeAndReload(draft: SettingsDraft): Promise<SettingsOutcome> {
     withSettingsErrors(() => writeSettings(draft));
-    const result = await supervisor.reload({ path: draft.file, text: draft.before });
+    const result = await this.#supervisor.reload({ path: draft.file, text: draft.before });
     if (result.kind === 'unsupervised') return { kind: 'written', problem: result.problem };
     if (result.kind === 'refused') {
-      withSettingsErrors(() => restorePreviousSettings(settings));
+      withSettingsErrors(() => restorePreviousSettings(this.#deps.settings));
       return { kind: 'put-back', problem: result.problem };
     }
     if (result.undone) return { kind: 'put-back', problem: formatRestartProblem(result) };
@@ -133,12 +197,13 @@ export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressRe
   }
 
   /** The file may have the values without their being in effect, after an edit by hand or an interrupted change. */
-  async function reloadIfBehind({ settings: { fileVersion } }: SettingsDraft): Promise<SettingsOutcome> {
+  async #reloadIfBehind({ settings: { fileVersion } }: SettingsDraft): Promise<SettingsOutcome> {
     const isBehind = ALWAYS_RELOADED.some(
-      (name) => (readLockHolder(layout.root, name)?.settingsVersion ?? fileVersion) !== fileVersion,
+      (name) =>
+        (readLockHolder(this.#deps.layout.root, name)?.settingsVersion ?? fileVersion) !== fileVersion,
     );
     if (!isBehind) return { kind: 'unchanged', problem: '' };
-    const result = await supervisor.reload();
+    const result = await this.#supervisor.reload();
     if (result.kind === 'unsupervised') return { kind: 'written', problem: result.problem };
     if (result.kind === 'refused') throw new AdminRefusal('not-allowed', quotedText(result.problem));
     if (result.failed.length > 0)
@@ -146,49 +211,15 @@ export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressRe
     return { kind: result.webFollows ? 'restarting' : 'in-force', problem: '' };
   }
 
-  async function changeFile(draft: SettingsDraft, actor: Actor): Promise<SettingsOutcome> {
+  async #changeFile(draft: SettingsDraft, actor: Actor): Promise<SettingsOutcome> {
     const entries = diffDraft(draft);
-    if (entries.length === 0) return reloadIfBehind(draft);
-    await recordEarlierEdits().catch(throwRefusal);
-    await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries }, actor);
-    const outcome = await writeFile(draft).catch(async (error: Error) => {
-      await recordRollback(error.message);
+    if (entries.length === 0) return this.#reloadIfBehind(draft);
+    await this.#recordEarlierEdits().catch(throwRefusal);
+    await perform(this.#deps, settingsDecider, this.#stream, { type: 'ChangeSettings', entries }, actor);
+    const outcome = await this.writeFile(draft).catch(async (error: Error) => {
+      await this.#recordRollback(error.message);
       throw error;
     });
-    return outcome.kind === 'put-back' ? recordRollback(outcome.problem) : outcome;
+    return outcome.kind === 'put-back' ? this.#recordRollback(outcome.problem) : outcome;
   }
-
-  async function runExclusive<T>(work: () => Promise<T>): Promise<T> {
-    if (isBusy) throw new AdminRefusal('not-allowed', 'settings.changeRunning');
-    isBusy = true;
-    try {
-      return await work();
-    } finally {
-      const watching = watchRestart();
-      // The caller's next change must not find this one still running, unless this process is about to restart.
-      if (!(await supervisor.lastRestart())?.webFollows) await watching;
-    }
-  }
-
-  return {
-    isBusy: () => isBusy,
-    runExclusive,
-    writeFile,
-    apply: ({ draft, values, revision }, actor, beforeWrite = async () => {}) =>
-      runExclusive(async () => {
-        if (diffDraft(draft).length > 0 && !canWriteSettings(settings))
-          throw new AdminRefusal('not-allowed', 'settings.fileNotWritable', { file: draft.file });
-        await beforeWrite();
-        if (values.length === 0) return changeFile(draft, actor);
-        await recordSharedSettings(
-          deps,
-          { values, revision, setAsDefault: false },
-          { ...actor, ...metaForStep(actor, 'shared') },
-        );
-        const outcome = await changeFile(draft, actor);
-        return ['unchanged', 'in-force'].includes(outcome.kind)
-          ? { kind: 'restarting', problem: '' }
-          : outcome;
-      }),
-  };
 }

@@ -52,13 +52,13 @@ export function createClusterInit(
     await awaitReadModels(deps).catch(throwRefusal);
   }
 
-  /** Runs `finish` once the cluster accepts changes. Its errors say that the cluster exists. */
-  async function afterCreation<Result>(finish: () => Promise<Result>): Promise<Result> {
+  /** Runs `remainingSteps` once the cluster accepts changes. Its errors say that the cluster exists. */
+  async function afterCreation<Result>(remainingSteps: () => Promise<Result>): Promise<Result> {
     try {
       await whileGatewayWorks(layout, requireWritableMember, {
         isTransient: ({ code }) => RETRYABLE_CODES.includes(code),
       });
-      return await finish();
+      return await remainingSteps();
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;
       throw new AdminRefusal(error.code, 'cluster.created', { cause: error });

@@ -49,136 +49,154 @@ const toRecordedVersion = ({ content, changedAtMs, isOwn, supersededDigest }: Lo
   ...(supersededDigest !== undefined && { supersededDigest }),
 });
 
-export type LocalSecrets = ReturnType<typeof openLocalSecrets>;
+type Versions = z.infer<typeof recordSchema>['versions'];
 
-export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: string) {
-  const passwordFolders = [layout.routePasswords, layout.proxyPasswords, layout.scannerPasswords];
-  const caFiles = [layout.sendCas, layout.fetchCas];
-  // The routes can change while this process runs.
-  const listOwnFiles = () =>
-    listSecretUses(settings).flatMap(({ ownFile, ...use }) =>
-      ownFile === undefined ? [] : [{ ...use, ownFile }],
-    );
-  const toPath = (name: string): string => join(layout.root, name);
-  const saved = readJsonFile(layout.secretVersions, recordSchema);
-  let versions = saved?.versions ?? {};
+export class LocalSecrets {
+  readonly #settings: Settings;
+  readonly #layout: Layout;
+  readonly #clusterId: string;
+  readonly #passwordFolders: readonly string[];
+  readonly #caFiles: readonly string[];
+  #versions: Versions;
 
-  function save(next: typeof versions): void {
-    writeDurable(layout.secretVersions, JSON.stringify({ clusterId, versions: next }));
-    versions = next;
+  constructor(settings: Settings, layout: Layout, clusterId: string) {
+    this.#settings = settings;
+    this.#layout = layout;
+    this.#clusterId = clusterId;
+    this.#passwordFolders = [layout.routePasswords, layout.proxyPasswords, layout.scannerPasswords];
+    this.#caFiles = [layout.sendCas, layout.fetchCas];
+    const saved = readJsonFile(layout.secretVersions, recordSchema);
+    this.#versions = saved?.versions ?? {};
+    if (saved?.clusterId !== clusterId) this.#startRecord(Boolean(saved));
   }
 
-  function record(name: string, secret: LocalSecret): void {
-    const version = toRecordedVersion(secret);
-    if (!isDeepStrictEqual(versions[name], version)) save({ ...versions, [name]: version });
+  names(): string[] {
+    return [
+      ...this.#listStoredNames(),
+      ...this.#listOwnFiles().map(({ storedFile }) => this.#toName(storedFile)),
+      ...Object.keys(this.#versions),
+    ];
   }
 
-  function listStoredNames(): string[] {
-    const passwordFiles = passwordFolders
-      .filter((folder) => existsSync(folder))
-      .flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)));
-    return [...passwordFiles, ...caFiles.filter((file) => existsSync(file))].map(toName).filter(isKnownName);
-  }
-
-  function toName(path: string): string {
-    return relative(layout.root, path);
-  }
-
-  function isKnownName(name: string): boolean {
-    const path = toPath(name);
+  isKnownName(name: string): boolean {
+    const path = this.#toPath(name);
     const folder = dirname(path);
     return (
-      caFiles.includes(path) ||
-      (passwordFolders.includes(folder) && PASSWORD_FILE_NAME.test(relative(folder, path)))
+      this.#caFiles.includes(path) ||
+      (this.#passwordFolders.includes(folder) && PASSWORD_FILE_NAME.test(relative(folder, path)))
     );
   }
 
-  function createVersion(name: string, content: Buffer, changedAtMs: number, isOwn: boolean): LocalSecret {
-    const stored = isOwn ? readSecret('password', toPath(name)) : null;
+  /** Returns null if this gateway has no version. */
+  read(name: string): LocalSecret | null {
+    const path = this.#toPath(name);
+    const own = this.#findOwnFile(name);
+    const ownContent = own && readUsableSecret(own.kind, own.ownFile);
+    if (own && ownContent) return this.#readVersion(name, own.ownFile, ownContent, true);
+    const known = this.#versions[name];
+    // The withdrawal supersedes the version that this gateway had shared, and no later one.
+    if (!own && known?.isOwn && this.#caFiles.includes(path))
+      this.#store(name, { content: WITHDRAWN, changedAtMs: known.changedAtMs + 1 });
+    // A CA file that cannot be read now must still be withdrawn when its setting is removed.
+    if (own?.kind === 'cas') return known?.isOwn ? { ...known, content: WITHDRAWN, changedAtMs: 0 } : null;
+    // An empty CA file is a withdrawal, but an empty password is damage.
+    const content = (this.#caFiles.includes(path) ? readSecret : readUsableSecret)('password', path);
+    if (content === null) return null;
+    // Only a file that `sealgate.yaml` names can add a CA. Any other change of the stored file is undone.
+    if (this.#caFiles.includes(path) && this.#versions[name]?.digest !== hash('sha256', content)) return null;
+    return this.#readVersion(name, path, content, false);
+  }
+
+  /** Takes over a version from the vault. A file that `sealgate.yaml` names is never changed. */
+  adopt(name: string, local: LocalSecret | null, shared: SecretVersion, beforeChange: () => void): void {
+    if (local?.content.equals(shared.content))
+      this.#record(name, { ...local, changedAtMs: shared.changedAtMs });
+    else if (!local?.isOwn) {
+      beforeChange();
+      this.#store(name, shared);
+    }
+  }
+
+  /** Not cached, because the routes can change while this process runs. */
+  #listOwnFiles() {
+    return listSecretUses(this.#settings).flatMap(({ ownFile, ...use }) =>
+      ownFile === undefined ? [] : [{ ...use, ownFile }],
+    );
+  }
+
+  #toPath(name: string): string {
+    return join(this.#layout.root, name);
+  }
+
+  #save(next: Versions): void {
+    writeDurable(this.#layout.secretVersions, JSON.stringify({ clusterId: this.#clusterId, versions: next }));
+    this.#versions = next;
+  }
+
+  #record(name: string, secret: LocalSecret): void {
+    const version = toRecordedVersion(secret);
+    if (!isDeepStrictEqual(this.#versions[name], version)) this.#save({ ...this.#versions, [name]: version });
+  }
+
+  #listStoredNames(): string[] {
+    const passwordFiles = this.#passwordFolders
+      .filter((folder) => existsSync(folder))
+      .flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)));
+    return [...passwordFiles, ...this.#caFiles.filter((file) => existsSync(file))]
+      .map((path) => this.#toName(path))
+      .filter((name) => this.isKnownName(name));
+  }
+
+  #toName(path: string): string {
+    return relative(this.#layout.root, path);
+  }
+
+  #createVersion(name: string, content: Buffer, changedAtMs: number, isOwn: boolean): LocalSecret {
+    const stored = isOwn ? readSecret('password', this.#toPath(name)) : null;
     return { content, changedAtMs, isOwn, supersededDigest: stored ? hash('sha256', stored) : undefined };
   }
 
-  function readVersion(name: string, file: string, content: Buffer, isOwn: boolean): LocalSecret {
+  #readVersion(name: string, file: string, content: Buffer, isOwn: boolean): LocalSecret {
     const digest = hash('sha256', content);
-    const known = versions[name]?.isOwn === isOwn ? versions[name] : undefined;
+    const known = this.#versions[name]?.isOwn === isOwn ? this.#versions[name] : undefined;
     if (known?.digest === digest) return { ...known, content };
     // The file may have changed long ago, while the gateway was down.
     const modifiedAtMs = Math.min(Date.now(), Math.round(statSync(file).mtimeMs));
     // The stored password that an own file had superseded is not a change when that file goes missing.
-    const isSuperseded = !isOwn && versions[name]?.supersededDigest === digest;
+    const isSuperseded = !isOwn && this.#versions[name]?.supersededDigest === digest;
     const changedAtMs = isSuperseded ? 0 : Math.max(modifiedAtMs, known ? known.changedAtMs + 1 : 0);
-    const version = createVersion(name, content, changedAtMs, isOwn);
-    record(name, version);
+    const version = this.#createVersion(name, content, changedAtMs, isOwn);
+    this.#record(name, version);
     return version;
   }
 
-  function store(name: string, version: SecretVersion): void {
-    writeDurable(toPath(name), version.content);
-    record(name, { ...version, isOwn: false });
+  #store(name: string, version: SecretVersion): void {
+    writeDurable(this.#toPath(name), version.content);
+    this.#record(name, { ...version, isOwn: false });
   }
 
-  function findOwnFile(name: string) {
+  #findOwnFile(name: string) {
     // A standalone gateway keeps its own files to itself.
-    return isMember(settings)
-      ? listOwnFiles().find(({ storedFile }) => storedFile === toPath(name))
+    return isMember(this.#settings)
+      ? this.#listOwnFiles().find(({ storedFile }) => storedFile === this.#toPath(name))
       : undefined;
   }
 
-  function read(name: string): LocalSecret | null {
-    const path = toPath(name);
-    const own = findOwnFile(name);
-    const ownContent = own && readUsableSecret(own.kind, own.ownFile);
-    if (own && ownContent) return readVersion(name, own.ownFile, ownContent, true);
-    const known = versions[name];
-    // The withdrawal supersedes the version that this gateway had shared, and no later one.
-    if (!own && known?.isOwn && caFiles.includes(path))
-      store(name, { content: WITHDRAWN, changedAtMs: known.changedAtMs + 1 });
-    // A CA file that cannot be read now must still be withdrawn when its setting is removed.
-    if (own?.kind === 'cas') return known?.isOwn ? { ...known, content: WITHDRAWN, changedAtMs: 0 } : null;
-    // An empty CA file is a withdrawal, but an empty password is damage.
-    const content = (caFiles.includes(path) ? readSecret : readUsableSecret)('password', path);
-    if (content === null) return null;
-    // Only a file that `sealgate.yaml` names can add a CA. Any other change of the stored file is undone.
-    if (caFiles.includes(path) && versions[name]?.digest !== hash('sha256', content)) return null;
-    return readVersion(name, path, content, false);
-  }
-
   /** Dates a joining gateway's secrets at time 0, so that they only fill gaps: its files may be new although their contents are old. */
-  function startRecord(): void {
-    const initial: typeof versions = {};
+  #startRecord(hasEarlierRecord: boolean): void {
+    const initial: Versions = {};
     const add = (name: string, content: Buffer | null, isOwn: boolean): void => {
-      if (content) initial[name] = toRecordedVersion(createVersion(name, content, 0, isOwn));
+      if (content) initial[name] = toRecordedVersion(this.#createVersion(name, content, 0, isOwn));
     };
     // If an earlier record exists, the stored files are from another cluster, whose CAs are not trusted here.
-    for (const name of saved ? listStoredNames() : []) {
-      if (caFiles.includes(toPath(name))) writeDurable(toPath(name), WITHDRAWN);
-      add(name, readSecret('password', toPath(name)), false);
+    for (const name of hasEarlierRecord ? this.#listStoredNames() : []) {
+      if (this.#caFiles.includes(this.#toPath(name))) writeDurable(this.#toPath(name), WITHDRAWN);
+      add(name, readSecret('password', this.#toPath(name)), false);
     }
-    for (const name of listOwnFiles().map(({ storedFile }) => toName(storedFile))) {
-      const own = findOwnFile(name);
+    for (const name of this.#listOwnFiles().map(({ storedFile }) => this.#toName(storedFile))) {
+      const own = this.#findOwnFile(name);
       if (own) add(name, readSecret(own.kind, own.ownFile), true);
     }
-    save(initial);
+    this.#save(initial);
   }
-
-  if (saved?.clusterId !== clusterId) startRecord();
-
-  return {
-    isKnownName,
-    names: (): string[] => [
-      ...listStoredNames(),
-      ...listOwnFiles().map(({ storedFile }) => toName(storedFile)),
-      ...Object.keys(versions),
-    ],
-    /** Returns null if this gateway has no version. */
-    read,
-    /** Takes over a version from the vault. A file that `sealgate.yaml` names is never changed. */
-    adopt(name: string, local: LocalSecret | null, shared: SecretVersion, beforeChange: () => void): void {
-      if (local?.content.equals(shared.content)) record(name, { ...local, changedAtMs: shared.changedAtMs });
-      else if (!local?.isOwn) {
-        beforeChange();
-        store(name, shared);
-      }
-    },
-  };
 }

@@ -40,41 +40,72 @@ function withoutEmptySections(rawSettings: unknown, changes: readonly EntryChang
 }
 
 /** Throws SettingsError. This gateway must be running with `shared`. */
-export function planShare(running: Settings, shared: SharedSettings, options: ShareOptions): ShareDraft {
-  const { before: text, settings: current } = draftSettings(running, []);
-  const rawSettings = parseWrittenSettings(text);
-  const ownScope = `gateway:${current.node}`;
-  const scopes = { cluster: 'cluster', site: `site:${current.cluster.site}`, gateway: ownScope };
-  if (options.differing === 'site' && current.cluster.site === '')
-    throw new SettingsError('This gateway has no site: set cluster.site in sealgate.yaml.');
-  const lookupInherited = createValueLookup(
-    toYaml({ node: current.node, cluster: { site: current.cluster.site } }),
-    shared.values,
-  );
-  let changes: readonly EntryChange[] = [];
-  let { values } = shared;
+export const planShare = (running: Settings, shared: SharedSettings, options: ShareOptions): ShareDraft =>
+  new SharePlanner(running, shared, options).plan();
+
+/** Moves one entry at a time, and collects the changes to the file and to the shared values. */
+class SharePlanner {
+  readonly #running: Settings;
+  readonly #shared: SharedSettings;
+  readonly #options: ShareOptions;
+  /** The settings as the file has them now. */
+  readonly #current: Settings;
+  readonly #rawSettings: unknown;
+  readonly #lookupInherited: ReturnType<typeof createValueLookup>;
+  #changes: readonly EntryChange[] = [];
+  #values: SharedSettings['values'];
+
+  constructor(running: Settings, shared: SharedSettings, options: ShareOptions) {
+    const { before: text, settings: current } = draftSettings(running, []);
+    this.#running = running;
+    this.#shared = shared;
+    this.#options = options;
+    this.#current = current;
+    this.#rawSettings = parseWrittenSettings(text);
+    if (options.differing === 'site' && current.cluster.site === '')
+      throw new SettingsError('This gateway has no site: set cluster.site in sealgate.yaml.');
+    this.#lookupInherited = createValueLookup(
+      toYaml({ node: current.node, cluster: { site: current.cluster.site } }),
+      shared.values,
+    );
+    this.#values = shared.values;
+  }
+
+  plan(): ShareDraft {
+    const rows = ENTRY_NAMES.filter(isCommon).flatMap((name) => this.#planEntry(name) ?? []);
+    const draft = draftSettings(this.#running, withoutEmptySections(this.#rawSettings, this.#changes), {
+      before: this.#shared.values,
+      after: this.#values,
+    });
+    const changed = diffSharedValues(this.#shared.values, this.#values);
+    return { rows, draft, values: changed.map(({ scope, name, after }) => ({ scope, name, value: after })) };
+  }
 
   /** Adopts the step if the gateway would behave as before. */
-  function tryStep(name: string, step: readonly EntryChange[], added: readonly SharedValue[]): boolean {
-    const after = applySharedValues(values, added);
+  #tryAdopt(name: string, step: readonly EntryChange[], added: readonly SharedValue[]): boolean {
+    const after = applySharedValues(this.#values, added);
     try {
-      const { settings } = draftSettings(running, [...changes, ...step], { before: shared.values, after });
-      if (!isDeepStrictEqual(effectiveValue(settings, name), effectiveValue(current, name))) return false;
+      const { settings } = draftSettings(this.#running, [...this.#changes, ...step], {
+        before: this.#shared.values,
+        after,
+      });
+      if (!isDeepStrictEqual(effectiveValue(settings, name), effectiveValue(this.#current, name)))
+        return false;
     } catch (error) {
       if (error instanceof SettingsError) return false;
       throw error;
     }
-    changes = [...changes, ...step];
-    values = after;
+    this.#changes = [...this.#changes, ...step];
+    this.#values = after;
     return true;
   }
 
-  function planEntry(name: string): ShareRow | null {
-    const split = splitEntry(name, rawSettings, current);
+  #planEntry(name: string): ShareRow | null {
+    const split = splitEntry(name, this.#rawSettings, this.#current);
     if (split === null) return null;
     const row = {
       name,
-      value: formatValue(valueAt(rawSettings, name.split('.'))),
+      value: formatValue(valueAt(this.#rawSettings, name.split('.'))),
       scope: null,
       because: null,
     };
@@ -82,26 +113,26 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
     if (findSharingProblem({ name, value: toYaml(split.shared) }) !== null)
       return { ...row, action: 'kept', because: 'password' };
     const isUnchanged = split.changes.every((change) =>
-      isDeepStrictEqual(valueAt(rawSettings, change.path), change.value),
+      isDeepStrictEqual(valueAt(this.#rawSettings, change.path), change.value),
     );
-    const { source } = lookupInherited(name);
+    const { source } = this.#lookupInherited(name);
     // An entry that stays in the file as a whole is shared as a copy.
     const isCopy = split.changes.length === 0;
-    if (isCopy && isDeepStrictEqual(lookupInherited(name).value, split.shared)) return null;
+    if (isCopy && isDeepStrictEqual(this.#lookupInherited(name).value, split.shared)) return null;
     // A section that was shared before has only this host's parts left.
     if (!isCopy && isUnchanged && source !== 'default' && isPlainObject(split.shared)) return null;
     // This host's own parts can make the value look equal although the other gateways would lack it.
     const isMissing = isPlainObject(split.shared)
       ? source === 'default'
-      : name === 'web.tls' && lookupInherited(name).value !== split.shared;
-    if (!isCopy && !isMissing && tryStep(name, split.changes, []))
+      : name === 'web.tls' && this.#lookupInherited(name).value !== split.shared;
+    if (!isCopy && !isMissing && this.#tryAdopt(name, split.changes, []))
       return isUnchanged ? null : { ...row, action: 'dropped' };
-    const target = source === 'default' && options.isFirstToShare ? 'cluster' : options.differing;
-    return planSharedValue(row, split, target);
+    const target = source === 'default' && this.#options.isFirstToShare ? 'cluster' : this.#options.differing;
+    return this.#planSharedValue(row, split, target);
   }
 
   /** Plans an entry whose value the cluster does not have. Without a `target`, it stays in the file. */
-  function planSharedValue(
+  #planSharedValue(
     row: Omit<ShareRow, 'action'>,
     split: SplitEntry,
     target: ShareTarget | undefined,
@@ -109,22 +140,21 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
     const { name } = row;
     const sharedRow = { ...row, value: formatValue(split.shared) };
     if (target === undefined)
-      return { ...sharedRow, action: 'differs', clusterValue: formatValue(lookupInherited(name).value) };
-    const scope = scopes[target];
+      return {
+        ...sharedRow,
+        action: 'differs',
+        clusterValue: formatValue(this.#lookupInherited(name).value),
+      };
+    const ownScope = `gateway:${this.#current.node}`;
+    const scope = { cluster: 'cluster', site: `site:${this.#current.cluster.site}`, gateway: ownScope }[
+      target
+    ];
     const added = [
       { scope: ownScope, name, value: '' },
       { scope, name, value: toYaml(split.shared) },
     ];
-    return tryStep(name, split.changes, added)
+    return this.#tryAdopt(name, split.changes, added)
       ? { ...sharedRow, action: 'shared', scope }
       : { ...row, action: 'kept', because: 'would-change' };
   }
-
-  const rows = ENTRY_NAMES.filter(isCommon).flatMap((name) => planEntry(name) ?? []);
-  const draft = draftSettings(running, withoutEmptySections(rawSettings, changes), {
-    before: shared.values,
-    after: values,
-  });
-  const changed = diffSharedValues(shared.values, values);
-  return { rows, draft, values: changed.map(({ scope, name, after }) => ({ scope, name, value: after })) };
 }

@@ -22,6 +22,7 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import { hashVersion, type SettingsApplier } from './apply-settings.ts';
 import type { ClusterSettings } from './cluster-settings.ts';
 import { findOverrides } from './compare-gateways.ts';
+import type { Progress } from './follow-shared.ts';
 import { rejectPortClashes } from './guarded-draft.ts';
 import { effectiveValue } from './host-parts.ts';
 import { createClusterInit } from './init-cluster.ts';
@@ -70,6 +71,22 @@ function readFileState(
   }
 }
 
+/** The newer of this gateway's last change to its file and its last change to the shared settings. */
+function chooseLastChange(
+  fileChange: SettingsState['last'],
+  ownChange: SharedSettings['last'],
+  progress: Progress,
+): SettingsState['last'] {
+  const problem = ownChange?.problem ?? (progress.state === 'failed' ? progress.problem : null);
+  // If both were recorded at the same time, show the shared change only if it failed.
+  const isSharedChangeNewer =
+    ownChange !== null &&
+    (fileChange === null ||
+      ownChange.atMs > fileChange.atMs ||
+      (ownChange.atMs === fileChange.atMs && !!problem));
+  return isSharedChangeNewer ? { atMs: ownChange.atMs, entries: ownChange.entries, problem } : fileChange;
+}
+
 const settingsVersion = (text: string, revision: number): string =>
   hashVersion(revision === 0 ? text : `${revision}\n${text}`);
 
@@ -111,21 +128,12 @@ export function settingsService(
         follower.current(),
       ]).catch(throwRefusal);
       const ownChange = shared.last?.gateway === settings.node ? shared.last : null;
-      const problem = ownChange?.problem ?? (progress.state === 'failed' ? progress.problem : null);
-      // If both were recorded at the same time, show the shared change only if it failed.
-      const isSharedChangeNewer =
-        ownChange !== null &&
-        (fileChange === null ||
-          ownChange.atMs > fileChange.atMs ||
-          (ownChange.atMs === fileChange.atMs && !!problem));
       return {
         node: settings.node,
         file: settingsFilePath(settings),
         isWritable: canWriteSettings(settings),
         ...readFileState(settings, shared),
-        last: isSharedChangeNewer
-          ? { atMs: ownChange.atMs, entries: ownChange.entries, problem }
-          : fileChange,
+        last: chooseLastChange(fileChange, ownChange, progress),
         isRestarting: progress.state === 'restarting' || (progress.state === 'waiting' && ownChange !== null),
         starting: (await supervisor.progress()).starting.map(({ name }) => name),
         isMember: isMember(settings),

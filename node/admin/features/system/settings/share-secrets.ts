@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { isUnavailable } from '#node/storage/ledger/execute.ts';
-import { type LocalSecret, type LocalSecrets, openLocalSecrets } from './local-secrets.ts';
+import { type LocalSecret, LocalSecrets } from './local-secrets.ts';
 import { recordReceivedSecret } from './record-secret.ts';
 import { createSecretVault, type SecretVersion, type VaultSecret } from './secret-vault.ts';
 
@@ -57,11 +57,11 @@ export function createSecretSharing({
   }
 
   return async () => {
-    opened ??= openLocalSecrets(settings, layout, (await ledger.identity()).clusterId);
+    opened ??= new LocalSecrets(settings, layout, (await ledger.identity()).clusterId);
     const secrets = opened;
     const inVault = new Set(await vault.names());
     // A later version may share other kinds of file.
-    const names = [...new Set([...inVault, ...secrets.names()])].filter(secrets.isKnownName);
+    const names = [...new Set([...inVault, ...secrets.names()])].filter((name) => secrets.isKnownName(name));
     for (const name of names)
       await synchronise(secrets, name, inVault.has(name)).catch((error) => reportProblem(name, error));
   };

@@ -13,7 +13,7 @@ import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
 import { SMTP_PORT, WEBMAIL_PORT } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
-import { formatServerName, probeServer, type Server } from './probe-server.ts';
+import { formatServerName, type ProbeOptions, probeServer, type Server } from './probe-server.ts';
 
 const DNS_TIMEOUT_MS = 10_000; // A user is waiting.
 
@@ -129,52 +129,21 @@ export function findLoops(answers: Answers, settings: Settings): Finding[] {
   return loopingServers.map((server) => createFinding('loop', formatServerName(server)));
 }
 
-/** Tests the given answers; `allAnswers` includes earlier ones. `otherHostnames` are those of the other gateways. */
-export async function checkAnswers(
-  deps: CheckDeps,
-  {
-    request,
-    allAnswers,
-    testRecipient,
-    otherHostnames,
-    httpPort,
-  }: {
-    request: Answers;
-    allAnswers: Answers;
-    testRecipient: string | null;
-    otherHostnames: readonly string[];
-    httpPort: number;
-  },
-): Promise<Finding[]> {
+interface AnswersCheck {
+  /** The answers to test. */
+  readonly request: Answers;
+  /** Includes the earlier answers. */
+  readonly allAnswers: Answers;
+  readonly testRecipient: string | null;
+  /** The host names of the other gateways. */
+  readonly otherHostnames: readonly string[];
+  readonly httpPort: number;
+}
+
+export async function checkAnswers(deps: CheckDeps, check: AnswersCheck): Promise<Finding[]> {
   const { settings } = deps;
+  const { request, allAnswers, otherHostnames, httpPort } = check;
   const hostname = allAnswers.hostname ?? settings.hostname;
-  const options = { hostname, send: settings.send };
-  const postmasters = (allAnswers.domains ?? []).map((domain) => `postmaster@${domain}`);
-
-  async function checkServers(): Promise<Finding[]> {
-    const { mailServer, nextHop, listen } = request;
-    const loops = mailServer || nextHop || listen ? findLoops(allAnswers, settings) : [];
-    if (loops.length > 0) return loops;
-    const internalServer = mailServer && 'host' in mailServer ? mailServer : null;
-    const internalFindings = internalServer
-      ? await probeServer(internalServer, options, { sender: '', recipients: postmasters })
-      : [];
-    return [...internalFindings, ...(nextHop ? await checkNextHop(nextHop) : [])];
-  }
-
-  async function checkNextHop(hop: NonNullable<Answers['nextHop']>): Promise<Finding[]> {
-    const envelope = {
-      sender: postmasters[0] ?? '',
-      recipients: testRecipient === null ? [] : [testRecipient],
-    };
-    const hint = testRecipient === null ? [createFinding('no-partner')] : [];
-    if (hop.kind === 'relay') return [...(await probeServer(hop, options, envelope)), ...hint];
-    if (testRecipient === null) return hint;
-    const hosts = await resolveMxHosts(deps, testRecipient.slice(testRecipient.lastIndexOf('@') + 1));
-    if ('code' in hosts) return [hosts];
-    return probeServer({ host: hosts[0], port: SMTP_PORT, tls: 'opportunistic' }, options, envelope);
-  }
-
   const listen = request.listen ?? (request.inbound ? allAnswers.listen : null);
   const crlEndpoint = request.authority ? crlListener(allAnswers, hostname, httpPort) : null;
   const findings = await Promise.all([
@@ -189,7 +158,46 @@ export async function checkAnswers(
       ? [checkName(deps, new URL(request.authority.crlUrl).hostname)]
       : []),
     ...(crlEndpoint ? [checkPort(settings, crlEndpoint.address, crlEndpoint.port)] : []),
-    checkServers(),
+    checkServers(deps, check, { hostname, send: settings.send }),
   ]);
   return [...new Map(findings.flat().map((finding) => [finding.text, finding])).values()];
+}
+
+async function checkServers(
+  deps: CheckDeps,
+  { request, allAnswers, testRecipient }: AnswersCheck,
+  options: ProbeOptions,
+): Promise<Finding[]> {
+  const postmasters = (allAnswers.domains ?? []).map((domain) => `postmaster@${domain}`);
+  const { mailServer, nextHop, listen } = request;
+  const loops = mailServer || nextHop || listen ? findLoops(allAnswers, deps.settings) : [];
+  if (loops.length > 0) return loops;
+  const internalServer = mailServer && 'host' in mailServer ? mailServer : null;
+  const internalFindings = internalServer
+    ? await probeServer(internalServer, options, { sender: '', recipients: postmasters })
+    : [];
+  return [
+    ...internalFindings,
+    ...(nextHop
+      ? await checkNextHop(deps, nextHop, options, { sender: postmasters[0] ?? '', testRecipient })
+      : []),
+  ];
+}
+
+async function checkNextHop(
+  deps: CheckDeps,
+  hop: NonNullable<Answers['nextHop']>,
+  options: ProbeOptions,
+  { sender, testRecipient }: { sender: string; testRecipient: string | null },
+): Promise<Finding[]> {
+  const envelope = {
+    sender,
+    recipients: testRecipient === null ? [] : [testRecipient],
+  };
+  const hint = testRecipient === null ? [createFinding('no-partner')] : [];
+  if (hop.kind === 'relay') return [...(await probeServer(hop, options, envelope)), ...hint];
+  if (testRecipient === null) return hint;
+  const hosts = await resolveMxHosts(deps, testRecipient.slice(testRecipient.lastIndexOf('@') + 1));
+  if ('code' in hosts) return [hosts];
+  return probeServer({ host: hosts[0], port: SMTP_PORT, tls: 'opportunistic' }, options, envelope);
 }

@@ -31,12 +31,12 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { findEditedRoutes, settingsFromAnswers } from './answer-settings.ts';
 import type { CaUseDeps } from './ca-use.ts';
 import { findLoops } from './check-answers.ts';
-import { defaultPorts, findKeptListeners, withDefaults } from './default-answers.ts';
+import { defaultPorts, findKeptListeners, type Ports, withDefaults } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 import { type CaPlan, planCa } from './plan-ca.ts';
 import { findBlockedPorts, findForwardedPorts } from './plan-ports.ts';
 import { planRules } from './plan-rules.ts';
-import { planWebmail } from './plan-webmail.ts';
+import { planWebmail, type WebmailListener } from './plan-webmail.ts';
 import { type RoutesVersion, readRouteHistory, toRouteTargets } from './route-history.ts';
 import { findSampleAccounts, findSamplePartners, findSampleUsers } from './sample-data.ts';
 import type { SetupOptions, SetupPlan } from './setup-types.ts';
@@ -150,6 +150,45 @@ const findSamples = (
   partners: findSamplePartners(models),
 });
 
+interface SettingsContext {
+  readonly domains: readonly string[];
+  readonly leavesDemo: boolean;
+  readonly staysInDemo: boolean;
+  readonly renamesCa: boolean;
+  readonly ports: Ports;
+  readonly webmail: WebmailListener | null;
+}
+
+/** `editedRoutes` are the domains whose routes stay, because an operator has changed them since the answer. */
+async function planSettingsChange(
+  deps: ServiceDeps,
+  firstRun: FirstRun,
+  answers: Answers,
+  { domains, leavesDemo, staysInDemo, renamesCa, ports, webmail }: SettingsContext,
+): Promise<{ change: ChangePlan; editedRoutes: string[] }> {
+  const { settings } = deps;
+  const text = withSettingsErrors(() => loadSettingsText(settings));
+  const shared = await loadState(deps.ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM).catch(
+    throwRefusal,
+  );
+  const lookup = createValueLookup(text, shared.values);
+  const editedRoutes = await planKeptRoutes(deps, firstRun, domains, lookup('send.routes').value);
+  const changes = settingsFromAnswers(answers, {
+    text: leavesDemo ? withoutDemoMode(text) : text, // Demo mode ignores the cluster's listeners, which apply once it ends.
+    shared: shared.values,
+    domains,
+    editedRoutes,
+    staysInDemo,
+    renamesCa,
+    keptListeners: findKeptListeners(answers, settings, ports),
+    httpPort: ports.http,
+    webmail,
+  });
+  if (leavesDemo) changes.push(END_DEMO_MODE);
+  const change = planChange(settings, shared, scopeToSource(changes, lookup, shared, settings));
+  return { change, editedRoutes };
+}
+
 export async function planSetup(
   deps: CaUseDeps,
   firstRun: FirstRun,
@@ -172,25 +211,14 @@ export async function planSetup(
   const ca = await planCa(deps, answers, { staysInDemo, replaceCa });
   const webmail = planWebmail(deps, answers, { leavesDemo, staysInDemo, ports });
 
-  const text = withSettingsErrors(() => loadSettingsText(settings));
-  const shared = await loadState(deps.ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM).catch(
-    throwRefusal,
-  );
-  const lookup = createValueLookup(text, shared.values);
-  const editedRoutes = await planKeptRoutes(deps, firstRun, answeredDomains, lookup('send.routes').value);
-  const changes = settingsFromAnswers(answers, {
-    text: leavesDemo ? withoutDemoMode(text) : text, // Demo mode ignores the cluster's listeners, which apply once it ends.
-    shared: shared.values,
+  const { change, editedRoutes } = await planSettingsChange(deps, firstRun, answers, {
     domains: answeredDomains,
-    editedRoutes,
+    leavesDemo,
     staysInDemo,
     renamesCa: ca.updatesSettings,
-    keptListeners: findKeptListeners(answers, settings, ports),
-    httpPort: ports.http,
+    ports,
     webmail: webmail.listener,
   });
-  if (leavesDemo) changes.push(END_DEMO_MODE);
-  const change = planChange(settings, shared, scopeToSource(changes, lookup, shared, settings));
   const next = change.draft.settings;
 
   const rules = planRules(deps, firstRun, leavesDemo);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import pino from 'pino';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { createIncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
+import { IncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
 import type { Sample } from '#node/admin/features/monitoring/incidents/observer.ts';
 import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
@@ -37,7 +37,7 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
     const listOtherMembers = (): string[] => environment.members.filter((other) => other !== name);
     const downtimes: { -readonly [K in keyof Sample['downtimes'][0]]: Sample['downtimes'][0][K] }[] = [];
     const openTracker = () =>
-      createIncidentTracker({
+      new IncidentTracker({
         settings: { node: name, alarms: { raiseAfterMs: 120_000 } },
         layout: dataLayout(join(folder, name)),
         log: pino({ level: 'silent' }),
