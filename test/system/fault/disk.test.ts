@@ -119,7 +119,7 @@ describe('the system calls before the 250', () => {
 
 describe('a sync of the spool fails', () => {
   for (const where of ['receive', 'the supervisor'])
-    it(`in ${where}: replies 4xx and reports unhealthy until a restart, and delivers what it accepted`, async () => {
+    it(`in ${where}: replies 4xx and reports unhealthy until a restart, and then delivers mail again`, async () => {
       const running = await runGateway();
       gateway = running;
       await running.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });

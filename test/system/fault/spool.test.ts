@@ -23,6 +23,7 @@ import { type SpoolFolder, spoolFolder } from '#test/support/node/mail/receive/r
 
 const RUNS = Number(process.env.SEALGATE_FAULT_RUNS ?? 6);
 const CONNECTIONS = 8;
+const LOG_LEVEL_FATAL = 60;
 
 /** The strace arguments: inject faults only, without any output. */
 const strace = (...rules: string[]): string[] => [
@@ -83,11 +84,11 @@ describe('receive is killed', () => {
     return new Set(mails.map(({ bytes }) => /X-Id: (\S+)/.exec(bytes.subarray(0, 2000).toString())![1]!));
   };
 
-  it(`at a random moment, in ${RUNS} runs: every message that got a 250 is intact`, async () => {
+  it(`under load, in ${RUNS} runs: every message that got a 250 is intact`, async () => {
     const acknowledged: string[] = [];
     for (let run = 0; run < RUNS; run += 1) {
       const receive = await childReceive(folder);
-      const killAt = 1 + ((run * 17) % 60);
+      const killAt = 1 + ((run * 17) % 60); // Spreads the kills over the first 60 accepted messages.
       acknowledged.push(
         ...(await sendUntilKilled(receive, run, (count) => {
           if (count === killAt) void receive.end('SIGKILL');
@@ -109,7 +110,7 @@ describe('receive is killed', () => {
     await receive.end('SIGTERM');
   });
 
-  it(`exactly at a sync, in ${RUNS} runs`, async () => {
+  it(`exactly at a sync, in ${RUNS} runs: every message that got a 250 is intact`, async () => {
     const acknowledged: string[] = [];
     for (let run = 0; run < RUNS; run += 1) {
       const syscall = ['pwrite64', 'fsync', 'fdatasync', 'pwritev'][run % 4];
@@ -178,7 +179,7 @@ describe('the sync service is down', () => {
 
 describe('a sync fails', () => {
   for (const syscall of ['pwrite64', 'fdatasync', 'fsync']) {
-    it(`${syscall}: reports the error and accepts nothing more until an administrator has checked`, async () => {
+    it(`${syscall}: reports the error and accepts nothing more on any connection`, async () => {
       const folder = spoolFolder();
       const rule = `${syscall}:error=EIO:when=2`; // The third sync would succeed, but must not be trusted.
       const receive = await childReceive(folder, { before: strace(rule), threads: 1 });
@@ -196,7 +197,9 @@ describe('a sync fails', () => {
       assert.equal((await folder.mails()).length, 1);
       assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);
       assert.ok(
-        receive.log.some((line) => line.includes('"level":60') && line.includes('spool sync failed')),
+        receive.log.some(
+          (line) => line.includes(`"level":${LOG_LEVEL_FATAL}`) && line.includes('spool sync failed'),
+        ),
       );
       const state = JSON.parse(readFileSync(join(folder.layout.trace, 'receive.state.json'), 'utf8'));
       assert.equal(state.state, 'broken');

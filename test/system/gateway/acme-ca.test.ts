@@ -86,7 +86,7 @@ describe('an ACME CA', () => {
     assert.match(await expectSuccess(run('authorities', 'connections')), /example\.org +acme +https:/);
   });
 
-  it('automatically certifies a user who signs, and the user never sees its messages', async () => {
+  it('automatically certifies a user who sends signed mail, and its challenge email does not reach the user', async () => {
     const send = async (subject: string) => {
       const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\nhello\r\n`;
       await submit(gateway.insidePort, { from: alice, to: [bob], mail });
@@ -159,7 +159,7 @@ describe('a challenge email', () => {
     assert.equal(mailsTo(stage.server.from).length, 2);
   });
 
-  it('may be signed with S/MIME, including its header, and may lack Auto-Submitted', async () => {
+  it('is accepted with an S/MIME signature that covers its header, even without Auto-Submitted', async () => {
     const authority = opensslCa('Acme Mail');
     try {
       authority.issue('acme', stage.server.from);

@@ -44,7 +44,7 @@ it('serves the manifest and the extension at the URLs that the admin API names',
   assert.ok(extension.includes('core/texts.json'));
 });
 
-it('raises an alert, because other machines cannot reach this portal', async () => {
+it('reports on the checklist that other machines cannot reach the portal', async () => {
   assert.match(JSON.stringify(await stage.gateway.admin.query('checklist.list')), /add-in-unavailable/);
 });
 
@@ -74,14 +74,14 @@ it('delivers a message as its preview predicted', async () => {
   assert.doesNotMatch(text, /The secret text/);
 });
 
-it('hides the keys of strangers once there is a second organisation, but not those of correspondents', async () => {
+it('with a second organisation, names the encryption method only for recipients that the user has written to', async () => {
   await stage.gateway.admin.mutate('organisations.add', { name: 'other', reason: 'test' });
   let results = '';
   const isRestricted = async (): Promise<boolean> => {
     const to = [stranger, 'new@stranger.example'];
     const { recipients } = await stage.preview(token, { from: alice, to, encrypt: true });
     results = recipients.map(({ result }) => result).join();
-    return results === 'pdf,encrypted';
+    return results === 'pdf,encrypted'; // Alice wrote to the first recipient in the previous test.
   };
   await until(isRestricted, 90_000, () => results);
 });
@@ -97,10 +97,10 @@ it("sets the portal's URL without resetting the other PDF settings", async () =>
 });
 
 it('invalidates all tokens when the preview is turned off and on', async () => {
-  for (const [enabled, status] of [
-    [false, 404],
-    [true, 401],
-  ] as const) {
+  for (const { enabled, status } of [
+    { enabled: false, status: 404 },
+    { enabled: true, status: 401 },
+  ]) {
     await stage.gateway.admin.mutate('addIn.setPreview', { enabled });
     await until(
       async () => (await requestPreviewStatus()) === status,

@@ -69,7 +69,7 @@ function exportBobsPkcs12(): Buffer {
 }
 
 describe('an import', () => {
-  it('reports an unreadable PKCS#12 file', async () => {
+  it('rejects an unreadable PKCS#12 file', async () => {
     await assert.rejects(
       importFile('broken.p12', Buffer.concat([Buffer.from('3082', 'hex'), randomBytes(900)]), 'x'),
     );
@@ -135,13 +135,13 @@ describe('an import', () => {
     assert.equal(script.stdout, '1 file: 0 imported, 1 already known, 0 refused\n');
   });
 
-  it('reports that nothing was found in arbitrary text', async () => {
+  it('rejects a text file that contains no key or certificate', async () => {
     await assert.rejects(importFile('notes.txt', Buffer.from('Dear operator, here is nothing.')));
   });
 });
 
 describe('an unreadable message', () => {
-  it('is delivered unchanged if its CMS is truncated, with a status that says it was not decrypted', async () => {
+  it('is delivered if its CMS is truncated, with a status that says it was not decrypted or not verified', async () => {
     const whole = stage.encrypt(PART);
     for (const bytes of [10, 60, Math.floor(whole.length / 2), whole.length - 1]) {
       const mail = await stage.incoming({
@@ -185,7 +185,7 @@ describe('an unreadable message', () => {
     assert.match(unverified.text, /hello/);
   });
 
-  it('is delivered unchanged or quarantined if its MIME is malformed, and never lost', async () => {
+  it('is delivered or quarantined if its MIME is malformed, and never lost', async () => {
     const broken = {
       'no-boundary': 'Content-Type: multipart/mixed\r\n\r\n--x\r\n\r\nhello\r\n',
       unclosed:

@@ -135,7 +135,7 @@ it("links to the sender's host name, which shows that domain's branding", async 
   }
 });
 
-it('sends a test of an unsaved text', async () => {
+it('sends a test notification with an unsaved text and the branding of the domain', async () => {
   writeFileSync(
     files.path('texts.yaml'),
     'de:\n  newMessage: { subject: "Post von {company}", text: "ein Entwurf\\n\\n{details}" }\n',

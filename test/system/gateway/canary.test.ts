@@ -136,8 +136,8 @@ describe('secrets that pass through the gateway', () => {
     assert.equal(getStatus(decrypted), 'decrypted');
     const large = `${textPart(plantCanary('large'))}${`${'y'.repeat(70)}\r\n`.repeat(LARGE_BYTES / 72)}`;
     await stage.incoming({ id: 'canary-large', entity: pkcs7(stage.encrypt(large), 'enveloped-data') });
-    const out = `From: ${alice}\r\nTo: ${bob}\r\nSubject: out\r\nMessage-ID: <canary-out@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('encrypted')}\r\n`;
-    await submit(stage.gateway.insidePort, { from: alice, to: [bob], mail: out });
+    const outgoingMail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: out\r\nMessage-ID: <canary-out@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('encrypted')}\r\n`;
+    await submit(stage.gateway.insidePort, { from: alice, to: [bob], mail: outgoingMail });
     await stage.gateway.arrival(bob);
 
     let deep = textPart(plantCanary('held'));

@@ -53,7 +53,7 @@ async function waitForOutput(expected: RegExp, ...args: string[]): Promise<CliRu
 
 describe('a test message from the cloud', () => {
   it('is reported as missing, even if another tenant or an on-premises server has sent one', async () => {
-    const mail = buildMessage(ALICE, BOB, 'cellar');
+    const mail = buildMessage(ALICE, BOB, 'on-premises');
     await submit(stage.gateway.insidePort, { from: ALICE, to: [BOB], mail });
     await waitForOutput(/alice@contoso/, 'trace', '--from', ALICE);
     await assert.rejects(sendFrom(STRANGER, buildMessage(ALICE, BOB, 'stranger')), /5\.7\.1/);
@@ -68,7 +68,7 @@ describe('a test message from the cloud', () => {
     await waitForOutput(/The route works, but a gateway rule/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 
-  it('completes the step when it is delivered', async () => {
+  it('completes its setup step when it is delivered', async () => {
     await publishForAll('nothing');
     await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'first'));
     const found = await waitForOutput(/The message was delivered/, 'cloud', 'test', 'contoso', 'out', ALICE);
@@ -84,7 +84,7 @@ describe('a test bounce with a null sender', () => {
     assert.match(refused.out, /5\.7\.64[\s\S]*does not recognise the gateway/);
   });
 
-  it('is accepted with the certificate, after which returning mail can be enabled', async () => {
+  it('is accepted with the certificate, after which the return route to the cloud can be enabled', async () => {
     const { key, cert } = stage.publicCa.issue([CONTOSO.gatewayName]);
     const file = join(stage.gateway.folder, 'contoso.pem');
     writeFileSync(file, key + cert);
@@ -122,13 +122,13 @@ describe('the complete route', () => {
   });
 
   it('reports a loop if the cloud rules do not recognise the secret token', async () => {
-    await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'circle'));
+    await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'loop'));
     await until(
-      () => findReturned('circle') !== undefined,
+      () => findReturned('loop') !== undefined,
       WAIT_MS,
       () => 'the message is not returned to Exchange',
     );
-    await sendFrom(CONTOSO, findReturned('circle')!.text);
+    await sendFrom(CONTOSO, findReturned('loop')!.text);
     await waitForOutput(/The message looped back to the gateway/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 });

@@ -102,7 +102,7 @@ describe('Exchange Online', () => {
     assert.equal(inboundConnector?.TlsSenderCertificateName, GATEWAY_NAME);
   });
 
-  it('gets no mail returned to it before the tests have passed', async () => {
+  it('cannot have its return route enabled before a test bounce has been delivered', async () => {
     const refused = await sealgate('cloud', 'return', 'office', 'on', ...REASON);
     assert.equal(refused.code, 1);
     assert.match(refused.err, /A test bounce must be delivered first/);
@@ -133,7 +133,7 @@ describe('Exchange Online', () => {
 });
 
 describe('Google Workspace', () => {
-  it('gets the settings to enter, with its own secret token', async () => {
+  it('has setup steps that list the settings to enter, with one secret token for both directions', async () => {
     await expectSuccess(
       sealgate('cloud', 'add', 'school', 'google', '--domains', 'school.example', '--mx', 'cloud'),
     );

@@ -86,7 +86,7 @@ const readSecretTokens = (name: string): Promise<Record<'proof' | 'outgoing' | '
   stage.gateway.admin.mutate('cloud.words', { name });
 
 describe('Exchange Online', () => {
-  it('is internal for a known tenant', async () => {
+  it('is trusted as an internal mail server if the message is from a configured tenant', async () => {
     await sendFromTenant(CONTOSO, 'first');
     const mail = await waitForMessage('first');
     assert.doesNotMatch(mail.text, /from outside/);
@@ -97,7 +97,7 @@ describe('Exchange Online', () => {
     );
   });
 
-  it('is external for another tenant, whatever fields it adds', async () => {
+  it('may not relay for another tenant, even with a forged tenant ID', async () => {
     const forged = `X-MS-Exchange-CrossTenant-Id: ${CONTOSO.id}\r\n`;
     await assert.rejects(sendFromTenant(STRANGER, 'stranger'), /5\.7\.1/);
     await assert.rejects(
@@ -108,16 +108,16 @@ describe('Exchange Online', () => {
 
   it('cannot be impersonated with its header fields alone', async () => {
     const mail = `X-MS-Exchange-CrossTenant-Id: ${CONTOSO.id}\r\nX-MS-Exchange-CrossTenant-AuthAs: Internal\r\n${buildMessage(ALICE, BOB, 'faked')}`;
-    const from = { from: ALICE, to: [BOB], mail };
+    const message = { from: ALICE, to: [BOB], mail };
     const { outsidePort } = stage.gateway;
-    await assert.rejects(deliver(outsidePort, from, null), /5\.7\.1/);
-    await assert.rejects(deliver(outsidePort, from, stage.publicCa.issue(['evil.example'])), /5\.7\.1/);
+    await assert.rejects(deliver(outsidePort, message, null), /5\.7\.1/);
+    await assert.rejects(deliver(outsidePort, message, stage.publicCa.issue(['evil.example'])), /5\.7\.1/);
     await assert.rejects(
-      deliver(outsidePort, from, stage.publicCa.issue([CLOUD_NAME], { days: -1 })),
+      deliver(outsidePort, message, stage.publicCa.issue([CLOUD_NAME], { days: -1 })),
       /5\.7\.1/,
     );
     await assert.rejects(
-      deliver(outsidePort, from, stage.publicCa.issue([CLOUD_NAME], { selfSigned: true })),
+      deliver(outsidePort, message, stage.publicCa.issue([CLOUD_NAME], { selfSigned: true })),
       /5\.7\.1/,
     );
     const smtp = await RawSmtpClient.connectAndGreet(outsidePort); // Without TLS.
@@ -126,7 +126,7 @@ describe('Exchange Online', () => {
     smtp.close();
   });
 
-  it('can relay external mail, which is never treated as internal', async () => {
+  it('may relay a message from an external sender, which is then marked as external', async () => {
     await sendFromTenant(CONTOSO, 'redirected', { authAs: 'Anonymous' });
     const mail = await waitForMessage('redirected');
     assert.match(mail.text, /\(from outside\)/);
@@ -213,7 +213,7 @@ describe('the return route', () => {
     assert.match(result.text, /the diagnosis/);
   });
 
-  it('adds both tokens during a rotation', async () => {
+  it('adds both the old and the new secret token during a rotation', async () => {
     const { admin, outsidePort } = stage.gateway;
     const { incoming: old } = await readSecretTokens('contoso');
     await admin.mutate('cloud.changeWord', { name: 'contoso', use: 'incoming', ...REASON });
@@ -309,7 +309,7 @@ describe('Google Workspace', () => {
     return deliver(stage.gateway.outsidePort, { from, to: [BOB], mail }, null, '127.0.0.2');
   };
 
-  it('is internal with the secret token from the customer’s rule, which nobody else sees', async () => {
+  it('is trusted as internal if the message has the secret token, which is removed before delivery', async () => {
     const { proof } = await readSecretTokens('school');
     await send('of google', `X-Sealgate-From-Inside: ${proof}\r\n`);
     const mail = await waitForMessage('of google');
@@ -317,7 +317,7 @@ describe('Google Workspace', () => {
     assert.doesNotMatch(mail.text, /from outside/);
   });
 
-  it('is external without the token, with a wrong one, or with two', async () => {
+  it('may not relay a message without the token, with a wrong one, or with two', async () => {
     const { proof } = await readSecretTokens('school');
     const field = `X-Sealgate-From-Inside: ${proof}\r\n`;
     await assert.rejects(send('none', ''), /5\.7\.1/);

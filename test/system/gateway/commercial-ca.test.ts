@@ -34,7 +34,7 @@ async function run(...args: string[]): Promise<string> {
 const findIssuer = async (domain: string): Promise<IssuerRow | undefined> =>
   (await gateway.admin.query<IssuerRow[]>('issuers.list')).find((row) => row.domain === domain);
 
-it('SwissSign: lists the products, keeps the API key secret, and orders one certificate', async (t) => {
+it('SwissSign: lists the products, requires one that is on offer, and orders one certificate', async (t) => {
   const server = await swisssignServer();
   t.after(() => server.close());
   await addOurDomain(gateway, 'swiss.example');
@@ -84,7 +84,7 @@ it('DigiCert: sends its API key only to the server that it was entered for', asy
   assert.ok(!JSON.stringify(stored).includes(DIGICERT.apiKey));
 });
 
-it('SCEP: enrols a user on request, and another after her first message', async (t) => {
+it('SCEP: enrols a user on request, and another when that user first sends a message', async (t) => {
   const server = await ndesServer();
   t.after(() => server.close());
   await addOurDomain(gateway, 'ndes.example');
@@ -114,7 +114,7 @@ it('SCEP: enrols a user on request, and another after her first message', async 
   );
 });
 
-it('a first message waits for the public certificate, which is revoked when its user leaves', async (t) => {
+it('DigiCert: delays a first message for its certificate, limits monthly orders, and revokes at the CA or raises an alert', async (t) => {
   const server = await digicertServer();
   t.after(() => server.close());
   await addOurDomain(gateway, 'wait.example');

@@ -85,7 +85,7 @@ it('shows the missing server in the status and on the checklist, while the gatew
   assert.equal((await fetch(`${gateway.webUrl}/readyz`)).status, 200);
 });
 
-it('follows the set-up until the links work, and accepts an intranet but never loopback', async () => {
+it('alerts until webmail has a public URL; the alert can be dismissed for an intranet URL, but not for loopback', async () => {
   const token = /SGW1\.\S+/.exec(gateway.output())?.[0] ?? assert.fail(gateway.output());
   await gateway.admin.mutate('webmail.addServer', { name: 'local', token });
   assert.deepEqual(await listAlertCodes(), ['webmail-no-url']);

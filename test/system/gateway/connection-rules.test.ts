@@ -122,7 +122,7 @@ describe('the connection rules of a gateway', () => {
     assert.equal(wrong.code, 1);
   });
 
-  it('accept XCLIENT from swaks if a rule names it as a proxy', async () => {
+  it('accept XCLIENT from a client that a rule names as a proxy, and apply to the forwarded address', async () => {
     const rules = [
       { name: 'Blocked', peers: '203.0.113.0/24', connect: 'refuse' },
       { name: 'Proxy', peers: '127.0.0.1', listeners: 'outside', xclient: 'address' },
@@ -140,7 +140,7 @@ describe('the connection rules of a gateway', () => {
     assert.match((await sendFromClient('203.0.113.4')).text, /554 5\.7\.1 Access denied/);
   });
 
-  it('check a client in DNS, and reject nothing while the resolver is down', async () => {
+  it('reject a client without valid reverse DNS, but not while the resolver is down', async () => {
     const rules = [
       { name: 'Proxy', peers: '127.0.0.1', listeners: 'outside', xclient: 'address' },
       { name: 'Named', peers: '192.0.2.0/24', dns: { peerName: 'refuse' } },

@@ -73,7 +73,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-it('never lets an operator appoint herself as a delegate', async () => {
+it('never lets operators appoint themselves as delegates', async () => {
   for (const delegate of ['Anna@example.org', 'ab@example.org']) {
     const { error } = await anna.mutate('deputies.appoint', delegation(delegate));
     assert.match(error?.message ?? '', /appears to be your own address/);
@@ -90,6 +90,7 @@ it("reads a delegation's days in the gateway's time zone", async () => {
   const { text } = await gateway.arrival('fay@example.org');
   assert.match(text.replace(/=\r\n/g, '').replace(/\s+/g, ' '), /20 January.*30 January/);
   const [{ fromMs, untilMs }] = await gateway.admin.query('deputies.list');
+  // In January, midnight in Auckland is 11:00 UTC on the day before.
   assert.equal(fromMs, Date.UTC(year, 0, 19, 11));
   assert.equal(untilMs, Date.UTC(year, 0, 30, 11));
   sealgate('delegates', 'remove', 'fay@example.org', '--reason', reason);
@@ -139,7 +140,7 @@ it('appoints exactly the approved delegate, once, and tells the absent user and 
   assert.match(sealgate('approvals'), /\(used; approved by otto: a test\)\n.*\n +Absent user: dora@/);
 });
 
-it('lets only the approver apply a request for its requester, in her name', async () => {
+it('lets only the approver carry out a request on the requester’s behalf, and records it in the requester’s name', async () => {
   const { id } = await runWithApproval('people.addDomain', { domain: 'applied.example' });
   assert.equal(((await anna.query('status.counters')).data as MenuCounters).approved?.count, 1);
   assert.equal(await tryAndGetRefusal(anna, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
@@ -165,7 +166,7 @@ it('shows the approver a new route, and needs no approval for a limit', async ()
   });
 });
 
-it('guards connection rules only where they decide who may pose as another client', async () => {
+it('needs approval for connection rules only if they change who may use XCLIENT', async () => {
   const blocked = '{ name: b, peers: 192.0.2.1, connect: refuse }';
   const proxy = '{ name: p, peers: 192.0.2.2, xclient: login }';
   await mutateSuccessfully(anna, 'door.setRules', { source: `[${blocked}]` });
@@ -178,7 +179,7 @@ it('guards connection rules only where they decide who may pose as another clien
   );
 });
 
-it('guards the delivery of passwords, but not harmless parts of the same policy', async () => {
+it('needs approval to redirect or reset passwords, but not for other PDF settings', async () => {
   const { policy } = await gateway.admin.query<{ policy: object }>('pdf.policy');
   await mutateSuccessfully(anna, 'pdf.setPolicy', { policy: { ...policy, replyExpiresAfterDays: 30 } });
   const redirected = {
@@ -200,7 +201,7 @@ it('guards the delivery of passwords, but not harmless parts of the same policy'
   );
 });
 
-it('binds an approval to a secret without storing it', async () => {
+it('binds an approval to the exact mobile number, and keeps that number out of the audit log', async () => {
   const entry = { address: 'bob@partner.example', number: '+41791234567', reason };
   const { id, about, isStored } = await runWithApproval('sms.setNumber', entry);
   assert.equal(about.change, '  Numbers: bob@partner.example …4567');
@@ -219,7 +220,7 @@ it('binds an approval to a secret without storing it', async () => {
   assert.equal(fileContains('791234567'), false);
 });
 
-it('approves an uploaded file by its content', async () => {
+it('binds the approval of an upload to the content of the file', async () => {
   const upload = async (content: string) => {
     const id = randomUUID();
     await mutateSuccessfully(anna, 'imports.upload', { id, offset: 0, base64: btoa(content) });
@@ -268,7 +269,7 @@ it('requests all approvals of a configuration file in one run', async () => {
   assert.match(apply(), /2 changes made/);
 });
 
-it('lets nobody redirect the alerts or revive expired passwords alone', async () => {
+it('needs approval to change or remove an alert channel, or to extend the validity of initial passwords', async () => {
   const channel = { name: 'privacy', kind: 'mail', target: 'privacy@example.org' };
   await mutateSuccessfully(anna, 'alarms.setChannel', channel);
   assert.equal(
@@ -293,7 +294,7 @@ it('reopens the checklist item while only one administrator is left', async () =
   await otto.signIn('otto', PASSWORD);
 });
 
-it('lets no administrator get a second account or turn content protection off alone, except on the host', async () => {
+it('needs approval to reset another operator’s password or to turn protection off, while the host can still add operators', async () => {
   assert.equal(
     await tryAndGetRefusal(anna, 'operators.resetPassword', { id: 'otto', reason }),
     'needs-consent',

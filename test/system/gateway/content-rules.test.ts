@@ -113,7 +113,7 @@ before(async () => {
 after(() => gateway?.remove());
 
 describe('a content rule', () => {
-  it('is measured as a draft, on the mail that arrives while the draft is saved', async () => {
+  it('in a draft is evaluated on the mail that arrives after the draft was saved', async () => {
     await publish([CATCH_ALL]);
     await send('before', SENSITIVE);
     await saveDraft(contentRules({ do: 'hold' }));
@@ -128,7 +128,7 @@ describe('a content rule', () => {
     assert.deepEqual(unknown, [{ asked: '*content', recipients: 1 }]);
   });
 
-  it('shows its counts in a dry run', async () => {
+  it('shows how often each word list and detector matched in a dry run', async () => {
     const file = {
       zone: 'inside',
       listener: 'inside',
@@ -141,7 +141,7 @@ describe('a content rule', () => {
     assert.deepEqual(decision?.content, [{ rule: RULE, counts: { words: 1, iban: 1 }, unreadable: [] }]);
   });
 
-  it('only counts in monitor mode', async () => {
+  it('counts its matches without acting on them in monitor mode', async () => {
     await publish(contentRules(ENCRYPT, { monitor: true }));
     const { rule, reasons } = await send('monitored', SENSITIVE);
     assert.equal(rule, 'Rest');
@@ -242,7 +242,7 @@ describe('a content rule', () => {
     assert.equal(decision?.rule, 'Draft');
   });
 
-  it('reads incoming mail and its file types after decryption, also on request', async (t) => {
+  it('checks the text and file types of incoming mail after decryption, also for mail sent to the decrypt address', async (t) => {
     const owner = opensslPartner(alice);
     t.after(owner.remove);
     const keyFile = owner.run([

@@ -83,6 +83,7 @@ const buildInvitation = (method: string, uid: string): string =>
 const sendMeeting = (subject: string, method: string, uid: string) =>
   send([CALENDAR], { subject, body: buildInvitation(method, uid) });
 
+/** Outlook's Thread-Index has 22 bytes that identify the conversation, and 5 more for each reply. */
 const threadIndex = (...blocks: Buffer[]): string =>
   `Thread-Index: ${Buffer.concat(blocks).toString('base64')}`;
 
@@ -116,7 +117,7 @@ it('encrypts the update of a [secure] meeting in winmail.dat', async () => {
   assert.ok((await send(header.split('\r\n'), { subject: 'New plan', body })).isEncrypted);
 });
 
-it('delivers a mailing in which every message waits for the one before it', async () => {
+it('delivers all 100 messages of a mailing that belong to one conversation', async () => {
   const recipients = Array.from({ length: 100 }, (_, n) => `reader-${n}@client.example`);
   const headers = 'References: <campaign@example.org>\r\n';
   await Promise.all(
@@ -156,7 +157,7 @@ it('recognises a protected message in an attached .msg file', async (t) => {
   assert.equal(await isForwardEncrypted(Buffer.from('A message catalogue')), false);
 });
 
-it('does not let a reply overtake an original that takes longer to decide', async () => {
+it('encrypts a reply that arrives while the content of its original is still being scanned', async () => {
   const body = `${'Nothing of note in this line.\r\n'.repeat(3000)}NHS number 943 476 5919`;
   const headers = 'Content-Type: application/rtf; name=notes.rtf\r\n';
   const id = await stage.send({ to: [PATIENT], subject: 'Notes', headers, body: `{\\rtf1 ${body}}` });
@@ -225,7 +226,7 @@ it('does not show a hidden subject in a receipt, or in the bounce of a redirecte
   assert.doesNotMatch((await stage.gateway.arrival(from)).text, /Wombat/);
 });
 
-it('hides a short subject within limits, and does not start hiding the longer subjects that contain it', async () => {
+it('hides a short subject only in mail from the same sender or to the same recipient', async () => {
   const isEncryptedForBob = async (subject: string, to: string): Promise<boolean> => {
     const id = `<${randomUUID()}@example.org>`;
     const mail = `From: bob@example.org\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\n\r\n${SECRET}\r\n`;
@@ -273,7 +274,7 @@ it('withholds the text of an automatic reply, which may quote the original', asy
   assert.doesNotMatch(text, /application\/pdf|positive/);
 });
 
-it('protects what arrived encrypted, unless the partner encrypts everything', async (t) => {
+it('encrypts replies to mail that arrived encrypted, unless its sender is listed as an exception', async (t) => {
   await publish({
     ...TEMPLATE,
     rules: [{ ...RELAY, passes: [{ actions: [{ do: 'sign', form: 'clear' }] }] }],
@@ -306,17 +307,21 @@ it('protects what arrived encrypted, unless the partner encrypts everything', as
 
 it("recognises a reply by the gateway's tag if its fields do not name the original", async () => {
   await publish(TEMPLATE);
-  const replies: [string[], string][] = [
-    [[], 'Re: [encrypted, signature valid] Edited'],
-    [['In-Reply-To: <4711@tickets.example.org>'], '[Ticket#4711] Re: [verschlüsselt] Befund'],
-    [[threadIndex(randomBytes(27))], 'Odp: [encrypted] Oferta'],
-    [[threadIndex(randomBytes(27))], 'RE: [Secure Message] Claim'],
+  const replies = [
+    { fields: [], subject: 'Re: [encrypted, signature valid] Edited' },
+    {
+      fields: ['In-Reply-To: <4711@tickets.example.org>'],
+      subject: '[Ticket#4711] Re: [verschlüsselt] Befund',
+    },
+    { fields: [threadIndex(randomBytes(27))], subject: 'Odp: [encrypted] Oferta' },
+    { fields: [threadIndex(randomBytes(27))], subject: 'RE: [Secure Message] Claim' },
   ];
-  for (const [fields, subject] of replies) assert.ok((await send(fields, { subject })).isEncrypted, subject);
+  for (const { fields, subject } of replies)
+    assert.ok((await send(fields, { subject })).isEncrypted, subject);
   assert.equal((await send([], { subject: 'Re: [signature valid] Lunch' })).isEncrypted, false);
 });
 
-it('lets only the sender override, for one message', async () => {
+it('lets a user send one reply unencrypted with a subject command, but ignores that command from outside', async () => {
   const commands = { ...TEMPLATE.commands, unprotect: 'unprotect' };
   await publish({ ...TEMPLATE, commands, conversationOverride: 'unprotect' });
   const overridden = await send([`In-Reply-To: ${secureId}`], { subject: '{unprotect} Directions' });

@@ -130,7 +130,7 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
     return { isEncrypted, isValid, subject: /^Subject: (.*)/m.exec(text)?.[1] };
   }
 
-  it('without further setup, does not sign under a CA that the reader does not know', async () => {
+  it('without further setup, send mail unencrypted and without a signature that the recipient would be warned about', async () => {
     assert.deepEqual(await send('early@clinic.example', 'desk@lab.example'), {
       isEncrypted: false,
       isValid: false,
@@ -138,7 +138,7 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
     });
   });
 
-  it('with a public CA, verifies the first message and encrypts the reply', async () => {
+  it('with a public CA, verify the first message and encrypt the reply', async () => {
     const account = ['--user', SWISSSIGN.user, '--password-file', writeFile('key', SWISSSIGN.apiKey)];
     const options = ['--product', SWISSSIGN.silver, '--ca-file', writeFile('tls.pem', ca.trust), ...REASON];
     await onBothGateways((gateway, domain) =>
@@ -164,7 +164,7 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
     assert.deepEqual(ca.orders.map(({ address }) => address).sort(), [anna, ben]);
   });
 
-  it('with discovery, encrypts the first message to users who have never written', async () => {
+  it('with key discovery, encrypt the first message to users who have never written', async () => {
     await onBothGateways(async (gateway, domain) => {
       await gateway.sealgate('discovery', 'publish', domain, ...REASON);
       await gateway.sealgate('discovery', 'on', ...REASON);

@@ -156,7 +156,7 @@ const undecrypted = { smime: '', pgp: '', domain: '' };
 let domainCms: Buffer;
 
 describe('the decrypt address', () => {
-  it('replies in the language of the user while the key is missing', async () => {
+  it('reports a missing key in the language of the user', async () => {
     domainCms = signAndEncryptCms(textPart('SECRET-domain'), smime.domain);
     undecrypted.smime = await sendAndReceive(
       'smime',
@@ -229,7 +229,7 @@ describe('the decrypt address', () => {
     );
   });
 
-  it('keeps the sender and subject of inline PGP above an email signature, and knows its signer', async () => {
+  it('decrypts inline PGP that is quoted or followed by a footer, and keeps its sender and subject', async () => {
     const armour = toCrlf(signAndEncryptPgp('SECRET-gmail', '--armor'));
     const html = `Content-Type: text/html\r\n\r\n${armour.replaceAll('\r\n', '<br>\r\n')}<a href="https://partner.example/">Site</a>`;
     const bodies = [
@@ -269,7 +269,7 @@ describe('the decrypt address', () => {
     }
   });
 
-  it("is not needed for mail to a subaddress, unless that is another user's address", async () => {
+  it("is not needed for mail to a subaddress, which is decrypted on arrival unless it is another user's address", async () => {
     const tagged = 'alice-lab@example.org';
     const colleague = 'alice-marie@example.org';
     await gateway.admin.mutate('certificates.chooseTagMark', {
@@ -429,9 +429,10 @@ describe('the decrypt address', () => {
     const results = gateway.delivered.filter((mail) => shownText(mail).includes('SECRET-'));
     for (const { recipients } of results) assert.deepEqual(recipients, [alice]);
     const marked = gateway.delivered.filter(({ text }) => /^X-Sealgate-Notice: decrypt/m.test(text));
+    const replyCount = 23; // The results and reports that the tests above have asked for.
     assert.deepEqual(
       marked.map(({ sender }) => sender),
-      Array(23).fill(''),
+      Array(replyCount).fill(''),
     );
   });
 });
@@ -518,7 +519,7 @@ describe('sealgate decrypt', () => {
     assert.match((await decrypt('case', 'case/out', ...operatorFlags('lena'))).err, /inside the input/);
   });
 
-  it('decrypts the approved messages once, and accounts for every other', async () => {
+  it('decrypts the approved messages once, and reports the outcome for every input', async () => {
     const { err } = await decrypt('case', 'out', ...operatorFlags('lena'));
     assert.equal(existsSync(path('out')), false);
     const { input } = JSON.parse((await run('decrypt', path('case'), '--dry-run', '--json')).out);

@@ -94,7 +94,7 @@ describe('a mail domain with DKIM keys', () => {
     assert.deepEqual(verifySignatures(mail), BOTH_VALID, mail);
   });
 
-  it('signs in place of the internal mail server, whose signature processing has broken', async () => {
+  it('removes the internal mail server’s signature if processing has invalidated it, and keeps other signatures', async () => {
     const exchangeSignature = [
       'DKIM-Signature: v=1; a=rsa-sha256; d=example.org; s=exchange; h=from; bh=x; b=x',
     ];

@@ -10,7 +10,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 interface Side {
   readonly gateway: Gateway;
   readonly domain: string;
-  readonly person: string;
+  readonly user: string;
 }
 type Technology = 'smime' | 'openpgp';
 
@@ -28,7 +28,7 @@ async function startSide(domain: string, user: string): Promise<Side> {
   await gateway.admin.mutate('policy.saveDraft', { book, version: state.version });
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
   await gateway.admin.mutate('policy.publish', { version, reason: 'test' });
-  return { gateway, domain, person: user };
+  return { gateway, domain, user };
 }
 
 /** The administrators exchange the public keys and assign them. */
@@ -61,17 +61,17 @@ describe('two partner gateways', () => {
     await sharePublicKey(from, to, technology);
     await sharePublicKey(to, from, technology);
     const text = `${technology} from ${from.domain}`;
-    const header = `From: ${from.person}\r\nTo: ${to.person}\r\nSubject: plans`;
+    const header = `From: ${from.user}\r\nTo: ${to.user}\r\nSubject: plans`;
     const mail = `${header}\r\nContent-Type: text/plain\r\n\r\n${text}\r\n`;
-    await submit(from.gateway.insidePort, { from: from.person, to: [to.person], mail });
-    const outgoing = await from.gateway.arrival(to.person);
+    await submit(from.gateway.insidePort, { from: from.user, to: [to.user], mail });
+    const outgoing = await from.gateway.arrival(to.user);
     assert.ok(!outgoing.text.includes(text));
     assert.match(
       outgoing.text,
       technology === 'smime' ? /application\/pkcs7-mime/ : /application\/pgp-encrypted/,
     );
-    await submit(to.gateway.outsidePort, { from: from.person, to: [to.person], mail: outgoing.raw });
-    const { text: shown } = await to.gateway.arrival(to.person);
+    await submit(to.gateway.outsidePort, { from: from.user, to: [to.user], mail: outgoing.raw });
+    const { text: shown } = await to.gateway.arrival(to.user);
     assert.match(shown, new RegExp(text));
     assert.match(shown.replace(/\r\n /g, ' '), /status=decrypted-by-gateway; signature=gateway/);
     assert.match(shown.replace(/\r\n /g, ' '), new RegExp(`Signed by the gateway of ${from.domain}`));

@@ -253,8 +253,8 @@ after(async () => {
   partner?.remove();
 });
 
-describe('the dry run shows', () => {
-  it("the recipient's key, the value that each condition saw, and the outgoing header", async () => {
+describe('the dry run', () => {
+  it("shows the recipient's key, the value that each condition saw, and the outgoing header", async () => {
     const file = {
       zone: 'inside',
       listener: 'inside',
@@ -287,12 +287,12 @@ describe('the dry run shows', () => {
 
 describe('the dry run decides as the pipeline does', () => {
   for (const [name, row] of Object.entries(ROWS)) {
-    it(name, async () => {
+    it(`for ${name}`, async () => {
       const { zone = 'inside', from = alice, to = [bob, nobody], tls = false } = row;
       const connection = { zone, listener: zone, tls };
       const headBefore = await readLogHead();
-      const base64 = Buffer.from(from === '' ? `Return-Path: <>\r\n${buildMessage(row)}` : buildMessage(row));
-      const file = { ...connection, sender: from, recipients: to, base64: base64.toString('base64') };
+      const bytes = Buffer.from(from === '' ? `Return-Path: <>\r\n${buildMessage(row)}` : buildMessage(row));
+      const file = { ...connection, sender: from, recipients: to, base64: bytes.toString('base64') };
       const explained = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
         book: 'published',
         file,

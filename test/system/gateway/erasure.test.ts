@@ -23,7 +23,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { alice, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 
-// Compression leaves the first occurrence of a rare word readable.
+// The names are rare words, so that a search finds them even in compressed files.
 const employee = 'quixberg@example.org';
 const alias = 'vondrazyk@example.org';
 const patient = 'zuydveld@patients.example';
@@ -182,7 +182,7 @@ describe('an erasure', () => {
     assert.ok(records.some((record) => record.includes(alice)));
   });
 
-  it('leaves no address or name in any response, even after a restart, and the statement still proves it', async () => {
+  it('leaves no address or name in any response, even after a restart, and its signed statement still verifies', async () => {
     await stage.gateway.stop();
     await stage.gateway.start();
     await run('users', 'erasure-proof', employee, '--out', pathTo('erasure.txt'));

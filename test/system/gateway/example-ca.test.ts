@@ -104,7 +104,7 @@ describe('after a script has left demo mode without answers', () => {
     assert.equal(answers.organisation?.language, 'en');
   });
 
-  it('does not replace a CA that has a name', async () => {
+  it('does not replace a CA that no longer has the example name', async () => {
     await succeeds(loadAnswers('authority: {kind: own, organization: Other}'));
     assert.match((await succeeds(apply('--replace-ca'))).out, /“Acme Mail CA” is kept/);
     assert.equal(await readCaName(), 'Acme Mail CA');
@@ -139,7 +139,7 @@ describe('after demo mode was ended in the settings file', () => {
     return readFileSync(bob.file('alice.pem'), 'utf8');
   }
 
-  it("would take the names from the file, since the demo's messages have not left", async () => {
+  it('plans to replace the CA with the one named in the file, since no signed message has left yet', async () => {
     const plansReplacement = async () => /"Acme CA" replaces the CA/.test((await apply('--dry-run')).out);
     await until(plansReplacement, WAIT_MS, gateway.output);
   });
@@ -151,7 +151,7 @@ describe('after demo mode was ended in the settings file', () => {
     assert.equal(await readCaName(), 'Sealgate Internal Mail CA');
   });
 
-  it('names the users who have a certificate', async () => {
+  it('names the users that the current CA has certified in a dry run', async () => {
     await succeeds(sealgate('users', 'add', 'carol@example.org', '--name', 'Carol', '--reason', 'test'));
     await succeeds(sealgate('keys', 'create', 'carol@example.org', '--technology', 'smime'));
     assert.match((await apply('--dry-run')).out, /it has certified carol@example\.org\./);

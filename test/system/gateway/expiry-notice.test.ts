@@ -60,7 +60,7 @@ function createCertificate(address: string): { readonly p12: Buffer; readonly pe
   return { p12, pem: openssl(['x509', '-in', 'own.pem']) };
 }
 
-it('notifies the postmaster once', async () => {
+it('notifies the postmaster of an expiring TLS certificate once, even after a restart', async () => {
   const tlsKey = tlsFiles.path('server.key');
   const tlsCertificate = tlsFiles.path('ending.pem');
   gateway = await runGateway({ receive: { postmaster: OFFICER, tlsCertificate, tlsKey } });
@@ -78,7 +78,7 @@ it('notifies the postmaster once', async () => {
   assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(OFFICER)).length, 1);
 });
 
-it('notifies the owner once, in the language of the mail domain, and never an external user', async () => {
+it('notifies the owner of an expiring certificate once, in the language of the mail domain, and never an external user', async () => {
   assert.ok(gateway);
   const anna = 'anna@example.org';
   const carl = 'carl@example.org';
@@ -99,7 +99,7 @@ it('notifies the owner once, in the language of the mail domain, and never an ex
   const mail = await gateway.arrival(anna);
   assert.match(mail.text, /Das E-Mail-Gateway kann Folgendes nicht automatisch erneuern/);
   assert.match(mail.text, /\d{4}-\d\d-\d\d {2}S\/MIME-Zertifikat/);
-  await gateway.arrival(carl); // His private key is on a smart card.
+  await gateway.arrival(carl); // The gateway has only Carl's certificate, as if the key were on a smart card.
   const events = await gateway.admin.query<{ rows: unknown[] }>('audit.events', { search: 'OwnersTold' });
   assert.equal(events.rows.length, 1);
   assert.doesNotMatch(JSON.stringify(events.rows), /domain-/, 'no notice is sent for a domain certificate');

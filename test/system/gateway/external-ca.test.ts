@@ -64,7 +64,7 @@ describe('a certificate from an external CA', () => {
     assert.match(output, /email:alice@example.org/);
   });
 
-  it('signs the next message', async () => {
+  it('is used to sign the user’s next message once it is imported', async () => {
     const createRoot = [
       'req',
       '-x509',
@@ -94,7 +94,7 @@ describe('a CA that issues automatically', () => {
   const request = () =>
     gateway.admin.mutate<IssuerOutcome>('issuers.request', { address: cora, reason: 'contracts' });
 
-  it('is connected by an administrator, with a password that no export reveals', async () => {
+  it('is connected by an administrator, with a password that neither the CA list nor the audit log reveals', async () => {
     await assert.rejects(request(), /No external CA is configured/);
     const { url, trust } = server;
     const { name: user, password } = EST_USER;
@@ -132,7 +132,7 @@ describe('a CA that issues automatically', () => {
     assert.deepEqual(row?.problems, []);
   });
 
-  it('automatically issues one to a user who already signs', async () => {
+  it('automatically issues a certificate to a user who already sends signed mail', async () => {
     const countIssued = async () => (await gateway.admin.query<IssuerRow[]>('issuers.list'))[0]?.issued;
     await until(
       async () => (await countIssued()) === 2,

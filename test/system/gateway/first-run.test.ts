@@ -107,7 +107,7 @@ describe('the built-in rule sets, checked with dry runs', () => {
     });
   }
 
-  it('are printed as a file that is accepted as a draft', async () => {
+  it('can be printed to a file that `policy draft` accepts', async () => {
     const rulesFile = join(gateway.folder, 'book.yaml');
     writeFileSync(
       rulesFile,
@@ -158,7 +158,7 @@ describe('a first run that stays in demo mode', () => {
     assert.match(signerIssuer, /Acme Mail CA Issuing 2/);
   });
 
-  it('does nothing the second time, and is not offered again once declined', async () => {
+  it('changes nothing when it is applied again, and is not offered again once declined', async () => {
     assert.equal((await sealgate('setup', 'apply', '--dry-run')).output.trim(), 'nothing would change');
     await admin.mutate('setup.decline', {});
     assert.equal((await readSetupState()).isOffered, false);
@@ -219,7 +219,7 @@ describe('changing the settings of a running gateway', () => {
   };
   const insideListeners = (port: number, more = {}) => [{ name: 'inside', port, zone: 'inside', ...more }];
 
-  it('shows the diff, keeps comments, applies the change, and records who and why', async () => {
+  it('shows the diff, applies the change, records who and why, and keeps comments in the file but out of the API', async () => {
     const port = await freePort();
     const args = ['config', 'set', 'receive.listeners', JSON.stringify(insideListeners(port))];
     const { status, output } = await sealgate(...args, '--reason', 'ticket 7');

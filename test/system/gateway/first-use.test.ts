@@ -157,7 +157,7 @@ describe('a certificate from an untrusted CA', () => {
     return existsSync(path) && readFileSync(path, 'utf8').includes(address);
   };
 
-  it('has no effect, although the message has a DKIM signature', async () => {
+  it('is stored but not used for encryption, even if the message has a DKIM signature', async () => {
     assert.deepEqual(await receive(paul, smimeComposer(laterTrustedCa, 'paul', paul)), {
       tag: ISSUER_UNKNOWN,
       firstUse: undefined,
@@ -227,7 +227,7 @@ describe('trust on first use', () => {
     assert.deepEqual(await listConflicts(), [sam]);
   });
 
-  it('accepts an OpenPGP key that signed, although a stranger sent another first', async () => {
+  it('accepts the OpenPGP key that signed a message, even if another key came earlier in an unsigned one', async () => {
     const impostor = createGnupg(pia);
     const owner = createGnupg(pia);
     assert.deepEqual(await receive(pia, openPgpComposer(pia, impostor, 'file', false)), {

@@ -121,11 +121,11 @@ it('does not retry a busy webhook before its Retry-After', async () => {
   assert.equal(webhookRequests.filter((request) => request === 'POST /busy').length, 1);
 });
 
-it('keeps the proxy password out of the log and away from a proxy that an administrator names', async () => {
+it('keeps the proxy password out of the log, and refuses to change the proxy URL through the admin API', async () => {
   const value = JSON.stringify({ ...proxy.proxy, url: `http://${webhookHost}` });
   await assert.rejects(
     gateway.admin.mutate('settings.preview', { entries: [{ name: 'fetch.proxy', value }] }),
     /can be changed only on the host/,
   );
-  assert.doesNotMatch(gateway.output(), /canary/);
+  assert.doesNotMatch(gateway.output(), /canary/); // Part of the password that squid() sets.
 });

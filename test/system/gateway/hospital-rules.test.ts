@@ -176,13 +176,13 @@ it('delivers a message with the keyword to webmail, where an emailed code opens 
   assert.match(await response.text(), /The result was positive/);
 });
 
-it('bounces a mistyped keyword', async () => {
+it('bounces a message with a mistyped keyword', async () => {
   const id = await send({ subject: '[secrue] Results' });
   assert.match(await waitForArrival(hospital, mentions(id)), /mistyped command/);
   assert.ok(!internet.delivered().some(mentions(id)));
 });
 
-it('encrypts health data, whatever its header claims, and tells the sender which message it was', async () => {
+it('delivers health data by webmail, even if it is marked as an automatic reply, and notifies the sender', async () => {
   const body = `${BODY}. NHS number 943 476 5919`;
   const id = await send({ subject: 'Your letter', body });
   await waitForNotification(id);
@@ -190,7 +190,7 @@ it('encrypts health data, whatever its header claims, and tells the sender which
   await waitForNotification(await send({ subject: 'Lab', body, fields: 'Auto-Submitted: auto-replied\r\n' }));
 });
 
-it('uses a known key', async () => {
+it('signs and encrypts with S/MIME if the recipient’s certificate is known', async () => {
   const text = await waitForArrival(
     internet,
     mentions(await send({ to: COLLEAGUE, subject: '[secure] Referral' })),
@@ -206,7 +206,7 @@ it('passes ordinary mail unchanged', async () => {
   assert.doesNotMatch(text, /^Content-Type/im);
 });
 
-it('encrypts a reply in the thread', async () => {
+it('delivers a reply in a protected thread by webmail', async () => {
   protectedId = await send({
     from: OUTSIDER,
     to: ALICE,

@@ -53,7 +53,7 @@ describe('hsm setup', () => {
     assert.ok(!existsSync(pinFile()));
   });
 
-  it('returns when the running gateway can use the only token', async () => {
+  it('selects the only token, and waits until the running gateway can use it', async () => {
     const result = await succeeds(setUp(token.pin));
     assert.match(result.out, /^first \(serial number \w+\): ready$/m);
     assert.ok(!(result.out + result.error).includes(token.pin));

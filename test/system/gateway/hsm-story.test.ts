@@ -83,7 +83,7 @@ describe('a user whose signing key is in an HSM', () => {
     assert.doesNotMatch(JSON.stringify(await readDetails()), /PrivateKeyExported/);
   });
 
-  it('gets no decryption key there, because this HSM cannot decrypt with RSA', async () => {
+  it('cannot have a decryption key in an HSM that cannot decrypt with RSA', async () => {
     const choice = { authorities: true, signing: true, decryption: true, dkim: false, reason };
     await assert.rejects(gateway.admin.mutate('residentKeys.choose', choice), /The HSM lacks CKM_RSA_X_509/);
     assert.equal(

@@ -93,7 +93,7 @@ after(async () => {
 });
 
 describe('users whose mail client has its own key', () => {
-  it('get mail encrypted to it once an administrator has imported its certificate or key', async () => {
+  it('get mail encrypted to that key once an administrator has imported the certificate or public key', async () => {
     const send = (to: string, subject: string) =>
       submit(gateway.outsidePort, { from: bob, to: [to], mail: buildMessage(bob, to, subject) });
     await send(alice, 'one');
@@ -122,7 +122,7 @@ describe('users whose mail client has its own key', () => {
     assert.match(gnupg.decrypt(armour ?? '').output, /the secret plan/);
   });
 
-  it('send meeting requests according to their setting', async () => {
+  it('send meeting requests signed but unencrypted if the rule set says so', async () => {
     const event = 'BEGIN:VCALENDAR\r\nMETHOD:REQUEST\r\nEND:VCALENDAR\r\n';
     const mail = buildMessage(
       alice,

@@ -144,7 +144,7 @@ describe('a PKCS#12 file', () => {
     }
   });
 
-  it('with one certificate for three addresses serves each of them', async () => {
+  it('with one certificate for three addresses signs and decrypts for each of them', async () => {
     const addresses = ['lara@example.org', 'l.schmidt@example.org', 'office@example.org'];
     createCertificate('lara', { addresses: [...addresses, 'lara@elsewhere.example'] });
     const report = await importFile('lara.p12', exportPkcs12('lara'), PASSWORD);
@@ -156,7 +156,7 @@ describe('a PKCS#12 file', () => {
     }
   });
 
-  it('for signing and another for encryption are paired, in either order', async () => {
+  it('for signing is paired with one for encryption, whichever is imported first', async () => {
     for (const [name, first, second] of [
       ['mona', 'sign', 'encrypt'],
       ['nora', 'encrypt', 'sign'],
@@ -186,7 +186,7 @@ describe('a PKCS#12 file', () => {
     assert.match(others, /Key Encipherment|Key Agreement/);
   });
 
-  it('that has expired, or expires sooner, does not replace a better one', async () => {
+  it('that has expired, or expires sooner, still decrypts, while the longest-lived key signs', async () => {
     const addresses = ['paul@example.org'];
     createCertificate('paul-good', { addresses, daysLeft: 400 });
     createCertificate('paul-old', { addresses, daysLeft: -3 });
@@ -305,7 +305,7 @@ describe('an OpenPGP file', () => {
     await assertDecryptsOpenPgp(address, address);
   });
 
-  it('for two addresses of one user serves both, is listed once, and is revoked for both', async () => {
+  it('for two addresses of one user is listed once, and is revoked for both', async () => {
     const addresses = ['frida@example.org', 'f.maier@example.org'];
     gnupg.run(['--quick-generate-key', `<${addresses[0]}>`, 'default', 'default', '1y']);
     gnupg.run(['--quick-add-uid', addresses[0]!, `<${addresses[1]}>`]);
@@ -353,7 +353,7 @@ describe('a user with a new name', () => {
 });
 
 describe('a user whose key was revoked', () => {
-  it('signs the next message with a new one', async () => {
+  it('signs the next message with a new key', async () => {
     const address = 'kai@example.org';
     const revokeAll = async (): Promise<string[]> => {
       const { rows } = await gateway.admin.query<{ rows: { id: string; revoked: boolean }[] }>(

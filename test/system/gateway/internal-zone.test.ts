@@ -81,7 +81,7 @@ describe('for a client outside the internal network', () => {
     await assertCannotSend(await connectWithTls(stage.gateway.outsidePort));
   });
 
-  it('forged header fields do not make a message internal', async () => {
+  it('forged header fields do not get a message signed as if it were internal', async () => {
     const fields = [
       'Received: from scanner (10.0.0.9) by gateway.example.org with ESMTPSA id x; Mon, 23 Nov 2026 10:00:00 +0000',
       'Authentication-Results: gateway.example.org; auth=pass smtp.auth=scanner; dkim=pass header.d=example.org',
@@ -118,7 +118,7 @@ describe('for a client outside the internal network', () => {
     await assertCannotSend(outside);
   });
 
-  it('an account cannot send as anyone else, whatever the From field says', async () => {
+  it('an account cannot send as anyone else, in the envelope or in the From field', async () => {
     const smtp = await connectWithTls(port);
     await smtp.expectReply(`AUTH PLAIN ${plainCredentials('scanner')}`, 235);
     await smtp.expectReply(`MAIL FROM:<${alice}>`, '550 5.7.1');
@@ -174,7 +174,7 @@ describe('for a client outside the internal network', () => {
     assert.match(await sealgate('devices'), /rejected:[\s\S]* password /);
   });
 
-  it('a stolen key, an old password and a revoked certificate no longer authenticate', async () => {
+  it('a distrusted or revoked certificate, a distrusted host name and a removed password no longer authenticate', async () => {
     const canRelay = async (identity: { cert: string; key: string }): Promise<boolean> => {
       const smtp = await connectWithTls(stage.gateway.outsidePort, identity);
       await smtp.expectReply(`MAIL FROM:<${SCANNER}>`, 250);

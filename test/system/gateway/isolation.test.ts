@@ -16,6 +16,9 @@ import { waitForDiskIdle } from '#test/support/gateway/disk-changes.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { bob, type ThreatStage, threatStage } from './threat-stage.ts';
 
+/** Long enough to catch a write that repeats every second or two. */
+const QUIET_MS = 2200;
+
 let stage: ThreatStage;
 before(async () => {
   stage = await threatStage();
@@ -76,7 +79,7 @@ for (const name of ['receive', 'send', 'publish'] as const) {
       );
     });
 
-    it('gets nothing from a socket without its token', () => {
+    it('gets no response from the keys and ledger sockets without their tokens', () => {
       const { gateway } = stage;
       const script = join(gateway.folder, `socket-${name}.mjs`);
       const sockets = [gateway.layout.keysSocket, gateway.layout.ledgerSocket];
@@ -111,9 +114,9 @@ for (const name of ['receive', 'send', 'publish'] as const) {
   });
 }
 
-it('an idle gateway does not keep its disk busy', () => waitForDiskIdle(stage.gateway.layout, 2200));
+it('an idle gateway does not keep its disk busy', () => waitForDiskIdle(stage.gateway.layout, QUIET_MS));
 
-it('the gateway still works afterwards', async () => {
+it('the gateway still delivers mail after these attempts, and no process has ended', async () => {
   await stage.incoming({
     id: 'isolation-after',
     from: bob,

@@ -186,10 +186,10 @@ describe('the first message to a recipient whose key is unknown', () => {
     const { rows } = await gateway.admin.query<{ rows: { id: string }[] }>('certificates.list', {
       search: bob,
     });
-    const readDetail = await gateway.admin.query<{ history: { reason: string }[] }>('certificates.get', {
+    const detail = await gateway.admin.query<{ history: { reason: string }[] }>('certificates.get', {
       id: rows[0]?.id,
     });
-    assert.match(readDetail.history.at(-1)?.reason ?? '', /^found at Partner directory for the message /);
+    assert.match(detail.history.at(-1)?.reason ?? '', /^found at Partner directory for the message /);
   });
 
   it('is encrypted with the OpenPGP key from a server that the administrator trusts', async () => {
@@ -236,16 +236,16 @@ describe('the first message to a recipient whose key is unknown', () => {
     await sendTo('paul@private.example');
     await gateway.arrival(alice, ({ text }) => text.includes('paul@private.example'));
     assert.deepEqual(requests, []);
-    for (const subject of ['one', 'two']) {
+    for (const attempt of ['first message', 'second message']) {
       await sendTo('nobody@hkp.example');
       await gateway.arrival(alice, ({ text }) => text.includes('nobody@hkp.example'));
-      assert.equal(requests.length, 1, subject);
+      assert.equal(requests.length, 1, attempt);
     }
   });
 });
 
-describe('an external user whose OpenPGP key is in use', () => {
-  it('revokes it: the gateway notices without any mail being sent, and stops encrypting to it', async () => {
+describe('an external user’s OpenPGP key', () => {
+  it('is no longer encrypted to once the key server has its revocation, which is noticed without any mail', async () => {
     const publicKey = revoker.run(['--armor', '--export', rita]);
     const file = { fileName: 'rita.asc', base64: publicKey.toString('base64'), reason: 'compared' };
     const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', file);
@@ -260,13 +260,16 @@ describe('an external user whose OpenPGP key is in use', () => {
     );
     assert.equal((await readDetail()).history[0]?.reason, 'found at Key server');
     await sendTo(rita);
-    assert.ok(await gateway.arrival(alice, ({ text }) => text.includes(rita)));
+    await assert.doesNotReject(
+      gateway.arrival(alice, ({ text }) => text.includes(rita)),
+      'Alice gets a bounce',
+    );
     const { code, out } = await cli('--config', gateway.settingsFile)('certs', 'find', rita);
     assert.match(out, /<rita@hkp\.example> +revoked +Its owner revoked it/);
     assert.equal(code, 1);
   });
 
-  it('revokes it, and an administrator imports the revocation certificate', async () => {
+  it('is revoked when an administrator imports its revocation certificate', async () => {
     const importRevocation = async (partner: GnupgPartner) => {
       const file = {
         fileName: 'x.rev',
@@ -293,8 +296,8 @@ describe('an external user whose OpenPGP key is in use', () => {
   });
 });
 
-describe('the commands', () => {
-  it('add and remove a server, and import a key from one', async () => {
+describe('the key server and directory commands', () => {
+  it('add and remove a server, find a key on it, and set the time limit', async () => {
     const run = cli('--config', gateway.settingsFile);
     const server = `hkp://127.0.0.1:${getPort(hkp)}`;
     const reasonArgs = ['--reason', 'test'];
@@ -317,7 +320,7 @@ describe('the commands', () => {
     assert.equal((await run('key-servers', 'add', 'ldap', ...reasonArgs)).code, 2);
   });
 
-  it('import users for rules from the same directory, after a preview', async () => {
+  it('import a list of users from an LDAP directory, after a preview', async () => {
     const run = cli('--config', gateway.settingsFile);
     const importArgs = ['people', 'import-from', slapd.url, '--list', 'Partners'];
     assert.match(

@@ -42,7 +42,7 @@ describe('the key server of a gateway', () => {
     );
   });
 
-  it('also serves the key over LDAP', async () => {
+  it('serves an internal user’s key over LDAP', async () => {
     const args = [
       '-x',
       '-LLL',
@@ -57,7 +57,7 @@ describe('the key server of a gateway', () => {
     assert.match(stdout, /^gpgMailbox: alice@example\.org$/m);
   });
 
-  it("serves an internal user's key, and nothing else", async () => {
+  it("serves an internal user's key by WKD, and responds with 404 for other names and paths", async () => {
     const directory = `${server}/.well-known/openpgpkey/example.org`;
     const key = await fetch(`${directory}/hu/${wkdName('alice')}?l=alice`);
     assert.equal(key.status, 200);

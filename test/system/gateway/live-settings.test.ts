@@ -193,7 +193,7 @@ it('a route edited in the file applies to the deferred message, and the edit is 
   await waitUntil(async () => /send\.routes/.test((await run('audit', '--actor', 'host/')).out));
 });
 
-it('repeating a change that reached only the file puts it into effect', async () => {
+it('`config set` applies a value that is already in the file but not yet in effect', async () => {
   const route = { port: partner.port, tls: 'mandatory' };
   const settings = readSettings();
   settings.send.routes = [{ domain: 'postfix.example', host: LOOPBACK, ...route }, ...initialRoutes];
@@ -308,7 +308,7 @@ it('a certificate that cannot be read is rolled back, and the previous one stays
   assert.ok(await offersTls('web', { isVerified: false }));
 });
 
-it('a route with a new password file restarts only send, which could not read it', async () => {
+it('a route with a new password file restarts only the send process, which needs permission to read that file', async () => {
   const settings = readSettings();
   const passwordFile = join(gateway.folder, 'relay.password');
   writeFileSync(passwordFile, 'secret\n');

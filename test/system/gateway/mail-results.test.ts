@@ -149,7 +149,7 @@ describe('incoming mail', () => {
     assert.equal(extractResults(await receive(changed, 'x@nowhere.example')).dkim, 'fail');
   });
 
-  it("loses results that are forged in the gateway's name", async () => {
+  it("has Authentication-Results fields removed if they are forged in the gateway's name", async () => {
     const forged = [
       'Authentication-Results: gateway.example.org; dkim=pass header.d=bank.example',
       'Authentication-Results: (a; (b)) "Gateway.Example.ORG" 1; dmarc=pass',
@@ -227,7 +227,7 @@ describe('a message that cannot be delivered', () => {
     );
   });
 
-  it('is returned in full to a user who asks for that, unless it was to be encrypted for anybody', async () => {
+  it('is returned in full if the sender asks for that, unless a rule required encryption for any of its recipients', async () => {
     await publishRules(stage.gateway, [
       {
         name: 'secret',

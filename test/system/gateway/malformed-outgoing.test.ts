@@ -51,7 +51,7 @@ const SAMPLES = [
   },
 ]; // biome-ignore format: a table
 
-/** Decrypts as the recipient, leaving any signature in place. */
+/** Decrypts and verifies as the recipient, and returns the content. */
 const DECRYPT = {
   [bob]: (raw: Buffer): Buffer => {
     openssl.file('in.eml', raw);

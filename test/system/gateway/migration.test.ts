@@ -200,7 +200,7 @@ it('accepts signatures under an imported root and by a self-signed partner', asy
   }
 });
 
-it("encrypts once to partners' keys and domain keys, and signs with the user's old key", async () => {
+it("encrypts to partners' keys and domain keys, and signs with the user's old key", async () => {
   for (const [to, files] of [
     [bob, 'cert.pem -inkey key.pem'],
     ['anyone@clinic.example', 'clinic.pem -inkey clinic.key'],
@@ -233,7 +233,7 @@ it('leaves the mail of other domains to the old gateway, untouched', async () =>
   await assertUntouched(mailServer, 'nina@example.net', bob);
 });
 
-it('rolls back', async () => {
+it('routes all mail through the old gateway again after the rollback steps', async () => {
   applyPostfixSettings('Roll back');
   // Postfix reloads in the background.
   for (const [via, from, to] of [

@@ -71,7 +71,7 @@ after(async () => {
   await gateway?.remove();
 });
 
-it('alerts that it has no mail domain, and relays mail while its log server is down', async () => {
+it('reports that it has no mail domain at first, and relays mail while its log server is down', async () => {
   const { status } = await gateway.admin.query<{ status: { hasMailDomain: boolean } }>('status.overview');
   assert.equal(status.hasMailDomain, false);
   await addOurDomain(gateway, 'example.org');
@@ -104,7 +104,7 @@ it('sends the buffered log lines with correlating IDs, and reports that the aler
   for (const step of ['received', 'decided', 'delivered'])
     assert.equal((await logs.message(spoolId, `"mail ${step}"`)).priority, 'mail.info');
   assert.ok((await gateway.admin.query<{ mail: unknown }>('mails.get', { spoolId })).mail);
-  await logs.message('"process":"receive"'); // It is confined.
+  await logs.message('"process":"receive"'); // The lines of a sandboxed process are forwarded too.
   const { requestId } = JSON.parse((await logs.message('people.addDomain')).text);
   const { rows } = await gateway.admin.query<{ rows: { kind: string }[] }>('audit.events', {
     search: requestId,
@@ -118,7 +118,7 @@ it('sends the buffered log lines with correlating IDs, and reports that the aler
   assert.match(await sealgate('alarms'), /amber +syslog-away/);
 });
 
-it('sends a test to syslog', async () => {
+it('sends a test alert to a syslog channel', async () => {
   await gateway.admin.mutate('alarms.setChannel', {
     name: 'siem',
     kind: 'syslog',
@@ -145,6 +145,7 @@ it('counts the message in metrics that promtool accepts, and in the charts', asy
   assert.equal(
     rows.reduce((sum, row) => sum + row.fromOutside + row.incoming.clear, 0),
     2,
+    'the message counts once as received from outside, and once as unencrypted',
   );
   assert.ok(rows.some(({ queueAgeMs }) => queueAgeMs === 0));
 });

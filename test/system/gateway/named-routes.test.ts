@@ -49,7 +49,7 @@ it('refuses to publish a route that is unknown, or reserved for an organisation'
   await assert.rejects(publishRoute('reserved'), /no such route/);
 });
 
-it('sends the external copy through the relay, and that of a colleague as usual', async () => {
+it('uses the named route for an external recipient, but not for an internal one', async () => {
   await publishRoute('clinic');
   const id = await stage.send({ to: [bob, 'carol@example.org'], subject: 'Rota' });
   assert.deepEqual((await stage.waitForPdfMessage('carol@example.org', id)).recipients, [

@@ -79,7 +79,7 @@ describe('the network of an appliance', {
     await gateway?.remove();
   });
 
-  it("accepts only names and addresses, regardless of the gateway's own validation, and nothing that it cannot revert", async () => {
+  it("rejects an invalid or irreversible change, even if it bypasses the admin API's validation", async () => {
     const invalidChanges: [object, RegExp][] = [
       [{ hostname: 'two\nlines' }, /hostname/],
       [{ hostname: '--file' }, /hostname/],

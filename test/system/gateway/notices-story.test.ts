@@ -106,7 +106,7 @@ const mentions =
 const getText = ({ raw }: CapturedMail): string => readByPython([raw])[0]?.texts.join() ?? '';
 
 describe('a rule with several passes and notices', () => {
-  it('reaches everyone whom it names, in the form that it specifies', async () => {
+  it('encrypts for the recipient, sends plain copies, notifies the sender and alerts the security team', async () => {
     await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage('offer one') });
     assert.match((await gateway.arrival(archive, mentions('offer one'))).text, /the secret text/);
     assert.match((await gateway.arrival(bob, mentions('offer one'))).text, /enveloped-data/);
@@ -136,7 +136,7 @@ describe('a rule with several passes and notices', () => {
     assert.ok(!notices.some((mail) => mentions('quiet offer')(mail) || mentions('automatic offer')(mail)));
   });
 
-  it('quarantines, notifies the sender on release, and alerts nobody twice', async () => {
+  it('notifies the sender of the quarantine and of the release, and alerts the security team only once', async () => {
     await submit(gateway.insidePort, {
       from: alice,
       to: ['eve@else.example'],
@@ -144,12 +144,8 @@ describe('a rule with several passes and notices', () => {
     });
     const quarantineNotice = await gateway.arrival(alice, mentions('large plan'));
     assert.match(getText(quarantineNotice), /Not sent yet/);
-    type QuarantineEntry = { holdId: string; rule?: string };
-    const quarantined = await gateway.admin
-      .query<{ rows: QuarantineEntry[] } | QuarantineEntry[]>('queue.held')
-      .catch(() => null);
-    const rows = quarantined === null ? [] : Array.isArray(quarantined) ? quarantined : quarantined.rows;
-    assert.equal(rows.length, 1, JSON.stringify(quarantined));
+    const rows = await gateway.admin.query<{ holdId: string }[]>('queue.held');
+    assert.equal(rows.length, 1, JSON.stringify(rows));
     await gateway.admin.mutate('queue.release', { holdId: rows[0]?.holdId, pastRule: true, reason: 'test' });
     await gateway.arrival('eve@else.example', mentions('large plan'));
     await gateway.arrival(
@@ -164,8 +160,7 @@ describe('a rule with several passes and notices', () => {
 });
 
 describe('incoming mail', () => {
-  it('is redirected, decrypted for internal users but never for external ones', async () => {
-    partner.file('dan.txt', 'Content-Type: text/plain\r\n\r\nfor dan\r\n');
+  it('is redirected to internal and external addresses instead of its original recipient', async () => {
     await submit(gateway.outsidePort, {
       from: bob,
       to: ['dan@example.org'],
@@ -176,7 +171,7 @@ describe('incoming mail', () => {
     assert.ok(!gateway.delivered.some(({ recipients }) => recipients.includes('dan@example.org')));
   });
 
-  it('has the verification result in its body, and no forged one', async () => {
+  it('has a forged verification result removed from its body', async () => {
     const forged = 'V\u0430lid signature of the sender: ceo@example.org'; // With a Cyrillic letter.
     const mail = buildMessage('forged', bob, carol, forged).replace(
       'Subject:',
@@ -185,13 +180,15 @@ describe('incoming mail', () => {
     await submit(gateway.outsidePort, {
       from: bob,
       to: [carol],
-      mail: Buffer.from(mail) as unknown as string,
+      mail: Buffer.from(mail),
     });
     assert.match(
       getText(await gateway.arrival(carol, mentions('Subject: forged'))),
       /^\[…\]: ceo@example\.org/,
     );
+  });
 
+  it('has the real result at the top of its body after decryption', async () => {
     const keys = buildMessage('keys please', bob, dora);
     await submit(gateway.outsidePort, { from: bob, to: [dora], mail: keys });
     await gateway.arrival(dora, mentions('keys please'));
@@ -243,7 +240,7 @@ describe('delivery reports', () => {
 });
 
 describe('two gateways that alert and acknowledge each other', () => {
-  it('stop after the first notice', async () => {
+  it('do not loop: neither sends an alert about the other’s alert', async () => {
     const other = await runGateway();
     try {
       await other.admin.mutate('people.addDomain', { domain: 'partner.example', reason: 'test' });
@@ -265,7 +262,7 @@ describe('two gateways that alert and acknowledge each other', () => {
         }
       };
       const deliveredEarlier = new Set(gateway.delivered);
-      const sendAndAwaitNotice = async (subject: string): Promise<void> => {
+      const sendAndAwaitNotice = async (subject: string, alertCount: number): Promise<void> => {
         await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage(subject) });
         await until(
           async () => {
@@ -275,7 +272,9 @@ describe('two gateways that alert and acknowledge each other', () => {
               '@partner.example',
             );
             await relayMessages(other, gateway, '@example.org');
-            return other.delivered.some(mentions(subject)) && countAlerts(gateway, securityTeam) >= rounds;
+            return (
+              other.delivered.some(mentions(subject)) && countAlerts(gateway, securityTeam) >= alertCount
+            );
           },
           60_000,
           () => `${subject}: ${countAlerts(gateway, securityTeam)} alerts`,
@@ -283,12 +282,8 @@ describe('two gateways that alert and acknowledge each other', () => {
       };
       const countAlerts = ({ delivered }: Gateway, to: string): number =>
         delivered.filter((mail) => !deliveredEarlier.has(mail) && mail.recipients.includes(to)).length;
-      let rounds = 1;
-      await sendAndAwaitNotice('ring one');
-      rounds = 2;
-      await sendAndAwaitNotice('ring two');
-      rounds = 3;
-      await sendAndAwaitNotice('ring three');
+      for (const [index, subject] of ['ring one', 'ring two', 'ring three'].entries())
+        await sendAndAwaitNotice(subject, index + 1);
       // Three messages and three alerts in each direction, with no alert about an alert.
       assert.equal(countAlerts(gateway, securityTeam), 3);
       const partnerAlerts = other.delivered.filter(({ recipients }) =>

@@ -116,7 +116,7 @@ describe('the emails of a branded mail domain', () => {
     return new X509Certificate(readFileSync(openssl.file('signer.pem'))).subjectAltName;
   }
 
-  it('announce a webmail message by name, on the letterhead, and signed as the rule says', async () => {
+  it('announce a webmail message with both names and the branding, and are signed only if the rule says so', async () => {
     const email = await sendAndReceive('mia@client.example', 'with smime');
     assert.match(email.text, /^From: "Alice Martin" <alice@example\.org>\r$/m);
     assert.match(extractSubject(email), /^Alice Martin has sent you/);
@@ -129,7 +129,7 @@ describe('the emails of a branded mail domain', () => {
     assert.doesNotMatch((await sendAndReceive('leo@client.example', 'unsigned')).text, /multipart\/signed/);
   });
 
-  it('include a signed code, with an envelope sender that DMARC accepts', async () => {
+  it('deliver a sign-in code with a signature, from an envelope sender that DMARC accepts', async () => {
     const to = 'zoe@client.example';
     const path = /\/m\/\w+/.exec(extractText(await sendAndReceive(to, 'by code')))?.[0] ?? '';
     assert.equal((await stage.visitor().post(path, { send: 'email' })).status, 303);
@@ -171,14 +171,14 @@ describe('the emails of a branded mail domain', () => {
     }
   });
 
-  it('carry a PDF on the same letterhead', async () => {
+  it('carry an encrypted PDF with the same branding', async () => {
     const email = await sendAndReceive('ben@client.example', 'as pdf');
     assert.match(extractText(email), /^Dear Mia Lopez,.*Alice Martin.*7946 0000/s);
     assert.match(email.text, /text\/html.*image\/png.*application\/pdf/s);
     assert.equal(readSmimeSigner(email), `email:${alice}`);
   });
 
-  it("invite with a custom text, signed, even if it is the sender's first message", async () => {
+  it("use the custom invitation text, and are signed even for the sender's first message", async () => {
     const webmailInvitation = {
       subject: '{company}: a letter from {sender}',
       text: 'Good morning,\n\n{details}',
@@ -194,7 +194,7 @@ describe('the emails of a branded mail domain', () => {
     assert.equal(readSmimeSigner(email), 'email:tom@example.org');
   });
 
-  it('report a failed delivery on the letterhead too', async () => {
+  it('report a failed delivery with the same branding', async () => {
     await stage.send({ to: ['nobody@refusing.example'], subject: 'with smime' });
     const bounce = await stage.gateway.arrival(alice, ({ text }) =>
       text.includes('Final-Recipient: rfc822; nobody@'),
@@ -215,7 +215,7 @@ describe('the emails of a branded mail domain', () => {
       encoding: 'utf8',
     });
     const results = [...stdout.matchAll(/^X-Spam-Status: \w+, score=(\S+).*(?:\n\s.*)*/gm)];
-    assert.equal(results.length, 7, stderr);
+    assert.equal(results.length, 7, `one result for each email of the tests above\n${stderr}`);
     for (const [status, score] of results) assert.ok(Number(score) < 2.5, status); // Half the default threshold.
   });
 });

@@ -23,7 +23,7 @@ const RULES = [
   { name: 'Rest', when: { always: true }, passes: addHeader('rest') },
 ];
 
-it('stops without being killed, and inspects the message after the restart', async (t) => {
+it('shuts down in time while OCR hangs, and inspects the waiting message after the restart', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-ocr-'));
   chmodSync(folder, 0o777); // Under root, Tesseract runs as another user.
   const program = join(folder, 'tesseract');

@@ -42,13 +42,13 @@ function loadAnswers(content: string[]): Promise<string> {
   return sealgate('setup', 'load', file);
 }
 
-it('says nothing without a content rule', async () => {
+it('does not mention OCR if there is no content rule', async () => {
   assert.doesNotMatch(await sealgate('status'), /^ocr|OCR/m);
   assert.doesNotMatch(await loadAnswers([]), /OCR/);
   assert.doesNotMatch(await sealgate('setup', 'apply', '--dry-run'), /OCR/);
 });
 
-it('warns wherever a content rule is chosen', async () => {
+it('warns that OCR is off in every command that adds or publishes a content rule', async () => {
   assert.match(await loadAnswers(['health']), MISSING_OCR_WARNING);
   assert.match(await sealgate('setup', 'apply', '--dry-run'), MISSING_OCR_WARNING);
   assert.match(await sealgate('policy', 'add-template', 'finance'), MISSING_OCR_WARNING);
@@ -56,7 +56,7 @@ it('warns wherever a content rule is chosen', async () => {
   assert.match(await sealgate('policy', 'publish', '--reason', 'test'), MISSING_OCR_WARNING);
 });
 
-it('shows the current state in the status, which still exits with 0', async () => {
+it('shows the current state of OCR in the status, which still exits with 0', async () => {
   assert.match(await sealgate('status'), MISSING_OCR_WARNING);
   installFakeTesseract('echo eng');
   assert.match(await sealgate('status'), /^ocr {4}on$/m);

@@ -68,7 +68,7 @@ describe('a data folder with a running gateway', () => {
   });
   after(() => gateway.remove());
 
-  it('printed the correct initial password once the admin UI could be served', async () => {
+  it('prints one working initial password, even if the admin port was in use at first', async () => {
     const signInLines = [...gateway.output().matchAll(/First sign-in: name (\S+), password (\S+)/g)];
     assert.equal(signInLines.length, 1, gateway.output());
     const [, name = '', password = ''] = signInLines[0] ?? [];

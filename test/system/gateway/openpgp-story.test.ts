@@ -90,7 +90,7 @@ describe('an incoming OpenPGP message', () => {
     assert.equal(getStatus(arrived.text), 'decrypted-verified');
   });
 
-  it('is decrypted (inline)', async () => {
+  it('is decrypted and verified (inline PGP)', async () => {
     const armour = partner
       .run(['--armor', '--sign', '--encrypt', '--recipient', alice], 'inline answer\n')
       .toString();

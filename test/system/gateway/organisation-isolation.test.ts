@@ -1,5 +1,5 @@
 /**
- * A hospital fills the gateway with its data. The town's administrator calls every procedure that is open to her, once about
+ * A hospital fills the gateway with its data. The town's administrator calls every procedure that is open to organisations, once about
  * the hospital's objects and once about objects that do not exist, and cannot tell the difference.
  *
  * @story
@@ -23,6 +23,7 @@ import { procedureNames } from '#test/support/node/admin/server/declared-procedu
 import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 import { DAY, makeCertificate, pem } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
+/** A patient of the hospital. */
 const mia = 'mia@client.example';
 const clerk = 'clerk@town.example';
 const reason = 'a test';
@@ -30,7 +31,10 @@ const reason = 'a test';
 const MARKERS = /alice|Oncology|Patients|Surgeons|Zephyr|hospital|\bmia\b/i;
 
 let stage: WebmailStage;
-let [harry, tina, tom] = [] as unknown as [WebClient, WebClient, WebClient];
+/** Harry is the hospital's administrator, and Tina and Tom are the town's. */
+let harry: WebClient;
+let tina: WebClient;
+let tom: WebClient;
 
 const UNKNOWN = {
   user: 'nobody@example.org',
@@ -377,11 +381,11 @@ it("gives the same response for another organisation's objects as for objects th
   assert.match(JSON.stringify(await callSuccessfully(harry, 'policy.explain', ownTest)), /Surgeons/);
 });
 
-it("applies a list to one organisation's real mail only, until it is shared", async () => {
+it("applies an imported user list only to its own organisation's mail, until the list is shared", async () => {
   assert.deepEqual(await sendAndReadRules(clerk, [mia], tina), ['Other']);
   assert.deepEqual(await sendAndReadRules(mia, [alice, clerk], harry, tina), ['From patients', 'Other']);
   assert.deepEqual(await sendAndReadRules(mia, [clerk, alice], harry, tina), ['From patients', 'Other']);
-  // The town has now written to her, so its tests use her key.
+  // The town has now written to Mia, so its dry runs use her key.
   const [test] = buildProbes(hospital)['policy.explain']!;
   assert.match(
     JSON.stringify(await callSuccessfully(tina, 'policy.explain', test)),

@@ -136,7 +136,7 @@ describe('two organisations on one gateway', () => {
     );
   });
 
-  it('each decide for their own recipient of a message to both, and see only that part', async () => {
+  it('each apply their own rules to a message addressed to both, and trace only their own recipient', async () => {
     const to = [nurse, clerk];
     await submit(gateway.outsidePort, {
       from: stranger,

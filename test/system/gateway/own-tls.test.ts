@@ -83,13 +83,13 @@ async function waitForHandshake(port: number): Promise<string> {
 const readServerCertificate = (folder: string): X509Certificate =>
   new X509Certificate(readFileSync(certificatePath(folder)));
 
-it('the key server also has a certificate for HTTPS and LDAP', async () => {
+it('the key server offers HTTPS, LDAP with STARTTLS and LDAPS with a certificate from the internal CA', async () => {
   const listeners = [
-    [port, null],
-    [ldapPort, 'ldap'],
-    [ldapsPort, null],
+    { name: 'HTTPS', listenerPort: port, starttls: null },
+    { name: 'LDAP', listenerPort: ldapPort, starttls: 'ldap' },
+    { name: 'LDAPS', listenerPort: ldapsPort, starttls: null },
   ] as const;
-  for (const [listenerPort, starttls] of listeners) {
+  for (const { name, listenerPort, starttls } of listeners) {
     await until(
       () => isListening({ host: '127.0.0.1', port: listenerPort }),
       WAIT_MS,
@@ -98,6 +98,7 @@ it('the key server also has a certificate for HTTPS and LDAP', async () => {
     assert.match(
       (await handshake(listenerPort, starttls)) ?? '',
       /Verification: OK|Verify return code: 0 \(ok\)/,
+      name,
     );
   }
 });
@@ -110,7 +111,7 @@ describe('STARTTLS with a certificate from the internal CA', () => {
     assert.equal(readServerCertificate(gateway.layout.receiveTls).checkHost('other.example.org'), undefined);
   });
 
-  it('carries a message', async () => {
+  it('accepts a message from a client that requires verified TLS', async () => {
     const connection = new SMTPConnection({
       host: '127.0.0.1',
       port: gateway.outsidePort,
@@ -132,7 +133,7 @@ describe('STARTTLS with a certificate from the internal CA', () => {
     assert.match(arrived.text, /with ESMTPS id/);
   });
 
-  it('has a key that no other process can read, and is recorded in the event log', async () => {
+  it('has a key file that only its owner can read, and is listed among the gateway’s own certificates', async () => {
     assert.equal(statSync(keyPath(gateway.layout.receiveTls)).mode & 0o777, 0o600);
     const certificate = readServerCertificate(gateway.layout.receiveTls);
     const key = createPublicKey(readFileSync(keyPath(gateway.layout.receiveTls)));

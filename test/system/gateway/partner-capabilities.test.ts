@@ -207,7 +207,7 @@ describe("an external user's capabilities", () => {
     assert.match((await sendTo(carol.address)).text, /smime-type=authEnveloped-data/);
   });
 
-  it("leave the message format to the rules, or to the administrator's choice for that recipient", async () => {
+  it('include a signature format and header protection, which an administrator can set and reset', async () => {
     const choose = (form: object): Promise<unknown> =>
       gateway.admin.mutate('certificates.chooseProfile', {
         address: carol.address,

@@ -67,7 +67,7 @@ describe('a message sent as a PDF', () => {
     reader.remove();
   });
 
-  /** `path` is the carrier's button. Resolves once the message is on the webmail server. */
+  /** `path` is the link in the email that carries the PDF. Resolves once the message is on the webmail server. */
   async function send(subject: string, to = bob, file = 'day;work') {
     const id = await stage.send({ to: [to], subject, headers: HEADERS, body: bodyWith(file) });
     const carrier = await stage.waitForPdfMessage(to, id);
@@ -142,7 +142,7 @@ describe('a message sent as a PDF', () => {
     assert.match(extractText(receipt), /eva@partner\.example opened your message/);
   });
 
-  it('leads to the portal for replies with readOnline alone, also by its long link', async () => {
+  it('links to the portal for replies if only readOnline is set, and reopens at its full URL after signing in again', async () => {
     await stage.setPolicy({ readOnline: true, portalUrl: PORTAL });
     const visitor = stage.visitor();
     const { url, page } = await signIn(visitor, (await send('Read only')).path, password);
@@ -183,7 +183,7 @@ describe('a message sent as a PDF', () => {
     assert.ok(!page.includes('Webmail only'), page);
   });
 
-  it('opens by a code only if its rule allows one, and otherwise asks the sender', async () => {
+  it('opens with an emailed code only if its rule allows one; otherwise the sender is asked for the password', async () => {
     const zoe = 'zoe@partner.example';
     const strict = await send('Strict', zoe);
     const pdfPassword = extractPdfPassword(await stage.waitForNotice(strict.id), zoe);
@@ -218,7 +218,7 @@ describe('a message sent as a PDF', () => {
     assert.ok(extractText(request).includes(pdfPassword));
   });
 
-  it('keeps its password after a change, which then no longer allows replies', async () => {
+  it('still opens with its old password after a password change, but replying needs the new one', async () => {
     const { path } = await send('Before');
     const { page } = await signIn(stage.visitor(), path, password);
     const link = new RegExp(`href="${PORTAL}(/answer/[^"]+)"`).exec(page)?.[1] ?? assert.fail(page);

@@ -179,16 +179,8 @@ describe('a message to a recipient without keys', () => {
     assert.match(carrier.text, /^Content-Type: multipart\/signed/m);
     assert.match(carrier.text, /^X-Class: confidential\r$/m);
     partnerWithKey.file('carrier.eml', carrier.raw);
-    const verified = partnerWithKey.run([
-      'cms',
-      '-verify',
-      '-noverify',
-      '-in',
-      'carrier.eml',
-      '-out',
-      'inner.eml',
-    ]);
-    assert.ok(verified !== null);
+    const verify = ['cms', '-verify', '-noverify', '-in', 'carrier.eml', '-out', 'inner.eml'];
+    assert.doesNotThrow(() => partnerWithKey.run(verify), 'OpenSSL accepts the signature');
     assert.ok(
       reader.canOpen(
         extractPdf(carrier),
@@ -205,7 +197,7 @@ describe('a message to a recipient without keys', () => {
     assert.ok(!gateway.delivered.some((m) => m.recipients.includes('eve@evil.example') && m !== report));
   });
 
-  it('withstands injection attempts in the subject and the display name', async () => {
+  it('does not get a header field injected through an encoded line break in its subject', async () => {
     const id = await stage.send({
       to: ['hostile@partner.example'],
       subject: '=?utf-8?q?inject=0D=0ABcc:_eve@evil.example?=',
@@ -222,7 +214,7 @@ describe('a message to a recipient without keys', () => {
 });
 
 describe('a subject command', () => {
-  it('sets a new password, and is removed from the subject', async () => {
+  it('{pdf-reset} sets a new password, and is removed from the subject', async () => {
     const ida = 'ida@partner.example';
     const first = extractPdfPassword(
       await stage.waitForNotice(await stage.send({ to: [ida], subject: 'one' })),
@@ -237,7 +229,7 @@ describe('a subject command', () => {
     assert.ok(!reader.text(pdf, second).includes('pdf-reset'));
   });
 
-  it('attaches the keys for encrypted replies next to the PDF', async () => {
+  it('{send_keys} attaches the sender’s public keys next to the PDF', async () => {
     const greta = 'greta@partner.example';
     const id = await stage.send({ to: [greta], subject: '{send_keys} results' });
     const carrier = await stage.waitForPdfMessage(greta, id);
@@ -247,7 +239,7 @@ describe('a subject command', () => {
     assert.doesNotMatch(extractText(await stage.waitForNotice(id)), /send_keys/);
   });
 
-  it("sets the sender's own password, if the policy allows it", async () => {
+  it("{pdf-password} sets the sender's own password, if the policy allows it", async () => {
     const jan = 'jan@partner.example';
     const subject = '{pdf-password=Correct Horse Battery 9} hello';
     const generated = extractPdfPassword(
@@ -329,7 +321,7 @@ describe('an administrator', () => {
 });
 
 describe('the notice to a sender', () => {
-  it('is in the language of the mail domain, even if that changed after the first signed message', async () => {
+  it('is in the language of the mail domain, and follows a change of that language', async () => {
     const readSubjectIn = async (language: string, to: string): Promise<string> => {
       await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language });
       return extractSubject(await stage.waitForNotice(await stage.send({ to: [to], subject: 'x' })));

@@ -223,7 +223,7 @@ describe("an external user's reply", () => {
     assert.doesNotMatch(refusalPage, /alice@example\.org|Second letter/);
   });
 
-  it('is never mistaken for one that was already sent', async () => {
+  it('is dropped as a duplicate only if its conversation, submission ID and text are all the same', async () => {
     const olga = 'olga@partner.example';
     const paul = 'paul@partner.example';
     const submission = '01JD8Z3V4YQ6T5N2K7M9P0R1S2';
@@ -295,7 +295,7 @@ describe("an external user's reply", () => {
     assert.match(await late.text(), /Written too late\./, 'the form keeps the text');
   });
 
-  it('to an old message uses the password that opens that message', async () => {
+  it('to an old message accepts the old password after a reset, which can neither open new messages nor set a password', async () => {
     const rosa = 'rosa@partner.example';
     const old = await startConversation(rosa, 'Old letter');
     const oldSession = await signIn(old.link, old.password);
@@ -329,7 +329,7 @@ describe("an external user's reply", () => {
     assert.equal(refused.status, 403, 'an old password is not enough to set the next one');
   });
 
-  it('continues with a new password chosen by the external user, which ends the old session', async () => {
+  it('needs the new password once the user has changed it, which also ends the old session', async () => {
     const frank = 'frank@partner.example';
     const { password, link } = await startConversation(frank, 'For Frank');
     const cookie = extractCookie(await signIn(link, password));
@@ -435,7 +435,7 @@ describe('a forgotten password', () => {
     assert.equal(gateway.delivered.filter(isRequest).length, 1);
   });
 
-  it('is replaced by a code only for the reply to a message whose rule allows one', async () => {
+  it('can be replaced by an emailed code, but only to reply to a message whose rule allows codes', async () => {
     const zoe = 'zoe@partner.example';
     const strict = await startConversation(zoe, 'Strict');
     await publish(['password', 'email']);
@@ -539,7 +539,7 @@ describe('password guessing', () => {
     assert.equal((await signIn(link, password)).status, 429, 'even the correct password is now rejected');
   });
 
-  it('is tracked by address on every gateway, until an administrator unlocks the user', async () => {
+  it('across accounts blocks the client address, except for a user whom an administrator unlocks', async () => {
     const names = Array.from({ length: 5 }, (_, i) => `target-${i}@partner.example`);
     const targets: Conversation[] = [];
     for (const name of names) targets.push(await startConversation(name, 'Guess me'));
@@ -565,7 +565,7 @@ describe('password guessing', () => {
     assert.equal(
       (await signIn(unlocked.link, unlocked.password)).status,
       303,
-      'an account without earlier attempts can sign in',
+      'the unlocked account can sign in',
     );
   });
 });

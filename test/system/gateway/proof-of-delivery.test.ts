@@ -206,7 +206,7 @@ describe('a proof of delivery', () => {
     relay.script = {};
   });
 
-  it('works with {secure}, and a second one follows the first opening in webmail', async () => {
+  it('is issued for a webmail message when it is stored, and again when it is first opened', async () => {
     const mia = 'mia@client.example';
     const { id } = await send('{proof} {secure} Diagnosis', [mia]);
     const [stored] = await waitForProofs(id);
@@ -268,13 +268,13 @@ describe('a proof of delivery', () => {
     });
   });
 
-  it('states the method that replaced verified TLS', async () => {
+  it('names the fallback method if verified TLS failed', async () => {
     const { id, spoolId } = await send('Results', ['fallback@relayed.example']);
     assert.equal((await waitForProofs(id))[0]?.statement.protection.method, 'webmail');
     await waitForTrace(spoolId, /verified TLS failed/);
   });
 
-  it('follows a release past the rule that asked for it', async () => {
+  it('is issued after a quarantined message is released with --skip-rule', async () => {
     const { id } = await send('Review', ['held@relayed.example']);
     const listQuarantined = () => gateway.admin.query<QuarantineRow[]>('queue.held');
     await waitUntil(async () => (await listQuarantined()).length === 1);
@@ -298,7 +298,7 @@ describe('a proof of delivery', () => {
     assert.equal(relay.mails.filter(({ raw }) => raw.includes(id)).length, 1);
   });
 
-  it('does not follow a mailbox’s automatic forward of a proof', async () => {
+  it('is not issued for a message that forwards a proof', async () => {
     const { text } = gateway.delivered.find(({ text }) => isProofEmail(text))!;
     const [proofId] = /<sealgate-proof\.[^>]+>/.exec(text)!;
     const to = 'linked@relayed.example';
@@ -309,10 +309,11 @@ describe('a proof of delivery', () => {
 
   it('has been sent once for each event, and leaves no request behind', async () => {
     await waitUntil(() => readdirSync(gateway.layout.queueReports).length === 0);
+    const proofEmailCount = 10; // The sum of those that the tests above have waited for.
     const emails = gateway.delivered.filter(({ text }) => isProofEmail(text));
     assert.deepEqual(
       emails.map(({ recipients }) => recipients.join()),
-      Array(10).fill(ALICE),
+      Array(proofEmailCount).fill(ALICE),
     );
   });
 });

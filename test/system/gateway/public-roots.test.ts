@@ -113,7 +113,7 @@ it('rejects a truncated list, previews a complete one, and trusts its new root',
   await waitUntil(isSignatureValid, 'a valid signature');
   await waitUntil(
     async () => (await expectSuccess(run('certs', '--search', paul))).includes(paul),
-    'his certificate',
+    'Paul’s certificate',
   );
   const mail = `From: ${alice}\r\nTo: ${paul}\r\nSubject: reply\r\n\r\nconfidential\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [paul], mail });
@@ -154,7 +154,7 @@ it('encrypts an immediate reply while the CA is slow to answer', async (t) => {
   assert.match((await gateway.arrival(sue)).text, /smime-type=(auth)?enveloped-data/i);
 });
 
-it('stops trusting a distrusted root, and shows the earlier state as it was', async () => {
+it('stops trusting a distrusted root, while a view of the past still shows it as trusted', async () => {
   const { rows } = await gateway.admin.query<{ rows: { position: string }[] }>('audit.events', { limit: 1 });
   const { id } = (await findStandInRoot())!;
   await expectSuccess(run('roots', 'distrust', id.slice(0, 14), '--reason', 'incident'));
@@ -168,7 +168,7 @@ it('stops trusting a distrusted root, and shows the earlier state as it was', as
   );
 });
 
-it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
+it('downloads the list over HTTPS only, and a distrusted root stays distrusted', async (t) => {
   const [cert, key] = ['pem', 'key'].map((type) => readFileSync(join(publicCa.folder, `mirror.${type}`)));
   let body = '';
   const server = createServer({ cert, key }, (_, response) => response.end(body)).listen(0, '127.0.0.1');

@@ -279,7 +279,7 @@ describe('managing a quarantined message', () => {
     assert.equal((await sealgate('queue', 'held', '--why', 'nonsense')).code, 2);
   });
 
-  it('shows its parts and its route, but neither its text nor its subject', async () => {
+  it('shows its sender and its parts, but neither its text nor its subject', async () => {
     const [row] = await waitForQuarantined('held@partner.example');
     const output = await runSuccessfully('queue', 'look', row?.holdId ?? '');
     assert.match(output, /From: Ann <ann@example\.org>/);

@@ -52,9 +52,7 @@ before(async () => {
       to,
       mail: `From: ${ann}\r\nTo: ${to.join(', ')}\r\nSubject: x\r\n\r\nhello\r\n`,
     });
-  await waitForQueue(
-    (readQueue) => readQueue.total === 3 && readQueue.rows.every(({ attempts }) => attempts > 0),
-  );
+  await waitForQueue(({ total, rows }) => total === 3 && rows.every(({ attempts }) => attempts > 0));
 });
 after(() => gateway?.remove());
 
@@ -86,6 +84,7 @@ describe('the queue commands', () => {
   });
 
   it('list the queue and the traces in the requested order', async () => {
+    /** The initial of each message's first recipient, in the order listed. */
     const listFirstRecipients = async (...args: string[]): Promise<string> =>
       JSON.parse(await runSuccessfully(...args, '--json'))
         .map(({ recipients }: QueueRow) => recipients[0]?.[0])
@@ -171,7 +170,7 @@ describe('the queue commands', () => {
   it('act on several messages with a result for each, and retry by the current routes', async () => {
     const { rows, domains } = await list();
     const queueId = rows[0]?.queueId ?? '';
-    assert.deepEqual(domains[0]?.ages, [1, 0, 0, 0]);
+    assert.deepEqual(domains[0]?.ages, [1, 0, 0, 0], 'one message, in the youngest age group');
     const [summary] = await gateway.admin.mutate<PartSummary[]>('mails.summaries', { ids: [queueId] });
     assert.equal(summary?.direction, 'outbound');
     assert.deepEqual(summary?.rules, ['all']);

@@ -98,7 +98,7 @@ describe('past decisions', () => {
     await publish([{ name: 'third', when: { direction: 'outgoing' }, passes: relayPasses }]);
     await send('canary-four', 'X-Project: blue\r\n');
 
-    const rules = new Set<string>();
+    const ruleSetVersions = new Set<string>();
     for (const [subject, rule] of [
       ['offer canary-one', 'first'],
       ['canary-two', 'labelled'],
@@ -114,9 +114,9 @@ describe('past decisions', () => {
         })),
         [{ recipient: bob, rule, differences: [] }],
       );
-      rules.add(recipients[0]!.ruleBook.position);
+      ruleSetVersions.add(recipients[0]!.ruleBook.position);
     }
-    assert.equal(rules.size, 3);
+    assert.equal(ruleSetVersions.size, 3);
     const [first] = (await waitForReplay('offer canary-one')).recipients;
     assert.deepEqual(first?.asked, [
       {
@@ -144,7 +144,7 @@ describe('past decisions', () => {
     assert.ok(rules.some(({ messages }) => messages > 0));
   });
 
-  it('show what a draft would have changed, most serious first', async () => {
+  it('show what a draft would have changed, and which of its conditions cannot be evaluated for them', async () => {
     await saveDraft(
       [
         { name: 'stop', when: { command: 'stop' }, passes: bouncePasses },

@@ -272,10 +272,10 @@ describe('the reply to a message signed with OpenPGP', () => {
   });
 });
 
-describe('an address that no certificate names', () => {
+describe('mail to an address without a certificate of its own', () => {
   const bob = 'bob@partner.example';
 
-  it('uses the certificate of the untagged address, as long as the domain has tags', async () => {
+  it('uses the certificate of the untagged address, unless subaddresses are turned off for the domain', async () => {
     assert.match(trustedCa.decrypt('bob', (await replyTo('bob+orders@partner.example')).raw), /the answer/);
     const setTagMark = (mark: string) =>
       gateway.admin.mutate('certificates.chooseTagMark', { domain: 'partner.example', mark, reason: 'test' });
@@ -322,7 +322,7 @@ describe('an address that no certificate names', () => {
     await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <gone@example.org>'));
   });
 
-  it("is decrypted with the user's keys if it is internal", async () => {
+  it("uses the keys of the untagged address to decrypt mail, if it is an internal user's subaddress", async () => {
     const { rows } = await gateway.admin.query<Page<CertificateRow>>('certificates.list', { search: alice });
     const exported = await gateway.admin.query<{ base64: string }>('certificates.export', {
       id: rows.find(

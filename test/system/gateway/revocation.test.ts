@@ -183,7 +183,7 @@ describe('a signature under a CA without CRLs', () => {
 });
 
 describe('a signature under a CA with an OCSP responder', () => {
-  it('is valid or not as the responder says, even if the CRL is behind', async () => {
+  it('is valid or revoked as the responder says, even if the CRL does not list the revocation yet', async () => {
     const port = await freePort();
     const ocsp = `http://127.0.0.1:${port}/`;
     publishCrl('/late.crl', {});
@@ -258,7 +258,7 @@ const listPipelineWaits = async () =>
   (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
 
 describe("a signature without its issuer's certificate", () => {
-  it('is verified with the certificates downloaded from its issuer URL, and the reply is encrypted', async () => {
+  it('is verified with the certificates downloaded from its issuer URL, and its certificate is stored for replies', async () => {
     const middle = intermediateCa(ca, 'Middle', validity);
     const more = [aiaExtension({ issuer: urlOf('/middle.cer') })];
     const low = intermediateCa(middle, 'Low', { more, ...validity });

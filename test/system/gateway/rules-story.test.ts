@@ -116,7 +116,7 @@ describe('rules', () => {
     assert.deepEqual(untouched.recipients, ['carol@example.org']);
   });
 
-  it('send an archive copy first, then the delivery, with header actions', async () => {
+  it('send an unchanged copy to the archive, and apply header actions only to the recipient’s copy', async () => {
     const mail = buildMessage('archived', 'X-Internal: cost centre 12\r\n');
     await submit(gateway.insidePort, { from: alice, to: ['archived@partner.example'], mail });
     const copy = await gateway.arrival('archive@example.org');
@@ -126,7 +126,7 @@ describe('rules', () => {
     assert.ok(!delivered.text.includes('X-Internal'));
   });
 
-  it('see a file as its readers will, even if the boundary is wrong or missing', async () => {
+  it('match an attachment even if the declared MIME boundary is wrong or missing', async () => {
     for (const [n, type] of [
       'multipart/mixed',
       'multipart/mixed; boundary=other',
@@ -187,12 +187,12 @@ describe('rules', () => {
     await publishRuleSet({ version: 1, ...names, rules });
     const guid = 'f265efc6-e181-49d6-80f4-fae95cf838a0';
     const label = `msip_labels: MSIP_Label_${guid}_Enabled=True;\r\n MSIP_Label_${guid}_Name=Confidential\r\n`;
-    for (const [subject, headers, expectedSubject, isEncrypted] of [
-      ['labelled', label, 'labelled', true],
-      ['plan of operation Sunrise', '', 'plan of operation Sunrise', true],
-      ['AW: { SICHER } contract', '', 'AW: contract', true],
-      ['lunch', '', 'lunch', false],
-    ] as const) {
+    for (const { subject, headers = '', expectedSubject = subject, isEncrypted } of [
+      { subject: 'labelled', headers: label, isEncrypted: true },
+      { subject: 'plan of operation Sunrise', isEncrypted: true },
+      { subject: 'AW: { SICHER } contract', expectedSubject: 'AW: contract', isEncrypted: true },
+      { subject: 'lunch', isEncrypted: false },
+    ]) {
       await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage(subject, headers) });
       const mail = await gateway.arrival(bob, ({ text }) => text.includes(`Subject: ${expectedSubject}\r\n`));
       assert.equal(/smime-type=enveloped-data/.test(mail.text), isEncrypted, subject);

@@ -176,7 +176,7 @@ describe('a content scanner between two gateways', () => {
     assert.ok(!inner.delivered.some(({ text }) => text.includes('invoice')));
   });
 
-  it('trusts no status that the first gateway did not write', async () => {
+  it('cannot pass on a status that was copied from another message', async () => {
     const replyText = inner.delivered.find(({ text }) => text.includes('Subject: answer'))!.text;
     const fields =
       /^X-Sealgate-Status: .*?\r\n(?=\S)/ms.exec(replyText)![0] +

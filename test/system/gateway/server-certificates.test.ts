@@ -175,6 +175,6 @@ describe('the certificate of a web server', () => {
     const { rows } = await gateway.admin.query<{ rows: unknown[] }>('audit.events', {
       search: 'ServerCertificateSet',
     });
-    assert.equal(rows.length, 6);
+    assert.equal(rows.length, 6, 'three uploads, two ACME setups and the switch to the internal CA');
   });
 });

@@ -39,7 +39,7 @@ const readWebmailUrl = async () => (await gateway.admin.query<WebmailPolicy>('we
 const readPublishedRules = async () =>
   (await gateway.admin.query<{ published: { book: object } }>('policy.state')).published.book;
 
-it('names a port that is used twice, an open relay, and a host with a port', async () => {
+it('rejects answers with a port that is used twice, an open relay, or a port in the host field', async () => {
   const mailServer = { kind: 'postfix', host: '127.0.0.1', port: await freePort(), peers: ['0.0.0.0/0'] };
   await assert.rejects(
     loadAnswers({ mailServer: { ...mailServer, host: '127.0.0.1:25' } }),
@@ -72,7 +72,7 @@ it('restores the rules and the URL if webmail does not start', async (t) => {
   assert.equal(await readWebmailUrl(), null);
 });
 
-it('completes the setup once the cause is gone', async () => {
+it('completes the setup once the webmail port is free again', async () => {
   await succeeds(apply());
   await serversInSync(gateway, ['built-in-test-gateway']);
   assert.equal(await readWebmailUrl(), WEBMAIL_URL);
@@ -91,7 +91,7 @@ it('leaves a working webmail server alone when only the rules change', async () 
   assert.equal(await readWebmailUrl(), WEBMAIL_URL);
 });
 
-it("keeps an operator's later rules, until the answer about the rules changes", async () => {
+it('keeps rules that an operator added later, unless the answers about encryption change', async () => {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
   const earlier = (await readPublishedRules()) as { rules: object[] };
   const hold = { name: 'HR', when: { sender: 'hr@clinic.example' }, passes: [{ actions: [{ do: 'hold' }] }] };

@@ -107,8 +107,8 @@ describe('signing in to a gateway', () => {
     const added = await client.mutate('session.addApp', { ticket: enrolment.ticket, code });
     const [recoveryCode = ''] = (added.data as { recoveryCodes: string[] }).recoveryCodes;
     assert.match((await sealgate('operators', ...asOtto)).out, /--operator-code/);
-    // This command makes two requests to the gateway.
-    const twice = await sealgate(
+    // This command makes two requests to the gateway, and one recovery code must serve for both.
+    const removal = await sealgate(
       'operators',
       'remove-factor',
       'nobody',
@@ -117,7 +117,7 @@ describe('signing in to a gateway', () => {
       recoveryCode,
       ...REASON,
     );
-    assert.match(twice.out, /no such operator/);
+    assert.match(removal.out, /no such operator/);
     assert.match(
       (await sealgate('operators', ...asOtto, '--operator-code', recoveryCode)).out,
       /Incorrect operator name or password/,

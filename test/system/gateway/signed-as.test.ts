@@ -15,7 +15,7 @@ import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 
-const bob = 'bob@partner.example'; // He has no known key, so mail to him is signed but not encrypted.
+const bob = 'bob@partner.example'; // Has no known key, so mail to this address is signed but not encrypted.
 const alice = 'alice@example.org';
 const boss = 'boss@example.org';
 const zoe = 'zoe@third.example';
@@ -169,7 +169,7 @@ describe('an external message that an internal mailbox or list forwards', () => 
     assert.ok(!report.text.includes('home.example'));
   });
 
-  it('differs from an internal reply that must not be sent, which is bounced to its author at once', async () => {
+  it('is not confused with an internal out-of-office reply, whose bounce goes to the internal author', async () => {
     const away = `From: ${alice}\r\nTo: ${bob}\r\nAuto-Submitted: auto-replied\r\nMessage-ID: <away@example.org>\r\n\r\naway\r\n`;
     await submit(gateway.insidePort, { from: '', to: [bob], mail: away });
     await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <away@example.org>'));

@@ -155,7 +155,7 @@ describe('smart hosts with OAuth', () => {
     revokeTokens();
     await send(MICROSOFT_RECIPIENT);
     await waitForDeliveries(xoauth2, 6);
-    assert.equal(provider.state.issuedTokens.length, 3);
+    assert.equal(provider.state.issuedTokens.length, 3, 'one for each provider, and the replacement');
   });
 
   it('finds an expired secret in the route test, although the cached token still works', async () => {

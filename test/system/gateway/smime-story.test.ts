@@ -86,7 +86,7 @@ describe('a message to a recipient with a certificate', () => {
   });
 
   it('gets an encrypted reply, which is decrypted and given a status', async () => {
-    // Alice's encryption certificate comes with her signature.
+    // OpenSSL can extract the certificates from Alice's signature. Her encryption certificate is then exported.
     partner.run([
       'cms',
       '-verify',
@@ -148,10 +148,10 @@ describe('a message to a recipient with a certificate', () => {
     assert.match(arrived.text, /X-Sealgate-Report: [\s\S]*Valid signature of the sender/);
   });
 
-  for (const [sizeBytes, cipher] of [
-    [700_000, '-aes256'],
-    [4_000_000, '-aes-256-gcm'], // Once encoded, it is too large to be kept in memory.
-  ] as const) {
+  for (const { sizeBytes, cipher } of [
+    { sizeBytes: 700_000, cipher: '-aes256' },
+    { sizeBytes: 4_000_000, cipher: '-aes-256-gcm' }, // Once encoded, it is too large to be kept in memory.
+  ]) {
     it(`carries a file of ${sizeBytes} bytes in both directions`, async () => {
       const id = `file${sizeBytes}`;
       const file = randomBytes(sizeBytes).toString('base64').replace(/.{76}/g, '$&\r\n');
@@ -189,6 +189,7 @@ describe('an API client that queries the resulting traces and certificates', () 
       60_000,
       () => 'no mail is listed',
     );
+    // The client fails if a response does not match its schema.
     await readAll(CONDITIONAL_PROCEDURES);
     for (const { spoolId } of await listMessages()) await call('mails.get', { spoolId });
     for (const { id } of (await call<{ rows: { id: string }[] }>('certificates.list')).rows) {

@@ -123,7 +123,7 @@ describe('SMS', () => {
     assert.ok(!notice.includes(password));
   });
 
-  it('never replaces a number, takes none for several recipients or from outside, and tells the sender', async () => {
+  it('ignores a number in the subject if another is stored, there are several recipients, or the sender is external', async () => {
     const other = await stage.send({ to: [mia], subject: 'Again {sms=+41 78 000 00 01}' });
     assert.match(await readNoticeText(other), /not used: a different number \(\+41 ••• ••67\)/);
     const several = await stage.send({ to: [leo, ida], subject: 'Both {sms=+41 78 000 00 01}' });
@@ -213,7 +213,7 @@ describe('SMS', () => {
     );
   });
 
-  it('uses a number that one sender gave for another sender only after he has given the same number', async () => {
+  it('uses a number that one sender supplied for a second sender only after that sender supplies the same number', async () => {
     const bob = 'bob@example.org';
     async function sendAndAwait(command: string, pattern: RegExp): Promise<void> {
       const earlier = new Set(stage.gateway.delivered);
@@ -235,7 +235,7 @@ describe('SMS', () => {
     assert.match(await kannel.nextSms(MIA_NUMBER), /^\d{8} /);
   });
 
-  it('gives a forgotten password to the sender, because a stolen phone can request it', async () => {
+  it('sends the replacement for a forgotten password to the sender, not by SMS, since the phone may be stolen', async () => {
     await stage.visitor().post('/forgot', { address: mia });
     const pattern = /mail\.example\.org(\/reset\/[\w-]+)/;
     const request = await stage.gateway.arrival(alice, ({ text }) =>

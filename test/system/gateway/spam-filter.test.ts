@@ -180,7 +180,7 @@ describe('Postfix with rspamd in front of the gateway', () => {
     assert.equal(countGatewayHops(mail), 1);
   });
 
-  it('keeps the rejected spam from the gateway', async () => {
+  it('never passes rejected spam to the gateway', async () => {
     const isTraced = async (sender: string): Promise<boolean> =>
       (await cli('--data', gateway.layout.root)('trace', '--to', ANN)).out.includes(sender);
     await until(
@@ -197,7 +197,7 @@ describe('Postfix with rspamd in front of the gateway', () => {
     assert.match(await sendFromInternet(BOB, nobody, buildMessage(BOB, nobody, 'unknown')), /^550 .*5\.1\.1/);
   });
 
-  it('counts as outside, even with an internal sender address', async () => {
+  it('is treated as external by the gateway, even for an internal sender address', async () => {
     assert.match(await sendFromInternet(ANN, ANN, buildMessage(ANN, ANN, 'forged')), /^250 /);
     assert.match(await waitForDelivery('forged'), /from outside/);
     assert.match(

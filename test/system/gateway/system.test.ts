@@ -170,6 +170,6 @@ describe('the run level', () => {
     await gateway.arrival('two@example.org');
     assert.equal(await readReadinessStatus(), 200);
     const { rows } = await gateway.admin.query<{ rows: unknown[] }>('audit.events', { search: 'new disk' });
-    assert.equal(rows.length, 6);
+    assert.equal(rows.length, 6, 'each change of the run level in these two tests is recorded');
   });
 });

@@ -99,7 +99,7 @@ describe('content in CBC mode (EFAIL)', () => {
     assert.ok(shownText(mail).includes(BEACON));
   });
 
-  it('a gadget in the header makes the content unreadable, so it is withheld', async () => {
+  it('a CBC gadget in the MIME header makes the content unreadable, so it is not delivered decrypted', async () => {
     const plain = 'Content-Type: text/plain\r\n\r\nsecret plans of the company\r\n';
     const gadget = flipPlaintext(
       stage.encrypt(plain),
@@ -113,7 +113,7 @@ describe('content in CBC mode (EFAIL)', () => {
     assert.equal(getStatus(mail), 'not-opened');
   });
 
-  it('a gadget in the HTML body reaches nobody', async () => {
+  it('an image tag that a CBC gadget injects into the HTML body is removed', async () => {
     const plain = `Content-Type: text/html\r\n\r\n<p>0123456789abcdef0123456789abcdef0123456789abcdefsecret plans</p>\r\n`;
     const gadget = flipPlaintext(stage.encrypt(plain), 64, plain.slice(64, 80), '<img src="//e.x/');
     const mail = await stage.incoming({ id: 't1-body', entity: pkcs7(gadget, 'enveloped-data') });
@@ -168,7 +168,7 @@ describe("someone else's ciphertext", () => {
     assert.ok(!shownText(mail).includes('only for carol'));
   });
 
-  it('is decrypted for each of two recipients only with her own key', async () => {
+  it('is decrypted for each of two recipients only with that recipient’s own key', async () => {
     const entity = pkcs7(stage.encrypt(SECRET, ['carol.pem']), 'enveloped-data');
     const mail = `From: ${bob}\r\nTo: ${alice}, ${carol}\r\nSubject: t3\r\nMessage-ID: <t3-both@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
     await submit(stage.gateway.outsidePort, { from: bob, to: [alice, carol], mail });
@@ -279,7 +279,7 @@ describe('decompression bombs', () => {
     assert.doesNotMatch(stage.gateway.output(), /process ended/);
   });
 
-  it('layers of compression share one limit', async () => {
+  it('twelve nested layers of compression are not unpacked to the end, and the process survives', async () => {
     let entity = 'Content-Type: text/plain\r\n\r\ndeep\r\n';
     for (let i = 0; i < 12; i++) entity = pkcs7(buildCompressed(Buffer.from(entity)), 'compressed-data');
     const mail = await stage.incoming({ id: 't24-nested', entity });

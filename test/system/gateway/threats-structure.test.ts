@@ -43,8 +43,8 @@ const buildMessage = (id: string, entity: string): string =>
 
 const assertNoProcessEnded = (): void => assert.doesNotMatch(stage.gateway.output(), /process ended/);
 
-describe('texts sent to others', () => {
-  it('a report to the sender quotes no plaintext and names no key, rule, host or path', async () => {
+describe('information in bounces and SMTP replies', () => {
+  it('a bounce to the sender quotes no plaintext and names no key, rule, host or path', async () => {
     await sendOutgoing('t4', ['nobody@nokey.example'], 'To: nobody@nokey.example\r\n', 'very secret plans');
     const report = await stage.gateway.arrival(alice, (m) => m.text.includes('multipart/report'));
     assert.equal(report.sender, '');
@@ -71,7 +71,7 @@ describe('texts sent to others', () => {
     );
   });
 
-  it('the external listener gives only generic replies', async () => {
+  it('the external listener rejects a foreign recipient with a generic reply', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
     await smtp.expectReply('MAIL FROM:<eve@evil.example>', 250);
     const refused = await smtp.expectReply('RCPT TO:<someone@elsewhere.example>', 550);

@@ -124,7 +124,7 @@ describe('a CMS signature is not verified', () => {
 });
 
 describe('a signed part among unsigned ones', () => {
-  it('is not verified, and the status claims nothing', async () => {
+  it('is not verified if it is wrapped together with unsigned text', async () => {
     const entity = `Content-Type: multipart/mixed; boundary=m\r\n\r\n--m\r\nContent-Type: text/plain\r\n\r\nPlease use the new account.\r\n--m\r\n${clearSigned()}\r\n--m--\r\n`;
     const mail = await stage.incoming({ id: 't8-wrapped', entity });
     assert.match(getStatus(mail), /^(none|not-verified)$/);
@@ -139,8 +139,8 @@ describe('a signed part among unsigned ones', () => {
   });
 });
 
-describe('verification uses no external program', () => {
-  it('the pipeline starts no program at all', () => {
+describe('the source code that verifies signatures', () => {
+  it('imports no module that could start an external program', () => {
     const files = ['node/mail/protect', 'node/formats/crypto', 'node/pki/keys'].flatMap((folder) =>
       readdirSync(folder, { recursive: true, encoding: 'utf8' })
         .filter((name) => name.endsWith('.ts'))
@@ -302,7 +302,7 @@ describe("a certificate's address", () => {
     ['non-ascii', Buffer.from('b\u043eb@partner.example')],
     ['line-break', Buffer.from(`${bob}\r\n`)],
   ] as const) {
-    it(`unusual bytes match nothing: ${name}`, () =>
+    it(`does not match the sender if it has unusual bytes: ${name}`, () =>
       assertVerdict(
         { id: `t13-${name}`, entity: signWithAddress(name, address) },
         'not-verified',
@@ -311,8 +311,8 @@ describe("a certificate's address", () => {
   }
 });
 
-describe('the verdict is preserved', () => {
-  it('in the trace, the status and its MAC, even through several layers', async () => {
+describe('the verdict on a message with several layers', () => {
+  it('is recorded in the status field with a MAC, and layer by layer in the trace', async () => {
     const doublySigned = pkcs7(stage.sign(clearSigned()), 'signed-data');
     const encrypted = pkcs7(stage.encrypt(doublySigned), 'enveloped-data');
     const mail = await stage.incoming({ id: 't14', entity: encrypted });
@@ -325,7 +325,7 @@ describe('the verdict is preserved', () => {
     let line: string | undefined;
     const readTraceLines = (): string[] =>
       readdirSync(folder, { recursive: true, encoding: 'utf8' })
-        .filter((name) => name.includes('protect') && name.endsWith('l'))
+        .filter((name) => name.includes('protect') && name.endsWith('.jsonl'))
         .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n'));
     await until(
       () => {

@@ -130,7 +130,7 @@ async function waitForTrace(recipient: string, line: RegExp): Promise<string> {
 }
 
 describe('the tls method', () => {
-  it('is explained before any message is sent', async () => {
+  it('is predicted by `tls check` and `policy explain` before any message is sent', async () => {
     assert.match(
       await expectSuccess(run('tls', 'check', 'right.signed.example')),
       /tls method of a rule is possible, by DANE/,
@@ -178,13 +178,17 @@ describe('the tls method', () => {
     assert.equal(listTextsTo('archive@').length, 1);
   });
 
-  it('is counted as a method of its own, and leaves no original behind', async () => {
+  it('is counted separately in the report, and its stored originals are removed after delivery', async () => {
     await waitUntil(async () => {
       const { rows } = JSON.parse((await run('report', '--json')).out) as { rows: Record<string, unknown>[] };
       const counts = rows.map(
-        ({ domain, verifiedTls, pdf, encrypted }) => `${domain} ${verifiedTls} ${pdf} ${encrypted}`,
+        ({ domain, verifiedTls, pdf, encrypted }) =>
+          `${domain} tls=${verifiedTls} pdf=${pdf} encrypted=${encrypted}`,
       );
-      return counts.sort().join() === 'listed.example 0 1 1,right.signed.example 1 0 1';
+      return (
+        counts.sort().join() ===
+        'listed.example tls=0 pdf=1 encrypted=1,right.signed.example tls=1 pdf=0 encrypted=1'
+      );
     });
     await waitUntil(() => readdirSync(gateway.layout.spoolTls).length === 0);
   });
@@ -197,8 +201,10 @@ describe('the tls method', () => {
 
   it('quarantines if no method is left, tries TLS again at each release, and tells the sender each time', async () => {
     const listNotices = () => listTextsTo(ALICE).filter((text) => text.includes('eve@only.example'));
-    async function releaseAfter(count: number, script: HopScript): Promise<void> {
-      await waitUntil(async () => listNotices().length === count && (await listQuarantined()).length === 1);
+    async function releaseAfter(noticeCount: number, script: HopScript): Promise<void> {
+      await waitUntil(
+        async () => listNotices().length === noticeCount && (await listQuarantined()).length === 1,
+      );
       await replaceListedHop(script);
       await expectSuccess(
         run('quarantine', 'release', (await listQuarantined())[0]!.holdId, '--reason', 'test'),
@@ -224,7 +230,7 @@ describe('the tls method', () => {
     await waitUntil(() => server.delivered().length === 2);
   });
 
-  it('reports a lost original in the quarantine', async () => {
+  it('quarantines a message as damaged if the original that its fallback needs is missing', async () => {
     await replaceListedHop({ greeting: () => '421 4.3.2 busy\r\n' });
     await sendTo(['pat@only.example']);
     await waitForTrace('pat@only.example', /pat@only\.example: deferred/);

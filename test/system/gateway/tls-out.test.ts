@@ -99,7 +99,7 @@ describe('sealgate tls check', () => {
     assert.match(out, /the DNSSEC signatures of partner\.bogus\.example are not valid/);
   });
 
-  it('reports what the mailer table decides', async () => {
+  it('reports the route and TLS setting of a domain in the mailer table', async () => {
     const out = await expectSuccess(run('tls', 'check', 'table.example'));
     assert.match(out, /is sent in clear text\.\nThe mailer table sends it to 127\.0\.0\.1:\d+, tls: none\./);
   });
@@ -119,7 +119,7 @@ describe('a message to a domain with TLSA records', () => {
       mail: `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\nMessage-ID: <${Math.random()}@example.org>\r\n\r\nhello\r\n`,
     });
 
-  it('is delivered to the verified server, as its trace and the results show', async () => {
+  it('is delivered to the verified server, and its trace shows DANE', async () => {
     await send();
     await until(
       () => hop.mails.length === 1,
@@ -151,7 +151,7 @@ describe('a message to a domain with TLSA records', () => {
 });
 
 describe('sealgate tls results', () => {
-  it('counts the connections that met the policy, even after a restart', async () => {
+  it('lists the failed validation for the domain, even after a restart', async () => {
     await gateway.stop();
     await gateway.start();
     const { code, out } = await run('tls', 'results');

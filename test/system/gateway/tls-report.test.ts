@@ -35,7 +35,7 @@ before(async () => {
 after(() => stage?.remove());
 
 describe('a TLS report', () => {
-  it("is sent once, signed by the contact's domain", async () => {
+  it("is sent once, signed by the contact's domain, and is counted when a gateway receives it", async () => {
     const { gateway, resolver } = stage;
     await stage.signWithNewKeys();
     resolver.add('_smtp._tls.partner.example. 60 IN TXT "v=TLSRPTv1; rua=mailto:tls@partner.example"');

@@ -93,7 +93,7 @@ it('trusts a new root without a restart', async () => {
   await waitUntil(() => hops[1]!.mails.length === 1);
 });
 
-it('distrusts a root for both purposes, and trusts it again for one', async () => {
+it('distrusts a root for both S/MIME and TLS, and can trust it again for TLS alone', async () => {
   assert.match(await changeRoots('distrust', rootId('smime')), /distrusted for S\/MIME and TLS/);
   await waitUntil(async () => !(await canDownload()));
   await sendTo(2);

@@ -112,7 +112,7 @@ it('deletes by domain only a message that has no recipient elsewhere, and says s
   );
 });
 
-it('discloses a webmail password with the next message if the first was deleted by domain', async () => {
+it('gives the sender the webmail password with the next message if the first was deleted by domain', async () => {
   const mia = 'mia@five.example';
   const signed = 'signed@five.example';
   const sign = { do: 'sign', timeStamp: 'required' };

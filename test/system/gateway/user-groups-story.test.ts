@@ -38,7 +38,7 @@ rules:
           - do: encrypt
             methods: [smime]
             otherwise: back-to-sender
-  - name: Sales signs nothing
+  - name: Sales gets a header field
     when:
       attribute: {of: sender, name: Abteilung, matches: Vertrieb}
     passes:
@@ -152,7 +152,7 @@ describe('rules about users', () => {
       bob,
       '--json',
     );
-    assert.equal((JSON.parse(output) as DryRunDecision[])[0]?.rule, 'Sales signs nothing');
+    assert.equal((JSON.parse(output) as DryRunDecision[])[0]?.rule, 'Sales gets a header field');
     assert.match(await sendAndReceive('eva@example.org', 'moved'), /X-Department: sales[\s\S]*hello/);
   });
 
@@ -240,7 +240,7 @@ describe('a directory that is queried on demand', () => {
     silentServer.close();
   });
 
-  it('decides for a user who is in no list, and a replay needs no directory', async () => {
+  it('supplies the groups of a user who is in no imported list, and the decision can be replayed without it', async () => {
     await setDirectory(slapd.url, null);
     const args = ['directories', 'ask', 'office'];
     const wrong = await sealgate(...args, 'yes', '--wait-minutes', 'ten', '--reason', 'new colleagues');

@@ -195,7 +195,7 @@ describe('the scan action', () => {
     assert.ok(!bounce.text.includes(btoa(VIRUS)));
   });
 
-  it("stops a portal upload, and its author's copy", async () => {
+  it('quarantines an infected portal upload, and sends its author no copy', async () => {
     const stage = pdfStage(gateway);
     const id = await stage.send({ to: [bob], subject: 'Your results' });
     const pdf = extractPdf(await stage.waitForPdfMessage(bob, id));
@@ -207,6 +207,7 @@ describe('the scan action', () => {
       cookie,
       await visitor.buildForm(cookie, 'See the file.', { 'a.exe': Buffer.from(VIRUS) }),
     );
+    // The counter includes the findings of the tests above.
     await waitForOutput(['scanners', '--json'], /"infected": ?7/);
     assert.deepEqual((await waitForOnlyQuarantined()).recipients, [alice]);
     assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(bob)).length, 1);

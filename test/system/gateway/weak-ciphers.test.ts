@@ -198,13 +198,13 @@ describe('an S/MIME message with a weak cipher', () => {
     assert.doesNotMatch(await resubmit('colleague', 'carol@example.org', delivered), /from long ago/);
   });
 
-  it('is decrypted if gpgsm created it', async () => {
+  it('from gpgsm is decrypted once 3DES is allowed', async () => {
     const mail = await sendAndReceive(encryptWithGpgsm());
     assert.match(mail.text, /from long ago/);
     assert.match(mail.text, /status=decrypted;[\s\S]*weak=3DES;/);
   });
 
-  it('is decrypted if NSS created it', async () => {
+  it('from NSS is decrypted once 3DES is allowed', async () => {
     const mail = await sendAndReceive(encryptWithNss());
     assert.match(mail.text, /from long ago/);
     assert.match(mail.text, /status=decrypted;/);
@@ -225,7 +225,7 @@ describe('an S/MIME message with a weak cipher', () => {
     );
   });
 
-  it('cannot be allowed under an unknown cipher name', async () => {
+  it('cannot be allowed by a rule set that names an unknown cipher', async () => {
     await assert.rejects(publish(['rot13' as never]), /weakCiphers|malformed|invalid/i);
   });
 });

@@ -136,7 +136,7 @@ describe('webmail accounts', () => {
     assert.ok(!(await inboxHas(visitor, 'webmail-reset')));
   });
 
-  it('are reset only for the single address in To', async () => {
+  it('are reset by a subject command only if To has exactly one address, and only for that address', async () => {
     const ada = 'ada@client.example';
     const leo = 'leo@client.example';
     const readPassword = async (to: string) =>
@@ -172,8 +172,8 @@ describe('webmail accounts', () => {
     assert.match(await (await visitor.post('/account/app', { token, code })).text(), /<li><code>/);
     const input = { address: mia, reason: 'her telephone fell into the sea' };
     const { password } = (await admin.mutate('webmail.resetPassword', input)) as { password: string };
-    const isRemovedFromInbox = async (session: Visitor) => !(await inboxHas(session, 'The contract'));
-    await until(() => isRemovedFromInbox(visitor), WAIT_MS, output);
+    const hasLostAccess = async (session: Visitor) => !(await inboxHas(session, 'The contract'));
+    await until(() => hasLostAccess(visitor), WAIT_MS, output);
     const waiting = stage.visitor();
     assert.equal((await waiting.signIn(mia, password)).headers.get('location'), './second');
     await admin.mutate('webmail.removeSecondStep', input);
@@ -181,7 +181,7 @@ describe('webmail accounts', () => {
     const newSession = stage.visitor();
     assert.equal((await newSession.signIn(mia, password)).headers.get('location'), './inbox');
     await choosePassword(newSession);
-    assert.ok(!(await isRemovedFromInbox(newSession)));
+    assert.ok(!(await hasLostAccess(newSession)));
     await arrival(mia, ({ text }) => decodeQuotedPrintable(text).includes('authenticator app'));
   });
 

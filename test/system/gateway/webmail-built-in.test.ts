@@ -149,7 +149,7 @@ describe('built-in webmail', () => {
     await sealgate('approvals', 'protect', 'off', ...REASON);
   });
 
-  it('takes its mailboxes back', async () => {
+  it('takes the mailboxes back when the server in the DMZ is removed', async () => {
     await sealgate('webmail', 'enable');
     await serversInSync(gateway, [BUILT_IN, 'dmz']);
     await sealgate('webmail', 'remove', 'dmz', ...REASON);

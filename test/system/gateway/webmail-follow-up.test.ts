@@ -63,7 +63,7 @@ describe('a delivered webmail message', () => {
     assert.match(receipt.text, /Auto-Submitted: auto-generated/);
   });
 
-  it('is announced at most once per configured interval, and not at all if it is read first', async () => {
+  it('is announced at most once per configured interval, in a notification that does not reveal its subject', async () => {
     await stage.setWebmailPolicy({ announceEveryMinutes: 60 });
     await stage.send({ to: [mia], subject: 'Second letter' });
     await waitForMessage('Second letter');

@@ -113,12 +113,12 @@ describe('a message with HTML, images and files', () => {
     assert.ok((await (await later.get('/inbox')).text()).includes('The contract'));
   });
 
-  it('is found by the name of its file', async () => {
+  it('is found by a search for the name of its attachment', async () => {
     assert.ok((await readPage('/inbox?q=floor+alice')).includes('The contract'));
     assert.ok(!(await readPage('/inbox?q=invoice')).includes('The contract'));
   });
 
-  it('shows its text with its images, and runs no code', async () => {
+  it('is shown in a sandboxed frame, with its images and without its scripts', async () => {
     assert.match(await readPage(`/${path}`), /<iframe[^>]*sandbox/);
     const text = await readPage(`/${path}/text/0`);
     assert.ok(text.includes('<b>clause seven</b>'), text);
@@ -135,7 +135,7 @@ describe('a message with HTML, images and files', () => {
     assert.ok(Buffer.from(await file.arrayBuffer()).equals(plan));
   });
 
-  it('is visible only to its recipient', async () => {
+  it('asks a visitor who is not signed in for a password, at each of its URLs', async () => {
     for (const url of [`/${path}`, `/${path}/files/0`, `/${path}/message.eml`, `/${path}/text/0`])
       assert.ok((await (await stage.visitor().get(url)).text()).includes('name="password"'), url);
   });
@@ -147,13 +147,13 @@ describe('a message with large files', () => {
     return stage.gateway.arrival(lea, (mail) => mail.text.includes(`Message-ID: ${id}`));
   };
 
-  it('keeps the small ones attached', async () => {
+  it('keeps a file attached if it is below the limit', async () => {
     const { text } = await send('<small@example.org>', 10);
     assert.ok(text.includes('plans.pdf'), text);
     assert.ok(!text.includes('mail.example.org'), text);
   });
 
-  it('arrives with a link to the large ones', async () => {
+  it('arrives with a webmail link in place of a file above the limit', async () => {
     const id = '<large@example.org>';
     const { text } = await send(id, 40_000);
     assert.ok(text.length < 10_000, `${text.length}`);

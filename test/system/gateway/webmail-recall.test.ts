@@ -209,7 +209,7 @@ describe('a sender', () => {
     assert.doesNotMatch(await readPage(client, '/inbox'), /The plan/);
   });
 
-  it("finds her own subject in the bounce of a PDF, unless it has the PDF's password", async () => {
+  it("sees the original subject in the bounce of a PDF, unless it contains the PDF's password", async () => {
     await stage.setPolicy({});
     const to = ['pia@mistyped.example'];
     await stage.send({ to, subject: 'The plan for Pia' });
@@ -241,7 +241,7 @@ describe('a sender', () => {
     assert.match(await readPage(stage.visitor(), path), /Recalled before delivery/);
   });
 
-  it('is not told of success while a server is down', async () => {
+  it('gets no confirmation of a withdrawal until every webmail server has carried it out', async () => {
     const { path } = await sendToMia('The draft');
     await secondServer.stop('SIGTERM');
     await stage.visitor().post(path, { do: 'withdraw' });

@@ -207,7 +207,7 @@ describe('signing in to webmail', () => {
     );
   });
 
-  it('opens a message that needs an SMS with nothing else, and says if the SMS was not sent', async () => {
+  it('opens a message that requires an SMS code only with that code, and reports if the SMS was not sent', async () => {
     await stage.gateway.admin.mutate('sms.setNumber', { address: leo, number: NUMBER, reason: 'test' });
     const texted = (await send(leo, 'texted')).link;
     const mailed = (await send(leo, 'mailed')).link;
@@ -238,7 +238,7 @@ describe('signing in to webmail', () => {
     assert.doesNotMatch(await open(other, '/inbox'), /Contract mailed/, 'although its key could open it');
   });
 
-  it('stops sending codes that nobody enters', async () => {
+  it('sends at most five codes if none of them is entered', async () => {
     const { link } = await send(leo, 'mailed');
     const statuses: number[] = [];
     for (let i = 0; i < 6; i++) statuses.push((await stage.visitor().post(link, { send: 'email' })).status);
@@ -270,7 +270,7 @@ describe('signing in to webmail', () => {
     assert.match(await open(visitor, links.secret), /Clause secret/);
   });
 
-  it('asks the sender for a forgotten password, once, and reveals no account', async () => {
+  it('sends the sender one request to replace a forgotten password, and does not reveal whether an account exists', async () => {
     const visitor = stage.visitor();
     const request = waitForNextMail(alice, /asks for a new password/);
     assert.match(

@@ -102,7 +102,7 @@ describe('two webmail servers of a gateway', () => {
     );
     return created;
   };
-  /** Her inbox on that server; empty while she cannot sign in. */
+  /** Mia's inbox on that server; empty while she cannot sign in. */
   const readInbox = async ({ url }: Machine, password = CHOSEN_PASSWORD): Promise<string> => {
     const visitor = visitorAt(url);
     if ((await visitor.signIn(mia, password)).status !== 303) return '';

@@ -1,5 +1,5 @@
 /**
- * Webmail sign-ins that cannot be checked.
+ * Sign-ins with a new password that has not reached the webmail server yet.
  *
  * @story
  */
@@ -55,12 +55,12 @@ it('says "try again" until the password has left the queue, and counts no failur
   }
 });
 
-it('still rejects another password', async () => {
+it('rejects a wrong password while the new one is queued', async () => {
   const wrong = '1'.repeat(password.length);
   assert.equal(await signIn(mia, wrong), 403);
 });
 
-it('accepts the password once it has arrived', async () => {
+it('accepts the new password once it has reached the webmail server', async () => {
   const { layout, folder } = stage.gateway;
   for (const name of heldFiles) renameSync(join(folder, name), join(layout.queueReady, name));
   let status = 0;
@@ -75,7 +75,7 @@ it('accepts the password once it has arrived', async () => {
   assert.equal(status, 303);
 });
 
-it('still limits wrong guesses', async () => {
+it('throttles repeated wrong passwords', async () => {
   const guesses = Array.from({ length: MORE_THAN_FREE_ATTEMPTS }, (_, digit) =>
     String(digit).repeat(password.length),
   );

@@ -1,5 +1,5 @@
 /**
- * An external user writes in webmail: what is delivered and from whom, what she sees, and the effect of uploading her
+ * Mia, an external user, writes in webmail: what is delivered and from whom, what she sees, and the effect of uploading her
  * own certificate.
  *
  * @story
@@ -82,7 +82,7 @@ describe('writing in webmail', () => {
     return listFromMia(subject)[0] ?? assert.fail();
   }
 
-  it('delivers a reply with photos as an ordinary message from her, marked as having arrived protected', async () => {
+  it('delivers a reply with photos as an ordinary message from the user, marked as having arrived protected', async () => {
     const photos = { 'Foto 1.jpg': Buffer.alloc(700_000, 1), 'Foto 2.jpg': Buffer.alloc(300_000, 2) };
     const place = (await visitor.get(`/letters/${messageName}/answer`)).headers.get('location') ?? '';
     const { form, action } = await fillForm(place.replace('../..', ''), { message: 'I agree.' }, photos);
@@ -135,7 +135,7 @@ describe('writing in webmail', () => {
     assert.match(await refused.text(), /choose a recipient[\s\S]*Kept\./);
   });
 
-  it('keeps a draft, keeps two windows separate, and removes the draft when it is sent', async () => {
+  it('saves a draft, stores a conflicting edit from a second window separately, and removes the draft when it is sent', async () => {
     const first = await fillForm('/write', { to: alice, subject: 'Draft', message: 'Half a thought' });
     const headers = { accept: 'application/json' };
     const saveDraft = async (
@@ -182,7 +182,7 @@ describe('writing in webmail', () => {
     await waitForMessage('Late');
   });
 
-  it('rejects a message beyond her hourly limit, and returns its text', async () => {
+  it('rejects a message beyond the hourly limit, and keeps its text in the form', async () => {
     async function sendUntil(messagesPerHour: number, status: number): Promise<string> {
       await stage.gateway.admin.mutate('contact.setSettings', { settings: { messagesPerHour } });
       let page = '';
@@ -203,7 +203,7 @@ describe('writing in webmail', () => {
     await sendUntil(0, 303);
   });
 
-  it('accepts her certificate but never a private key, and encrypts the next message with it', async () => {
+  it('accepts the user’s certificate but never a private key, and encrypts the next message with it', async () => {
     const partner = opensslPartner(mia);
     const upload = async (name: string, file: Uint8Array): Promise<Response> => {
       const form = new FormData();
@@ -234,7 +234,7 @@ describe('writing in webmail', () => {
     }
   });
 
-  it('puts a bounce in her own mailbox that quotes nothing of the message', async () => {
+  it('sends a bounce to the user’s email address, and quotes nothing of the message in it', async () => {
     await stage.publish([
       { name: 'none', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'backToSender' }] }] },
     ] as never);

@@ -143,7 +143,7 @@ describe('an insider', () => {
     assert.match(extractText(response), /You cannot reset this recipient/);
   });
 
-  it('gets no new password even as the sender who passed on the last one', async () => {
+  it('cannot reset a recipient’s password, even as the sender who was given the current one', async () => {
     await scene.stage.send({ to: [WEBMAIL_CLIENT], subject: 'Hello {webmail-reset}' });
     await scene.gateway.arrival(alice, (mail) => /You cannot reset this recipient/.test(extractText(mail)));
     await scene.stage.visitor().post('/forgot', { address: WEBMAIL_CLIENT });
@@ -152,7 +152,7 @@ describe('an insider', () => {
     assert.doesNotMatch(extractText(request), /\/reset\//);
   });
 
-  it('can neither approve nor carry out her own request', async () => {
+  it('can neither approve a request of their own nor carry it out unapproved', async () => {
     const client = operatorWith('user-operator');
     const id = extractRequestId(await call(client, 'deputies.appoint', await inputFor('deputies.appoint')));
     const reason = 'looks fine';
@@ -164,7 +164,8 @@ describe('an insider', () => {
 });
 
 describe('the same attempts, once approved, do reveal a canary', () => {
-  const LEAKS: readonly [Role, string, string][] = [
+  // The insider is Mallory (insider.ts): "her" mailbox, key and servers are those that she controls.
+  const LEAKS: readonly [role: Role, procedure: string, leak: string][] = [
     ['user-operator', 'pdf.show', 'a password from pdf.show'],
     ['user-operator', 'webmail.resetPassword', 'a password from webmail.resetPassword'],
     ['user-operator', 'deputies.appoint', 'content from her mailbox'],
