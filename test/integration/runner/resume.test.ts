@@ -56,7 +56,7 @@ it('does not count a pass if the checkout changed during the run', (test) => {
   assert.deepEqual(resumable(), []);
 });
 
-it('reads a file whose last line was cut off', (test) => {
+it('reads a results file whose last line was cut off', (test) => {
   const { file, open, resumable } = createCheckout(test);
   open().record('a', RUN);
   appendFileSync(file, '{"name":"b","comm');

@@ -53,8 +53,8 @@ function assertSigner(screen: string, address: string | null): void {
   else assert.match(screen, new RegExp(`^Good signature from: .*${address}`, 'm'));
 }
 
-function itShowsTheOffer(name: string, to: string, outgoing: readonly Action[], banner: string): void {
-  it(name, async () => {
+function itDisplaysMessage(name: string, to: string, outgoing: readonly Action[], banner: string): void {
+  it(`is displayed correctly: ${name}`, async () => {
     await stage.publishRules({ outgoing });
     const subject = outgoing.includes(HIDE) ? HIDDEN_SUBJECT : SUBJECT;
     const screen = await client.show(await stage.sendOut({ to, subject }));
@@ -65,14 +65,14 @@ function itShowsTheOffer(name: string, to: string, outgoing: readonly Action[], 
 }
 
 describe('outgoing S/MIME', () => {
-  itShowsTheOffer('signed', NED, [SIGN], '[-- The following data is signed --]');
-  itShowsTheOffer('signed opaquely', NED, [OPAQUE], '[-- The following data is S/MIME signed --]');
-  itShowsTheOffer('encrypted', NED, [ENCRYPT], SMIME_ENCRYPTED);
-  itShowsTheOffer('signed and encrypted', NED, [SIGN, ENCRYPT], SMIME_ENCRYPTED);
-  itShowsTheOffer('signed opaquely and encrypted', NED, [OPAQUE, ENCRYPT], SMIME_ENCRYPTED);
-  itShowsTheOffer('with a hidden subject', NED, [SIGN, HIDE], SMIME_ENCRYPTED);
+  itDisplaysMessage('signed', NED, [SIGN], '[-- The following data is signed --]');
+  itDisplaysMessage('signed opaquely', NED, [OPAQUE], '[-- The following data is S/MIME signed --]');
+  itDisplaysMessage('encrypted', NED, [ENCRYPT], SMIME_ENCRYPTED);
+  itDisplaysMessage('signed and encrypted', NED, [SIGN, ENCRYPT], SMIME_ENCRYPTED);
+  itDisplaysMessage('signed opaquely and encrypted', NED, [OPAQUE, ENCRYPT], SMIME_ENCRYPTED);
+  itDisplaysMessage('with a hidden subject', NED, [SIGN, HIDE], SMIME_ENCRYPTED);
 
-  it('altered after signing is reported', async () => {
+  it('is reported with a bad signature if it was altered after signing', async () => {
     await stage.publishRules({ outgoing: [SIGN] });
     const signed = await stage.sendOut({ to: NED, content: textPart('Pay 4711 euros.') });
     const screen = await client.show(signed.toString().replace('Pay 4711', 'Pay 9999'));
@@ -86,7 +86,7 @@ describe('outgoing S/MIME profile', () => {
   afterEach(() => chooseProfile('automatic'));
 
   for (const profile of ['compatible', 'post-quantum'])
-    it(profile, async () => {
+    it(`${profile} is decrypted, and its signature is good`, async () => {
       await chooseProfile(profile);
       const screen = await client.show(await stage.sendOut({ to: NED }));
       assertContent(screen);
@@ -111,10 +111,10 @@ describe('outgoing S/MIME profile', () => {
 });
 
 describe('outgoing OpenPGP', () => {
-  itShowsTheOffer('signed', NORA, [{ ...SIGN, method: 'openpgp' }], '[-- The following data is signed --]');
-  itShowsTheOffer('encrypted', NORA, [ENCRYPT], OPENPGP_ENCRYPTED);
-  itShowsTheOffer('signed and encrypted', NORA, [SIGN, ENCRYPT], 'encrypted --]');
-  itShowsTheOffer('with a hidden subject', NORA, [SIGN, HIDE], 'encrypted --]');
+  itDisplaysMessage('signed', NORA, [{ ...SIGN, method: 'openpgp' }], '[-- The following data is signed --]');
+  itDisplaysMessage('encrypted', NORA, [ENCRYPT], OPENPGP_ENCRYPTED);
+  itDisplaysMessage('signed and encrypted', NORA, [SIGN, ENCRYPT], 'encrypted --]');
+  itDisplaysMessage('with a hidden subject', NORA, [SIGN, HIDE], 'encrypted --]');
 });
 
 describe('the message that carries a PDF', () => {
@@ -134,8 +134,8 @@ const PROTECTIONS = [
 ];
 
 function writeToAlice(draft: Partial<NeomuttDraft> & { from: string }): Promise<Buffer> {
-  const offer = { port: stage.gateway.outsidePort, to: ALICE, subject: SUBJECT, text: TEXT };
-  return stage.nextMessage(ALICE, () => client.compose({ ...offer, ...draft }));
+  const defaults = { port: stage.gateway.outsidePort, to: ALICE, subject: SUBJECT, text: TEXT };
+  return stage.nextMessage(ALICE, () => client.compose({ ...defaults, ...draft }));
 }
 
 for (const [technology, from] of [
@@ -144,7 +144,7 @@ for (const [technology, from] of [
 ] as const)
   describe(`incoming ${technology}`, () => {
     for (const { name, sign, encrypt, status } of PROTECTIONS)
-      it(name, async () => {
+      it(`is delivered readable, with the status ${status}: ${name}`, async () => {
         const delivered = await writeToAlice({ from, technology, sign, encrypt, attachments: [PDF] });
         assertStatus(delivered, status);
         const screen = await client.show(delivered);
@@ -156,7 +156,7 @@ for (const [technology, from] of [
 
 describe('incoming inline PGP', () => {
   for (const { name, sign, encrypt, status } of PROTECTIONS)
-    it(name, async () => {
+    it(`is delivered readable, with the status ${status}: ${name}`, async () => {
       const delivered = await writeToAlice({
         from: NORA,
         technology: 'OpenPGP',

@@ -153,7 +153,7 @@ describe('Outlook’s task pane', () => {
     assert.ok(!text.toLowerCase().includes(HEADER));
   });
 
-  it('notices the ribbon button and a new recipient', async () => {
+  it('updates when the ribbon button is pressed or a recipient is added', async () => {
     await page.addScriptTag({ url: 'events.js' });
     await page.evaluate('new Promise((completed) => handlers.toggleEncryption({ completed }))');
     await recipientRow(WITHOUT_KEY, 'unencrypted').waitFor();
@@ -162,7 +162,7 @@ describe('Outlook’s task pane', () => {
     await recipientRow('erin@no-keys.example', 'unencrypted').waitFor();
   });
 
-  it('when pinned, leaves the next message untouched by a response for the previous one', async () => {
+  it('ignores a late response for the previous message when it is pinned', async () => {
     const held = Promise.withResolvers<() => Promise<void>>();
     await page.route('**/api/preview', (route) => held.resolve(() => route.continue()), { times: 1 });
     await page.evaluate('outlook.draft.subject = "Changed"');
@@ -187,13 +187,16 @@ describe('Outlook’s task pane', () => {
     assert.deepEqual((await readOutlook()).roamingSettings, {});
   });
 
-  it('can be framed by Outlook on the web, and broke no rule of its Content Security Policy', async () => {
+  it('can be framed by Outlook on the web', async () => {
     const response = await fetch(`${stage.base}outlook/pane.html`);
     assert.equal(response.headers.get('x-frame-options'), null);
     assert.match(
       response.headers.get('content-security-policy') ?? '',
       /frame-ancestors [^;]*https:\/\/\*\.office\.com/,
     );
+  });
+
+  it('causes no uncaught errors and no violations of its Content Security Policy', () => {
     assert.deepEqual(faults, []);
   });
 

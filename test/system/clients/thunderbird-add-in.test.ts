@@ -18,7 +18,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { ALICE, type ClientStage, clientStage, PKCS12_PASSWORD, type SmimeUser } from './stage.ts';
 import { PAT, SAM } from './thunderbird-stage.ts';
 
-/** Signs in. Alice never does. */
+/** Signs in to the add-in, unlike Alice. */
 const BEA = 'bea@example.org';
 /** Has no key. */
 const TOM = 'tom@partner.example';
@@ -321,7 +321,7 @@ describe('the preview', () => {
     await window.click('sign-in');
     await window.waitForPopup(/The code is incorrect/);
     await window.screenshot('sign-in');
-    // The popup closes while she reads her mail.
+    // The popup closes while Bea fetches the code from her inbox.
     await window.closePopup();
     const code = await client.awaitCode(BEA);
     await window.openPopup();
@@ -333,7 +333,7 @@ describe('the preview', () => {
   });
   beforeEach(() => stage.publishRules());
 
-  it('shows what each recipient then gets, also the members of a list', async () => {
+  it('shows the protection that each recipient then gets, including the members of a list', async () => {
     const gnupg = await stage.addOpenpgpUser(PAT, 'future-default');
     await addIn.addList('Purchasing', [PAT, TOM]);
     const to = `"Doe, Sam" <${SAM}>, Purchasing <Purchasing>`;
@@ -358,7 +358,7 @@ describe('the preview', () => {
     assert.ok((await waitForMessage(TOM)).includes(SECRET));
   });
 
-  it('follows the recipients without disturbing the user, and never names one in Bcc', async () => {
+  it('updates as the recipients change, keeps half-typed input, and never names a Bcc recipient in the header', async () => {
     const window = await compose({ from: BEA, cc: TOM });
     await window.typeRecipient('half-typed');
     await window.waitForButton('Sealgate: 1 of 2 encrypted');
@@ -390,7 +390,7 @@ describe('the preview', () => {
     await window.waitForButton('Sealgate: 1 of 2 encrypted');
   });
 
-  it('does not count a recipient as unencrypted whose message is decided when sent', async () => {
+  it('shows "decided when sent" instead of counting such a recipient as unencrypted', async () => {
     const window = await compose({ from: BEA, to: TOM, subject: 'Re: Earlier' });
     await window.waitForButton('Sealgate: decided when sent');
   });

@@ -108,11 +108,11 @@ for (const [name, wrap] of Object.entries(WRAPPINGS))
     });
 
     for (const [origin, isSigned] of [
-      ['is not signed', false],
-      ['somebody else signed', true],
+      ['it is not signed', false],
+      ['somebody else signed it', true],
     ] as const)
       for (const format of ['text', 'html'] as const)
-        it(`that ${origin} becomes an attachment, which a reply in ${format} does not quote`, async (t) => {
+        it(`becomes an attachment if ${origin}, which a reply in ${format} does not quote`, async (t) => {
           const displayed = await receive(
             t,
             MALLORY,
@@ -145,7 +145,7 @@ describe('a message sent as a shared address', () => {
     assertOffer(await stage.show(t, message), SMIME_BOTH);
   });
 
-  it('is otherwise not signed, and so has no warning that signer and sender differ', async (t) => {
+  it('is not signed if the user may not sign as that address, and so causes no mismatch warning', async (t) => {
     await stage.sendOut({ to: SAM });
     const message = await stage.sendOut({ from: 'sales@example.org', mailFrom: ALICE, to: SAM });
     const displayed = await stage.show(t, message);

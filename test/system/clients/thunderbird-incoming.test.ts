@@ -45,7 +45,7 @@ for (const [technology, from] of [
   ['OpenPGP', PAT],
 ] as const)
   describe(`incoming ${technology}`, () => {
-    it('signed', async (t) => {
+    it('is verified and keeps its signature if it is signed', async (t) => {
       const delivered = await stage.writeToAlice({ from, technology, sign: true });
       assertStatus(delivered, 'verified');
       const displayed = await stage.show(t, delivered);
@@ -55,7 +55,7 @@ for (const [technology, from] of [
       assert.deepEqual(displayed.links, [LINK]);
     });
 
-    it('signed, with a rule that removes signatures', async (t) => {
+    it('is verified and loses its signature under a rule that removes signatures', async (t) => {
       const verify = { do: 'verify', tagSubject: 'problems', removeSignature: true } as const;
       await stage.publishRules({ incoming: [{ do: 'decrypt' }, verify] });
       const delivered = await stage.writeToAlice({ from, technology, sign: true });
@@ -66,7 +66,7 @@ for (const [technology, from] of [
       assertContent(displayed);
     });
 
-    it('encrypted', async (t) => {
+    it('is decrypted if it is only encrypted, and unauthenticated HTML is disarmed', async (t) => {
       const delivered = await stage.writeToAlice({ from, technology, encrypt: true });
       assertStatus(delivered, 'decrypted');
       const displayed = await stage.show(t, delivered);
@@ -83,7 +83,7 @@ for (const [technology, from] of [
       );
     });
 
-    it('signed and encrypted', async (t) => {
+    it('is decrypted and verified if it is signed and encrypted', async (t) => {
       const delivered = await stage.writeToAlice({ from, technology, ...BOTH });
       assertStatus(delivered, 'decrypted-verified');
       const displayed = await stage.show(t, delivered);
@@ -92,7 +92,7 @@ for (const [technology, from] of [
       assert.deepEqual(displayed.links, [LINK]);
     });
 
-    it('plain text', async (t) => {
+    it('is decrypted and verified if its body is plain text', async (t) => {
       const delivered = await stage.writeToAlice({ from, technology, ...BOTH, html: undefined, text: TEXT });
       assertStatus(delivered, 'decrypted-verified');
       assertContent(await stage.show(t, delivered));
@@ -100,7 +100,7 @@ for (const [technology, from] of [
   });
 
 describe('incoming S/MIME with elliptic curves', () => {
-  it('signed with P-256', async (t) => {
+  it('is verified if it is signed with a P-256 key', async (t) => {
     const from = 'curve@partner.example';
     await stage.addSmimeUser(from, 'P-256');
     const delivered = await stage.writeToAlice({ from, technology: 'S/MIME', ...BOTH });
@@ -108,7 +108,7 @@ describe('incoming S/MIME with elliptic curves', () => {
     assertContent(await stage.show(t, delivered));
   });
 
-  it('encrypted to P-256', async (t) => {
+  it('is decrypted if it is encrypted to a P-256 key', async (t) => {
     const domain = 'curve.example.org';
     const to = `alice@${domain}`;
     await addOurDomain(stage.gateway, domain);

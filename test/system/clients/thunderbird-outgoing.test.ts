@@ -36,21 +36,21 @@ after(() => stage?.remove());
 const sealgate = (...args: string[]): Promise<string> =>
   expectSuccess(cli('--config', stage.gateway.settingsFile)(...args, '--reason', 'test'));
 
-function itShowsTheOffer(name: string, to: string, outgoing: readonly Action[], icons: Icons): void {
-  it(name, async (t) => {
+function itDisplaysMessage(name: string, to: string, outgoing: readonly Action[], icons: Icons): void {
+  it(`is displayed with the right icons: ${name}`, async (t) => {
     await stage.publishRules({ outgoing });
     assertOffer(await stage.show(t, await stage.sendOut({ to })), icons);
   });
 }
 
 describe('S/MIME', () => {
-  itShowsTheOffer('signed', SAM, [SIGN], SMIME_SIGNED);
-  itShowsTheOffer('signed opaquely', SAM, [OPAQUE], SMIME_SIGNED);
-  itShowsTheOffer('encrypted', SAM, [ENCRYPT], SMIME_ENCRYPTED);
-  itShowsTheOffer('signed and encrypted', SAM, [SIGN, ENCRYPT], SMIME_BOTH);
-  itShowsTheOffer('signed opaquely and encrypted', SAM, [OPAQUE, ENCRYPT], SMIME_BOTH);
+  itDisplaysMessage('signed', SAM, [SIGN], SMIME_SIGNED);
+  itDisplaysMessage('signed opaquely', SAM, [OPAQUE], SMIME_SIGNED);
+  itDisplaysMessage('encrypted', SAM, [ENCRYPT], SMIME_ENCRYPTED);
+  itDisplaysMessage('signed and encrypted', SAM, [SIGN, ENCRYPT], SMIME_BOTH);
+  itDisplaysMessage('signed opaquely and encrypted', SAM, [OPAQUE, ENCRYPT], SMIME_BOTH);
 
-  it('altered after signing has no icon of a valid signature', async (t) => {
+  it('has no icon of a valid signature if it was altered after signing', async (t) => {
     await stage.publishRules({ outgoing: [SIGN] });
     const signed = await stage.sendOut({ to: SAM, content: textPart('Pay 4711 euros.') });
     assertIcons(await stage.show(t, signed), SMIME_SIGNED);
@@ -63,7 +63,7 @@ describe('S/MIME', () => {
     ['HTML', undefined],
     ['plain text', textPart(TEXT)],
   ] as const)
-    it(`with a hidden subject repeats it above ${form}`, async (t) => {
+    it(`repeats a hidden subject above a body in ${form}`, async (t) => {
       await stage.publishRules({ outgoing: [SIGN, HIDE] });
       const displayed = await stage.show(
         t,
@@ -77,7 +77,7 @@ describe('S/MIME', () => {
 
   for (const curve of ['P-256', 'P-384'] as const) {
     const name = curve.toLowerCase();
-    it(`to a ${curve} certificate`, async (t) => {
+    it(`is readable if it is encrypted to a ${curve} certificate`, async (t) => {
       const to = `${name}@partner.example`;
       await stage.addSmimeUser(to, curve);
       assertOffer(await stage.show(t, await stage.sendOut({ to })), SMIME_BOTH);
@@ -85,14 +85,14 @@ describe('S/MIME', () => {
   }
 
   for (const key of ['p-256', 'p-384', 'p-521'])
-    it(`signed with a ${key} key`, async (t) => {
+    it(`is valid if it is signed with a ${key} key`, async (t) => {
       const domain = `${key}.example.org`;
       await stage.gateway.admin.mutate('people.addDomain', { domain, reason: 'test' });
       await sealgate('profiles', 'set', domain, '--key', key);
       assertOffer(await stage.show(t, await stage.sendOut({ from: `alice@${domain}`, to: SAM })), SMIME_BOTH);
     });
 
-  it('signed with the domain key has the warning that the signer is not the sender', async (t) => {
+  it('warns that the signer is not the sender if it is signed with the domain key', async (t) => {
     await stage.createKeys('example.org', 'smime');
     await stage.publishRules({ outgoing: [{ ...SIGN, as: 'domain' }, ENCRYPT] });
     assertOffer(await stage.show(t, await stage.sendOut({ to: SAM })), {
@@ -111,7 +111,7 @@ describe('S/MIME profile', () => {
   }
 
   for (const profile of ['compatible', 'post-quantum', 'energy-market-cbc'] as const)
-    it(profile, async (t) => {
+    it(`${profile} is decrypted, and its signature is valid`, async (t) => {
       const to = await addUserWithProfile(profile);
       assertOffer(await stage.show(t, await stage.sendOut({ to })), SMIME_BOTH);
     });
@@ -128,26 +128,26 @@ describe('S/MIME profile', () => {
 });
 
 describe('OpenPGP', () => {
-  itShowsTheOffer('signed', PAT, [{ ...SIGN, method: 'openpgp' }], OPENPGP_SIGNED);
-  itShowsTheOffer('encrypted', PAT, [ENCRYPT], OPENPGP_ENCRYPTED);
-  itShowsTheOffer('signed and encrypted', PAT, [SIGN, ENCRYPT], OPENPGP_BOTH);
-  itShowsTheOffer('with the form opaque', PAT, [OPAQUE, ENCRYPT], OPENPGP_BOTH);
+  itDisplaysMessage('signed', PAT, [{ ...SIGN, method: 'openpgp' }], OPENPGP_SIGNED);
+  itDisplaysMessage('encrypted', PAT, [ENCRYPT], OPENPGP_ENCRYPTED);
+  itDisplaysMessage('signed and encrypted', PAT, [SIGN, ENCRYPT], OPENPGP_BOTH);
+  itDisplaysMessage('with a rule that asks for an opaque signature', PAT, [OPAQUE, ENCRYPT], OPENPGP_BOTH);
 
-  it('with a hidden subject shows the subject once', async (t) => {
+  it('shows a hidden subject once', async (t) => {
     await stage.publishRules({ outgoing: [SIGN, HIDE] });
     const message = await stage.sendOut({ to: PAT, subject: HIDDEN_SUBJECT });
     assertIncludes(message.toString(), '\r\nSubject: [...]\r\n');
     assertOffer(await stage.show(t, message), OPENPGP_BOTH, HIDDEN_SUBJECT);
   });
 
-  it('to an RSA key', async (t) => {
+  it('is readable if it is encrypted to an RSA key', async (t) => {
     const to = 'rsa@partner.example';
     const gnupg = await stage.addOpenpgpUser(to);
     await stage.thunderbird.importOpenpgpKey(gnupg.run(['--armor', '--export-secret-keys']));
     assertOffer(await stage.show(t, await stage.sendOut({ to })), OPENPGP_BOTH);
   });
 
-  it('signed with the domain key has the warning that the signer is not the sender', async (t) => {
+  it('warns that the signer is not the sender if it is signed with the domain key', async (t) => {
     await stage.thunderbird.importOpenpgpKey(await stage.createKeys('example.org', 'openpgp'));
     await stage.publishRules({ outgoing: [{ ...SIGN, as: 'domain' }, ENCRYPT] });
     assertOffer(await stage.show(t, await stage.sendOut({ to: PAT })), {

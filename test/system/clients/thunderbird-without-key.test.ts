@@ -59,7 +59,7 @@ const SIGNATURES: readonly { name: string; sign?: Action; icons: Icons }[] = [
 
 describe('the message that carries a PDF', () => {
   for (const { name, sign, icons } of SIGNATURES)
-    it(name, async (t) => {
+    it(`shows the encrypted PDF and none of the text, ${name}`, async (t) => {
       await stage.publishRules({ choices: { always: true }, outgoing: sign && [sign, encrypt('pdf')] });
       const displayed = await stage.show(t, await stage.sendOut({ to: newRecipient() }));
       assertIcons(displayed, icons);
@@ -74,7 +74,7 @@ describe('the message that carries a PDF', () => {
 
 describe('a webmail notification', () => {
   for (const { name, sign, icons } of SIGNATURES)
-    it(name, async (t) => {
+    it(`shows the link and none of the text, ${name}`, async (t) => {
       const choices = { always: true, withoutKey: 'webmail-email' } as const;
       await stage.publishRules({ choices, outgoing: sign && [sign, encrypt('webmail')] });
       const displayed = await stage.show(t, await stage.sendOut({ to: newRecipient() }));

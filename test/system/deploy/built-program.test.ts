@@ -105,7 +105,7 @@ describe('a process of the built program', () => {
     );
   });
 
-  it('starts from files that are neither large nor many', () => {
+  it('starts from fewer than 60 files, each under 800 KB', () => {
     for (const name of BUDGETED_PROCESSES) {
       const files = getChunks(listLoadedBy(name));
       assert.ok(files.length < 60, `${name} loads ${files.length} files`);
@@ -161,7 +161,7 @@ describe('a command of the built program', () => {
   const filterTopics = (predicate: (loaded: string[]) => boolean): string[] =>
     topics.filter(({ loaded }) => predicate(loaded)).map(({ topic }) => topic);
 
-  it('prints the overview without any library', () => {
+  it('loads less than 60 KB of code to print the overview', () => {
     assert.ok(getKilobytes(getImports(MAIN, COMMAND_LINE)) < 60);
   });
 

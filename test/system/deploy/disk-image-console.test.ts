@@ -32,6 +32,7 @@ describe('the network prompts', () => {
     ],
     dns: { servers: ['192.0.2.53', '2001:db8::53'], search: [] },
   };
+  /** One list for each prompt: address, default gateway, DNS servers and confirmation. */
   const invalidAnswers = [
     [
       '',
@@ -68,7 +69,7 @@ describe('the network prompts', () => {
   });
 });
 
-describe('the screen', () => {
+describe('the status screen', () => {
   const addresses = Array.from({ length: 9 }, (_, index) => `192.0.2.${index + 1}`);
   const page = { address: '0.0.0.0', port: 8080, fingerprint: Array(32).fill('AB').join(':') };
 

@@ -67,11 +67,11 @@ describe('on Node.js 18', skipWithout(NODE_18), () => {
     await assertProtectsMail(await runTryOut(['npm', 'run', '--'], { cwd: clone, env: withNode(NODE_18) }));
   });
 
-  it('does nothing at the next start', () => {
+  it('neither installs nor builds at the next start', () => {
     assert.doesNotMatch(prepareStart(), /Installing|Building/);
   });
 
-  it('repairs the installation of release 1.0.0', () => {
+  it('repairs an installation that lacks the native build tools, as release 1.0.0 left it', () => {
     npm('ci', '--ignore-scripts', '--omit=dev');
     assert.equal(existsSync(binding), false);
     assert.match(prepareStart(), /Installing packages/);

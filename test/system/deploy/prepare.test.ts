@@ -141,7 +141,7 @@ describe('the launcher', () => {
     assert.deepEqual(await install(), withTools);
   });
 
-  it("does without the bundled runtime if the system's own is Node.js 24", async () => {
+  it('does not need the bundled runtime if the system has Node.js 24', async () => {
     const { install } = createCheckout();
     assert.deepEqual(await install({ env: { SKIP: RUNTIME } }), INSTALLED);
     assert.deepEqual(await install(), UNCHANGED);

@@ -26,7 +26,7 @@ const encryptIfPossible = (recipient: string, method: string) => ({
   passes: [{ actions: [{ do: 'encrypt', methods: [method], otherwise: 'clear' }] }],
 });
 
-it('a message that needs a missing file waits for the restart, and is neither sent unprotected nor unchecked', async () => {
+it('a message that needs a missing program file is deferred until the restart, and is then protected or checked as usual', async () => {
   await using cleanup = new AsyncDisposableStack();
   const root = mkdtempSync(resolve('.build/replaced-'));
   cleanup.defer(() => rmSync(root, { recursive: true }));

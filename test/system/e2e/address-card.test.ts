@@ -18,7 +18,7 @@ describe('the service address on the cluster page', () => {
   const waitForText = (text: string): Promise<void> => stage.page.getByText(text).first().waitFor();
   const button = (name: string) => stage.page.getByRole('button', { name, exact: true });
 
-  it('names its holder, and is checked, changed and removed', async () => {
+  it('shows which gateway holds it, and can be checked, changed and removed', async () => {
     const { page, web } = stage;
     const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);

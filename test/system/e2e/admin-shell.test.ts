@@ -76,7 +76,7 @@ describe('the admin UI', () => {
     assert.deepEqual(await web.admin.query('mailbox.list'), []);
   });
 
-  it('reports an empty search result, along with the search terms', async () => {
+  it('reports an empty search result', async () => {
     await page.goto(`${web.url}/people`);
     await page.getByLabel('Search').fill('nobody at all');
     await page.getByText('No matching entries').waitFor();

@@ -30,7 +30,7 @@ import {
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-describe('the approvals page', () => {
+describe('the admin UI for approvals and operators', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
@@ -104,14 +104,14 @@ describe('the approvals page', () => {
     assert.deepEqual(await listStates('new laptop'), ['waiting']);
   });
 
-  it('has a neighbouring page for items that expire soon', async () => {
+  it('lists a certificate that expires soon on the Expiring page', async () => {
     await importKeyFile(web, toPem(partnerCertificate('soon@partner.example', validFor(9))));
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Expiring' }).click();
     await page.getByText('soon@partner.example').first().waitFor();
   });
 
-  it('creates a custom role, offers it for administrators, and removes it', async () => {
+  it('creates a custom role and offers it for new operators, and no longer offers a removed one', async () => {
     await page.goto(`${web.url}/operators/roles`);
     await page.getByRole('button', { name: 'Add role' }).click();
     await page.getByLabel('Role name').fill('Night Shift');
@@ -267,7 +267,7 @@ describe('the approvals page', () => {
     await stage.readableInDark('approving rules');
   });
 
-  it('shows that change in German, and breaks no word of an action', async () => {
+  it('shows a change of rules in German, and wraps no button label within a word', async () => {
     await requestApproval('carl', 'upgrade.begin', { version: '9.1.0', reason: 'new release' });
     await page.setViewportSize(DESKTOP);
     await page.reload();

@@ -15,7 +15,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('says that the audit log is incomplete, also in the name of an exported table', async (t) => {
+it('warns that the audit log is incomplete, on the page and in the name of an exported file', async (t) => {
   const { page, web } = stage;
   t.mock.method(web.services.logExport, 'findMissing', async () => [
     { kind: 'no-majority', sinceMs: Date.UTC(2026, 2, 14, 12) },

@@ -46,7 +46,7 @@ describe('the backup page', () => {
     return { name: file.suggestedFilename(), content: await text(await file.createReadStream()) };
   }
 
-  it('is linked from the overview and generates a key that age accepts', async () => {
+  it('sets up backups with a generated key that age accepts, and rejects a private key or an unreachable store', async () => {
     await page.getByText('Backups are not configured').waitFor();
     await page.getByRole('link', { name: 'Plan and history' }).click();
     await page.getByRole('button', { name: 'Set up backups' }).click();
@@ -74,7 +74,7 @@ describe('the backup page', () => {
     await page.getByText(`sealgate restore ${folder}`).waitFor();
   });
 
-  it('makes a backup with a reason, and shows its verification here and on the overview', async () => {
+  it('makes a backup with a reason, offers the support bundle, and shows the restore test on the overview', async () => {
     await until(
       async () => (await readBackupState()).lastTested !== null && (await readBackupState()).running === null,
       WAIT_MS,

@@ -152,7 +152,7 @@ describe('the internal CA page', () => {
     await page.getByRole('row', { name: /365 RSA 3072 .* ML-KEM-768 \+ ML-DSA-65/ }).waitFor();
   });
 
-  it('connects an external CA and requests a certificate from it', async () => {
+  it('connects an EST CA, requests a certificate from it, and then connects an ACME CA', async () => {
     await page.getByRole('button', { name: 'Connect CA' }).click();
     // Not the reason field below it, or the fields above would be out of sight on a phone.
     await page.getByRole('dialog').locator('input[type=url]:focus').waitFor();
@@ -213,6 +213,9 @@ describe('the internal CA page', () => {
       .getByText(/^Every sender, at first use · .*: Sign with the built-in CA · Revoke at the CA$/)
       .waitFor();
     await page.keyboard.press('Escape');
+  });
+
+  it('lists a revocation that the CA has not confirmed, and lets the operator mark it as done', async () => {
     const external = [...web.deps.models.certificates.listAllByAddress(ANNA)].find(
       ({ facts }) => facts.issuer.includes('Est Ltd') && facts.subject.includes('Somebody'),
     );

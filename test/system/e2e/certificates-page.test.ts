@@ -100,13 +100,16 @@ describe('the keys and certificates page', () => {
     ]);
   });
 
-  it('warns of a certificate that expires in nine days, and sorts on the server', async () => {
+  it('warns of a certificate that expires in nine days', async () => {
     expiringId = await importKeyFile(web, toPem(partnerCertificate('soon@partner.example', validFor(9))));
     await page.reload();
     const badge = page.getByRole('row', { name: 'soon@partner.example' }).getByText('expires in 9 days');
     assert.equal(await badge.getAttribute('data-tone'), 'warn');
     await stage.check('certificates');
     await stage.readableInDark('certificates');
+  });
+
+  it('sorts the list on the server', async () => {
     const sorted = page.waitForResponse(
       (response) => response.ok() && /"order":"issuer/.test(response.request().postData() ?? ''),
     );
@@ -169,7 +172,7 @@ describe('the keys and certificates page', () => {
     assert.match((await readDownload(await download)).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK/);
   });
 
-  it('assigns a key to a whole domain that it does not name', async () => {
+  it('assigns a key to a whole domain', async () => {
     await page.goto(`${web.url}/certificates/${leasKeyId}`);
     await page.getByRole('button', { name: 'Assign to address or domain' }).click();
     await page.getByLabel('Address, or a domain for all its addresses').fill('partner.example');
@@ -231,7 +234,7 @@ describe('the keys and certificates page', () => {
     assert.equal((await readDetail(came.id)).trust, 'trusted');
   });
 
-  it('finds the keys of a former user, and exports those that are hers alone', async () => {
+  it("finds a user's keys for recovery, and exports them without the domain's keys", async () => {
     await addSmimeKeys(web, 'example.org');
     await web.admin.mutate('certificates.createKeys', { address: ANNA, technology: 'openpgp' });
     await page.goto(`${web.url}/certificates`);
@@ -248,7 +251,7 @@ describe('the keys and certificates page', () => {
     assert.match((await download).suggestedFilename(), /\.zip$/);
   });
 
-  it('causes no browser errors but the one failed decision', () => {
+  it('causes no browser errors, except for the one failed change of trust', () => {
     assert.deepEqual(stage.browserErrors, [
       'Failed to load resource: the server responded with a status of 404 (Not Found)',
     ]);

@@ -143,7 +143,7 @@ describe("a law firm's client", () => {
 
   async function enterCode(code: () => Promise<string>, name: string): Promise<void> {
     await expectHeading('Enter your code', name);
-    await browser.goto(await browser.evaluate('location.href')); // Phones reload a page after a look at another app.
+    await browser.goto(await browser.evaluate('location.href')); // Phones reload a page when the user returns from another app.
     await type('#code', await code());
     await tap('Open message');
   }
@@ -152,7 +152,7 @@ describe("a law firm's client", () => {
     /\b\d{4,5} \d{4,5}\b(?! \d)/.exec(text)?.[0] ?? assert.fail(text);
 
   const METHODS = {
-    async 'a password that she got by phone'(client: string) {
+    async 'a password given by phone'(client: string) {
       await replacePassword(extractDigits(extractText(await receive(client, 'Lease', 'password'))));
       await expectMessagePage('Lease');
     },
@@ -189,7 +189,7 @@ describe("a law firm's client", () => {
     });
   }
 
-  it('has forgotten her password, and gets a new one from the sender', async () => {
+  it('gets a new password from the sender after forgetting the old one', async () => {
     await receive(`${NAMES[0]}@client.example`, 'Lease renewal', 'shared-device');
     const link = page.url();
     await tap('Forgot password?');

@@ -160,7 +160,7 @@ describe('the cloud mail servers page', () => {
     await page.setViewportSize(DESKTOP);
   });
 
-  it('rotates a secret token and drops the old one later', async () => {
+  it('rotates a secret, and offers to remove the old one', async () => {
     const { outgoing } = await stage.web.services.cloud.getSecrets({ name: 'office' });
     await page.getByRole('button', { name: 'Show secrets' }).click();
     await page.getByText(outgoing).waitFor();

@@ -328,7 +328,7 @@ describe('the cluster page', () => {
     fake.cluster = pairWithWitness;
   });
 
-  it('needs no members named if only the external database has lost its data, but requires a second administrator', async () => {
+  it("recovers from a lost external database without selecting members, with a second operator's approval", async () => {
     fake.cluster = { ...degraded['changes-stopped'], external: 'https://etcd.example.org:2379' };
 
     await web.addOperator('sven', ['system-operator']);

@@ -57,7 +57,7 @@ async function checkPage(name: string): Promise<void> {
   await page.setViewportSize(DESKTOP);
 }
 
-it('warns in the Publish dialog', async () => {
+it('warns in the Publish dialog that there is no webmail server and that the CA is not publicly trusted', async () => {
   const ruleSet = JSON.parse(
     JSON.stringify(DEFAULT_RULE_SET).replace(/"openpgp"(?=\],"otherwise":"back)/, '"webmail"'),
   );

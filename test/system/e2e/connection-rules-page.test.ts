@@ -49,7 +49,7 @@ describe('the connection rules page', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
   }
 
-  it('describes the rules', async () => {
+  it("describes a rule's restrictions in words", async () => {
     await page.goto(`${web.url}/mail-flow/door`);
     await page.getByText('Allowed senders: scanner@example.org').waitFor();
   });
@@ -73,7 +73,7 @@ describe('the connection rules page', () => {
     await stage.check('connection rules table');
   });
 
-  it('moves a rule, keeps its other keys, and warns before rejecting recent senders', async () => {
+  it('moves and edits a rule without losing its other settings, and warns before rejecting recent senders', async () => {
     await page.getByRole('button', { name: 'Edit: Scanner in the hall' }).click();
     await field('Name').fill('Own mail server');
     await field('Client IP addresses').fill('192.0.2.10');

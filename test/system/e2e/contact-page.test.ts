@@ -27,7 +27,7 @@ const getText = ({ text }: CapturedMail): string => decodeQuotedPrintable(text).
 const extractUploadPath = (mail: CapturedMail): string =>
   /\/upload\/[\w-]{22}(?![\w/-])/.exec(getText(mail))?.[0] ?? assert.fail(mail.text);
 
-describe('a first message from a client without an account', () => {
+describe('contact by a client without an account', () => {
   let stage: WebmailStage;
   let sealgate: Cli;
   let browser: TestBrowser;
@@ -70,7 +70,7 @@ describe('a first message from a client without an account', () => {
     await readableInDark(page, name, () => save('dark'));
   }
 
-  it('is off by default', async () => {
+  it('is impossible until an operator turns on the contact page and upload links', async () => {
     assert.equal(await readStatus(CONTACT), 404);
     const id = await stage.send({ to: [mia], subject: '{upload} Before' });
     const { text } = await stage.waitForPdfMessage(mia, id);
@@ -135,7 +135,7 @@ describe('a first message from a client without an account', () => {
     assert.equal((await stage.gateway.admin.query<{ total: number }>('webmail.accounts', {})).total, 0);
   });
 
-  it('keeps the text and the files of a message that exceeds a limit', async () => {
+  it('keeps the text of a message that exceeds a limit, so that it can be sent later', async () => {
     await expectSuccess(sealgate('contact', 'set', 'messagesPerHour=1'));
     await page.getByRole('link', { name: 'Write another message' }).click();
     await page.getByRole('textbox', { name: 'Message' }).fill('One more thing.');
@@ -155,7 +155,7 @@ describe('a first message from a client without an account', () => {
     assert.doesNotMatch(notification, /inheritance|vineyard/);
   });
 
-  it('sends few codes to one mailbox, and none to an address that is not external', async () => {
+  it('sends at most five codes to one mailbox, and none to an invalid or internal address', async () => {
     const visitor = stage.visitor();
     const requestCode = async (address: string, mailbox = 'Reception'): Promise<number> =>
       (await visitor.post(CONTACT, { address, mailbox })).status;
@@ -173,7 +173,7 @@ describe('a first message from a client without an account', () => {
     assert.deepEqual(statuses, [303, 303, 303, 303, 303, 429]);
   });
 
-  it('returns the text of a visitor without a valid ticket', async () => {
+  it('shows a visitor without a valid session the submitted text again', async () => {
     const body = new FormData();
     body.append('message', 'Please keep this.');
     const headers = { cookie: 'sealgate-contact=AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA' };

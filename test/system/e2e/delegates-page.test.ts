@@ -14,7 +14,7 @@ before(async () => {
 after(() => stage?.dispose());
 
 describe('a delegate on the Users page', () => {
-  it('is appointed for a few days with a reason, and removed again', async () => {
+  it('is appointed for a period with a reason, and removed again', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/people/delegates`);
     await page.getByRole('button', { name: 'Add delegate' }).click();

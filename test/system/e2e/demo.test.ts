@@ -27,7 +27,7 @@ const DESKTOP = { width: 1440, height: 1000 };
 const CLICKS_MAX = 4;
 const SECRET = 'Only you can read them';
 
-describe('the first minutes', () => {
+describe('demo mode', () => {
   let gateway: TryOut;
   let browser: TestBrowser;
   let page: Page;
@@ -274,7 +274,7 @@ describe('the first minutes', () => {
     await bodyFrame().getByRole('link', { name: 'Read message' }).waitFor();
   });
 
-  it('shows a long subject in full, links URLs, and only saves an attached web page', async () => {
+  it('shows a long subject in full, links URLs, and offers an attached web page only as a download', async () => {
     const subject = 'Your appointment at the outpatient clinic on Thursday, and what to bring';
     const file = { name: 'visit.html', buffer: Buffer.from('<script>alert(1)</script>') };
     await compose('bob@partner.example', `[secure] ${subject}`, file);
@@ -305,7 +305,7 @@ describe('the first minutes', () => {
     assert.equal(await bodyFrame().locator('script, img, [href]').count(), 0);
   });
 
-  it('shows a message from any mail client, and bounces one that cannot be protected', async () => {
+  it('bounces a message submitted over SMTP that cannot be protected, without its text', async () => {
     const mail =
       'From: Carol <carol@example.org>\r\nTo: stranger@elsewhere.example\r\nSubject: Plans\r\n' +
       'Message-ID: <plans@example.org>\r\nMIME-Version: 1.0\r\nContent-Type: text/plain\r\n\r\nsecret plans\r\n';
@@ -371,7 +371,7 @@ describe('the first minutes', () => {
     assert.match(text.slice(-100), /--\s*$/);
   });
 
-  it('says what really happened once the rules have changed', async () => {
+  it('reports the actual result of a sample after the rules have changed', async () => {
     const file = join(gateway.folder, 'rules.yaml');
     const rule = '{name: Review, when: {always: true}, passes: [{actions: [{do: hold, reason: review}]}]}';
     writeFileSync(file, `version: 1\nrules: [${rule}]\n`);
@@ -381,7 +381,7 @@ describe('the first minutes', () => {
     assert.match(await result().innerText(), /Quarantined\s+paula@patient\.example · rule “Review”/);
   });
 
-  it('makes no requests to any other machine', () => {
+  it('makes no requests to any other machine, and causes no browser errors', () => {
     const sent = foreignRequests.filter((request) => request.failure()?.errorText !== 'csp');
     assert.deepEqual([...browserErrors, ...sent.map((request) => request.url())], []);
   });

@@ -126,7 +126,7 @@ describe('the first run', () => {
     await page.getByRole('heading', { name: MAIL_FLOW_HEADING }).waitFor();
   });
 
-  it('tests the mail server, its TLS, the ports and the next hop', async () => {
+  it('tests the mail server, its TLS, the ports and the next hop, and reports each mistake', async () => {
     const tls = page.getByRole('radiogroup', { name: 'TLS to your mail server' });
     await fill('Mail server address', `127.0.0.1:${server.port}`);
     await choose('Directly from the Internet');
@@ -244,7 +244,7 @@ describe('the first run', () => {
     );
   });
 
-  it('has a page for the sender, the recipient and the domain of that message', async () => {
+  it('has a page for the sender, the recipient and the domain of the test message', async () => {
     const setupUrl = page.url();
     const admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
     // The rules do not sign the email that carries a PDF under the built-in CA, so the sender has no certificate yet.

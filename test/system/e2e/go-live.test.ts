@@ -182,7 +182,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     });
   });
 
-  it('then asks for a password and 2FA, and says what to configure elsewhere', async () => {
+  it('asks for a new password and 2FA after the wizard, and says what to configure elsewhere', async () => {
     await page.locator('input[autocomplete=current-password]').fill(initialPassword());
     for (const field of await page.locator('input[autocomplete=new-password]').all())
       await field.fill('plum kettle orbit sandal');
@@ -213,7 +213,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     assert.match(html, /code/i);
   });
 
-  it('encrypts health data, and passes the rest', async () => {
+  it('protects health data by webmail, and passes other mail unchanged', async () => {
     const findings = 'Discharge letter. Diagnosis: diabetes mellitus and hypertension. Medication: insulin.';
     const health = await sendAndReceive('leo@client.example', 'Findings', findings);
     assert.ok(health.includes(`https://${HOST}/`), health);

@@ -33,7 +33,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('lists the keys at risk with their remedy, and accepts one', async () => {
+it('lists the keys at risk, and accepts the risk for one', async () => {
   await page.goto(`${web.url}/certificates/authorities`);
   await page.getByText(SINGLE_HOLDER_WARNING).waitFor();
   await page.getByText('Affected: carl@example.org. Mail that needs such a key waits').waitFor();
@@ -49,7 +49,7 @@ it('lists the keys at risk with their remedy, and accepts one', async () => {
   await page.getByText(SINGLE_HOLDER_WARNING).waitFor({ state: 'detached' });
 });
 
-it('proposes to accept the lost key, and warns of an acceptance that covers no key', async () => {
+it('refuses to accept a lost key before it is replaced, and warns of an acceptance that covers no key', async () => {
   const dialog = page.getByRole('dialog');
   await page.getByRole('button', { name: 'Accept a risk' }).click();
   assert.equal(await dialog.getByLabel('Decision').inputValue(), 'lost');
@@ -63,7 +63,7 @@ it('proposes to accept the lost key, and warns of an acceptance that covers no k
   await dialog.getByRole('button', { name: 'Cancel' }).click();
 });
 
-it('reports a replacement with DNS records that fit a phone, and points to its own field', async (t) => {
+it("explains how to select the root, and shows the DNS records of a replaced key within a phone's width", async (t) => {
   const key = { keyId: randomUUID(), owner: 'dkim-example.org', technology: 'smime', usage: 'sign' } as const;
   const planned = { ...key, outcome: 'planned', note: '' } as const;
   const root = {
@@ -100,7 +100,7 @@ it('reports a replacement with DNS records that fit a phone, and points to its o
   await dialog.getByRole('button', { name: 'Cancel' }).click();
 });
 
-it('asks for replication, and shows why the server refuses it', async (t) => {
+it('sends the replication setting, and shows why the server refuses it', async (t) => {
   const setStoragePolicy = t.mock.method(web.services.hsmKeys, 'setStoragePolicy', async () => {
     throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
   });
@@ -115,7 +115,7 @@ it('asks for replication, and shows why the server refuses it', async (t) => {
   assert.equal(setStoragePolicy.mock.calls[0]?.arguments[0]?.replicate, true);
 });
 
-it('warns of the accepted key before its gateway is removed, replaced or declared dead', async () => {
+it('warns that a key would be lost before its only gateway is removed, replaced or declared dead', async () => {
   const warning = page.getByRole('dialog').getByText('1 private key is only in the HSM of gw-2');
   for (const action of ['Remove', 'Replace']) {
     await page.goto(`${web.url}/cluster`);

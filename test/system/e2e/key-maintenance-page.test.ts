@@ -16,7 +16,7 @@ import { ANNA, addSmimeKeys, addUsers, policyState } from '#test/support/node/ad
 import { eventually, sendSignedToAnna } from '#test/support/node/admin/server/seed-mail.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-describe('the key store', () => {
+describe('the admin UI for keys and certificates', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;

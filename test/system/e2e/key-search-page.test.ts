@@ -68,7 +68,7 @@ describe('the search page', () => {
     };
     const { certificates } = (await users.keys.findByAddress({ address: ALICE })) ?? assert.fail();
     assert.deepEqual(await downloadKey('Download certificate'), Buffer.from(certificates[0]?.der ?? []));
-    assert.ok(readCertificate(certificates[0]?.der ?? Buffer.alloc(0)));
+    assert.doesNotThrow(() => readCertificate(certificates[0]?.der ?? Buffer.alloc(0)));
     assert.match((await downloadKey('Download key')).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK-----/);
     assert.ok((await downloadKey('with certificate chain')).length > 1000);
   });

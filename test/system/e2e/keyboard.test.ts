@@ -95,7 +95,7 @@ describe('the admin UI by keyboard alone', () => {
       for (const linkedPath of await page.evaluate<string[]>(OFFERED)) paths.add(linkedPath);
     }
     assert.deepEqual(faults, []);
-    assert.ok(titles.size >= 30);
+    assert.ok(titles.size >= 30, `only ${titles.size} pages were visited`);
     assert.equal(new Set(titles.values()).size, titles.size, [...titles.values()].join());
   });
 
@@ -159,7 +159,7 @@ describe('the admin UI by keyboard alone', () => {
     await giveReason();
   });
 
-  it('finds the message that this rule quarantined, and releases it', async () => {
+  it('finds the message that the HR rule quarantined, and releases it', async () => {
     const mail = 'From: hr-ann@example.org\r\nTo: bob@partner.example\r\nSubject: Pay\r\n\r\nHello\r\n';
     await submit(gateway.insidePort, { from: 'hr-ann@example.org', to: ['bob@partner.example'], mail });
     await open('Message tracking');
@@ -182,7 +182,7 @@ describe('the admin UI by keyboard alone', () => {
     await keys.waitForFocus(page.locator('main *'));
   });
 
-  it('keeps the phone menu out of the way, and never hides the focus under a sticky bar', async () => {
+  it('skips the closed phone menu, and never hides the focus under a sticky bar', async () => {
     await page.setViewportSize({ width: 320, height: 560 });
     await page.locator('nav[inert]').waitFor({ state: 'attached' });
     await keys.press(button('Menu'));

@@ -126,7 +126,7 @@ describe('the mail flow forms', () => {
     assert.deepEqual(readSettingsFile().send.routes[0], ARCHIVE);
   });
 
-  it('never reveal the password, and do not send it to another server', async () => {
+  it("never reveal the smart host's password, and ask for it again if the server changes", async () => {
     const responses = JSON.stringify([
       await gateway.admin.query('settings.state'),
       await gateway.admin.query('audit.events', {}),
@@ -177,7 +177,7 @@ describe('the mail flow forms', () => {
     await checkPage('tls-page');
   });
 
-  it('keep the keys of a route that they do not show, and show the gateway’s objection at the field', async () => {
+  it("keep a route's hidden settings, and show the gateway's error at the field", async () => {
     await followLink('Smart host and routes');
     await press('Edit: archive.example');
     await field('Server').fill('127.0.0.1:10');
@@ -230,7 +230,7 @@ describe('the mail flow forms', () => {
     assert.equal(await field('Value').inputValue(), '2d');
   });
 
-  it('replace the password from the command line', async () => {
+  it('have a command-line equivalent that replaces the password of the smart host', async () => {
     const secret = join(root, 'password');
     writeFileSync(secret, 'second secret\n');
     const args = ['routes', 'set-password', '*', '--password-file', secret, '--reason', 'rotation'];

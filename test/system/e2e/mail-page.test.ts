@@ -64,7 +64,7 @@ describe('the page of a queued message', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows the manual actions', async () => {
+  it('shows who deleted or held a copy, and why', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/${MAIL_ID}`);
     await page.getByText('900 bytes').waitFor();
@@ -74,7 +74,7 @@ describe('the page of a queued message', () => {
     await stage.readableInDark('mail-by-hand');
   });
 
-  it('shows one status for a message on hold, with the verdict and the actions first', async () => {
+  it('shows a message as on hold with its actions near the top, and then as delivered with the TLS details', async () => {
     const { page, web } = stage;
     const [decided] = journals.protect;
     const [first] = decided?.recipients ?? [];
@@ -91,7 +91,10 @@ describe('the page of a queued message', () => {
     await resume.waitFor();
     const badges = page.locator('main .sg-mark');
     assert.deepEqual(await badges.allTextContents(), ['On hold', 'On hold', 'No TLS']);
-    assert.ok(((await resume.boundingBox())?.y ?? Infinity) < 600);
+    assert.ok(
+      ((await resume.boundingBox())?.y ?? Infinity) < 600,
+      'the actions are visible without scrolling',
+    );
     assert.equal(await page.getByText('structure checked').isVisible(), false);
 
     const delivery = {

@@ -63,7 +63,7 @@ it('adds, tests and removes a channel, and shows one that fails', async (t) => {
   await page.getByText('https://pager.example').waitFor({ state: 'detached' });
 });
 
-it('shows a certificate administrator expiring items but no mail, and is not healthy without a mail domain', async () => {
+it('shows a CA operator expiring items but no mail figures, and warns if there is no mail domain', async () => {
   await stage.web.admin.mutate('alarms.removeChannel', { name: 'chat' });
   await stage.web.admin.mutate('people.removeDomain', { domain: 'example.org', reason: 'test' });
   await stage.web.addOperator('carl', ['ca-operator']);

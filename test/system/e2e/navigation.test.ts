@@ -57,7 +57,7 @@ it('shows the whole menu in a window 900 pixels high, with counters', async () =
     ),
     0,
   );
-  assert.equal(await page.locator('.sg-menu-group').count(), 5);
+  assert.equal(await page.locator('.sg-menu-group').count(), 5, 'menu groups');
   assert.equal(await link('Approvals').getAttribute('title'), 'Pending requests: 1');
   assert.equal(await link('Approvals').locator('.sg-counter').getAttribute('data-count'), '1');
   assert.deepEqual(await page.locator('.sg-nav[aria-current=page]').allTextContents(), ['Approvals']);
@@ -84,11 +84,14 @@ it('keeps the title, the tabs and the content in place between sibling pages', a
   assert.ok((await page.evaluate<string[]>(OFFERED)).includes('/log/history'));
 });
 
-it('draws no box around the heading after keyboard use, and labels an empty file picker', async () => {
+it('draws no focus outline around the heading after keyboard navigation', async () => {
   await link('Operators').press('Enter');
   const heading = page.locator('h1:focus-visible', { hasText: 'Operators' });
   await heading.waitFor();
   assert.equal(await page.evaluate('getComputedStyle(document.activeElement).outlineStyle'), 'none');
+});
+
+it('labels an empty file picker', async () => {
   await navigate(page, '/certificates/import');
   await page.getByText('Choose a file…').first().waitFor();
   await stage.screenshot('file picker');
@@ -113,7 +116,7 @@ it('finds the smart host and a setting by their usual names', async () => {
   await page.waitForURL(/\/mail-flow\/limits/);
 });
 
-it('finds the fields of forms, and rules', async () => {
+it('finds pages, settings and rules by the labels of their fields', async () => {
   const expected = [
     ['one-time code', 'Pages', 'Webmail'],
     ['OTP', 'Pages', 'Webmail'],
@@ -156,7 +159,7 @@ it('says which results are missing if a search fails', async () => {
   await page.keyboard.press('Escape');
 });
 
-it('opens the section of the manual, which is readable in dark mode and on a phone', async () => {
+it('opens the matching section of the manual from Help, readable in dark mode and on a phone', async () => {
   await navigate(page, '/operators/roles');
   const [manual] = await Promise.all([page.context().waitForEvent('page'), link('Help').click()]);
   const errors: string[] = [];

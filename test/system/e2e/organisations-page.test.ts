@@ -28,7 +28,7 @@ describe('the admin UI with two organisations', () => {
     await page.goto(`${web.url}/rules`);
     await page.getByText('Outgoing').first().waitFor();
     const choice = page.getByLabel('Rule set');
-    if (await choice.isVisible()) throw new Error('there is one organisation only');
+    assert.equal(await choice.isVisible(), false, 'a single organisation needs no choice');
     // As the previous release recorded it: not isolated, and with the shared rules.
     const added = { type: 'OrganisationAdded', name: 'town', at: Date.now() } as const;
     const stream = organisationStream('town');

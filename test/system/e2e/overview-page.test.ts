@@ -130,7 +130,7 @@ it('shows the checklist until every item is done or dismissed, and restores an i
   );
 });
 
-it('has no banner but the alert itself when something is wrong', async (t) => {
+it('shows an alert as the only status banner when the disk is full', async (t) => {
   const { spool } = await stage.web.services.status.status();
   overrideStatus(t, stage.web, { spool: { ...spool, freeBytes: 1 } });
   await page.reload();

@@ -85,7 +85,7 @@ it('needs at most 500 KB for any page in the longest language, and shows no tran
   t.diagnostic(`largest page: ${largest} bytes`);
 });
 
-it('reloads if an upgrade has removed a file, but only once', async () => {
+it('reloads if an upgrade has removed a file, and shows an error if another one is missing afterwards', async () => {
   await setLanguage('en');
   await page.goto(stage.web.url);
   await waitUntilSettled(page);

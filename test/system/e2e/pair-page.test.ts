@@ -43,7 +43,7 @@ describe('the cluster page of a pair', () => {
     await page.getByText('gw-2 is now the voter').first().waitFor();
   });
 
-  it('records what a cut-off site does together with a join token', async (t) => {
+  it('saves whether a cut-off site accepts mail when a join token is created', async (t) => {
     const change = t.mock.method(stage.web.services.settings, 'change', async () => ({
       kind: 'restarting',
       problem: '',

@@ -27,7 +27,7 @@ const ALICE = 'alice@example.org';
 const BOB = 'bob@partner.example';
 const HR_RULE = 'HR always encrypted';
 
-describe('HR always encrypted and still signed', () => {
+describe("policy editing, starting with a rule that always encrypts HR's mail", () => {
   let gateway: TryOut;
   let browser: TestBrowser;
   let page: Page;
@@ -85,7 +85,7 @@ describe('HR always encrypted and still signed', () => {
     await gateway?.remove();
   });
 
-  it('takes six clicks from the overview', async () => {
+  it('adds and publishes the rule in at most six clicks from the overview', async () => {
     assert.doesNotMatch(await explain(), /encrypted and signed/i);
     let clicks = 0;
     const click = (target: Locator): Promise<void> => {
@@ -107,7 +107,7 @@ describe('HR always encrypted and still signed', () => {
     assert.match(await explain(), /encrypted and signed with S\/MIME/i);
   });
 
-  it('counts the messages of the new rule', async () => {
+  it('counts the messages that match the new rule, and links to them', async () => {
     await send(HR_RULE, 1);
     assert.match(await expectSuccess(run('policy', 'hits')), /HR always encrypted +1\nOutgoing +1/);
     await page.reload();
@@ -193,7 +193,7 @@ describe('HR always encrypted and still signed', () => {
     await readableInDark(page, 'conversation-options');
   });
 
-  it('does not offer {secure} or its misspellings as the override', async () => {
+  it("does not offer {secure} or its misspellings as the command that lifts a conversation's protection", async () => {
     const template = await expectSuccess(run('policy', 'template', 'where-possible'));
     const rules = template.replace('commands:', 'commands:\n  plain: plain');
     await expectSuccess(run('policy', 'draft', writeTempFile('rules.yaml', rules)));

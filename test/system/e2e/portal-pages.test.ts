@@ -238,7 +238,7 @@ describe('the portal pages', () => {
     }
   });
 
-  it('have a title, one main heading, a language, and labels on all inputs', async () => {
+  it('have a title, one main heading and a language, and take the keyboard focus', async () => {
     view = { ...valid, language: 'fr' };
     await setSessionCookie('good');
     await openPath('reply');

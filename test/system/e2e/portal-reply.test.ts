@@ -153,7 +153,7 @@ describe('a reply in a browser', () => {
     assert.equal(submissions.length, 1);
   });
 
-  it('explains why it cannot be sent, and keeps the input', async () => {
+  it('says that a text is too long, and keeps it', async () => {
     await signIn(MESSAGE_KEYS[0], 'long');
     await page.goto(replyUrl(MESSAGE_KEYS[0]));
     const long = 'word '.repeat(60_000);

@@ -200,7 +200,7 @@ describe('the quarantine view', () => {
     await page.getByText('50 entries', { exact: true }).waitFor();
   });
 
-  it('configures the daily digest', async () => {
+  it('saves the recipients of the daily digest', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/held`);
     await page.getByLabel('Recipients (internal addresses)').fill('postmaster@example.org');

@@ -40,7 +40,7 @@ describe('the queue view', () => {
     await stage.check('queue route');
   });
 
-  it('retries from the row, and holds or deletes a selection, with the destructive buttons in red', async () => {
+  it('retries a message from its row, and holds or deletes a selection with a red Delete button', async () => {
     const { page, web } = stage;
     await page.getByRole('button', { name: 'Retry now' }).click();
     await page.getByText('Retrying delivery').waitFor();

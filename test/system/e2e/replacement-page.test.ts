@@ -59,7 +59,7 @@ describe('a replacement on the cluster page', () => {
     await dialog().getByText(`${name} is being replaced`).waitFor();
   };
 
-  it('goes through its steps, and resumes after being closed', async () => {
+  it('leads from the join token to the removal of the old member, and resumes after the dialog is closed', async () => {
     fake.cluster = { ...threeGateways, warnings: [], progress: [], divergences: [] };
     const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
@@ -164,7 +164,7 @@ describe('a replacement on the cluster page', () => {
     assert.ok(await isOffered(page, 'gw-3', 'Replace'));
   });
 
-  it('cancels a new generation while that is still possible', async () => {
+  it('offers to cancel a cluster recovery while that is still possible', async () => {
     const creatingGeneration = 'a new generation is being created';
     fake.cluster = {
       ...degraded['no-majority'],

@@ -69,7 +69,7 @@ describe('the pages in each role', () => {
       const offered = await visitOfferedPages();
       const others = allPaths.filter((path) => !offered.includes(path));
       if (role === 'auditor') assert.deepEqual(others, ['/system/setup']);
-      else assert.ok(others.length > 10);
+      else assert.ok(others.length > 10, `only ${others.length} pages are withheld`);
       for (const path of others.filter((other) => other !== BY_LINK[role])) {
         await navigate(page, path);
         if (new URL(page.url()).pathname !== path) continue; // A menu entry that redirects.

@@ -96,7 +96,7 @@ describe('the policy page', () => {
     await web.admin.mutate('policy.discardDraft', { version: (await policyState(web)).version });
   });
 
-  it('takes a rule from the side panel to publication, and tests a message', async () => {
+  it('validates a new rule in the side panel and as YAML, and publishes it', async () => {
     await page.goto(`${web.url}/rules`);
     const hits = page.getByRole('link', { name: /^1\b/ });
     assert.match((await hits.getAttribute('href')) ?? '', /^\/mails\?.*rule=Outgoing/);
@@ -135,6 +135,9 @@ describe('the policy page', () => {
     await stage.confirm('Publish');
     assert.equal((await readPublishedRules()).rules[0]?.name, 'Confidential');
     assert.equal((await web.lastChange())?.reason, 'because of Publish');
+  });
+
+  it('tests a message against the published rules', async () => {
     await page.getByRole('tab', { name: 'Test a message' }).click();
     await page.getByLabel('Sender', { exact: true }).fill(ANNA);
     await page.getByLabel('Recipients').fill('petra@partner.example');
@@ -197,7 +200,7 @@ describe('the policy page', () => {
     await page.getByText('There is an unpublished draft').waitFor({ state: 'detached' });
   });
 
-  it('dry-runs a message file, and reports what is wrong with another', async () => {
+  it('tests a message file, and rejects one that is not a message or is too large', async () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('tab', { name: 'Test a message' }).click();
     const fileInput = page.locator('input[type=file]');
@@ -338,7 +341,7 @@ describe('the policy page', () => {
     await stage.signIn();
   });
 
-  it('words conditions and actions as labels and values in German and Dutch', async () => {
+  it('shows a condition as a label and a value in German, Dutch and English', async () => {
     await page.goto(`${web.url}/rules`);
     await addRule('for a department');
     await page.getByRole('combobox', { name: 'Values' }).fill('HR');

@@ -25,7 +25,7 @@ describe('the virus scanning page', () => {
   });
   after(() => Promise.all([stage?.dispose(), clamd?.remove()]));
 
-  it('tests the scanners, and checks the address of a new one', async () => {
+  it('tests the scanners with EICAR, and rejects an invalid address for a new one', async () => {
     const { page } = stage;
     await page.getByRole('link', { name: 'Mail flow' }).click();
     await page.getByRole('link', { name: 'Virus scanning' }).click();

@@ -34,7 +34,7 @@ describe('SMS in the admin UI', () => {
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   }
 
-  it('saves a provider, forgets its secret, and sends a test', async () => {
+  it('saves a provider without showing its secret again, and sends a test', async () => {
     await page.goto(`${stage.web.url}/webmail`);
     await page.getByRole('tab', { name: 'SMS' }).click();
     await page.getByLabel('Interface').selectOption('json');

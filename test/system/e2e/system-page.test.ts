@@ -129,7 +129,7 @@ describe('the system pages', () => {
     await page.getByText('The last change was confirmed').waitFor();
   });
 
-  it('list all that the mail add-in needs, and link to where it is set', async () => {
+  it('list what the mail add-in still needs, and link to the setting', async () => {
     await page
       .getByRole('link', { name: 'Mail add-in' })
       .or(page.getByRole('tab', { name: 'Mail add-in' }))
@@ -141,7 +141,7 @@ describe('the system pages', () => {
     await page.getByRole('dialog', { name: /PDF reply portal/ }).waitFor();
   });
 
-  it('lead to HTTPS after the first certificate of the admin UI, without an error', async () => {
+  it('link to HTTPS, without an error, once the admin UI has its first certificate', async () => {
     fakeServerCertificates(stage.web);
     await page.goto(`${stage.web.url}/system/certificates`);
     await page.getByRole('button', { name: 'Upload', exact: true }).first().click();

@@ -35,7 +35,7 @@ after(async () => {
 });
 
 describe('a past moment, by API and command line', () => {
-  it('is tested with a change for every procedure: a new one needs its change in past-changes.ts', () => {
+  it('differs from the present for every procedure (a new procedure needs a change in past-changes.ts)', () => {
     const { then, later } = stage;
     const unchanged = [...PAST_PROCEDURES].filter((name) =>
       isDeepStrictEqual(then.answers[name], later.answers[name]),
@@ -147,7 +147,9 @@ describe('a past moment, by API and command line', () => {
     assert.match(await expectSuccess(run('audit', 'history', 'operator', 'otto')), /OperatorAdded/);
     assert.equal((await run('audit', 'history', 'rule', 'Never')).code, 1);
   });
+});
 
+describe('the audit log', () => {
   it('names the user who ran the command line through sudo', async () => {
     process.env.SUDO_USER = 'anna';
     await expectSuccess(run('domains', 'add', 'anna.example', '--reason', 'new')).finally(

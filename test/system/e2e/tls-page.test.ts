@@ -58,7 +58,7 @@ describe('the outgoing TLS page', () => {
   });
   after(() => stage?.dispose());
 
-  it('shows failures and checks a domain', async () => {
+  it("shows failed sessions and TLS reports, and checks a domain's DANE and MTA-STS policy", async () => {
     const { page } = stage;
     await page.getByRole('link', { name: 'Mail flow' }).click();
     await page.getByRole('link', { name: 'Outbound TLS' }).click();

@@ -11,7 +11,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('creates a token with a chosen scope, shows it once, and revokes it', async () => {
+it('creates a token with a chosen scope, shows it once and revokes it, and offers the OpenAPI document only to the page', async () => {
   const { page, web } = stage;
   await page.goto(`${web.url}/operators`);
   await page.getByRole('link', { name: 'API tokens' }).click();

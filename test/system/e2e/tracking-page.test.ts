@@ -14,6 +14,8 @@ import { DESKTOP, type PageStage, pageStage } from './page-stage.ts';
 
 const NOW = Date.now();
 const MINUTE_MS = 60_000;
+/** All messages and rejections that `before` records. */
+const ENTRY_COUNT = 44;
 const ENCRYPTED = 'smime signed and encrypted';
 const buildSpoolId = (n: number): string => `gateway-1.1.01JDC0B${String(n).padStart(19, '0')}`;
 
@@ -56,7 +58,7 @@ describe('message tracking', () => {
     const { page, web } = stage;
     await page.setViewportSize({ width: 1440, height: 900 });
     await page.goto(`${web.url}/mails`);
-    await waitForEntryCount(44);
+    await waitForEntryCount(ENTRY_COUNT);
     await stage.screenshot('tracking 1440');
     const boxes = await Promise.all((await page.locator('tbody tr').all()).map((row) => row.boundingBox()));
     const visible = boxes.filter((box) => box && box.y >= 0 && box.y + box.height <= 900).length;
@@ -89,7 +91,7 @@ describe('message tracking', () => {
     await waitForEntryCount(1);
     assert.equal(await page.getByLabel('Search', { exact: true }).inputValue(), 'patient');
     await page.getByRole('button', { name: 'Clear filters' }).click();
-    await waitForEntryCount(44);
+    await waitForEntryCount(ENTRY_COUNT);
     assert.equal(await page.getByLabel('Search', { exact: true }).inputValue(), '');
   });
 
@@ -138,19 +140,23 @@ describe('message tracking', () => {
     assert.equal((await web.lastChange())?.kind, 'HeldMailReleased');
   });
 
-  it('ignores nonsense in the URL, and shows German texts without overflow', async () => {
+  it('ignores invalid filters in the URL', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails?view=x&order=-y&left=z&since=soon&status=1&direction=up`);
-    await waitForEntryCount(44);
+    await waitForEntryCount(ENTRY_COUNT);
+  });
+
+  it('shows German texts without overflow', async () => {
+    const { page, web } = stage;
     await page.goto(`${web.url}/mails`);
     await page.getByLabel('Language').selectOption('de');
-    await page.getByText('44 Einträge').waitFor();
+    await page.getByText(`${ENTRY_COUNT} Einträge`).waitFor();
     await stage.fitsWidth('tracking de');
     await stage.check('tracking de');
     assert.deepEqual(stage.browserErrors, []);
   });
 
-  it('shows a code that has bounced in the list and in the trace of its message', async () => {
+  it('shows a bounced sign-in code in the list and in the trace of its message', async () => {
     const { page, web } = stage;
     const { trace } = web.layout;
     const from = 'anna.lindqvist@example.org';

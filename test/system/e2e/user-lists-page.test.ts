@@ -110,7 +110,7 @@ describe('the lists on the Users page', () => {
     await dialog.getByRole('button', { name: 'Cancel' }).click();
   });
 
-  it('are shown with the number of seats', async () => {
+  it('show the seats in use after a limit is set', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/people`);
     await page.getByRole('button', { name: 'Edit limit' }).click();
@@ -207,7 +207,7 @@ describe('directories on the Users page', () => {
     await assert.rejects(admin.mutate('directories.sync', { name: 'Branch' }), /did not respond/);
   });
 
-  it('show their status and the error that stopped them', async () => {
+  it('show that one does not respond, and need confirmation for a first sync that removes most users', async () => {
     const { page } = stage;
     await page.setViewportSize(DESKTOP);
     await page.goto(`${stage.web.url}/people/directories`);

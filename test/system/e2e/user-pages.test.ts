@@ -39,7 +39,7 @@ const open = (path: string) => stage.page.goto(`${stage.web.url}${path}`);
 const press = (name: string) => stage.page.getByRole('button', { name, exact: true }).click();
 const section = (name: string) => stage.page.getByRole('region', { name, exact: true });
 
-it('opens a user from the table, with keys, passwords, groups, messages and history', async () => {
+it('opens a user from the table with all sections, and generates keys there', async () => {
   const { page } = stage;
   await open('/people');
   await page.getByRole('row', { name: /anna@example.org.*Anna Muster.*HR.*Staff.*active/ }).waitFor();
@@ -73,7 +73,7 @@ it('restores the search of a table on Back, but not when the page is opened from
   assert.equal(await search.inputValue(), '');
 });
 
-it('leads from any address to the right page, also if it is unknown or malformed', async () => {
+it('redirects an external address to its page, and explains an unknown or malformed one', async () => {
   const { page } = stage;
   await open('/people/petra@partner.example');
   await section('Webmail account').getByText('no password chosen yet').waitFor();

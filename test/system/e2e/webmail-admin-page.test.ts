@@ -128,7 +128,7 @@ describe('the webmail page', () => {
     assert.deepEqual(await web.lastChange(), { kind: 'SettingsChanged', reason: 'moved to the DMZ' });
   });
 
-  it('warns that one server is not enough, and adds another by its token', async () => {
+  it('warns that one server is not enough, adds another by its token, and removes it again', async () => {
     await page.getByRole('tab', { name: 'Servers' }).click();
     await page.getByText('There is only one server').waitFor();
     await page.getByRole('button', { name: 'Add server' }).click();

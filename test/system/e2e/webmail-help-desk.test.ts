@@ -37,7 +37,7 @@ const eva = 'eva@client.example';
 const tom = 'tom@client.example';
 const RULES = { mailed: ['email'], secret: ['password'] };
 
-describe('the help desk and a patient without her link', () => {
+describe('webmail, for a patient without the link and for the help desk', () => {
   let stage: WebmailStage;
   let nextHop: MailCatcher;
   let browser: TestBrowser;
@@ -109,7 +109,7 @@ describe('the help desk and a patient without her link', () => {
     await readableInDark(page, name, () => save('dark'));
   }
 
-  /** What a visitor sees when she requests a code and then enters this one. */
+  /** The responses to requesting a code and then entering `code`. */
   async function collectResponses(address: string, code = '0000 0000'): Promise<string[]> {
     const visitor = stage.visitor();
     const responses = [
@@ -200,10 +200,10 @@ describe('the help desk and a patient without her link', () => {
     await bounce(notification);
     const { decision } = await waitForStatus(typo, 'bounced notification');
     assert.equal(decision?.recipients[0]?.notices?.at(-1)?.attempts[0]?.answer, '5.1.1');
-    assert.deepEqual(decision?.recipients[0]?.mailbox, [], 'she does not count as notified');
+    assert.deepEqual(decision?.recipients[0]?.mailbox, [], 'the recipient does not count as notified');
   });
 
-  it('tells a patient who never had a password that she does not need one', async () => {
+  it('tells a patient who never had a password that none is needed', async () => {
     await page.goto(stage.url);
     await page.getByRole('link', { name: 'Forgot password?' }).click();
     await checkPage('forgot');
@@ -213,7 +213,7 @@ describe('the help desk and a patient without her link', () => {
     await checkPage('forgot-requested');
   });
 
-  it('signs her in on a phone with her address and a code, which makes the message delivered', async () => {
+  it('signs a patient in on a phone with the address and a code, and then counts the message as delivered', async () => {
     await page.goto(stage.url);
     await checkPage('sign-in');
     await page.fill('#address', 'Mia@Client.example');
@@ -273,7 +273,7 @@ describe('the help desk and a patient without her link', () => {
     assert.deepEqual(listMailsTo(leo, CODE), []);
   });
 
-  it('opens no message that needs a password, and nothing once 2FA is set up', async () => {
+  it('opens no password-protected message with a code, and accepts no code once 2FA is set up', async () => {
     await stage.send({ to: [leo], subject: 'Appointment mailed' });
     await waitFor(() => listMailsTo(leo, /secure message/).length === 3);
     const visitor = stage.visitor();

@@ -85,7 +85,7 @@ const EXIF_ROTATE_CLOCKWISE = Buffer.from(
   'hex',
 );
 
-describe('a message on a phone', () => {
+describe('webmail on a phone', () => {
   let stage: MailboxStage;
   let browser: TestBrowser;
   let page: Page;
@@ -123,7 +123,7 @@ describe('a message on a phone', () => {
     await stage?.close();
   });
 
-  it('starts on the first screen, announces its attachments, and makes every column reachable', async () => {
+  it('starts a message on the first screen, announces its attachments, and makes every column reachable', async () => {
     await page.frameLocator('iframe').getByText('Scroll sideways').waitFor();
     assert.deepEqual(await page.evaluate(LAYOUT), FITTED);
     await page.getByRole('link', { name: '2 attachments' }).waitFor();
@@ -207,7 +207,7 @@ describe('a message on a phone', () => {
     await checkPage('sent');
   });
 
-  it("sends the reply in her name, with the organisation's time in the quote and the photos upright", async () => {
+  it("sends the reply under the reader's name, with the organisation's time in the quote and the photos upright", async () => {
     const sent = `/letters/s.${/written\/(\w+)/.exec(page.url())?.[1]}`;
     const mail = await (await stage.visitor.get(`${sent}/message.eml`)).text();
     assert.match(
@@ -222,7 +222,7 @@ describe('a message on a phone', () => {
     assert.deepEqual(await page.evaluate(size), { width: 1536, height: 2048 });
   });
 
-  it('reads the same in Firefox', async (context) => {
+  it('has the same layout in Firefox', async (context) => {
     const firefox = await startFirefox(PHONE);
     context.after(() => firefox.dispose());
     await firefox.goto(`${stage.url}/letters/${lease}`);

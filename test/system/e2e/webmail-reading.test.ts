@@ -55,7 +55,7 @@ describe('a mailbox in a browser', () => {
     await stage.close();
   });
 
-  it('is accessible at every width, in light and dark mode', async () => {
+  it('is accessible at a width of 320 pixels, in light and dark mode', async () => {
     const messagePaths = names.map((name) => `letters/${name}`);
     const parts = [`${messagePaths[0]}/delete`, `${messagePaths[0]}/pdf`];
     for (const path of ['inbox', 'sent', ...messagePaths, ...parts, ...ACCOUNT_PATHS]) {
@@ -67,7 +67,7 @@ describe('a mailbox in a browser', () => {
     }
   });
 
-  it("shows an invitation in the reader's time zone, and in its own if that differs", async (t) => {
+  it("shows an invitation in the reader's time zone, and also in the event's zone if that differs", async (t) => {
     const context = await browser.newContext({ timezoneId: 'Europe/Berlin' });
     t.after(() => context.close());
     await context.addCookies(await browser.context.cookies());

@@ -25,7 +25,7 @@ const CHOSEN_PASSWORD = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 const RECIPIENTS = [
   { name: 'phone', address: 'mia@client.example', width: 360, height: 740 },
-  { name: 'desk', address: 'tom@client.example', width: 1280, height: 900 },
+  { name: 'desktop', address: 'tom@client.example', width: 1280, height: 900 },
 ] as const;
 
 describe('webmail in a browser', () => {
@@ -78,7 +78,7 @@ describe('webmail in a browser', () => {
     );
 
   for (const { name, address, width, height } of RECIPIENTS) {
-    it(`handles a message, a reply with photos and the next message, on a ${name}`, async () => {
+    it(`delivers a message, two replies and the next message despite crashes of both servers, on a ${name}`, async () => {
       const context = await browser.newContext({ viewport: { width, height }, locale: 'en-GB' });
       const page = await context.newPage();
       let shots = 0;
@@ -120,7 +120,7 @@ describe('webmail in a browser', () => {
       await page.getByText('Clause seven is new.').waitFor();
       await checkPage('letter');
 
-      // The gateway is down while she writes.
+      // The gateway is down while the recipient replies.
       await page.getByRole('link', { name: 'Reply', exact: true }).first().click();
       await page.getByRole('textbox', { name: 'Message' }).fill('I agree.\nMia');
       const photo = (file: string) => ({
@@ -140,7 +140,7 @@ describe('webmail in a browser', () => {
       await gateway.start();
       await waitForReply(address, 'I agree.');
 
-      // The webmail server is down while she writes again.
+      // The webmail server is down during the second reply.
       await page.goto(await readLink(address, 1));
       await page.getByRole('link', { name: 'Reply', exact: true }).first().click();
       await page.getByRole('textbox', { name: 'Message' }).fill('One more thing.');

@@ -160,7 +160,7 @@ describe('an erasure', () => {
     await directoryService(parts as never).remove({ list: 'old' }, stage.asActor('cli'));
   });
 
-  it('removes OpenPGP keys, list rows and delegations, and the keys no longer sign', async () => {
+  it('removes OpenPGP keys, list rows and delegations, and the keys can no longer be exported', async () => {
     const olga = 'olga@example.org';
     const { models, keys, nowMs } = parts;
     for (const address of [olga, 'otto@example.org'])
@@ -259,7 +259,7 @@ describe('an erasure', () => {
     assert.equal(parts.models.certificates.listByAddress(first).length, 0);
   });
 
-  it('waits for undelivered messages, unless that is overridden', async () => {
+  it('is refused while messages are undelivered, unless that is overridden', async () => {
     const wim = 'wim@partner.example';
     await importPartnerCertificate(wim);
     quarantined = [
@@ -304,7 +304,7 @@ describe('an erasure', () => {
     assert.match(proof, /operator\/anna[\s\S]*case 9[\s\S]*private keys: 1[\s\S]*may have copies elsewhere/);
   });
 
-  it("leaves a namesake's name and the rules in force, until the rules are edited", async () => {
+  it('keeps the name of another user with the same name, and keeps the address in the rules until they are edited', async () => {
     const nina = 'nina@example.org';
     const namesake = 'janina@example.org';
     for (const address of [nina, namesake])
@@ -342,7 +342,7 @@ describe('an erasure', () => {
     assert.deepEqual(await eventKindsWith('smith'), []);
   });
 
-  it('completes an erasure by an earlier version, whose statement still verifies', async () => {
+  it('completes one that an earlier version made, whose statement still verifies', async () => {
     const address = 'eva@partner.example';
     const events = [
       { type: 'ErasureBegun', address, goes: {}, remains: [], at: 1 },
@@ -446,6 +446,7 @@ describe('an erasure', () => {
     const address = 'vera@example.org';
     const enroll = () => usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     await enroll();
+    // One event more than a single atomic redaction holds.
     for (let n = 0; n < 101; n++)
       await setSharedSetting('cluster', 'protect.postmaster', n % 2 ? address : '');
     const redact: typeof parts.ledger.redact = (changes, meta) =>

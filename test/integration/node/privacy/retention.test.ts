@@ -49,6 +49,7 @@ const MARKER = 'qzjxkvwq';
 const log = pino({ level: 'silent' });
 const isInternal = (address: string): boolean => address.endsWith('@example.org');
 const daysAgo = (days: number): number => NOW - days * DAY_MS;
+const daysAhead = (days: number): number => NOW + days * DAY_MS;
 
 let stage: RealParts;
 let layout: Layout;
@@ -174,7 +175,7 @@ describe('retention', () => {
     assert.equal(await gateway.countDeliveries(), 2);
   });
 
-  it('keeps the records of a waiting message until the period after it has left', async () => {
+  it('keeps the records of a waiting message, and counts their period from its delivery', async () => {
     const quarantined = traceMessage(layout.trace, MARKER, daysAgo(20));
     const deliveredLate = traceMessage(layout.trace, 'late', daysAgo(21), daysAgo(1));
     const file = join(layout.spoolQuarantine, `${quarantined}.0.sgf`);
@@ -233,11 +234,11 @@ describe('retention', () => {
     assert.deepEqual(filesWith(MARKER), []);
   });
 
-  it('deletes nothing by a clock that has jumped, or that other gateways dispute', async () => {
+  it('deletes nothing if the clock has jumped, or differs from those of other gateways', async () => {
     const spoolId = traceMessage(layout.trace, MARKER, daysAgo(1));
     const gateway = await openGateway();
-    await gateway.expire(7, { nowMs: daysAgo(-30), doubt: { earlierMs: 30 * DAY_MS, laterMs: 0 } });
-    assert.deepEqual(await gateway.expire(7, { nowMs: daysAgo(-365) }), ['retention-paused']);
+    await gateway.expire(7, { nowMs: daysAhead(30), doubt: { earlierMs: 30 * DAY_MS, laterMs: 0 } });
+    assert.deepEqual(await gateway.expire(7, { nowMs: daysAhead(365) }), ['retention-paused']);
     assert.deepEqual(await gateway.expire(7), []);
     assert.deepEqual(await gateway.findSpoolIds(), [spoolId]);
   });
@@ -282,11 +283,11 @@ describe('a restored gateway', () => {
     assert.deepEqual(await gateway.findSpoolIds(MARKER), ids);
     assert.equal(await gateway.countDeliveries(), 1);
     assert.ok(existsSync(tlsResultsFile(restored, '2030-01-01')));
-    await gateway.expire(30, { nowMs: daysAgo(-11) });
+    await gateway.expire(30, { nowMs: daysAhead(11) });
     assert.deepEqual(filesWith(MARKER, restored.root), []);
   });
 
-  it('knows the protected conversations, even if its clock is years ahead', async () => {
+  it('still knows which conversations are protected, even if its clock is years ahead', async () => {
     async function start(folders: Layout, nowMs: () => number) {
       const conversations = openMarkStore(folders.conversations, nowMs);
       cleanups.push(conversations.close);
@@ -296,7 +297,7 @@ describe('a restored gateway', () => {
       return conversations;
     }
     await (await start(layout, () => NOW)).add(['thread'], 1);
-    const restored = await start(await backUpAndRestore(), () => daysAgo(-3650));
+    const restored = await start(await backUpAndRestore(), () => daysAhead(3650));
     assert.deepEqual(await restored.find(['thread']), [1]);
   });
 

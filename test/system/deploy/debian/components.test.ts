@@ -100,12 +100,12 @@ describe('the components of a package', () => {
   });
 
   it('fail the build on an unknown binary or package', () => {
-    const first = createExampleProject();
-    const second = createExampleProject();
-    writeTreeFile(first.program, 'node_modules/@x/a/lib/fast.wasm', '');
-    assert.throws(first.listComponents, /fast\.wasm/);
-    writeTreeFile(second.program, 'node_modules/stranger/package.json', '{}');
-    assert.throws(second.listComponents, /stranger is not in the lockfile/);
+    const withBinary = createExampleProject();
+    const withPackage = createExampleProject();
+    writeTreeFile(withBinary.program, 'node_modules/@x/a/lib/fast.wasm', '');
+    assert.throws(withBinary.listComponents, /fast\.wasm/);
+    writeTreeFile(withPackage.program, 'node_modules/stranger/package.json', '{}');
+    assert.throws(withPackage.listComponents, /stranger is not in the lockfile/);
   });
 });
 

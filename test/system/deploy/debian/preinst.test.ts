@@ -9,7 +9,7 @@ import { normaliseTree, writeTreeFile } from '../../../../deploy/debian/tree.ts'
 
 const SETTINGS = 'etc/sealgate/sealgate.yaml';
 
-describe('an older package', () => {
+describe('a downgrade to an older package', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-preinst-'));
   after(() => rmSync(folder, { recursive: true }));
 

@@ -1,4 +1,6 @@
 /**
+ * The package version that is derived from git, and its order under dpkg.
+ *
  * @story
  */
 import assert from 'node:assert/strict';

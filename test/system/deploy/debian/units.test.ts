@@ -19,7 +19,7 @@ const getValues = (unit: string, key: string): string[] =>
 const folder = mkdtempSync(join(tmpdir(), 'units-'));
 after(() => rmSync(folder, { recursive: true }));
 
-test('systemd finds nothing wrong but the programs that are not installed here', () => {
+test('systemd-analyze reports no problem, except for programs that are not installed here', () => {
   for (const [name, text] of units) writeFileSync(join(folder, name), text);
   const files = [...units.keys()].map((name) => join(folder, name));
   const { stderr, error } = spawnSync('systemd-analyze', ['verify', '--man=no', ...files], {

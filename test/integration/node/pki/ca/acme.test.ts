@@ -149,7 +149,7 @@ async function pollUntil(address: string, expectedKind: EnrolmentResult['kind'])
 }
 
 describe('an ACME CA', () => {
-  it('issues once its challenge email is answered, and again before expiry', async () => {
+  it('issues a certificate once its challenge email is answered, and a new one on the next request', async () => {
     const ann = 'ann@example.org';
     assert.equal((await requestCertificate(ann)).kind, 'waits');
     await replyToChallenge();
@@ -165,7 +165,7 @@ describe('an ACME CA', () => {
     assert.deepEqual(server.contacts, ['mailto:a@example.org']);
   });
 
-  it('may send its email a day later, and is not polled constantly', async () => {
+  it('is polled fewer than 40 times while its challenge email takes a day to arrive', async () => {
     const ben = 'ben@example.org';
     const startMs = nowMs;
     let polls = 0;
@@ -183,7 +183,7 @@ describe('an ACME CA', () => {
     assert.ok(nowMs < answeredAt + 5 * MINUTE_MS);
   });
 
-  it('that sends its email twice gets one reply', async () => {
+  it('gets only one reply if it sends its challenge email twice', async () => {
     const cleo = 'cleo@example.org';
     await requestCertificate(cleo);
     const response = await replyToChallenge('first');
@@ -192,7 +192,7 @@ describe('an ACME CA', () => {
     await pollUntil(cleo, 'issued');
   });
 
-  it('cannot be used to flood the log: repeated forgeries of its emails add one event', async () => {
+  it('still issues after repeated forgeries of its challenge email, which add only one event to the log', async () => {
     const iris = 'iris@example.org';
     await requestCertificate(iris);
     await waitForModels();
@@ -232,7 +232,7 @@ describe('a failing ACME CA', () => {
     return { reason: result.why, delayMs: result.askAtMs - nowMs };
   };
 
-  it('says when to retry, and why', async () => {
+  it('delays the request, with its reason and its Retry-After time', async () => {
     const limited = {
       status: 429,
       type: 'rateLimited',
@@ -245,7 +245,7 @@ describe('a failing ACME CA', () => {
     assert.match((await expectDelay()).reason, /no ACME directory found .*502/);
   });
 
-  it('keeps the order, whatever fails along the way', async () => {
+  it('gets no second order after a temporary server error', async () => {
     server.answerWith(null);
     await requestCertificate(eve);
     server.answerWith((resource) =>
@@ -259,7 +259,7 @@ describe('a failing ACME CA', () => {
     assert.equal(server.orders.filter(({ address }) => address === eve).length, 1);
   });
 
-  it('that rejects an order is reported with the reason, and gets a new order next time', async () => {
+  it('has its reason for rejecting an order reported, and gets a new order next time', async () => {
     const refusal = { status: 403, type: 'rejectedIdentifier', detail: 'Not your domain' };
     server.answerWith((resource) => (resource === 'order' ? refusal : null));
     assert.deepEqual(await requestCertificate('fay@example.org'), {
@@ -280,7 +280,7 @@ describe('a failing ACME CA', () => {
     await pollUntil('fay@example.org', 'issued');
   });
 
-  it('that no longer knows the account is asked with a new one', async () => {
+  it('gets a new order if the pending one belongs to a replaced account', async () => {
     await requestCertificate('gus@example.org');
     await configureIssuer({ account: await createAccount(null) });
     nowMs += 20 * MINUTE_MS;
@@ -289,7 +289,7 @@ describe('a failing ACME CA', () => {
     await pollUntil('gus@example.org', 'issued');
   });
 
-  it('that forgets every order gets new ones at growing intervals', async () => {
+  it('gets fewer than 40 orders in a day if it forgets each one', async () => {
     const startMs = nowMs;
     const ordersBefore = server.orders.length;
     while (nowMs < startMs + DAY_MS) {
@@ -311,10 +311,10 @@ describe('a failing ACME CA', () => {
   });
 });
 
-it('the directory URL is used as given', () => {
+it('the directory URL is trimmed, and rejected unless it is HTTPS without credentials', () => {
   assert.equal(acme.normalizeUrl(' https://ca.example/acme/directory'), 'https://ca.example/acme/directory');
   for (const written of ['ca.example', 'http://ca.example/directory', 'https://a:b@ca.example/']) {
-    assert.equal(acme.normalizeUrl(written), null);
+    assert.equal(acme.normalizeUrl(written), null, written);
   }
 });
 
@@ -336,7 +336,7 @@ describe('revocation by ACME', () => {
       [403, 'refused'],
     ] as const) {
       server.answerWith((resource) => (resource === 'revoke' ? { status, type: 'unauthorized' } : null));
-      assert.equal(await revoke(), kind);
+      assert.equal(await revoke(), kind, `HTTP status ${status}`);
     }
     server.answerWith(null);
     assert.equal(await revoke(), 'revoked');

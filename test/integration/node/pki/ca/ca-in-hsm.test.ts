@@ -93,7 +93,7 @@ describe('a CA in an HSM', () => {
     for (const { stream, schema } of generated) {
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(stream));
       assert.ok(key.status !== 'absent' && key.facts.secret === undefined && key.facts.resident);
-      assert.equal(schema, 2);
+      assert.equal(schema, 2, 'the event schema for keys in an HSM');
     }
   });
 
@@ -146,7 +146,7 @@ describe('keys that another gateway has generated', () => {
     await execute(gateway.ports.ledger, keyRecordDecider, keyStream(keyId), command, meta());
   }
 
-  it('get a handle here if the token has that exact key, and the others are searched for at growing intervals', async () => {
+  it('get a local handle if the token has the same key, and are otherwise searched for again after a delay', async () => {
     const shared = await token.generate({ id: 'shared', algorithm: curve });
     await recordKeyOfOtherGateway('shared', shared.publicKey);
     await token.generate({ id: 'namesake', algorithm: curve });

@@ -57,7 +57,7 @@ const readIssuingCa = async () =>
   (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail('no authority');
 
 describe('the built-in CA', () => {
-  it('is created once, however many start at the same time: a root and two issuing CAs, with their first CRLs', async () => {
+  it('creates one root and two issuing CAs with their first CRLs, even if several callers start at once', async () => {
     const results = await Promise.all([1, 2, 3].map(() => authority().ensure(meta())));
     assert.equal(new Set(results.map(({ facts }) => facts.sha256)).size, 1);
     const kinds = await gateway.kinds();
@@ -113,7 +113,7 @@ describe('the built-in CA', () => {
     assert.deepEqual([...leaf.extensions.keyUsage!], ['digitalSignature', 'keyEncipherment']);
   });
 
-  it('enrols once, however many messages need it at the same time, here and on another gateway', async () => {
+  it('enrols a user only once, despite concurrent requests here and on another gateway', async () => {
     const here = authority();
     const there = authority();
     const enrolBob = (ca: typeof here) => ca.enrol({ address: 'Bob@example.org', name: '' }, meta());
@@ -156,7 +156,7 @@ describe('the built-in CA', () => {
     assert.deepEqual(user.status === 'enrolled' && user.smime, second);
   });
 
-  it('revokes permanently: the CRL lists it at once, and the user gets new keys', async () => {
+  it('lists a revoked certificate on the CRL at once, and issues the user a new one', async () => {
     const before = await enrolUser('frank@example.org');
     const crlNumberBefore = (await readIssuingCa()).state.crl!.number;
     const revoke = () => authority().revoke(before.signature.certificate, 'keyCompromise', meta());
@@ -176,6 +176,9 @@ describe('the built-in CA', () => {
     assert.equal((await gateway.events()).length, eventCount);
     const after = await enrolUser('frank@example.org');
     assert.notEqual(after.signature.certificate, before.signature.certificate);
+  });
+
+  it('refuses to revoke an unknown certificate', async () => {
     assert.deepEqual(await authority().revoke('00', 'superseded', meta()), {
       kind: 'refused',
       refusal: 'unknown',
@@ -205,8 +208,8 @@ describe('the built-in CA', () => {
   });
 });
 
-describe('an append to the event log', () => {
-  it('whose response is lost is retried with the same IDs, and nothing is recorded twice', async () => {
+describe('an enrolment whose append to the event log fails', () => {
+  it('is retried after a lost response, and records nothing twice', async () => {
     let appendCount = 0;
     const { ledger, keys } = gateway.ports;
     const lossyLedger = {
@@ -225,7 +228,7 @@ describe('an append to the event log', () => {
     const stored = await ledger.readStream(userStream('gina@example.org'));
     assert.equal(stored.length, 2);
   });
-  it('that is rejected gives the caller the error, and leaves nothing half done', async () => {
+  it('passes a rejection on to the caller, and records nothing for the user', async () => {
     const { ledger, keys } = gateway.ports;
     const withoutQuorum = {
       readStream: ledger.readStream,

@@ -97,8 +97,8 @@ async function verifyWithOpenssl(leaf: X509Certificate, atMs: number): Promise<s
   });
 }
 
-describe('the life cycle of a certificate', () => {
-  it('begins with the first message', async () => {
+describe("a user's certificate", () => {
+  it('is issued with the first message', async () => {
     first = await certificateAt(AT);
     assert.ok(first.notBeforeMs <= AT);
     assert.ok(first.notAfterMs > AT + 700 * DAY_MS);
@@ -107,11 +107,11 @@ describe('the life cycle of a certificate', () => {
     assert.match(await decrypt(oldMail), /the first message/);
   });
 
-  it('continues with each message, without a new certificate', async () => {
+  it('is reused for later messages', async () => {
     assert.equal((await certificateAt(AT + 300 * DAY_MS)).sha256, first.sha256);
   });
 
-  it('continues with a new certificate a month before expiry', async () => {
+  it('is replaced in the last month before expiry, and stays valid meanwhile', async () => {
     const atMs = first.notAfterMs - 20 * DAY_MS;
     second = await certificateAt(atMs);
     assert.notEqual(second.sha256, first.sha256);
@@ -120,7 +120,7 @@ describe('the life cycle of a certificate', () => {
     assert.equal(await verifyWithOpenssl(second, atMs), 'OK');
   });
 
-  it('ends at once on revocation, which external users see, and the next message has a new certificate', async () => {
+  it('is shown as revoked to external users at once, and is replaced with the next message', async () => {
     const atMs = second.notBeforeMs + 100 * DAY_MS;
     await ca().revoke(second.sha256, 'keyCompromise', meta({ atMs }));
     assert.match(await verifyWithOpenssl(second, atMs), /certificate revoked/);
@@ -129,7 +129,7 @@ describe('the life cycle of a certificate', () => {
     assert.equal(await verifyWithOpenssl(third, atMs), 'OK');
   });
 
-  it('ends when its CA is revoked, and the next message has a certificate from the next CA', async () => {
+  it('is replaced by one from the next CA when its own CA is revoked', async () => {
     const atMs = second.notBeforeMs + 200 * DAY_MS;
     const old = await certificateAt(atMs);
     const issuer = (await findIssuingCa(gateway.ports, 'people'))!;
@@ -142,7 +142,7 @@ describe('the life cycle of a certificate', () => {
     assert.equal((await certificateAt(atMs)).sha256, next.sha256, 'the new certificate stays in use');
   });
 
-  it('leaves what was encrypted to it readable, two years later', async () => {
+  it('still decrypts old messages two years after it has expired', async () => {
     await certificateAt(first.notAfterMs + 730 * DAY_MS);
     assert.match(await decrypt(oldMail), /the first message/);
     assert.match(await decrypt(encryptTo(second, 'late')), /late/);

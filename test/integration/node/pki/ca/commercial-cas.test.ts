@@ -19,6 +19,9 @@ after(() => gateway?.stop());
 const formatResult = (result: EnrolmentResult): string =>
   `${result.kind}: ${'why' in result ? result.why : ''}`;
 
+/** Comfortably more than the day after which a pending order is overdue. */
+const HOURS_UNTIL_OVERDUE = 32;
+
 const VENDORS = [
   {
     protocol: 'swisssign',
@@ -111,7 +114,7 @@ for (const vendor of VENDORS) {
     it("reports the CA's status once an order is overdue", async () => {
       server.needsApproval = true;
       let result = await requestCertificate('ida');
-      for (let hour = 0; hour < 32; hour++) result = await requestCertificate('ida');
+      for (let hour = 0; hour < HOURS_UNTIL_OVERDUE; hour++) result = await requestCertificate('ida');
       assert.match(formatResult(result), /^waits: pending for more than a day: /);
       assert.match(formatResult(result), vendor.pendingStatus);
     });
@@ -158,7 +161,7 @@ for (const vendor of VENDORS) {
       );
     });
 
-    it('names a person only by an explicit given name and surname', async () => {
+    it('puts a personal name in the order only if the given name and surname are known separately', async () => {
       const personal = { ...issuer, ...vendor.personal };
       const names = { givenName: ['Jan Peter'], sn: ['van der Berg'] };
       assert.equal((await gateway.ask(personal, getAddress('jan'), 'Dr van der Berg', names)).kind, 'issued');
@@ -216,7 +219,7 @@ it('digicert recognises its own order by the key if orders do not show their CSR
   }
 });
 
-describe("digicert and a user's own order that awaits a CSR", () => {
+describe('digicert with an existing order that shows no CSR', () => {
   let server: VendorServer;
   let issuer: ExternalIssuer;
   before(async () => {

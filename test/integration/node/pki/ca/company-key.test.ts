@@ -67,7 +67,7 @@ describe('the company key', () => {
     assert.match(output, /sig!\s+[0-9A-F]{16}\s+\S+\s+\S+ \(certifies keys\)/);
   });
 
-  it('certifies an extended key again, which remains the same key', async () => {
+  it('certifies a key again when its expiry is extended, and the fingerprint stays the same', async () => {
     const request = { address: 'carol@example.org', name: 'Carol', language: 'en' } as const;
     const original = await provisionOpenPgpKey(gateway.ports, request, metaNow());
     const atMs = Date.now() + 710 * 86_400_000; // Three weeks before it expires.
@@ -87,8 +87,10 @@ describe('the company key', () => {
     await provisionOpenPgpKey(gateway.ports, request, meta({ atMs }));
     assert.equal((await gateway.ports.ledger.readStream('person/carol@example.org')).length, events.length);
   });
+});
 
-  it('certifies keys that are extended in the background', async () => {
+describe('the background renewal of OpenPGP keys', () => {
+  it('extends a key only when it is about to expire', async () => {
     const models = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     const atMs = Date.now() + 710 * 86_400_000;
@@ -99,7 +101,7 @@ describe('the company key', () => {
     assert.ok(state.status === 'enrolled' && (state.openPgp?.notAfter ?? 0) > atMs + 700 * 86_400_000);
   });
 
-  it('still certifies the other renewed keys if one key cannot be renewed', async () => {
+  it('renews the other keys if one key cannot be renewed', async () => {
     for (const name of ['xena', 'yves']) await provisionKey(`${name}@example.org`);
     const models = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
@@ -124,8 +126,10 @@ describe('the company key', () => {
       models.users.findEnrolled('yves@example.org')?.openPgp?.keyId,
     );
   });
+});
 
-  it('gets a successor when it is revoked', async () => {
+describe('a revoked company key', () => {
+  it('gets a successor when the next user key is created', async () => {
     const first = (await readCompanyKeyId())!;
     const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
     await execute(gateway.ports.ledger, keyRecordDecider, keyStream(first), revoke, metaNow());

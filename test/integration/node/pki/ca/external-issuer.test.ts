@@ -124,7 +124,7 @@ describe('a certificate from EST', () => {
     assert.notDeepEqual(publicKeyOf(lastRequest().request), publicKeyOf(first!.request));
   });
 
-  it('is requested like the first one if the old key was retired, because that may be lost', async () => {
+  it('is requested by initial enrolment if the old key was retired, because that key may be lost', async () => {
     await waitForModels();
     const stream = keyStream(models.users.findEnrolled('alice@example.org')?.smime?.signature.keyId ?? '');
     await execute(gateway.ports.ledger, keyRecordDecider, stream, { type: 'RetireKey', at: nowMs }, meta());
@@ -132,7 +132,7 @@ describe('a certificate from EST', () => {
     assert.equal(lastRequest().operation, 'simpleenroll');
   });
 
-  it('is requested like the first one if the server does not support renewal', async () => {
+  it('is requested by initial enrolment if the server does not support renewal', async () => {
     server.answerWith((operation) => (operation === 'simplereenroll' ? { status: 403 } : null));
     assert.equal((await requestCertificate('alice@example.org')).kind, 'issued');
     assert.deepEqual(
@@ -166,7 +166,7 @@ describe('an EST server', () => {
 });
 
 describe('a CA that needs more time', () => {
-  it('is asked again with the same request, no sooner than it said', async () => {
+  it('gets the same request again, no sooner than its Retry-After time', async () => {
     const bert = 'bert@example.org';
     server.answerWith(() => ({ status: 202, headers: { 'retry-after': '7200' } }));
     assert.deepEqual(await requestCertificate(bert), {
@@ -201,7 +201,7 @@ describe('a CA that needs more time', () => {
   });
 });
 
-describe('a CA that is not issuing', () => {
+describe('a CA that is misconfigured or unavailable', () => {
   const getDelayReason = async (
     by: Partial<ExternalIssuer>,
     address = 'carl@example.org',
@@ -233,7 +233,7 @@ describe('a CA that is not issuing', () => {
   });
 });
 
-describe('an unusable response', () => {
+describe('an unusable response from the CA', () => {
   const dora = 'dora@example.org';
   const getRejectionReason = async (
     body: string,
@@ -266,12 +266,12 @@ describe('an unusable response', () => {
 
   it('uses up only one key, however often the request is repeated', () => {
     assert.equal(models.ownKeys.listByAddress(dora).length, 1);
-    const [publicKeyOf] = models.ownKeys.listByAddress(dora);
-    assert.ok(lastRequest().request.includes(Buffer.from(fromBase64Url(publicKeyOf!.facts.publicKey))));
+    const [ownKey] = models.ownKeys.listByAddress(dora);
+    assert.ok(lastRequest().request.includes(Buffer.from(fromBase64Url(ownKey!.facts.publicKey))));
   });
 });
 
-describe('in the background', () => {
+describe('the background enrolment job', () => {
   /** The requests of one round, in order, each as a server operation. */
   async function runEnrolmentJob(afterDays = 0): Promise<string[]> {
     nowMs = clock() + afterDays * 24 * HOUR_MS;
@@ -297,20 +297,20 @@ describe('in the background', () => {
     await waitForModels();
   });
 
-  it('a failing issuer is asked about only one user until it responds', async () => {
+  it('sends a failing CA the request of only one user, and then waits', async () => {
     server.answerWith(() => ({ status: 500 }));
     assert.deepEqual(await runEnrolmentJob(), ['simpleenroll fred']);
     assert.deepEqual(await runEnrolmentJob(), []);
   });
 
-  it('users who sign get certificates, once', async () => {
+  it('requests one certificate for each user who signs', async () => {
     assert.deepEqual(await runEnrolmentJob(1), ['simpleenroll fred', 'simpleenroll gina']);
     assert.deepEqual(await runEnrolmentJob(1), []);
     const { signature } = models.users.findEnrolled('gina@one.example.org')!.smime!;
     assert.match(models.certificates.get(signature.certificate)!.facts.issuer, /Est Ltd/);
   });
 
-  it('certificates are renewed before expiry, and a rejected request is repeated the next day', async () => {
+  it('renews certificates before expiry, and repeats a rejected request the next day', async () => {
     assert.deepEqual(await runEnrolmentJob(30), []);
     server.answerWith(() => ({ status: 400, body: 'left the company' }));
     const renewalsWithFallback = ['fred', 'gina'].flatMap((name) => [
@@ -325,14 +325,14 @@ describe('in the background', () => {
 });
 
 describe('the URL of an EST server', () => {
-  it('is accepted in its common forms', () => {
+  it('is normalised, and rejected unless it is HTTPS without credentials or a query', () => {
     const baseUrl = 'https://ca.example/.well-known/est';
     for (const input of ['https://ca.example', `${baseUrl}/`, ` ${baseUrl}/simpleenroll`]) {
-      assert.equal(est.normalizeUrl(input), baseUrl);
+      assert.equal(est.normalizeUrl(input), baseUrl, input);
     }
     assert.equal(est.normalizeUrl(`${baseUrl}/mail`), `${baseUrl}/mail`);
     for (const input of ['ca.example', 'http://ca.example', 'https://a:b@ca.example', `${baseUrl}?a=b`]) {
-      assert.equal(est.normalizeUrl(input), null);
+      assert.equal(est.normalizeUrl(input), null, input);
     }
   });
 });

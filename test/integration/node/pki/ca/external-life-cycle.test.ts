@@ -94,8 +94,7 @@ const toAddress = (name: string): string => `${name}@one.example.org`;
 const getName = (address: string): string => address.split('@')[0]!;
 const metaNow = () => meta({ atMs: ports.nowMs() });
 const listOrders = () => server.orders.slice(firstOrder);
-const orderStates = (): string[] =>
-  listOrders().map(({ address, state: readReissueState }) => `${getName(address)} ${readReissueState}`);
+const orderStates = (): string[] => listOrders().map(({ address, state }) => `${getName(address)} ${state}`);
 const alertCodes = async (): Promise<string[]> =>
   (await issuerAlerts(ports.models)(ports.nowMs())).map(({ code }) => code);
 const signingKey = (name: string) =>
@@ -196,8 +195,8 @@ async function runJobs(afterMs = 0): Promise<string[]> {
   return server.orders.slice(length).map(({ address }) => getName(address));
 }
 
-describe('orders', () => {
-  it('follow the group, with names from the directory, and are not repeated when the group changes', async () => {
+describe('orders at an external CA', () => {
+  it("are placed for the connection's group, with names from the directory, and not repeated when its members change", async () => {
     const doctor = { groups: ['doctors'], attributes: { Vorname: ['Jan Peter'], sn: ['van der Berg'] } };
     directoryEntries = { jan: doctor };
     await enrolSenders('jan', 'kim');
@@ -421,7 +420,7 @@ describe('revocation at the CA', () => {
     await runJobs();
   });
 
-  it('follows a removal, and is retried with an alert until the CA confirms it', async () => {
+  it('is requested when a user is removed, and retried with an alert until the CA confirms it', async () => {
     await changeUser('ann', { type: 'RemoveUser' });
     server.intercept = () => ({ status: 503 });
     await runJobs();
@@ -499,7 +498,7 @@ describe('revocation at the CA', () => {
     assert.deepEqual(orderStates(), ['ann revoked']);
   });
 
-  it('does not wait if the address goes to someone else', async () => {
+  it('is requested at once if the address is reassigned to someone else', async () => {
     await retireUser('ann');
     await synchroniseUser('ann', 'another');
     await runJobs();
@@ -540,7 +539,7 @@ describe('revocation at the CA', () => {
     assert.deepEqual(orderStates(), ['ann issued', 'ben revoked']);
   });
 
-  it('is left to the operator if the protocol has none, and is not due if it is switched off', async () => {
+  it('is left to the operator if the protocol cannot revoke, and is not due if automatic revocation is off', async () => {
     const revocationProblems = () =>
       listDueRevocations(ports.models, ports.nowMs()).map(({ problem }) => problem);
     await connect({ protocol: 'est' });

@@ -46,7 +46,7 @@ before(async () => {
 after(() => gateway?.stop());
 
 describe('an issuing CA under a root that used to issue directly', () => {
-  it('issues from now on, and trusting the root covers both its certificates and the old ones', async () => {
+  it('takes over issuing, and both new and old certificates verify under the root', async () => {
     assert.equal((await findIssuingCa(gateway.ports, 'people'))?.facts.authorityId, 'internal');
     assert.deepEqual(await ca().createIssuingCa('people', metaNow()), ['people-1', 'servers-1']);
     const intermediate = (await findIssuingCa(gateway.ports, 'people'))!;

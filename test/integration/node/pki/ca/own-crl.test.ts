@@ -55,7 +55,7 @@ describe('a CRL of twenty thousand certificates', () => {
     assert.equal(await ca().ensureCrl(meta()), true);
     const event = (await gateway.events()).findLast(({ kind }) => kind === 'CrlIssued');
     assert.ok(event!.payload.length < 1_000);
-    assert.equal(event!.schema, 2);
+    assert.equal(event!.schema, 2, 'the event schema that omits the entries');
   });
 
   it('is rebuilt as it was signed, even after further revocations and after a snapshot', async () => {

@@ -115,7 +115,7 @@ describe('post-quantum certificates', () => {
     assert.deepEqual(getSmime(alice).signature, signature);
   });
 
-  it('can be exported with their keys for another program', async () => {
+  it('can be exported with their keys as PKCS#12, and imported again', async () => {
     const { keys } = gateway.ports;
     const exported = getSmime(alice).postQuantum!.map(({ keyId, certificate }) => ({
       keyId,

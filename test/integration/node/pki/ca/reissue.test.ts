@@ -94,8 +94,8 @@ before(async () => {
 });
 after(() => gateway?.stop());
 
-describe('reissued certificates', () => {
-  it('pause after the first stage, continue on another gateway, and end with a report', async () => {
+describe('a bulk reissue', () => {
+  it('pauses after the first stage, continues on another gateway, and ends with a report', async () => {
     nowMs = AT + HOUR_MS;
     assert.deepEqual(await ca().createIssuingCa('people', meta({ atMs: nowMs })), ['people-2']);
     await beginReissue({ scope: { kind: 'authority', authorityId: 'people-1' }, first: 3 });
@@ -120,7 +120,7 @@ describe('reissued certificates', () => {
     assert.deepEqual(ended.failed, []);
   });
 
-  it('have their predecessors revoked with the reason, on one CRL', async () => {
+  it('revokes the old certificates with the given reason, on one CRL', async () => {
     const oldCa = (await readCa(gateway.ports, 'people-1'))!;
     const crl = readCrl(latestCrl(oldCa.state)!);
     const certificates = [...models.certificates.all()].filter(
@@ -135,7 +135,7 @@ describe('reissued certificates', () => {
     assert.equal(oldCa.state.crl!.number, 2);
   });
 
-  it("can be limited to one domain, keep the users' keys, and have each predecessor revoked at once", async () => {
+  it("can be limited to one domain, keep the users' keys, and revoke each old certificate at once", async () => {
     nowMs = AT + 2 * HOUR_MS;
     const firstUserSignature = () => models.users.findEnrolled('person0@one.example.org')!.smime!.signature;
     const first = firstUserSignature();
@@ -151,10 +151,10 @@ describe('reissued certificates', () => {
     const other = models.users.findEnrolled('person1@example.org')!.smime!.signature.certificate;
     assert.equal(models.certificates.get(other)?.status, 'known');
     const ended = await readState();
-    assert.equal(ended.status === 'ended' && ended.done, 4);
+    assert.equal(ended.status === 'ended' && ended.done, 4, 'the users of one.example.org');
   });
 
-  it('report the users who could not get one, and leave them the old one', async () => {
+  it('reports the users who could not get a new certificate, and keeps their old one', async () => {
     nowMs = AT + 3 * HOUR_MS;
     await beginReissue({});
     await gateway.removeDomain('one.example.org');
@@ -163,7 +163,7 @@ describe('reissued certificates', () => {
     await catchUp();
     const ended = await readState();
     assert.ok(ended.status === 'ended');
-    assert.equal(ended.done, 8);
+    assert.equal(ended.done, 8, 'the users of example.org');
     assert.deepEqual([...new Set(ended.failed.map(({ why }) => why))], ['not-our-domain']);
     const keptCertificate =
       models.users.findEnrolled('person0@one.example.org')!.smime!.signature.certificate;

@@ -112,7 +112,7 @@ describe('a renewed OpenPGP key', () => {
     assert.equal(await decrypt(bySq, [renewed]), 'by sq');
   });
 
-  it('of a mail domain is valid for sq, also for signatures made before the renewal', async () => {
+  it('is accepted by sq for encryption and for a backdated signature if it belongs to a mail domain', async () => {
     const address = domainKeysAddress('example.org');
     await provisionOpenPgpKey(gateway.ports, { address, name: 'example.org', language: 'en' }, metaNow());
     const former = await readCurrentKey(address);

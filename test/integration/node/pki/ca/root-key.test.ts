@@ -33,7 +33,7 @@ const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 const readRoot = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
 
 describe("the root's private key", () => {
-  it('is exported to a file, and stays here until the file is proven good', async () => {
+  it('is exported to a file, and is not removed if the password or the file is wrong', async () => {
     const file = await ca().rootKey.save(password, meta());
     savedP12 = file.kind === 'done' ? file.value : assert.fail(file.refusal);
     await assert.rejects(ca().rootKey.remove({ p12: savedP12, password: 'wrong' }, meta()), {
@@ -50,7 +50,7 @@ describe("the root's private key", () => {
     assert.equal((await readRoot()).state.isKeyOffline, undefined);
   });
 
-  it('is destroyed, after which the issuing CAs take over and its CRL lasts almost a year', async () => {
+  it('is removed with the right file, after which the issuing CAs take over and its CRL lasts 360 days', async () => {
     assert.equal((await ca().rootKey.remove({ p12: savedP12, password }, meta())).kind, 'done');
     const { state, facts } = await readRoot();
     assert.equal(state.isKeyOffline, true);
@@ -69,7 +69,7 @@ describe("the root's private key", () => {
     assert.equal((await readRoot()).state.crl!.number, state.crl!.number);
   });
 
-  it('is loaded for an hour, creates a CA and revokes one', async () => {
+  it('can be loaded for an hour to create and revoke an issuing CA', async () => {
     await assert.rejects(ca().createIssuingCa('people', meta()), { code: 'no-such-key' });
     const loaded = await ca().rootKey.loadTemporarily({ p12: savedP12, password }, meta());
     assert.deepEqual(loaded, { kind: 'done', value: AT + 3_600_000 });

@@ -171,7 +171,7 @@ describe('NDES', () => {
     assert.doesNotMatch(server.messages[1]!.csr, /challengePassword/);
   });
 
-  it('is asked for a first certificate if it rejects the renewal', async () => {
+  it('gets an initial enrolment request if it rejects the renewal', async () => {
     await requestCertificate('eli');
     server.behaviour.allowsRenewal = false;
     assert.equal((await requestCertificate('eli')).kind, 'issued');
@@ -219,7 +219,7 @@ describe('NDES', () => {
     );
   });
 
-  it('gets no request that is encrypted to a certificate from outside the pinned CA', async () => {
+  it('still issues if it also offers a certificate from outside the pinned CA, which is ignored', async () => {
     server.behaviour.offered.unshift('tls');
     assert.equal((await requestCertificate('ida')).kind, 'issued');
     assert.ok(!gateway.models.certificates.get(server.fingerprintOf('tls')));

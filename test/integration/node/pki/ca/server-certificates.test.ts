@@ -27,6 +27,7 @@ import {
 
 const DAY_MS = 86_400_000;
 const TIMEOUT_MS = 20_000;
+const CERTIFICATES_PER_DAY_MAX = 5;
 const log = pino({ level: 'silent' });
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
 const secondFolder = join(folder, 'second');
@@ -85,7 +86,7 @@ describe('a server of the gateway', () => {
   it('gets only a limited number per day, however often it asks', async () => {
     const issuedBefore = await countIssued();
     nowMs = AT + 70 * DAY_MS;
-    for (let round = 0; round < 5; round++) {
+    for (let round = 0; round < CERTIFICATES_PER_DAY_MAX; round++) {
       const reportedBefore = reported.length;
       rmSync(publicKeyPath(folder));
       await until(
@@ -94,7 +95,7 @@ describe('a server of the gateway', () => {
         () => `round ${round}`,
       );
     }
-    assert.equal(await countIssued(), issuedBefore + 5);
+    assert.equal(await countIssued(), issuedBefore + CERTIFICATES_PER_DAY_MAX);
     const countAtLimit = reported.length;
     rmSync(publicKeyPath(folder));
     await until(
@@ -123,7 +124,7 @@ describe('a server of the gateway', () => {
     );
   });
 
-  it('can only have a host name', async () => {
+  it('gets no certificate for a wildcard, an IP address or an invalid host name', async () => {
     const rootCa = (await readCa(gateway.ports)) ?? assert.fail('no authority');
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const request = {

@@ -112,7 +112,7 @@ describe("a CA under the company's root", () => {
     assert.match(await getRejectionReason(root), /matches the key of a CSR/);
   });
 
-  it('issues from then on, and trusting the company root covers it', async () => {
+  it("takes over issuing once it is installed, and its certificates verify under the company's root", async () => {
     const root = loadCertificate('root.pem');
     const issuingCertificate = loadCertificate('issuing.pem');
     // Its key is unavailable just then, as in an HSM that is down, so its first CRL comes later.
@@ -143,7 +143,7 @@ describe("a CA under the company's root", () => {
     assert.equal(opensslVerdict(options), 'OK');
   });
 
-  it("leaves proofs of delivery to the gateway's own root", async () => {
+  it("is not used for proofs of delivery, which stay under the gateway's own root", async () => {
     const proof = await issueSampleProof(gateway, nowMs);
     const ownRoot = (await readCa(gateway.ports)) ?? assert.fail();
     assert.equal(checkTrust(proof, [ownRoot.certificate], null).signerPath.ok, true);

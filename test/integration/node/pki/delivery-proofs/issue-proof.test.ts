@@ -186,7 +186,7 @@ describe('audit verify-delivery', () => {
     }
   });
 
-  it('recognises a text that was sent with CRLF, but not a binary file', async () => {
+  it('ignores different line endings in a text file, but not in a binary file', async () => {
     const firstLine = `${'x'.repeat(65_535)}\r\n`; // Its line ending spans two reads.
     const attachments = [`${firstLine}one\r\ntwo\r\n`, '\0\r\n'].map((text) => ({
       name: 'a',
@@ -218,7 +218,7 @@ describe('audit verify-delivery', () => {
     assert.equal((await verify(pathTo('proof.pdf'), '--ca-fingerprint', 'ab:cd')).code, 2);
   });
 
-  it('proves nothing without a CA, or with another', async () => {
+  it('reports NOT PROVEN without a CA, or with the wrong one', async () => {
     const otherCa = ['--ca', pathTo('tsa-root.pem')];
     for (const options of [[], otherCa, ['--ca-fingerprint', '0'.repeat(64)]]) {
       const { code, out } = await verify(pathTo('proof.pdf'), ...options);
@@ -245,7 +245,7 @@ describe('audit verify-delivery', () => {
     assert.match(out, /The pages of its PDF were not checked/);
   });
 
-  it('explains what is wrong with other files', async () => {
+  it('explains why a re-saved, oversized, empty or unrelated file is not a proof', async () => {
     execFileSync('qpdf', [pathTo('proof.pdf'), pathTo('saved.pdf')]);
     execFileSync('pdftocairo', ['-pdf', pathTo('proof.pdf'), pathTo('printed.pdf')]);
     truncateSync(save('huge.pdf', '%PDF-1.7\n'), PROOF_BYTES_MAX + 1);
@@ -287,7 +287,7 @@ describe('issuing a proof', () => {
     assert.match((await issue({ statement: { ...statement, delivery } })).fileName, /^proof-of-opening-/);
   });
 
-  it('shows each fact that limits what it proves', async () => {
+  it('states each limitation of the proof, in the PDF and in the output of the verifier', async () => {
     assert.equal(statement.delivery.kind, 'server');
     const cases: [Partial<DeliveryStatement>, RegExp][] = [
       [

@@ -164,7 +164,7 @@ describe('domain key discovery', () => {
     assert.equal(sender.parts.models.partnerKeys.get(openPgp?.slice('openpgp/'.length) ?? ''), null);
   });
 
-  it('is not displaced by a key that would be trusted on first use', async (t) => {
+  it('does not replace a discovered key with one that would be trusted on first use', async (t) => {
     const bob = opensslPartner(BOB);
     t.after(() => bob.remove());
     const { raw: certificate } = new X509Certificate(bob.certificate);
@@ -218,7 +218,7 @@ describe('domain key discovery', () => {
     internet.txt = [HTTPS_POINTER];
   });
 
-  it('replaces a revoked certificate in the statement by itself', async () => {
+  it('automatically replaces a revoked certificate in the published statement', async () => {
     const id = certificateId();
     await certificatesService(clinic.parts).revoke({ id, reason: 'keyCompromise' }, clinic.asActor('cli'));
     assert.deepEqual(await readAlerts(clinic), ['domain-key-unusable']);

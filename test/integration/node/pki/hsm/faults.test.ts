@@ -67,7 +67,7 @@ afterEach(async () => {
 after(() => soft.remove());
 
 describe('a faulty token', () => {
-  it('that was unplugged works again automatically when it is back', async () => {
+  it('works again automatically after it is unplugged and plugged back in', async () => {
     const token = openToken(soft.makeToken('loose'));
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
@@ -84,6 +84,7 @@ describe('a faulty token', () => {
     const pool = createSessionPool({ module: soft.module, token: soft.makeToken('busy').label }, SESSIONS);
     pools.push(pool);
     const readTokenInfo = async () => (await pool.run({ operation: 'tokenInfo', request: {} }, 20_000)).kind;
+    // Many rounds, because the race between the sessions is rare.
     for (let round = 0; round < 400; round++) {
       assert.deepEqual(await Promise.all([readTokenInfo(), readTokenInfo(), readTokenInfo()]), [
         'done',
@@ -94,7 +95,7 @@ describe('a faulty token', () => {
     }
   });
 
-  it('that was absent and is back signs with the right key in every session', async () => {
+  it('signs with the right key in every session after it has been absent', async () => {
     const token = openToken(soft.makeToken('many'));
     const algorithm = { type: 'ec', curve: 'P-256' } as const;
     const keys: HsmKey[] = [];
@@ -118,7 +119,7 @@ describe('a faulty token', () => {
     }
   });
 
-  it('that is initialised after the gateway has started is found', async () => {
+  it('is found if it is initialised after the gateway has started', async () => {
     const token = openToken({ ...soft.makeToken('there'), label: 'later' });
     const { state, missing } = await token.status({});
     assert.equal(state, 'absent');
@@ -127,7 +128,7 @@ describe('a faulty token', () => {
     assert.equal((await token.status({})).state, 'ready');
   });
 
-  it('that is slow times out promptly, and serves other requests meanwhile', async () => {
+  it('times out on a slow call, and serves other requests meanwhile', async () => {
     const token = openToken(soft.makeToken('slow'));
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
@@ -156,7 +157,7 @@ describe('a faulty token', () => {
     assert.deepEqual(await next.sealingKeys({}), []);
   });
 
-  it('that is slow to reject a PIN is not given it again meanwhile', async () => {
+  it('is not given a PIN again while it is still rejecting that PIN', async () => {
     const softToken = soft.makeToken('lazy');
     writeFileSync(softToken.pinFile, '999999');
     faulty.setFaults('login 1500');
@@ -171,7 +172,7 @@ describe('a faulty token', () => {
     assert.equal((await token.unlock({ pin: softToken.pin })).state, 'ready');
   });
 
-  it('whose module hangs while listing tokens times out promptly', async () => {
+  it('is reported as stuck while its module hangs, and recovers afterwards', async () => {
     const token = openToken(soft.makeToken('stuck'), 1000);
     const pool = pools.at(-1)!;
     await until(
@@ -193,7 +194,7 @@ describe('a faulty token', () => {
     assert.equal(pool.isStuck(0), false);
   });
 
-  it('with one connection per thread logs in on each, and repairs all of them while it is busy', async () => {
+  it('keeps signing under load when its per-thread connections are reset', async () => {
     faulty.setFaults('line 1');
     const token = openToken(soft.makeToken('remote'), 20_000);
     const key = await token.generate({ id: 'a', algorithm: P256 });
@@ -204,7 +205,7 @@ describe('a faulty token', () => {
     faulty.setFaults();
   });
 
-  it('that allows few sessions, or no read-write session, signs with those that it allows', async () => {
+  it('signs even if it allows few sessions, or only read-only sessions', async () => {
     const softToken = soft.makeToken('narrow');
     const token = openToken(softToken, 20_000);
     faulty.setFaults('full 1');
@@ -224,7 +225,7 @@ describe('a faulty token', () => {
     faulty.setFaults();
   });
 
-  it('whose login has ended logs in again, whichever error its module returns', async () => {
+  it('is logged in to again after its login has ended, whichever error its module returns', async () => {
     const token = openToken(soft.makeToken('vague'), 20_000);
     const { uri } = await token.generate({ id: 'a', algorithm: P256 });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
@@ -235,7 +236,7 @@ describe('a faulty token', () => {
     faulty.setFaults();
   });
 
-  it('that cannot be used gives the reason in its status', async () => {
+  it('reports an ambiguous label or an unloadable module in its status', async () => {
     const softToken = soft.makeToken('twin');
     soft.makeToken('twin');
     const missingReason = async (token: Token) => (await token.status({})).missing ?? '';
@@ -308,7 +309,7 @@ describe('a faulty token', () => {
     assert.deepEqual(await token.sealingKeys({}), []);
   });
 
-  it('whose module fails every call is not reported as ready, and recovers automatically', async () => {
+  it('is not reported as ready while its module fails every call, and recovers automatically', async () => {
     const token = openToken(soft.makeToken('files'));
     assert.equal((await token.status({})).state, 'ready');
     faulty.setFaults('broken 1');
@@ -331,7 +332,7 @@ describe('a faulty token', () => {
     assert.deepEqual(await token.sealingKeys({}), []);
   });
 
-  it('without raw RSA checks the padding itself, and every failure yields random bytes', async () => {
+  it('decrypts even without raw RSA, and returns random bytes for bad padding', async () => {
     faulty.setFaults(`lacks ${CKM_RSA_X_509}`);
     const token = openToken(soft.makeToken('poor'));
     assert.deepEqual((await token.status({})).lacks, []);

@@ -48,7 +48,7 @@ after(async () => {
   soft.remove();
 });
 
-describe('a token', () => {
+describe('a PKCS#11 token', () => {
   it('reports its identity, and no missing mechanism', async () => {
     const status = await token.status({});
     assert.equal(status.state, 'ready');
@@ -70,7 +70,7 @@ describe('a token', () => {
     }
   });
 
-  it('seals under a name, and unseals under no other', async () => {
+  it('unseals a secret only with the name and the key that sealed it', async () => {
     await token.generateSealingKey({ id: 'cluster/1' });
     await token.generateSealingKey({ id: 'cluster/1' });
     assert.deepEqual(await token.sealingKeys({}), ['cluster/1']);
@@ -84,7 +84,7 @@ describe('a token', () => {
     await assert.rejects(token.open({ id: 'cluster/1', name: 'a', sealed }), hasErrorCode('no-such-key'));
   });
 
-  it('that releases a sealing key to anyone with the PIN is detected', async () => {
+  it('fails the key protection check if anyone with the PIN can export a sealing key', async () => {
     assert.equal(
       await token
         .generateSealingKey({ id: 'guarded' })
@@ -135,13 +135,14 @@ describe('a token', () => {
     const oaep = publicEncrypt({ key, oaepHash: 'sha256' }, secret);
     const sha256 = { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha256' } as const;
     assert.deepEqual(Buffer.from(await unwrap(sha256, oaep)), secret);
-    for (const badCiphertext of [
-      oaep,
-      randomBytes(256),
-      Buffer.alloc(256),
-      Buffer.alloc(256, 0xff),
-      randomBytes(300),
-    ]) {
+    const badCiphertexts = {
+      'another padding': oaep,
+      'random bytes': randomBytes(256),
+      zero: Buffer.alloc(256),
+      'beyond the modulus': Buffer.alloc(256, 0xff),
+      'too long': randomBytes(300),
+    };
+    for (const [name, badCiphertext] of Object.entries(badCiphertexts)) {
       const results = [
         await unwrap({ scheme: 'rsa-pkcs1' }, badCiphertext),
         await unwrap({ scheme: 'rsa-pkcs1' }, badCiphertext),
@@ -149,8 +150,9 @@ describe('a token', () => {
       assert.deepEqual(
         results.map((result) => result.length),
         [32, 32],
+        name,
       );
-      assert.notDeepEqual(results[0], results[1]);
+      assert.notDeepEqual(results[0], results[1], name);
     }
   });
 

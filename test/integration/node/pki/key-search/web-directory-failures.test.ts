@@ -92,8 +92,11 @@ const KEY = '-----BEGIN PGP PUBLIC KEY BLOCK-----';
 
 const SITES: Record<string, Record<string, Site>> = {
   key: {
-    'behind a redirect': { respond: byPath('/key', withStatus(200, KEY), redirect('/key')) },
-    'at the domain while DNS fails for the subdomain': { respond: withStatus(200, KEY), subdomain: servfail },
+    'a key behind a redirect': { respond: byPath('/key', withStatus(200, KEY), redirect('/key')) },
+    'a key at the domain while DNS fails for the subdomain': {
+      respond: withStatus(200, KEY),
+      subdomain: servfail,
+    },
   },
   'no key': {
     'status 404': {},
@@ -130,5 +133,5 @@ const SITES: Record<string, Record<string, Site>> = {
 for (const [result, sites] of Object.entries(SITES))
   describe(`a Web Key Directory lookup gives "${result}"`, () => {
     for (const [name, site] of Object.entries(sites))
-      it(name, async () => assert.equal(await lookUpAt(site), result));
+      it(`for ${name}`, async () => assert.equal(await lookUpAt(site), result));
   });

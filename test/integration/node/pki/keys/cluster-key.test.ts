@@ -83,7 +83,7 @@ describe('a gateway that has joined', () => {
 });
 
 describe('a cluster CA', () => {
-  it('signs with a key of its series, the same after a restart', async () => {
+  it('keeps its key across a restart, and has a different key for each key version', async () => {
     const authority = { authority: 'peer', keyVersion: 1 } as const;
     const spki = await first.keys.getNodeCaPublicKey(authority);
     const publicKey = createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
@@ -127,7 +127,7 @@ describe('a replaced cluster key', () => {
     const holders = [await readHolder(running)];
     const { wrapped } = await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders });
     assert.ok(wrapped >= 4, String(wrapped));
-    assert.ok(before.size >= 9);
+    assert.ok(before.size >= 9, 'the vault has a value of every kind');
     for (const [name, value] of before) assert.notDeepEqual(ownLedger.values.get(name), value, name);
     await running.restart();
     assert.equal((await keys.sign({ keyId: 'k1', scheme: ed25519, tbs })).length, ED25519_SIGNATURE_BYTES);
@@ -141,7 +141,7 @@ describe('a replaced cluster key', () => {
     keys.close();
   });
 
-  it('starts new keys for spooled messages and for marks, and earlier data still decrypts', async () => {
+  it('comes with new keys for spooled messages and the status header, and earlier messages still decrypt', async () => {
     const ownLedger = memoryLedger();
     const running = await runningKeys(ownLedger);
     const { keys, layout } = running;
@@ -167,7 +167,7 @@ describe('a replaced cluster key', () => {
     await running.stop();
   });
 
-  it('stays the same across attempts while it cannot be distributed to all', async () => {
+  it('is generated only once, however often its distribution to the gateways fails', async () => {
     const ownLedger = memoryLedger();
     const running = await runningKeys(ownLedger);
     const holder = await readHolder(running);
@@ -197,7 +197,7 @@ describe('a replaced cluster key', () => {
     await running.stop();
   });
 
-  it('resumes after an interruption in any phase, and does not restore erased data', async () => {
+  it('is completed after an interruption at any write, without restoring erased data', async () => {
     for (const failingWrite of [1, 2, 3, 4, 5, 6, 7]) {
       const ownLedger = memoryLedger();
       const running = await runningKeys(ownLedger);

@@ -88,7 +88,7 @@ after(async () => {
 });
 
 describe("a gateway's key handles", () => {
-  it('are removed whenever its token is swapped for an empty one, and return with it, while mail waits for the keys', async () => {
+  it('are removed when its token is swapped for an empty one, and restored when the token returns', async () => {
     const signOnce = () => running.keys.sign({ keyId: 'older', scheme, tbs });
     const key = createPublicKey({ key: Buffer.from(publicKeys.get('older')!), format: 'der', type: 'spki' });
     for (let round = 0; round < 2; round++) {
@@ -123,7 +123,7 @@ describe("a gateway's key handles", () => {
     assert.deepEqual(listReachableKeys(), []);
   });
 
-  it('are removed for a different key with the same name, which decrypts no mail', async () => {
+  it('are removed if the token has a different key under the same name, and that key is not used', async () => {
     await empty.hsm.generate({ id: 'newer', algorithm });
     await swapToken(empty.hsm);
     await checkAfter(MINUTE_MS);
@@ -140,7 +140,7 @@ describe("a gateway's key handles", () => {
     assert.deepEqual(listReachableKeys(), ['older', 'newer']);
   });
 
-  it('are still found after a key on which the module fails', async () => {
+  it('are added for the other keys if the module fails on one key', async () => {
     for (const keyId of ['broken', 'sound']) await generateKey(keyId, 'gateway-2');
     const sign: HsmPort['sign'] = (request) =>
       request.uri.includes('id=broken')

@@ -65,17 +65,18 @@ async function assertDecrypts({ keys }: RunningKeys): Promise<void> {
   const ciphertext = publicEncrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, key);
   const request = { keyId: 'resident', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
   assert.deepEqual(Buffer.from(await keys.unwrapRsa({ ...request, ciphertext })), key);
-  // Bad padding, a wrong length, a number beyond the modulus: each yields random bytes, and no error.
-  for (const badCiphertext of [
-    randomBytes(256).fill(0, 0, 1),
-    Buffer.alloc(300, 7),
-    Buffer.alloc(256, 255),
-  ]) {
+  // Each yields random bytes, and no error.
+  const badCiphertexts = {
+    'bad padding': randomBytes(256).fill(0, 0, 1),
+    'too long': Buffer.alloc(300, 7),
+    'beyond the modulus': Buffer.alloc(256, 255),
+  };
+  for (const [name, badCiphertext] of Object.entries(badCiphertexts)) {
     const [first, second] = await Promise.all(
       [0, 1].map(() => keys.unwrapRsa({ ...request, ciphertext: badCiphertext })),
     );
-    assert.equal(first?.length, 32);
-    assert.notDeepEqual(first, second);
+    assert.equal(first?.length, 32, name);
+    assert.notDeepEqual(first, second, name);
   }
 }
 
@@ -85,18 +86,21 @@ describe('a key in an HSM', () => {
     await assertDecrypts(withModule);
   });
 
-  it('is never exported, and makes no weak signature', async () => {
+  it('cannot be exported', async () => {
     const keys = [{ keyId: 'resident', certificates: [], friendlyName: 'alice' }];
     await assert.rejects(withModule.keys.exportPkcs12({ keys, caCertificates: [], password: 'a' }), {
       code: 'key-stays',
     });
+  });
+
+  it('does not sign with SHA-1', async () => {
     const scheme = { scheme: 'rsa-pkcs1', hash: 'sha1' } as const;
     await assert.rejects(withModule.keys.sign({ keyId: 'resident', scheme, tbs: TBS }), {
       code: 'wrong-key-type',
     });
   });
 
-  it('is reported as unavailable while the module is, and no other key signs instead', async () => {
+  it('is unavailable while the module is down, although software keys can still be generated', async () => {
     module.isDelayed = true;
     await assert.rejects(signsValidly(withModule), { code: 'unavailable', subcode: 'hsm-failed' });
     const eventRef = keyEventRef('another');
@@ -110,7 +114,7 @@ describe('a key in an HSM', () => {
     assert.equal(await signsValidly(withModule), true);
   });
 
-  it('signs nothing with another key that the module has under its name', async () => {
+  it('does not sign if the module has a different key under its URI', async () => {
     const eventRef = keyEventRef('restored');
     const other = await withModule.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
     recordResidentKey(ledger, eventRef, { ...other, uri: generated.uri });
@@ -125,7 +129,7 @@ describe('a key in an HSM', () => {
     recordResidentKey(ledger, eventRef, { ...moved, gateway: 'gateway-gone' });
     await withModule.restart();
     const request = { keyId: 'moved', scheme: { scheme: 'ed25519' }, tbs: TBS } as const;
-    assert.equal((await withModule.keys.sign(request)).length, 64);
+    assert.equal((await withModule.keys.sign(request)).length, 64, 'an Ed25519 signature');
   });
 
   it('cannot be used by a standalone gateway that cannot reach it', async () => {
@@ -189,10 +193,11 @@ describe('a cluster gateway that cannot reach the key', () => {
     );
   });
 
-  it('has the operation done by a gateway that can, where it is counted', async () => {
+  it('forwards the operation to a gateway that has the key, and both count it', async () => {
     assert.equal(await signsValidly(withoutModule), true);
     await assertDecrypts(withoutModule);
-    const operations = 9; // Including the earlier attempt that found nobody.
+    // One signature, seven decryptions, and the standalone gateway's failed attempt in an earlier test.
+    const operations = 9;
     assert.deepEqual(await withoutModule.keys.hsmKeyUsage({}), {
       forwarded: { operations, failed: 1 },
       asked: [],
@@ -201,7 +206,7 @@ describe('a cluster gateway that cannot reach the key', () => {
     assert.deepEqual(asked, [{ gateway: 'gateway-2', operations: operations - 1, failed: 0 }]);
   });
 
-  it('also has keys generated there', async () => {
+  it('forwards key generation to a gateway with an HSM', async () => {
     const eventRef = keyEventRef('made-there');
     const { gateway, uri } = await withoutModule.keys.generateInHsm({
       algorithm: { type: 'ec', curve: 'P-256' },
@@ -255,7 +260,7 @@ describe('a cluster gateway that cannot reach the key', () => {
     module.isDelayed = false;
   });
 
-  it('waits while the remote module is unavailable', async () => {
+  it('reports the key as unavailable until the remote module is back', async () => {
     module.isDelayed = true;
     await assert.rejects(signsValidly(withoutModule), { code: 'unavailable', subcode: 'hsm-failed' });
     module.isDelayed = false;

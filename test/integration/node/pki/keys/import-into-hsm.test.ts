@@ -178,7 +178,7 @@ async function assertRenews(address: string): Promise<void> {
 }
 
 describe('a policy from before OpenPGP keys could be in an HSM', () => {
-  it('leaves them in the log, and needs no new log format', async () => {
+  it('keeps OpenPGP keys in the event log, and needs no new log format', async () => {
     await setKeyStorage(undefined, true);
     await createKeysFor('olga@example.org');
     const { keyId, resident } = getKey('olga@example.org');
@@ -253,7 +253,7 @@ describe('an existing key', () => {
     await assertDecrypts(olga, earlier);
   });
 
-  it('returns from its sealed copy to a token that has lost it, and the copy is not erased meanwhile', async () => {
+  it('is restored from its sealed copy if the token loses it, and the copy cannot be erased meanwhile', async () => {
     for (const id of Object.values(getKey(olga).hsmParts!)) await hsm.remove({ uri: `pkcs11:id=${id}` });
     assert.match((await eraseSealedCopies(olga)).join(), /does not work in this gateway's token/);
     await new HandleReconciler(parts, Date.now).check('all');
@@ -294,7 +294,7 @@ describe('an existing key', () => {
   });
 
   for (const algorithm of ['rsa2048', 'nistp521']) {
-    it(`from GnuPG (${algorithm}) moves, and is still an imported key after a renewal`, async () => {
+    it(`can be moved after an import from GnuPG, and still counts as imported after a renewal: ${algorithm}`, async () => {
       const address = `${algorithm}@example.org`;
       gnupg.run(['--quick-generate-key', address, algorithm, 'cert,sign', '1y']);
       const [, fingerprint = ''] =
@@ -315,7 +315,7 @@ describe('an existing key', () => {
 
 describe('an OpenPGP key generated in the token', () => {
   for (const algorithm of HSM_OPENPGP_ALGORITHMS.filter((name) => name !== 'rsa4096')) {
-    it(`with ${algorithm} is certified, signs, decrypts, and is renewed and revoked`, async () => {
+    it(`is certified, signs, decrypts, and can be renewed and revoked: ${algorithm}`, async () => {
       const address = `new-${algorithm}@example.org`;
       await setKeyStorage(algorithm);
       await createKeysFor(address);

@@ -88,7 +88,7 @@ const withToken = (ledger: MemoryLedger, { hsm }: Pick<GatewayToken, 'hsm'>) => 
 });
 
 describe('a standalone gateway', () => {
-  it('moves its key into the token and back, and without the token even the old node key decrypts nothing', async () => {
+  it('moves its cluster key into the token and back, and decrypts nothing meanwhile without the token', async () => {
     const ledger = memoryLedger();
     const running = await runningKeys(ledger, null, withToken(ledger, softTokens.of['gateway-1']));
     const publicKey = await addKey(ledger, running, 'before');
@@ -113,7 +113,7 @@ describe('a standalone gateway', () => {
       valueCount += 1;
       for (const key of old) assert.equal(await key.unwrap(name, value), null, name);
     }
-    assert.ok(valueCount >= 6);
+    assert.ok(valueCount >= 6, 'the loop has checked the values in the vault');
     await assert.rejects(running.restart(null), /has none configured/);
 
     const { hsm: realHsm } = softTokens.of['gateway-1'];
@@ -179,7 +179,7 @@ describe('a standalone gateway', () => {
     await running.stop();
   });
 
-  it('starts no move if the token reports that it lacks what sealing needs', async () => {
+  it('starts no move if the token lacks a mechanism that sealing needs', async () => {
     const ledger = memoryLedger();
     const { hsm: realHsm } = softTokens.of['gateway-1'];
     const lacks = [{ use: 'seal', mechanism: 'CKM_AES_CBC' }] as const;
@@ -319,7 +319,7 @@ describe('gateways with a token each', () => {
     );
   });
 
-  it('say which key must be trusted where, and move nothing until then', async () => {
+  it('report which tokens must trust each other, and refuse the move until they do', async () => {
     const untrusted = [
       { node: 'gateway-1', missing: 'trust', peer: 'gateway-2' },
       { node: 'gateway-2', missing: 'trust', peer: 'gateway-1' },
@@ -376,7 +376,11 @@ describe('gateways with a token each', () => {
       );
     });
     running['gateway-3'] = third;
-    assert.equal((await third.keys.sign({ keyId: 'shared', scheme, tbs })).length, 64);
+    assert.equal(
+      (await third.keys.sign({ keyId: 'shared', scheme, tbs })).length,
+      64,
+      'an Ed25519 signature',
+    );
   });
 
   it('leave nothing in the vault that a token could import again', async () => {
@@ -393,7 +397,7 @@ describe('gateways with a token each', () => {
     }
   });
 
-  it('get no new key while one token is not trusted, and no token fills up meanwhile', async () => {
+  it('keep their cluster key while one token is untrusted, and repeated attempts create only one spare key', async () => {
     const { keys } = running['gateway-1']!;
     const { hsm } = softTokens.of['gateway-1'];
     const nodeKey = await keys.nodeKey({});
@@ -409,7 +413,7 @@ describe('gateways with a token each', () => {
     assert.equal((await hsm.sealingKeys({})).length, before.length + 1);
   });
 
-  it('wrap the key for a copy of their own token, which lacks newer keys, once that is trusted', async () => {
+  it('wrap the key for a clone of their own token only once that is trusted', async () => {
     const { hsm, trust: mark } = softTokens.of['gateway-3'];
     const key = await new TokenKeys(hsm).generate();
     const ownWrappingKey = await hsm.wrappingKey({});

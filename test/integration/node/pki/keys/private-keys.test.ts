@@ -50,7 +50,12 @@ describe('the keys process', () => {
     return generated;
   }
 
-  const signers: [KeyAlgorithm, SignatureScheme, string | null, object][] = [
+  const signers: [
+    algorithm: KeyAlgorithm,
+    scheme: SignatureScheme,
+    hash: string | null,
+    verifyOptions: object,
+  ][] = [
     [{ type: 'rsa', bits: 2048 }, { scheme: 'rsa-pkcs1', hash: 'sha256' }, 'sha256', {}],
     [
       { type: 'rsa', bits: 2048 },

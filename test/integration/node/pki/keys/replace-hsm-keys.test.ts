@@ -239,7 +239,7 @@ describe('keys that only one token has', () => {
     assert.deepEqual(await runReplaceKeys(), { isOk: true, rows: [] });
   });
 
-  it("are left alone on a single gateway, and a user's other key is kept", async () => {
+  it("are replaced on a standalone gateway only if they are named, and the user's software key is kept", async () => {
     await setKeyStorage({ ...NONE_IN_HSM, signing: true });
     await createKeys(parts, { address: ANNA, technology: 'smime' }, asActor());
     const old = getSmime(ANNA);
@@ -366,7 +366,7 @@ describe('lost keys', () => {
     assert.deepEqual(await runReplaceKeys(), { isOk: true, rows: [] });
   });
 
-  it('do not prevent startup or the CRLs of other CAs if they belong to a CA', async () => {
+  it('do not prevent startup, the CRLs of other CAs or a new issuing CA', async () => {
     await setKeyStorage({ ...NONE_IN_HSM, authorities: true });
     await parts.ca.createIssuingCa('people', asActor());
     await loseToken();
@@ -386,7 +386,7 @@ describe('lost keys', () => {
     assert.equal(getIssuer(getSmime(ANNA).signature), 'people-1');
   });
 
-  it('include the root only if it is named', async () => {
+  it('lead to a new root only if the operator names the root', async () => {
     await setKeyStorage({ ...NONE_IN_HSM, authorities: true, signing: true });
     await awaitReadModels(parts);
     const names = {
@@ -500,7 +500,7 @@ describe('a new root', () => {
     assert.equal(parts.models.certificates.get(old.certificate)?.status, 'revoked');
   });
 
-  it('comes with the new company key, and a retired one is never listed', async () => {
+  it('replaces the OpenPGP company key, and the retired one is no longer listed', async () => {
     const listCompanyKey = async () => (await domainKeysService(parts).list()).company?.id;
     await loseRootAfter(() => createKeys(parts, { address: ANNA, technology: 'openpgp' }, asActor()));
     const old = (await listCompanyKey()) ?? assert.fail();

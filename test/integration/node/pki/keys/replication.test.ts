@@ -178,7 +178,7 @@ describe('a replicated key', () => {
       ...ledger.values.values(),
     ]);
     const wrappedForms = forwarded.flatMap(({ operation }) => Object.values(operation.wrapped ?? {}));
-    assert.equal(wrappedForms.length, 6);
+    assert.equal(wrappedForms.length, 6, 'two wrapped values for each of the three keys above');
     for (const form of wrappedForms) {
       assert.ok(!stored.includes(form));
       assert.ok(!stored.includes(toBase64Url(form)));
@@ -235,7 +235,7 @@ describe('a replicated key', () => {
     assert.equal(await tokens.of[TWO].hsm.findKey({ id: 'other' }), null);
   });
 
-  it('reaches a gateway that was down, which is tried for only the first new key meanwhile', async () => {
+  it('reaches a gateway once it is back, and only the first new key is sent while it is down', async () => {
     downGateways.add(TWO);
     forwarded.length = 0;
     const keys = [await generate(ONE), await generate(ONE)];
@@ -254,7 +254,7 @@ describe('a replicated key', () => {
     await trust(TWO, THREE);
     await runReplicator(TWO);
     const wrappable = recordedKeys.filter((key) => key.wrappable);
-    assert.equal(wrappable.length, 6);
+    assert.equal(wrappable.length, 6, 'the keys that the earlier tests have replicated');
     for (const key of wrappable) {
       assert.deepEqual(await listHolders(key), NAMES);
       assert.equal(await keyWorksOn(THREE, key), true);
@@ -270,7 +270,7 @@ describe('a replicated key', () => {
     assert.equal(await keyWorksOn(TWO, key), false);
   });
 
-  it("is not chosen if another member's token cannot take it, or is trusted only as by release 1.0.0", async (t) => {
+  it("is ruled out, with the reason, if another member's token cannot wrap keys or has only the trust of release 1.0.0", async (t) => {
     assert.equal(await gateways[ONE].findReplicationLimit(P256), null);
     const limited = t.mock.method(tokens.of[THREE].hsm, 'findWrappingLimit', async () => 'no key wrap');
     assert.deepEqual(await gateways[ONE].findReplicationLimit(P256), { node: THREE, problem: 'no key wrap' });
@@ -286,7 +286,7 @@ describe('a replicated key', () => {
     assert.deepEqual(await readMissingTrust(ONE), []);
   });
 
-  it('can be one that was imported', async () => {
+  it('may be an imported key', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' });
     const moved = await gateways[ONE].import([{ id: 'moved', key: privateKey, decrypts: true }]);
     assert.equal(moved.wrappable, true);
@@ -316,14 +316,14 @@ describe('a replicated key', () => {
     assert.deepEqual(await testOpenPgpInHsm(gateways[THREE], renewed), { kind: 'verified', uri });
   });
 
-  it('is unexportable instead if the token cannot wrap its type', async () => {
+  it('is not offered for a key type that the token cannot wrap: such a key is generated as unexportable', async () => {
     assert.match(await tokens.of[ONE].hsm.findWrappingLimit({ type: 'ed25519' }), /cannot wrap Ed25519 keys/);
     const created = await gateways[ONE].generate('edwards', { type: 'ed25519' });
     assert.equal(created.wrappable, undefined);
     assert.equal(created.copies, undefined);
   });
 
-  it('stays in the token once the trust is withdrawn, even while the log still shows it', async () => {
+  it('is no longer sent once the trust is withdrawn, even while the log still shows that trust', async () => {
     tokens.of[ONE].distrust(await tokens.of[TWO].hsm.wrappingKey({}));
     const key = await generate(ONE);
     assert.deepEqual(await listHolders(key), [ONE]);

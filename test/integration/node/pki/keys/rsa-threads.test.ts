@@ -24,11 +24,11 @@ async function assertDecryptsConcurrently(decrypt: ReturnType<typeof createRsaDe
   );
 }
 
-for (const [cores, threads] of [
-  [2, 0],
-  [4, 2],
-  [7, 3],
-] as const)
+for (const { cores, threads } of [
+  { cores: 2, threads: 0 },
+  { cores: 4, threads: 2 },
+  { cores: 7, threads: 3 },
+])
   it(`gives each request its own result, with ${threads} threads on ${cores} cores`, async (t) => {
     const started = t.mock.fn();
     const failed = t.mock.fn();

@@ -69,7 +69,7 @@ describe('secrets of the keys process', () => {
         .map((event) => [event.stream, Buffer.from(event.payload)] as const),
       ['log', Buffer.from(gateway.logged.join('\n'))] as const,
     ];
-    assert.ok(places.length > 8);
+    assert.ok(places.length > 8, 'there are files, vault values and events to search');
     for (const [where, content] of places) {
       for (const canary of canaries) {
         const forms = [
@@ -118,7 +118,7 @@ describe('secrets of the keys process', () => {
     await assert.rejects(gateway.keys.sign({ keyId: 'original', scheme, tbs }), { code: 'unavailable' });
   });
 
-  it('are served to nobody without the right token', async () => {
+  it('are not served to a client without the right IPC token', async () => {
     const wrongTokenFile = join(gateway.layout.root, 'wrong.token');
     writeFileSync(wrongTokenFile, randomBytes(32).toString('base64url'));
     const stranger = createIpcClient(gateway.layout.keysSocket, wrongTokenFile);
@@ -128,13 +128,14 @@ describe('secrets of the keys process', () => {
     stranger.close();
   });
 
-  it('are left untouched if the node key differs: the process does not start', async () => {
+  it('are left untouched if the node key differs, and the process does not start', async () => {
     const copiedLedger = memoryLedger();
     for (const [name, value] of ledger.values) copiedLedger.values.set(name, value);
     await assert.rejects(runningKeys(copiedLedger), { code: 'unavailable' });
+    assert.deepEqual(copiedLedger.values, ledger.values);
   });
 
-  it('still decrypt spooled messages and authenticate the status header after a restart', async () => {
+  it('survive a restart: spooled messages still decrypt, and the MAC of the status header is unchanged', async () => {
     const spool = readFileSync(gateway.layout.spoolPublicKey);
     const fileKey = randomBytes(32);
     const box = sealToPublicKey(spool, fileKey);
@@ -146,7 +147,7 @@ describe('secrets of the keys process', () => {
     await assert.rejects(gateway.keys.openSealedKey({ box: box.subarray(1) }), { code: 'malformed' });
   });
 
-  it('are waited for while the process restarts, but not forever', async () => {
+  it('are unavailable if the process stays down, but a call waits for a restart', async () => {
     const impatient = createKeysClient(
       { ...gateway.layout, keysSocket: join(gateway.layout.root, 'none.sock') },
       1,

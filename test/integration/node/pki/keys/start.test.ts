@@ -93,7 +93,7 @@ describe('keys and ledger together', () => {
         assert.ok(!content.includes(secret.toString('hex').slice(0, 40)), file.name);
       }
     }
-    assert.ok(fileCount > 5);
+    assert.ok(fileCount > 5, 'the loop has searched the data folder');
 
     await ledger.client().vault.delete('data-key/person/alice@example.org');
     await running.stop();

@@ -94,7 +94,7 @@ describe("a token that ignores a key's protection attributes", () => {
     return execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
   };
 
-  it('is rejected for the cluster key, with the reason', async () => {
+  it('is rejected as the store of the cluster key, with the reason', async () => {
     faulty.setFaults(IGNORES_PROTECTION);
     const ledger = memoryLedger();
     await publishToken(ledger);
@@ -105,7 +105,7 @@ describe("a token that ignores a key's protection attributes", () => {
     assert.match(JSON.stringify(await beginMove(ledger)), /not-ready/);
   });
 
-  it('gets no key from a move that was started for its predecessor', async () => {
+  it('does not get the cluster key from a move that was started for the token that it replaced', async () => {
     const ledger = memoryLedger();
     await publishToken(ledger);
     assert.equal((await beginMove(ledger)).kind, 'done');
@@ -139,7 +139,7 @@ describe("a token that ignores a key's protection attributes", () => {
 describe('a token that rejects an attribute of sealing keys', () => {
   const checkTokenByUse = async () => new Map((await checkToken(hsm)).map((row) => [row.use, row]));
 
-  it('holds the cluster key alone if that is CKA_WRAP_WITH_TRUSTED, and never gives it out', async () => {
+  it('is usable for a standalone gateway, but not in a cluster, if it rejects CKA_WRAP_WITH_TRUSTED', async () => {
     faulty.setFaults(`rejects ${pkcs11.CKA_WRAP_WITH_TRUSTED}`);
     const state = await publishToken(memoryLedger());
     assert.deepEqual(findUnmetTokenPrerequisites(state, [node]), []);
@@ -153,7 +153,7 @@ describe('a token that rejects an attribute of sealing keys', () => {
     assert.equal(rows.get('move-sealing-key')?.problem, 'the token rejects CKA_WRAP_WITH_TRUSTED');
   });
 
-  it('is reported with the attribute if that is any other, and the `guard` check counts as not tried', async () => {
+  it('is reported with any other attribute that it rejects, and the `guard` check counts as not tried', async () => {
     faulty.setFaults(`rejects ${pkcs11.CKA_UNWRAP}`);
     const ledger = memoryLedger();
     await publishToken(ledger);

@@ -65,9 +65,9 @@ type Served = readonly [url: string, shape: CrlShape, by?: TestCertificate];
 type Row = readonly [
   rule: string,
   status: 'good' | 'revoked' | 'unknown',
-  who: TestCertificate,
+  leaf: TestCertificate,
   lists: readonly Served[],
-  openssl?: string,
+  opensslDifference?: string,
 ];
 
 const revoking = (leaf: TestCertificate, more: CrlShape = {}): CrlShape => ({
@@ -78,6 +78,7 @@ const releasing = (leaf: TestCertificate, more: CrlShape = {}): CrlShape => ({
   released: [leaf.certificate],
   ...more,
 });
+// Bits of ReasonFlags (RFC 5280 §4.2.1.13).
 const COMPROMISE_REASONS = { reasons: [1, 2] };
 const OTHER_REASONS = { reasons: [3, 4, 5, 6, 7, 8] };
 const SIGNER_SCOPE = { at: SIGNER_URL };
@@ -188,7 +189,7 @@ const baseAndDeltaCrls = (complete: CrlShape, changes: CrlShape): readonly Serve
   [FIRST_URL, { number: 5, deltaAt: DELTA_URL, ...complete }],
   [DELTA_URL, { ...deltaOfCrl5, ...changes }],
 ];
-const onHold = revoking(ann, { reason: 6 });
+const onHold = revoking(ann, { reason: 6 }); // certificateHold
 
 const DELTAS: readonly Row[] = [
   ['c, i that lists the certificate', 'revoked', ann, baseAndDeltaCrls({}, revoking(ann))],

@@ -82,7 +82,7 @@ describe('the certificate of an issuer', () => {
     for (const issuers of [...concurrent, later]) assert.deepEqual(issuers, toHex(intermediate));
     assert.equal(requestedUrls.filter((path) => path === '/shared').length, 1);
   });
-  it('is not found if the URL has a user certificate, a web page or nothing', async () => {
+  it('is not found if the URL serves a user certificate, a web page or status 404', async () => {
     files.set('/person', userCertificate(rootCa).certificate.der);
     files.set('/page', '<html>moved</html>');
     for (const path of ['/person', '/page', '/gone']) assert.deepEqual(await fetchIssuersAt(path), [], path);

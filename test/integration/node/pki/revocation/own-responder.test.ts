@@ -77,13 +77,13 @@ async function buildRequest(certificate: X509Certificate, issuer: X509Certificat
 }
 
 describe('a response about one of our certificates', () => {
-  it('is good, and verified by the root', async () => {
+  it('is good for a valid certificate, and verifies under the root', async () => {
     const output = await queryResponder(alice, issuing);
     assert.match(output, /Response verify OK/);
     assert.match(output, /leaf\.pem: good/);
     assert.doesNotMatch(output, /WARNING/);
   });
-  it('identifies the certificate as the request did', async () => {
+  it('identifies the certificate by SHA-256 if the request does', async () => {
     assert.match(await queryResponder(alice, issuing, '-sha256'), /Response verify OK .*leaf\.pem: good/);
   });
   it('is revoked from the moment that the revocation is recorded', async () => {
@@ -92,10 +92,10 @@ describe('a response about one of our certificates', () => {
     await stage.authority.revoke(bob.sha256, 'keyCompromise', meta());
     assert.match(await queryResponder(bob, issuing), /leaf\.pem: revoked .*Reason: keyCompromise/);
   });
-  it('about a CA is given in the name of its parent CA', async () => {
+  it('is signed for the parent CA if the certificate is a CA certificate', async () => {
     assert.match(await queryResponder(issuing, root), /Response verify OK .*leaf\.pem: good/);
   });
-  it('does not vouch for what was never issued, whoever signed it', async () => {
+  it("is unknown for a certificate that was signed with the CA's key but never recorded", async () => {
     const ports = { ledger: stage.ledger, keys: stage.keys };
     const authority = (await findIssuingCa(ports, 'servers')) ?? assert.fail('no authority');
     const { certificate: issuer, facts } = authority;
@@ -163,7 +163,7 @@ describe('a response about an external certificate', () => {
     assert.match(await queryGatewayResponder(revoked), /leaf\.pem: revoked .*Reason: keyCompromise/);
     assert.match(await queryGatewayResponder(unknown), /leaf\.pem: unknown/);
   });
-  it('is given only to the internal network', async () => {
+  it('is refused on the socket for public requests', async () => {
     const client = createIpcClient(stage.layout.ocspSocket);
     const request = await buildRequest(certificates[0]!, partnerCa.certificate);
     const { response } = await client.call<{ response: Uint8Array }>('respond', { request });
@@ -172,7 +172,7 @@ describe('a response about an external certificate', () => {
   });
 });
 
-describe('over HTTP', () => {
+describe('OCSP over HTTP', () => {
   it('a request can be in the path, and the response can be cached for an hour', async () => {
     const encodedRequest = (await buildRequest(alice, issuing)).toString('base64');
     for (const path of [encodedRequest, encodeURIComponent(encodedRequest)]) {
@@ -183,7 +183,7 @@ describe('over HTTP', () => {
       assert.equal(typeof response === 'string' ? response : response.responses[0]?.status.kind, 'good');
     }
   });
-  it('an invalid request is rejected quickly', async () => {
+  it('an invalid request is rejected', async () => {
     const fetchStatus = async (path: string, init?: RequestInit): Promise<number> =>
       (await fetch(`${stage.url}${path}`, init)).status;
     assert.equal(await fetchStatus('', { method: 'DELETE' }), 405);

@@ -45,7 +45,7 @@ describe('the files of a TLS server', () => {
     assert.equal(loaded?.key.toString(), key);
   });
 
-  it('of the wrong kind are reported with the setting, line and file', () => {
+  it('are reported with the setting, line and file if they have the wrong content', () => {
     const otherKey = root().key.export({ type: 'pkcs8', format: 'pem' }).toString();
     for (const [cert, keyText, message] of [
       [key, key, /yaml:2: web\.tlsCertificate: .*a\.pem holds a key and no certificate/],
@@ -93,7 +93,7 @@ describe('a port that is in use', () => {
 describe('the health endpoint that virtual addresses turn on', () => {
   const service = 'service:\n  addresses: [192.0.2.10/24]\n';
 
-  it('leaves the ports of other listeners alone', () => {
+  it('uses the first port from 8081 that no other listener has, unless one is configured', () => {
     const getPort = (text: string) => resolveHealthEndpoint(loadSettingsText(text))?.port;
     const others = 'publish: {address: 0.0.0.0, httpPort: 8081}\nweb: {crl: {port: 8082}}\n';
     assert.equal(getPort(others), undefined);
@@ -102,7 +102,7 @@ describe('the health endpoint that virtual addresses turn on', () => {
     assert.equal(getPort(`${service}health: {port: 9000}\n`), 9000);
   });
 
-  it('is named if another program has its port', () => {
+  it('is reported as health.port if another program uses its port', () => {
     const error = { syscall: 'listen', code: 'EADDRINUSE', address: '127.0.0.1', port: 8081 };
     assert.match(
       describePortProblem(error, loadSettingsText(service)) ?? '',

@@ -57,7 +57,7 @@ it('completes the request that turns TLS on, but serves no later one on an unenc
   assert.equal(await get(early), '');
 });
 
-it('stays as it is if TLS cannot use the certificate', async (t) => {
+it('keeps its current protocol if the new certificate is unusable', async (t) => {
   const { server, port } = await startApp(t);
   const damaged = { ...certificate, key: 'not a key' };
   assert.throws(() => server.useCertificate(damaged));
@@ -67,7 +67,7 @@ it('stays as it is if TLS cannot use the certificate', async (t) => {
   assert.deepEqual(await getBoth(port), ONLY_HTTPS);
 });
 
-it('switches on every address of localhost', async (t) => {
+it('switches to HTTPS on every address of localhost', async (t) => {
   const { server, port } = await startApp(t, 'localhost');
   server.useCertificate(certificate);
   for (const { address } of await lookup('localhost', { all: true }))

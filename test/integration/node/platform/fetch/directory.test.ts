@@ -86,7 +86,7 @@ describe('a directory search', () => {
     assert.equal(result.kind === 'ok' && result.entries.length, 1, JSON.stringify(result));
   });
 
-  it('returns the first entries if there are more', async () => {
+  it('returns no more entries than the limit', async () => {
     for (const name of ['Ann', 'Ben']) slapd.add(userLdif(name, 'team@partner.example', []));
     const query = { server: slapd.url, ...searchForBob, ...limits, filter: '(mail=team@*)', entriesMax: 1 };
     const result = await searchDirectory(query, loopback);
@@ -132,7 +132,7 @@ describe('the LDAP URL of a CRL', () => {
     }
   });
 
-  it('is rejected without a server or an attribute', () => {
+  it('is rejected without a server or an attribute, or with invalid percent-encoding', () => {
     assert.equal(parseLdapUrl('ldap:///CN=My%20CA?certificateRevocationList?base'), null);
     assert.equal(parseLdapUrl('ldap://directory.example/CN=My%20CA'), null);
     assert.equal(parseLdapUrl('ldap://directory.example/CN=%ZZ?a'), null);

@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { createDnsRecordLookup } from '#node/platform/fetch/dns-records.ts';
 import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
 
-describe('records of other domains', () => {
+describe('DNS lookups', () => {
   let resolver: Resolver;
   let silent: Socket;
   before(async () => {
@@ -19,7 +19,7 @@ describe('records of other domains', () => {
     await resolver?.stop();
   });
 
-  it("have Node's format, and are cached until a caller asks for fresh ones", async () => {
+  it("return records in Node's format, and are cached until a caller asks for fresh ones", async () => {
     const [host = '', port] = resolver.server.split(':');
     const lookUp = createDnsRecordLookup({ host, port: Number(port) });
     const query = { name: 'a.example', type: 'TXT', timeoutMs: 5000 } as const;
@@ -34,6 +34,7 @@ describe('records of other domains', () => {
   it('time out at once after a silent resolver has let several queries time out', async () => {
     const lookUp = createDnsRecordLookup({ host: '127.0.0.1', port: silent.address().port });
     const query = (n: number) => lookUp({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
+    // Enough timeouts for the resolver to count as silent.
     for (let n = 0; n < 8; n += 1) assert.equal((await query(n)).kind, 'timeout');
     for (let n = 10; n < 30; n += 1) {
       const result = await Promise.race([query(n), setImmediate({ kind: 'still waiting' })]);

@@ -189,14 +189,14 @@ describe('a request through the proxy', () => {
     await proxy.waitForLogLine(`GET ${url}?`);
   });
 
-  it('goes directly to the exceptions, by domain and by range', async () => {
+  it('bypasses the proxy for the configured exceptions, by domain and by range', async () => {
     const deadProxy = `http://127.0.0.1:${await freePort()}`;
     const known = { localhost: ['127.0.0.1'] };
-    for (const [host, except] of [
-      ['localhost', '*.localhost'],
-      ['localhost', '127.0.0.0/8'],
-      ['127.0.0.1', '127.0.0.1'],
-    ] as const)
+    for (const { host, except } of [
+      { host: 'localhost', except: '*.localhost' },
+      { host: 'localhost', except: '127.0.0.0/8' },
+      { host: '127.0.0.1', except: '127.0.0.1' },
+    ])
       assert.equal(
         formatResult(
           await get(
@@ -205,6 +205,7 @@ describe('a request through the proxy', () => {
           ),
         ),
         'GET',
+        `${host} with the exception ${except}`,
       );
     const other = await get(
       `http://localhost:${httpPort}/`,
@@ -251,7 +252,7 @@ describe('the address guard with a proxy', () => {
     });
   });
 
-  it('also applies to the exceptions', async () => {
+  it('also applies to hosts that bypass the proxy', async () => {
     const request = { ...limits, url: `http://localhost:${httpPort}/` };
     assert.equal((await guardedGet(request, null, proxySettings({ except: ['localhost'] }))).kind, 'refused');
   });

@@ -20,7 +20,7 @@ async function serve(listener: RequestListener): Promise<string> {
 const loopback = parseAllowedRanges(['127.0.0.0/8']);
 const limits = { timeoutMs: 5000, bytesMax: 1000 };
 
-describe('untrusted addresses', () => {
+describe('the targets of untrusted URLs', () => {
   it('may be public or in an allowed range, but not internal', () => {
     const internal = [
       '127.0.0.1',

@@ -55,7 +55,7 @@ const postRequest = {
 
 describe('redirects', () => {
   for (const status of [301, 302, 307, 308]) {
-    it(`${status} keeps method and body, and the credentials on the same origin`, async () => {
+    it(`keep the method, body and credentials on the same origin: status ${status}`, async () => {
       const { url, requests } = await serveRedirect(status, '/moved');
       const result = await guardedExchange({ ...postRequest, url }, loopback);
       assert.equal(result.kind === 'ok' && result.status, 200);
@@ -82,7 +82,7 @@ describe('redirects', () => {
     assert.equal(result.kind === 'success' && String(result.found.openPgp), key);
   });
 
-  it('303 continues with a GET', async () => {
+  it('continue with a GET after status 303', async () => {
     const { url, requests } = await serveRedirect(303, '/result');
     await guardedExchange({ ...postRequest, url }, loopback);
     assert.equal(requests[1]?.method, 'GET');
@@ -112,7 +112,7 @@ describe('redirects', () => {
     assert.equal(other.requests.length, 0);
   });
 
-  it('lead from HTTPS to HTTP only for signed content', () => {
+  it('lead from HTTPS to HTTP only if the request allows a downgrade', () => {
     const hop = { url: new URL('https://a.example/'), method: 'GET', headers: {} };
     assert.throws(
       () => followRedirect(hop, 302, 'http://a.example/', 'no-downgrade'),
@@ -131,7 +131,7 @@ describe('redirects', () => {
     assert.equal(inside.requests.length, 0);
   });
 
-  it('stop in a loop, and are not followed where the protocol forbids it', async () => {
+  it('stop after ten hops, and are not followed if the request forbids them', async () => {
     const { url, requests } = await serveRedirect(302, '/');
     const refused = await guardedGet({ ...limits, url, redirects: 'none' }, loopback);
     assert.deepEqual(refused, { kind: 'failed', detail: 'status 302', status: 302 });
@@ -142,7 +142,7 @@ describe('redirects', () => {
     });
   });
 
-  it('to a sign-in page do not confirm a delivery', async () => {
+  it('confirm a POST only with status 301, 307 or 308, since 302 and 303 may lead to a sign-in page', async () => {
     for (const [status, kind] of [
       [302, 'failed'],
       [303, 'failed'],
@@ -200,13 +200,16 @@ describe('a download', () => {
       retryAtMs,
     });
     assert.equal((await guardedExchange({ ...postRequest, url }, loopback)).retryAtMs, retryAtMs);
+  });
+
+  it('reads Retry-After as seconds or as an obsolete date format, and ignores other values', () => {
     assert.equal(parseRetryAfter('120', 1000), 121_000);
-    assert.equal(parseRetryAfter('Sun Nov  6 08:49:37 2044', 0), retryAtMs);
+    assert.equal(parseRetryAfter('Sun Nov  6 08:49:37 2044', 0), Date.UTC(2044, 10, 6, 8, 49, 37));
     for (const field of ['-1', '1.5', 'soon', '']) assert.equal(parseRetryAfter(field, 0), null, field);
   });
 });
 
-it('does not request a URL again before Retry-After, or for an hour at most', async () => {
+it('waits for Retry-After before it requests a URL again, but at most an hour', async () => {
   let nowMs = Date.now();
   const gate = createRetryAfterGate(() => nowMs);
   const { url, requests } = await serve((response) =>

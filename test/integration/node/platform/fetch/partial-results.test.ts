@@ -106,7 +106,7 @@ describe('a long result', () => {
 });
 
 describe('a referral to another server', () => {
-  it('is followed to listed hosts, with the same protection as the first connection', () => {
+  it('is followed only to listed hosts, with the same TLS as the first connection', () => {
     const follow = ['berlin.example', 'paris.example:1636'];
     const references = [
       'ldap://Berlin.example/DC=berlin,DC=example',

@@ -34,7 +34,7 @@ describe('a validating resolver', () => {
     }
   });
 
-  it('is retried if it closes a connection, but not forever', async () => {
+  it('is queried once more if it closes the connection, and then the query fails', async () => {
     const sockets: Socket[] = [];
     const closing = createServer((socket) => {
       sockets.push(socket);

@@ -96,7 +96,7 @@ const CLIENTS: Record<string, () => Promise<unknown>> = {
 };
 
 for (const [name, connectClient] of Object.entries(CLIENTS)) {
-  it(`${name} follows additions, removals, distrust and distrust dates`, async () => {
+  it(`${name} honours added, removed and distrusted roots, and distrust dates`, async () => {
     publishRoots([toTlsRoot(ca)]);
     await connectClient();
     publishRoots([]);

@@ -12,7 +12,7 @@ import { until } from '#test/support/gateway/until.ts';
 const DEAD_AFTER_MS = 1200;
 const HEARTBEAT_SCRIPT = `import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts'; await serveHeartbeat(process.argv[1], () => {});`;
 
-it('counts as alive only while its event loop runs', async (t) => {
+it('a process counts as alive only while its event loop runs', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-pulse-'));
   const path = join(folder, 'pulse.sock');
   assert.equal(await isAlive(path), false);

@@ -96,7 +96,7 @@ describe('processes of one gateway', () => {
     client.close();
   });
 
-  it('cannot make the other side buffer anything before presenting the token', async () => {
+  it('are disconnected if they announce a large message before presenting the token', async () => {
     const socket = connect(path);
     await once(socket, 'connect');
     const lengthPrefix = Buffer.alloc(4);

@@ -88,7 +88,7 @@ it('closes a connection without a header, and logs that once; a TCP check is not
   );
 });
 
-it('is required by the OCSP responder too', async (t) => {
+it('requires the header at the OCSP responder too', async (t) => {
   const settings = { address: '127.0.0.1', port: await freePort(), proxyProtocol: [BALANCER] };
   const listener = await startOcspListener(settings, () => assert.fail(), pino({ level: 'silent' }));
   t.after(listener.close);

@@ -37,7 +37,7 @@ async function connectThrough(t: TestContext, mode: Mode): Promise<{ greeting: s
   return { greeting: await text(client), problems };
 }
 
-it('never greets if the header waits for the client, and logs the cause and the remedies', async (t) => {
+it('sends no greeting if the balancer delays the header until the client speaks, and logs the cause and remedies', async (t) => {
   const { greeting, problems } = await connectThrough(t, 'on_first_ack_with_payload');
   assert.equal(greeting, '');
   assert.equal(problems.length, 1);

@@ -22,7 +22,7 @@ function assertShrinks(options: readonly string[], script: string): void {
   assert.ok(after < 2, `${before} MB before, ${after} MB after`);
 }
 
-describe('a young generation that has grown under load', () => {
+describe('the memory of a young generation that has grown under load', () => {
   it('is released under the permission model', () => {
     assertShrinks(['--permission', `--allow-fs-read=${process.cwd()}`], GROW_AND_SHRINK_SCRIPT);
   });

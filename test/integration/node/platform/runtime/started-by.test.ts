@@ -25,8 +25,8 @@ function runScript(script: string): string {
   return stderr.trim();
 }
 
-describe('the parent process', () => {
-  it('is a service manager: systemd, also through a shell script or the launcher, or another one', () => {
+describe('isStartedAsService', () => {
+  it('is true under systemd (also through a shell script or the launcher) and under runit', () => {
     for (const script of [
       `sh -c 'export SYSTEMD_EXEC_PID=$$; exec ${CHECK}'`,
       `JOURNAL_STREAM=$(stat -L -c %d:%i /dev/null) ${CHECK} >/dev/null`,
@@ -36,7 +36,7 @@ describe('the parent process', () => {
       assert.equal(runScript(script), 'true', script);
   });
 
-  it('is a user or a script, which reads the output', () => {
+  it('is false for a user or a script, even with inherited systemd variables', () => {
     for (const script of [
       CHECK,
       `SYSTEMD_EXEC_PID=$$ JOURNAL_STREAM=8:1 ${CHECK} | cat`,
@@ -46,7 +46,7 @@ describe('the parent process', () => {
   });
 });
 
-it('a process whose supervisor exited before it came up claims nothing, and exits', async () => {
+it('a process exits without creating its data folder if its supervisor has already gone', async () => {
   const data = join(folder, 'data');
   const orphan = spawn(process.execPath, ['node/main.ts', 'ledger', '--data', data], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],

@@ -79,7 +79,7 @@ async function send(address: string, text: string, logs: object): Promise<void> 
 
 const readReceived = (): string => readTextIfExists(pathTo('received')) ?? '';
 
-it('is read by a syslog() source over TCP, and over TLS with a client certificate', async () => {
+it('delivers to a syslog() source over TCP, and over TLS with a client certificate', async () => {
   await send(`tcp://127.0.0.1:${tcpPort}`, 'plain', {});
   const logs = { tlsCaFile: files.root, tlsCertificate: files.chain, tlsKey: files.key };
   await send(`tls://127.0.0.1:${tlsPort}`, 'secured', logs);
@@ -91,7 +91,7 @@ it('is read by a syslog() source over TCP, and over TLS with a client certificat
     );
 });
 
-it('does not claim to have sent what the server rejected for lack of a client certificate', async () => {
+it('fails if the server rejects the connection for lack of a client certificate', async () => {
   await assert.rejects(
     send(`tls://127.0.0.1:${tlsPort}`, 'anonymous', { tlsCaFile: files.root }),
     /rejected the TLS connection \(certificate required\).*logs\.tlsCertificate/,

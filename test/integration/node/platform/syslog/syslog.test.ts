@@ -30,7 +30,7 @@ function senderTo(address: string, logs: object = { tlsCaFile: server.caFile, fa
 }
 
 for (const transport of ['udp', 'tcp', 'tls', 'unix'] as const) {
-  it(`is read by rsyslog with its default parsers, over ${transport}`, async (t) => {
+  it(`sends lines that rsyslog reads with its default parsers, over ${transport}`, async (t) => {
     const sender = senderTo(server.addresses[transport]);
     t.after(sender.close);
     const text = `{"msg":"Grüße by ${transport}"}`;

@@ -97,7 +97,7 @@ describe('the ledger over its socket', () => {
     assert.equal(await vault.get('data-key/ada'), null);
   });
 
-  it('keeps snapshots and returns a signed head', async () => {
+  it('stores snapshots, and rejects one that is too large', async () => {
     const client = ledger.client();
     const head = await client.head();
     await client.snapshots.save('rules', head, Buffer.from('state'));
@@ -105,11 +105,17 @@ describe('the ledger over its socket', () => {
     assert.equal(await client.snapshots.load('none'), null);
     const large = new Uint8Array(SNAPSHOT_BYTES_MAX + 1);
     await assert.rejects(client.snapshots.save('rules', head, large), { code: 'too-large' });
+  });
+
+  it('signs the current head for an export, and has no checkpoints in a short log', async () => {
+    const client = ledger.client();
+    await client.append([draft('export/1')], 'any');
+    const head = await client.head();
     assert.equal((await client.signExport()).position, head.position);
     assert.deepEqual(await client.checkpoints(1n, 10), []);
   });
 
-  it('reports an empty range to a subscriber at once', async () => {
+  it('tells a subscriber at once that it has caught up if there are no new events', async () => {
     const client = ledger.client();
     const { position } = await client.head();
     const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -121,7 +127,7 @@ describe('the ledger over its socket', () => {
     await subscription.done;
   });
 
-  it('rejects a subscription whose handler threw, whatever it threw', async () => {
+  it("ends a subscription with its handler's error, even if that looks like a disconnection", async () => {
     const error = Object.assign(new Error('keys is down'), { code: 'disconnected' });
     const subscription = ledger.client().subscribe(1n, () => Promise.reject(error));
     await assert.rejects(subscription.done, /keys is down/);
@@ -165,7 +171,7 @@ describe('a restart of the ledger', () => {
     }
   });
 
-  it('is waited for only until the timeout', async () => {
+  it("fails a call if it takes longer than the client's timeout", async () => {
     const ledger = await runningLedger();
     try {
       await ledger.stop();

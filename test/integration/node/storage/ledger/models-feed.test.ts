@@ -11,6 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
@@ -70,9 +71,11 @@ describe('the feed of the read models', () => {
     await recordCertificates('d', 'e');
     const { position } = await ledger.head();
     await feed.waitForPosition(position);
-    while ((await ledger.snapshots.load(SNAPSHOT_NAME))?.head.position !== position) {
-      await new Promise((resolve) => setImmediate(resolve));
-    }
+    await until(
+      async () => (await ledger.snapshots.load(SNAPSHOT_NAME))?.head.position === position,
+      30_000,
+      () => 'no snapshot was saved',
+    );
     await feed.stop();
   });
 

@@ -65,7 +65,7 @@ describe('redaction through the ledger', () => {
     await running.start();
   });
 
-  it('changes neither who acted nor the events that the log itself depends on', async () => {
+  it("may not change the actor of an event, or write to the log's own streams", async () => {
     const listImport = originals[2]!;
     await assert.rejects(ledger.redact([{ ...listImport, actor: 'operator/eve' }], META));
     await assert.rejects(ledger.redact([{ ...listImport, stream: 'cluster' }], META));
@@ -103,7 +103,7 @@ describe('redaction through the ledger', () => {
     assert.equal(restarted.models.certificates.get('c1')!.facts.der, fakeDer(BRAM));
   });
 
-  it('fails an export that it interrupts', async () => {
+  it('makes an export fail if it happens during that export', async () => {
     const changes = pseudonymise(await ledger.read(3n, 1), BRAM, 'erased-2@erased.invalid');
     const signExport = async () => {
       const head = await ledger.signExport();
@@ -122,9 +122,13 @@ describe('redaction through the ledger', () => {
     const lines = readFileSync(pathTo('export'), 'utf8').split(/(?<=\n)/);
     const [first, second] = await ledger.read(1n, 2);
     const forgeries = [
+      // The export claims a format without redactions.
       lines.with(0, lines[0]!.replace('"version":2', '"version":1')),
+      // A redaction is undone.
       lines.with(1, formatEventLine(originals[0]!)),
+      // A redacted event gets another actor.
       lines.with(1, formatEventLine({ ...first!, actor: 'operator/eve' })),
+      // An altered event claims a redaction that does not cover it.
       ...[1n, 2n, 3n, 5n, 99n].map((redacted) =>
         lines.with(2, formatEventLine({ ...second!, reason: 'forged', redacted })),
       ),
@@ -136,7 +140,8 @@ describe('redaction through the ledger', () => {
     const firstWrongLines = await Promise.all(
       files.map(async (file) => (await verifyExport(file)).firstWrong?.line ?? null),
     );
-    assert.ok(!firstWrongLines.includes(null));
+    for (const [n, line] of firstWrongLines.entries())
+      assert.notEqual(line, null, `forgery ${n} is accepted`);
     assert.deepEqual(secondVerdicts(files), firstWrongLines);
   });
 });

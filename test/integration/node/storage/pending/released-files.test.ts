@@ -57,7 +57,7 @@ async function upgrade(files: Record<string, string>, pendingCount: number, flus
   return (await ledger.read(position + 1n, 100)).map(({ kind, reason }) => `${kind}: ${reason}`);
 }
 
-it('records disclosures, with and without the mark of a search', async () => {
+it('records pending disclosures as exports or as searches', async () => {
   const disclosure = '{"type":"DataExported","what":"mails.list","about":"","at":1000}';
   const files = {
     'web/unrecorded-0b7c1c0e-52d4-4a0b-9a53-0c1f6f1d2a01.json': `{"disclosure":${disclosure},"meta":${metaJson('export')}}`,
