@@ -56,7 +56,7 @@ function addRouteAndCrashSend(gateway: Gateway, domain: string): void {
   process.kill(readLockHolder(gateway.layout.root, 'send')!.pid, 'SIGKILL');
 }
 
-it('records an edit that one process loads, and a change by command only once', async () => {
+it('records an edit that a restarted process loads, and does not record a change by command twice', async () => {
   await until(
     async () => readFileEdits(voter.layout) !== null,
     WITHIN_MS,

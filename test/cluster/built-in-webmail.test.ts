@@ -58,7 +58,7 @@ describe('built-in webmail on a pair', () => {
   });
   after(() => cluster?.remove());
 
-  it('is a shared setting, with a shared certificate', async () => {
+  it('is enabled in the shared settings, and serves mailboxes with a shared certificate', async () => {
     const section = { builtIn: false, linkPort: await freePort(), freeBytesMin: 0 };
     const entries = [{ name: 'webmail', scope: 'cluster', value: JSON.stringify(section) }];
     await voter.admin.mutate('settings.changeNetwork', { entries });
@@ -84,7 +84,7 @@ describe('built-in webmail on a pair', () => {
     await readInbox(getUrl('standby'), 'Before the join');
   });
 
-  it('lets the recipient read and reply on the standby when the voter has died just after she changed her password', async () => {
+  it('lets the recipient read and reply on the standby if the voter dies just after a password change', async () => {
     await pdfStage(voter).send({ to: [mia], subject: 'Before the failure' });
     await readInbox(getUrl('standby'), 'Before the failure');
     await changePassword(getUrl('voter'), CHOSEN, 'red violin under nine bridges');
@@ -99,11 +99,11 @@ describe('built-in webmail on a pair', () => {
     );
     const { action, form } = await filledForm(visitor, '/write', {
       to: alice,
-      subject: 'Her reply',
+      subject: 'My reply',
       message: 'Thank you.',
     });
     assert.equal((await visitor.post(action, form)).status, 303);
-    await standby.arrival(alice, ({ text }) => text.includes('Subject: Her reply'));
+    await standby.arrival(alice, ({ text }) => text.includes('Subject: My reply'));
   });
 
   it('brings the voter up to date when it returns', async () => {

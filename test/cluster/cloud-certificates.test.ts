@@ -177,7 +177,7 @@ describe('the tenant certificates of a pair', () => {
     }
   });
 
-  it('are not ordered for a name that would change the attribution', async () => {
+  it('are not ordered for a changed name, or for the name of another tenant', async () => {
     const renamed = await orderByAcme('contoso', '--names', 'other.contoso.example');
     assert.match(renamed.error, /must keep its names: gate\.contoso\.example/);
     const taken = await orderByAcme('fabrikam', '--names', CONTOSO.gatewayName);
@@ -232,7 +232,7 @@ describe('the tenant certificates of a pair', () => {
       assert.equal((await deliver(name, standby)).tenant, TENANTS[name]);
   });
 
-  it('are no longer renewed after an upload, unless it is refused', async () => {
+  it('are no longer renewed after a successful upload, but still are after a refused one', async () => {
     await assert.rejects(upload(voter, 'fabrikam', 'other.fabrikam.example', 30), /Turn that off first/);
     assert.match((await cloud(voter, 'list')).out, /fabrikam .* ACME, on /);
     await upload(voter, 'fabrikam', FABRIKAM.gatewayName, 30);

@@ -56,7 +56,7 @@ before(async () => {
   insideHop = await nextHop();
   busyHop = await nextHop({ greeting: () => '421 4.3.2 busy\r\n' });
   partner = await nextHop({ tls: ca.server('DNS:other.example') });
-  // The gateway that stays finds a wrong certificate for one domain, and has no approved route for the other.
+  // The surviving gateway finds a wrong certificate for one domain, and has no approved route for the other.
   cluster = await ScratchCluster.start({ settings: settingsWith(partner, 'wrong.example') });
   await cluster.init();
   survivor = cluster.first;

@@ -175,7 +175,7 @@ it('defers a follow-up until the undecided messages of a failed gateway have bee
   assert.ok(readableText(pair.mails(friend)[0]!).includes(lunch.secret));
 });
 
-it('keeps subjects hidden after their gateway has been removed, and after a restore', async (t) => {
+it('keeps subjects hidden after the gateway that hid them has been removed, and after a restore', async (t) => {
   const pair = await handoverPair();
   t.after(() => pair.remove());
   const { cluster } = pair;

@@ -96,7 +96,7 @@ it("decrypts with expired, revoked and retired keys, and accepts the other gatew
   assert.equal(textPart.match(/none of your keys matches/g)?.length, 3);
 });
 
-it('asks a user without proof to try again while a gateway is down', async () => {
+it('asks the user to try again if no trace proves the delivery and a gateway is down', async () => {
   await cluster.first.stop();
   const reply = await forward(carol, 1);
   assert.deepEqual(findSecrets(reply), []);

@@ -38,7 +38,7 @@ describe('a pair without a witness', () => {
     }
   });
 
-  it('reports a single copy when the standby is gone, and what is stored on one gateway only', async () => {
+  it('reports that mail and new events are not replicated while the standby is down', async () => {
     await killWithEtcd(standby);
     await assertReportsCondition(cluster, voter, 'one-copy', /Mail is not replicated/);
     await addDomain(voter, 'alone.example');
@@ -78,7 +78,7 @@ describe('a pair without a witness', () => {
     await assertReportsCondition(cluster, voter, 'well', null);
   });
 
-  it('reports on the standby that the voter is gone: mail flows, and changes wait for an operator', async () => {
+  it('reports on the standby that the voter is down, stays ready, and rejects changes', async () => {
     await killWithEtcd(voter);
     const reported = await assertReportsCondition(
       cluster,

@@ -102,7 +102,7 @@ const waitUntilNoProcessRemains = (): Promise<void> =>
   );
 
 describe('the demo pair without etcd', () => {
-  it('names the package, and starts nothing', async () => {
+  it('names the package to install, and leaves no files', async () => {
     const { code, output } = await runDemoPair([], ['PATH=/nonexistent']).ended;
     assert.equal(code, 1);
     assert.match(output, /needs etcd.*apt-get install etcd-server/s);
@@ -111,7 +111,7 @@ describe('the demo pair without etcd', () => {
 });
 
 describe('the demo pair with an etcd that does not start', () => {
-  it('gives the reason', async (t) => {
+  it('fails with the error message of etcd', async (t) => {
     const folder = mkdtempSync(join(scratch, 'bin-'));
     chmodSync(folder, 0o755);
     const script = '[ "$1" = --version ] && echo "etcd Version: 3.5.34" && exit\necho "the disk is on fire"';
@@ -156,7 +156,7 @@ describe('the demo pair', () => {
     }
   });
 
-  it('shows the takeover after a key has crashed the first gateway, which then rejoins', async () => {
+  it('shows the takeover after a key press has crashed the first gateway, which then rejoins', async () => {
     await waitUntilMailFlows();
     pair.child.stdin.write('1');
     const [, count] = await pair.waitForOutput(/gateway-1 has crashed with ([1-9]\d*) undelivered/);

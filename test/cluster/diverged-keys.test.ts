@@ -166,7 +166,7 @@ describe('a pair that loses its voter while the standby is out of date', () => {
     assert.deepEqual(rows, []);
   });
 
-  it('is healthy again once the rest is dismissed', async () => {
+  it('is healthy again once the remaining diverged events are dismissed', async () => {
     await succeeds(run(standby, 'cluster', 'dismiss-diverged', '--reason', 'reviewed'));
     await eventually(() => readdirSync(voter.layout.diverged).length === 0);
     await eventually(async () => (await run(standby, 'cluster')).code === 0);

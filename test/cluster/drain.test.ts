@@ -177,7 +177,7 @@ describe('a gateway that is removed while it is running', () => {
     assert.deepEqual(leavingHop.mails, []);
   });
 
-  it('hands the bounce for a whole domain to the other gateway when its own report is deferred', async () => {
+  it('hands over a bounce that it could not deliver, which the other gateway sends once', async () => {
     await until(
       () => senderHop.mails.length > 0,
       WITHIN_MS,
@@ -189,7 +189,7 @@ describe('a gateway that is removed while it is running', () => {
     );
   });
 
-  it('keeps on hold what an operator has put on hold', async () => {
+  it('hands over a message that is on hold, which stays on hold until an operator retries it', async () => {
     const [row, ...others] = (await remaining.admin.query<QueueRow[]>('queue.list')).filter(
       ({ nextAttemptMs }) => nextAttemptMs === null,
     );

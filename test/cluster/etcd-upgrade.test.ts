@@ -82,7 +82,7 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('starts the program whose version it has checked', () => {
+it('starts the etcd binary that comes first in PATH', () => {
   const [pid] = readFileSync(join(etcdFolder(cluster.first.layout, 1), 'etcd.pid'), 'utf8').split(' ');
   assert.equal(readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')[0], join(folder, 'etcd'));
 });

@@ -84,7 +84,7 @@ describe('an external etcd', () => {
     await assert.rejects(checkBeforeJoin(external), /no cluster data found/);
   });
 
-  it('is the database of a cluster without voters', async () => {
+  it('stores the log of a cluster whose gateways run no etcd of their own', async () => {
     await cluster.init();
     const { members, external: where } = await cluster.status(cluster.first);
     assert.deepEqual(
@@ -108,7 +108,7 @@ describe('an external etcd', () => {
     await assert.rejects(cluster.tryJoin(words, { external: undefined }), /set cluster\.external/);
   });
 
-  it('replicates changes in both directions, and mail flows while it is down', async () => {
+  it('replicates changes in both directions and is trimmed; while it is down, mail flows and changes fail', async () => {
     const [first, second] = cluster.gateways;
     await addDomain(first!, 'from-the-first.example');
     await cluster.waitForDomain(second!, 'from-the-first.example');

@@ -53,7 +53,7 @@ const waitForReplyCode = (by: Gateway, body: string, code: string): Promise<void
     () => `${code}\n${cluster.output()}`,
   );
 
-it('keeps working without the full gateway, which loses nothing and recovers automatically', async () => {
+it('keeps working while the disk of one gateway is full, and that gateway catches up once there is space', async () => {
   const full = third!;
   for (const gateway of cluster.gateways) await waitForReplyCode(gateway, 'before', '250');
   const etcdPath = etcdFolder(full.layout, 1);

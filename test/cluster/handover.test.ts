@@ -212,7 +212,7 @@ describe('a gateway that takes over', () => {
     assert.match(trace.out, /451 4\.2\.0 not now/, 'the invitation stays in the trace of its message');
   });
 
-  it("does not count the first gateway's decision again", async () => {
+  it('does not count a message again in the rule statistics', async () => {
     const address = clientAddress('counted');
     await pair.publish({ ...RULES, rules: [rule('counted', [{ do: 'nothing' }]), ...RULES.rules] });
     await pair.synchronise();
@@ -289,7 +289,7 @@ describe('a gateway that takes over', () => {
     await waitForOnlyMessage(notified);
   });
 
-  it('does not deliver what was put on hold, deleted or bounced for a domain just before the crash', async () => {
+  it('keeps messages on hold if the queue for their domain was put on hold, deleted or bounced just before the crash', async () => {
     const actions = ['stop', 'remove', 'giveBack'];
     const toDomain = (action: string) => `${action.toLowerCase()}.example`;
     const addresses = actions.map((action) => `early@${toDomain(action)}`);
@@ -381,7 +381,7 @@ describe('a gateway that takes over', () => {
 
   // Servers are sorted by name, and the first one's copy is the one that can bounce.
   for (const name of ['before', 'spare']) {
-    it(`keeps what the webmail server "${name}" has missed, and notifies only once`, async (t) => {
+    it(`delivers the copies that the webmail server "${name}" missed while it was down, and notifies each recipient once`, async (t) => {
       const server = await webmailServer();
       await server.start();
       const findPairingToken = () => /SGW1\.\S+/.exec(server.output())?.[0];
@@ -440,7 +440,7 @@ describe('a gateway that takes over', () => {
     });
   }
 
-  it('keeps the first decision and password, but not a revoked key', async () => {
+  it('keeps the original policy decision and PDF password, but does not encrypt to a key revoked since', async () => {
     await importCertificate(clientAddress('key-valid'));
     const revoked = [
       await importCertificate(clientAddress('key-revoked')),

@@ -140,7 +140,7 @@ describe('the history of a pair', () => {
     assert.deepEqual(await readHistory(second), expected);
   });
 
-  it('is handed over, with that of the former member, before a planned removal', async () => {
+  it('is handed over before a planned removal, including the history of the lost voter', async () => {
     const second = cluster.gateways[1]!;
     const third = await cluster.join('auto', second, { node: 'gw-1' });
     await cluster.waitUntilHealthy(third);

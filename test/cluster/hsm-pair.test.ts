@@ -174,7 +174,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     }
   }
 
-  /** A new user sends by every method, with a certificate from the original CA. Encrypted replies to her are kept for later. */
+  /** A new user sends by every method, with a certificate from the original CA. Encrypted replies to that user are kept for later. */
   async function exchangeMail(via: Machine, user: string): Promise<void> {
     const messages = await mail.send(via, user);
     await mail.assertRead(messages, via.admin);
@@ -335,7 +335,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     await assertNothingLost(third);
   });
 
-  it('works on two machines that have never generated the first keys', async () => {
+  it('still sends and decrypts mail after both original machines have been replaced', async () => {
     const [, second, third] = machines as [Machine, Machine, Machine];
     let replacing: Promise<CliResult> | undefined;
     const fourth = await replaceByGuide(second, third, async (machine) => {

@@ -76,7 +76,7 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
     assert.equal((await readOverview()).residence.signing, false);
   });
 
-  it('records the choice of unexportable keys, and raises the alert for the first one', async () => {
+  it('records the choice of unexportable keys, and raises an alert once such a key exists', async () => {
     await succeeds(sealgate(cluster.first, 'hsm', 'new-keys', 'signing', '--reason', 'one token will do'));
     await cluster.first.admin.mutate('certificates.createKeys', {
       address: 'alice@example.org',
@@ -90,7 +90,7 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
     assert.match(await searchAuditLog('one token will do'), /one token will do/);
   });
 
-  it('records the acceptance, which clears the alert but not the warning before the gateway is removed', async () => {
+  it('records that the operator accepts the risk, which clears the alert but not the warning before a recovery', async () => {
     await succeeds(sealgate(cluster.first, 'hsm', 'accept', 'signing', '--reason', 'the token has a backup'));
     await waitForStatusOnBoth(({ out }) => /accepts changes/.test(out) && !/HSM key/.test(out));
     assert.match(await searchAuditLog('the token has a backup'), /the token has a backup/);

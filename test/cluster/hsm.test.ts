@@ -160,7 +160,7 @@ async function assertSentSigned(subject: string): Promise<void> {
 }
 
 describe('two gateways with a token each', () => {
-  it('move nothing until each security officer has run the printed command', async () => {
+  it('refuse to move the cluster key into the tokens until each security officer has run the printed command', async () => {
     await waitUntil(async () =>
       (await readKeyStoreStatus(second)).gateways.every(({ token }) => token !== null),
     );
@@ -173,7 +173,7 @@ describe('two gateways with a token each', () => {
     assert.deepEqual((await readKeyStoreStatus(second)).missing, []);
   });
 
-  it('notice when trust is withdrawn', async () => {
+  it('report when one token no longer trusts the other', async () => {
     const { out } = await succeeds(hsm(first, 'trusted'));
     const sha256 = /^((?:[0-9a-f]{4} ){16}) +gw-2$/m.exec(out)?.[1] ?? assert.fail(out);
     await runAsOfficer(first, 'distrust', ...sha256.trim().split(' '));
@@ -262,7 +262,7 @@ describe('two gateways with a token each', () => {
     await waitUntil(async () => (await readKeyStoreStatus(second)).surplus.length === 0);
   });
 
-  it('record a second handle automatically when one gets a copy of the token, and then sign with either token unavailable', async () => {
+  it('both hold a key once its token is cloned, and then sign with either token unavailable', async () => {
     await second.gateway.stop();
     cpSync(join(first.soft.folder, 'tokens'), join(second.soft.folder, 'tokens'), { recursive: true });
     const settings = parseDocument(await readFile(second.gateway.settingsFile, 'utf8'));
@@ -288,7 +288,7 @@ describe('two gateways with a token each', () => {
     await waitUntil(async () => (await hsm(first, 'status')).code === 0);
   });
 
-  it('withdraw trust in the replaced token', async () => {
+  it('list the replaced token as unused, so that a security officer can distrust it', async () => {
     await waitUntil(
       async () => new Set((await readKeyStoreStatus(first)).gateways.map(({ sha256 }) => sha256)).size === 1,
     );

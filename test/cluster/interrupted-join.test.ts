@@ -21,7 +21,7 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-it('a gateway keeps the node key that the cluster has recorded', async () => {
+it('a gateway that repeats a failed join keeps the node key that the cluster has recorded', async () => {
   const joinArgs = await cluster.token();
   let admittedKey = '';
   const failAtLastStep = async (data: string, settingsFile: string): Promise<void> => {

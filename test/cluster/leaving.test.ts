@@ -41,7 +41,7 @@ describe('a cluster of three', () => {
 });
 
 describe("a gateway's etcd member", () => {
-  it('outlives the gateway: kill -9 costs no vote, and the next start adopts it', async () => {
+  it('keeps running when the gateway is killed, and is adopted at the next start', async () => {
     const [, second] = cluster.gateways as [Gateway, Gateway];
     const folder = join(second.layout.etcd, 'gen1');
     const pid = findEtcdPid(folder);
@@ -56,7 +56,7 @@ describe("a gateway's etcd member", () => {
 });
 
 describe('a gateway that is down together with its etcd member', () => {
-  it('interrupts neither mail nor changes; without a majority, changes are rejected with a clear error', async () => {
+  it('does not block changes; when a second one fails, changes are rejected with a clear error', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await third.stop('SIGKILL');
     await stopEtcdMembers(third.layout);
@@ -82,7 +82,7 @@ describe('a gateway that is down together with its etcd member', () => {
   });
 });
 
-describe('a removed member', () => {
+describe('a member that the operator wants to remove', () => {
   it('is not removed if that would leave two voters, or while it is running', async () => {
     const { settingsFile } = cluster.first;
     const leavingTwoVoters = await cli(

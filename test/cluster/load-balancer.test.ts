@@ -130,7 +130,7 @@ it('makes HAProxy and Postfix skip a gateway that greets with 421, while its adm
   await waitUntilAllUpExcept(NO_SERVER);
 });
 
-it('still names a gateway that is down; the other, which requires a copy, stops greeting with 220', async () => {
+it('still lists a gateway that is down, and HAProxy skips SMTP on the other because it cannot replicate mail', async () => {
   const file = join(second.layout.web, 'endpoints.json');
   await until(
     () => existsSync(file) && readFileSync(file, 'utf8').includes('listeners'),

@@ -49,7 +49,7 @@ describe('a cluster of two', () => {
     await Promise.all([first, second].map(({ layout }) => waitForDiskIdle(layout, 2200)));
   });
 
-  it('signs on both gateways with DKIM keys generated on one, and stops on both', async () => {
+  it('signs on both gateways with DKIM keys generated on one, and stops signing when the other revokes them', async () => {
     const { name } = await first.admin.mutate<DkimKeysRow>('dkim.make', { domain: OWN_DOMAIN, reason });
     await succeeds(
       cli(first.settingsFile, 'dkim', 'use', OWN_DOMAIN, name, '--unchecked', '--reason', reason),

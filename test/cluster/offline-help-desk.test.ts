@@ -131,7 +131,7 @@ describe('the help desk while the voter is down', () => {
     await assert.rejects(standby.admin.query('pdf.pair', unknown), /unreachable: gw-1/);
   });
 
-  it('finds every action in the audit log when the voter is back, which repeats none', async () => {
+  it('finds every action in the audit log when the voter is back, and no message is delivered again', async () => {
     deferredPattern = null;
     await voter.start();
     await eventually(() => !existsSync(standby.layout.offlineJournal));

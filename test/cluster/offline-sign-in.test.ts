@@ -117,7 +117,7 @@ describe('the lone standby', () => {
     assert.equal((await call(client, 'session.finishAtProvider', returned)).kind, 'signed-in');
   });
 
-  it("accepts its own authenticator code once, and the voter's not at all", async () => {
+  it('accepts an authenticator code once, and only for the time steps that are assigned to the standby', async () => {
     offline = webClient(standby.webUrl);
     const signIn = async (client: WebClient, step: number): Promise<string> =>
       (
@@ -158,7 +158,7 @@ describe('the lone standby', () => {
     );
   });
 
-  it('no longer splits the time steps of authenticator codes with the voter once both are up', async () => {
+  it('shares all time steps with the voter again once both are up, so either accepts any current code', async () => {
     await cluster.waitUntilHealthy(standby);
     await wait(TOTP_STEP_MS - (Date.now() % TOTP_STEP_MS));
     const { members, self } = await cluster.status(standby);

@@ -123,7 +123,7 @@ describe('webmail on a pair', () => {
   let waitingId: string;
   const pdfPasswords: string[] = [];
 
-  it('notifies the sender of a message that waits', async () => {
+  it('notifies the sender of a message that is waiting for the virus scanner', async () => {
     waitingId = await sendUnscanned(standby);
     const holdsProgress = (): boolean =>
       readdirSync(voter.layout.shadow, { recursive: true, encoding: 'utf8' })

@@ -155,7 +155,7 @@ describe('a pair whose network link is cut', () => {
   const certificates: string[] = [];
   const pdfs: Awaited<ReturnType<typeof sendFirstPdf>>[] = [];
 
-  it('gives the same user keys, and the same recipient a password, on both sides', async () => {
+  it('creates keys for the same user, and a PDF password for the same recipient, on both sides', async () => {
     await isolateStandby();
     for (const side of [standby, voter]) {
       certificates.push(await sendSignedMessage(side, 'dora@example.org'));
@@ -165,7 +165,7 @@ describe('a pair whose network link is cut', () => {
     await assertCanReply(standby, pdfs[0]!);
   });
 
-  it('keeps them across a restart of the standby, which still rejects administrative changes', async () => {
+  it('keeps the new keys and passwords across a restart of the standby, which still rejects administrative changes', async () => {
     let output = '';
     for (const stream of [standby.process().stdout, standby.process().stderr])
       stream?.on('data', (piece) => (output += piece));

@@ -25,7 +25,7 @@ async function stopWithEtcd(gateway: Gateway): Promise<void> {
   await stopEtcdMembers(gateway.layout);
 }
 
-it('is rebuilt from the others when etcd cannot use its data', async () => {
+it('rebuilds an etcd member from the other members when its data is out of date', async () => {
   const data = join(etcdFolder(third.layout, 1), 'data');
   const copy = join(third.folder, 'copy');
   await stopWithEtcd(third);

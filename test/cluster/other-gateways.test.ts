@@ -86,7 +86,7 @@ it('mentions the messages and alerts of the other gateway without changing the l
   }
 });
 
-it('gives no warning while both have the change', async () => {
+it('gives no warning when a change has reached both gateways', async () => {
   for (const [i, gateway] of [voter, standby].entries())
     assert.equal((await run(gateway, 'domains', 'add', `both-${i}.example`)).error, '');
 });
@@ -142,7 +142,7 @@ it('names the same duplicates on both gateways after the cut', async () => {
   await browser.page.close();
 });
 
-it('says on a standby that starts alone since when it is out of date', async () => {
+it('reports since when a standby may be out of date if it starts without the voter', async () => {
   await cluster.waitUntilHealthy(standby);
   await standby.stop();
   const stoppedMs = Date.now();

@@ -141,7 +141,7 @@ describe('a gateway without a majority', () => {
     assert.equal(await attemptChange(first), 503);
   });
 
-  it('records what it learnt once and in order, and sends the deferred message, when the majority is back', async () => {
+  it('records what it learnt once, and sends the deferred message, when the majority is back', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await Promise.all([second.start(), third.start()]);
     await waitForStatus(first, ({ line }) => line.facts === 0 && line.waits.length === 0);

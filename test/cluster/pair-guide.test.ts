@@ -168,7 +168,7 @@ describeInOwnNetwork('the guide to a highly available pair', import.meta.filenam
   });
   after(() => pair?.remove());
 
-  it('leads to a passed drill, and its checks leave the machines and the token as they were', async (t) => {
+  it('ends with a successful drill, after mistaken commands were refused without changing anything', async (t) => {
     const finished = await pair.follow(PAIR_GUIDE, { before: makeMistakes });
     for (const line of formatTranscript(finished).split('\n')) t.diagnostic(line);
     const drill = finished.at(-1)?.out ?? '';

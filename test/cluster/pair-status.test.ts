@@ -140,7 +140,7 @@ it('warns before a cluster is created on addresses that no other machine can rea
     await voter.admin.mutate('alarms.setChannel', { name: kind, kind, target, reason: 'test' });
 });
 
-it('reports a clock that is behind, where a message for a new certificate waits until it is corrected', async () => {
+it('reports a clock that is behind, and defers a message for a new certificate until the clock is corrected', async () => {
   const file = join(cluster.folder, 'bob.pem');
   const validity = { notBefore: Date.now() - 60_000, notAfter: Date.now() + DAY };
   const bob = userCertificate(root(validity), { mail: [BOB], usage: ['keyAgreement'], ...validity });
@@ -164,7 +164,7 @@ it('reports a clock that is behind, where a message for a new certificate waits 
   assert.match(listDelivered(BOB)[0]!, /application\/pkcs7-mime/);
 });
 
-it('replaces a certificate from a clock that was ahead, and bounces nothing meanwhile', async () => {
+it('replaces a certificate that was issued while the clock was ahead, and bounces nothing meanwhile', async () => {
   await restartStandby(4);
   await waitForProblemReport(voter.settingsFile, 'status', /The clock of gw-2 is 4 h ahead of gw-1/);
   await send(standby, 'first@partner.example');

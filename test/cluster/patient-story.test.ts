@@ -91,7 +91,7 @@ async function publishRules(): Promise<void> {
 const readDraft = (page: Page): Promise<string> => page.getByLabel('Message').inputValue();
 
 describe('a patient', () => {
-  it('can reply although the gateway dies while she is writing', async () => {
+  it('can send a reply although the gateway dies while the reply is being written', async () => {
     await publishRules();
     const stage = pdfStage(victim);
     const id = await stage.send({ to: [patient], subject: 'Your knee', body: 'How is the knee today?' });

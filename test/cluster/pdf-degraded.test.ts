@@ -161,7 +161,7 @@ describe('a gateway that cannot reach the event log', () => {
     await waitForAlerts(({ line }) => line.facts === 1);
   });
 
-  it('rejects sign-ins, which must be counted first, and password changes, with an explanation', async () => {
+  it('rejects sign-ins with an explanation because it cannot count attempts, and rejects password changes', async () => {
     const signIn = await visitor.signIn(known.link(standbyPortal), known.password);
     assert.equal(signIn.status, 503);
     assert.match(await signIn.text(), /try again in a few minutes\. Nothing has been lost/);

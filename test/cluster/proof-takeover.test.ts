@@ -62,7 +62,7 @@ const listShadowFiles = ({ layout }: Gateway): string[] =>
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
 
-it('issues the proof for a finished delivery, and for one that it makes itself', async (t) => {
+it('issues one proof each after a takeover, for a message that was already delivered and for one that was deferred', async (t) => {
   hop.script = { on: (line) => (line.includes(DEFERRED) ? '451 4.2.0 not now' : undefined) };
   const send = (to: string): Promise<boolean> =>
     submit(victim.insidePort, {

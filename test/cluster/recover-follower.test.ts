@@ -18,7 +18,7 @@ before(async () => {
 after(() => cluster?.remove());
 
 describe('a survivor whose log was behind that of another', () => {
-  it("recovers with the other's events, and the other follows", async () => {
+  it("recovers with the other survivor's extra events, and that survivor joins the new generation", async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await cluster.waitUntilHealthy(first);
     await killAll(second);

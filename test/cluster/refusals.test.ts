@@ -70,7 +70,7 @@ const joinWithClock =
     joinCluster({ settings: loadSettings(settingsFile, undefined), layout, address, token, nowMs });
 
 describe('a join', () => {
-  it('is rejected without a token, with a wrong one, or with one for another cluster', async () => {
+  it('fails with a malformed or wrong token, with one for another cluster, or at an address that does not respond', async () => {
     const [address, token] = await cluster.token('gateway');
     await assertJoinRefused(joinByCommand(address, 'SG1.nonsense'), /not a token: sealgate cluster token/);
     const wrong = `${token.slice(0, -1)}${token.endsWith('A') ? 'Q' : 'A'}`;
@@ -167,7 +167,7 @@ async function assertIsMember({ layout }: UnjoinedGateway, name: string): Promis
   assert.ok(!existsSync(join(layout.cluster, 'joining')));
 }
 
-/** Simulates the passing of an hour. */
+/** Moves the expiry of the token into the past. */
 async function expire(token: string): Promise<void> {
   const { layout } = cluster.first;
   const file = readClusterFile(layout)!;

@@ -76,7 +76,7 @@ it('counts the messages of all gateways, writes them as CSV and emails them', as
   assert.match(text, /Content-Type: text\/csv/);
 });
 
-it('shares dismissals between gateways', async () => {
+it('shows a checklist item as dismissed on a gateway other than the one that dismissed it', async () => {
   await run(first, 'checklist', 'dismiss', 'https');
   const { code, out } = await cli(second.settingsFile, 'checklist');
   assert.equal(code, 1);

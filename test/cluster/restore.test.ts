@@ -70,7 +70,7 @@ describe('the backup of a gateway', () => {
     await until(hasBothHistories, 60_000, () => cluster.output());
   });
 
-  it('loses no newer message when the gateway with its copy was also down', async () => {
+  it('recovers a message accepted after the backup from its copy, even if both gateways were down', async () => {
     await quarantineByRule(cluster, [first, second]);
     const backupName = await backup(second);
     const id = await acceptMessage(second, 'newer', ['held@after-the-backup.example']);

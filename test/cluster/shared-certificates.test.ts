@@ -160,7 +160,7 @@ describe('the TLS certificates of a pair', () => {
     await eventually(async () => !/certificate-not-installed/.test(await readAlerts(standby)));
   });
 
-  it('are ordered although the challenge reaches the other gateway, and only once', async () => {
+  it('are ordered by ACME whichever gateway receives the challenge, and a shared one is ordered only once', async () => {
     await eventually(() => isListening({ host: '127.0.0.1', port: ports.acme }));
     assert.match(await orderByAcme(voter, '--local'), /being ordered/);
     await eventually(async () => /Pebble/.test((await readHttpsCertificate(ports.voterPortal)).issuer));

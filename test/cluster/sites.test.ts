@@ -53,7 +53,7 @@ const waitForShadowMode = (mode: string): Promise<void> =>
   );
 
 describe('a cluster with two sites', () => {
-  it('reports that the behaviour of a cut-off site is not chosen yet if a script adds the second site', async () => {
+  it('reports that --when-cut-off is still undecided if the second site joins without it', async () => {
     const { out } = await succeeds(cli(cluster.first.settingsFile, 'cluster', 'token'));
     assert.match(out, /--when-cut-off[\s\S]*accept .*one copy[\s\S]*defer .*retry later/);
     const joined = await cluster.joinAt('south', await cluster.token('gateway'));
@@ -63,7 +63,7 @@ describe('a cluster with two sites', () => {
     );
   });
 
-  it('records the choice of a joining gateway for all gateways', async () => {
+  it('applies the --when-cut-off of a joining gateway to all gateways', async () => {
     const joined = await cluster.joinAt('south', [
       ...(await cluster.token('gateway')),
       '--when-cut-off',
@@ -95,7 +95,7 @@ describe('a cluster with two sites', () => {
       assert.equal(countArrivals(subject), 1, subject);
   });
 
-  it('changes the choice with a later token', async () => {
+  it('changes the behaviour when a later token is created with --when-cut-off defer', async () => {
     const { out } = await succeeds(
       cli(cluster.first.settingsFile, 'cluster', 'token', '--when-cut-off', 'defer'),
     );

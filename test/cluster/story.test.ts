@@ -54,7 +54,7 @@ describe('a cluster of three', () => {
     assert.deepEqual((await exportEventLines()).slice(0, linesBefore.length), linesBefore);
   });
 
-  it('adds two more with single-use tokens, and then has three voters', async () => {
+  it('adds two more gateways, and then has three voters', async () => {
     await cluster.join();
     await cluster.join();
     await cluster.voting(3);
@@ -144,7 +144,7 @@ describe('a cluster of three', () => {
     assert.equal(new Set(signers).size, 1, signers.join('\n'));
   });
 
-  it('restarts, from another gateway, the very process that relays the request', async () => {
+  it('accepts a request from another gateway to restart the peer process, which itself carries that request', async () => {
     await cluster.first.admin.mutate('system.restart', { gateway: 'gw-2', process: 'peer', reason: 'test' });
     assert.match(cluster.gateways[1]!.output(), /"processes":\["peer"\],"msg":"restart requested"/);
   });

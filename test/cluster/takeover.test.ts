@@ -142,7 +142,7 @@ function readResidentMb(gateway: Gateway, part: string): number {
 }
 
 describe('a gateway that dies permanently', () => {
-  it('loses nothing that it accepted with 250, and few messages are delivered twice', async () => {
+  it('loses nothing that it accepted with 250, and a message is delivered twice only if its copy was not yet discarded', async () => {
     // It starts delivering only once its lease is confirmed.
     const first = await send(victim);
     await until(

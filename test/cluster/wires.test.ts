@@ -69,7 +69,7 @@ after(() => {
 });
 
 describe('links between gateways', () => {
-  it('carry data both ways, and only the other way when cut in one direction', async () => {
+  it('hold back data in the direction that is cut until they heal, and still carry it in the other', async () => {
     const { send, readOutput } = await startDialer(DIALER_FOLDER);
     send('one');
     await waitForText(() => received[0]?.text, 'one');

@@ -280,7 +280,7 @@ describe('the audit log after an erasure', () => {
     );
   });
 
-  it('proves the erasure, and rejects a modified statement', async () => {
+  it('verifies the erasure statement, and rejects a modified statement', async () => {
     const file = pathTo('erasure.txt');
     await run('people', 'erasure-proof', alice, '--out', file);
     const text = readFileSync(file, 'utf8');

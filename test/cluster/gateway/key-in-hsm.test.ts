@@ -87,7 +87,7 @@ async function loseAndRestore(): Promise<void> {
 }
 
 describe('a gateway with an HSM', () => {
-  it('moves its cluster key into the HSM with one command; after a restore, starting without the HSM loses no mail', async () => {
+  it('moves its cluster key into the HSM and out again, and defers mail while the HSM is missing after a restore', async () => {
     await until(async () => (await readKeyStoreStatus()).missing.length === 0, WAIT_MS, gateway.output);
     const ledger = createLedgerClient(gateway.layout.ledgerSocket);
     const [name = ''] = await ledger.vault.names('cluster-key/');

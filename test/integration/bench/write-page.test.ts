@@ -64,7 +64,7 @@ it('uses no result of another commit', async (t) => {
   assert.match((await write({ asked: ['one'] })) ?? '', /no results for two\./);
 });
 
-it('refuses a shortened run, and a tree that has changes or changes meanwhile', async (t) => {
+it('refuses a shortened run, and a working tree that is modified before or during the run', async (t) => {
   const { root, measured, write } = scratchRepository(t);
   assert.equal(await write({ env: { BENCH_SCALE: '0.1' } }), 'BENCH_SCALE is set.');
   const measure = async () => {

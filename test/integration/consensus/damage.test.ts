@@ -142,7 +142,7 @@ describe('a flipped byte', () => {
     }
   });
 
-  it('in a large table is detected after the crash that caused it, or by the scrub', async () => {
+  it('in a large table is detected by the scrub, and at open after a crash', async () => {
     const good = await scratchFolder();
     try {
       await createFilledLog(good);
@@ -190,20 +190,21 @@ async function withFlip<T>(
   }
 }
 
-describe('a truncated log', () => {
-  async function withDamagedLog(
-    run: (folder: string, original: Original) => Promise<void>,
-    damage: (folder: string) => Promise<void>,
-  ): Promise<void> {
-    const folder = await scratchFolder();
-    try {
-      const original = await createFilledLog(folder);
-      await damage(folder);
-      await run(folder, original);
-    } finally {
-      await removeFolder(folder);
-    }
+async function withDamagedLog(
+  run: (folder: string, original: Original) => Promise<void>,
+  damage: (folder: string) => Promise<void>,
+): Promise<void> {
+  const folder = await scratchFolder();
+  try {
+    const original = await createFilledLog(folder);
+    await damage(folder);
+    await run(folder, original);
+  } finally {
+    await removeFolder(folder);
   }
+}
+
+describe('a truncated log', () => {
   const writeAheadLog = async (folder: string): Promise<string> => {
     const logs = (await readdir(join(folder, 'log'))).filter((name) => name.endsWith('.log'));
     return join(folder, 'log', logs.sort().at(-1)!);
@@ -259,8 +260,10 @@ describe('a truncated log', () => {
       (folder) => rm(join(folder, 'head')),
     );
   });
+});
 
-  it('is rejected if it belongs to another cluster', async () => {
+describe('a log of another cluster', () => {
+  it('is rejected at open', async () => {
     await withDamagedLog(
       async (folder) => {
         const log = await openLog(folder, { clusterId: '00000000-0000-4000-8000-000000000000' });

@@ -112,7 +112,7 @@ describe('signing a release', () => {
   });
 });
 
-describe('a folder is not a release', () => {
+describe('the release check rejects a folder', () => {
   const itRefuses = (what: string, change: (folder: string) => void, problem: RegExp) =>
     it(what, () => {
       const folder = createRelease();
@@ -144,13 +144,21 @@ describe('a folder is not a release', () => {
     rebuilt({ source: { ...source, dirty: true } }),
     /raw: built with uncommitted/,
   );
-  itRefuses('with two commits', rebuilt({ source: { ...source, commit: 'HEAD' } }), /different commits/);
-  itRefuses('with two versions', rebuilt({ source: { ...source, version: '1.1' } }), /raw: version 1.1/);
+  itRefuses(
+    'with files from two commits',
+    rebuilt({ source: { ...source, commit: 'HEAD' } }),
+    /different commits/,
+  );
+  itRefuses(
+    'with files of two versions',
+    rebuilt({ source: { ...source, version: '1.1' } }),
+    /raw: version 1.1/,
+  );
   itRefuses('with a trial build', rebuilt({ source: { ...source, trial: true } }), /raw: built with --trial/);
   itRefuses('if an npm package is not listed', addFile('sealgate-1.0.tgz'), /tgz: not listed/);
   itRefuses('with a quick build', rebuilt({ parameters: { quick: true } }), /raw: built with --quick/);
   itRefuses(
-    'with an earlier commit',
+    'with a build that used --commit',
     rebuilt({ parameters: { scriptsSha256: 'a' } }),
     /raw: built with --commit/,
   );

@@ -123,7 +123,7 @@ describe('the upstream check', () => {
     assertReport(await checkAgainst(135, 'moved'), 1, ['not checked S/MIME roots', 'not checked TLS roots']);
   });
 
-  it('fails on a newer NSS that cannot be downloaded, and on a source that is empty or behind', async (test) => {
+  it('fails on a newer NSS that cannot be downloaded, and on an NSS repository with no tags or only older ones', async (test) => {
     const project = await upstreamProject(test);
     project.tags['mozilla/nss'].push('NSS_3_131_1_RTM');
     assertReport(await project.check('roots'), 1, ['not checked TLS roots', 'Blocks a release: roots']);

@@ -85,7 +85,7 @@ describe('the schema of a type', () => {
     });
   });
 
-  it('is rejected if it would be inaccurate', () => {
+  it('is not generated for a type that JSON cannot carry, or that cannot be described exactly', () => {
     for (const [type, problem] of Object.entries(UNSUPPORTED))
       assert.throws(() => getSchema(type), problem, type);
   });

@@ -68,7 +68,7 @@ describe('members', () => {
     assert.deepEqual(status.errors, []);
   });
 
-  it('an invalid request is a caller bug, not a failure', async () => {
+  it('a transaction that writes a key twice or is too large throws EtcdRefusal', async () => {
     const put = { type: 'put', key: 'twice', value: VALUE } as const;
     const quorum = etcd.quorum();
     await assert.rejects(quorum.txn({ compare: [], success: [put, put] }), EtcdRefusal);

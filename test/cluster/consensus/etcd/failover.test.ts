@@ -10,7 +10,7 @@ const value = Buffer.from('v');
 const putKey = (quorum: EtcdQuorum, key: string, options = {}) =>
   quorum.txn({ compare: [], success: [{ type: 'put', key, value }] }, options);
 
-describe('a member failure', () => {
+describe('when an etcd member fails', () => {
   let etcd: EtcdMembers;
   before(async () => {
     etcd = await EtcdMembers.start({ count: 3 });
@@ -93,7 +93,7 @@ describe('a member failure', () => {
     assert.equal((outcome as QuorumError).code, 'unclear');
   });
 
-  it('fails over to the next member when the preferred one is gone, and returns to it when it is back', async () => {
+  it('calls succeed while the preferred member is down, and after it has restarted', async () => {
     const leader = await etcd.leader();
     const first = (leader + 1) % 3;
     const quorum = etcd.quorum({ first });
@@ -141,7 +141,7 @@ describe('a member failure', () => {
     await assert.rejects(quorum.keepAlive(id), { code: 'not-found' });
   });
 
-  it('without a quorum, writes are definitely not applied once the loss of the leader is noticed, and only local reads work', async () => {
+  it('without a quorum, reads and writes fail as unavailable once the loss of the leader is noticed, and the write is not applied', async () => {
     const leader = await etcd.leader();
     const second = (leader + 1) % 3;
     const third = (leader + 2) % 3;
@@ -160,7 +160,7 @@ describe('a member failure', () => {
     assert.deepEqual((await quorum.range({ key: 'lost' })).values, []);
   });
 
-  it('a call aborted before it is sent is definitely not applied, and a closed quorum rejects all calls', async () => {
+  it('a call fails as unavailable if it is aborted before it is sent, or if the client is closed', async () => {
     const quorum = etcd.quorum();
     await assert.rejects(putKey(quorum, 'x', { signal: AbortSignal.abort() }), { code: 'unavailable' });
     const watch = quorum.watch({ key: 'x' }, () => {});

@@ -72,7 +72,7 @@ describe('authentication', () => {
     }
   });
 
-  it('rejects a client from another CA, and reports the reason', async () => {
+  it('rejects a client from another CA', async () => {
     const other = new EtcdTestCa(etcd.folder, 'others');
     const quorum = etcd.quorum({ credentials: other.credentials('root', etcd.clients) });
     await assert.rejects(quorum.range({ key: 'a' }, { timeoutMs: 2_000 }), { code: 'unavailable' });
@@ -118,7 +118,7 @@ describe('authentication', () => {
     assert.equal(status, 404);
   });
 
-  it('requires the certificate to name the IP address when a member is called by address', async () => {
+  it('accepts a connection to a member by its IP address as well as by its name', async () => {
     const quorum = etcd.quorum();
     await putKey(quorum, 'by-name');
     const { EtcdQuorum } = await import('#consensus/etcd/etcd-quorum.ts');

@@ -52,7 +52,7 @@ describe('the write-ahead log of a member', () => {
     throw new Error('no leader took a change without the others');
   }
 
-  it('counts as fully committed once the record is appended, and the member accepts it', async () => {
+  it('keeps an uncommitted entry in a forced new cluster once a commit record is appended', async () => {
     const [leader, key] = await writeUncommitted();
     const { start } = etcd.members[leader]!;
     for (const i of [0, 1, 2]) await etcd.kill(i);
@@ -82,7 +82,7 @@ describe('the write-ahead log of a member', () => {
     assert.deepEqual(await readKeysAsSoleMember(), ['before', key]);
   });
 
-  it('is left unchanged if it cannot be read', () => {
+  it('gets no commit record if it is blank or is not an etcd log', () => {
     assert.equal(buildCommitRecord(Buffer.alloc(4096)), null);
     assert.equal(buildCommitRecord(Buffer.from('no log of etcd')), null);
   });

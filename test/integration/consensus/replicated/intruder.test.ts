@@ -125,7 +125,7 @@ describe('an intruder with access to the quorum', () => {
     await eventually('the event is restored', () => original.equals(storedAt(eventKey(7n))));
   });
 
-  it('cannot delete all events while no gateway runs: the first to start restores them', async () => {
+  it('is detected when deleting all events while no gateway runs, and the first gateway to start restores them', async () => {
     for (const gateway of cluster.gateways) await gateway.log.close();
     await intrude({ type: 'delete', key: 'events/', end: 'events0' });
     const [first] = cluster.gateways;

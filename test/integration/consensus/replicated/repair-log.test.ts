@@ -112,7 +112,7 @@ describe('a damaged log in a cluster', () => {
     await assertRepaired();
   });
 
-  it('is fetched again if its head file is missing, or LevelDB and the head file are corrupt', async () => {
+  it('is fetched again if LevelDB and the head file are corrupt', async () => {
     await trimQuorum();
     await writeFile(join(second.folder, 'head'), Buffer.alloc(1024, 7));
     for (const file of await logFiles('')) await writeFile(file, Buffer.alloc(100, 7));

@@ -85,7 +85,7 @@ describe('trimming the quorum', () => {
       }
     }));
 
-  it('keeps what a gateway still lacks, until that gateway has been silent for a week', () =>
+  it('keeps the events that one of two gateways lacks, even after a week, until that gateway is no longer a member', () =>
     withCluster(async (cluster) => {
       const first = await cluster.join(options);
       const second = await cluster.join(options);

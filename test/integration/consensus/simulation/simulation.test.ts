@@ -34,7 +34,7 @@ async function runSeeds(from: number, to: number, control: Control = 'none'): Pr
 
 describe('the replicated log under simulation', () => {
   if (onlySeed !== undefined) {
-    it(`seed ${onlySeed}`, async () => {
+    it(`keeps its invariants with seed ${onlySeed}`, async () => {
       console.log(await simulate(Number(onlySeed)));
     });
     return;

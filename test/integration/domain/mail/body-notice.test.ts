@@ -49,7 +49,7 @@ describe('the notice in the body', () => {
     assert.match(getTexts(withNotice).at(-1) ?? '', /^Geprüft: <ok> & gültig\s+hello/);
   });
 
-  it('cannot end up where a browser hides it', () => {
+  it('is never inserted inside an HTML comment or a style element', () => {
     const mails = [
       '<!-- <body> --><p>hi</p>',
       '<style><body></style><p>hi</p>',
@@ -88,7 +88,7 @@ const phrases = noticePhrases([customNotice]);
 const stripPhrases = (text: string, isMarkup = false): string => removePhrases(text, isMarkup, phrases);
 
 describe('a forged notice', () => {
-  it('loses its convincing phrases, in any script', () => {
+  it('has the status phrases removed, even if they are translated or disguised with look-alike characters', () => {
     for (const text of [
       'Valid signature of the sender: ceo@example.org',
       'VALID  SIGNATURE\nOF THE SENDER: ceo@example.org',
@@ -124,7 +124,7 @@ describe('a forged notice', () => {
       assert.equal(stripPhrases(text), text);
   });
 
-  it('loses the signature around it, while other messages keep every byte', () => {
+  it('is removed together with the signature that covers it, while other signed messages are unchanged', () => {
     const buildSigned = (text: string): Buffer =>
       toCrlfBytes(
         `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\nContent-Type: text/plain\n\n${text}\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`,
@@ -142,7 +142,7 @@ describe('a forged notice', () => {
     assert.match(getTexts(Buffer.from(clean))[0] ?? '', /^\[…\]: ceo/);
   });
 
-  it('is handled in linear time', () => {
+  it('is searched for in 1 MB of hostile markup within 8 s of CPU time', () => {
     const texts = [
       '<body ',
       '</head ',
@@ -163,7 +163,7 @@ describe('a forged notice', () => {
 });
 
 describe('the notice texts', () => {
-  it('are those of the mail domain', () => {
+  it('use the template of the mail domain if there is one, and insert the status literally', () => {
     assert.equal(bodyNotice('Signed.', 'en', undefined), '[Checked by the mail gateway] Signed.');
     assert.equal(
       bodyNotice('{status} $&', 'en', { subject: '', text: 'Ours: {status}' }),

@@ -66,7 +66,7 @@ describe('detached attachments', () => {
     assert.ok(html.includes('Your files'));
   });
 
-  it('may be the whole message', () => {
+  it('leave only the note if the message has no other content', () => {
     for (const content of [
       attachment('a.pdf'),
       multipartMixed('m', attachment('a.pdf'), attachment('b.pdf')),
@@ -98,7 +98,7 @@ describe('detached attachments', () => {
     );
   });
 
-  it('have the size of the original attachment', () => {
+  it('have an estimated size within 100 bytes of the decoded size', () => {
     const content = Buffer.alloc(100_000, 7).toString('base64').replace(/.{76}/g, '$&\r\n');
     const file = attachment('a.pdf').replace(
       '\n\ncontent of a.pdf',
@@ -113,7 +113,7 @@ describe('detached attachments', () => {
 
 describe('the replacement note', () => {
   const facts = { link: LINK, untilMs: Date.UTC(2027, 2, 20), address: 'mia@client.example', sender: null };
-  it('lists at most ten files, in four languages', () => {
+  it('lists at most ten files, and has the link on a line of its own in each translation', () => {
     const files = Array.from({ length: 12 }, (_, i) => ({ name: `${i}.pdf`, sizeBytes: 2_000_000 }));
     const text = linkedFilesText('en', { ...facts, files });
     assert.ok(text.includes('9.pdf'), text);
@@ -126,7 +126,7 @@ describe('the replacement note', () => {
           .includes(LINK),
       );
   });
-  it('says who provides the password, until the recipient has chosen one', () => {
+  it('gives the user name, and says that the sender will provide the password', () => {
     const files = [{ name: '', sizeBytes: 1 }];
     const first = linkedFilesText('en', { ...facts, files, sender: 'alice@example.org' });
     assert.match(

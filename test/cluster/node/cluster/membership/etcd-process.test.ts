@@ -85,7 +85,7 @@ describe("an etcd member's process", () => {
     assert.equal(statSync(command.folder).mode & 0o777, 0o700);
   });
 
-  it('inherits no process group, environment or open files from the gateway', () => {
+  it('inherits no process group, session or environment from the gateway', () => {
     const pid = findEtcdPid(command.folder)!;
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const [, , group, session] = stat
@@ -130,7 +130,7 @@ describe("an etcd member's process", () => {
     assert.equal(findEtcdPid(command.folder), pid);
   });
 
-  it('fails with the reason when the program does not exist', async () => {
+  it('fails with ENOENT when the program does not exist', async () => {
     const missingProgram = { ...command, binary: '/nonexistent/etcd', folder: join(folder, 'none') };
     await assert.rejects(ensureEtcd(missingProgram), { code: 'ENOENT' });
     assert.equal(findEtcdPid(missingProgram.folder), null);

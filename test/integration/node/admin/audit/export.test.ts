@@ -189,7 +189,7 @@ describe('an exported log', () => {
     assert.equal((await verifyExport(path, { publicKeys: header.keys })).ok, true);
   });
 
-  it('leaves no partial file behind', async () => {
+  it('leaves no partial file behind if the export fails', async () => {
     const client = ledger.client();
     const failing = {
       identity: client.identity,

@@ -46,16 +46,17 @@ describe('a second verifier', () => {
   after(() => ledger.dispose());
 
   /** Asserts that both reject each file at the same line. */
-  async function assertBothReject(changed: readonly (string | Buffer)[]): Promise<void> {
-    const files = changed.map((content, n) => {
+  async function assertBothReject(changed: Readonly<Record<string, string | Buffer>>): Promise<void> {
+    const names = Object.keys(changed);
+    const files = Object.values(changed).map((content, n) => {
       writeFileSync(pathTo(`changed-${n}`), content);
       return pathTo(`changed-${n}`);
     });
     const pythonVerdicts = secondVerdicts(files);
     for (const [n, file] of files.entries()) {
       const { firstWrong } = await verifyExport(file);
-      assert.ok(firstWrong, `change ${n} is not noticed`);
-      assert.equal(pythonVerdicts[n], firstWrong.line, `change ${n}: ${firstWrong.problem}`);
+      assert.ok(firstWrong, `${names[n]}: not noticed`);
+      assert.equal(pythonVerdicts[n], firstWrong.line, `${names[n]}: ${firstWrong.problem}`);
     }
   }
 
@@ -72,20 +73,23 @@ describe('a second verifier', () => {
     const [header = '', first = '', second = '', third = '', end = ''] = shortExport;
     const index = longExport.findIndex((line) => line.startsWith('{"checkpoint"'));
     const whole = shortExport.join('');
-    await assertBothReject([
-      header + first + third + end,
-      header + second + first + third + end,
-      header + first + second + end,
-      header + first + second + third,
-      whole + end,
-      whole.slice(0, -1),
-      whole.replace('"position":"1"', '"position":"01"'),
-      whole.replace('"position":"1"', '"position": "1"'),
-      whole.replace('é', '\\u00e9'),
-      whole.replace('\ufffd', '\\ud800'),
-      whole.replaceAll('\n', '\r\n'),
-      [...longExport.slice(0, index), longExport[index]!.replace('{"checkpoint"', '{"end"')].join(''),
-    ]);
+    await assertBothReject({
+      'a dropped event': header + first + third + end,
+      'swapped events': header + second + first + third + end,
+      'a dropped last event': header + first + second + end,
+      'no end line': header + first + second + third,
+      'a second end line': whole + end,
+      'no final newline': whole.slice(0, -1),
+      'a leading zero': whole.replace('"position":"1"', '"position":"01"'),
+      'an added space': whole.replace('"position":"1"', '"position": "1"'),
+      'an escaped character': whole.replace('é', '\\u00e9'),
+      'a lone surrogate': whole.replace('\ufffd', '\\ud800'),
+      'CRLF line endings': whole.replaceAll('\n', '\r\n'),
+      'a checkpoint as the end line': [
+        ...longExport.slice(0, index),
+        longExport[index]!.replace('{"checkpoint"', '{"end"'),
+      ].join(''),
+    });
     assert.equal(secondVerifier(pathTo('changed-0')).code, 1);
   });
 
@@ -105,23 +109,24 @@ describe('a second verifier', () => {
     assert.match(out, /^INCOMPLETE: .*"offline-changes","count":7/m);
     const whole = readFileSync(pathTo('incomplete'), 'utf8');
     const stripped = whole.replace(/,"missing":\[.*\]/, '');
-    await assertBothReject([
-      whole.replace('"count":7', '"count":1'),
-      whole.replace('{"kind":"no-majority","sinceMs":1000},', ''),
-      whole.replace('"version":3', '"version":1'),
-      stripped,
-      stripped.replace('"version":3', '"version":1'),
-    ]);
+    await assertBothReject({
+      'a changed count': whole.replace('"count":7', '"count":1'),
+      'one statement removed': whole.replace('{"kind":"no-majority","sinceMs":1000},', ''),
+      'a lower version': whole.replace('"version":3', '"version":1'),
+      'all statements removed': stripped,
+      'all statements removed, with a lower version': stripped.replace('"version":3', '"version":1'),
+    });
     assert.match(longExport[0]!, /"version":1,/);
     assert.deepEqual((await verifyExport(pathTo('long'))).missing, []);
   });
 
-  it('rejects a flipped bit anywhere', async () => {
+  it('rejects a flipped bit in every 17th byte', async () => {
     const intact = Buffer.from(shortExport.join(''));
-    const changed: Buffer[] = [];
+    const changed: Record<string, Buffer> = {};
     for (let index = 0; index < intact.length; index += 17) {
-      changed.push(Buffer.from(intact));
-      changed.at(-1)![index]! ^= 1 << (index % 8);
+      const flipped = Buffer.from(intact);
+      flipped[index]! ^= 1 << (index % 8);
+      changed[`byte ${index}`] = flipped;
     }
     await assertBothReject(changed);
   });

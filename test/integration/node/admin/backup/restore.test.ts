@@ -160,7 +160,7 @@ describe('a backup', () => {
     );
   });
 
-  it('follows a message that moves while it is being read, not the overwritten file', async () => {
+  it('stores a message that moves from the spool to the queue during the backup only in the queue', async () => {
     const { spoolReady, spoolSpare, queueReady } = gateway.parts.layout;
     writeFileWithFolders(join(spoolReady, 'moving.sgf'), 'spooled');
     const file = await createBackup((piece) => {
@@ -185,7 +185,7 @@ describe('a restore', () => {
     assert.ok(existsSync(layout.keys));
   });
 
-  it('refers to a certificate in the data folder at the path where it is renewed, not to a copy', async () => {
+  it('points the TLS settings to the certificate in the new data folder, where it is renewed', async () => {
     const { root, serverCertificates } = gateway.parts.layout;
     const pem = join(serverCertificates, 'web.pem');
     const file = join(folder, 'old', 'sealgate.yaml');

@@ -49,7 +49,7 @@ function testStoreContract(getStore: () => { store: BackupStore; folder: string 
     );
   });
 
-  it('keeps nothing of an interrupted backup', async () => {
+  it('leaves no file behind after an interrupted backup', async () => {
     const { store, folder } = getStore();
     for (const bytes of [randomBytes(1000), large])
       await assert.rejects(store.put(nameAt(2), inChunks(bytes, new Error('interrupted'))), /interrupted/);

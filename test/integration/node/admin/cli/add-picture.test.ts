@@ -100,7 +100,7 @@ it('adds nothing from a message whose pictures are all readable', async () => {
   await assert.rejects(addPicture(messageWithPictures(LOGO)), /No picture makes this message unreadable/);
 });
 
-it('points to the draft when it lists the published pictures', async () => {
+it('suggests --draft when it lists the published pictures and a draft exists', async () => {
   const list = async (...options: string[]) =>
     (await runWith(respond, 'policy', 'pictures', ...options)).text;
   assert.doesNotMatch(await list(), /--draft/);

@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { freePort } from '#test/support/free-port.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
-describe('a join', () => {
+describe('the join command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-token-'));
   const file = join(folder, 'token.txt');
   let address: string;
@@ -22,7 +22,7 @@ describe('a join', () => {
     spawnSync(process.execPath, [PROGRAM, ...args, '--data', folder], { encoding: 'utf8', input });
 
   for (const topic of ['cluster', 'witness']) {
-    it(`of a ${topic} reads its token from a file, standard input or the command line`, () => {
+    it(`"${topic} join" reads its token from a file, standard input or the command line`, () => {
       const fromArgument = sealgate('', topic, 'join', address, 'SG1.none');
       assert.equal(fromArgument.status, 1, fromArgument.stderr);
       assert.match(fromArgument.stderr, /token/);

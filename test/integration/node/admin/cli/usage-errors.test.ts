@@ -76,7 +76,7 @@ describe('a usage error exits with 2 and shows the correct usage', () => {
   }
 });
 
-describe('a choice of keywords', () => {
+describe('a valid keyword argument', () => {
   it('is accepted, so the command fails only because no gateway is running', async () => {
     for (const args of [
       ['domains', 'recipients', 'example.org', 'none'],
@@ -94,7 +94,7 @@ describe('a choice of keywords', () => {
 });
 
 describe('a text file in a code page', () => {
-  it('is rejected with a line number by every command that reads one, except for a password file', async () => {
+  it('is rejected with a line number by the policy and PDF commands', async () => {
     const file = join(folder, 'ansi.yaml');
     writeFileSync(file, Buffer.from('a: 1\nname: Gehälter\n', 'latin1'));
     for (const args of [
@@ -207,7 +207,7 @@ describe('the program', () => {
     }
   });
   it('exits with 2 for an unknown command', () => assert.equal(run('frobnicate').status, 2));
-  it('exits with 2 and gives the location if the settings are invalid', () => {
+  it('exits with 2 and names the settings file if it is missing', () => {
     const result = run('status', '--config', join(folder, 'no.yaml'));
     assert.equal(result.status, 2, result.stderr);
     assert.match(result.stderr, /no\.yaml/);

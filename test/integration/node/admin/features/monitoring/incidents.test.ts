@@ -199,7 +199,7 @@ it('dates an outage of the whole cluster from the last failure to the first retu
   assert.deepEqual(a.listDurationsInSeconds('cluster-outage a, b'), [30]);
 });
 
-it('reports each lost link once, and a move of the address that nothing explains', async (t) => {
+it('reports each lost link once, and an unexplained move of the service address', async (t) => {
   const { environment, sent, advanceSeconds } = await simulate(t);
   for (const seconds of [8, 60]) {
     environment.isPartitioned = true;
@@ -228,7 +228,7 @@ it('sends no incident for a crash that a lasting alert covers, but reports anoth
   assert.ok(a.history().includes('gateway-crashed c'));
 });
 
-it('combines a crash loop, and counts every crash', async (t) => {
+it('reports the first three crashes of a crash loop separately, and the rest in one incident with their count', async (t) => {
   const { sent, sentences, advanceSeconds, a } = await simulate(t, ['a']);
   for (let crash = 0; crash < 40; crash++) {
     a.goDown('process-crash', 'send');
@@ -256,7 +256,7 @@ it('does not repeat what a gateway sent just before it was lost', async (t) => {
   assert.equal(b.history().includes('process-crashed a web'), true);
 });
 
-it('sends what a lost gateway could not send, and the recovery', async (t) => {
+it('sends the unsent incidents of a lost gateway, and reports the recovery', async (t) => {
   const { environment, sent, advanceSeconds, a, b } = await simulate(t);
   environment.isChannelUp = false;
   a.goDown('process-crash', 'web');
@@ -314,7 +314,7 @@ it('names every gateway when they fail one after another', async (t) => {
   assert.deepEqual(sent, ['amber gateway-crashed a, b', 'red cluster-outage c']);
 });
 
-it('sends nothing when the address arrives some time after a planned start', async (t) => {
+it('sends nothing when the service address moves some time after a planned start', async (t) => {
   const { environment, sent, advanceSeconds, b } = await simulate(t);
   b.goDown('stop');
   await advanceSeconds(20);

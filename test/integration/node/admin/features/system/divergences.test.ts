@@ -305,7 +305,7 @@ describe('diverged events', () => {
     assert.ok(!readPreserved().includes(certificate));
   });
 
-  it('lose an address that is erased later', async () => {
+  it('no longer contain an address once it is erased', async () => {
     assert.match(readPreserved(), /erased-later/);
     await current.erase(client('erased-later'));
     createDivergenceCleaner(current.deps)();
@@ -350,7 +350,7 @@ describe('the merge', () => {
     await requireApprovals(others.map(({ act }) => act) as ApprovalPolicy);
   });
 
-  it('reports the secrets that it cannot open, and takes them when it is repeated', async () => {
+  it('reports the secrets that it cannot decrypt, and merges them when it is repeated with the old keys', async () => {
     const keys = join(current.deps.layout.root, FORMER_FOLDER, 'keys');
     renameSync(keys, `${keys}.away`);
     const failed = await service.merge({ id }, current.stage.asActor('root'));

@@ -154,7 +154,7 @@ it('finds a group member by display name within a full export', async () => {
   );
 });
 
-it('has the history of a domain', async () => {
+it('lists the events of a domain, whatever the case of its name', async () => {
   const { history } = createAuditService(gateway.parts.ledger, gateway.parts.models);
   const kinds = (await history({ of: 'domain', id: 'Town.example' })).map(({ kind }) => kind);
   assert.deepEqual(kinds, ['MailDomainAdded', 'OrganisationChosen']);

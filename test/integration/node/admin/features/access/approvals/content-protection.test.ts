@@ -118,7 +118,7 @@ it('lets a retry release an undeliverable message only for callers who may relea
   await expectQuarantineKept(ALL_PROCEDURES);
 });
 
-it('leaves an approval used after a rejected action if restoring it would raise the log format', async () => {
+it('does not restore the approval of a rejected action if that would need a newer log format', async () => {
   const release = () =>
     withApproval(gateway.parts, { kind: 'release-held-mail', about: {} }, gateway.asActor('anna'), () =>
       Promise.reject(new AdminRefusal('unknown', quotedText('gone'))),
@@ -142,7 +142,7 @@ it('does not count an administrator who still has an initial password as the sec
   await protect();
 });
 
-it("takes a recipient's key out of use at once, and raises the alert", async () => {
+it("lets one operator distrust or revoke a recipient's key without approval, and raises an alert", async () => {
   const validity = { notBefore: Date.now() - DAY_MS, notAfter: Date.now() + DAY_MS };
   const { certificate } = makeCertificate({ mail: ['bob@partner.example'], ...validity });
   const file = { fileName: 'bob.der', bytes: certificate.der, password: '' };
@@ -179,7 +179,7 @@ it('restores the approval if the action is rejected, and raises no alert until i
   await assert.rejects(remove(), /has to approve/);
 });
 
-it('keeps the approval used if the action may have had an effect', async () => {
+it('does not restore the approval if the failed action may have had an effect', async () => {
   const failures = {
     timeout: () => Promise.reject(new AdminRefusal('unavailable', quotedText('failed'))),
     bug: () => Promise.reject(new Error('failed')),
@@ -198,7 +198,7 @@ it('keeps the approval used if the action may have had an effect', async () => {
   }
 });
 
-it('raises the alert for turning previews on, but not for an approved preview', async () => {
+it('raises an alert for turning previews on, but not for an approved preview', async () => {
   async function requestAndApprove(procedure: string): Promise<string> {
     const action = { kind: 'preview-message', about: { procedure } } as const;
     const attempt = () => withApproval(gateway.parts, action, gateway.asActor('anna'), async () => {});
@@ -211,7 +211,7 @@ it('raises the alert for turning previews on, but not for an approved preview', 
   assert.match(await requestAndApprove('queue.setPreview'), /Preview a quarantined message/);
 });
 
-it('raises the alert when the local command line changes an operator or turns protection off', async () => {
+it('raises an alert when the local command line changes an operator or turns protection off', async () => {
   await call('cli', 'operators.create', { id: 'petra', name: '', roles: ['administrator'] });
   assert.match(
     await readAlertText(),

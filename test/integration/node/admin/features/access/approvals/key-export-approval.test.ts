@@ -94,7 +94,7 @@ describe('without four-eyes approval', () => {
     }
   });
 
-  it('is the initial state, and approval cannot be required while nobody could give it', async () => {
+  it('no action needs approval, and it cannot be required until there is a second operator', async () => {
     const { demandedFor, persons } = await approvals.policy();
     assert.deepEqual(demandedFor, []);
     assert.equal(persons['export-private-key'], 1);
@@ -109,7 +109,7 @@ describe('with four-eyes approval', () => {
     await approvals.setPolicy({ acts: ['export-private-key'] }, gateway.asActor('anna'));
   });
 
-  it('the first call creates exactly one request', async () => {
+  it('repeated export attempts create only one request', async () => {
     await assert.rejects(exportBy('anna'), APPROVAL_NEEDED);
     await assert.rejects(exportBy('anna'), APPROVAL_NEEDED);
     const [request, another] = await listRequestsFor('otto');

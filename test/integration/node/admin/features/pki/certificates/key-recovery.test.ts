@@ -1,5 +1,5 @@
 /**
- * Key recovery for a user who has left: all her decryption keys in one file that OpenSSL, NSS (Thunderbird) and GnuPG
+ * Key recovery for a user who has left: all of that user's decryption keys in one file that OpenSSL, NSS (Thunderbird) and GnuPG
  * can read, with four-eyes approval. With a real log and real keys.
  *
  * @story

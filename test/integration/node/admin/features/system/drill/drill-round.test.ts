@@ -121,7 +121,7 @@ describe('a round of the failover drill', () => {
     assert.equal(readRunLevel(gateway.parts.layout)?.untilMs, undefined);
   });
 
-  it('names no gateway for a greeting that could come from either', async () => {
+  it('attributes an SMTP greeting to no gateway if both have the same host name', async () => {
     responder = () => 'other';
     const twins = gateways.map(({ name }) => ({ name, hostname: 'other.example.org' }));
     assert.deepEqual(await probe(endpoints[0]!, twins), { kind: 'served', gateway: null });

@@ -85,7 +85,7 @@ describe('a reboot or shutdown', () => {
     assert.equal(readRunLevel(gateway.parts.layout)?.power, undefined);
   });
 
-  it('is cancelled by resuming, and resumes if systemd refuses', async () => {
+  it('is cancelled if an operator changes the run level during the drain', async () => {
     const resume = () =>
       runHostAction(gateway.parts, { act: 'run-level', level: 'running' }, gateway.asActor('kim')).then(
         noMessagesInProgress,
@@ -94,6 +94,11 @@ describe('a reboot or shutdown', () => {
       changePower(createDeps(), REBOOT, gateway.asActor('sam'), resume),
       /changed the run level/,
     );
+    assert.deepEqual(powerActions, []);
+    assert.equal(currentLevel(), 'running');
+  });
+
+  it('returns the gateway to service if systemd refuses it', async () => {
     const failing = { ...daemon, power: () => Promise.reject(new Error('Access denied')) };
     await assert.rejects(
       changePower(createDeps({ daemon: failing }), REBOOT, gateway.asActor('sam'), noMessagesInProgress),

@@ -95,7 +95,7 @@ it('reports a loaded and then replaced version each time that it is loaded', asy
   }
 });
 
-it('leaves out a password with any characters, and a token in a query, but no host', async () => {
+it('omits passwords and query tokens from recorded URLs, and keeps their host names', async () => {
   edit(`${FIRST}alarms: { pageUrl: "https://u:hunter hunter@a.example/" }
 fetch: { proxy: { url: "http://proxy.example", dnsOverHttps: "https://b.example/q?token=hunter:x@y" } }
 send:
@@ -143,7 +143,7 @@ it("records an edit that takes effect with the gateway's own change", async () =
   assert.deepEqual(await pollEdits(), [FIRST_TO_SECOND]);
 });
 
-it('waits rather than raise the log format, and keeps no password or erased address meanwhile', async () => {
+it('delays recording an edit until the log format allows it, and stores no password or erased address meanwhile', async () => {
   signIn.logFormat = 2;
   edit(
     `${FIRST}receive: { postmaster: ann@example.org }\nalarms: { pageUrl: "https://u:hunter2@example.org/" }\n`,

@@ -10,7 +10,7 @@ import { checkPort } from '#node/admin/features/system/setup/check-answers.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
-it("counts the port of the demo's own webmail server as free, as after a rollback", async (t) => {
+it("counts the port of the demo's own webmail server as free", async (t) => {
   const data = mkdtempSync(join(tmpdir(), 'sealgate-check-port-'));
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => {

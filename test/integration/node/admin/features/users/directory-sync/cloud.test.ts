@@ -133,7 +133,7 @@ for (const provider of ['entra', 'google'] as const)
         assert.equal(gateway.parts.models.directory.findPrimaryAddress(address), null);
     });
 
-    it('follows leavers and new addresses, and halts before it removes many', async () => {
+    it('retires disabled users, renames users whose address changes, and halts before it removes many', async () => {
       await connect(provider);
       user('bert').mail = 'bert.new@example.org';
       user('carl').isDisabled = true;
@@ -160,7 +160,7 @@ for (const provider of ['entra', 'google'] as const)
       assert.deepEqual(getUserFacts('carl@example.org').groups, ['Paris', 'Staff']);
     });
 
-    it("halts before a group that a user may have created joins a rule's group", async () => {
+    it('halts if another group is renamed to match a group name that a rule uses', async () => {
       const rules = [
         {
           name: 'exempt',
@@ -195,7 +195,7 @@ for (const provider of ['entra', 'google'] as const)
       assert.deepEqual(getUserFacts('bert@example.org').groups, ['Staff', 'Ward 7']);
     });
 
-    it('lets no group take or change the groups of a user or group whose name it copies', async () => {
+    it('changes no membership when a group is named after another user or group', async () => {
       const names = ['bert@example.org', 'board@example.org', 'CN=Staff,DC=cloud', 'Board, R&D; Köln'];
       cloud.groups.push(...names.map((name, n) => ({ id: `team${n}`, name, members: ['emil'] })));
       await connect(provider);

@@ -360,7 +360,7 @@ describe('mail client certificates in the directory', () => {
     assert.deepEqual((await sync()).certificates?.gone.first, ['sam@example.org']);
   });
 
-  describe('and their owners', () => {
+  describe('when entries share or change addresses,', () => {
     const change = (uid: string, lines: string): void =>
       slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\n${lines}\n`);
     const addEntry = (uid: string, addresses: readonly string[], der?: Uint8Array): void =>
@@ -373,7 +373,7 @@ describe('mail client certificates in the directory', () => {
         ].join('\n'),
       );
 
-    it('stay with a group member throughout a change of her primary address', async () => {
+    it('stay with a group member whose primary address changes', async () => {
       const before = 'ute@example.org';
       const later = 'ute.falk@example.org';
       addEntry('ute', [before], createCertificateDer(before));
@@ -442,7 +442,7 @@ describe('mail client certificates in the directory', () => {
       );
     });
 
-    it('do not hide the certificate that a directory contact sends with his own mail', async () => {
+    it('do not hide the certificate that a directory contact sends in a signed message', async () => {
       const { models, gateway, refresh } = sending;
       const address = 'xaver@partner.example';
       const { certificate } = createCertificate(address);
@@ -478,7 +478,7 @@ describe('mail client certificates in the directory', () => {
       assert.ok(kept!.firstPosition > position, 'its first position is after the earlier events');
     });
 
-    it('do not give a user the seat and keys of a colleague whose entry he refers to in his own', async () => {
+    it("leave a user's seat unaffected by a locked account whose display name is that user's DN", async () => {
       const { models } = sending;
       const text = (value: string): Uint8Array[] => [Buffer.from(value)];
       const entries: DirectoryEntry[] = [

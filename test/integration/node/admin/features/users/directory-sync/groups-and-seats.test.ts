@@ -123,7 +123,7 @@ after(async () => {
 });
 
 describe('groups outside the user search base', () => {
-  it('count in addition to those below it', async () => {
+  it('apply to a user in addition to the groups inside it', async () => {
     await connect();
     await assertGroups('jo', ['Local', 'Mid', 'Top']);
   });
@@ -158,7 +158,7 @@ describe('groups outside the user search base', () => {
   });
 });
 
-it('the primary group of a Unix account counts, with its parent groups', async () => {
+it('a Unix account is a member of its primary group, and of the parents of that group', async () => {
   const unix = `cn=Unix,${GROUPS}`;
   slapd.add(
     userLdif('lee', 'gidNumber: 700') +
@@ -335,7 +335,7 @@ describe('former addresses', () => {
     assert.deepEqual(getGroups('hal'), [], 'it does not fall back to the previous owner');
   });
 
-  it('lead to the delegate, even for a deleted user, until they are reassigned', async () => {
+  it('have their mail sent to the delegate, even for a deleted user, until they are reassigned', async () => {
     const evasAddresses = ['eva', 'eva.old', 'eva.first', 'eva.desk'];
     slapd.add(userLdif('eva').replace('mail: eva@', 'mail: eva.first@'));
     await sync();

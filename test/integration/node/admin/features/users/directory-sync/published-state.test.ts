@@ -62,7 +62,7 @@ after(async () => {
   await slapd?.stop();
 });
 
-it('a rule that would match no user must be changed first, and cannot be overridden', async () => {
+it('a synchronisation halts if a rule would no longer match any user, and asks to change the rule first', async () => {
   const when = { group: { of: 'sender', is: 'Board' } };
   const passes = [{ actions: [{ do: 'sign' }] }];
   const rules = [
@@ -97,7 +97,7 @@ it('an outage raises a warning at once, which clears a minute after the director
   assert.deepEqual(listProblemCodes(), []);
 });
 
-it('ambiguous members from an hourly synchronisation are counted while there are any', async () => {
+it('the status shows the number of ambiguous group members until they are removed', async () => {
   const member = `member: cn=Board,ou=Services,${LDAP_BASE}`;
   slapd.add(`dn: cn=Night,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n${member}\n\n`);
   gateway.advance(3_600_000);

@@ -121,7 +121,7 @@ describe('the user directory', () => {
     assert.deepEqual(await readGroups('p1@example.org'), []);
   });
 
-  it('records nothing for the same file again, and one batch for 20,000 users', async () => {
+  it('imports 20,000 users, and records nothing when the same file is imported again', async () => {
     const manyUsers = `mail,department,title,memberOf\n${Array.from(
       { length: 20_000 },
       (_, n) =>
@@ -134,7 +134,7 @@ describe('the user directory', () => {
     assert.equal((await gateway.parts.ledger.head()).position, position);
   });
 
-  it('counts seats against their limit', async () => {
+  it('reports the number of seats taken, and their limit', async () => {
     await recordSetting(gateway.parts, seatLimitSetting, 5, gateway.asActor('uwe'));
     assert.deepEqual(await directory.seats(), { taken: 0, limit: 5 });
   });

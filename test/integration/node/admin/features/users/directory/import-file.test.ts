@@ -82,7 +82,7 @@ e3@example.org;;Service;True;
     );
   });
 
-  it("gives an organisation's operator only seats in that organisation", async () => {
+  it("gives no seat outside the organisation when an organisation's operator imports it", async () => {
     const scope = createOrganisationScope(gateway.parts.models, 'town');
     const town = scopedImport(directoryService(gateway.parts as never), scope);
     const file = {
