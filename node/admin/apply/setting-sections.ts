@@ -228,7 +228,7 @@ const publicRoots = settingSection({
     url: inputSchema('publicRoots.configure', 'url'),
   }),
   async fetchCurrent(api) {
-    const { enabled, additions, url } = await api.publicRoots.list.query();
+    const { enabled, additions, url } = await api.publicRoots.status.query();
     return { enabled, additions, url };
   },
   set: (api, settings, reason) => api.publicRoots.configure.mutate({ ...settings, reason }),
