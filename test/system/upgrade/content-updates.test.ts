@@ -104,7 +104,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-it('offers the new template, and shows where it differs while the earlier rule applies', async () => {
+it('offers the new template in monitor mode, and shows which messages it would treat differently', async () => {
   assert.match(await runPolicy('show'), /^# run sealgate policy add-template health\.$/m);
   const added = await runPolicy('add-template', 'health');
   assert.match(added, /added 'Health data v2' to the draft as rule 1, in monitor mode/);
@@ -124,7 +124,7 @@ it('offers the new template, and shows where it differs while the earlier rule a
   assert.doesNotMatch(await publish(), /Health data v2' only counts|add-template health/);
 });
 
-it('ignores a known picture once it is published, and no other', async () => {
+it('ignores a picture only while a published rule set lists it as known, and still checks other pictures', async () => {
   const both = writeTempFile('both.eml', buildMessage('Regards', LOGO, SCAN));
   const { code, out } = await run('policy', 'add-picture', both);
   assert.equal(code, 1);

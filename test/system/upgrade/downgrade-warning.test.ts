@@ -96,7 +96,7 @@ it('asks in the admin UI, and makes the change once the operator agrees', async 
   assert.equal(await countFormatRaises(), raised + 1);
 });
 
-it('warns once more for the next format, and then not again', async () => {
+it('warns again for the first change that needs a later format, but not for the second', async () => {
   const addTemplate = async (name: string): Promise<string> =>
     (await succeeds(cli(gateway.settingsFile, 'policy', 'add-template', name))).error;
   // The public roots needed log format 4, and the ready-made rules need format 5.

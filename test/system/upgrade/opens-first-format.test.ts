@@ -16,7 +16,7 @@ const FIXTURE = 'test/system/upgrade/fixtures/format-1';
 const HEAD_MIN = 15;
 
 describe('data in log format 1', () => {
-  it('is opened, its message is delivered, and its users sign with their existing keys', async () => {
+  it('is opened with its keys and rules, and both the spooled message and a new one are delivered', async () => {
     Object.assign(process.env, releaseClock('format-1')); // The gateway inherits it.
     const gateway = await runGateway({}, undefined, (data) => {
       mkdirSync(data, { recursive: true });
@@ -41,8 +41,8 @@ describe('data in log format 1', () => {
       );
       assert.ok(policy.published.book.rules.some((rule) => rule.name === 'Outgoing'));
       const roots = await gateway.admin.query<PublicRootStore>('publicRoots.list');
-      assert.equal(roots.enabled, false, 'public roots are only offered');
-      assert.equal(roots.isSetUp, false, 'public roots are only offered');
+      assert.equal(roots.enabled, false, 'the upgrade does not enable public roots');
+      assert.equal(roots.isSetUp, false, 'the upgrade does not set up public roots');
       assert.ok(roots.roots.length > 0);
     } finally {
       await gateway.remove();

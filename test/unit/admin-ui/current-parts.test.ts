@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { appliesToQueued, filterUnchangedRule } from '../../../admin-ui/src/pages/messages/current-parts.ts';
 
-it('does not retry a part that is on hold', () => {
+it('offers to resume a message that is on hold, and to retry or hold one that is not', () => {
   const actionsFor = (nextAttemptMs: number | null) =>
     ['retry', 'hold', 'resume', 'delete'].filter((action) => appliesToQueued(action, { nextAttemptMs }));
   assert.deepEqual(actionsFor(null), ['resume', 'delete']);

@@ -5,7 +5,7 @@ import { createInstance } from 'i18next';
 import texts from '#locales/de/admin/reasons.json' with { type: 'json' };
 import { failureText } from '../../../admin-ui/src/pages/messages/failure-text.ts';
 
-it('translates a failure code, also before details, and leaves other text alone', async () => {
+it('translates a failure code and keeps the details after it, and leaves other text unchanged', async () => {
   const t = await createInstance().init({ lng: 'de', resources: { de: { translation: texts } } });
   assert.equal(failureText('virus-found: Test.Sig', t), 'Virus gefunden: Test.Sig');
   assert.equal(failureText('spam', t), 'als Spam eingestuft');

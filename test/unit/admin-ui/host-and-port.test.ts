@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { formatHostAndPort } from '../../../admin-ui/src/pages/mail-flow/routes/host-and-port.ts';
 
-it('shows the port once, and apart from an IPv6 address', () => {
+it('appends the port unless the host has it, and puts an IPv6 address in brackets', () => {
   for (const [host, expected] of [
     ['relay.example', 'relay.example:587'],
     ['relay.example:587', 'relay.example:587'],

@@ -22,6 +22,9 @@ const visibleRowIndexes = (view: object): number[] =>
 describe('a list', () => {
   it('shows the rows that contain every search word, in any column and ignoring case', () => {
     assert.deepEqual(visibleRowIndexes({ search: ' KÖLN  print ' }), [0]);
+  });
+
+  it('shows the rows that match a column filter', () => {
     assert.deepEqual(visibleRowIndexes({ filters: { Site: 'Köln' } }), [0, 2]);
   });
 
@@ -61,7 +64,7 @@ describe('a list', () => {
 });
 
 describe('a list that is too long for one file', () => {
-  it('continues in the next file, and each file says what it omits', async () => {
+  it('continues in the next file, and each file has the warnings of its own pages', async () => {
     const fetchPage = async (next: string | null) => {
       const page = Number(next);
       return {

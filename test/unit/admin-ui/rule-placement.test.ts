@@ -55,7 +55,7 @@ it('keeps a connection rule for one client ahead of a new rule for its network',
   }
 });
 
-it('does not take a rule for all IPv4 addresses to cover an IPv6 address', () => {
+it('does not treat a rule for all IPv4 addresses as shadowing an IPv6 address', () => {
   assert.ok(!shadows({ peers: ['0.0.0.0/0'] }, { peers: ['::1'] }));
 });
 

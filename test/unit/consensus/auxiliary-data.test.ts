@@ -104,7 +104,8 @@ describe('signed checkpoints', () => {
         { node: 'another' },
         { hash: Buffer.alloc(32, 1) },
       ];
-      for (const change of changes) assert.equal(verifySignedHead({ ...signed, ...change }, testKeys), false);
+      for (const change of changes)
+        assert.equal(verifySignedHead({ ...signed, ...change }, testKeys), false, Object.keys(change).join());
     }));
 });
 
@@ -214,7 +215,7 @@ describe('a scrub', () => {
     }
   }
 
-  it('reports an event that its node did not sign, although the chain and the head file are consistent', async () => {
+  it('reports an event that is signed with the wrong key', async () => {
     const { privateKey } = generateKeyPairSync('ed25519');
     const mallory = createSigner(testSigner.node, privateKey);
     const { reason, position } = await tamper(async (db, events) => {
@@ -240,7 +241,7 @@ describe('a scrub', () => {
     assert.match(unindexed.reason, /indexes/);
   });
 
-  it('agrees with the check at open on the first of several damaged events', async () => {
+  it('reports the first of several damaged events, as the check at startup does', async () => {
     const garbage = Buffer.alloc(200);
     for (const newer of ['garbled', 'removed']) {
       for (const older of ['garbled', 'removed']) {

@@ -26,10 +26,10 @@ const putKey = (client: KeyValueQuorum, key: string): Promise<unknown> =>
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('the fake quorum', () => {
-  for (const [fate, code, done] of [
-    ['lost', 'unavailable', false],
-    ['unclear-undone', 'unclear', false],
-    ['unclear-done', 'unclear', true],
+  for (const { fate, code, done } of [
+    { fate: 'lost', code: 'unavailable', done: false },
+    { fate: 'unclear-undone', code: 'unclear', done: false },
+    { fate: 'unclear-done', code: 'unclear', done: true },
   ] as const) {
     it(`${done ? 'applies' : 'does not apply'} a request whose fate is ${fate}`, async () => {
       const quorum = new FakeQuorum();
@@ -70,9 +70,9 @@ describe('the fake quorum', () => {
 
   it('can drop or duplicate watch events', async () => {
     const rates = { latencyMsMax: 0, lost: 0, unclear: 0, watchShuffled: 0, watchBroken: 0, watchOld: 0 };
-    for (const [watchLost, watchRepeated, expectedCount] of [
-      [1, 0, 0],
-      [0, 1, 2],
+    for (const { watchLost, watchRepeated, expectedCount } of [
+      { watchLost: 1, watchRepeated: 0, expectedCount: 0 },
+      { watchLost: 0, watchRepeated: 1, expectedCount: 2 },
     ] as const) {
       const quorum = new FakeQuorum();
       const client = quorum.client(randomFaults({ ...rates, watchLost, watchRepeated }, () => 0.5));
@@ -86,7 +86,7 @@ describe('the fake quorum', () => {
     }
   });
 
-  it('breaks watches', async () => {
+  it('fails open watches as unavailable when told to break them', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client();
     const watch = client.watch({ key: 'a' }, () => {});

@@ -35,7 +35,7 @@ async function readWriteCount(path: string): Promise<bigint | undefined> {
 }
 
 describe('a delayed head file', () => {
-  it('holds the newest state once it has settled, and after closing', async () => {
+  it('holds the newest state after a flush, and after closing', async () => {
     const path = join(folder, 'head');
     const file = await HeadFile.open(path, stateAt(0n));
     for (let n = 1n; n <= 7n; n++) file.writeDeferred(stateAt(n));
@@ -66,15 +66,15 @@ describe('a delayed head file', () => {
     }
   });
 
-  it('may lag behind a crashed log without an error, whereas other logs allow a lag of only one write', async () => {
+  it('may be several writes behind after a crash, which causes a notice only if writes are not delayed', async () => {
     const logFolder = join(folder, 'crashed-log');
     const writer = await openLog(logFolder);
     const oldHead = await readFile(join(logFolder, 'head'));
     for (let n = 0; n < 5; n++) await writer.append([draft('thing/1')], { expect: 'any' });
     await writer.close();
-    for (const [deferHeadFileSync, noticeCount] of [
-      [true, 0],
-      [false, 1],
+    for (const { deferHeadFileSync, noticeCount } of [
+      { deferHeadFileSync: true, noticeCount: 0 },
+      { deferHeadFileSync: false, noticeCount: 1 },
     ] as const) {
       await writeFile(join(logFolder, 'head'), oldHead);
       const store = await LevelStore.open({ folder: logFolder, clusterId: CLUSTER, deferHeadFileSync });

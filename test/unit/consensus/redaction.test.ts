@@ -89,7 +89,7 @@ describe('a redaction', () => {
     assert.deepEqual(await positions(ANNA), [6n]);
   });
 
-  it('can be applied twice to one event, but never undoes another', async () => {
+  it('can follow another on the same event, but is rejected if it was computed before that one', async () => {
     const outdated = pseudonymise(originals, BRAM, 'erased-2@erased.invalid');
     await erase(log, ANNA, PSEUDONYM);
     await assert.rejects(redactLog(log, outdated), { code: 'version-conflict' });
@@ -102,9 +102,9 @@ describe('a redaction', () => {
     await assert.rejects(erase(log, ANNA, BRAM), /not in use/);
     const changes = pseudonymise(originals, ANNA, PSEUDONYM);
     await assert.rejects(redactLog(log, changes.slice(0, 2)), { code: 'version-conflict' });
-    for (const [concurrentEvent, isRecorded] of [
-      [eventAbout(ANNA), false],
-      [eventAbout(BRAM), true],
+    for (const { concurrentEvent, isRecorded } of [
+      { concurrentEvent: eventAbout(ANNA), isRecorded: false },
+      { concurrentEvent: eventAbout(BRAM), isRecorded: true },
     ] as const) {
       const current = pseudonymise(await collect(log.read(1n)), ANNA, PSEUDONYM);
       const append = async (...[batch, expect]: Parameters<Parameters<typeof redactEvents>[0]['append']>) => {
@@ -133,7 +133,7 @@ describe('a redaction', () => {
     isDone = true;
     await reading;
     assert.ok((await collect(log.readStream('redactions'))).length > 1);
-    assert.equal((await collect(log.readStream(`person/${PSEUDONYM}`))).length, 1202);
+    assert.equal((await collect(log.readStream(`person/${PSEUDONYM}`))).length, 2 + 12 * 100);
     assert.equal(await scrubbing, undefined);
     assert.equal(log.status().reason, '');
   });
@@ -176,7 +176,7 @@ describe('a redaction', () => {
     assert.deepEqual(await filesContaining(folder, 'quixberg'), []);
   });
 
-  it('fails a copy that it interrupts, and is part of the next one', async () => {
+  it('makes a running copy of the log fail, and is included in the next copy', async () => {
     const interrupted = log.copy();
     await interrupted.next();
     await erase(log, ANNA, PSEUDONYM);
@@ -205,10 +205,10 @@ describe('a redaction', () => {
       { ...second!, ...forged, redacted: 99n },
       /event 99 does not/,
     ],
-    'the original put back': () => [originals[2]!, /event 3 is not redacted as event 5 records/],
+    'the original event restored': () => [originals[2]!, /event 3 is not redacted as event 5 records/],
   };
   for (const [name, forge] of Object.entries(forgeries)) {
-    it(`is checked by the scrub: ${name}`, async () => {
+    it(`is reported by the scrub if it is forged with ${name}`, async () => {
       await erase(log, ANNA, PSEUDONYM);
       const [event, expected] = forge(await collect(log.read(1n)));
       await log.levelStore.db.write(eventPuts(event));
@@ -225,10 +225,10 @@ describe('a redaction', () => {
   });
 });
 
-describe('the pieces of new content', () => {
+describe('the diff that a redaction records', () => {
   const diff = (before: string, after: string) => diffToPieces(Buffer.from(before), Buffer.from(after));
 
-  it('repeat no word of the old content, even if it has moved', () => {
+  it('contains no word of the old content, even if it has moved', () => {
     const pieces = diff(
       '{"anna@a.de":"Jürgen","bo@b.nl":"Zoë"}',
       '{"bo@b.nl":"Zoë","gone@x.invalid":"Jürgen"}',
@@ -240,11 +240,11 @@ describe('the pieces of new content', () => {
     assert.deepEqual(words, ['gone', 'x', 'invalid']);
   });
 
-  it('do not reveal the letters of what is removed', () => {
+  it('does not reveal the letters of a removed word', () => {
     assert.deepEqual(diff('to eva now', 'to erased now'), [[0, 3], 'erased ', [7, 3]]);
   });
 
-  it('stay few for a long list', () => {
+  it('stays small if a few rows are removed from a long list', () => {
     const rows = Array.from({ length: 10_000 }, (_, n) => ({
       mail: `user${n}@clinic.example`,
       groups: ['A', 'B'],

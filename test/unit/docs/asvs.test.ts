@@ -120,7 +120,7 @@ describe('the sources', () => {
     assert.deepEqual([...unbounded], ['publicRoots.update modifiedAtMs']); // A file's time, which may have a fraction.
   });
 
-  it('derive no admin secret from Math.random', () => {
+  it('do not use Math.random in the admin server or in authentication', () => {
     assert.deepEqual(
       listFilesMatching('node/{admin/server,admin/features,platform/auth}/**/*.ts', /Math\.random/),
       [],

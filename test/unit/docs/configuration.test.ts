@@ -50,7 +50,7 @@ it('describes only settings that exist', () => {
   );
 });
 
-it('gives the default of every number, word and switch', () => {
+it('states the same default as the schema for every scalar setting', () => {
   const checked = documented.flatMap(({ key, text }) => {
     const path = key.split('.');
     const schema = findSchema(settingsSchema, path);

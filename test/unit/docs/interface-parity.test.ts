@@ -19,35 +19,35 @@ const WITHOUT_COMMAND: Exceptions = {
   'the command line has no session': 'session.*',
   'it only counts what other commands list': 'status.counters',
   'it serves the columns and the selection of a table': 'mails.summaries queue.actOnQueued',
-  'the editor of the page turns its fields into YAML': 'policy.sourceOf',
-  'the command finds the same answer by itself, also without a running page':
+  'only the rule editor needs its fields converted to YAML': 'policy.sourceOf',
+  'the command computes the same result locally, even while the admin server is down':
     'queue.explainRoute audit.difference logExport.signingKeys',
-  'the page compares it with the address in the browser': 'alarms.pageUrl',
-  'it decides which page shows an address': 'people.locate',
+  'the admin UI  compares it with the address in the browser': 'alarms.pageUrl',
+  'it only tells the admin UI which page to open for an address': 'people.locate',
   'a command calls a procedure that does this and more':
     'people.get people.enrollList certificates.of queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about mailbox.sendSample',
 };
 
-const WITHOUT_PAGE: Exceptions = {
-  'the page acts on a selection, and searches the rejections of all gateways':
+const WITHOUT_ADMIN_UI: Exceptions = {
+  'the admin UI  acts on a selection, and searches the rejections of all gateways':
     'queue.retry queue.giveBack queue.stop queue.remove door.refused',
   'it reads and writes whole folders of files': 'ediscovery.*',
-  'the page calls a procedure that does this and more':
+  'the admin UI  calls a procedure that does this and more':
     'people.list people.enrollList queue.list queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about mailbox.sendSample',
 };
 
 const WITHOUT_PROCEDURE: Exceptions = {
   'it reads files of this machine, and works while the gateway is stopped':
     'config check, routes list, api describe, audit verify, audit verify-delivery, audit verify-erasure, restore',
-  'it applies a file that was edited on this machine, which may be the repair of the admin UI':
+  'it applies a file that was edited on this machine, which must work while the admin UI is broken':
     'config reload',
   'it reads the log itself, so that an auditor need not trust the page': 'audit key, audit state, audit diff',
-  'it writes what the log has into files of this machine, for a web server': 'certs crl',
-  'it prints what is part of the program': 'policy template',
-  'it is about the security module of this machine, which the page may need to start':
+  'it writes the CRLs to local files for a web server': 'certs crl',
+  'it prints a built-in template': 'policy template',
+  'it manages the local HSM, without which the admin UI may not start':
     'hsm setup, hsm status, hsm check, hsm unlock, hsm wrapping-key, hsm trust, hsm distrust, hsm build',
   'it makes a secret that the gateway must never have': 'backup create-key',
-  'it runs on a machine that has no page, or none yet':
+  'it runs on a machine without a running admin UI':
     'cluster stop-etcd, witness join, witness start, webmail token, webmail-only enable, webmail-only status',
 };
 
@@ -122,7 +122,7 @@ describe('procedures, the admin UI and commands', () => {
     const called = new Set(parseFiles('admin-ui/src/**/*.{ts,tsx}').flatMap(findProcedureCalls));
     assertOnlyExceptions(
       procedures.filter((name) => !called.has(name)),
-      WITHOUT_PAGE,
+      WITHOUT_ADMIN_UI,
     );
   });
 

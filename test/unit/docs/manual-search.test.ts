@@ -52,8 +52,11 @@ it('finds the right page for words and questions that administrators type', () =
   assert.deepEqual(missed, []);
 });
 
-it('needs all words unless asked otherwise, and finds nothing without a word', () => {
+it('requires all words to match unless any word is requested', () => {
   assert.deepEqual(search('backup xyzzy'), []);
   assert.match(search('backup xyzzy', 'any')[0].url, /backup/);
+});
+
+it('finds nothing for an empty query, punctuation or a stop word', () => {
   for (const query of ['', ' ', '(*[', 'the']) assert.deepEqual(search(query), [], query);
 });

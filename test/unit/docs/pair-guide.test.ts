@@ -12,7 +12,7 @@ const GUIDE = readGuide('docs/guides/high-availability.md');
 const PREPARATIONS = 2;
 
 describe('the guide to a highly available pair', () => {
-  it('takes at most ten commands, with one on each line', () => {
+  it('takes at most ten commands, one on each line, and ends with a failover drill', () => {
     assert.ok(GUIDE.length + PREPARATIONS <= 10, `${GUIDE.length} commands`);
     for (const { text } of GUIDE) assert.doesNotMatch(text.split('\n')[0], /[;&|]/);
     assert.equal(GUIDE.at(-1)?.text, 'sealgate cluster drill');
@@ -34,7 +34,7 @@ describe('the guide to a highly available pair', () => {
 describe('the reader of guides', () => {
   const block = (script: string): string => `\n\n\`\`\`sh\n${script}\n\`\`\`\n`;
 
-  it('counts a command for each machine, and keeps its further lines', () => {
+  it('returns each command once per machine, with its continuation lines and here-documents', () => {
     const markdown = `## Step\n\nOn each gateway:${block('# A comment\na \\\n  b\ncat <<END\nc\nEND')}`;
     assert.deepEqual(
       parseGuide(markdown).map(({ section, machine, text }) => [section, machine, text]),

@@ -26,6 +26,7 @@ describe('the rule examples in the manual', () => {
   for (const example of examples)
     it(`${example.page}:${example.line}: ${example.words} ${example.result ?? ''}`, async () => {
       const { rule, output } = await decide(example);
+      // An example without a stated result must match its own rule, which is named x.
       if (example.result === null) assert.equal(rule, 'x', output);
       else assert.ok(output.includes(example.result), output);
     });
@@ -36,7 +37,7 @@ describe('the rule examples in the manual', () => {
       assert.ok(example.result !== null && output.includes(example.result), output);
     });
 
-  it('has an example of each condition and action', () => {
+  it('cover every condition and action', () => {
     const allRuleSets = examples.map(({ book }) => JSON.stringify(book)).join('\n');
     const required = [
       ...CONDITION_WORDS.map((word) => `"${word}":`),

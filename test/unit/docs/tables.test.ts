@@ -27,7 +27,7 @@ describe('docs/development/features.tsv', () => {
     }
   });
 
-  it('begins the note in the same way wherever a stand-in replaced the real product', () => {
+  it('starts the note with "Untested with" wherever a feature was tested against a stand-in', () => {
     for (const [id, , , , note = ''] of readRows('docs/development/features.tsv', 5))
       if (/stand-in|stood in|simulated|scripted|untested|not (?:been )?tested/i.test(note))
         assert.match(note, /^Untested with [^.]+\. /, id);
@@ -78,7 +78,7 @@ describe('docs/development/dependencies.md', () => {
 });
 
 describe('docs/development/code-layout.md', () => {
-  it('has every path of its index in the folder of its row', () => {
+  it('lists only paths that exist in the folder of their row', () => {
     const [index = ''] = readFileSync('docs/development/code-layout.md', 'utf8').split('## Source tree');
     const paths = [...index.matchAll(/^\| `([^`]+)` \|(.+)/gm)].flatMap(([, folder, topics = '']) =>
       [...topics.matchAll(/`([^`]+(?:\.tsx?|\.json|\/))`/g)].map(([, path]) => `${folder}${path}`),
@@ -104,7 +104,7 @@ describe('docs/development/adr', () => {
 });
 
 describe('ARCHITECTURE.md', () => {
-  it('describes what each process reads, holds and connects to', () => {
+  it('has a row for each process in its table of processes', () => {
     const [, table = ''] = readFileSync('ARCHITECTURE.md', 'utf8').split('| Process | Untrusted input |');
     const documented = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \|/gm)].map(
       ([, name]) => name,

@@ -16,7 +16,7 @@ describe('the log formats', () => {
     assert.deepEqual(missing, [], 'add them in domain/kernel/log-format.ts');
   });
 
-  it('never change once events were written under them', () => {
+  it('keep the released schemas in their formats, and have none for an unknown schema', () => {
     assert.equal(findLogFormat({ kind: 'MailDomainAdded', schema: 1 }), 1);
     assert.equal(findLogFormat({ kind: 'PdfPolicySet', schema: 1 }), 2);
     assert.equal(LOG_FORMAT, 6);
@@ -24,7 +24,7 @@ describe('the log formats', () => {
     assert.equal(findLogFormat({ kind: 'MailDomainAdded', schema: 99 }), null);
   });
 
-  it('are reached once and never reverted', () => {
+  it('are raised once, and never lowered', () => {
     const { initialState, decide, evolve } = logFormatDecider;
     const raised = { type: 'LogFormatRaised', format: 2, at: 1 } as const;
     assert.deepEqual(decide({ type: 'RaiseLogFormat', format: 2, at: 1 }, initialState), {

@@ -35,22 +35,22 @@ describe('the etcd version', () => {
       }
     });
 
-  for (const [cluster, lastRun, to, expected] of [
-    ['3.4', '3.4.23', '3.5.34', /^ok/],
-    ['3.4', 'unknown', '3.5.34', /^ok/],
-    ['3.4', '3.5.34', '3.4.23', /^ok/],
-    ['3.5', '3.5.34', '3.5.6', /^ok/],
-    ['3.5', '3.5.26', '3.6.16', /^ok/],
-    ['3.5', '3.6.14', '3.6.16', /^ok/],
-    ['3.6', '3.6.11', '3.7.2', /^ok/],
-    ['3.4', '3.4.23', '3.6.16', /upgrade all members to 3.5 first/],
-    ['3.4', '3.5.34', '3.6.16', /upgrade all members to 3.5 first/],
-    ['3.5', '3.5.25', '3.6.16', /run 3.5.26 or a later patch/],
-    ['3.5', '3.4.40', '3.6.16', /run 3.5.26 or a later patch/],
-    ['3.5', 'unknown', '3.6.16', /run 3.5.26 or a later patch/],
-    ['3.6', '3.6.10', '3.7.2', /run 3.6.11 or a later patch/],
-    ['3.5', '3.5.34', '3.4.23', /install 3.5 again/],
-    ['3.7', '3.7.2', '4.7.0', /install 3.7 again/],
+  for (const { cluster, lastRun, to, expected } of [
+    { cluster: '3.4', lastRun: '3.4.23', to: '3.5.34', expected: /^ok/ },
+    { cluster: '3.4', lastRun: 'unknown', to: '3.5.34', expected: /^ok/ },
+    { cluster: '3.4', lastRun: '3.5.34', to: '3.4.23', expected: /^ok/ },
+    { cluster: '3.5', lastRun: '3.5.34', to: '3.5.6', expected: /^ok/ },
+    { cluster: '3.5', lastRun: '3.5.26', to: '3.6.16', expected: /^ok/ },
+    { cluster: '3.5', lastRun: '3.6.14', to: '3.6.16', expected: /^ok/ },
+    { cluster: '3.6', lastRun: '3.6.11', to: '3.7.2', expected: /^ok/ },
+    { cluster: '3.4', lastRun: '3.4.23', to: '3.6.16', expected: /upgrade all members to 3.5 first/ },
+    { cluster: '3.4', lastRun: '3.5.34', to: '3.6.16', expected: /upgrade all members to 3.5 first/ },
+    { cluster: '3.5', lastRun: '3.5.25', to: '3.6.16', expected: /run 3.5.26 or a later patch/ },
+    { cluster: '3.5', lastRun: '3.4.40', to: '3.6.16', expected: /run 3.5.26 or a later patch/ },
+    { cluster: '3.5', lastRun: 'unknown', to: '3.6.16', expected: /run 3.5.26 or a later patch/ },
+    { cluster: '3.6', lastRun: '3.6.10', to: '3.7.2', expected: /run 3.6.11 or a later patch/ },
+    { cluster: '3.5', lastRun: '3.5.34', to: '3.4.23', expected: /install 3.5 again/ },
+    { cluster: '3.7', lastRun: '3.7.2', to: '4.7.0', expected: /install 3.7 again/ },
   ] as const)
     it(`${expected.test('ok') ? 'may' : 'may not'} change from ${lastRun} to ${to} in a ${cluster} cluster`, () => {
       const data = { cluster: version(`${cluster}.0`), lastRun: parseEtcdVersion(lastRun) };
@@ -117,9 +117,12 @@ describe('the command line', () => {
     assert.doesNotMatch(commandLine('3.5.33', { ...START, corruptCheck: false }), /corrupt/);
   });
 
-  it('never forces a new cluster or disables sync, and rejects a name that would parse as several', () => {
+  it('never forces a new cluster or disables sync', () => {
     for (const text of ['3.4.23', '3.5.33', '3.6.14', '3.7.1'])
       assert.doesNotMatch(commandLine(text), /force|unsafe/);
+  });
+
+  it('rejects a member name that etcd would misread', () => {
     for (const name of ['', 'a,b=https://c', '-a', 'a b', 'a=b'])
       assert.throws(() => commandLine('3.5.33', { ...START, self: { ...START.self, name } }), RangeError);
   });

@@ -41,7 +41,7 @@ describe('the integrity check for LevelDB files', () => {
     assert.equal(crc32c(Buffer.from('x123456789y'), 1, 10), 0xe3069283);
   });
 
-  it('accepts every table that LevelDB wrote, and checks only those in use', () =>
+  it('accepts the tables that LevelDB wrote, and lists exactly those on disk as in use', () =>
     withTables(async (folder) => {
       assert.equal(await findTablesProblem(folder), '');
       const inUse = (await listLiveTables(folder))!.sort();
@@ -51,12 +51,12 @@ describe('the integrity check for LevelDB files', () => {
       assert.ok((await totalTableBytes(folder)) > 10_000);
     }));
 
-  it('detects any flipped byte in a table', () =>
+  it('detects a flipped bit in a sample of the bytes of a table, and in each of its last 2,000', () =>
     withTables(async (folder) => {
       const [name] = (await listLiveTables(folder))!;
       const file = await readFile(join(folder, name!));
-      const step = 7; // Coprime to every structure's size.
-      for (let offset = 0; offset < file.length; offset += offset > file.length - 2000 ? 1 : step * 11) {
+      const step = 77; // Coprime to every structure's size.
+      for (let offset = 0; offset < file.length; offset += offset > file.length - 2000 ? 1 : step) {
         file[offset]! ^= 1 << (offset % 8);
         assert.notEqual(findTableProblem(file), '', `octet ${offset} of ${file.length}`);
         file[offset]! ^= 1 << (offset % 8);

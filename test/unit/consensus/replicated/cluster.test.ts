@@ -62,7 +62,7 @@ describe('gateways on one quorum', () => {
     }
   });
 
-  it('do not reject a version that another gateway has just reported', async () => {
+  it('can take turns appending to a stream without a version conflict', async () => {
     const gatewayA = await cluster.join();
     const gatewayB = await cluster.join();
     for (let version = 0; version < 30; version++) {
@@ -126,7 +126,7 @@ describe('gateways on one quorum', () => {
     assert.equal(first, 2n);
   });
 
-  it('catch up after a partition', async () => {
+  it('catch up after being down', async () => {
     const gatewayA = await cluster.join();
     const gatewayB = await cluster.join();
     await gatewayB.log.close();
@@ -174,7 +174,7 @@ describe('gateways on one quorum', () => {
     assert.equal((await collect(log.read(1n))).length, 1);
   });
 
-  it('continue with the longest log in a new generation', async () => {
+  it("continue from one gateway's log in a new generation, and then reject the old quorum", async () => {
     const gatewayA = await cluster.join();
     const gatewayB = await cluster.join();
     await gatewayA.log.append([draft('a'), draft('b')], { expect: 'any' });
@@ -196,12 +196,12 @@ describe('gateways on one quorum', () => {
   it('report a quorum that is behind their own logs or has a different history', async () => {
     const gateway = await cluster.join(SHORT_TIMEOUTS);
     await gateway.log.append([draft('a'), draft('a')], { expect: 'any' });
-    for (const [position, fill, reason] of [
-      [1n, 0, /the quorum ends at 1, this gateway has 2/],
-      [2n, 7, /event 2 differs from the one in the quorum/],
+    for (const { position, hashByte, reason } of [
+      { position: 1n, hashByte: 0, reason: /the quorum ends at 1, this gateway has 2/ },
+      { position: 2n, hashByte: 7, reason: /event 2 differs from the one in the quorum/ },
     ] as const) {
       const quorum = new FakeQuorum();
-      const head = { position, hash: Buffer.alloc(32, fill), generation: 1 };
+      const head = { position, hash: Buffer.alloc(32, hashByte), generation: 1 };
       await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
       const log = await cluster.reopen(gateway, { ...SHORT_TIMEOUTS, quorum: quorum.client() });
       assert.match(log.status().reason, reason);
@@ -210,7 +210,7 @@ describe('gateways on one quorum', () => {
     }
   });
 
-  it('admit a gateway with an event, and accept its events only from that position on', async () => {
+  it("accept a gateway's events only between its admission and its removal", async () => {
     const admitted = new Set(['gateway-1']);
     const storedKinds: string[] = [];
     const keys: KeyRing = (node) => (admitted.has(node) ? cluster.keys(node) : null);

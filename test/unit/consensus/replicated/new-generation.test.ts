@@ -36,7 +36,7 @@ describe('a gateway that returns from an older generation', () => {
     await survivor.log.append([draft('new'), draft('new'), draft('new')], { expect: 'any' });
   };
 
-  it('rejects appends if it has extra events', async () => {
+  it('reports the divergence and becomes read-only if it has extra events, and keeps them', async () => {
     cluster.quorum.reachable = false;
     await recover();
     cluster.quorum.reachable = true;

@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { damagedEventError } from '#consensus/event-codec.ts';
 import { TamperMonitor, type TamperPorts } from '#consensus/replicated/tamper-monitor.ts';
 
-it('survives a damaged local event, blames nobody, and checks it again later', async (t) => {
+it('raises no tampering warning if the local copy of an event is damaged, and checks it again later', async (t) => {
   const eventAt = t.mock.fn(async (position: bigint) => {
     throw damagedEventError(position, 'is missing');
   });

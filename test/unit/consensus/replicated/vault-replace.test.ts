@@ -35,7 +35,7 @@ async function waitForValue(gateway: ScratchGateway, value: Buffer | null): Prom
 }
 
 describe('a replaced vault value', () => {
-  it('appears on all gateways once, and replaces only the expected value', async () => {
+  it('reaches all gateways, and is written only if the old value is the expected one', async () => {
     await first.log.vault.put(NAME, valueA);
     await waitForValue(second, valueA);
     assert.equal(await second.log.vault.replace(NAME, valueC, valueB), false);

@@ -258,6 +258,7 @@ describe('the vault of a cluster', () => {
     const context = { quorum, clusterId: CLUSTER, signer, keys: cluster.keys, timeoutMs: 1000 };
     const vault = new ReplicatedVault({ ...context, local: memoryVault(), catchUp: async () => true });
     const { store } = cluster.quorum;
+    let confirmedCount = 0;
     for (let i = 0; i < 100; i++) {
       const name = `data-key/${i}`;
       const put = await vault.put(name, Buffer.from(`${i}`), { onlyIfAbsent: true }).catch(() => null);
@@ -267,7 +268,9 @@ describe('the vault of a cluster', () => {
         () => false,
       );
       if (erased) assert.equal(store.range({ key: `vault/v/${name}` }).values.length, 0);
+      if (put && erased) confirmedCount += 1;
     }
+    assert.ok(confirmedCount > 0, 'no put and erasure succeeded');
   });
 });
 

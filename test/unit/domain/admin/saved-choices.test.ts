@@ -6,7 +6,7 @@ import { isSameRulesAnswer, toRuleChoices } from '#domain/admin/setup/saved-choi
 
 const isSame = (a: object, b: object) => isSameRulesAnswer(answersSchema.parse(a), answersSchema.parse(b));
 
-it('treats a saved answer and the form in which the wizard saves it again as equal', () => {
+it('compares answers by meaning, whether they are a template or choices, and in any order of content rules', () => {
   const senders = ['hr@example.org'];
   const template = { rules: { book: 'board-and-hr', always: senders } };
   const resaved = { senders, withoutKey: 'pdf', otherMail: 'encrypt-if-possible', journalWithoutTls: false };
@@ -21,7 +21,7 @@ it('treats a saved answer and the form in which the wizard saves it again as equ
   assert.ok(!isSame({}, { encryption: {} }));
 });
 
-it('shows a saved template as choices, and nothing before the first answer', () => {
+it('converts a saved template to choices, and returns null without an answer', () => {
   const choices = toRuleChoices(answersSchema.parse({ rules: { book: 'everything-or-pdf' } }));
   assert.equal(choices?.always, true);
   assert.equal(choices?.withoutKey, 'pdf');

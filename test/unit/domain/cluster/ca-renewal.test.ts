@@ -159,7 +159,7 @@ describe('the CAs of a cluster', () => {
       .refuses('unknown-member');
   });
 
-  it('are trusted before their certificates are presented, and the old ones stay trusted until no one presents theirs', () => {
+  it('are trusted before they issue certificates, and their predecessors stay trusted until all members have new ones', () => {
     assert.deepEqual(series(...afterRemoval), { issues: 1, trusts: [1] });
     assert.deepEqual(series(...trusting), { issues: 1, trusts: [1, 2] });
     assert.deepEqual(series(...issuing), { issues: 2, trusts: [1, 2] });
@@ -230,7 +230,7 @@ describe('a witness, which fetches its certificates manually', () => {
     assert.deepEqual(renewalForWitness(clusterAfter(...voting))?.authorities, oldCas);
   });
 
-  it('finally trusts only the next CAs', () => {
+  it('trusts only the next CAs once all gateways have retired the old ones', () => {
     const members = [a, b, w];
     const witnessRetiring = [
       ...begun,

@@ -148,7 +148,7 @@ describe('a cluster', () => {
       .refuses('too-many-voters');
   });
 
-  it('needs one standby, and only while there is a single voter', () => {
+  it('refuses a second standby, and has none once there are three voters', () => {
     given(...pair)
       .when(admit(c, 'standby'))
       .refuses('no-standby-needed');
@@ -192,7 +192,7 @@ describe('a member that leaves', () => {
       .refuses('unknown-member');
   });
 
-  it('is replaced by a follower', () => {
+  it('passes its vote to a non-voting gateway', () => {
     given(...threeVoters, admittedEvent(d, 'gateway'))
       .when(remove(c))
       .records(roleChanged(d, 'voter'), removedEvent(c));
@@ -208,7 +208,7 @@ describe('a member that leaves', () => {
       .records(removedEvent(b));
   });
 
-  it('does not leave two voters behind, but leaves a pair on request', () => {
+  it('cannot leave two voters behind, unless the cluster is asked to become a pair', () => {
     given(...threeVoters)
       .when(remove(c))
       .refuses('three-to-two');
@@ -242,7 +242,7 @@ describe('a new generation', () => {
     } as const;
     return { ...common, dead: names, at: 1 };
   };
-  it('starts with one voter; dead members are removed and the others follow', () => {
+  it('starts with the survivor as its only voter, removes dead members and witnesses, and demotes the others', () => {
     const generation: ClusterEvent = {
       type: 'GenerationStarted',
       generation: 2,
@@ -322,7 +322,7 @@ describe('a switchover', () => {
       .refuses('authorities-renewing');
   });
 
-  it('keeps the members as they are while it runs', () => {
+  it('refuses admissions and removals while it runs', () => {
     for (const command of [admit(c), remove(a), remove(b)])
       given(...switching)
         .when(command)

@@ -100,7 +100,7 @@ describe('a departing gateway', () => {
       .refuses('has-no-mail');
   });
 
-  it('stays if the departure is cancelled, whatever else is in progress', () => {
+  it('stays if the departure is cancelled, and ignores late commands about that departure', () => {
     given(...fourGateways, begunEvent('c'))
       .when(cancel('c'))
       .records(cancelled);
@@ -117,7 +117,7 @@ describe('a departing gateway', () => {
     }
   });
 
-  it('accepts mail again if it cannot hand over its messages, and the reason is kept until the next attempt', () => {
+  it('stays if it cannot hand over its messages, and the reason is kept until the next attempt', () => {
     given(...fourGateways, begunEvent('c'))
       .when(abort('c'))
       .records(aborted);
@@ -134,7 +134,7 @@ describe('a departing gateway', () => {
     );
   });
 
-  it('is the only one at a time, because the others take its messages', () => {
+  it('blocks a second departure until its own has ended', () => {
     given(...fourGateways, begunEvent('c'))
       .when(begin('d'))
       .refuses('another-departure');
@@ -143,7 +143,7 @@ describe('a departing gateway', () => {
       .records(begunEvent('d'));
   });
 
-  it('stays when a new generation starts', () => {
+  it('is no longer departing once a new generation starts', () => {
     const started: ClusterEvent = {
       type: 'GenerationStarted',
       generation: 2,

@@ -41,7 +41,7 @@ describe('before the cluster key moves into tokens', () => {
     ]);
   });
 
-  it('no one is asked to trust a token that would expose the key', () => {
+  it('a token that would expose the key is reported for its missing mechanism, and not for missing trust', () => {
     const lacks = { to: 'seal', mechanism: 'CKA_WRAP_WITH_TRUSTED' } as const;
     const tokens = [gatewayToken('a', []), { ...gatewayToken('b', []), lacks }];
     assert.deepEqual(findUnmetTokenPrerequisites({ tokens }, ['a', 'b']), [

@@ -34,7 +34,7 @@ describe('a replacement', () => {
     given(begun)
       .when({ ...begin, known: [], voters: 0, withoutDrain: true, at: 2 })
       .records({ ...begun, withoutDrain: true, at: 2 }));
-  it('started by an older version waits until it is requested again', () => {
+  it('that an older version started has no drain setting until it is requested again', () => {
     const { withoutDrain: _, ...older } = begun;
     const stored = {
       kind: 'ReplacementBegun',

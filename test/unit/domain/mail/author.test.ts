@@ -34,16 +34,16 @@ describe('the author of a message from inside', () => {
     }
   });
 
-  it('is the user on whose behalf the sender declares to write', () => {
+  it('is the From address if the Sender field names the envelope sender', () => {
     assert.equal(resolveAddress(boss, alice, { sentBy: alice }), boss);
   });
 
-  it('is not a user whom a colleague impersonates', () => {
+  it('is the envelope sender if From names another user without a matching Sender field', () => {
     assert.equal(resolveAddress(boss, alice), alice);
     assert.equal(resolveAddress(boss, alice, { sentBy: 'secretary@example.org' }), alice);
   });
 
-  it("is no internal user for an external author's message, however its sender was rewritten", () => {
+  it('is null if From is external, however the envelope sender was rewritten', () => {
     for (const mailFrom of [
       zoe,
       'SRS0=x1=ab=third.example=zoe@example.org',
@@ -53,7 +53,7 @@ describe('the author of a message from inside', () => {
       assert.equal(resolveAddress(zoe, mailFrom), null, `MAIL FROM ${mailFrom}`);
   });
 
-  it('is no one for a forged internal From that came from outside and is forwarded', () => {
+  it('is null if a message with a forged internal From came from outside and is forwarded', () => {
     for (const mailFrom of [boss, 'list-bounces@example.org', alice, null])
       assert.equal(
         resolveAddress(boss, mailFrom, { isForwarded: true, sentBy: alice }),
@@ -84,7 +84,7 @@ describe('an external author whose message is forwarded', () => {
     assert.deepEqual(findSenderFor('SRS0=x1=ab=third.example=zoe@example.org', []), { wroteTo: null });
   });
 
-  it('is not assumed if bounces go to an internal user', () => {
+  it('is not treated as the sender if the envelope sender is an internal user', () => {
     assert.equal(findSenderFor(alice, [alice]), null);
   });
 });

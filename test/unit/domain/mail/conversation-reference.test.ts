@@ -7,7 +7,7 @@ import { addConversationReference, parseConversationReference } from '#domain/ma
 import { applyEdits } from '#domain/mail/headers/rewrite.ts';
 import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 
-function rewrite(fields: string, marks: number, hasOtherGateways: boolean) {
+function rewrite(fields: string, marks: number, { hasOtherGateways }: { hasOtherGateways: boolean }) {
   const bytes = Buffer.from(`${fields}\nSubject: Results\n\n`.replaceAll('\n', '\r\n'));
   const header = parseHeader(bytes, 0)!;
   const edits = addConversationReference(header, { marks, hasOtherGateways }, 'example.org', 'spool');
@@ -18,7 +18,7 @@ function rewrite(fields: string, marks: number, hasOtherGateways: boolean) {
 
 /** The entries of References afterwards, in a cluster. */
 const referencesAfter = (fields: string, marks: number = CONVERSATION_MARK.encrypted): string[] =>
-  firstValue(rewrite(fields, marks, true), 'references')!.split(/\s+/);
+  firstValue(rewrite(fields, marks, { hasOtherGateways: true }), 'references')!.split(/\s+/);
 
 const [reference] = referencesAfter('Message-ID: <root@a.example>');
 
@@ -36,20 +36,23 @@ it('is the same throughout a thread, and keeps the parent last', () => {
     );
 });
 
-it('takes In-Reply-To only if it has a single ID', () => {
+it('ignores an In-Reply-To field that has several IDs', () => {
   const fields =
     'Message-ID: <root@a.example>\nIn-Reply-To: Message from Bob <bob@b.example> <parent@b.example>';
   assert.deepEqual(referencesAfter(fields), [reference]);
 });
 
-it('on a standalone gateway, only stands in for a missing Message-ID', () => {
-  const withoutId = rewrite('From: bob@a.example', CONVERSATION_MARK.encrypted, false);
+it('is added on a standalone gateway only as a replacement for a missing Message-ID', () => {
+  const withoutId = rewrite('From: bob@a.example', CONVERSATION_MARK.encrypted, { hasOtherGateways: false });
   assert.equal(
     parseConversationReference(firstValue(withoutId, 'message-id')!)?.marks,
     CONVERSATION_MARK.encrypted,
   );
   assert.equal(
-    firstValue(rewrite('Message-ID: <root@a.example>', CONVERSATION_MARK.encrypted, false), 'references'),
+    firstValue(
+      rewrite('Message-ID: <root@a.example>', CONVERSATION_MARK.encrypted, { hasOtherGateways: false }),
+      'references',
+    ),
     null,
   );
 });
@@ -58,7 +61,7 @@ it('differs between threads, so that no client merges them', () => {
   assert.notEqual(referencesAfter('Message-ID: <other@a.example>')[0], reference);
 });
 
-it('carries the marks, and whether the subject was hidden', () => {
+it('records that the conversation is encrypted, and whether its subject was hidden', () => {
   assert.deepEqual(parseConversationReference(reference!), {
     domain: 'example.org',
     marks: CONVERSATION_MARK.encrypted,

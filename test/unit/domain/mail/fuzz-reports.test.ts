@@ -54,8 +54,8 @@ const REPORTS = [QMAIL_BOUNCE, ...[BOUNCES, RECEIPTS, ABSENCE_NOTICES].flatMap(O
   ({ text }) => mail(text),
 );
 
-describe(`mutated input, seed ${SEED}`, () => {
-  it('in an automatic message never gets the returned text into the unencrypted version', () =>
+describe(`with mutated input (seed ${SEED})`, () => {
+  it('the unencrypted version of an automatic message never contains the returned text', () =>
     fuzz({
       ...OPTIONS,
       cases: 800,
@@ -80,7 +80,7 @@ describe(`mutated input, seed ${SEED}`, () => {
       },
     }));
 
-  it('in the fields that link a conversation or carry a key causes no error', () =>
+  it('the parsers of conversation, Autocrypt and ACME fields never throw', () =>
     fuzz({
       ...OPTIONS,
       cases: 500,
@@ -107,7 +107,7 @@ describe(`mutated input, seed ${SEED}`, () => {
       },
     }));
 
-  it('in a subject never leaves a command in it once commands are removed', () =>
+  it('no command remains in a subject after commands are removed', () =>
     fuzz({
       ...OPTIONS,
       cases: 500,
@@ -127,7 +127,7 @@ describe(`mutated input, seed ${SEED}`, () => {
       },
     }));
 
-  it('in the demand for encryption never cancels it, or exempts an address that it does not name', () =>
+  it('the encryption header demands encryption unless it says "no", and exempts only addresses that it names', () =>
     fuzz({
       ...OPTIONS,
       cases: 2_000,

@@ -16,7 +16,7 @@ const LETTERHEAD = {
   mailText: '',
 };
 
-it('lists the recipients, and explains relays once', () => {
+it('lists each recipient with markup escaped, and has the note about relay servers only once', () => {
   const statement = sampleStatement(0);
   assert.equal(statement.delivery.kind, 'server');
   const delivery = { ...statement.delivery, role: 'relay' } as const;

@@ -13,7 +13,7 @@ const getKinds = (bytes: Buffer) =>
   findProtections(toOctets(bytes), parseEntity(bytes)).map((p) => `${p.technology} ${p.kind}`);
 
 describe('the properties of a message', () => {
-  it('include its size, subject and ID', () => {
+  it('include its size, subject and Message-ID', () => {
     const mixed = fixtureProperties('utf8-8bit.eml');
     assert.equal(mixed.subject, 'Grüße');
     assert.equal(mixed.messageId, '<2@example.com>');
@@ -201,7 +201,7 @@ describe('a request for encryption', () => {
     for (const word of ['cp932?B?e3NlY3VyZX0=', 'ibm850?Q?=7Bsecure=7D_=81', 'utf-7?Q?+AHs-secure+AH0-'])
       assert.deepEqual(withSubject(`=?${word}?=`).commandCandidates, ['secure'], word);
   });
-  it('keeps the text around it under the charset labels of Apple Mail and Java', () => {
+  it('leaves a subject readable under the charset labels of Apple Mail and Java', () => {
     const cases = { 'cp932?Q?=93=FA': '日', 'MS949?Q?=C7=D1': '한', 'ISO8859_15?Q?=A4': '€' };
     for (const [word, text] of Object.entries(cases)) assert.equal(withSubject(`=?${word}?=`).subject, text);
   });

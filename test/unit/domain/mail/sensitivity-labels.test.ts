@@ -29,7 +29,7 @@ describe('a sensitivity label', () => {
     assert.deepEqual(labelsIn(...foldedLines), [{ guid: GUID, name: 'Highly Confidential - All Employees' }]);
   });
 
-  it('counts for every organisation, unless it is disabled', () => {
+  it('is listed beside others in the same field, unless it is disabled', () => {
     const label = (guid: string, enabled: string, name: string): string =>
       `MSIP_Label_${guid}_Enabled=${enabled};MSIP_Label_${guid}_Name=${name}`;
     assert.deepEqual(

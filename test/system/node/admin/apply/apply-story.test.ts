@@ -77,7 +77,7 @@ describe('sealgate apply', () => {
     assert.match(await assertRecordsNothing(() => expectSuccess(run('apply', '-f', EXAMPLE))), NO_CHANGE);
   });
 
-  it('sets every other section, and accepts its own export', async () => {
+  it('applies the sections that the example lacks, and accepts its own export without a change', async () => {
     saveFile('very secret\r\n', 'password');
     const ldap = {
       kind: 'ldap',
@@ -156,7 +156,7 @@ describe('sealgate apply', () => {
     assert.match(await expectRefusal('domains:\n', '--prune'), /write \{\} for none/);
   });
 
-  it('reads files as editors save them, or reports what is wrong with them', async () => {
+  it('reads UTF-8 and UTF-16 with a byte-order mark, and reports the line of a Latin-1, tab-indented or empty file', async () => {
     const text = readFileSync(EXAMPLE, 'utf8')
       .replace(/keyServers:[\s\S]*/, '')
       .replaceAll('\n', '\r\n');
@@ -228,22 +228,25 @@ describe('the API of this gateway', () => {
     assert.ok(!gateway.output().includes(token));
   });
 
-  it('returns everything that the file set, as the OpenAPI document describes it', async () => {
+  it('answers every read procedure in the form that the OpenAPI document describes', async () => {
     const { token } = await createToken('reader', '--scope', 'read');
     await (await describedClient(gateway.webUrl, token)).readAll(CONDITIONAL_PROCEDURES);
   });
 
-  it('limits a token to its organisation and its scopes', async () => {
+  it('limits a token to its organisation', async () => {
     const { token } = await createToken('town', '--scope', 'all', '--organisation', 'town');
     assert.match((await runExampleClient(token, 'kim@town.example', 'Kim')).stdout, /Kim/);
     await assert.rejects(runExampleClient(token, 'kim@example.org', 'Kim'), /mail domains/);
+  });
+
+  it('refuses to create a token with an unknown or forbidden scope', async () => {
     for (const scope of ['peple', 'operators.create'])
       assert.match((await run('tokens', 'make', 'x', '--scope', scope)).err, /cannot have the scope/);
   });
 });
 
-describe('commands about what the file has set', () => {
-  it('show and change notice texts, and show templates', async () => {
+describe('other commands, after sealgate apply', () => {
+  it('preview and change the applied notice texts', async () => {
     const preview = [
       'notices',
       'preview',
@@ -261,16 +264,25 @@ describe('commands about what the file has set', () => {
     await expectSuccess(run('notices', 'remove', 'town.example'));
     assert.match(await expectSuccess(run(...preview)), /^Angekommen/);
     assert.match(await expectSuccess(run('notices')), /subject: Angekommen/);
+  });
+
+  it('preview a PDF cover sheet', async () => {
     await expectSuccess(run('pdf', 'preview', '--sheet', 'cover', '--out', saveFile('', 'cover.svg')));
     assert.match(readFileSync(join(gateway.folder, 'cover.svg'), 'utf8'), /<svg/);
   });
 
-  it('show what rules can refer to, and what is pending', async () => {
+  it('list the conditions and names that rules can use', async () => {
     assert.match(await expectSuccess(run('policy', 'conditions')), /subjectContains +Subject contains/);
     assert.match(await expectSuccess(run('policy', 'names')), /^groups: -/);
+  });
+
+  it('report no certificates to reissue, in conflict or unfinished', async () => {
     assert.match(await expectSuccess(run('reissue', 'count', '--domain', 'town.example')), /^0 users/);
     assert.match(await expectSuccess(run('certs', 'conflicts')), /0 of 0/);
     assert.deepEqual(await json(run('certs', 'unfinished', '--json')), []);
+  });
+
+  it('list and drop a pending CA request', async () => {
     await gateway.admin.mutate('authorities.requestAuthority', { reason: 'below the root of the group' });
     const [id = ''] = (await expectSuccess(run('authorities', 'requests'))).split('\n');
     await expectSuccess(run('authorities', 'drop-request', id, '--reason', 'not needed'));
@@ -279,7 +291,7 @@ describe('commands about what the file has set', () => {
 });
 
 describe('sealgate apply --prune', () => {
-  it('is needed to remove anything', async () => {
+  it('is required to remove settings, and refuses to remove the last administrator or an organisation in use', async () => {
     const reducedSettings = {
       domains: { 'example.org': {} },
       operators: { anna: { roles: ['administrator'] } },

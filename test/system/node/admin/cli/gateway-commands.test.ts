@@ -147,7 +147,7 @@ describe('keys and certificates', () => {
     await expectSuccess(run('certs', 'import', unreachablePartner.file('cert.pem')));
   });
 
-  it('an empty import exits with 1', async () => {
+  it('importing an invalid or missing file exits with 1', async () => {
     writeFileSync(path('rubbish'), 'rubbish');
     const result = await run('certs', 'import', path('rubbish'));
     assert.equal(result.code, 1);
@@ -214,7 +214,7 @@ describe('keys and certificates', () => {
     for (const name of ['anna', 'carl']) {
       const args = ['operators', 'add', name, '--name', name, '--roles', 'ca-operator', '--json'];
       const { password } = await json<{ password: string }>(run(...args));
-      const next = `${name} has a sentence of her own`;
+      const next = `${name} has a personal passphrase`;
       await createAdminClient(gateway.layout, { name, password }).mutate('session.changePassword', {
         current: password,
         next,
@@ -432,7 +432,7 @@ describe('messages', () => {
     await assertRefused(['trace', 'nothing'], /No message has the ID/);
   });
 
-  it('a queued message is listed, retried and deleted', async () => {
+  it('a queued message is listed, retried, put on hold and deleted', async () => {
     await submit(gateway.insidePort, { from: alice, to: [carol], mail: buildMessage('cli-wait', carol) });
     let rows: QueueRow[] = [];
     const listQueued = async (): Promise<QueueRow[]> => {
@@ -539,7 +539,7 @@ describe('audit', () => {
     readonly operators: readonly { id: string }[];
   }
 
-  it('lists the newest events, and searches', async () => {
+  it('finds an event by its kind, and shows its reason', async () => {
     assert.match(await expectSuccess(run('audit', '--search', 'RuleBookPublished')), /a better name/);
   });
 
@@ -551,11 +551,9 @@ describe('audit', () => {
     assert.ok(verdict.includes(key.fingerprint));
     const bytes = readFileSync(path('log.jsonl'));
     const lines = bytes.toString('latin1').split('\n');
-    const operatorOffset = lines.slice(0, 4).join('\n').length + 1 + lines[4]!.indexOf('operator');
-    const flipOffset =
-      operatorOffset >= 0 && lines[4]!.includes('operator')
-        ? operatorOffset
-        : lines.slice(0, 4).join('\n').length + 40;
+    const lineOffset = lines.slice(0, 4).join('\n').length + 1;
+    // Line 5 holds position 4. Damage its word "operator", or else a byte near its start.
+    const flipOffset = lineOffset + (lines[4]!.includes('operator') ? lines[4]!.indexOf('operator') : 39);
     bytes[flipOffset] = bytes[flipOffset]! ^ 1;
     writeFileSync(path('flipped.jsonl'), bytes);
     const flipped = await run('audit', 'verify', path('flipped.jsonl'));
@@ -564,7 +562,7 @@ describe('audit', () => {
     assert.equal((await run('audit', 'verify', path('good.yaml'))).code, 1);
   });
 
-  it('the state at a past position is what it was then', async () => {
+  it('shows the state at a past position and the current one, without secrets', async () => {
     const first = await json<State>(run('audit', 'state', '--at', '1', '--json'));
     assert.equal(first.position, '1');
     assert.deepEqual(first.mailDomains, []);
@@ -581,7 +579,7 @@ describe('audit', () => {
     await assertRefused(['audit', 'state', '--at', '999999'], /No such point in the log/);
   });
 
-  it('the state at a past time is what it was then', async () => {
+  it('shows the state just before and just after the time of an event', async () => {
     const events = await json<{ kind: string; atMs: number; position: string }[]>(run('audit', '--json'));
     const trusted = events.find((e) => e.kind === 'CertificateTrusted')!;
     const before = await json<State>(
@@ -596,7 +594,7 @@ describe('audit', () => {
     assert.ok(Number(future.position) >= Number(events[0]!.position));
   });
 
-  it('shows what changed between two moments: who, when, why, and the rules line by line', async () => {
+  it('shows what changed between two positions, with the actor, the reason and a diff of the rules', async () => {
     const events = await json<{ kind: string; position: string }[]>(run('audit', '--json'));
     const added = events.filter((e) => e.kind === 'MailDomainAdded').at(-1)!;
     const out = await expectSuccess(run('audit', 'diff', '--from', String(Number(added.position) - 1)));

@@ -76,10 +76,16 @@ it("shows the host name's branding before sign-in, and the sender's afterwards",
   assert.equal(await readFirmFromTitle(common, '/'), 'Harper Lane');
   assert.equal(await readFirmFromTitle(own, '/'), 'Kanzlei Kern');
   await common.signIn(ADDRESS, PASSWORD);
-  const firms = [];
-  for (const path of ['/inbox', `/letters/${harperMessage}`, '/account', `/letters/${kernMessage}`, '/write'])
-    firms.push(await readFirmFromTitle(common, path));
-  assert.deepEqual(firms, ['Kanzlei Kern', 'Harper Lane', 'Harper Lane', 'Kanzlei Kern', 'Kanzlei Kern']);
+  const expectedFirms = {
+    '/inbox': 'Kanzlei Kern',
+    [`/letters/${harperMessage}`]: 'Harper Lane',
+    '/account': 'Harper Lane',
+    [`/letters/${kernMessage}`]: 'Kanzlei Kern',
+    '/write': 'Kanzlei Kern',
+  };
+  // A page without a message keeps the branding of the message that was opened last.
+  for (const [path, firm] of Object.entries(expectedFirms))
+    assert.equal(await readFirmFromTitle(common, path), firm, path);
 });
 
 it('fits a phone and the size limit with the largest logo and a full footer', async (t) => {

@@ -22,7 +22,7 @@ describe('a mailbox', () => {
   });
   after(() => stage.close());
 
-  it('says what to expect while it is empty', async () => {
+  it('says that the inbox and the sent folder are empty', async () => {
     assert.match(await getText('/inbox'), /There are no messages here/);
     assert.match(await getText('/sent'), /You have not sent anything yet/);
   });
@@ -39,7 +39,7 @@ describe('a mailbox', () => {
     assert.match(await getText('/inbox'), /class="new"/);
   });
 
-  it('addresses replies as the author requested', async () => {
+  it('addresses a reply to Reply-To instead of From', async () => {
     const body = 'Reply-To: Office <office@example.org>\nContent-Type: text/plain\n\nTo the office.\n';
     const name = await stage.put(buildMessage('For all of us', body));
     const page = await getText(`/write?kind=answer&about=${name}`);
@@ -98,14 +98,14 @@ describe('a mailbox', () => {
     ]);
   });
 
-  it('announces inline files that the text does not show, even with a repeated Content-ID', async () => {
+  it('lists inline files that the text does not show as attachments, even with a repeated Content-ID', async () => {
     const part = (name: string): string =>
       `--x\nContent-Type: image/heic; name=${name}\nContent-ID: <1>\n\nphoto\n`;
     const html = '--x\nContent-Type: text/html\n\n<img src="cid:1">\n';
     const body = `Content-Type: multipart/related; boundary=x\n\n${html}${part('a.heic')}${part('b.heic')}--x--\n`;
     const page = await getText(`/letters/${await stage.put(buildMessage('Damage', body))}`);
     for (const text of ['2 attachments', '>a.heic<', '>b.heic<']) assert.ok(page.includes(text), text);
-    assert.doesNotMatch(page, /Reply all/, 'she is the only recipient');
+    assert.doesNotMatch(page, /Reply all/, 'the mailbox owner is the only recipient');
   });
 
   it('shows HTML in a frame that runs and fetches nothing', async () => {
@@ -151,7 +151,7 @@ describe('a mailbox', () => {
     assert.ok(!zip.includes('../'));
   });
 
-  it('offers the original message, and a PDF that only her password opens', async () => {
+  it('offers the original message, and an encrypted PDF once its password is confirmed', async () => {
     const mail = buildMessage('Whole', 'Content-Type: text/plain\n\nAll of it.\n');
     const name = await stage.put(mail);
     assert.equal(await getText(`/letters/${name}/message.eml`), mail.replaceAll('\n', '\r\n'));
@@ -165,7 +165,7 @@ describe('a mailbox', () => {
     assert.ok(pdf.includes('/Encrypt'));
   });
 
-  it("deletes only after confirmation, and only with this session's form", async () => {
+  it('deletes a message only after confirmation, and only with a form token', async () => {
     const name = await stage.put(buildMessage('To be deleted', 'Content-Type: text/plain\n\nx\n'));
     assert.match(await getText(`/letters/${name}/delete`), /cannot be restored/);
     assert.equal((await stage.visitor.post('/delete', { letter: name, sure: '1' })).status, 403);
@@ -180,7 +180,7 @@ describe('a mailbox', () => {
     assert.equal((await stage.visitor.get(`/letters/${name}`)).status, 404);
   });
 
-  it('gives access only to its own messages', async () => {
+  it('responds with 404 to unknown and malformed message names', async () => {
     for (const name of ['m.999', 'x.1', '..%2f..%2fsettings.json', '%00'])
       assert.equal((await stage.visitor.get(`/letters/${name}`)).status, 404, name);
   });
@@ -191,7 +191,7 @@ describe('a mailbox', () => {
     assert.match(await response.text(), /<a href="\.\/">Go to your other messages/);
   });
 
-  it('finds messages by words in their files, with paging', async () => {
+  it('finds messages by file name and sender, with paging', async () => {
     const rest = `Content-Type: multipart/mixed; boundary=x\n\n${buildFilePart('filename="Grundriss.pdf"')}--x--\n`;
     for (let i = 0; i < 51; i += 1) await stage.put(buildMessage(`Plan ${i}`, rest));
     assert.match(await getText('/inbox?q=GRUNDRISS+berg'), /Found: 51[\s\S]*1 \/ 2/);
@@ -225,7 +225,7 @@ describe('a mailbox', () => {
 
   it('explains what to do about a damaged message, leaves it unread, and shows all others', async () => {
     const mail = buildMessage('Damaged', `Content-Type: text/plain\n\n${'All of it.\n'.repeat(10_000)}`);
-    const offsets = [8, -20]; // Damage the box that holds its key, then its text.
+    const offsets = [8, -20]; // One byte in the encrypted key at the start, and one in the text at the end.
     for (const offset of offsets) {
       const name = await stage.put(mail);
       const row = (await stage.store.getItem(stage.mailbox, name)) ?? assert.fail();

@@ -129,7 +129,7 @@ describe('a webmail server', () => {
 
   /** Form bodies that refer to the mailbox in every possible way. */
   function buildBodies(token: string): (URLSearchParams | FormData)[] {
-    const id = String(1);
+    const id = '1';
     const defaultFields = {
       token,
       letter: messageName,
@@ -169,13 +169,13 @@ describe('a webmail server', () => {
     }
   }
 
-  it('has the routes of both processes', () => {
+  it('exposes the routes of the front end and of a session process to these tests', () => {
     const urls = new Set(routes.map(({ url }) => url));
     for (const url of ['/sign-in', '/letters/:name', '/write', '/account/delete'])
       assert.ok(urls.has(url), url);
   });
 
-  it('reveals nothing to an anonymous client or an administrator', async () => {
+  it('reveals and changes nothing for a client without cookies, or with made-up administrator and mailbox cookies', async () => {
     for (const cookie of ['', `sealgate=${'o'.repeat(43)}; sealgate-mailbox=${'o'.repeat(43)}`])
       await requestAllRoutes(
         (path, init) => fetch(new URL(path, stage.url), { ...init, headers: { cookie } }),
@@ -194,7 +194,7 @@ describe('a webmail server', () => {
     await requestAllRoutes((path, init) => other.get(path, init), refreshToken);
   });
 
-  it('opens a session once and for one address, however its path is spelled', async () => {
+  it('refuses to reopen a session for another address, however the path is spelled', async () => {
     const other = await stage.signIn(OTHER_ADDRESS);
     const form = {
       address: 'chief@example.org',
@@ -215,14 +215,14 @@ describe('a webmail server', () => {
     assert.ok((await (await other.get('/account')).text()).includes(OTHER_ADDRESS));
   });
 
-  it('serves a session only to a client with its key, even on the same machine', async () => {
+  it('rejects every request to a session process that lacks its key', async () => {
     for (const { method, url } of routes) {
       const { statusCode } = await session.inject({ method: method as 'GET', url: fillRouteParams(url) });
       assert.equal(statusCode, 403, `${method} ${url}`);
     }
   });
 
-  it('serves only gateways on the gateway port', async () => {
+  it('rejects clients without a known certificate on the gateway port', async () => {
     let server = await testServer();
     await server.remove();
     const gatewayPort = await readRoutes(async () => {

@@ -33,7 +33,7 @@ describe('an address with two mailboxes', () => {
     return (await visitor.get(`/${next}`)).text();
   }
 
-  it('opens the one that the password fits, and asks again for a link into the other', async () => {
+  it('signs in to the mailbox whose password was given, and asks for the password again on a link to the other', async () => {
     assert.deepEqual(await orderMailboxesForSignIn(stage.store, '0'.repeat(32), ''), [null]);
     const second = await stage.openAccount(ADDRESS, SUFFIX, OTHER_PASSWORD);
     await stage.put(buildMessage('Left side'));
@@ -48,13 +48,13 @@ describe('an address with two mailboxes', () => {
     assert.ok(!page.includes('Right side'));
   });
 
-  it('makes a wrong password cost every address the same number of checks', async () => {
+  it('causes unknown and single-mailbox addresses to get two password checks too, so that timing reveals nothing', async () => {
     assert.deepEqual(await orderMailboxesForSignIn(stage.store, '0'.repeat(32), ''), [null, null]);
     const { mailbox } = await stage.openAccount('single@client.example');
     assert.deepEqual(await orderMailboxesForSignIn(stage.store, mailbox, ''), [mailbox, null]);
   });
 
-  it('follows a link if one password fits both, and recalls from either', async () => {
+  it('opens a link into either mailbox if both have the same password, and recalls messages from either', async () => {
     const address = 'same@client.example';
     const first = await stage.openAccount(address);
     const second = await stage.openAccount(address, SUFFIX);

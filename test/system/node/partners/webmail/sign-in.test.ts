@@ -42,7 +42,7 @@ describe('signing in to webmail', () => {
     assert.ok((await (await visitor.get(`/letters/${name}?again`)).text()).includes('Clause seven'));
   });
 
-  it('offers no code for an address while the gateways are too old to send one', async () => {
+  it('offers no sign-in code by email while the gateways are too old to send one', async () => {
     const visitor = visitorAt(stage.url);
     for (const path of ['/sign-in', '/forgot'])
       assert.doesNotMatch(await (await visitor.get(path)).text(), /send-code/);
@@ -51,9 +51,12 @@ describe('signing in to webmail', () => {
     assert.match(await response.text(), /temporarily unavailable/);
   });
 
-  it('accepts an address with an umlaut both as typed and in its ASCII form', () => {
-    const typed = ['Rita+case7@MÜLLER.example', 'rita+case7@xn--mller-kva.example'].map(canonicalAddress);
-    assert.equal(...(typed.map((address) => deriveMailboxName(address, 'a2V5')) as [string, string]));
+  it('maps an address with an umlaut and its ASCII form to the same mailbox', () => {
+    const mailboxOf = (address: string): string => deriveMailboxName(canonicalAddress(address), 'a2V5');
+    assert.equal(mailboxOf('Rita+case7@MÜLLER.example'), mailboxOf('rita+case7@xn--mller-kva.example'));
+  });
+
+  it('leaves input that is not an address unchanged', () => {
     assert.equal(canonicalAddress('no address'), 'no address');
   });
 
@@ -149,7 +152,7 @@ describe('signing in to webmail', () => {
     assert.equal((await first.get('/inbox')).status, 401);
   });
 
-  it('asks for an authenticator code, accepts each one once, and accepts a recovery code', async () => {
+  it('sets up and removes an authenticator app with the password, accepts each code once, and accepts a recovery code', async () => {
     const visitor = await stage.signIn();
     const token = await visitor.token('/account');
     for (const path of ['app', 'passkey', 'recovery'])
@@ -195,7 +198,10 @@ describe('signing in to webmail', () => {
     const newPassword = 'seven hills under a green piano';
     const token = await first.token('/password');
     const form = { token, password: newPassword, again: newPassword };
-    assert.equal((await first.post('/password', { ...form, current: 'not hers' })).status, 422);
+    assert.equal(
+      (await first.post('/password', { ...form, current: 'not the current password' })).status,
+      422,
+    );
     assert.equal((await second.get('/inbox')).status, 200);
     assert.equal((await first.post('/password', { ...form, current: PASSWORD })).status, 303);
     assert.equal((await second.get('/inbox')).status, 401);
@@ -224,7 +230,11 @@ describe('signing in to webmail', () => {
     assert.deepEqual(await stage.store.listItems(stage.mailbox), []);
     const notes = stage.notes.map(({ note }) => note);
     const last = new Set(notes.slice(notes.indexOf('closed')));
-    assert.deepEqual([...last], ['closed', 'ended'], 'a sender learns what was never read');
+    assert.deepEqual(
+      [...last],
+      ['closed', 'ended'],
+      'the gateway is notified of the closed account and of its unread messages',
+    );
     assert.equal((await visitorAt(stage.url).signIn(ADDRESS, PASSWORD)).status, 403);
   });
 });

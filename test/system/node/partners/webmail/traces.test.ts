@@ -1,5 +1,5 @@
 /**
- * Once an external user has signed out, nothing that she read, wrote or typed remains on a webmail server: not on disk,
+ * Once an external user has signed out, nothing that the user read, wrote or typed remains on a webmail server: not on disk,
  * in the log or in process memory. All processes are real, and the message is delivered as a gateway would deliver it.
  */
 import assert from 'node:assert/strict';
@@ -29,7 +29,7 @@ import { mailboxRecord } from '#test/support/node/partners/webmail/store-folder.
 import { readCommand, tracesIn, tracesInFolder, tracesInMemory, withChildren } from './search-traces.ts';
 
 const WAIT_MS = 90_000;
-/** One marker occurs in all content, and the other in her passwords. */
+/** One marker occurs in all content, and the other in the user's passwords. */
 const CONTENT_MARKER = 'plimbavor';
 const PASSWORD_MARKER = 'quornictul';
 const MIA = `mia.${CONTENT_MARKER}@client.example`;
@@ -121,9 +121,13 @@ it('a webmail server keeps nothing readable of a user who has signed out', async
   const descendants = withChildren(process.pid).slice(1);
   const serverPid =
     descendants.find((pid) => readCommand(pid).includes('webmail')) ?? assert.fail('no webmail process');
-  assert.deepEqual(tracesInMemory(serverPid, MARKERS), [], 'while she is signed in');
+  assert.deepEqual(
+    tracesInMemory(serverPid, MARKERS),
+    [],
+    'the parent process holds no marker, even during the session',
+  );
   const holders = withChildren(serverPid).filter((pid) => tracesInMemory(pid, MARKERS).length > 0);
-  assert.ok(holders.length >= 2, 'her session process and the front end hold it in the meantime');
+  assert.ok(holders.length >= 2, 'the session process and the front end hold a marker during the session');
   assert.equal((await visitor.post('/sign-out', { token: await visitor.token('/account') })).status, 303);
   const haveHoldersExited = (): boolean => holders.every((pid) => readCommand(pid).join('') === '');
   await until(haveHoldersExited, WAIT_MS, () => holders.map((pid) => readCommand(pid).at(-2)).join('\n'));

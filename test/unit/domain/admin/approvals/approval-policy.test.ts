@@ -16,7 +16,7 @@ describe('the approval requirement', () => {
       .when({ ...demand, acts: [], at: 2 })
       .records({ ...demanded, acts: [], at: 2 });
   });
-  it('keeps the schema that earlier releases read, unless it names something new', () => {
+  it('is stored in schema 1, which earlier releases read, unless it names an action that they do not know', () => {
     for (const [action, schema] of [
       ['export-private-key', 1],
       ['appoint-delegate', 2],

@@ -25,7 +25,7 @@ const approve = (by: string, permittedActions: readonly string[], at = 2) =>
 const use = { type: 'UseApproval', by: 'operator/anna', digest: 'd1', at: 3 } as const;
 
 describe('an approval request', () => {
-  it('is recorded with its expiry time', () => {
+  it('is recorded once, with its expiry time', () => {
     given()
       .when({ type: 'RequestApproval', ...facts, at: 1 })
       .records(requested);

@@ -77,7 +77,7 @@ describe('stored backups', () => {
     );
   });
 
-  it('count towards the last three without a passed test only if there are too few others', () => {
+  it('that failed their test are kept only if fewer than three have passed', () => {
     const stored = [1, 2, 3, 4, 5].map((day) => ({ day, madeAtMs: timeAt(day, 2) }));
     const listExpiredDays = (...tested: number[]) =>
       expiredBackups(stored, 3, timeAt(31, 2), ({ day }) => tested.includes(day)).map(({ day }) => day);

@@ -77,7 +77,7 @@ describe('a method that cannot work', () => {
     assert.deepEqual(findingCodes(WEBMAIL), []);
   });
 
-  it('says what happens instead', () => {
+  it('is reported with the effect on the message, such as quarantine or a fallback method', () => {
     const linkFiles = (otherwise: string) => ({ do: 'linkFiles', above: 10, otherwise });
     const actions = {
       hold: encrypt(['webmail'], { otherwise: 'hold' }),
@@ -91,7 +91,7 @@ describe('a method that cannot work', () => {
       assert.deepEqual(findingCodes(ruleSet(rule([action])), noServer), [`webmail-no-server ${effect}`]);
   });
 
-  it('is one finding for many rules, and names their organisation', () => {
+  it('is reported once for all affected rules, with their names and organisation', () => {
     const rules = ['A', 'B', 'C', 'D', 'E'].map((name) => rule([encrypt(['webmail'])], { name }));
     const findings = check(ruleSet(...rules), { ...noServer, organisation: 'lab' });
     assert.deepEqual(
@@ -118,7 +118,7 @@ describe('a method that cannot work', () => {
       );
   });
 
-  it('includes a sign-in by SMS without a provider, even while the server is missing too', () => {
+  it('is reported for a sign-in by SMS without a provider, even if the webmail server is missing too', () => {
     const bySms = (method: string, ...signIn: string[]) => ruleSet(rule([encrypt([method], { signIn })]));
     const noSms = { hasSmsProvider: false };
     assert.deepEqual(findingCodes(bySms('webmail', 'sms')), []);
@@ -132,7 +132,7 @@ describe('a method that cannot work', () => {
     ]);
   });
 
-  it('includes PDF and webmail for incoming mail', () => {
+  it('is reported for PDF encryption of incoming mail', () => {
     const incomingRuleSet = (method: string) =>
       ruleSet(rule([encrypt([method])], { when: { direction: 'incoming' } }));
     assert.deepEqual(findingCodes(incomingRuleSet('pdf')), ['method-not-incoming']);
@@ -154,7 +154,7 @@ describe('the rules that the setup writes', () => {
 });
 
 describe('passwords', () => {
-  it('need their delivery service, if a rule uses passwords', () => {
+  it('are reported as undeliverable if a rule uses them and their SMS or messenger service is missing', () => {
     const bySms = { ...pdfPolicy({ delivery: 'sms' }), hasSmsProvider: false };
     assert.deepEqual(findingCodes(PDF, bySms), ['password-delivery-unavailable sms']);
     assert.deepEqual(findingCodes(WEBMAIL, bySms), ['password-delivery-unavailable sms']);
@@ -169,7 +169,7 @@ describe('passwords', () => {
     );
   });
 
-  it('can be chosen only in the portal or in webmail', () => {
+  it('that recipients choose themselves are reported as unavailable without a portal or webmail', () => {
     const registration = pdfPolicy({ selfRegistration: true });
     const withPortal = pdfPolicy({ selfRegistration: true, portalUrl: 'https://reply.clinic.de' });
     assert.deepEqual(findingCodes(PDF, { ...registration, webmailServers: 0 }), ['registration-unavailable']);
@@ -217,7 +217,7 @@ describe('a link', () => {
     assert.deepEqual(findingCodes(WEBMAIL, { ...loopback, domains: [] }), ['link-loopback']);
   });
 
-  it('needs a server that answers it, on an intranet too', () => {
+  it('is reported if no server serves it properly, even for an internal host name', () => {
     const codesForProblem = (problem: ServerProblem, webmailUrl = WORKING.webmailUrl) =>
       findingCodes(WEBMAIL, { webmailUrl, findServerProblems: () => [problem] });
     assert.deepEqual(codesForProblem('loopback'), ['link-not-served loopback']);
@@ -232,8 +232,8 @@ describe('a link', () => {
   });
 });
 
-describe('what demo mode leaves behind', () => {
-  it('is reported once it has ended', () => {
+describe('leftover demo settings and data', () => {
+  it('are reported only after demo mode has ended', () => {
     const leftovers = { demoData: ['example.org'], webmailServers: 0, webmailUrl: 'http://127.0.0.1:8445/' };
     assert.deepEqual(findingCodes(withDemoRules(DEFAULT_RULE_SET), leftovers), [
       'demo-webmail',

@@ -18,7 +18,7 @@ const added: OperatorEvent = { type: 'OperatorAdded', ...newcomer, at: 1 };
 const disabled: OperatorEvent = { type: 'OperatorDisabled', at: 5 };
 
 describe('an operator', () => {
-  it('is added once under a sign-in name', () => {
+  it('is added once, and only with a valid sign-in name and display name', () => {
     given()
       .when({ type: 'AddOperator', ...newcomer, at: 1 })
       .records(added);

@@ -14,7 +14,7 @@ const parseMailboxes = (value: string): string[] => {
 
 describe('the From address', () => {
   it('is the only address in the only From field', () => {
-    const cases: [string, string, string][] = [
+    const cases: [value: string, address: string, name: string][] = [
       ['jo@example.com', 'jo@example.com', ''],
       ['<jo@example.com>', 'jo@example.com', ''],
       ['Jo Doe <jo@Example.com>', 'jo@example.com', 'Jo Doe'],
@@ -38,7 +38,7 @@ describe('the From address', () => {
   });
   it('is rejected with a code if there is none or more than one', () => {
     assert.deepEqual(parseFromValues(), { ok: false, reason: 'from-missing', addressError: null });
-    const cases: [string[], string][] = [
+    const cases: [fromValues: string[], reason: string][] = [
       [['jo@example.com', 'jo@example.com'], 'from-several-fields'],
       [['jo@example.com, jim@example.com'], 'from-several-addresses'],
       [['Team: jo@example.com;'], 'from-group'],

@@ -83,8 +83,11 @@ describe('a body prepared for signing', () => {
     ]);
     assert.deepEqual(leafContents(prepare(utf16).part), leafContents(utf16));
   });
-  it('converts bare line endings in text to CRLF, and encodes lines longer than 998', () => {
+  it('converts bare line endings in text to CRLF', () => {
     assert.equal(joinText(prepare(Buffer.from('A: b\n\none\ntwo\r\n')).body()), 'one\r\ntwo\r\n');
+  });
+
+  it('encodes lines longer than 998 characters', () => {
     const long = prepare(mail(`Content-Type: text/html\n\n${'x'.repeat(2_000)}\n`));
     assert.equal(long.encoding, 'quoted-printable');
     assert.ok(isSevenBit(inspectForTransport([long.part])));
@@ -105,11 +108,14 @@ describe('a body prepared for signing', () => {
     assert.equal(signed.unchanged, true);
     assert.equal(signed.sevenBit, false);
   });
-  it('escapes 8bit preambles and epilogues in place, and re-encodes 8bit file names', () => {
+  it('escapes 8bit preambles and epilogues in place', () => {
     const preamble = prepare(fixture('preamble-8bit.eml'));
     assert.ok(preamble.sevenBit && isSevenBit(inspectForTransport([preamble.part])));
     assert.match(preamble.part.toString(), /Programme.*\r\n--.*--\r\n.*Nachwort/s);
     assert.deepEqual(leafContents(preamble.part), leafContents(fixture('preamble-8bit.eml')));
+  });
+
+  it('re-encodes 8bit file names', () => {
     const names = prepare(fixture('raw-utf8-names.eml'));
     assert.ok(names.sevenBit && isSevenBit(inspectForTransport([names.part])));
     assert.equal(parseEntity(names.part).children[1]?.contentType.parameters.get('name'), 'Übersicht.pdf');

@@ -66,9 +66,15 @@ describe('a new field', () => {
     for (const value of ['a\u0000b', 'a\u001bb', 'a\u007f']) {
       assert.throws(() => textField('Subject', value), { code: 'control-character' });
     }
+  });
+
+  it('rejects an invalid name', () => {
     for (const name of ['', 'A:', 'A B', 'A\r\nB', 'Ä']) {
       assert.throws(() => textField(name, 'x'), { code: 'field-name' });
     }
+  });
+
+  it('rejects a structured value that is not ASCII or cannot be folded', () => {
     assert.throws(() => structuredField('To', 'ü@x'), { code: 'not-ascii' });
     assert.throws(() => structuredField('To', 'x'.repeat(1_000)), { code: 'line-too-long' });
   });
@@ -91,10 +97,11 @@ describe('a new field', () => {
     );
   });
   it('is either rejected or exactly one field, for any text', async () => {
+    const anyText = fc.string({ unit: 'binary', maxLength: 60 });
     await fc.assert(
       fc.property(
-        fc.string({ unit: 'binary', maxLength: 60 }),
-        fc.string({ maxLength: 60 }),
+        fc.oneof(fc.constant('Subject'), anyText),
+        fc.oneof(fc.string({ maxLength: 60 }), anyText),
         (name, value) => {
           for (const write of [textField, structuredField]) {
             try {
@@ -114,7 +121,7 @@ describe('a new field', () => {
 
 describe('encoded words', () => {
   it('are decoded tolerantly, for display', () => {
-    const cases: [string, string][] = [
+    const cases: [word: string, text: string][] = [
       ['=?utf-8?q?Gr=C3=BC=C3=9Fe?=', 'Grüße'],
       ['=?ISO-8859-1?Q?Gr=FC=DFe_an_alle?= und mehr', 'Grüße an alle und mehr'],
       ['=?utf-8?b?R3LD?= =?utf-8?b?vMOfZQ==?=', 'Grüße'], // A character split across two words.

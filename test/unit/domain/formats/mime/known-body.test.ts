@@ -16,7 +16,7 @@ const toComparable = ({ header, children, ...rest }: MimeEntity): unknown => ({
   children: children.map(toComparable),
 });
 
-/** Returns whether the body was left unread. */
+/** Asserts that reusing the parsed body gives the same tree as a full parse. Returns whether the body was left unread. */
 function assertSameTree(header: Uint8Array, bytes: Buffer, known: MimeEntity): boolean {
   const whole = toOctets(Buffer.concat([header, bytes.subarray(known.bodyStart, known.end)]));
   let readTo = 0;
@@ -100,7 +100,7 @@ it('gives the tree of a full parse for any header on the body of any part', asyn
     }),
     { seed: 25, numRuns: 3_000 },
   );
-  assert.ok(unreadBodies > 2_000, `${unreadBodies}`);
+  assert.ok(unreadBodies > 2_000, `the known body was reused only ${unreadBodies} times`);
 });
 
 it('gives the tree of a full parse for real messages', () => {

@@ -39,7 +39,10 @@ describe('an mbox file', () => {
       for (let i = 0; i < 30; i++) yield chunk;
       grownBytes = process.memoryUsage().heapUsed - before;
     }
-    assert.equal([...readMboxMessages(chunks(), 'mboxrd', Infinity)][0]?.length, 3_000_010);
+    assert.equal(
+      [...readMboxMessages(chunks(), 'mboxrd', Infinity)][0]?.length,
+      'Subject: x'.length + 30 * chunk.length,
+    );
     assert.ok(grownBytes < 150_000_000, `${grownBytes} bytes`);
   });
 
@@ -72,13 +75,13 @@ describe('an mbox file', () => {
     ]);
   });
 
-  it('is split without the empty line, the date or a header, but not at an unquoted sentence', () => {
+  it('is split at separators that lack the empty line, the date or a header, but not at a sentence that starts with "From"', () => {
     const file = `\xef\xbb\xbf\n${SEPARATOR}\nA: 1\n\nFrom now on\nwe meet\n${SEPARATOR}\nA: 2\n\nFrom - \nA: 3\n\n${SEPARATOR}\n\n${SEPARATOR}\nA: 5`;
     assert.ok(isMbox(Buffer.from(file, 'latin1')));
     assert.deepEqual(readMessages(file), ['A: 1\n\nFrom now on\nwe meet\n', 'A: 2\n', 'A: 3\n', '', 'A: 5']);
   });
 
-  it('keeps very long lines, and goes on after a message that is too large', () => {
+  it('keeps very long lines, and yields null for an oversized message before reading the next', () => {
     const long = `A: 1\n\n${'x'.repeat(70_000)}From here\n`;
     const file = `${SEPARATOR}\n${long}\n${SEPARATOR}\nA: 2\n`;
     assert.deepEqual(readMessages(file, { chunkBytes: 1000 }), [long, 'A: 2\n']);

@@ -30,7 +30,7 @@ describe('a field with parameters', () => {
     for (const [text, [value, parameters, malformed]] of cases)
       assert.deepEqual(parse(text), { value, parameters, malformed }, text);
   });
-  it('accepts malformed input, and flags it', () => {
+  it('accepts malformed input, and flags it if a parameter is incomplete or repeated', () => {
     const cases: [text: string, expected: Expected][] = [
       ['', ['', {}, false]],
       ['a/b; x', ['a/b', {}, true]],

@@ -18,7 +18,7 @@ describe('skipping lines of equal length', () => {
     }
   });
 
-  it('stops at the line that needs attention, wherever it is', () => {
+  it('stops at the first line with a leading dot or "From ", a special byte, trailing white space or another length', () => {
     const changes: [column: number, text: string][] = [
       [0, '.'],
       [0, 'From '],

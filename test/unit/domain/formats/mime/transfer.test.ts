@@ -152,7 +152,7 @@ describe('the content of a part', () => {
 });
 
 describe('the start of a body', () => {
-  it('is a small chunk, and the full content can still be read', async () => {
+  it('is decoded as a chunk of at most 256 bytes, followed by the rest of the content', async () => {
     const encodings = { base64: encodeBase64, binary: (pieces: Uint8Array[]) => pieces };
     await fc.assert(
       fc.property(octets, fc.constantFrom('base64', 'binary'), (content, encoding) => {

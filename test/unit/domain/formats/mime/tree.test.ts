@@ -129,14 +129,16 @@ describe('the MIME tree', () => {
   it('finds empty parts', () => {
     const bytes = fixture('empty-parts.eml');
     const root = parseEntity(bytes);
-    // The size of each part, and the size of its body.
     assert.deepEqual(
-      root.children.map((c) => [c.end - c.start, c.end - c.bodyStart]),
+      root.children.map(({ start, bodyStart, end }) => ({
+        partBytes: end - start,
+        bodyBytes: end - bodyStart,
+      })),
       [
-        [0, 0],
-        [0, 0],
-        [24, 0],
-        [26, 0],
+        { partBytes: 0, bodyBytes: 0 },
+        { partBytes: 0, bodyBytes: 0 },
+        { partBytes: 24, bodyBytes: 0 },
+        { partBytes: 26, bodyBytes: 0 },
       ],
     );
     assert.equal(root.end, bytes.length);
@@ -205,7 +207,7 @@ describe('the limits of the MIME tree', () => {
   });
 });
 
-describe('properties of the tree', () => {
+describe('the MIME tree of random input', () => {
   const line = fc.constantFrom(
     '--a', '--b', '--a--', '--b--', '--a ', '--ab', '', '', 'text', 'Content-Type: multipart/mixed; boundary=a',
     'Content-Type: multipart/mixed; boundary=b', 'Content-Type: message/rfc822', 'Content-Type: multipart/digest; boundary=a',
@@ -216,7 +218,7 @@ describe('properties of the tree', () => {
     .array(fc.tuple(line, lineEnd), { maxLength: 40 })
     .map((lines) => Buffer.from(lines.flat().join('')));
 
-  it('partitions any input', async () => {
+  it('has ordered, nested ranges that do not overlap', async () => {
     await fc.assert(
       fc.property(messages, (bytes) => assertPartition(parseEntity(bytes), bytes.length)),
       { seed: 23, numRuns: 8_000 },

@@ -43,6 +43,9 @@ describe('an address pattern', () => {
       assert.ok(matches(written, address), written);
       assert.deepEqual(addressPatternProblems(written), []);
     }
+  });
+
+  it('distinguishes a domain from its subdomains', () => {
     assert.ok(!matches('.example.org', 'a@example.org'));
     assert.ok(!matches('example.org', 'a@b.example.org'));
   });
@@ -64,7 +67,7 @@ describe('an address pattern', () => {
     assert.match(addressPatternProblems('/(a+)+/').join(), /not allowed/);
   });
 
-  it('in an old rule set never runs an expression that new rule sets may not contain', () => {
+  it('matches nothing if it is an unsafe or invalid regular expression from an old rule set', () => {
     assert.ok(!matches(' /(a+)+$/ ', 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!'));
     assert.ok(!matches(' /(/ ', 'a@example.org'));
   });

@@ -113,7 +113,7 @@ describe('a winmail.dat', () => {
     assert.match(html.toString(), /<b>one<\/b> two/);
   });
 
-  it('keeps a text that differs, so that nothing the author wrote is hidden', () => {
+  it('adds its text as a second part if the message has a different one, and replaces a blank one', () => {
     const unpacked = unpackAndSummarise(
       outlookMail(simpleTnef('The text in Outlook', []), 'A note of another server'),
     );
@@ -177,7 +177,7 @@ describe('a meeting in winmail.dat', () => {
     assert.match(unpacked.field('text/calendar', 'content-type') ?? '', /method=REQUEST/);
   });
 
-  it('may be a reply', () => {
+  it('becomes a calendar reply if it is an acceptance', () => {
     const calendar = unpackAndSummarise(outlookMail(buildMeeting('IPM.Schedule.Meeting.Resp.Pos'), 'x'))
       .content('text/calendar')
       .toString();
@@ -221,6 +221,7 @@ describe('unreadable content', () => {
   });
 
   it('is preserved if the start of any of its files is damaged, which would lose a file', () => {
+    // The attachment level, and the ID of the attribute that starts each file.
     const start = Buffer.of(2, 0x02, 0x90);
     for (const offset of [intactFile.indexOf(start), intactFile.lastIndexOf(start)])
       assert.match(
@@ -242,7 +243,7 @@ describe('unreadable content', () => {
     assert.match(notesOfUnchanged(mail)[0]!, /it is part of signed content/);
   });
 
-  it('stays next to the readable content: an embedded object or a task', () => {
+  it('such as an embedded object or a task stays in winmail.dat, next to the unpacked parts', () => {
     const withObject = unpackAndSummarise(
       outlookMail(writeTnef({ text: Buffer.from('x'), files: FILES.slice(1), objects: 1 }), 'x'),
     );

@@ -17,7 +17,7 @@ it('recognises the replies of Microsoft and of Google’s relay', () => {
     assert.ok(isAttributionError(reply), reply);
 });
 
-it('leaves rejections of a recipient or of the content permanent', () => {
+it('does not match rejections of a recipient or of the content, or a success reply', () => {
   for (const reply of [
     '550 5.4.1 Recipient address rejected: Access denied',
     '550 5.1.1 <5.7.64@example.org>: user unknown',

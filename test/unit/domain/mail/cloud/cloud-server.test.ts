@@ -68,7 +68,7 @@ describe('routing mail back to a cloud server', () => {
     assert.ok(enabled.status === 'active' && enabled.returns);
   });
 
-  it('for Internet delivery also needs such a test message to the Internet', () => {
+  it('needs an outgoing test message too if the tenant delivers to the Internet', () => {
     const deliverThroughTenant: CloudServerCommand = {
       type: 'ChangeCloudServer',
       settings: { ...settings, wayOut: 'tenant' },
@@ -100,7 +100,7 @@ describe('routing mail back to a cloud server', () => {
     assert.equal(outcome({ type: 'SetCloudCertificate', certificate: foreign, at }, enabled), 'in-use');
   });
 
-  it('ignores an issued certificate if the one that it was to replace is gone', () => {
+  it('installs an issued certificate only if the one that it replaces is still in use', () => {
     const issued = { ...certificate, certificate: 'issued' };
     const install = (replaces: string | null): string | undefined => {
       const state = stateAfter(add, setCertificate, {
@@ -141,10 +141,13 @@ describe('a shared secret', () => {
 });
 
 describe('a cloud server', () => {
-  it('is rejected without proof of the customer, or as a duplicate', () => {
+  it('is rejected without a tenant ID, with an invalid name, or as a duplicate', () => {
     assert.equal(outcome({ ...add, settings: { ...settings, tenantId: null } }, initialState), 'malformed');
     assert.equal(outcome({ ...add, name: 'No Name' }, initialState), 'malformed');
     assert.equal(outcome(add, stateAfter(add)), 'already-there');
+  });
+
+  it('is unknown after its removal', () => {
     assert.equal(outcome(switchOn, stateAfter(add, { type: 'RemoveCloudServer', at })), 'unknown');
   });
 });

@@ -72,7 +72,7 @@ describe('connection rules', () => {
     assert.equal(noReports?.checkSender('a@example.org'), null);
   });
 
-  it('test the route that a message has taken', () => {
+  it('reject a message with too many Received fields, or with a forbidden relay in one', () => {
     const rule = compile([
       { name: 'x', received: { most: 2, forbidden: ['relay.bad.example', '203.0.113.9'] } },
     ])(connection);

@@ -84,7 +84,7 @@ describe("a relay's host name", () => {
 });
 
 describe('a device', () => {
-  it('needs valid senders, and an IP address if it authenticates by address', () => {
+  it('needs a valid, unused name, valid senders, and an IP address if it authenticates by address', () => {
     const addCommand = (name: string, change: Partial<DeviceSettings>): DeviceCommand => ({
       type: 'AddDevice',
       name,
@@ -114,11 +114,14 @@ describe('a device', () => {
     assert.ok(device.status === 'active');
     assert.deepEqual(device.certificates, [{ by: 'fingerprint', sha256: 'ab'.repeat(32) }]);
     assert.equal(outcome(trust, device), 'events: 0');
+  });
+
+  it('refuses a certificate name from an unknown CA', () => {
     const unknownCa: DeviceCommand = {
       type: 'TrustDeviceCertificate',
       certificate: { by: 'name', name: 'relay.example', authority: 'somebody' },
       at,
     };
-    assert.equal(outcome(unknownCa, device), 'malformed');
+    assert.equal(outcome(unknownCa, stateAfter(add)), 'malformed');
   });
 });

@@ -233,7 +233,7 @@ describe('a disarmed message', () => {
     const html = after.find((e) => e.contentType.value === 'text/html')!;
     assert.ok(joinText(decodedBody(toOctets(disarmed), html)).includes('Grüße'));
   });
-  it('provides each original byte for byte, and only once', () => {
+  it('returns the original HTML byte for byte, and is unchanged when it is disarmed again', () => {
     const html = Buffer.from('<meta charset="windows-1250"><a href="https://x.example/">\xe8</a>', 'latin1');
     const bytes = Buffer.concat([mail('Content-Type: text/html\n\n'), html]);
     const result = disarmMessage(toOctets(bytes), parseEntity(bytes))!;
@@ -283,13 +283,16 @@ describe('a disarmed message', () => {
     const bytes = fixture('plain-7bit.eml');
     assert.equal(disarmMessage(toOctets(bytes), parseEntity(bytes)), null);
   });
-  it('decodes HTML in its declared charset, and turns what it cannot disarm into an attachment', () => {
+  it('decodes HTML in its declared charset', () => {
     const utf16 = Buffer.concat([
       mail('Content-Type: text/html; charset=utf-16le\n\n'),
       Buffer.from('<img src=x>gr\u00fc\u00df', 'utf16le'),
     ]);
     const disarmed = joinBytes(disarmMessage(toOctets(utf16), parseEntity(utf16))!.chunks);
     assert.match(joinText(decodedBody(toOctets(disarmed), parseEntity(disarmed))), /<body>\r\ngrüß/);
+  });
+
+  it('turns an inline SVG image into an attachment', () => {
     const svg = mail(
       'From: a@b.example\nContent-Type: image/svg+xml\nContent-Disposition: inline\n\n<svg/>\n',
     );
@@ -300,7 +303,7 @@ describe('a disarmed message', () => {
       ['from', 'content-type', 'content-disposition', 'content-transfer-encoding'],
     );
   });
-  it('keeps file names, and the type of XML data', () => {
+  it('keeps the names of HTML and plain XML files, and turns active XML into a .txt attachment', () => {
     const disarm = (head: string, body: string) => {
       const bytes = mail(`Content-Type: ${head}\n\n${body}\n`);
       const disarmed = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);

@@ -55,7 +55,7 @@ describe('the DKIM keys of a mail domain', () => {
     );
   });
 
-  it('never reuse a selector, and do not accumulate', () => {
+  it('are refused with a used or malformed selector, or while other new keys await activation', () => {
     const create = { type: 'CreateDkimKeys', name: 'a', keys: buildKeys('a'), at: 9 } as const;
     given(keysMadeEvent('a'), { type: 'DkimKeysRevoked', name: 'a', at: 2 })
       .when(create)

@@ -24,8 +24,11 @@ describe('the record of a DKIM key', () => {
   const record = dkimRecord(rsa);
   const checkRecords = (...texts: string[]): string => checkDkimRecord(texts, rsa);
 
-  it('matches the example in the standard', () => {
+  it('matches the example in RFC 8463', () => {
     assert.equal(dkimRecord(ed25519), `v=DKIM1; k=ed25519; p=${RFC_KEY}`);
+  });
+
+  it('has an empty key once it is revoked', () => {
     assert.equal(dkimRecord(rsa, true), 'v=DKIM1; k=rsa; p=');
   });
 

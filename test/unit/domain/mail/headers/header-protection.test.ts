@@ -57,10 +57,13 @@ describe('header protection of an outgoing message', () => {
       'HP-Outer: Message-ID: <1@example.com>', 'Content-Type: text/plain; charset=utf-8; hp="cipher"; protected-headers="v1"',
     ]); // biome-ignore format: a list
   });
-  it('repeats all outer fields if nothing is hidden, and none if the message is only signed', () => {
+  it('repeats all outer fields if nothing is hidden', () => {
     const copied = protectHeader(original, null, true, 'copied');
     assert.ok(lines(copied.inner).includes('HP-Outer: Subject: The secret plan'));
     assert.ok(lines(copied.outer).includes('Thread-Topic: The secret plan'));
+  });
+
+  it('repeats no outer field and hides nothing if the message is only signed', () => {
     const signed = protectHeader(original, 'base64', false, 'hidden');
     assert.ok(lines(signed.outer).includes('Subject: The secret plan'));
     assert.doesNotMatch(lines(signed.inner).join('\n'), /HP-Outer|Bcc|Received/);
@@ -218,7 +221,7 @@ describe('header protection of an incoming message', () => {
       assert.equal(payload.contentType.value, 'message/rfc822');
     }
   });
-  it('treats legacy protected-headers as replacements only', () => {
+  it('replaces outer fields with those of a legacy protected-headers part, and keeps the others', () => {
     const restored = restore(
       'From: jo@example.com\nTo: kim@example.org\nSubject: ...',
       'Subject: plan\nContent-Type: text/plain; protected-headers="v1"',

@@ -125,7 +125,7 @@ describe('a delivery report', () => {
       assert.match(englishText, englishReason);
     }
   });
-  it('quotes a few original header fields, and only the ID and date of a decrypted message', () => {
+  it('quotes selected original header fields, never Bcc, and only the ID and date of a decrypted message', () => {
     const quotedHeader = readPart(report(), ORIGINAL_HEADER);
     assert.match(quotedHeader, /^Subject: Report\r$/m);
     assert.doesNotMatch(quotedHeader, /X-Priority|Content-Type|Sensitivity/);
@@ -168,7 +168,7 @@ describe('a delivery report', () => {
     );
     assert.match(status, /^Final-Recipient: utf-8; j\\x\{F6\}\\x\{5C\}@example\.org\r$/m);
   });
-  it('is generated whatever untrusted text it contains', async () => {
+  it('stays well-formed and 7-bit whatever untrusted text it contains', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 80 });
     await fc.assert(
       fc.property(text, text, text, text, (reply, orcpt, reason, envid) => {

@@ -85,7 +85,7 @@ describe('an email that the gateway writes', () => {
     assert.ok(!other.includes(id), 'another logo has another Content-ID');
   });
 
-  it('reads as a letter, and keeps the confidential placeholders of a PDF out of the footer', () => {
+  it('has a salutation, a link, a closing and a footer, in which the subject placeholder stays empty', () => {
     const { text, html } = render(sample('newMessage'));
     assert.match(text, /^Dear Bob Weber,\n\nAlice Martin has sent you/);
     assert.ok(text.includes(`:\n${LINK}\n`));
@@ -161,7 +161,7 @@ describe('an email that the gateway writes', () => {
     }
   });
 
-  it('uses no display name that has control characters or looks like an address', () => {
+  it('removes control characters from a display name, and drops one that looks like an address', () => {
     assert.equal(toSafeDisplayName('Eve\r\nBcc: x\u202e'), 'Eve Bcc: x');
     assert.equal(toSafeDisplayName('ceo@bank.example'), undefined);
   });
@@ -232,7 +232,7 @@ describe('a custom text', () => {
     );
   });
 
-  it("uses the template's mail text to announce a message", () => {
+  it('from the branding replaces the salutation in new-message notices, but not in sign-in codes', () => {
     const branding = templateSchema.parse({ texts: { en: { mailText: 'Dear client,' } } });
     for (const kind of ['newMessage', 'pdfCarrier'] as const)
       assert.match(render(sample(kind), {}, branding).text, /^Dear client,\n\nAlice Martin/);
@@ -250,7 +250,7 @@ describe('a custom text', () => {
   });
 });
 
-describe('an email whose rule is no longer known', () => {
+describe('a notice for a message whose rule is no longer known', () => {
   const sign: Action = { do: 'sign', form: 'clear', method: 'openpgp', as: 'domain' };
   const webmail: Action = { do: 'encrypt', methods: ['webmail'], otherwise: 'hold', headers: 'copied' };
   const ruleSet = (...rules: Action[][]) => ({

@@ -23,7 +23,7 @@ describe('the daily quarantine digest', () => {
     assert.equal(isDigestDue(initialState, { day: '2026-12-21', time: '23:59' }), false);
   });
 
-  it('is due from its configured time, on the same day if it was configured earlier', () => {
+  it('is first due on the day of its configuration only if its time has not passed yet', () => {
     assert.equal(isDigestDue(configuredAt('07:00'), { day: '2026-12-20', time: '07:59' }), false);
     assert.equal(isDigestDue(configuredAt('07:00'), { day: '2026-12-20', time: '08:00' }), true);
     assert.equal(isDigestDue(configuredAt('15:00'), { day: '2026-12-20', time: '15:01' }), false);

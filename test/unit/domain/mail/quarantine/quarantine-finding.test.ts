@@ -34,7 +34,7 @@ it('names the counts or the virus, and nothing for an ordinary hold', () => {
   assert.equal(describeQuarantineFinding({ reason: 'ask the ward', rule: 'Board' }), null);
 });
 
-it('does not repeat what the findings already say', () => {
+it('omits the generic quarantine reason if there are findings', () => {
   assert.equal(
     formatFinding({ reason: 'held by rule', rule: 'Health', findings: [health] }),
     "IBAN × 2 (rule 'Health')",
