@@ -1,3 +1,4 @@
+/** Loads what the details page shows of one certificate or key. */
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';

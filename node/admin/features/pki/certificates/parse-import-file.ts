@@ -1,3 +1,4 @@
+/** Reads the certificates and keys in an uploaded file, whatever its format. */
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';

@@ -1,3 +1,4 @@
+/** Selects the keys that an HSM import or an erasure applies to, and describes each as a result row. */
 import type { Message } from '#domain/kernel/text/message.ts';
 import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { isImported, type KeyDetails, type KeyUsage } from '#domain/pki/keys/key-record.ts';
