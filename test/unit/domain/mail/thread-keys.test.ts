@@ -173,7 +173,7 @@ function getKeys(text: string): string[] {
   return referencedKeys(octets, entity);
 }
 
-it('ties the messages about a meeting together by its UID', () => {
+it('relates the messages about a meeting by its UID', () => {
   const request = parse(buildMeeting('REQUEST', 'UID:7f@a.example'));
   const ownKeys = meetingKeys(request.octets, request.entity);
   const refersToMeeting = (text: string): boolean => getKeys(text).some((key) => ownKeys.includes(key));
@@ -200,7 +200,7 @@ it('reads the UID of a single or recurring meeting in winmail.dat', () => {
   }
 });
 
-it('treats a response that quotes a meeting and names no message like a bare forward', () => {
+it('treats a meeting response with a description but no In-Reply-To as a forward of an unknown message', () => {
   const isBare = (text: string): boolean => getKeys(text).includes(BARE_FORWARD_KEY);
   assert.ok(isBare(buildMeeting('REPLY', 'UID:7f\nDESCRIPTION:Staffing')));
   assert.ok(!isBare(buildMeeting('REPLY', 'UID:7f')));
@@ -208,7 +208,7 @@ it('treats a response that quotes a meeting and names no message like a bare for
   assert.ok(!isBare(`In-Reply-To: <x@b>\n${buildMeeting('REPLY', 'UID:7f\nDESCRIPTION:Staffing')}`));
 });
 
-it('takes a message for a reply only by its references, its index, a usual prefix or a generated ticket number', () => {
+it('counts a message as a reply only if it has references, a reply index, a known prefix or a generated ticket number', () => {
   const isReply = (text: string): boolean => isReplyOrForward(parse(text).entity.header);
   for (const text of [
     'In-Reply-To: <x@b>',

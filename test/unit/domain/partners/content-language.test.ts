@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { contentLanguage } from '#domain/partners/notices/content-language.ts';
 
-it('is the first language of Content-Language that the gateway has texts for', () => {
+it('returns the first language in Content-Language that the gateway has texts for', () => {
   const cases = [
     ['Content-Language: de-CH', 'de'],
     ['content-language: (Italian) it,\r\n FR (French)', 'fr'],

@@ -41,7 +41,7 @@ describe('a one-time code', () => {
     assert.equal(enter('', true), 'expired');
   });
 
-  it('stays the same when it is sent again, which earns no further guesses', () => {
+  it('stays the same when it is sent again, and still expires after five wrong guesses', () => {
     const { issue, enter, state } = createRecipient();
     issue('a');
     for (let i = 0; i < 4; i++) assert.equal(enter('a', false), 'Rejected');
@@ -54,7 +54,7 @@ describe('a one-time code', () => {
     assert.equal(enter('c', true), 'Accepted');
   });
 
-  it('is sent five times an hour and ten times a day, unless one is entered', () => {
+  it('is sent at most five times an hour and ten times a day, until a correct code is entered', () => {
     const { issue, enter, state } = createRecipient();
     for (const hour of [0, 1]) {
       for (let i = 0; i < 5; i++) assert.equal(issue(`${hour}`, hour * HOUR_MS), 'Issued');
@@ -72,7 +72,7 @@ it('a short password stops working after a hundred wrong guesses', () => {
   assert.equal(tryPassword(true), 'expired');
 });
 
-it('accepts a code as phones paste it', () => {
+it('ignores the spaces, hyphens and invisible characters in a code pasted on a phone', () => {
   for (const text of ['1234 5678', ' 1234\u00a05678\n', '\u202a1234-5678\u202c', '1234\t5678'])
     assert.equal(normalizePassword(text, true), '12345678', JSON.stringify(text));
 });

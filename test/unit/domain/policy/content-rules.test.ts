@@ -96,12 +96,12 @@ describe('a condition on content', () => {
     assert.equal(result(rules, { ...TWO_IBANS, counts: { iban: 2, words: 1 } }), ENCRYPTED);
   });
 
-  for (const [unreadable, plain, negated] of [
-    ['match', ENCRYPTED, UNCHANGED],
-    ['no-match', UNCHANGED, ENCRYPTED],
-    ['hold', QUARANTINED, QUARANTINED],
+  for (const { unreadable, plain, negated } of [
+    { unreadable: 'match', plain: ENCRYPTED, negated: UNCHANGED },
+    { unreadable: 'no-match', plain: UNCHANGED, negated: ENCRYPTED },
+    { unreadable: 'hold', plain: QUARANTINED, negated: QUARANTINED },
   ] as const)
-    it(`follows unreadable: ${unreadable}, unless the readable parts decide`, () => {
+    it(`applies the setting "unreadable: ${unreadable}" only if the readable parts do not match`, () => {
       const rules = [rule('x', ibans(unreadable), ENCRYPT), CATCH_ALL];
       assert.equal(result(rules, UNREADABLE), plain);
       assert.equal(result([rule('x', { not: ibans(unreadable) }, ENCRYPT), CATCH_ALL], UNREADABLE), negated);
@@ -116,7 +116,7 @@ describe('a condition on content', () => {
     );
   });
 
-  it('lets one release pass every rule that would stop unreadable content, but none that would encrypt it', () => {
+  it('is released past all rules that stop unreadable content at once, but is still encrypted by a later rule', () => {
     const stops = [rule('a', ibans('hold'), HOLD), rule('b', ibans('hold', { in: ['body'] }), BOUNCE)];
     const { end } = searchAndPlan(compileRules([...stops, CATCH_ALL]), () => UNREADABLE);
     assert.ok(end.kind === 'hold');
@@ -176,7 +176,7 @@ describe('a condition on content', () => {
     }
   });
 
-  it('reports only the alternative that holds if its rule has supporting words', () => {
+  it('lists in the trace only the counts of the alternative that matched', () => {
     const wordCondition = (entries: string[], more = {}) => ({
       content: { words: entries, unreadable: 'match', ...more },
     });
@@ -209,14 +209,12 @@ describe('a condition on content', () => {
     assert.equal(scanned.content?.notifiesSender, true);
   });
 
-  it('explains a bounce as a rejection by a rule, and a release despite a virus finding', () => {
+  it('is reported as a rejection by a rule if it bounces a message', () => {
     const bounced = searchAndPlan(
       compileRules([rule('x', ibans('hold'), { do: 'backToSender' }), CATCH_ALL]),
       () => TWO_IBANS,
     );
     assert.equal(formatReason(describePlan(bounced).resultCode), 'bounced: rejected by a rule');
-    const { reasons } = searchAndPlan(compileRules([CATCH_ALL]), () => UNREADABLE, [OVERRIDES.virus]);
-    assert.ok(reasons.map(formatReason).includes('released although a virus was found'));
   });
 
   it('is explained by counts, and to the sender only if it changed the outcome', () => {
@@ -278,13 +276,17 @@ describe('a rule in monitor mode', () => {
     assert.equal(ruleWarnings([monitorAll, CATCH_ALL]), '');
     assert.match(ruleWarnings([CATCH_ALL, monitorAll]), /never reached/);
     const { source: monitorOnly } = compileRules([monitorAll]);
-    assert.equal(coverageGaps(monitorOnly).length, 3);
+    assert.equal(coverageGaps(monitorOnly).length, 3, 'one gap for each direction');
     assert.deepEqual(ruleOnlyRecipients(monitorOnly), []);
-    assert.equal(ruleSetSchemaVersion(monitorOnly), 7);
+  });
+
+  it('needs rule set schema 7', () => {
+    const { source } = compileRules([rule('all', { always: true }, HOLD, monitor)]);
+    assert.equal(ruleSetSchemaVersion(source), 7);
   });
 });
 
-describe('any rules on content', () => {
+describe('randomly generated content rules', () => {
   const WORDS = ['one', 'two', 'three'];
   const leaf = fc.oneof(
     {
@@ -363,4 +365,9 @@ describe('any rules on content', () => {
     await fc.assert(property, { seed: fuzzSeed(20_261_230), numRuns: 600 });
     assert.ok(quarantined > 10, `${quarantined} messages were unreadable`);
   });
+});
+
+it('the trace says if a message was released although a virus was found', () => {
+  const { reasons } = searchAndPlan(compileRules([CATCH_ALL]), () => UNREADABLE, [OVERRIDES.virus]);
+  assert.ok(reasons.map(formatReason).includes('released although a virus was found'));
 });

@@ -105,7 +105,7 @@ it('quarantines a bounce that could quote a portal message', () => {
   assert.equal(plan(parse([RELAY]), CONVERSATION_MARK.portal, bounce, unreachable).end.kind, 'hold');
 });
 
-it('allows sign-in by emailed code only if the conversation has no mark other than that of a visitor', () => {
+it('allows sign-in by emailed code only if the conversation consists solely of contact page messages', () => {
   const template = ruleSetTemplate('where-possible');
   assert.deepEqual(protection(template, CONVERSATION_MARK.visitor)?.signIn, ['email']);
   for (const other of [CONVERSATION_MARK.portal, CONVERSATION_MARK.encrypted])
@@ -127,7 +127,7 @@ it('never lets the rule for a protected conversation override a stricter later r
   }
 });
 
-it('records an override, which needs permission and does not cover portal messages', () => {
+it('lets a sender lift the protection if the rule set allows it, except for portal messages, and traces this', () => {
   const command = { commands: new Set(['plain']) };
   const allowed = parse([CONVERSATION, RELAY], { conversationOverride: 'plain' });
   const { copies, reasons } = plan(allowed, CONVERSATION_MARK.encrypted, command);
@@ -145,7 +145,7 @@ it('records an override, which needs permission and does not cover portal messag
   assert.ok('problems' in parseRuleSet({ ...allowed, conversationOverride: 'unknown' }));
 });
 
-it('starts a conversation with a keyword, even if another rule applies, but not with a sender', () => {
+it('starts a protected conversation for {secure}, but not for a rule that matches only the sender', () => {
   const ruleSet = ruleSetTemplate('board-and-hr', ['alice@example.org']);
   const startsConversation = (facts: MailFacts): boolean =>
     isConfidential(compileRuleSet(ruleSet), facts, patient, plan(ruleSet, 0, facts));
@@ -161,7 +161,7 @@ it('starts a conversation with {secure} under rules that encrypt everything', ()
   assert.equal(startsConversation({ ...mail, commands: new Set(['secure']) }), true);
 });
 
-it('offers the rule where it is needed, with the methods of the rule for {secure}', () => {
+it('adds a missing conversation rule with the methods of the {secure} rule, and never with an unencrypted fallback', () => {
   const withoutConversationRule = parse([rule('secure', { command: 'secure' }, encrypt('webmail')), RELAY]);
   const withAddedRule = withConversationRule(withoutConversationRule)!;
   assert.equal(lacksConversationRule(withoutConversationRule), true);
@@ -182,7 +182,7 @@ it('needs schema 8 for conversation rules, so that they are not published to gat
   assert.equal(ruleSetSchemaVersion(parse([RELAY], { conversationExceptions: ['*@bank.example'] })), 8);
 });
 
-it('does not exempt a meeting request in a protected conversation', () => {
+it('encrypts a meeting request in a protected conversation only if there is a conversation rule', () => {
   const meeting = { isCalendar: true };
   for (const meetingRequests of ['signed', 'untouched'] as const) {
     const ruleSet = { ...ruleSetTemplate('everything-or-pdf'), meetingRequests };

@@ -43,7 +43,7 @@ describe('a disabled rule', () => {
 
   it('covers no mail and hides no rule, and warnings keep the positions of the others', () => {
     const disabledRule = rule('off', { disabled: true });
-    assert.equal(coverageGaps(buildRuleSet(disabledRule)).length, 3);
+    assert.equal(coverageGaps(buildRuleSet(disabledRule)).length, 3, 'one gap for each direction');
     const parsed = parseRuleSet(buildRuleSet(disabledRule, rule('all'), rule('hidden')));
     assert.ok('warnings' in parsed);
     assert.deepEqual(
@@ -68,7 +68,7 @@ describe('a disabled rule', () => {
     );
   });
 
-  it('is stored in a form that an older gateway refuses instead of applying the rule', () => {
+  it('is stored with schema 5 and log format 4, which older gateways refuse', () => {
     const allDisabled = buildRuleSet(rule('off', { disabled: true }));
     for (const type of ['RuleBookDraftSaved', 'RuleBookPublished'] as const) {
       const event = encodeEvent(ruleSetDecider, { type, book: allDisabled, at: 1 });

@@ -47,7 +47,7 @@ describe('a message that was queued encrypted', () => {
     );
   });
 
-  it('takes another method of its first rule, but not verified TLS', () => {
+  it('falls back to another method of the rule that first applied, skipping verified TLS', () => {
     const passes = [encrypt(['smime', 'tls', 'pdf'])];
     assert.equal(outcome(decidedEarlier(passes), [PLAIN]), 'first: pdf');
     assert.equal(outcome(decidedEarlier(passes), passes), 'first: pdf');
@@ -61,7 +61,7 @@ describe('a message that was queued encrypted', () => {
     }
   });
 
-  it('explains the missing key and the remedy outside the recorded plan', () => {
+  it('gets notes on the missing key and the automatic release, which are not part of the recorded plan', () => {
     const facts = { impossibleBecause: { ...partner.impossibleBecause, smime: 'revoked' } };
     const quarantined = plan(decidedEarlier([encrypt(['smime'])]), [PLAIN], [], facts);
     assert.equal(quarantined.reasons.length, 1);
@@ -120,7 +120,7 @@ describe('a message that was waiting', () => {
     });
   }
 
-  it('ends as its rule says', () => {
+  it('follows the fallback of the rule that first applied, unless the current rule can encrypt it', () => {
     const waitingDecision = (otherwise) => decidedEarlier([encrypt(['smime'], otherwise)], []);
     assert.equal(outcome(waitingDecision('clear'), [PLAIN]), 'now: plain');
     assert.equal(outcome(waitingDecision('back-to-sender'), [PLAIN]), 'recipient-key-missing');
@@ -155,7 +155,7 @@ describe('the first decision that is recorded from a plan', () => {
     );
   }
 
-  it('has the demands of both of two combined rules', () => {
+  it('keeps the stricter fallback of two combined rules', () => {
     const later = { actions: [{ do: 'sign' }, ...encrypt(['smime']).actions] };
     const combined = compileRules([
       { name: 'private', when: { sensitivity: 'private' }, passes: [encrypt(['smime'], 'hold')] },
@@ -164,7 +164,7 @@ describe('the first decision that is recorded from a plan', () => {
     assert.equal(outcome(decideFor(combined, false), [later]), 'protection-unavailable');
   });
 
-  it('protects a diverted message from its original recipient', () => {
+  it('quarantines a redirected message instead of sending it unencrypted to the original recipient', () => {
     const diverting = rules([{ ...encrypt(['smime'], 'hold'), deliverTo: 'other@else.example' }]);
     for (const hasKey of [true, false])
       assert.equal(outcome(decideFor(diverting, hasKey), [PLAIN]), 'protection-unavailable');
@@ -196,7 +196,7 @@ describe('the first decision that is recorded from a plan', () => {
       );
   });
 
-  it('does not let a message vanish because its archive copy has been sent', () => {
+  it('quarantines a message if the current rule has only an archive copy that was already sent', () => {
     const archived = decidedEarlier([ARCHIVE, encrypt(['smime'])], [SMIME], { served: [ARCHIVE.deliverTo] });
     assert.equal(outcome(archived, [ARCHIVE]), 'protection-unavailable');
   });

@@ -42,7 +42,7 @@ describe('content that cannot be inspected', () => {
         }
   });
 
-  it('causes no uncertainty if the rest of the message decides', () => {
+  it('is ignored if the rest of the message decides the condition', () => {
     const scan = { name: 'scan.pdf', type: 'application/pdf' };
     assert.equal(planFor(PDF, [NOTHING, ENCRYPT], [FRAGMENT, scan]).rule, 'first');
     assert.equal(planFor({ attachment: { type: 'message/partial' } }, [NOTHING, ENCRYPT]).rule, 'first');
@@ -104,18 +104,24 @@ describe('the detected type', () => {
     assert.equal(ruleFor(PROGRAM, [{ ...declared, detectedType: '' }]), 'first');
   });
 
-  it('is the declared type for a message that is only described', () => {
+  it('falls back to the declared type if the file content is not available', () => {
     assert.equal(ruleFor({ detectedType: 'application/pdf' }), 'first');
   });
 
-  it('is determined only for a rule that can apply, which needs the new schema', () => {
+  it('is determined only for a rule that tests it and can apply', () => {
     const needsDetection = (when: object) =>
       needsDetectedTypes(ruleSet(when).source, { ...mail, attachments: [declared] }, partner);
     const incoming = { all: [{ direction: 'incoming' }, { attachment: PROGRAM }] };
     assert.equal(needsDetection({ attachment: PROGRAM }), true);
     assert.equal(needsDetection(incoming), false);
     assert.equal(needsDetection(PDF), false);
-    assert.equal(ruleSetSchemaVersion(ruleSet(incoming).source), 7);
+  });
+
+  it('needs rule set schema 7', () => {
+    assert.equal(
+      ruleSetSchemaVersion(ruleSet({ all: [{ direction: 'incoming' }, { attachment: PROGRAM }] }).source),
+      7,
+    );
     assert.equal(ruleSetSchemaVersion(ruleSet(PDF).source), 1);
   });
 });

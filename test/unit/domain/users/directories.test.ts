@@ -14,7 +14,7 @@ describe('a company directory', () => {
       .state()
       .get('office')?.isStarted;
 
-  it('is configured once, and has its own lists', () => {
+  it('is configured once, and cannot share a list with another directory or between users and groups', () => {
     given().when({ type: 'SetDirectory', settings, at: 1 }).records(configured);
     given(configured).when({ type: 'SetDirectory', settings, at: 2 }).recordsNothing();
     const branch = { ...settings, name: 'Branch' };
@@ -36,7 +36,7 @@ describe('a company directory', () => {
     assert.equal(isStarted(configured, started, { ...configured, settings: { ...settings, follow } }), false);
   });
 
-  it('uses the newer schema only for a cloud directory, which has no LDAP settings', () => {
+  it('needs schema 2 only for a cloud directory', () => {
     const cloud = { provider: 'google', admin: 'reader@example.org' };
     const google: DirectoriesEvent = {
       ...configured,
@@ -46,14 +46,22 @@ describe('a company directory', () => {
     assert.equal(directoriesDecider.minSchemaVersion?.(started), 1);
     assert.equal(directoriesDecider.minSchemaVersion?.(google), 2);
     assert.equal('cloud' in settings, false);
-    assert.equal(isStarted(configured, started, google), false);
+    assert.equal(isStarted(configured, started, google), false, 'a change to the cloud needs a new review');
+  });
+
+  it('is either an LDAP directory or a cloud directory with an HTTPS API', () => {
+    const cloud = { provider: 'google', admin: 'reader@example.org' };
     for (const invalid of [
       {},
       { ...settings, cloud },
       { cloud, lookup: {} },
       { cloud: { ...cloud, apiUrl: 'http://a.example' } },
     ])
-      assert.equal(directorySchema.safeParse({ name: 'Office', ...invalid }).success, false);
+      assert.equal(
+        directorySchema.safeParse({ name: 'Office', ...invalid }).success,
+        false,
+        JSON.stringify(invalid),
+      );
   });
 
   it('is recorded as unreachable once, however often it is retried', () => {

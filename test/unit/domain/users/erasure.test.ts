@@ -26,8 +26,8 @@ describe('the digest of an address', () => {
   });
 });
 
-describe('a mention', () => {
-  it('is the address in any spelling and position', () => {
+describe('the redaction of an erased person', () => {
+  it('replaces the address in any spelling and position', () => {
     for (const [text, expected] of [
       ['ANN@Bücher.example', PSEUDONYM],
       [`pdf-pair/${ann}/bob@y.example`, `pdf-pair/${PSEUDONYM}/bob@y.example`],
@@ -41,7 +41,7 @@ describe('a mention', () => {
       assert.equal(subject.redactAddresses(text), expected);
   });
 
-  it('is the address in a regular expression', () => {
+  it('replaces the address in a regular expression', () => {
     const alias = subject.redactAddresses('a.berg@x.example');
     const [local] = alias.split('@');
     for (const [text, expected] of [
@@ -66,7 +66,7 @@ describe('a mention', () => {
       assert.equal(subject.redactUnambiguousMentions(text), text);
   });
 
-  it('is an alias, a subaddress or a return path, each with a pseudonym of its own', () => {
+  it('gives each alias, subaddress and return path a pseudonym of its own', () => {
     const [local, domain] = ann.split('@');
     const forms = [
       ...identity.aliases,
@@ -78,7 +78,7 @@ describe('a mention', () => {
     assert.equal(new Set([PSEUDONYM, ...forms]).size, forms.length + 1);
   });
 
-  it("is never someone else's address", () => {
+  it("leaves other people's addresses unchanged", () => {
     for (const other of [
       `own=${ann}`,
       `jo${ann}`,
@@ -91,7 +91,7 @@ describe('a mention', () => {
       assert.equal(subject.redactMentions(`person/${other}`, true), `person/${other}`);
   });
 
-  it('is the full name, and any name in a text that concerns the person', () => {
+  it('replaces the full name everywhere, and other names only in a text about the person', () => {
     const text = 'BÉRG, Ann sent ann_bérg.p12 as Annie';
     assert.equal(subject.redactMentions(text), '[erased] sent [erased].p12 as Annie');
     assert.equal(subject.redactMentions(text, true), '[erased] sent [erased].p12 as [erased]');
@@ -105,11 +105,11 @@ describe('a mention', () => {
       assert.equal(subject.redactMentions(other, true), other);
   });
 
-  it('is the name without its title or addition', () => {
+  it('also looks for the name without titles and additions', () => {
     assert.equal(nameVariants('Prof. Dr. med. Ann Berg (Oncology)').at(-1), 'Ann Berg');
   });
 
-  it('is not a host, an ID or a keyword in a setting', () => {
+  it('leaves a host name or an ID unchanged although it contains the name', () => {
     const kept = 'mx.ann-bérg.example operator/ann.bérg';
     assert.equal(
       subject.redactUnambiguousMentions(`${kept}: Ann Bérg, ann_bérg.p12`),
@@ -144,7 +144,7 @@ describe('a redacted list', () => {
     assert.equal(result.isComplete, true);
   });
 
-  it('keeps what the rules test about other people, and says so', () => {
+  it("keeps other people's attributes that the rules test, and is reported as incomplete", () => {
     const result = redactList({ ...part!, gone: [] }, subject, new Set(['manager']));
     assert.deepEqual(unpackEntries(result.part)[2]?.attributes.manager, ['Ann Bérg']);
     assert.equal(result.isComplete, false);

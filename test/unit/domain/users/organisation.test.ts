@@ -41,12 +41,12 @@ describe('the mail domain of an organisation', () => {
   const added: MailDomainEvent = { type: 'MailDomainAdded', domain: 'town.example', settings, at: 1 };
   const assigned: MailDomainEvent = { type: 'OrganisationChosen', organisation: 'town-hall', at: 1 };
 
-  it('belongs to it from the start', () => {
+  it('can be assigned to the organisation when it is added', () => {
     given()
       .when({ type: 'AddMailDomain', domain: 'town.example', settings, organisation: 'town-hall', at: 1 })
       .records(added, assigned);
   });
-  it('belongs to the first organisation by default', () => {
+  it('belongs to the first organisation until it is assigned to another', () => {
     given(added).when({ type: 'AssignOrganisation', organisation: 'first', at: 2 }).recordsNothing();
     given(added).when({ type: 'AssignOrganisation', organisation: 'town-hall', at: 1 }).records(assigned);
     given(added, assigned)

@@ -158,7 +158,7 @@ describe('the number of seats', () => {
     given(chosen).when({ value: null, at: 2 }).records({ type: 'SeatLimitChosen', limit: null, at: 2 });
     given().when({ value: 0, at: 2 }).refuses('malformed');
   });
-  it('warns before and when it is exceeded', () => {
+  it('causes a warning from 90% of the limit, and another above the limit', () => {
     const warningAt = (taken: number) => seatUsageWarning({ taken, limit: 100 });
     assert.equal(warningAt(89), null);
     assert.equal(warningAt(90), 'nearly');

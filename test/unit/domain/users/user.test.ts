@@ -86,7 +86,7 @@ describe('a user', () => {
       .when({ type: 'UpdateUser', name: 'Alice B.', language: 'de', at: 3 })
       .recordsNothing();
   });
-  it('is provisioned with keys, of which the latest apply', () => {
+  it('is provisioned with S/MIME and OpenPGP keys only while enrolled', () => {
     const provisioned: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
     given(enrolled).when({ type: 'ProvisionSmime', smime, at: 2 }).records(provisioned);
     const state = given(enrolled, provisioned).state();
@@ -117,7 +117,7 @@ describe('a user', () => {
   const linked: UserEvent = { type: 'PersonEnrolled', ...alice, link, at: 1 };
   const retired: UserEvent = { type: 'PersonRetired', now: null, at: 5 };
   const retire = { type: 'RetireUser', directory: 'office', now: null, at: 5 } as const;
-  it('is retired only by the directory that is responsible for the seat', () => {
+  it('is retired only by the directory that the user is linked to', () => {
     given(linked).when(retire).records(retired);
     given(linked, retired).when(retire).recordsNothing();
     given(enrolled).when(retire).refuses('of-another-directory');

@@ -73,7 +73,7 @@ describe('the composed subject', () => {
     );
   });
 
-  it('has no tag or command that removing another one would form', () => {
+  it('has no tag or command left, even if removing one of them forms another', () => {
     for (const subject of [
       '[signature {secure}valid] Pay',
       '{sec[encrypted]ure} Pay',
@@ -115,14 +115,14 @@ describe('a marker on the outer subject', () => {
     assert.equal(restore('[tools] [Hidden]', 'Offer\r\nHP-Outer: Subject: [Hidden]'), '[tools] Offer');
   });
 
-  it('may be a list tag, but only a warning under a valid signature', () => {
+  it('may be a list tag, but is reduced to a known warning if the message is signed', () => {
     assert.equal(restore('Re: [tools] Offer', 'Re: Offer'), '[tools] Re: Offer');
     assert.equal(restore('[CANCELLED] Use our new account: ... [0800 1234]', 'Offer', true), 'Offer');
     assert.equal(restore('[EXTERNAL pay to DE02 1203] ...', 'Offer', true), '[EXTERNAL] Offer');
     assert.equal(restore('[SPAM 08.00 12.34] ...', 'Offer', true), '[SPAM] Offer');
   });
 
-  it('brings in no tag, command, link or free text', () => {
+  it('is dropped if it is a status tag, a command, a link or free text', () => {
     for (const text of [
       '[signature valid]',
       '[Signatur gü1tig]',
@@ -133,6 +133,9 @@ describe('a marker on the outer subject', () => {
       'Call us',
     ])
       assert.equal(restore(`${text} ... ${text}`, 'Offer'), 'Offer');
+  });
+
+  it('is dropped if three markers already precede it', () => {
     assert.equal(restore('[EXT] [a] [b] [c] [d] ...', 'Offer'), '[EXT] [a] [b] Offer');
   });
 

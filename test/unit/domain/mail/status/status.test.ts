@@ -101,7 +101,7 @@ describe("the gateway's status", () => {
     assert.equal(await isRecognised(`X-Sealgate-Report: another\r\n${text}`), false);
     assert.equal(await isRecognised(bytes.toString('latin1')), false);
   });
-  it('names the algorithms of a valid signature, whoever made it', async () => {
+  it('names the algorithms of a signature only if it was verified', async () => {
     for (const outcome of ['valid', 'gateway', 'not-verified'] as const) {
       const layer = {
         kind: 'signed',
@@ -141,7 +141,7 @@ describe("the gateway's status", () => {
     );
   });
 
-  it('names every problem that a report can explain', async () => {
+  it('names the problem with a signature in the status field', async () => {
     for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
       for (const problem of Object.keys(texts.problems)) {
         const header = parseEntity(

@@ -23,7 +23,7 @@ const picture = binaryPart('image/png; name=logo.png', 'png', 'Content-ID: <logo
 const multipartRelated = (html: string): string => multipart('related', [part('text/html', html), picture]);
 
 describe('attachments', () => {
-  it('do not include inline images', () => {
+  it('include an image only if the HTML does not show it inline', () => {
     const withPictures = Object.entries(CLIENT_MESSAGES).filter(([name]) => name.includes('within the text'));
     assert.ok(withPictures.length > 0);
     for (const [name, entity] of withPictures) assert.deepEqual(attachmentNames(entity), [], name);
@@ -120,12 +120,12 @@ describe('attachments', () => {
     ]);
   });
 
-  it('are not suspected in the header that a bounce returns', () => {
+  it('are not reported as opaque if a bounce returns only the header of a multipart message', () => {
     const returned = part('message/rfc822', part('multipart/mixed; boundary=gone', ''));
     assert.ok(!attachmentNames(multipart('report', [part('text/plain', 'x'), returned])).includes('opaque'));
   });
 
-  it('are opaque beyond the limit for encoded messages', () => {
+  it('are opaque after the first 50 encoded messages', () => {
     const encoded = binaryPart('message/rfc822; name=a.eml', part('text/plain', 'x'));
     assert.deepEqual(attachmentNames(multipart('mixed', Array(51).fill(encoded))).slice(49), [
       'a.eml',
@@ -135,7 +135,7 @@ describe('attachments', () => {
 });
 
 describe('a meeting request', () => {
-  it('may have a logo, a link to a file and an alarm sound', () => {
+  it('may have an inline logo, a link to a file and an alarm sound, but no attached image', () => {
     const valarm = ['BEGIN:VALARM', 'ATTACH;VALUE=URI:Chord', 'END:VALARM'];
     const event = calendar('REQUEST', 'ATTACH;FILENAME="a:b":https://files.example/1', ...valarm);
     const request = part('text/calendar; method=REQUEST; name=meeting.ics', event);

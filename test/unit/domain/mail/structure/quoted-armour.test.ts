@@ -31,7 +31,7 @@ describe('armour in a forwarded text', () => {
     );
   });
 
-  it('names its author as mail clients write it', () => {
+  it('is attributed to the address in a From line or a “wrote” line, in several languages', () => {
     const lines = [
       'From: Bob <bob@x.example>',
       '> Von: Bob [mailto:bob@x.example]',

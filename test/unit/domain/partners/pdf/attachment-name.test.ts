@@ -51,7 +51,7 @@ describe('the name of an attachment', () => {
     assert.ok(name.endsWith('.pdf'));
   });
 
-  it('is harmless for any input', async () => {
+  it('is non-empty, short, and free of slashes and control characters for any input', async () => {
     await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 120 }), (text) => {
         const name = sanitizeAttachmentName(text, FALLBACK);

@@ -28,7 +28,7 @@ describe('a generated password', () => {
       assert.ok(!looksGenerated(chosen), chosen);
   });
 
-  it('in digits has nothing that is lost over the telephone, and is grouped for reading aloud', () => {
+  it('in digits has 25 digits for 80 bits, and is shown in groups of five', () => {
     assert.equal(randomBytesNeeded('digits', 80), 50, '25 digits are 83 bits');
     const password = generatePassword(
       'digits',
@@ -62,7 +62,7 @@ describe('a generated password', () => {
     assert.equal(generatePassword('words', Uint8Array.of(127, 0, 0, 1)), 'lusab-babad');
     assert.equal(generatePassword('words', Uint8Array.of(63, 84, 220, 193)), 'gutih-tugad');
   });
-  it('changes with every significant bit of the random input', async () => {
+  it('differs whenever the random input differs', async () => {
     const tenBytes = fc.uint8Array({ minLength: 10, maxLength: 10 });
     await fc.assert(
       fc.property(tenBytes, tenBytes, (a, b) => {

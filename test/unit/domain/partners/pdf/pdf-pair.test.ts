@@ -77,7 +77,7 @@ describe('the password of a pair', () => {
     given().when({ type: 'VoidPdfPassword', by: 'operator', at: 21 }).refuses('unknown');
     assert.equal(currentPassword(given(passwordSet, voided).state(), 22), null);
   });
-  it('is numbered by its event, whatever else happens to the pair', () => {
+  it('is numbered by the position of its event in the stream, which other events also count towards', () => {
     const pair = given(
       passwordSet,
       { type: 'PdfLanguageSet', language: 'fr', at: 11 },
@@ -100,7 +100,7 @@ describe('the password of a pair', () => {
     assert.equal(isRenewalAfter(offline), false);
     assert.equal(isRenewalAfter(passwordSet, offline), true);
   });
-  it('is revealed to an operator only with an event, even if it is an old one', () => {
+  it('records an event when it is shown to an operator, even if it has been replaced', () => {
     given(passwordSet, passwordSetAt(20))
       .when({ type: 'ShowPdfPassword', password: 1, at: 30 })
       .records({ type: 'PdfPasswordShown', password: 1, at: 30 });
@@ -131,7 +131,7 @@ describe('the password of a pair', () => {
       .when({ type: 'RequestPdfNotice', at: 30 })
       .refuses('another-pair');
   });
-  it('rejects an invalid email address, another pair and a time in the past', () => {
+  it('is refused for an invalid address, for another pair, or with an expiry in the past', () => {
     given()
       .when({ type: 'EnsurePdfPassword', ...details, recipient: 'bob', at: 10 })
       .refuses('malformed-address');
@@ -142,7 +142,7 @@ describe('the password of a pair', () => {
       .when({ type: 'EnsurePdfPassword', ...details, expiresAt: 10, at: 10 })
       .refuses('expired');
   });
-  it('has one stream for all spellings', () => {
+  it('is stored in one stream whatever the case of the addresses', () => {
     assert.equal(
       pdfPairStream('Alice@example.org', 'BOB@partner.example'),
       'pdf-pair/alice@example.org/bob@partner.example',

@@ -124,7 +124,7 @@ describe('the PDF mail policy', () => {
       { passwordPer: 'pair', bits: 80, delivery: 'sender', encryption: 'aes-256', subject: 'neutral' },
     );
   });
-  it('is set as a whole, and never below 80 bits', () => {
+  it('is recorded as a whole when it changes, and is refused with fewer than 80 bits', () => {
     const wordsPolicy = policy({ form: 'words' });
     given().when({ value: wordsPolicy, at: 1 }).records({ type: 'PdfPolicySet', policy: wordsPolicy, at: 1 });
     given()
@@ -132,7 +132,7 @@ describe('the PDF mail policy', () => {
       .refuses('malformed');
     given().when({ value: DEFAULT_PDF_POLICY, at: 1 }).recordsNothing();
   });
-  it('generates no password that an AES-128 reader would truncate', () => {
+  it('is refused if its passwords would be too long for AES-128', () => {
     given()
       .when({ value: policy({ encryption: 'aes-128', bits: 160 }), at: 1 })
       .refuses('too-many-bits-for-aes-128');
@@ -151,6 +151,9 @@ describe('the PDF mail policy', () => {
     given()
       .when({ value: policy({ delivery: 'messenger' }), at: 1 })
       .refuses('messenger-needs-address');
+  });
+
+  it('is refused with a javascript: URL for the portal', () => {
     given()
       .when({ value: policy({ portalUrl: 'javascript:alert(1)' }), at: 1 })
       .refuses('malformed');

@@ -49,6 +49,9 @@ describe('SASLprep', () => {
     ]) {
       assert.equal(refusal(password), 'prohibited', JSON.stringify(password));
     }
+  });
+
+  it('rejects a password that has only invisible characters', () => {
     assert.equal(refusal('\u200c\u00ad'), 'empty');
   });
 

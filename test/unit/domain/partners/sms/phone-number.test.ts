@@ -54,7 +54,7 @@ it('rejects an incomplete or ambiguous number instead of guessing', () => {
     assert.equal(parsePhoneNumber(text, text.slice(0, 2)), null, text);
 });
 
-it('finds the number in a subject, and removes it', () => {
+it('finds and removes an SMS command in a subject, and rejects conflicting numbers or a country that is not allowed', () => {
   for (const command of [
     '{sms=+41 79 123 45 67}',
     '{ SMS = 079 123 45 67 }',

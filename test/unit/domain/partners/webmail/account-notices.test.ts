@@ -24,7 +24,7 @@ const getText = ({ text, buttons = [], details }: NoticeContent): string =>
 
 for (const language of LANGUAGES) {
   describe(`emails to external users, ${language}`, () => {
-    it('say who provides the password, until the user has chosen one', () => {
+    it('name the person who provides the password only if a sender shares it', () => {
       const facts = { sender: alice, link, address: mia };
       const notice = newMessageNotice(language, { ...facts, password: { sharedBy: 'bob@example.org' } });
       assert.ok(
@@ -37,7 +37,7 @@ for (const language of LANGUAGES) {
         assert.ok(!text.includes('bob@'), text);
       }
     });
-    it('ask the user to choose a password, and announce a new one', () => {
+    it('include the link and the deadline in an invitation, and give a reminder another subject', () => {
       const input = {
         sender: alice,
         link,
@@ -51,6 +51,9 @@ for (const language of LANGUAGES) {
       assert.ok(text.includes(link), text);
       assert.ok(text.includes('2027'), text);
       assert.notEqual(invitationNotice(language, { ...input, isReminder: true }).subject, invitation.subject);
+    });
+
+    it('announce a new password, and mention the removal of two-factor authentication only if it happened', () => {
       const facts = { sender: alice, url: link, password: 'separately' } as const;
       const newPassword = newPasswordNotice(language, { ...facts, isTwoFactorRemoved: false });
       assert.ok(getText(newPassword).includes(link), getText(newPassword));
@@ -78,7 +81,7 @@ describe('the notice to a sender', () => {
       subjectPasswordProblem: null,
     }).text;
 
-  it('distinguishes statements about PDFs from those about mailboxes', () => {
+  it('explains PDF passwords and mailbox passwords in different words', () => {
     const both = notice([
       { address: 'pat@client.example', outcome: { kind: 'pdf', password: sentPassword('12345') } },
       { address: mia, outcome: { kind: 'webmail', password: sentPassword('67890') } },
@@ -92,7 +95,7 @@ describe('the notice to a sender', () => {
     assert.ok(!mailbox.includes('Older messages'), mailbox);
     assert.ok(!mailbox.includes('future messages'), mailbox);
   });
-  it('does not say that the password is unchanged to someone who never had one', () => {
+  it('says so if the recipient was given the password with an earlier message', () => {
     const text = notice([{ address: mia, outcome: { kind: 'webmail', password: { kind: 'given' } } }]);
     assert.ok(text.includes('was given the password with an earlier message'), text);
   });

@@ -75,7 +75,7 @@ describe('a recall from Outlook', () => {
   const topic = (subject: string, text: string, fields = 'To: mia@client.example\r\n') =>
     findRecalledTopic(parseHeader(Buffer.from(`${fields}\r\n`), 0)!, subject, () => text);
 
-  it('names the original without its reply prefix', () => {
+  it('has the same topic as the original message, ignoring reply prefixes', () => {
     const text = 'Lee, Ann would like to recall the message, "Case: 17".';
     assert.equal(topic('Recall: Case: 17', text), subjectTopic('RE: AW: Case:  17'));
     assert.equal(topic('Rückruf: Akte', 'Ann Lee möchte die Nachricht "Akte" zurückrufen.'), 'akte');
@@ -85,7 +85,7 @@ describe('a recall from Outlook', () => {
     assert.equal(topic('撤回: Akte', '', 'X-CallingTelephoneNumber: IPM.Note\r\n'), 'akte');
   });
 
-  it('is not any message with such a subject', () => {
+  it('is not recognised by its subject alone', () => {
     assert.equal(topic('Rückruf: Akte', 'Bitte rufen Sie mich dazu an.'), null);
     assert.equal(topic('Recall: brake hoses', 'The manufacturer has issued a recall.'), null);
     assert.equal(topic('Voice mail: Akte', '', 'X-CallingTelephoneNumber: 0301234\r\n'), null);

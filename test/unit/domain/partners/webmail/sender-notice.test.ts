@@ -19,7 +19,7 @@ const buildNotice = (
 
 describe('the notice to a sender', () => {
   for (const language of LANGUAGES) {
-    it(`names the message and who the notice is from (${language})`, () => {
+    it(`has a sender name, names the message and its password, and avoids jargon (${language})`, () => {
       const { fromName, subject, text } = buildNotice(
         { kind: 'pdf', password: { kind: 'disclosed', text: 'k7qm-2xwd', isRenewed: false } },
         language,
@@ -32,7 +32,7 @@ describe('the notice to a sender', () => {
     });
   }
 
-  it('claims nothing that it cannot know', () => {
+  it('does not claim that the recipient knows the password, or that internal mail was unencrypted', () => {
     assert.doesNotMatch(buildNotice({ kind: 'pdf', password: { kind: 'known' } }).text, /knows/);
     assert.doesNotMatch(buildNotice({ kind: 'inside' }).text, /not encrypted|unencrypted/i);
   });
@@ -58,7 +58,7 @@ describe('the notice to a sender', () => {
     assert.match(text, /Not sent.*secure mailbox\. Password: k7qm-2xwd.*by phone/s);
   });
 
-  it('says that a code opens the message too, and asks for digits without spaces only for a PDF', () => {
+  it('says that a one-time code also opens the message, and mentions typing without spaces only for a PDF', () => {
     const password = { kind: 'disclosed', text: '0123456789', isRenewed: false } as const;
     const { text } = buildNotice({ kind: 'webmail', password, codes: ['email'] });
     assert.match(text, /also opens without the password, with a one-time code sent to the recipient’s email/);
@@ -66,7 +66,7 @@ describe('the notice to a sender', () => {
     assert.match(buildNotice({ kind: 'pdf', password }).text, /without spaces/);
   });
 
-  it('handles a missing subject and a long one', () => {
+  it('has a default subject if the message had none, and shortens a long one', () => {
     assert.equal(buildNotice({ kind: 'waiting' }, 'en', '').subject, 'Your encrypted message');
     assert.ok(buildNotice({ kind: 'waiting' }, 'en', 'word '.repeat(100)).subject.length < 150);
   });

@@ -49,7 +49,7 @@ describe('a webmail account', () => {
       .when({ ...resetFields, type: 'ResetWebmailPassword' })
       .refuses('unknown');
   });
-  it('has no valid password if it began with codes, until one is issued', () => {
+  it('has no short password if it was opened for one-time codes only, until one is issued', () => {
     const codeOnly = { ...opened, lock: null, isCodeOnly: true } as const;
     assert.equal(hasShortPassword(given(codeOnly).state()), false);
     assert.equal(hasShortPassword(given(codeOnly, { ...reset, lock: null }).state()), true);
@@ -72,7 +72,7 @@ describe('a webmail account', () => {
     given(opened, reset).when({ type: 'NoteWebmailPassword', password: 1, at: 35 }).recordsNothing();
     assert.equal(given(opened, { type: 'WebmailPasswordChosen', at: 20 }, reset).state().chosenAt, null);
   });
-  it('can have its 2FA removed, and the servers and the user are notified', () => {
+  it('can have its 2FA removed, which counts as a change that has yet to be published', () => {
     const removed = { type: 'WebmailSecondStepRemoved', at: 35 } as const;
     given(opened).when({ type: 'RemoveWebmailSecondStep', at: 35 }).records(removed);
     given(invited).when({ type: 'RemoveWebmailSecondStep', at: 35 }).recordsNothing();
@@ -89,7 +89,7 @@ describe('a webmail account', () => {
     assert.equal(publishedVersion, 1);
     assert.equal(passwordVersion, 2);
   });
-  it('is passed to the messenger once per password', () => {
+  it('records the handover to the messenger once per password', () => {
     const handedOver = { type: 'WebmailPasswordHandedOver', password: 1, at: 12 } as const;
     given(opened).when({ type: 'RecordWebmailHandOver', password: 1, at: 12 }).records(handedOver);
     given(opened, handedOver).when({ type: 'RecordWebmailHandOver', password: 1, at: 13 }).recordsNothing();

@@ -33,7 +33,7 @@ describe('a mailbox', () => {
     ])
       assert.notEqual(refusalReason(change), '', JSON.stringify(change));
   });
-  it('is not possible for messages whose invitation expired; later messages send a new invitation', () => {
+  it('is unavailable for a message whose invitation expired, but available again for a later one', () => {
     const closedAccount = (by: 'gateway' | 'operator') => {
       return { ...webmailAccountDecider.initialState, status: 'closed' as const, closed: { by, at: 100 } };
     };

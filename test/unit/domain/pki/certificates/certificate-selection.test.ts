@@ -53,7 +53,7 @@ describe('with several certificates for one address', () => {
     const b: Candidate = { ...second, trust: 'trusted' };
     assert.deepEqual(choose([a, b]), { inUse: 'second', conflicts: [], unusable: [] });
   });
-  it('a bad one does not block a good one', () => {
+  it('a usable one is chosen although others are revoked, outside their validity, for signing only or untrusted', () => {
     const revoked: Candidate = { ...first, revoked: true };
     const expired: Candidate = { ...first, id: 'expired', notAfter: 49 };
     const early: Candidate = { ...first, id: 'early', notBefore: 51 };

@@ -65,7 +65,7 @@ describe('a certificate', () => {
   it('is reported as a duplicate when an operator imports it again', () => {
     given(imported).when(importFrom('operator')).refuses('already-known');
   });
-  it('without an address is unusable until an operator assigns one', () => {
+  it('without an address is accepted from an operator, but not from a signed message', () => {
     given()
       .when(importFrom('signed-mail', { addresses: [] }))
       .refuses('no-address');

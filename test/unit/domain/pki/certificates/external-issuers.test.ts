@@ -101,7 +101,7 @@ describe('a request to an external issuer', () => {
   const requestAfter = (...commands: readonly ExternalRequestCommand[]): ExternalRequest =>
     runCommands(externalRequestDecider, ...commands).state;
 
-  it('stays pending with the same bytes until there is a response', () => {
+  it('keeps its key and CSR while it is deferred, and records the certificate when it is completed', () => {
     const defer = {
       type: 'DeferExternalRequest',
       askAt: 7,
@@ -131,7 +131,7 @@ describe('a request to an external issuer', () => {
     });
   });
 
-  it('remembers the certificate that it renews, even after a rejection', () => {
+  it('remembers the certificate that it renews after a rejection, but not with another issuer', () => {
     const refuse = { type: 'RefuseExternalRequest', why: 'no', at: 4 } as const;
     const next = requestAfter(begin, complete, begin, refuse, begin);
     assert.ok(next.status === 'waiting');

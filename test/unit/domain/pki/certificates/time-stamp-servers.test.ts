@@ -56,16 +56,22 @@ describe('a timestamp server', () => {
     );
   });
 
-  it('is rejected with the reason', () => {
+  it('is rejected with an invalid URL or policy', () => {
     assert.equal(refusal(stateAfter(), setServer({ url: 'ftp://time.example' })), 'malformed');
     assert.equal(refusal(stateAfter(), setServer({ url: 'https://user:secret@time.example/' })), 'malformed');
     assert.equal(refusal(stateAfter(), setServer({ policy: 'best' })), 'malformed');
+  });
+
+  it('cannot be removed if it is unknown', () => {
     assert.equal(refusal(stateAfter(), { type: 'RemoveTimeStampServer', url, at: 1 }), 'unknown');
+  });
+
+  it('is rejected if five are already configured', () => {
     const fiveServers = [1, 2, 3, 4, 5].map((n) => setServer({ url: `https://${n}.example` }));
     assert.equal(refusal(stateAfter(...fiveServers), setServer()), 'too-many');
   });
 
-  it('is removed', () => {
+  it('is no longer listed after its removal', () => {
     assert.deepEqual(stateAfter(setServer(), { type: 'RemoveTimeStampServer', url, at: 2 }).servers, []);
   });
 });

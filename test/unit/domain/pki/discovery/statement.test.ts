@@ -20,7 +20,7 @@ const statements = fc.record({
 const buildSigned = (body: string): string => withSignatures(body, [{ signer: DIGEST, value }]);
 
 describe('a domain key statement', () => {
-  it('is read as it was written', async () => {
+  it('round-trips through formatting and parsing', async () => {
     const signers = fc.array(hex, { maxLength: 7 });
     await fc.assert(
       fc.property(statements, signers, (statement, keys) => {

@@ -39,7 +39,7 @@ describe('a key record', () => {
   const generated: KeyEvent = { type: 'KeyGenerated', ...facts, at: 1 };
   const retired: KeyEvent = { type: 'KeyRetired', at: 2 };
   const revoked: KeyEvent = { type: 'KeyRevoked', reason: 'compromised', at: 3 };
-  it('starts with a sealed secret', () => {
+  it('is created once for a generated key', () => {
     given()
       .when({ type: 'RecordGeneratedKey', ...facts, at: 1 })
       .records(generated);
@@ -47,7 +47,7 @@ describe('a key record', () => {
       .when({ type: 'RecordGeneratedKey', ...facts, at: 1 })
       .refuses('already-known');
   });
-  it('can start with an imported secret', () => {
+  it('is created once for an imported key', () => {
     const pgp = { ...facts, technology: 'openpgp' as const, fingerprint: 'ff' };
     given()
       .when({ type: 'RecordImportedKey', ...pgp, origin: 'openpgp', at: 1 })
@@ -56,12 +56,12 @@ describe('a key record', () => {
       .when({ type: 'RecordImportedKey', ...pgp, origin: 'openpgp', at: 1 })
       .refuses('already-known');
   });
-  it('stays available for decryption after it is retired', () => {
+  it('is retired once, and then has the status retired', () => {
     given(generated).when({ type: 'RetireKey', at: 2 }).records(retired);
     given(generated, retired).when({ type: 'RetireKey', at: 2 }).recordsNothing();
     assert.equal(given(generated, retired).state().status, 'retired');
   });
-  it('for OpenPGP carries its own revocation', () => {
+  it('stores the updated public key when a revocation supplies one', () => {
     const updated: KeyEvent = { type: 'KeyUpdated', publicKey: 'MAE', at: 3 };
     given(generated)
       .when({ type: 'RevokeKey', reason: 'compromised', publicKey: 'MAE', at: 3 })
@@ -105,7 +105,7 @@ describe('a key record', () => {
 describe('the storage location for new keys', () => {
   const { given } = specification(keyStorageSetting);
   const recommended = { authorities: true, signing: true, decryption: false, dkim: false };
-  it('is the log by default', () => {
+  it('is the event log by default, and can be changed to the HSM', () => {
     given()
       .when({ value: { authorities: false, signing: false, decryption: false, dkim: false }, at: 1 })
       .recordsNothing();
@@ -113,7 +113,7 @@ describe('the storage location for new keys', () => {
       .when({ value: recommended, at: 1 })
       .records({ type: 'KeyResidenceChosen', ...recommended, at: 1 });
   });
-  it('treats a key that both signs and decrypts as a decryption key', () => {
+  it('is chosen by usage: a dual-use key counts as a decryption key, and a DKIM key has its own setting', () => {
     const user = { kind: 'person', address: 'alice@example.org' } as const;
     const inHsm = (['authority', 'sign', 'encrypt', 'both'] as const).filter((usage) =>
       isGeneratedInHsm(recommended, { usage, owner: user }),
@@ -200,7 +200,7 @@ describe("a partner's OpenPGP key", () => {
       .when({ ...fromMail, ...withExtraAddress, origin: 'operator' })
       .records({ type: 'PartnerKeyUpdated', origin: 'operator', ...withExtraAddress, at: 5 });
   });
-  it('without an address is unusable until an operator assigns one', () => {
+  it('without an address is accepted from an operator, but not from a message', () => {
     const withoutAddress = { ...facts, addresses: [] };
     given()
       .when({ ...fromMail, ...withoutAddress })

@@ -46,14 +46,14 @@ describe('a domain key', () => {
   });
 });
 
-describe('an address without its tag', () => {
-  it("is the part before its domain's separator", () => {
+describe('removing a subaddress tag', () => {
+  it('cuts the local part at the first separator', () => {
     assert.equal(stripSubaddress('bob.miller+invoice@x.example', '+'), 'bob.miller@x.example');
     assert.equal(stripSubaddress('bob+a+b@x.example', '+'), 'bob@x.example');
     assert.equal(stripSubaddress('bob-list@x.example', '-'), 'bob@x.example');
   });
 
-  it('does not exist if there is no tag, nothing before it, or no separator for the domain', () => {
+  it('returns null if there is no tag, nothing before it, or no separator for the domain', () => {
     for (const address of ['bob@x.example', '+tag@x.example', '"a+b c"@x.example', 'bob@x+y.example'])
       assert.equal(stripSubaddress(address, '+'), null, address);
     assert.equal(stripSubaddress('bob+tag@x.example', 'none'), null);

@@ -46,7 +46,7 @@ describe('the message format for a partner', () => {
       .when({ ...chooseStrong, profile: 'compatible', capabilities: [cbc] })
       .records({ ...opaque, profile: 'compatible', capabilities: [cbc] });
   });
-  it('is left to the rules again when an operator resets it', () => {
+  it('is removed when an operator resets it', () => {
     given(opaque)
       .when({ ...chooseStrong, form: {} })
       .records(chosen);
@@ -54,7 +54,7 @@ describe('the message format for a partner', () => {
 });
 
 describe('a partner who supports post-quantum encryption', () => {
-  it('still gets what was announced', () => {
+  it('keeps the announced capabilities, after those of the post-quantum profile', () => {
     const profile = { ...chosen, profile: 'post-quantum', capabilities: [pss] } as const;
     const partner = [learntEvent([gcm], DAY_MS), profile].reduce(
       partnerDecider.evolve,

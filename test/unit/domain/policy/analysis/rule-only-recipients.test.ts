@@ -26,6 +26,7 @@ describe('recipients without a mailbox', () => {
       ELSEWHERE,
       [{ actions: [{ do: 'hold' }] }],
       [{ actions: [{ do: 'backToSender' }] }],
+      [{ actions: [{ do: 'delete' }] }],
     ] as Pass[][])
       assert.deepEqual(ruleOnlyRecipients(createRuleSet(when, passes)), [
         '*-x@ours.example',

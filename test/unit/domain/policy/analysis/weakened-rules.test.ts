@@ -23,14 +23,22 @@ function warnings(...rules: object[][]): string {
 }
 
 it('names the protection that mail loses when an earlier rule matches instead of a later one', () => {
-  for (const [earlierAction, actions, loss] of [
-    [SIGN, [ENCRYPT], 'encryption'],
-    [ENCRYPT, [{ do: 'hold' }], 'the block on delivery'],
-    [ENCRYPT, [{ ...ENCRYPT, headers: 'hidden' }], 'the hidden subject'],
-    [ENCRYPT, [{ ...ENCRYPT, methods: ['smime'] }], 'the restriction of encryption methods'],
-    [{ ...ENCRYPT, signIn: ['email'] }, [ENCRYPT], 'the stricter sign-in'],
-    [SIGN, [SIGN, { do: 'scan', infected: 'hold', unscannable: 'hold' }], 'the virus scan'],
-    [SIGN, [SIGN, { do: 'alert', to: ['dpo@example.org'] }], 'the alert'],
+  for (const { earlierAction, actions, loss } of [
+    { earlierAction: SIGN, actions: [ENCRYPT], loss: 'encryption' },
+    { earlierAction: ENCRYPT, actions: [{ do: 'hold' }], loss: 'the block on delivery' },
+    { earlierAction: ENCRYPT, actions: [{ ...ENCRYPT, headers: 'hidden' }], loss: 'the hidden subject' },
+    {
+      earlierAction: ENCRYPT,
+      actions: [{ ...ENCRYPT, methods: ['smime'] }],
+      loss: 'the restriction of encryption methods',
+    },
+    { earlierAction: { ...ENCRYPT, signIn: ['email'] }, actions: [ENCRYPT], loss: 'the stricter sign-in' },
+    {
+      earlierAction: SIGN,
+      actions: [SIGN, { do: 'scan', infected: 'hold', unscannable: 'hold' }],
+      loss: 'the virus scan',
+    },
+    { earlierAction: SIGN, actions: [SIGN, { do: 'alert', to: ['dpo@example.org'] }], loss: 'the alert' },
   ] as const)
     assert.match(
       warnings([CEO, earlierAction], [IBAN, ...actions]),
@@ -43,11 +51,11 @@ it('names each rule that is weakened', () => {
   assert.match(warnings([CEO, SIGN], [{ sizeOver: 9 }, ENCRYPT], [IBAN, ENCRYPT]), /'r1'.*'r2'/);
 });
 
-it('says when a later rule overrides a requested one', () => {
+it('warns if a rule that the sender requests would weaken a later rule', () => {
   assert.match(warnings([{ sensitivity: 'private' }, ENCRYPT], [IBAN, { do: 'hold' }]), /would weaken/);
 });
 
-it('accepts exceptions and unrelated rules', () => {
+it('does not warn about deliberate exceptions or unrelated rules', () => {
   for (const later of [
     { direction: 'outgoing' },
     { sender: 'example.org' },
@@ -58,7 +66,7 @@ it('accepts exceptions and unrelated rules', () => {
   assert.equal(warnings([IBAN, ENCRYPT], [CEO, SIGN]), '');
 });
 
-it('reports an exception that only adds a record, and so drops the encryption', () => {
+it('warns if an exception only adds a proof, receipt, alert or forward, and thereby drops encryption', () => {
   const outgoing = { direction: 'outgoing' };
   const alert = { do: 'alert', to: ['dpo@example.org'] };
   for (const action of [{ do: 'proof' }, { do: 'acknowledge' }, alert, { do: 'forward', to: alert.to }]) {
@@ -70,7 +78,7 @@ it('reports an exception that only adds a record, and so drops the encryption', 
   }
 });
 
-it('reports a request for protection that evades an archive', () => {
+it('warns if a rule that the sender requests skips the archive copy of a later rule', () => {
   const archive = { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] };
   const warningsWithArchive = (when: object, ...copies: object[]): string =>
     findWeakenedRules(
@@ -89,7 +97,7 @@ it('reports a request for protection that evades an archive', () => {
   assert.equal(warningsWithArchive(CEO), '');
 });
 
-it('is silent for every template, with all content rules enforced', () => {
+it('gives no warning for any template, with all content rules enforced', () => {
   const templates = RULE_SET_TEMPLATES.map((name) => ruleSetTemplate(name, ['ceo@example.org']));
   for (const template of [DEFAULT_RULE_SET, ...templates]) {
     const withContentRules = CONTENT_TEMPLATES.reduce(

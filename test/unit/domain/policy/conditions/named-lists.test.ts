@@ -102,7 +102,7 @@ describe('a list', () => {
     assert.equal(conditionWarnings({ sender: 'list:board' }, { lists }), '');
   });
 
-  it('is not recognised in a rule set without lists: the text is literal, and matches no address', () => {
+  it('is not recognised in a rule set without lists, where `list:` is literal text', () => {
     assert.ok(
       conditionHolds({ subjectContains: 'list:projects' }, {}, { subject: 'the list:projects of May' }),
     );
@@ -117,7 +117,7 @@ describe('a list', () => {
     assert.deepEqual(ruleOnlyRecipients(parsed.ruleSet), ['a@example.org', 'b@example.org']);
   });
 
-  it('with thousands of entries costs no more than one address', () => {
+  it('with 20,000 entries is searched 100,000 times in under two seconds of CPU time', () => {
     const addresses = Array.from({ length: 20_000 }, (_, i) => `person${i}@example.org`);
     const compiled = compileRules(
       Array.from({ length: 1000 }, (_, i) => ({

@@ -48,7 +48,7 @@ function getOutcome(
 describe('the result of a scan', () => {
   const virus = 'Win.Trojan';
 
-  it('is announced by a dry run, and named in the trace', () => {
+  it('appears in the trace, or as “would be scanned” if there is none yet', () => {
     assert.equal(getOutcome({}, undefined), 'delivered: would be scanned for viruses');
     assert.equal(getOutcome({}, {}), 'delivered: scanned by clamd a: nothing found');
   });
@@ -73,7 +73,7 @@ describe('the result of a scan', () => {
     assert.match(getOutcome({ unscannable: 'deliver' }, { unscannable, virus }), /^\(virus found\)/);
   });
 
-  it('stops spam only on request', () => {
+  it('quarantines spam only if the rule says so', () => {
     assert.match(getOutcome({}, { isSpam: true }), /^delivered: rspamd classified/);
     assert.equal(getOutcome({ spam: 'hold' }, { isSpam: true }), '(spam) spam');
   });
@@ -107,7 +107,7 @@ describe('a rule set that scans', () => {
     assert.deepEqual(otherWarnings, []);
   });
 
-  it('does not blame infected mail for the backscatter of unscannable mail', () => {
+  it('does not mention infected mail when it warns about bouncing unscannable mail', () => {
     const parsed = parse(
       rule('Incoming', incoming, { do: 'decrypt' }, { ...scan, unscannable: 'back-to-sender' }),
     );

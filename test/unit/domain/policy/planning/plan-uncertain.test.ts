@@ -174,7 +174,7 @@ describe('a user whose directory does not respond', () => {
 
 describe('a rule that combines a directory condition with an authentication check', () => {
   for (const check of ['spf', 'dkim', 'dmarc']) {
-    it(`gets its lookup before the ${check} result is known`, () => {
+    it(`requests the directory lookup before the ${check} result is known`, () => {
       const rules = compileRules([
         rule('Board', { all: [{ [check]: 'pass' }, BOARD] }, ENCRYPT),
         rule('Rest', { always: true }, PLAIN),

@@ -53,7 +53,7 @@ describe('a reply to a message from the contact page', () => {
     assert.equal(planWith([{ do: 'delete' }]).end.kind, 'deleted');
     const byPassword = planWith([{ ...ifPossible, methods: ['webmail'] }]).copies[0]?.protection;
     assert.equal(byPassword?.encrypt, 'webmail');
-    assert.deepEqual(byPassword?.signIn ?? ['password'], ['password']);
+    assert.deepEqual(byPassword?.signIn ?? ['password'], ['password'], 'the default sign-in is by password');
     assert.equal(planWith([{ do: 'nothing' }], colleague).copies[0]?.untouched, true);
   });
 });
@@ -168,7 +168,7 @@ describe('the default rule set', () => {
     assert.equal(encrypt, 'smime');
   });
 
-  it('does not sign mail that does not come from inside', () => {
+  it('bounces mail from outside that a rule would sign', () => {
     const rules = compileRules([
       { name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
     ]);

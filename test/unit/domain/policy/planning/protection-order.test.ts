@@ -18,8 +18,15 @@ test('a hidden subject counts only with content encryption, whose methods rank e
     copied: protectionLevel({ encrypt, headers: 'copied' }),
     hidden: protectionLevel({ encrypt, headers: 'hidden' }),
   });
-  assert.deepEqual(levels(null), { copied: 0, hidden: 0 });
-  assert.deepEqual(levels('tls'), { copied: 1, hidden: 1 });
+  assert.deepEqual(levels(null), {
+    copied: PROTECTION_LEVEL.unencrypted,
+    hidden: PROTECTION_LEVEL.unencrypted,
+  });
+  assert.deepEqual(levels('tls'), {
+    copied: PROTECTION_LEVEL.verifiedTls,
+    hidden: PROTECTION_LEVEL.verifiedTls,
+  });
+  // Content encryption ranks above verified TLS (1), and a hidden subject above that.
   for (const method of ['smime', 'openpgp', 'pdf', 'webmail'] as const)
     assert.deepEqual(levels(method), { copied: 2, hidden: 3 });
 });

@@ -40,7 +40,7 @@ const rule = (when: object, ...actions: object[]) => ({ name: 'r', when, passes:
 const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
 
 describe('a missing key', () => {
-  it("is discovered if the rule does not allow the kind of the recipient's own key", () => {
+  it('is looked up if a domain key may be used and the rule does not allow the kind of key that the recipient has', () => {
     const withOwnCertificate = {
       possible: { smime: true, openpgp: false, pdf: true },
       mayUseDomainKey: true,

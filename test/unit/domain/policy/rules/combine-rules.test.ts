@@ -12,7 +12,7 @@ import {
   serialiseDecision,
 } from '#domain/policy/planning/decision-record.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
-import { planLevel } from '#domain/policy/planning/protection-order.ts';
+import { PROTECTION_LEVEL, planLevel } from '#domain/policy/planning/protection-order.ts';
 import { requiredSearches } from '#domain/policy/planning/required-content.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
@@ -121,7 +121,7 @@ for (const [when, requestFacts] of REQUESTS)
     });
   });
 
-describe('a requested rule', () => {
+describe('a rule that the sender requests', () => {
   it('does not override a ready-made content rule', () => {
     for (const name of ['health', 'finance', 'legal'] as const) {
       const template = ruleSetTemplate(name);
@@ -150,7 +150,7 @@ describe('a requested rule', () => {
     assert.equal(protection.headers, 'hidden');
   });
 
-  it('is not hidden by another command', () => {
+  it('still applies if an earlier rule matches another command in the subject', () => {
     const rules = ruleSet(rule('keys', { command: 'send_keys' }, { do: 'sign' }), KEYWORD, REST);
     assert.equal(
       plan(rules, { commands: new Set(['send_keys', 'secure']) }).copies[0]?.protection.encrypt,
@@ -164,7 +164,7 @@ describe('a requested rule', () => {
     assert.deepEqual(copies[0]?.protection.signIn, ['sms']);
   });
 
-  it('remains an exception to a general rule, whose scan it gets', () => {
+  it('keeps its own methods against a later catch-all rule, but adds that rule’s virus scan', () => {
     const planWithGeneralRule = (...actions: object[]): RecipientPlan =>
       plan(ruleSet(KEYWORD, rule('all', { direction: 'outgoing' }, ...actions)), SECURE, { to: keyless });
     const { rule: name, copies, asks } = planWithGeneralRule(encrypt(['smime']), SCAN);
@@ -179,7 +179,7 @@ describe('a requested rule', () => {
     assert.equal(plan(ruleSet(KEYWORD, reminder, REST), SECURE).end.kind, 'delivered');
   });
 
-  it('gains no readers from a later rule, but is diverted by it', () => {
+  it('ignores a later rule’s additional forward, but follows its redirection', () => {
     const copies = (instead: boolean): string[] => {
       const later = rule(
         'later',
@@ -195,7 +195,7 @@ describe('a requested rule', () => {
     assert.deepEqual(copies(true), ['x@other.example smime']);
   });
 
-  it('waits for an operator if a later rule cannot read the content', () => {
+  it('quarantines the message if a later rule cannot read the content, and encrypts it on release', () => {
     const rules = ruleSet(KEYWORD, rule('later', IBAN, { do: 'hold' }), REST);
     const finding: ContentFinding = { counts: {}, unreadable: ['no-text'] };
     assert.equal(plan(rules, SECURE, { finding }).end.kind, 'hold');
@@ -239,8 +239,11 @@ describe('a requested rule', () => {
         const rules = [rule('requested', { sensitivity: 'private' }, first), rule('later', when, second)];
         const to = { ...partner, possible, tls: { level, cause: '' } };
         const planUnder = (...some: object[]) => plan(ruleSet(...some), { sensitivity: 'private' }, { to });
-        for (const alone of rules.map((item) => planUnder(item)))
-          assert.ok(planLevel(planUnder(...rules)) >= (alone.copies.length > 0 ? planLevel(alone) : 1));
+        for (const alone of rules.map((item) => planUnder(item))) {
+          // If a rule alone stops the message, the two together must not send it unencrypted.
+          const levelMin = alone.copies.length > 0 ? planLevel(alone) : PROTECTION_LEVEL.verifiedTls;
+          assert.ok(planLevel(planUnder(...rules)) >= levelMin);
+        }
       },
     );
     await fc.assert(property, { seed: fuzzSeed(60), numRuns: 2000 });

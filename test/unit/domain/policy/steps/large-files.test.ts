@@ -47,7 +47,7 @@ describe('linkFiles', () => {
     assert.equal(plan(large, withMailbox, {}, encrypt).copies[0]?.linksFiles, undefined);
   });
 
-  it('bounces or quarantines if the rule allows no large messages', () => {
+  it('bounces or quarantines the message, as the rule says, if webmail is not possible', () => {
     assert.equal(plan(large, partner, { otherwise: 'back-to-sender' }).end.kind, 'back-to-sender');
     assert.equal(plan(large, partner, { otherwise: 'hold' }).end.kind, 'hold');
   });

@@ -188,7 +188,7 @@ describe('notifications and key generation', () => {
     assert.equal(keysFor('recipient', bob), undefined);
   });
 
-  it('record whether the subject is hidden', () => {
+  it('are told if the rule hides the subject', () => {
     assert.equal(planFor([{ actions: [{ ...encrypt, headers: 'hidden' }] }]).asks?.hidesSubject, true);
   });
 

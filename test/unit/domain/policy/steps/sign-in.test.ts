@@ -47,7 +47,7 @@ describe('signIn', () => {
     ]);
   });
 
-  it('plans the same copy as a rule without it if only the password is left', () => {
+  it('is left out of the plan if only the password remains', () => {
     assert.deepEqual(
       plan(undefined, encrypt(['password', 'sms'])).copies,
       plan('possible', encrypt()).copies,
@@ -69,7 +69,7 @@ describe('signIn', () => {
     }
   });
 
-  it('goes on to the next method, and does not wait for webmail', () => {
+  it('falls back to the next encryption method if no sign-in method is possible', () => {
     const [copy] = plan('no-number', encrypt(['sms'], { methods: ['webmail', 'pdf'] })).copies;
     assert.deepEqual(copy?.protection, { sign: null, signForm: 'clear', encrypt: 'pdf', headers: 'copied' });
   });
@@ -106,8 +106,11 @@ describe('signIn', () => {
     assert.equal(canReplace(code!, password!), false);
   });
 
-  it('needs at least one method, and a schema that older gateways reject', () => {
+  it('is rejected if it is empty', () => {
     assert.notEqual(ruleProblems(rules(encrypt([]))), '');
+  });
+
+  it('needs rule set schema 6, as does an SMS command', () => {
     const getSchema = (action: object, options: object) =>
       ruleSetSchemaVersion(compileRules(rules(action), options).source);
     assert.equal(getSchema(encrypt(), {}), 3);

@@ -37,13 +37,16 @@ const outcome = ({ copies, end }: RecipientPlan): string =>
 describe('the tls method', () => {
   const tlsThenPdf = { actions: [{ do: 'sign' }, encrypt('hold', 'smime', 'tls', 'pdf')] };
 
-  it('is chosen by its position in the list of methods, keeps the signature, and needs rule set schema 7', () => {
+  it('is chosen by its position in the list of methods, and keeps the signature', () => {
     const plan = planFor({}, tlsThenPdf);
     assert.equal(outcome(plan), 'dane');
     assert.equal(plan.copies[0]?.protection.sign, 'smime');
     assert.equal(outcome(planFor({ possible: partner.possible }, tlsThenPdf)), 'smime');
     assert.equal(outcome(planFor({ tls: { level: null, cause: 'no' } }, tlsThenPdf)), 'pdf');
     assert.equal(outcome(planFor({ tls: undefined }, tlsThenPdf)), 'pdf');
+  });
+
+  it('needs rule set schema 7', () => {
     assert.equal(ruleSetSchemaVersion(rules(tlsThenPdf).source), 7);
   });
 
@@ -68,7 +71,7 @@ describe('the tls method', () => {
     assert.equal(outcome(planFor({ tlsFailure: 'expired' }, { actions: [encrypt('hold', 'tls')] })), 'hold');
   });
 
-  it('is never followed by plain text, after a failure or a takeover, even if the rule has changed', () => {
+  it('never falls back to unencrypted delivery after a failure or a takeover, even if the rule has changed', () => {
     for (const facts of [{ tlsFailure: 'expired' }, { wasBoundToTls: true, tls: undefined }] as const)
       for (const action of [encrypt('clear', 'tls'), { do: 'nothing' }]) {
         const plan = planFor(facts, { actions: [action] });

@@ -157,7 +157,7 @@ describe('the ready-made content rules', () => {
     );
   });
 
-  it('keep an edited list, and do not replace a rule', () => {
+  it('keep a list that an operator edited, and are not added twice', () => {
     const withLegalRule = withContentTemplate(
       { ...EMPTY, lists: { 'template-court-terms': ['tort'] } },
       'legal',

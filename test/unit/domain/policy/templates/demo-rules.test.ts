@@ -21,7 +21,7 @@ it('adds four valid rules that cause no warning and never send unencrypted', () 
   assert.ok(added.every(isProtective));
 });
 
-it('removes them and their subject command without a trace', () => {
+it('removes the demo rules and their subject command completely', () => {
   assert.deepEqual(withoutDemoRules(DEMO), DEFAULT_RULE_SET);
   assert.equal(withoutDemoRules(DEFAULT_RULE_SET), null);
 });

@@ -78,7 +78,7 @@ it('counts photos and scans as sensitive only if asked to', () => {
   assert.deepEqual(new Set(unreadableChoices(false)), new Set(['no-match']));
 });
 
-it('accepts no pattern as an archive', () => {
+it('rejects a pattern or a list as the address of a journal archive', () => {
   for (const address of ['*@archive.example', 'archive.example', '/.*@x/', 'a@x.example,b@y.example'])
     assert.equal(ruleChoicesSchema.safeParse({ journalArchives: [address] }).success, false, address);
 });
@@ -103,7 +103,7 @@ it('signs for a recipient without a key only with a publicly trusted certificate
   assert.equal(findNoticeSigning(webmail, 'webmail')?.onlyIfTrusted, true);
 });
 
-it('needs the newest log format only for a rule set that uses its keys', () => {
+it('needs rule set schema 8 only for the options that were added with it', () => {
   const sign = { do: 'sign', form: 'clear', onlyIfTrusted: true } as const;
   const rules = [{ name: 'All', when: { always: true as const }, passes: [{ actions: [sign] }] }];
   assert.equal(ruleSetSchemaVersion({ ...DEFAULT_RULE_SET, rules }), 8);

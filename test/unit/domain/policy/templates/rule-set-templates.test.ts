@@ -102,7 +102,7 @@ describe('the ready-made rule sets', () => {
     }
   });
 
-  it('let ordinary subjects with such delimiters pass', () => {
+  it('send a message unencrypted if its subject only resembles another product’s keyword', () => {
     const subjects = `Secure your account|Re: Secure your account: step 2|(security update)|#1234|Ward 5 (secure unit)|Security: patch day
       |Encryption: a primer|Link (not secure)|Copy (unencrypted)|Hashing (scrypt)|Join #secure-dev|Mail from <secure@bank.example>
       |Filter @secure.example|404 on /secure/login|Rename is_secure_flag|What does "secure" mean?|Status: secure|Secure-by-design review
@@ -130,7 +130,7 @@ describe('the ready-made rule sets', () => {
     assert.equal(outcome('{secrue} {expires=7} Results'), 'mistyped-command');
   });
 
-  it('record only that a subject has such a keyword, and do not find one in older records', () => {
+  it('record a placeholder instead of another product’s keyword, and ignore such keywords in older records', () => {
     const subject = 'Biopsy: Jo (oncology) (secure)';
     assert.deepEqual(withContextWords(findCommandCandidates(subject), subject, false), ['{foreign keyword}']);
     assert.equal(commandFacts(['#secure'], effectiveCommands(wherePossible.commands)).commands.size, 0);
@@ -162,13 +162,13 @@ describe('the ready-made rule sets', () => {
     assert.equal(outcome('[encrypted] [secure] Results'), 'pdf');
   });
 
-  it('let the tags of lists and ticket systems pass', () => {
+  it('do not treat the tags of mailing lists and ticket systems as commands', () => {
     const tags = `[secure-dev]|[SECURE-12]|[SEC-4711]|[Ticket#2026]|[#4711]|[Secure Coding]|[acme/secure]|[urgent]|[secret]|[source]|[server]|[insecure]
       |[unencrypted]|[decrypt]|[letsencrypt]|[Sicherheit]|[Sicherung]|[Sichern]|[Fischer]|[EILIG]|[veiling]|[veiligheid]|[SECURITY`;
     for (const tag of tags.split(/\s*\|/)) assert.equal(outcome(`${tag} Results`), 'unencrypted', tag);
   });
 
-  it('let other words pass', () => {
+  it('do not treat unrelated words, or a typo in internal mail, as a request to encrypt', () => {
     for (const word of '[SECURITY] {security} secure {draft} {4711} {send_keys} {send_kyes}'.split(' '))
       assert.equal(outcome(`${word} Results`), 'unencrypted', word);
     assert.equal(outcome('{secrue}', wherePossible, { ...keyless, isOurs: true }), 'unencrypted');
@@ -194,7 +194,7 @@ describe('other rule sets', () => {
     assert.equal(outcome('[SECURITY]', ruleSet), 'unencrypted');
   });
 
-  it('derive only the command for encryption from the delimiters of another product', () => {
+  it('map another product’s keyword only to the command for encryption', () => {
     const parseCommands = (subject: string, commands: Record<string, string[]>) => [
       ...commandFacts(withContextWords(findCommandCandidates(subject), subject, false), commands).commands,
     ];

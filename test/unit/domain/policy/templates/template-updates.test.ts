@@ -99,7 +99,7 @@ describe('a newer template', () => {
     assert.partialDeepStrictEqual(findTemplateUpdates(ruleSet), [{ template: 'health', monitorRules: [] }]);
   });
 
-  it('is not offered for a new installation or a disabled rule, which does not block it either', () => {
+  it('is not offered for a new installation or a disabled rule, but can still be added next to the disabled rule', () => {
     for (const template of CONTENT_TEMPLATES)
       assert.deepEqual(findTemplateUpdates(ruleSetTemplate(template)), []);
     const disabled = withRules({ ...HEALTH, disabled: true });

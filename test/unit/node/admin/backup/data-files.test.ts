@@ -54,14 +54,14 @@ const orderedPairs = Array.from({ length: FILE_COUNT }, (_, last) =>
   Array.from({ length: last + 1 }, (_, first) => [first, last] as const),
 ).flat();
 
-it('never misses a message that is adopted meanwhile', () => {
+it('a backup includes a message that a takeover moves to the spool and the queue while files are read', () => {
   for (const [first, last] of orderedPairs) {
     const read = listFilesRead([replicate], [record, adopt, enqueue], [first, first, last]);
     assert.ok(read.includes(MESSAGE), `adopted at ${first}, queued at ${last}`);
   }
 });
 
-it('never has the record of an adoption without the message, which its owner would take for delivered', () => {
+it('a backup never has an adoption record without its message, which would then count as delivered', () => {
   let recordedCount = 0;
   for (const [first, last] of orderedPairs) {
     const read = listFilesRead([], [replicate, record, adopt], [first, first, last]);

@@ -60,7 +60,7 @@ describe('an import of several files', () => {
     await assert.rejects(runImport([createFile('broken.pem', 'b')]), /Nothing in this file could be read/);
   });
 
-  it('changes nothing in a dry run', async () => {
+  it('only inspects the files in a dry run', async () => {
     const { calls } = await runImport([createFile('a.pem', 'a'), '--dry-run']);
     assert.deepEqual(calls, ['certificates.look a.pem']);
   });

@@ -6,7 +6,7 @@ import { degraded } from '#test/support/node/admin/server/fake-cluster/cluster-s
 
 const reason = 'this gateway was declared dead';
 
-it('gives the reason once, whether or not an alert has it', async () => {
+it('prints the reason why no changes can be made once, even if an alert repeats it', async () => {
   for (const clusterAlarms of [
     [],
     [{ code: 'superseded', severity: 'red', sentence: `Rejoin. ${reason}` }],

@@ -153,7 +153,7 @@ describe('without a majority', () => {
     );
   });
 
-  it('names the recovery on the only voter, which may have been restored from a backup', async () => {
+  it('suggests recovery on the only voter, which may have been restored from a backup', async () => {
     const restored = withMembers(
       { ...splitPair, condition: 'no-majority' },
       { role: 'voter' },
@@ -165,7 +165,7 @@ describe('without a majority', () => {
     );
   });
 
-  it('says until when the gateway works offline, and what only it has', async () => {
+  it('says when offline operation ends, and how many changes were made offline', async () => {
     const getOfflineText = async (active: boolean, hours: number, isStuck = false): Promise<string> => {
       const state = {
         active,
@@ -236,7 +236,7 @@ describe('clock drift', () => {
     assert.equal((await runWithClockOffsets(0, 0.9, null)).isOk, true);
   });
 
-  it('blames neither gateway of a pair', async () => {
+  it('is reported for both gateways of a pair, because either clock may be wrong', async () => {
     const ahead = await runWithClockOffsets(0, 62, null);
     assert.equal(ahead.isOk, false);
     assert.match(ahead.text, /^!! The clock of gw-2 is 62 min ahead of gw-1\. .* on gw-1, gw-2,/m);
@@ -246,7 +246,7 @@ describe('clock drift', () => {
     );
   });
 
-  it('blames the one that disagrees with the majority', async () => {
+  it('is reported for the member whose clock disagrees with the majority', async () => {
     const { text } = await runWithClockOffsets(0, 5 * 60, 5 * 60);
     assert.match(text, /The clock of gw-1 is 5 h behind gw-2, witness-1\. .* on gw-1, for example/);
   });

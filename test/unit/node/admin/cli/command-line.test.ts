@@ -98,7 +98,7 @@ describe('parsing', () => {
   it('suggests no topic for an option that comes first', async () =>
     assert.doesNotMatch((await sealgate('--config', 'x')).err, /Did you mean/));
 
-  it('accepts `list` in every topic that shows something', async () => {
+  it("accepts `list` as an alias for a topic's default command", async () => {
     for (const [topic, name] of [
       ['users', 'users list'],
       ['people', 'users list'],

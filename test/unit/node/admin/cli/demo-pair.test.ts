@@ -27,7 +27,7 @@ describe("the demo pair's counts", () => {
     assert.match(summarise(tally.counts()).join('\n'), /duplicates 1\nEvery accepted.*\n.*can arrive twice/);
   });
 
-  it('fail without mail, and with a rejected or unencrypted message', () => {
+  it('report a failure if no message was accepted, or if one was rejected or delivered unencrypted', () => {
     const tally = new Tally();
     assert.deepEqual(findFailures(tally.counts()), ['No message was accepted.']);
     tally.recordAcceptance('a', 'gateway-1');

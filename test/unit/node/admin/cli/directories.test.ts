@@ -37,7 +37,7 @@ it('reports when a change has paused synchronisation', async () => {
   assert.doesNotMatch((await run('update', ['--every', '15'])).text, /confirm/);
 });
 
-it('names the limit of a numeric option', async () => {
+it('rejects a numeric option that is out of range, and names the limit', async () => {
   await assert.rejects(run('update', ['--every', '1']), { message: '--every must be at least 5' });
   await assert.rejects(run('update', ['--max-removed', '101']), {
     message: '--max-removed must be at most 100',

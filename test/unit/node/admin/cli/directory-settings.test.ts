@@ -23,7 +23,7 @@ async function runChange(options: string[]): Promise<DirectorySettings | undefin
   return saved;
 }
 
-it('turns off StartTLS and take-over, and removes the user', async () => {
+it('keeps omitted options, and can turn off StartTLS and take-over or remove the user', async () => {
   assert.deepEqual(await runChange([]), OFFICE);
   assert.deepEqual(await runChange(['--no-start-tls']), { ...OFFICE, startTls: false });
   assert.deepEqual(await runChange(['--user', 'none']), { ...OFFICE, user: null });

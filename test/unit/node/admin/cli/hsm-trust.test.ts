@@ -27,7 +27,7 @@ describe('hsm trust', () => {
       problems: [],
     }));
 
-  it('skips a token that this gateway shares', () =>
+  it('skips a member that uses the same token as this gateway', () =>
     assert.deepEqual(plan(member('sharing', { token: 'pkcs11:token=self', wrappingKey: ownKey })), {
       names: [],
       problems: [],
@@ -36,7 +36,7 @@ describe('hsm trust', () => {
   it('skips the token of a gateway that is being replaced, which may be stolen', () =>
     assert.deepEqual(plan({ ...member('old'), isBeingReplaced: true }, member('new')).names, ['new']));
 
-  it('never offers a token that would disclose the keys', () => {
+  it('does not offer a token that lacks CKA_SENSITIVE, and says why', () => {
     const { names, problems } = plan(member('leaky', { lacks: { to: 'seal', mechanism: 'CKA_SENSITIVE' } }));
     assert.deepEqual(names, []);
     assert.match(problems.join(), /leaky cannot protect keys, because it lacks CKA_SENSITIVE/);

@@ -55,7 +55,7 @@ it('names the rule that has quarantined a message', async () => {
   assert.match(text, /quarantined by a rule \(Review\)/);
 });
 
-it('does not call the messages of a failed gateway missing', async () => {
+it("explains that an unresponsive gateway's messages are listed only after a takeover", async () => {
   const { text } = await runWith(() => buildPage(QUARANTINED, ['gw-1']), 'quarantine', '--all-gateways');
   assert.match(text, /gw-1 is not responding: .* only after another gateway has taken them over/);
 });

@@ -6,15 +6,24 @@ import { describeProtection } from '#node/admin/cli/commands/trace.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 it('shows how a protected message arrived, and how any other message was sent', () => {
-  for (const [encryption, signature, sentAs, text] of [
-    ['opened', 'valid', 'clear', 'decrypted, signature valid'],
-    ['opened', 'none', 'clear', 'decrypted'],
-    ['none', 'not-verified', 'clear', 'signature NOT valid'],
-    ['not-opened', 'none', 'clear', 'could not be decrypted'],
-    ['none', 'none', 'clear', 'clear'],
-    ['none', 'none', 'smime signed and encrypted', 'smime signed and encrypted'],
+  for (const { encryption, signature, sentAs, text } of [
+    { encryption: 'opened', signature: 'valid', sentAs: 'clear', text: 'decrypted, signature valid' },
+    { encryption: 'opened', signature: 'none', sentAs: 'clear', text: 'decrypted' },
+    { encryption: 'none', signature: 'not-verified', sentAs: 'clear', text: 'signature NOT valid' },
+    { encryption: 'not-opened', signature: 'none', sentAs: 'clear', text: 'could not be decrypted' },
+    { encryption: 'none', signature: 'none', sentAs: 'clear', text: 'clear' },
+    {
+      encryption: 'none',
+      signature: 'none',
+      sentAs: 'smime signed and encrypted',
+      text: 'smime signed and encrypted',
+    },
   ] as const)
-    assert.equal(describeProtection({ verdict: { encryption, signature }, protections: [sentAs] }), text);
+    assert.equal(
+      describeProtection({ verdict: { encryption, signature }, protections: [sentAs] }),
+      text,
+      `${encryption}, ${signature}, ${sentAs}`,
+    );
   const untrusted = { encryption: 'none', signature: 'not-verified', problem: 'not-trusted' } as const;
   assert.equal(describeProtection({ verdict: untrusted, protections: [] }), 'signature NOT valid');
   const unknown = { ...untrusted, unconfirmed: 'issuer-unknown' } as const;
@@ -67,7 +76,7 @@ it('shows a message as deferred, never as delivered, while the next hop does not
   assert.doesNotMatch(printed.join('\n'), /delivered/);
 });
 
-it('explains each outcome in a sentence, and names a rule only if one has decided', async () => {
+it('explains each outcome in a sentence, and names a rule only if one applied', async () => {
   const recipient = {
     recipient: 'x@example.org',
     rule: null,

@@ -58,7 +58,7 @@ describe('renewal information', () => {
 
   it('identifies a certificate as the RFC does', () => assert.equal(certificateId(PEM), CERTIFICATE_ID));
 
-  it('is polled as the CA asks, and followed at most twice a day', async () => {
+  it('is polled after Retry-After, and triggers a renewal at most every 12 hours', async () => {
     let reply: Reply = [200, windowAt(20_060 * DAY_MS), { 'retry-after': ['7200'] }];
     const { state, ports } = createFakeCa(() => reply);
     const isAdvised = createRenewalAdvice(ports);

@@ -144,7 +144,7 @@ describe('the waiting messages of all gateways', () => {
     });
   }
 
-  it('continue if one gateway has more, although the other has none', async () => {
+  it('are paged to the end if only the other gateway has any', async () => {
     const { held: listQuarantine } = createClusterLists(
       createLocalLists([]),
       currentGateway(createLocalLists(all)),
@@ -152,7 +152,7 @@ describe('the waiting messages of all gateways', () => {
     assert.deepEqual(await listAllPages(listQuarantine, { limit: 20 }), all.map(getId));
   });
 
-  it('omit none if messages from the previous page have left in the meantime', async () => {
+  it('are not skipped if messages from the previous page have left in the meantime', async () => {
     const mails = upTo(9);
     const { held: listQuarantine } = createClusterLists(
       createLocalLists([]),

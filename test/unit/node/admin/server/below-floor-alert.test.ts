@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
-it('raises a critical alert while a message is quarantined below its floor', () => {
+it('raises a critical alert, but stays ready, while messages are quarantined for insufficient protection', () => {
   const status = { ...healthy, spool: { ...healthy.spool, belowFloor: 2 } };
   assert.deepEqual(
     statusAlerts(status, Date.now()).map(({ severity, code, facts }) => ({ severity, code, facts })),

@@ -51,6 +51,7 @@ describe('the certificate list', () => {
   it('validates only the rows on the page', async () => {
     const { rows, total } = await list({ page: 2 });
     assert.equal(total, CERTIFICATE_COUNT);
+    // The newest come first, and pages count from 0, so 20 rows precede this page.
     const expected = Array.from({ length: 10 }, (_, n) => getId(CERTIFICATE_COUNT - 21 - n));
     assert.deepEqual(
       rows.map((row) => row.fingerprint),

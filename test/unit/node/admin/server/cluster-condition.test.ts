@@ -78,7 +78,7 @@ describe('the condition of a cluster', () => {
     assert.equal(deriveCondition(members, facts), 'no-majority');
   });
 
-  it('distinguishes a newer generation and other obstacles from both', () => {
+  it('is "superseded" if the gateway is fenced and refuses mail, and "changes-stopped" for other write blockers', () => {
     assert.equal(
       deriveCondition('voter up, voter unknown', { obstacle: 'fenced', refusing: true }),
       'superseded',
@@ -107,7 +107,7 @@ describe('health in a cluster', () => {
     assert.deepEqual(getCodes({ ...pairWithWitness, condition: 'superseded' }), ['superseded']);
   });
 
-  it('leaves only confirmed duplicates to the gateway that sends the alerts of the cluster', () => {
+  it('scopes the alert about duplicates to the cluster only if all of them are confirmed', () => {
     const getAlertScope = (confirmed: number) => {
       const duplicates = { confirmed, ids: ['a', 'b'] };
       const copies = { unmirrored: 0, possibleDoubles: 2, duplicates } as typeof healthy.copies;

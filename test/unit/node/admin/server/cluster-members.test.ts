@@ -72,7 +72,7 @@ describe('the member rows', () => {
     assert.equal(own?.behind, 20);
   });
 
-  it('know about a witness only through etcd', () => {
+  it("take a witness's availability from etcd", () => {
     assert.deepEqual(aliveByNode(memberRows({ view, log, etcdMembers: [witness] })), {
       a: true,
       b: false,

@@ -6,12 +6,12 @@ import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 const GB = 1024 ** 3;
 
-for (const [freeBytes, freeBytesMin, severity, ready] of [
-  [48 * GB, GB / 16, undefined, true],
-  [GB / 2, GB / 16, 'amber', true],
-  [GB / 32, GB / 16, 'red', false],
-  [15 * GB, 10 * GB, 'amber', true],
-  [9 * GB, 10 * GB, 'red', false],
+for (const { freeBytes, freeBytesMin, severity, ready } of [
+  { freeBytes: 48 * GB, freeBytesMin: GB / 16, severity: undefined, ready: true },
+  { freeBytes: GB / 2, freeBytesMin: GB / 16, severity: 'amber', ready: true },
+  { freeBytes: GB / 32, freeBytesMin: GB / 16, severity: 'red', ready: false },
+  { freeBytes: 15 * GB, freeBytesMin: 10 * GB, severity: 'amber', ready: true },
+  { freeBytes: 9 * GB, freeBytesMin: 10 * GB, severity: 'red', ready: false },
 ] as const) {
   it(`raises ${severity ? `the ${severity}` : 'no'} alert with ${freeBytes / GB} GB free and a minimum of ${freeBytesMin / GB} GB`, () => {
     const status = { ...healthy, spool: { ...healthy.spool, freeBytes, freeBytesMin } };

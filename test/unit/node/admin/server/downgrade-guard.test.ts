@@ -29,7 +29,7 @@ describe('the downgrade guard', () => {
     assert.deepEqual(recorded, []);
   });
 
-  it('refuses an announced event in advance', async () => {
+  it('refuses a call in advance if it declares an event of a newer log format', async () => {
     await runKeepingLogFormat(async () => checkLogFormatFor({ models }, OLD_FORMAT_KIND));
     await assert.rejects(
       runKeepingLogFormat(async () => checkLogFormatFor({ models }, NEW_FORMAT_KIND)),
@@ -37,7 +37,7 @@ describe('the downgrade guard', () => {
     );
   });
 
-  it('does not leave a change half made', async () => {
+  it('allows an event of a newer log format if the call has already recorded another', async () => {
     const { append, recorded } = guardedLog();
     await runKeepingLogFormat(() => append(OLD_FORMAT_KIND).then(() => append(NEW_FORMAT_KIND)));
     assert.deepEqual(recorded, [OLD_FORMAT_KIND, NEW_FORMAT_KIND]);

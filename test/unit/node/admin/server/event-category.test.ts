@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { categorizeEvent } from '#node/admin/audit/event-category.ts';
 
-it('sorts events by who caused them', () => {
+it('categorises events as changes, sign-ins or system events by kind and actor', () => {
   for (const [kind, actor, category] of [
     ['RuleBookPublished', 'operator/system', 'changes'],
     ['PrivateKeyExported', 'cli', 'changes'],

@@ -33,7 +33,7 @@ it('an EST connection stays readable for an earlier release unless a new setting
   assert.equal(schemaVersionWith({ autoRevoke: true }), 2);
 });
 
-it("a vendor's limit applies from the start, and does not come back once it is removed", () => {
+it("a vendor's default monthly limit applies to a new connection, but not to an existing one without a limit", () => {
   const models = new ReadModels();
   const digicert = { ...est, protocol: 'digicert' } as const;
   assert.equal(resolveOrderPolicy(models, digicert).ordersPerMonth, 100);
@@ -41,7 +41,7 @@ it("a vendor's limit applies from the start, and does not come back once it is r
   assert.equal(resolveOrderPolicy(models, digicert).ordersPerMonth, undefined);
 });
 
-it("a group's connection comes first, then the domain's", () => {
+it('a user is served by the connection for their group, else their domain, else the default', () => {
   const byPriority: ExternalIssuer[] = [
     { ...est, domain: 'example.org', group: 'Board' },
     { ...est, domain: 'example.org', group: 'doctors' },

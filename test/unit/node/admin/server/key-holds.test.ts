@@ -24,7 +24,7 @@ const fakeQueue = (rows: object[], gaps = {}) => ({
     ids.map((id) => ({ id, problem: id === 'gone' ? 'Too late' : null })),
 });
 
-it('selects by key, and by technology if an earlier version queued the message', async () => {
+it('holds the messages encrypted to the key, or with its technology if an earlier version queued them', async () => {
   const queue = fakeQueue([
     { queueId: 'other-key', encryptedTo: ['smime/bb'] },
     { queueId: 'shared', encryptedTo: ['smime/bb', KEY.id] },

@@ -13,21 +13,21 @@ function listProblems(procedure: string, field: string, value: string): string[]
     .map((invalid) => describeInvalid({ ...invalid, value }));
 }
 
-it("gives the limit of a user's name", () => {
+it("rejects a user's name of more than 64 characters, and states the limit", () => {
   assert.deepEqual(listProblems('people.enroll', 'name', 'x'.repeat(79)), [
     'name must have at most 64 characters',
   ]);
   assert.deepEqual(listProblems('people.enroll', 'name', `Zoë O’Neil ${'x'.repeat(53)}`), []);
 });
 
-for (const [procedure, field, limit] of [
-  ['cloud.add', 'name', 40],
-  ['devices.add', 'name', 40],
-  ['webmail.addServer', 'name', 40],
-  ['organisations.add', 'name', 40],
-  ['roles.set', 'name', 40],
-  ['alarms.test', 'name', 40],
-  ['operators.create', 'id', 64],
+for (const { procedure, field, limit } of [
+  { procedure: 'cloud.add', field: 'name', limit: 40 },
+  { procedure: 'devices.add', field: 'name', limit: 40 },
+  { procedure: 'webmail.addServer', field: 'name', limit: 40 },
+  { procedure: 'organisations.add', field: 'name', limit: 40 },
+  { procedure: 'roles.set', field: 'name', limit: 40 },
+  { procedure: 'alarms.test', field: 'name', limit: 40 },
+  { procedure: 'operators.create', field: 'id', limit: 64 },
 ] as const) {
   it(`${procedure} reports a wrong length and invalid characters with different messages`, () => {
     assert.deepEqual(listProblems(procedure, field, 'a'.repeat(limit)), []);

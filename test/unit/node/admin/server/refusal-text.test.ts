@@ -29,7 +29,7 @@ const bothTexts = ({ message, messageCode }: RefusalText): string[] => [
 
 const placeholders = (text: string): string[] => [...new Set(text.match(/(?<=\{\{)\w+(?=\}\})/g))].sort();
 
-it('fills in the facts, and never expands a placeholder inside one', () => {
+it('fills in the parameters, and does not expand a placeholder inside a parameter', () => {
   const error = new AdminRefusal('unknown', 'operators.unknownRole', {
     role: '{{roles}}',
     roles: ['a', 'b'],
@@ -64,7 +64,7 @@ it("translates a decider's refusal, also one that another process reports as tex
   ]);
 });
 
-it('does not translate a fact that happens to equal a text', () => {
+it('does not translate a parameter that happens to equal a catalogue text', () => {
   const [, german] = bothTexts(refusalText('operators.noRole', { role: 'none' }));
   assert.equal(german, 'Die Rolle none existiert nicht.');
 });
@@ -109,7 +109,7 @@ it('translates the obstacles to an upgrade', () => {
   ]);
 });
 
-it('declares exactly the placeholders of each text as its facts', () => {
+it('declares exactly the placeholders of each text in refusal-facts.ts', () => {
   const source = readFileSync('node/admin/server/api/refusal-facts.ts', 'utf8');
   const declared = [...source.matchAll(/'([\w.-]+)': \{([^}]*)\}/g)].map(([, code, facts]) => [
     code,
@@ -121,7 +121,7 @@ it('declares exactly the placeholders of each text as its facts', () => {
   assert.deepEqual(Object.fromEntries(declared), Object.fromEntries(needed));
 });
 
-it('gives each field message its own text, by which the server finds its code', () => {
+it('has no two validation messages with the same text, because the server looks up their codes by text', () => {
   const texts = Object.values(adminTexts('en').invalid);
   assert.equal(new Set(texts).size, texts.length);
 });

@@ -95,15 +95,15 @@ describe('the ACME order of a shared certificate', () => {
   it('is run by one gateway, and again after two thirds of the lifetime', async () => {
     const { state, createJob } = await createCluster();
     const jobs = [createJob('a'), createJob('b')];
-    for (const [days, orders] of [
-      [0, 1],
-      [59, 1],
-      [1, 2],
-      [1, 2],
+    for (const { daysLater, orderCount } of [
+      { daysLater: 0, orderCount: 1 },
+      { daysLater: 59, orderCount: 1 },
+      { daysLater: 1, orderCount: 2 },
+      { daysLater: 1, orderCount: 2 },
     ] as const) {
-      state.nowMs += days * DAY_MS;
+      state.nowMs += daysLater * DAY_MS;
       await Promise.all(jobs.map((job) => job()));
-      assert.equal(state.orders.length, orders);
+      assert.equal(state.orders.length, orderCount);
     }
   });
 
@@ -140,7 +140,7 @@ describe('the ACME order of a shared certificate', () => {
     assert.deepEqual(cluster.state.orders, ['a']);
   });
 
-  it('is retried less and less often, by the gateways in turn', async () => {
+  it('is attempted only seven times in a day of failures, by the gateways in turn', async () => {
     const { state, createJob } = await createCluster();
     const jobs = ['a', 'b'].map((name) => createJob(name, () => Promise.reject(new Error('unreachable'))));
     for (const endMs = state.nowMs + DAY_MS; state.nowMs < endMs; state.nowMs += MINUTE_MS)

@@ -35,7 +35,7 @@ async function listAlertCodes(now: ReportRow[], before = now): Promise<string[]>
   return (await addressAlerts({ recentPolls: () => [now, before] })(0)).map(({ code }) => code);
 }
 
-test('no holder and two holders are reported, but not during a move', async () => {
+test('an alert is raised if no gateway or two gateways hold the address in two consecutive polls', async () => {
   const healthy = [row(1, false), row(2, true)];
   assert.deepEqual(await listAlertCodes(healthy), []);
   for (const [isHolder, code] of [
@@ -48,7 +48,7 @@ test('no holder and two holders are reported, but not during a move', async () =
   }
 });
 
-test('a silent gateway counts as the holder only while keepalived here would otherwise take over', async () => {
+test('an unresponsive gateway is assumed to hold the address only if keepalived works on this one', async () => {
   assert.deepEqual(await listAlertCodes([row(1, false), SILENT]), []);
   const problem = { code: 'keepalived-missing', detail: '' } as const;
   assert.deepEqual(await listAlertCodes([row(1, false, { problem }), SILENT]), [
@@ -84,7 +84,7 @@ test('neither of two listeners with the same port and subnet takes the address',
   ]);
 });
 
-test("a proposal may keep the virtual address, but not take a gateway's own", () => {
+test("a proposed address is refused if it is a gateway's own, and gets a warning if a gateway cannot serve it", () => {
   const listWarningCodes = (report: ReportRow, ...addresses: string[]) =>
     gatewayWarnings(report, { addresses }).map(({ code }) => code);
   assert.deepEqual(listWarningCodes(row(1, true), ADDRESS), []);

@@ -74,7 +74,7 @@ describe('the first-run answers', () => {
   const valueAfter = (answers: Parameters<typeof settingsFromAnswers>[0], text: string, name: string) =>
     settingsFromAnswers(answers, { ...situation, text }).find(({ path }) => path.join('.') === name)?.value;
 
-  it('keep the inside port local while no mail server is specified', () => {
+  it('bind the inside listener to loopback unless the addresses of a mail server are given', () => {
     const listen = { address: '0.0.0.0', insidePort: 2525, outsidePort: 25 };
     const listeners = valueAfter({ listen, mailServer: { kind: 'google' } }, '', 'receive.listeners');
     const addresses = (listeners as { address: string }[]).map(({ address }) => address);

@@ -20,7 +20,7 @@ describe('a field for one address', () => {
 });
 
 describe('a field for a mail domain', () => {
-  it('accepts it in any spelling, and nothing else', () => {
+  it('accepts a domain in any spelling, and rejects an address, a wildcard or a list', () => {
     for (const text of ['@Example.org', ' example.org.', 'EXAMPLE.ORG'])
       assert.equal(parseDomainInput(text), 'example.org');
     for (const text of ['jo@example.org', '*.example.org', 'a.example, b.example', ''])

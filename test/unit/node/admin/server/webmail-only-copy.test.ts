@@ -41,7 +41,7 @@ it('a copy does not count if it is incomplete, unreachable or leaving too', () =
   assert.match(findOnlyCopyProblem('old', [], [server('old'), copy])?.message ?? '', /the only copy/);
 });
 
-it('a server that is silent or has uncollected replies is never known to be copied', () => {
+it('a server may not leave if it is not responding or has uncollected replies', () => {
   const copy = server('new', { hasAllOf: ['old'] });
   assert.match(findOnlyCopyProblem('old', ['new'], [copy])?.message ?? '', /not responding/);
   assert.match(

@@ -30,7 +30,7 @@ it('keeps the time when it was last up to date while it lags and across a restar
   const restarted = open();
   await restarted.poll();
   const { upToDateAtMs, untilMs, active } = await restarted.status();
-  assert.equal(upToDateAtMs, 995_000);
+  assert.equal(upToDateAtMs, 995_000, 'the first poll, less five seconds for detecting an outage');
   assert.equal(untilMs, null);
   assert.equal(active, false);
 });

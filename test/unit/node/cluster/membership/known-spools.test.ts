@@ -35,7 +35,7 @@ const member = (node: string, spoolEpoch: number, spoolOwner: string): ClusterMe
 });
 
 describe('the known spool claims', () => {
-  it('are the latest that the quorum reported, and never from an older epoch', async () => {
+  it('are restored from the highest saved epoch, without overwriting a claim that etcd already has', async () => {
     const formerMember = { node: 'c', alive: false, spoolEpoch: 2, spoolOwner: 'a' };
     saveSpoolClaims(
       { cluster },

@@ -89,7 +89,7 @@ describe('a replacement', () => {
     assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, REASON);
   });
 
-  it('does not hurry a departing gateway, and needs an operator if the departure fails', async () => {
+  it('does not remove a gateway whose departure is running or has failed, unless the operator skips the drain', async () => {
     await requestReplacement();
     for (const givenUp of ['', 'no progress for a minute']) {
       departure = { node: 'b', aim: 'out', toPair: false, at: 3, givenUp };

@@ -171,9 +171,9 @@ describe('a holder that timed out', () => {
       assert.equal(requestCount, 2);
     });
 
-  for (const [prefersSpeed, result, waitMs] of [
-    [false, { holder: null, mayExist: true }, 10_000],
-    [true, { holder: null }, 4000],
+  for (const { prefersSpeed, result, waitMs } of [
+    { prefersSpeed: false, result: { holder: null, mayExist: true }, waitMs: 10_000 },
+    { prefersSpeed: true, result: { holder: null }, waitMs: 4000 },
   ] as const)
     it(`delays one message by ${waitMs} ms if a copy is only preferred, and gets copies again once it responds`, async () => {
       let nowMs = 0;
@@ -222,9 +222,9 @@ describe('a message whose holder is gone', () => {
 });
 
 describe('a kept original that the registry does not know', () => {
-  for (const [isStopped, expected] of [
-    [false, [ID]],
-    [true, []],
+  for (const { isStopped, expectedRemoved } of [
+    { isStopped: false, expectedRemoved: [ID] },
+    { isStopped: true, expectedRemoved: [] },
   ] as const) {
     it(
       isStopped ? 'stays if the gateway is stopped during the scan' : 'is removed by the scan',
@@ -246,7 +246,7 @@ describe('a kept original that the registry does not know', () => {
         const comparison = reconciler.compare();
         if (isStopped) reconciler.stop();
         await comparison;
-        assert.deepEqual(removed, expected);
+        assert.deepEqual(removed, expectedRemoved);
       },
     );
   }

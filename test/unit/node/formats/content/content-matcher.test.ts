@@ -251,6 +251,7 @@ describe('a scan', () => {
 
   it('counts a match once, wherever a chunk or a window ends', async () => {
     const matcher = await loadContentMatcher(QUERY);
+    // The two borders are the end of the scanner's first window, and a point shortly before it.
     for (const border of [32_768 - 256, 32_768]) {
       for (let shift = 0; shift <= HITS.length; shift += 1) {
         const scan = matcher.scan();
@@ -262,7 +263,7 @@ describe('a scan', () => {
     assert.deepEqual(await countMatches(QUERY, ...HITS), EXPECTED);
   });
 
-  it('keeps texts apart, and does not count known values again', async () => {
+  it('finds no match across two texts, and does not count a value that an earlier scan found', async () => {
     const matcher = await loadContentMatcher(QUERY);
     const first = matcher.scan();
     for (const text of ['Überweisung', 'folgt PAT-1234567', 'PAT-1234567 BSN', '111222333']) {

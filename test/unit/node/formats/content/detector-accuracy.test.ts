@@ -29,7 +29,7 @@ const results = labelledNumbers(SEED, SAMPLES_EACH).map(({ text, label }) => {
 });
 
 for (const detector of NUMBER_DETECTORS) {
-  it(`${detector} keeps its precision and recall`, () => {
+  it(`${detector} reaches its minimum precision and recall`, () => {
     const reported = results.filter(({ counts }) => counts[detector] !== undefined);
     const correctCount = reported.filter(({ label }) => label === detector).length;
     const precision = Math.floor((100 * correctCount) / reported.length);

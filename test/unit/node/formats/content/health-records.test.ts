@@ -109,7 +109,7 @@ describe('a personal number in a record', () => {
     ['ch-ahv', '7569217076985', '2.16.756.5.32', 'urn:oid:2.16.756.5.32', 'AHV'],
   ];
   for (const [detector, value, oid, uri, authority] of NUMBERS)
-    it(`is found by ${detector}`, async () => {
+    it(`is found by ${detector} under the OID ${oid}`, async () => {
       for (const record of [
         `${MSH}PID|1||77^^^H^PI~${value}^^^${authority}||Test^Anna`,
         `${MSH}PID|1||${value}^^^&${oid}&ISO||Test^Anna`,
@@ -199,7 +199,7 @@ describe('icd-10', () => {
   });
 });
 
-it('keeps a rule with these detectors from older gateways', () => {
+it('needs rule set schema 8 for the health-record and icd-10 detectors, which older gateways lack', () => {
   const schemaVersionFor = (detector: Detector): number =>
     conditionSchemaVersion({ content: { detectors: [detector], unreadable: 'match' } });
   assert.equal(schemaVersionFor('nl-bsn'), 7);

@@ -98,14 +98,14 @@ describe('a file', () => {
   });
 });
 
-describe('damage', () => {
+describe('a damaged or unsuitable file', () => {
   const getDamage = (text: string): string => {
     const [part, ...others] = readParts(text);
     assert.equal(others.length, 0);
     return part?.kind === 'unreadable' ? part.reason : (part?.kind ?? 'nothing');
   };
 
-  it('from quoted-printable is reported, and never partly read', () => {
+  it('is reported, and never partly read, if it is quoted-printable encoded', () => {
     const wrapLine = (text: string): string => text.replace(/^(\S{50})(\S{14})$/m, '$1=\n$2');
     for (const text of [armour, pem(der)]) {
       assert.match(
@@ -116,13 +116,13 @@ describe('damage', () => {
     }
   });
 
-  it('from truncation or stray characters is reported', () => {
+  it('is reported if it is truncated or has stray characters', () => {
     assert.match(getDamage(armour.slice(0, 120)), /^damaged: its end is missing/);
     assert.match(getDamage(pem(der).slice(0, 120)), /^damaged: its end is missing/);
     assert.match(getDamage(pem(der).replace('YWFh', 'YW&amp;')), /^damaged: it holds "&"/);
   });
 
-  it('does not hide the next block', () => {
+  it('still yields the intact block after a damaged one', () => {
     const parts = readParts(pem(der).slice(0, 120) + pem(p7b));
     assert.deepEqual(
       parts.map((part) => part.kind),
@@ -130,7 +130,7 @@ describe('damage', () => {
     );
   });
 
-  it('is not reported for a CSR or an SSH key, which are identified instead', () => {
+  it('is identified if it is a CSR or an SSH key', () => {
     assert.match(getDamage(pem(der, 'CERTIFICATE REQUEST')), /certificate signing request/);
     assert.match(getDamage(pem(der, 'OPENSSH PRIVATE KEY')), /SSH/);
   });

@@ -63,7 +63,7 @@ it('finds nothing on a healthy gateway', async () => {
   assert.deepEqual(await findMissing({}), []);
 });
 
-it('notices a lost majority before the status does, and counts the offline changes', async () => {
+it('reports a lost majority although the status still says writable, and counts the offline changes', async () => {
   assert.deepEqual(await findMissing({ majorityHead: null, changes: 3 }), [
     { kind: 'no-majority', sinceMs: 1234 },
     { kind: 'offline-changes', count: 3 },
@@ -91,14 +91,14 @@ function otherGateway(...sizes: number[]) {
   return createPeerRequestDispatcher([unrecordedCountHandler(deps)]);
 }
 
-it('counts what another running gateway has not merged, unless it arrives in a moment', async () => {
+it('counts the unmerged offline changes of another gateway, unless they are merged during the check', async () => {
   assert.deepEqual(await findMissing({ respond: otherGateway(4) }), [
     { kind: 'other-gateway', node: 'b', count: 4 },
   ]);
   assert.deepEqual(await findMissing({ respond: otherGateway(4, 0) }), []);
 });
 
-it('names a running gateway that does not know the request', async () => {
+it('reports a gateway as absent if it does not support the request', async () => {
   assert.deepEqual(await findMissing({ respond: createPeerRequestDispatcher([]) }), [
     { kind: 'absent-gateway', node: 'b' },
   ]);

@@ -40,7 +40,7 @@ it('names the gateways without OCR by cause, and never counts an unknown state a
   for (const [index, pattern] of expected.entries()) assert.match(findings[index]!.sentence, pattern);
 });
 
-it('tells an organisation neither the gateways nor their settings', async () => {
+it("hides gateway names and settings in the warning for an organisation's administrator", async () => {
   const findings = withoutGateways(await createGateway('a', 'noSandbox', { b: null }).listFindings());
   assert.deepEqual(
     findings.map(({ sentence }) => sentence),

@@ -6,14 +6,14 @@ import { parseNumberTable } from '#node/admin/features/partners/sms/number-table
 const parseRows = (text: string): string[] =>
   parseNumberTable(Buffer.from(text)).map(({ line, address, number }) => `${line} ${address} ${number}`);
 
-it('finds the columns among others, and below a title', () => {
-  const tables = {
+it('finds the address and number columns despite other columns or a title row', () => {
+  const lineOfEntryByTable = {
     'mia@x.example;079': 1,
     'Address,Email,Cancelled,SMS allowed,Phone,Mobile\n1 Mill Road,mia@x.example,no,yes,044,079': 2,
     'Courriel;Portable\nmia@x.example;079': 2,
     'Mobile numbers;\nMay 2026;\n\nE-Mail;Handy\nmia@x.example;079': 5,
   };
-  for (const [text, line] of Object.entries(tables))
+  for (const [text, line] of Object.entries(lineOfEntryByTable))
     assert.deepEqual(parseRows(text), [`${line} mia@x.example 079`], text);
 });
 

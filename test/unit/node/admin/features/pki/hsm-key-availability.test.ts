@@ -107,7 +107,7 @@ function assessKeys(events: readonly TestEvent[], members: Record<string, number
 }
 
 describe('the availability of an HSM key', () => {
-  it('is fine on two gateways that share a token, and on the only gateway', () => {
+  it('raises no alert if two gateways share the token, or if there is only one gateway', () => {
     for (const { alerts, obstacles } of [
       assessKeys([keyEvent('k', { resident: residentOn('a', 'b') })]),
       assessKeys([keyEvent('k')], { a: 1 }),
@@ -126,7 +126,7 @@ describe('the availability of an HSM key', () => {
     assert.deepEqual(assessKeys(events, { a: 1 }).states, { single: 'available', lost: 'lost' });
   });
 
-  it('matters for an old key only if it decrypts', () => {
+  it('is tracked for a retired or revoked key only if it is needed for decryption', () => {
     const { states } = assessKeys(
       [
         [
@@ -143,7 +143,7 @@ describe('the availability of an HSM key', () => {
     assert.deepEqual(states, { retired: 'unused', revoked: 'unused', decrypts: 'single', both: 'lost' });
   });
 
-  it('matters for a signing key that stays active until its certificates have expired', () => {
+  it('is tracked for an active signing key until its certificates have expired', () => {
     const publicKeySha256 = hash('sha256', fromBase64Url('MAA'));
     const assessWithExpiry = (notAfter: number) =>
       assessKeys([
@@ -154,7 +154,7 @@ describe('the availability of an HSM key', () => {
     assert.equal(assessWithExpiry(NOW - 1).states.k, 'unused');
   });
 
-  it('matters for a replaced CA until it expires', () => {
+  it('is tracked for a replaced CA until it expires', () => {
     const { states, status } = assessKeys([
       ...caEvents('expired', NOW - 1),
       ...caEvents('old', NOW + 1),
@@ -167,7 +167,7 @@ describe('the availability of an HSM key', () => {
     );
   });
 
-  it('matters for a DKIM key until another one signs', () => {
+  it('is tracked for a DKIM key until its successor begins to sign', () => {
     const dkim = (name: string, signs: boolean): TestEvent[] => {
       const keys = [{ algorithm: 'rsa-sha256', selector: name, keyId: name, publicKey: 'MAA' }] as const;
       const begun: TestEvent = { dkimOf: 'example.org', event: { type: 'DkimSigningBegun', name, at: 1 } };
@@ -187,7 +187,7 @@ describe('the availability of an HSM key', () => {
 });
 
 describe('the alerts about HSM keys', () => {
-  it('name the remedy for each case, show on the Cluster page and stop the drill, but not mail', () => {
+  it('name the remedy, count as cluster alerts and block the failover drill, while mail is still accepted', () => {
     const cases: [events: TestEvent[], severity: string, remedy: RegExp][] = [
       [[keyEvent('k', { wrappable: true })], 'amber', /sealgate hsm trust on gw-a/],
       [[keyEvent('k')], 'amber', /token of gw-a.*--replicate, then sealgate hsm replace-keys.*hsm accept/],
@@ -273,8 +273,8 @@ describe('the alerts about HSM keys', () => {
   });
 });
 
-describe('a token that does not trust another, while replication is chosen', () => {
-  it('raises an alert and stops the drill before it has generated a key', () => {
+describe('a token that does not trust another, while key replication is enabled', () => {
+  it('raises an alert and blocks the failover drill, even before any key exists', () => {
     const status = {
       ...healthy,
       hsmKeys: { risks: [], pending: 0, missingTrust: [{ gateway: 'gw-b', peer: 'gw-a' }] },

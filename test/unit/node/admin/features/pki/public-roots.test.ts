@@ -80,7 +80,7 @@ describe('a new list', () => {
   it('is refused if it looks truncated or older, unless it is forced, and is always refused if it is empty', () => {
     const dated = { ...TEN_ROOTS[0]!, distrustAfter: NOW };
     const earlier = toRootList(dated, ...ROOTS.slice(1));
-    const cases: [RootList, string][] = [
+    const cases: [list: RootList, concern: string][] = [
       [toRootList(...TEN_ROOTS.slice(3)), 'much-shorter'],
       [toRootList(dated, ...TEN_ROOTS.slice(1, 9)), 'older'],
       [toRootList(...TEN_ROOTS), 'older'],
@@ -145,7 +145,7 @@ function createMaintenanceJob(
 }
 
 describe('the background job', () => {
-  it('writes, fetches and reports nothing on an upgraded gateway', async () => {
+  it('writes, fetches and reports nothing if public roots were never enabled, as after an upgrade', async () => {
     const store = rootStore();
     const { environment, advanceTime } = createMaintenanceJob(store);
     assert.deepEqual(await advanceTime(3 * DAY_MS), []);
@@ -203,7 +203,7 @@ describe('the background job', () => {
     { situation: 'in demo mode', mayDownload: false },
     { situation: 'without a URL', hasUrl: false },
   ])
-    it(`downloads nothing ${situation}, and reports the list after 180 days`, async () => {
+    it(`downloads nothing ${situation}, and reports the list as stale after 180 days`, async () => {
       const store = storeWith(toRootList(...TEN_ROOTS));
       if (!hasUrl) store.run({ type: 'ConfigurePublicRoots', url: null, at: NOW });
       const { environment, advanceTime } = createMaintenanceJob(store, mayDownload);
@@ -215,17 +215,17 @@ describe('the background job', () => {
 
   it('keeps the list and raises an alert after a bad download, until a good one', async () => {
     const empty = { ...reportResponse([]), bytes: new Uint8Array() };
-    const cases: [FetchResult, number][] = [
+    const cases: [response: FetchResult, alertAfterDays: number][] = [
       [{ kind: 'timeout', detail: 'no response' }, 8],
       [empty, 8],
       [reportResponse([]), 8],
       [reportResponse(TEN_ROOTS.slice(5)), 1],
     ];
-    for (const [response, days] of cases) {
+    for (const [response, alertAfterDays] of cases) {
       const store = storeWith(toRootList(...TEN_ROOTS));
       const { environment, advanceTime } = createMaintenanceJob(store);
       environment.response = response;
-      if (days > 1) assert.deepEqual(await advanceTime(6 * DAY_MS), []);
+      if (alertAfterDays > 1) assert.deepEqual(await advanceTime(6 * DAY_MS), []);
       assert.deepEqual(await advanceTime(2 * DAY_MS), ['public-roots-not-updated']);
       assert.equal(store.events.length, 2);
       environment.response = reportResponse(TEN_ROOTS);
@@ -265,7 +265,7 @@ describe('the background job', () => {
     assert.equal(store.state().roots.length, TEN_ROOTS.length);
   });
 
-  it('gives a new gateway two days to replace an old snapshot', async () => {
+  it('does not report an old shipped snapshot as stale during the first two days of a new gateway', async () => {
     const store = rootStore();
     await enablePublicRoots(store.ledger, NOW);
     const { advanceTime } = createMaintenanceJob(store, false);
@@ -310,7 +310,7 @@ describe('a root that Mozilla has removed', () => {
     );
   });
 
-  it('needs approval even if this gateway never had it, and then stays', async () => {
+  it('needs approval even if this gateway never had it, and is kept once approved', async () => {
     const list = await outdatedList();
     const store = storeWith({ ...list, roots: list.roots.slice(1) });
     store.update(await markForApproval(store.models, 'smime', list));

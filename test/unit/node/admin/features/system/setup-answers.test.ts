@@ -74,7 +74,7 @@ describe('a repeated setup', () => {
       '*': 'smart.example',
     }));
 
-  it('replaces them only for an answer that has changed', () => {
+  it('replaces an edited route only if its answer has changed', () => {
     const hosts = listHosts({ mailServer: { ...mailServer, host: 'moved.example' } });
     assert.equal(hosts['edited.example'], 'moved.example');
     assert.equal(hosts['*'], 'smart.example');

@@ -40,7 +40,7 @@ async function findUnconfirmedAfter(
   return change;
 }
 
-it('names nobody after a call that changes nothing', async () => {
+it('names no gateway after a call that changes nothing', async () => {
   assert.deepEqual((await findUnconfirmedAfter(true, () => {})).gateways, []);
 });
 
@@ -59,7 +59,7 @@ it('names all others after a change that was made offline', async () => {
   ]);
 });
 
-it('covers a message that another gateway has deleted, and a hold that could not be recorded', async () => {
+it('names the unconfirmed gateways after a message was deleted on another gateway or put on hold without a majority', async () => {
   const deleted = await findUnconfirmedAfter(true, (ledger) => {
     ledger.quorumHead++;
     markMessageStopped();
@@ -100,7 +100,7 @@ it('still warns if the ledger could not be read before or after the change', asy
   assert.deepEqual(await watchPair(async () => false, { failing: [2], alive: false })(), ['other']);
 });
 
-it('waits the full time for a gateway only until it has missed a change, and again once it has caught up', async () => {
+it('waits only briefly for a gateway that missed the last change, until it has caught up', async () => {
   const late = Promise.withResolvers<boolean>();
   const responses = [async () => false, () => late.promise, () => sleep(400, true)];
   const change = watchPair(() => responses.shift()!());

@@ -11,7 +11,7 @@ import { createFencePublisher, readBootId } from '#node/cluster/shadow/protocol/
 import type { Verdict } from '#node/cluster/shadow/protocol/local-protocol.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-it('checks again before a later attempt, as long as the fence is closed', async (t) => {
+it('asks again for permission to deliver once the earlier one has expired, while the fence is closed', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
@@ -53,7 +53,7 @@ it('rewrites the fence file at the next renewal if it was lost', (t) => {
   assert.equal(JSON.parse(readFileSync(path, 'utf8')).openUntilNs, '20');
 });
 
-it('follows a renewed lease without a write, and forgets it when the fence is closed early', async (t) => {
+it('delivers under a renewed lease without a rewrite of the fence file, and stops when the fence is closed early', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');

@@ -55,7 +55,7 @@ it('stores nothing while the holder is in contact', async (t) => {
   assert.equal(existsSync(file), false);
 });
 
-it('counts any number of duplicates for a day, and stores no address and nothing for more than a week', async (t) => {
+it('counts thousands of duplicates for a day, stores no address, and deletes its file after a week', async (t) => {
   const { a, b, advance, file, newId } = createPair(t);
   for (const id of Array.from({ length: 4500 }, newId))
     for (const gateway of [a, b]) gateway.onDelivered({ id, to: TO, holder: null });
@@ -70,7 +70,7 @@ it('counts any number of duplicates for a day, and stores no address and nothing
   assert.deepEqual(await advance(), { a: 1, b: 1 });
 });
 
-it('keeps a suspect until the gateway that may have repeated it has responded', async (t) => {
+it('counts a possible duplicate until the other gateway has responded, or for a day if that one was removed', async (t) => {
   const { a, state, advance, newId } = createPair(t);
   state.isPartitioned = true;
   a.addSuspects([newId()]);
@@ -82,7 +82,7 @@ it('keeps a suspect until the gateway that may have repeated it has responded', 
   assert.deepEqual(await advance(DAY_MS), { a: 0, b: 0 });
 });
 
-it('keeps a suspect that the other gateway has delivered if its own delivery may have been lost in a crash', async (t) => {
+it('still counts a possible duplicate that the other gateway delivered, if a crash may have lost the local record', async (t) => {
   const { a, b, state, advance, newId } = createPair(t);
   const crashed = newSpoolId('a', 1, state.nowMs - 1);
   const deletedOnBoth = newSpoolId('a', 1, state.nowMs - 1);

@@ -14,7 +14,7 @@ import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
-it('an adopted message is registered before the pipeline can finish it, or it would be copied and sent again', async (t) => {
+it('an adopted message is registered before it enters the spool, and keeps its recorded holds', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-adoption-'));
   const layout = dataLayout(folder);
   const store = new CopyStore(layout.shadow, 0);

@@ -68,7 +68,7 @@ describe('the registry of messages', () => {
     assert.deepEqual(registry.unsentProgress(spoolId)?.recipients, [recipient]);
   });
 
-  it('leaves a message that was first found on disk to the next comparison', () => {
+  it('does not report a message as done from notifications alone if it was first found on disk', () => {
     const registry = new MessageRegistry(() => 0n);
     registry.registerFromDisk(spoolId);
     assert.deepEqual(applyDequeues(registry), ['progress', 'progress']);

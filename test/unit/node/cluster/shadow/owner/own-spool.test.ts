@@ -117,7 +117,7 @@ describe('possible duplicates', () => {
 });
 
 describe('a returning gateway', () => {
-  it('does not reclaim its spool from an owner it does not know of, because it must ask who adopted what', async () => {
+  it('reclaims its spool only after asking every gateway that took it over which messages it adopted', async () => {
     const etcd = { epoch: 3, owner: 'c' };
     const requests: string[] = [];
     const { spool, state } = createOwnSpool({
@@ -144,7 +144,7 @@ describe('a returning gateway', () => {
     assert.equal(state().returning, null);
   });
 
-  it('remembers that it was taken over again before it had returned', async () => {
+  it('keeps waiting if its spool is taken over again during the return, and then reclaims it', async () => {
     let claimed = false;
     const { spool, state } = createOwnSpool({
       async listMessagesOnDisk() {

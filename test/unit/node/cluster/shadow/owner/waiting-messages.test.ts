@@ -43,6 +43,6 @@ it('reports a message that a rule has quarantined as on hold', (t) => {
   assert.deepEqual(onHoldWith(t, { reason: 'held by rule', rule: 'Review' }), recipients);
 });
 
-it('lifts the hold when the message only waits for a key', (t) => {
+it('does not report a message as on hold if it only waits for a key', (t) => {
   assert.deepEqual(onHoldWith(t, { reason: 'no key', waitsFor: ['smime'] }), []);
 });

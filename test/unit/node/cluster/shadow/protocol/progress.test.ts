@@ -24,7 +24,7 @@ const spoolId = newSpoolId('a', 1, Date.now());
 const queueId = `${spoolId}.0.0123456789ab`;
 
 describe('progress at the holder', () => {
-  it('is not lost when the owner has forgotten it', () => {
+  it('keeps finished recipients and queue entries that a later report omits', () => {
     const before = { spoolId, recipients: ['x'], left: [queueId, ...waitingMarkers(['y', 'z'])] };
     const merged = mergeProgress(before, { spoolId, recipients: [], left: waitingMarkers(['z']) });
     assert.deepEqual(merged, { spoolId, recipients: ['x'], left: [queueId, ...waitingMarkers(['z'])] });

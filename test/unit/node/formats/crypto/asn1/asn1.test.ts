@@ -146,7 +146,7 @@ describe('the BER reader', () => {
     }
   });
 
-  it('rejects an element that extends beyond its container', () => {
+  it('rejects truncated, oversized, malformed and unsupported elements with distinct error codes', () => {
     assert.throws(() => read('3003020501').children().integer(), hasErrorCode('truncated'));
     assert.throws(() => read('0485ffffffffff'), hasErrorCode('truncated'));
     assert.throws(() => read('0489ffffffffffffffffff'), hasErrorCode('too-large'));

@@ -16,8 +16,8 @@ const readFixture = (name: string): Buffer => readFileSync(`test/support/fixture
 const TEXT = 'Content-Type: text/plain\r\n\r\nno machine will read this\r\n';
 const ca = readCertificate(readFixture('ca.der'));
 
-describe('Bouncy Castle', () => {
-  it('its ML-DSA signatures are verified', () => {
+describe('output of Bouncy Castle', () => {
+  it('is verified if it is signed with ML-DSA', () => {
     const report = read(readFixture('signed.p7s'), Buffer.from(TEXT));
     assert.equal(report.problem, null);
     assert.deepEqual(report.signers[0]?.algorithms, ['SHA-512', 'ML-DSA-65']);
@@ -25,14 +25,14 @@ describe('Bouncy Castle', () => {
     assert.equal(read(readFixture('signed.p7s'), Buffer.from(`${TEXT} `)).problem, 'bytes-altered');
   });
 
-  it('its ML-DSA CRL is accepted', () => {
+  it('is accepted if it is a CRL signed with ML-DSA', () => {
     const crl = toVerifiedCrl(readCrl(readFixture('list.crl')), ca) ?? assert.fail('not signed by the CA');
     const atMs = Date.UTC(2027, 0, 1);
     assert.equal(checkCrlStatus([crl], readCertificate(readFixture('revoked.der')), atMs).kind, 'revoked');
     assert.equal(checkCrlStatus([crl], readCertificate(readFixture('recipient.der')), atMs).kind, 'good');
   });
 
-  it('its ML-KEM messages are decrypted', async () => {
+  it('is decrypted if it is encrypted with ML-KEM', async () => {
     const { pkcs8 } = parseAndValidateKey(readFixture('recipient.p8'));
     const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
     const mustNotBeCalled = () => Promise.reject(new Error('must not be called'));

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createSizedContent, toBuffer } from '#node/formats/crypto/cms/content.ts';
 
-for (const [sizeKiB, expectedRuns] of [
-  [128, 1],
-  [129, 2],
+for (const { sizeKiB, expectedRuns } of [
+  { sizeKiB: 128, expectedRuns: 1 },
+  { sizeKiB: 129, expectedRuns: 2 },
 ] as const) {
-  test(`${sizeKiB} KiB of content in borrowed chunks is complete on every read, and is generated ${expectedRuns === 1 ? 'only once' : 'for each read'}`, () => {
+  test(`${sizeKiB} KiB of content from a reused buffer is complete on every read, and is generated ${expectedRuns === 1 ? 'only once' : 'for each read'}`, () => {
     let runs = 0;
     const content = createSizedContent(function* () {
       runs += 1;

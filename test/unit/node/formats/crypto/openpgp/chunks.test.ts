@@ -47,7 +47,7 @@ describe('armour in pieces', () => {
     }
   });
 
-  it('is read without the fallback in the forms that programs write', async () => {
+  it('is read by the streaming reader in the forms that programs write', async () => {
     const forms = fc.tuple(
       fc.nat(9000),
       fc.boolean(),
@@ -64,7 +64,7 @@ describe('armour in pieces', () => {
     );
   });
 
-  it('is never accepted or read differently than in memory', async () => {
+  it('is, after random edits, either rejected as irregular or read exactly as in memory', async () => {
     const tokens = fc.constantFrom(
       '',
       '=',
@@ -161,7 +161,7 @@ describe('packets in pieces', () => {
   };
   const body = (sizeBytes: number): Buffer => Buffer.alloc(sizeBytes, 0x55);
 
-  it('have every form of length (RFC 9580 §4.2.3)', () => {
+  it('are split correctly for every form of length (RFC 9580 §4.2.3)', () => {
     const message = concatChunks([
       hex('c264'),
       body(100),
@@ -190,7 +190,7 @@ describe('packets in pieces', () => {
       hex('a3'),
       body(9),
     ]);
-    const expected = [
+    const expected: [tag: number, bodyBytes: number][] = [
       [2, 100],
       [2, 1723],
       [2, 100_000],

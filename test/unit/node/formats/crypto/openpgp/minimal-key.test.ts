@@ -13,7 +13,7 @@ async function newKey(options: { keyExpirationTime?: number } = {}): Promise<Uin
 }
 
 describe('the minimal form of a key', () => {
-  it("is that of the address's current key, even directly after another key", async () => {
+  it('has the fingerprint of the given key, even directly after a call with another key for the same address', async () => {
     const nowMs = Date.now();
     for (const key of [await newKey(), await newKey()]) {
       const minimal = await getMinimalKey(key, ADDRESS, nowMs);

@@ -108,12 +108,15 @@ describe('holds after a merge', () => {
   });
 
   it('end with a release of the same part or of its domain, but not of another part', async () => {
-    for (const [release, state] of [
-      [({ queueId }) => forPart('QueuedMailRetried', queueId), 'queued'],
-      [({ spoolId }) => forPart('QueuedMailRetried', unprocessedQueueId(spoolId)), 'queued'],
-      [() => forDomain('resume', 'one.example'), 'queued'],
-      [() => forDomain('retry', 'one.example'), 'held'],
-      [({ spoolId }) => forPart('QueuedMailRetried', `${spoolId}.1.other`), 'held'],
+    for (const { release, state } of [
+      { release: ({ queueId }) => forPart('QueuedMailRetried', queueId), state: 'queued' },
+      {
+        release: ({ spoolId }) => forPart('QueuedMailRetried', unprocessedQueueId(spoolId)),
+        state: 'queued',
+      },
+      { release: () => forDomain('resume', 'one.example'), state: 'queued' },
+      { release: () => forDomain('retry', 'one.example'), state: 'held' },
+      { release: ({ spoolId }) => forPart('QueuedMailRetried', `${spoolId}.1.other`), state: 'held' },
     ]) {
       const message = createMessage('a@one.example');
       const actions = [forPart('QueuedMailStopped', message.queueId), release(message)];
@@ -194,7 +197,7 @@ describe('holds after a merge', () => {
     assert.deepEqual(await runFor(1), ['held-after-merge']);
   });
 
-  it('are requested once, and reported however long `send` is down', async () => {
+  it('are requested only once while `send` is down, and raise an alert when they take effect', async () => {
     const message = createMessage('a@one.example');
     const { queue, runFor } = merge([message], [forDomain('stop', 'one.example')]);
     queue.isDown = true;

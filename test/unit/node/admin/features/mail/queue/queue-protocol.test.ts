@@ -47,11 +47,11 @@ function createTwoGateways() {
 }
 
 describe('an action for another gateway', () => {
-  for (const [location, where, act] of [
-    ['queue', 'queued', 'giveBack'],
-    ['quarantine', 'held', 'sendBack'],
+  for (const { location, where, act } of [
+    { location: 'queue', where: 'queued', act: 'giveBack' },
+    { location: 'quarantine', where: 'held', act: 'sendBack' },
   ] as const)
-    it(`bounces a message in its ${location} as ${act}`, async () => {
+    it(`sends a bounce in the ${location} under its released name "${act}"`, async () => {
       const { queue, sent, applied } = createTwoGateways();
       await queue.act({ location, action: 'bounce', id: ID, text: 'No' }, ACTOR);
       assert.equal(sent[0]?.where, where);
@@ -59,7 +59,7 @@ describe('an action for another gateway', () => {
       assert.deepEqual(applied, [`find in ${location}`, `bounce in ${location}: No`]);
     });
 
-  it('releases the messages for a domain as resume', async () => {
+  it('sends the release of a domain under its released name "resume"', async () => {
     const { queue, sent, applied } = createTwoGateways();
     await queue.actOnDomain({ action: 'release', domain: 'partner.example' }, ACTOR);
     assert.deepEqual(sent[0]?.request, { act: 'resume', domain: 'partner.example' });

@@ -49,15 +49,22 @@ it('names a recipient who gets more mail through a list, a condition or the orde
   for (const after of [longerList, wider, withRules(COPY), withRules(COPY, PLAIN)])
     assert.match(describeRuleChange(before, after), /^ {2}May receive more mail: eve@/);
   assert.match(describeRuleChange(before, longerList), /\n\+ List 'secret': ceo@example.org$/);
+});
+
+it('shows a changed option before and after', () => {
+  const before = withRules(PLAIN, COPY);
   assert.equal(
     describeRuleChange(before, { ...before, commandsMayUnprotect: true }),
     '- Option commandsMayUnprotect: (default)\n+ Option commandsMayUnprotect: true',
   );
 });
 
-it('keeps a name on one line, and says if the change is too large', () => {
+it('does not let a line break in a rule name forge a line', () => {
   const renamed = withRules({ ...PLAIN, name: 'a\n- Rule: b' });
   assert.doesNotMatch(describeRuleChange(withRules(), renamed), /^-/m);
+});
+
+it('says that the description is incomplete if the change is too large', () => {
   const lists = { secret: Array.from({ length: 30_000 }, (_, i) => `u${i}@example.org`) };
   assert.match(
     describeRuleChange(withRules(), { ...withRules(COPY), lists }),

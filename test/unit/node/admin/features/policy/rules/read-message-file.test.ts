@@ -21,7 +21,7 @@ describe('a message file', () => {
     assert.deepEqual(recipients, ['a@x.example', 'b@x.example', 'c@x.example']);
   });
 
-  it('takes its sender from the field that a mail server has added', () => {
+  it('takes its sender from Return-Path if that field is present', () => {
     assert.equal(
       read('Return-Path: <bounce@x.example>\nFrom: jo@example.org\n\nx').sender,
       'bounce@x.example',

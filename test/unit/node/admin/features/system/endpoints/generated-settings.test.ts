@@ -79,7 +79,7 @@ describe('mail server settings', () => {
     assert.match(buildMailServerSettings(gateways, [], undefined).warnings.join(), /host name of gateway-2/);
   });
 
-  it('expect the service name only of gateways whose own certificates have no domain in common', () => {
+  it('use the service name as the TLS name only if the gateways have no domain in common', () => {
     assert.equal(sharedTlsName(['a.example.org', 'b.example.org'], 'mail.example.net'), '*.example.org');
     const apart = [buildGateway(1), buildGateway(2, { hostname: 'gw2.example.net' })];
     assert.match(
@@ -88,7 +88,7 @@ describe('mail server settings', () => {
     );
   });
 
-  it('expect a wildcard only within one domain', () => {
+  it('use a wildcard as the TLS name only for several gateways in one domain', () => {
     assert.equal(sharedTlsName(['a.example.org', 'b.example.org'], undefined), '*.example.org');
     assert.equal(sharedTlsName(['a.org', 'b.org'], undefined), 'a.org');
     assert.equal(sharedTlsName(['a.example.org', 'b.example.net'], undefined), 'a.example.org');
@@ -167,7 +167,7 @@ describe('the HAProxy configuration', () => {
     );
   });
 
-  it('makes the portal follow readiness only if every gateway exposes it', () => {
+  it('checks /readyz for the portal only if every gateway exposes it', () => {
     const open = { address: '0.0.0.0' };
     const generateWithHealth = (health: object) =>
       generateHaproxyConfig(

@@ -193,7 +193,7 @@ it('does not call the settings applied if that restart fails', async () => {
   assert.deepEqual({ state, problem }, { state: 'restart-needed', problem: 'The port is in use.' });
 });
 
-it('raises an alert after the rollback of release 1.0, and records the settings when repeated', async () => {
+it('raises alerts if release 1.0 rolled back the failover settings, until `cluster init` records them again', async () => {
   const gateway = createGateway();
   await gateway.formCluster({ moved: null, defaults: FAILOVER_DEFAULTS });
   await gateway.rollBack();
@@ -205,7 +205,7 @@ it('raises an alert after the rollback of release 1.0, and records the settings 
   assert.equal(gateway.hasRoutesInFile(), true);
 });
 
-it("leaves an operator's choice alone, and raises no alert for it", async () => {
+it('keeps failover settings that an operator has turned off, and raises no alert for them', async () => {
   const inFile = createGateway('cluster: { takeoverAfterMs: never, offlineLimitMs: "off" }\n');
   assert.deepEqual(await inFile.alerts(), []);
 

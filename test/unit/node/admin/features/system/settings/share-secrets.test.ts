@@ -95,7 +95,7 @@ function listDifferences(...gateways: Gateway[]) {
   return findDifferences(reports, 0).map(({ name, missingOn }) => ({ name, missingOn }));
 }
 
-it('takes over the newer of two passwords that an earlier version stored, in either order', async () => {
+it('shares the newer of two passwords that an earlier version stored, whichever gateway polls first', async () => {
   for (const isNewerFirst of [true, false]) {
     const { start, state } = createCluster();
     const outdated = start(ROUTE);
@@ -299,7 +299,7 @@ scan: { scanners: [{ type: rspamd, server: "http://scan.example"${file} }] }`;
   assert.deepEqual(listDifferences(one, two), []);
 });
 
-it('shares only the certificates of a CA file, until no gateway names it', async () => {
+it('shares only the certificates of a CA file, and removes them when no gateway uses the file any more', async () => {
   const { start } = createCluster();
   const files = { 'ca.pem': `-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n${CA}` };
   const one = start(CA_FILE, files);

@@ -103,7 +103,7 @@ describe('the merged settings', () => {
       assert.deepEqual(loadMemberSettings(text(more)).receive.listeners[0]?.proxyProtocol, ['127.0.0.1']);
   });
 
-  it('take no file or program from the copy of the shared settings, whoever wrote it', () => {
+  it('reject a file path, a program or demo mode among the shared settings', () => {
     for (const [name, value, entry] of [
       ['render.program', '/bin/sh', 'render.program'],
       ['render', '{ program: /bin/sh }', 'render'],
@@ -131,7 +131,7 @@ describe('the merged settings', () => {
     assert.equal(loadMemberSettings('tryOut: true', values).webmail, undefined);
   });
 
-  it('are part of a backup, and are not skipped if their file is damaged', () => {
+  it('are backed up, and fail to load if the file of shared settings is damaged', () => {
     const { file, data } = loadMemberSettings('', SHARED_RELAY);
     const layout = dataLayout(data);
     assert.ok([...listDataFiles(layout)].includes(layout.sharedSettings));
@@ -153,7 +153,7 @@ describe('a change', () => {
     assert.equal(getScope(written, buildState([clusterValue('send.mtaSts', 'true')], false)), 'cluster');
   });
 
-  it('from the setup wizard goes to where the value comes from', () => {
+  it('from the setup wizard is written to the file or the cluster, whichever holds the current value', () => {
     const shared = buildState([clusterValue('send.mtaSts', 'true'), ...SHARED_RELAY]);
     const text = 'send: { mtaSts: true }';
     const changes = [
@@ -329,7 +329,7 @@ describe('sharing the settings of a gateway', () => {
     );
   });
 
-  it('drops equal values on the second gateway, and records others only on request', () => {
+  it("removes matching values from the second gateway's file, and shares differing ones only on request", () => {
     const { values } = shareFirst();
     const text = `${FIRST_GATEWAY_FILE.replace('node: a', 'node: b').replace('10.0.0.1', '10.0.0.2').replace('mandatory', 'none')}protect: { workers: 8 }`;
     const plan = (target?: 'gateway') =>
@@ -349,7 +349,7 @@ describe('sharing the settings of a gateway', () => {
     );
   });
 
-  it('keeps an address of this machine, and shares a copy of a proxy without its password file', () => {
+  it('keeps a local IP address in the file, and shares the proxy settings without the password file', () => {
     const text =
       'web: { address: 10.0.0.1 }\nfetch: { proxy: { url: "http://p.example", user: a, passwordFile: b } }';
     const { rows, draft, values } = planShare(loadMemberSettings(text), buildState([], false), {

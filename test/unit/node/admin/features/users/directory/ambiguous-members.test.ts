@@ -139,7 +139,7 @@ describe('a member', () => {
     });
   }
 
-  it('stays intact next to others in a cell', () => {
+  it('is parsed correctly from a cell with several members', () => {
     const names = ['HR', 'jo@example.org', 'employeeNumber=7,ou=P,dc=x', 'mail=a@b,ou=P,dc=x'];
     for (const separator of [';', ' | ', '\n'])
       assert.deepEqual(parseCellNames(names.join(separator)), names);
@@ -181,7 +181,7 @@ describe('the address of a group', () => {
     assert.deepEqual(importGroups(emptyDirectory, file).groupsOf('board', 'jo'), ['All,Board', 'All,Board']);
   });
 
-  it('does not hide that the group has become empty', () => {
+  it('does not keep a group without members in the list of groups', () => {
     assert.equal(
       importGroups(buildList(userEntry('jo')), [group('Board', addresses), all])
         .lists.names()

@@ -65,7 +65,10 @@ describe('a group member', () => {
       assert.deepEqual(getMembers(users, [group('Board', { uniquemember: [member] })]), [
         'jo@example.org Board',
       ]);
-      assert.ok(toUserList(users)[0]?.also.includes(users[0]!.dn.toLowerCase()), 'a seat needs this name');
+      assert.ok(
+        toUserList(users)[0]?.also.includes(users[0]!.dn.toLowerCase()),
+        'the DN is stored as an alias, because seats are assigned by it',
+      );
     });
   }
 

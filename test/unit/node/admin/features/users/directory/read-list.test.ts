@@ -69,7 +69,7 @@ describe('a user list', () => {
     assert.deepEqual(user?.also, ['j.doe@example.org']);
   });
 
-  it('needs no addresses other than those from Exchange', async () => {
+  it('may have only proxyAddresses or EmailAddresses as its address column', async () => {
     const file = 'dn: CN=Jo,DC=example,DC=org\nproxyAddresses: SMTP:jo@example.org\n';
     assert.equal((await readUsers(file)).length, 1);
     assert.equal(
