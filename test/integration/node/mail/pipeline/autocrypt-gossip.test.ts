@@ -29,7 +29,7 @@ before(async () => {
     await stage.trust(partner.run(['--export']));
   }
   await stage.publish(createRuleSet(...ENCRYPT));
-  await stage.send(buildMail('', colleague), [bob], colleague); // Creates her key.
+  await stage.send(buildMail('', colleague), [bob], colleague); // Creates the colleague's key.
 });
 after(async () => {
   for (const partner of partners.values()) partner.remove();
@@ -89,8 +89,11 @@ describe('Autocrypt-Gossip', () => {
     assert.deepEqual([...keys.keys()], [bob]);
   });
 
-  it('is omitted for a single recipient, and for a long list', async () => {
+  it('is omitted for a single recipient', async () => {
     assert.equal((await readGossip(buildMail(''), [bob])).size, 0);
+  });
+
+  it('is omitted if the header lists more than 20 recipients', async () => {
     const list = Array.from({ length: 19 }, (_, i) => `member${i}@other.example`).join(',\n ');
     assert.equal((await readGossip(buildMail(`Cc: ${carol}, ${list}\n`), [bob, carol])).size, 0);
   });

@@ -123,7 +123,7 @@ describe('the Autocrypt field', () => {
       assert.equal(getAutocryptField(await sendAndReceive(buildMessage().replace('hello\n', text))), null);
   });
 
-  it('is in the first message that has the key attached', async () => {
+  it("is added to a user's first message if a rule attaches the user's key", async () => {
     const dora = 'dora@example.org';
     await stage.publish(createRuleSet({ do: 'attachKeys', kinds: ['openpgp'] }));
     const { mails } = await stage.send(buildMessage(dora), [bob], dora);

@@ -207,7 +207,7 @@ describe('content that is encrypted beside other content', () => {
     }
   });
 
-  it('is not said to be altered if only the HTML around it was disarmed', async () => {
+  it('is reported as possibly altered only if it lacks integrity protection, not if the HTML around it was disarmed', async () => {
     const openingText = async (entity: string): Promise<string> => {
       const { octets, entity: root } = withConversionNotice((await read(entity)).version, 'en');
       const [body = assert.fail()] = findOpeningTexts(octets, root);
@@ -289,7 +289,7 @@ describe('content that is encrypted beside other content', () => {
     assert.equal(version.verdict.left?.length, 1);
   });
 
-  it('shares one limit between all levels of nesting', async () => {
+  it('is decrypted up to one limit that all levels of nesting share', async () => {
     const nest = (entity: string): string =>
       pgpEncrypted(encryptPgp(multipartMixed(...Array<string>(6).fill(entity))));
     const { verdict } = (await read(nest(nest(nest(pgpEncrypted(encryptPgp(text(SECRET)))))))).version;
@@ -449,7 +449,7 @@ describe('HTML around the ciphertext', () => {
     }
   });
 
-  it('does not reach plaintext that is nested in a signed part', async () => {
+  it('cannot reach plaintext that is nested in a signed part, which becomes an attachment', async () => {
     const message = text(`From: ${bob}\r\n${encryptSmime(text(SECRET))}`, 'message/rfc822');
     assertAttached(
       await read(multipartMixed(BANNER, pkcs7(stage.cmsSign(message)))),
@@ -475,7 +475,7 @@ describe('HTML around the ciphertext', () => {
   });
 });
 
-it('a file that a client would show or quote under its name gets a type that prevents this', async () => {
+it('a decrypted file that a client would display or quote gets an inert content type', async () => {
   for (const name of ['a.txt', 'a.html', 'a.png', 'a.eml']) {
     const mail = await read(
       multipartMixed(BANNER, base64Part(`application/octet-stream; name=${name}.pgp`, encryptPgp(SECRET))),
@@ -483,6 +483,9 @@ it('a file that a client would show or quote under its name gets a type that pre
     assert.deepEqual(mail.parts.at(-1), { type: INERT_TYPE, name, text: SECRET });
     assert.match(getVisibleText(mail), /<a href/, 'the body needs no disarming');
   }
+});
+
+it('the text of an encrypted winmail.dat beside other content is attached, not shown', async () => {
   const winmail = stage.gpg(['--encrypt'], simpleTnef('We offer 4711', []));
   const mail = await read(
     multipartMixed(BANNER, base64Part('application/octet-stream; name=winmail.dat.pgp', winmail)),

@@ -59,7 +59,7 @@ describe('a clear-signed message with a protected header', () => {
       });
   });
 
-  it('gets no subject that the signer did not write', async () => {
+  it('loses its outer subject if the signed header has none', async () => {
     for (const to of [alice, helpdesk]) {
       const { subjects } = await deliver('Subject: Pay now', `From: ${bob}`, undefined, to);
       assert.deepEqual(subjects, ['[signature valid]']);

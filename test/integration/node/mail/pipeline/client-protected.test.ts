@@ -120,7 +120,11 @@ describe('an outgoing message', () => {
         const args = ['cms', '-verify', '-in', 'signed.eml', '-CAfile', 'alice.pem', '-purpose', 'any'];
         assert.match(partner.run(args).toString(), /the secret plan/, name);
       }
-      assert.equal(decrypted.match(/multipart\/signed|signed-data|SIGNED MESSAGE/g)?.length ?? 1, 1, name);
+      assert.equal(
+        decrypted.match(/multipart\/signed|signed-data|SIGNED MESSAGE/g)?.length ?? 1,
+        1,
+        `${name}: at most one signature`,
+      );
     }
   });
 
@@ -183,7 +187,7 @@ describe('an incoming message for the key of the recipient’s mail client', () 
     return mails[0]!.bytes.toString('latin1');
   };
 
-  it('stays encrypted and keeps its subject, and is a problem only if nobody has such a key', async () => {
+  it('stays encrypted and keeps its subject, which is tagged only if the recipient has no such key', async () => {
     const text = await receiveEncrypted(alice, client.certificate);
     assert.match(text, /^Subject: plan\r$/m);
     assert.match(text, /^X-Sealgate-Status: .*status=not-opened;/m);

@@ -36,14 +36,14 @@ describe('PGP/MIME that was converted to multipart/mixed', () => {
     );
   };
 
-  it('counts as intact behind the placeholder of Proton Mail Bridge', async () => {
+  it('is decrypted and verified if the only other text is the placeholder of Proton Mail Bridge', async () => {
     const mail = await readConverted('Empty Message');
     assert.equal(mail.status, 'decrypted-verified');
     assert.equal(mail.subject, 'the real subject');
     assert.equal(mail.text.trim(), 'secret plans');
   });
 
-  it('keeps any other text, which is not signed', async () => {
+  it('keeps any other text, and is then not reported as verified', async () => {
     const mail = await readConverted('Empty Message\r\nPay to the new account.');
     assert.equal(mail.status, 'decrypted-not-verified');
     assert.match(mail.text, /new account/);
@@ -70,7 +70,7 @@ describe('the text of a message in an encrypted file', () => {
       }
   });
 
-  it('may be the payload of PGP/MIME', async () => {
+  it('becomes the body and attachments if it is a PGP/MIME payload', async () => {
     const entity = multipart(
       'multipart/mixed',
       textPart('see the offer'),
@@ -167,7 +167,7 @@ describe('the HTML of a PGP Partitioned message', () => {
     assert.match(mail.report, /Each part of the message is signed by bob@/);
   });
 
-  it('stays a file otherwise, so that it cannot replace the signed text', async () => {
+  it('stays a file if the sender did not sign it, so that it cannot replace the signed text', async () => {
     for (const args of [[], signedBy(dora)]) {
       const mail = await withHtml(...args);
       assert.deepEqual(mail.files, { 'PGPexch.htm': Buffer.from(HTML) });

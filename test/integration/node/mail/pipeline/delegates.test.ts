@@ -32,7 +32,7 @@ before(async () => {
   partner = opensslPartner(bob);
   client = opensslPartner(dora);
   await stage.publish(createRuleSet());
-  // Her first signed message creates the certificates that the gateway holds for her.
+  // Alice's first signed message creates the certificates that the gateway holds for her.
   await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: first\n\nhello\n`, [bob]);
 });
 after(async () => {
@@ -73,7 +73,7 @@ const receiveFromBob = (mail: string, to: readonly string[] = [alice]): Promise<
 const recipientsOf = ({ mails }: SendResult): string[] => mails.map(({ to }) => to);
 
 describe('a delegate', () => {
-  it('can read mail that was encrypted to the absent user and sees whom it was for, and the sender is not told', async () => {
+  it('gets a decrypted copy that names the absent user, and delivery reports do not name the delegate', async () => {
     await stage.publish(createRuleSet());
     assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('before'))), [alice]);
     await stage.appointDeputy({ address: alice, deputy: dora });
@@ -92,7 +92,7 @@ describe('a delegate', () => {
     );
   });
 
-  it('does not get private mail, mail addressed to both, or mail that only the absent user can decrypt', async () => {
+  it('gets no extra copy of private mail, of mail addressed to both, or of mail that the gateway cannot decrypt', async () => {
     assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: private\n'))), [
       alice,
     ]);
@@ -105,6 +105,9 @@ describe('a delegate', () => {
       inner,
     );
     assert.deepEqual(recipientsOf(await receiveFromBob(encrypted.toString('latin1'))), [alice]);
+  });
+
+  it('gets private mail if so configured', async () => {
     await stage.appointDeputy({ address: alice, deputy: dora, withPrivate: true });
     assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: Personal\n'))), [
       alice,
@@ -112,7 +115,7 @@ describe('a delegate', () => {
     ]);
   });
 
-  it('is the only recipient if so configured, but never of mail that the delegate cannot get', async () => {
+  it('is the only recipient if so configured, except of private mail', async () => {
     await stage.appointDeputy({ address: alice, deputy: dora, keepsMail: false });
     assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('alone'))), [dora]);
     assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: private\n'))), [
@@ -205,6 +208,7 @@ describe('a delegate', () => {
     await stage.appointDeputy({ address: dora, deputy: emil });
     await stage.appointDeputy({ address: emil, deputy: alice });
     assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('chain'))), [alice, dora, emil]);
+    // The appointments last an hour.
     const later = { zone: 'outside', listener: 'outside', receivedAtMs: Date.now() + 3_700_000, tls: null };
     const session = later as unknown as SpoolHeader['session'];
     const result = await stage.send(encryptForAlice('back'), [alice], bob, 'outside', { session });

@@ -61,7 +61,7 @@ describe('a password command in a rule set without the command secure', () => {
       ]);
   });
 
-  it('is left to the next gateway if this one does not remove it', async () => {
+  it('stays in the subject for the next gateway if no rule encrypts', async () => {
     await stage.publish({ rules: [CATCH_ALL] });
     const { mails } = await stage.send(buildMessage([], 'Offer {expires=7}'), [carol]);
     assert.match(mails[0]!.bytes.toString(), /^Subject: Offer \{expires=7\}/m);
@@ -79,7 +79,7 @@ describe('the Encrypt button', () => {
     assert.doesNotMatch(`${bytes}${decrypted}`, /sealgate-encrypt/i);
   });
 
-  it('counts with any value but no, which cannot cancel another field', async () => {
+  it('requests encryption with any value except "no", and "no" does not cancel a second field', async () => {
     await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, CATCH_ALL] });
     for (const values of ['Yes', 'true', '', 'previewed; unknown', ['no', 'yes'], ['yes', 'no']])
       assert.deepEqual(await sendAndClassify(buildMessage(values), [bob]), ['encrypted'], String(values));
@@ -100,7 +100,7 @@ describe('the Encrypt button', () => {
     assert.deepEqual(await sendAndClassify(buildMessage('yes'), [bob]), ['encryption-unavailable']);
   });
 
-  it('cannot remove protection, even where commands may', async () => {
+  it('bounces a message whose command selects a rule without encryption, even with commandsMayUnprotect', async () => {
     const optOut = rule('Opt out', { command: 'secure' }, { do: 'nothing' });
     const rules = [optOut, rule('Always', { always: true }, ENCRYPT)];
     await stage.publish({ commands: COMMANDS, commandsMayUnprotect: true, rules });
@@ -113,7 +113,7 @@ describe('the Encrypt button', () => {
     assert.deepEqual(await sendAndClassify(buildMessage('yes', '{secrue} Offer'), [bob]), ['encrypted']);
   });
 
-  it('lets the archive have its copy', async () => {
+  it('allows an unencrypted copy for the archive, unless the sender addressed the archive', async () => {
     const archive = 'journal@archive.example';
     const journal = {
       name: 'Journal',
@@ -134,7 +134,7 @@ describe('the Encrypt button', () => {
     ]);
   });
 
-  it('follows a rule that redirects the message, unless it stays inside', async () => {
+  it('lets a rule redirect the message unencrypted only to internal recipients', async () => {
     async function listReaders(pass: object | object[], recipient = carol): Promise<string[]> {
       const redirect = { name: 'Redirect', when: { recipient: '*@partner.example' }, passes: [pass].flat() };
       await stage.publish({ commands: COMMANDS, rules: [redirect, ON_REQUEST, CATCH_ALL] });
@@ -171,7 +171,7 @@ describe('the Encrypt button', () => {
   });
 });
 
-describe('the field of the preview', () => {
+describe('the header field that the preview sets', () => {
   it('leaves the decision to the rules while they encrypt', async () => {
     const withKey = rule('With key', { direction: 'outgoing' }, { ...ENCRYPT, otherwise: 'clear' });
     await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, withKey] });

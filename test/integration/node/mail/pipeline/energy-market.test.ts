@@ -85,7 +85,7 @@ describe('the energy market profile', () => {
   const OAEP = ['rsaesOaep', 'sha256', 'mgf1', 'sha256'];
   const SIGNED = ['signed', 'sha256', 'rsassaPss', 'sha256', 'mgf1', 'sha256'];
 
-  it('is followed for content, key and signature, and can be chosen for a whole domain', async () => {
+  it('sets the content, key transport and signature algorithms for a whole domain', async () => {
     await chooseProfile('stadtwerk.example', 'energy-market');
     assert.deepEqual(getAlgorithms(await stage.send(MAIL, [market])), [...OAEP, 'aes-128-gcm', ...SIGNED]);
   });

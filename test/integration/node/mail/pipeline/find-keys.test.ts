@@ -79,7 +79,7 @@ describe('a key on a server', () => {
     assert.deepEqual(await lookUpKeys(originalKey, null, 'ann@partner.example'), []);
   });
 
-  it('is imported for that address only, whatever other user IDs it has', async () => {
+  it('is imported only for the requested address, whatever other user IDs it has', async () => {
     const evil = gnupgPartner('eve@evil.example');
     try {
       evil.run(['--quick-add-uid', 'eve@evil.example', `Bob <${bob}>`]);

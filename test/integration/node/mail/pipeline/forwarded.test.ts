@@ -44,7 +44,7 @@ describe('a forwarded message', () => {
     );
   });
 
-  it('waits as a whole if the key of a forwarding target is withdrawn during encryption', async () => {
+  it('is quarantined for its original recipient too if the key of a forwarding target is withdrawn during encryption', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
     const forward = { do: 'forward', to: [forwardTarget] };
     await stage.publish({

@@ -204,7 +204,7 @@ describe('a certificate for mail of the domain example.org', () => {
     openssl.run(['req', '-x509', ...key, '-subj', `/CN=${certificateName}`, ...added]);
   };
 
-  it("does not count as a user's, even if it is assigned to the domain for encryption", async () => {
+  it("does not sign for the domain if it is a user's, even if it is assigned to the domain for encryption", async () => {
     openssl.issue('office', 'office@example.org');
     await assign(await importFromOpenssl('office'));
     assert.match((await verifyAtPartner(mailSignedBy('office'))).report, OTHER_SIGNER);
@@ -232,7 +232,7 @@ describe('a certificate for mail of the domain example.org', () => {
     await assign(root, DOMAIN, 'UnassignKey');
   });
 
-  it('may name the host, if it explicitly allows email protection', async () => {
+  it('is accepted with the domain as DNS name, but only without a wildcard and with the emailProtection usage', async () => {
     createSelfSigned('host', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=emailProtection');
     createSelfSigned('web', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=serverAuth');
     createSelfSigned('any', 'subjectAltName=DNS:example.org');

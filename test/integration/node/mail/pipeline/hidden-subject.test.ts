@@ -39,16 +39,23 @@ const base64Part = (type: string, bytes: Buffer): string =>
 const toMessage = (entity: string, subject = ENCODED_SUBJECT): Buffer =>
   Buffer.from(buildMessage(entity).replace('Subject: plans', `Subject: ${subject}`), 'latin1');
 
-type Protection = Parameters<typeof buildInnerEntity> extends [unknown, ...infer Rest] ? Rest : never;
+interface Protection {
+  readonly method?: 'smime' | 'openpgp';
+  readonly encrypts?: boolean;
+  readonly headers?: 'hidden' | 'copied';
+}
 
-function protect(message: Buffer, protection: Protection = ['smime', true, 'hidden']): Buffer {
+function protect(
+  message: Buffer,
+  { method = 'smime', encrypts = true, headers = 'hidden' }: Protection = {},
+): Buffer {
   const version = {
     octets: toOctets(message),
     entity: parseEntity(message),
     verdict: NO_PROTECTION,
     isUnwrapped: false,
   };
-  const inner = buildInnerEntity(version, ...protection);
+  const inner = buildInnerEntity(version, method, encrypts, headers);
   const bytes = joinBytes(inner.chunks());
   assert.equal(inner.sizeBytes(), bytes.length);
   return bytes;
@@ -133,16 +140,17 @@ describe('the legacy display element', () => {
   });
 
   it('is not added where it is not needed or would break the message', () => {
-    const innerEntities = [
-      protect(toMessage(TEXT), ['smime', true, 'copied']),
-      protect(toMessage(TEXT), ['smime', false, 'hidden']),
-      protect(toMessage(TEXT), ['openpgp', true, 'hidden']),
-      protect(toMessage(TEXT, '')),
-      protect(toMessage(TEXT, 'Re: [...]')),
-      protect(toMessage(CALENDAR)),
-      protect(toMessage(clearSigned(TEXT, stage.cmsSign(TEXT, [])))),
-    ];
-    for (const inner of innerEntities) assert.doesNotMatch(inner.toString(), /hp-legacy-display/);
+    const innerEntities = {
+      'a visible subject': protect(toMessage(TEXT), { headers: 'copied' }),
+      'no encryption': protect(toMessage(TEXT), { encrypts: false }),
+      OpenPGP: protect(toMessage(TEXT), { method: 'openpgp' }),
+      'an empty subject': protect(toMessage(TEXT, '')),
+      'a placeholder as subject': protect(toMessage(TEXT, 'Re: [...]')),
+      'only a calendar': protect(toMessage(CALENDAR)),
+      'a signed text': protect(toMessage(clearSigned(TEXT, stage.cmsSign(TEXT, [])))),
+    };
+    for (const [name, inner] of Object.entries(innerEntities))
+      assert.doesNotMatch(inner.toString(), /hp-legacy-display/, name);
   });
 
   it('is removed under a signature, which stays valid', async () => {
@@ -153,7 +161,7 @@ describe('the legacy display element', () => {
     assert.equal(read.text, 'See subject.\r\n');
   });
 
-  it("is removed in other senders' forms, but never with the author's text", async () => {
+  it("is removed as other programs write it, without removing any of the author's text", async () => {
     const labelledPart = (type: string, body: string): string =>
       `Subject: Offer\r\n${part(`${type}; hp=cipher; hp-legacy-display="1"`, body, '7bit')}`;
     const element = "<DIV id=a class='x header-protection-legacy-display'><div>Subject: Offer</div>";
@@ -170,12 +178,12 @@ describe('the legacy display element', () => {
   });
 });
 
-describe('a filter in front of the gateway', () => {
+describe('an outer subject that a filter in front of the gateway has changed', () => {
   const inner = `From: <${bob}>\r\nSubject: Offer\r\nContent-Type: text/plain; protected-headers=v1\r\n\r\nHello\r\n`;
   const pgp = (...args: string[]): string =>
     pgpEncrypted(stage.gpg(['--armor', '--encrypt', ...args], inner));
 
-  it('keeps its marker, and adds no free text to a signed subject', async () => {
+  it('passes its tags on to the inner subject, but only known tags if that subject is signed', async () => {
     const outer = '[EXTERNAL] [tools] ...';
     assert.equal((await stage.read(toMessage(pgp(), outer))).subject, '[EXTERNAL] [tools] Offer');
     const signed = await stage.read(toMessage(pgp('--sign', '--local-user', bob), outer));
@@ -192,7 +200,7 @@ describe('a filter in front of the gateway', () => {
     assert.deepEqual(subjectMarkers?.before, ['[EXT]']);
   });
 
-  it('leaves no Thread-Topic with the placeholder', async () => {
+  it('does not leave its placeholder behind in Thread-Topic', async () => {
     const { version } = await stage.read(toMessage(pgp(), '...\r\nThread-Topic: ...'));
     assert.equal(firstValue(version.entity.header, 'thread-topic'), null);
   });

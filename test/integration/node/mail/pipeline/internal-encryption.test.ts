@@ -46,7 +46,7 @@ before(async () => {
   partner = opensslPartner(bob);
   gnupg = new Gnupg('gpg');
   await stage.publish(incomingRules('back-to-sender'));
-  // Her first message creates the certificate that the gateway holds for her.
+  // Alice's first message creates the certificate that the gateway holds for her.
   await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: first\n\nhello\n`, [bob]);
   await stage.importCertificate(client.certificate);
   await stage.importCertificate(partner.certificate);
@@ -115,7 +115,7 @@ describe('incoming mail', () => {
     assert.match(await receiveOne(withVisibleSubject, alice), /^Subject: merger with Acme\r$/m);
   });
 
-  it('still says who signed it', async () => {
+  it('is still reported as verified after re-encryption', async () => {
     partner.file('plain.txt', CONTENT);
     const signed = partner.run([
       'cms',
@@ -153,7 +153,7 @@ describe('incoming mail', () => {
     assert.match(gnupg.mustRun(['--decrypt'], armour).toString(), /the secret plan/);
   });
 
-  it('never uses the key that the gateway holds: without another key, the rule decides', async () => {
+  it('is bounced, delivered unencrypted or quarantined as the rule says if the mail client has no key', async () => {
     const dora = 'dora@example.org';
     const { mails, mail } = await stage.send(buildMessage(dora, 'to dora'), [dora], bob, 'outside');
     assert.equal(mails.length, 0);

@@ -192,7 +192,7 @@ describe('meeting requests', () => {
     );
   });
 
-  it('can be accepted here when a partner has encrypted them', async () => {
+  it('arrive with their calendar part intact when a partner has encrypted them', async () => {
     await publishWithSetting();
     await stage.publish({
       rules: [

@@ -322,7 +322,7 @@ describe('a message whose rule requires encryption', () => {
 });
 
 describe('a message that has come back after TLS failed', () => {
-  it('gets new queue ids, and follows the domain’s TLS policy', async () => {
+  it('gets new queue IDs, and is not exempt from the domain’s TLS policy', async () => {
     const given = {
       when: { always: true },
       methods: ['tls', 'smime'],

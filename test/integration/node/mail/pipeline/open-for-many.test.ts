@@ -89,7 +89,7 @@ describe('a message that is encrypted to a domain key', () => {
 });
 
 describe('a message that is encrypted to each user', () => {
-  it('is decoded as often for four S/MIME users as for two, and stays encrypted for one whose key yields another content key', async () => {
+  it('is read no more often for four S/MIME users than for two, and stays encrypted for a user whose key yields a wrong content key', async () => {
     const named = (['p-256', 'x25519', 'rsa-2048', 'p-384'] as const).map((kind) => users.person(kind));
     const entries = named.map(
       ({ certificate }) =>
@@ -108,7 +108,7 @@ describe('a message that is encrypted to each user', () => {
     assert.equal(result.readings, (await decryptFor(part, recipients.slice(0, 2), keys)).readings);
   });
 
-  it('is decoded as often for four OpenPGP users as for two, and each key is tried on its own entry and on hidden ones', async () => {
+  it('is read no more often for four OpenPGP users than for two, and each key is tried only on its own entry and on hidden ones', async () => {
     const generatedKeys = await Promise.all(
       [0, 1, 2, 3].map((n) => generateKey({ userIDs: [{ email: `${n}@example.org` }], format: 'object' })),
     );

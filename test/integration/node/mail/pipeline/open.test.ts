@@ -1,4 +1,4 @@
-/** The content and the status of a decrypted message. */
+/** The content and the status of a message whose opaque signature the gateway unwraps. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -64,8 +64,8 @@ async function verifyAndUnwrap(entity: string): Promise<MessageVersion> {
 
 const getText = (version: MessageVersion): string => Buffer.concat([...version.octets.chunks()]).toString();
 
-describe('a decrypted message', () => {
-  it('has only CRLF line endings, whatever was in the envelope', async () => {
+describe('an unwrapped opaque-signed message', () => {
+  it('has only CRLF line endings, whatever the signed content had', async () => {
     const version = await verifyAndUnwrap('Content-Type: text/plain\r\n\r\none\n.\nMAIL FROM:<x>\rtwo\r\n');
     assert.ok(version.isUnwrapped);
     assert.match(getText(version), /\r\n\r\none\r\n\.\r\nMAIL FROM:<x>\r\ntwo\r\n$/);

@@ -83,7 +83,7 @@ interface Sample {
 const utf8 = (text: string): Buffer => Buffer.from(text);
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-/** Ways in which a script's text may begin; each is recognised by its number. */
+/** Ways in which a script's text may begin. A random number is appended, so that the text can be found again. */
 const opening = fc.constantFrom(
   'All 14 backups failed', 'Server: db1 is down', 'https://backup.example/log', ' indented at first', 'From what we know it failed',
   'Größe: 12 MB', ': odd', 'Status of all hosts', '- first of a list', '> quoted', 'Date: yesterday',

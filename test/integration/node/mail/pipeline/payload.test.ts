@@ -86,11 +86,11 @@ describe('text that was signed or encrypted without a MIME header', () => {
   });
 });
 
-describe('a payload of another kind', () => {
+describe('a signed or encrypted payload', () => {
   const readSigned = (payload: string | Buffer): Promise<ReadMail> =>
     stage.read(buildMessage(pkcs7(stage.cmsSign(payload))));
 
-  it('a header line that is not a field begins the text', async () => {
+  it('has its text begin at the first header line that is not a field', async () => {
     const mail = await readSigned(
       'Content-Type: text/plain\r\nDo NOT pay 4711.\r\n\r\nThe others today.\r\n',
     );
@@ -100,7 +100,7 @@ describe('a payload of another kind', () => {
   const PDF = Buffer.from([0x25, 0x50, 0x44, 0x46, 0, 1, 2, 0xff, 10]);
   const XML = '<?xml version="1.0"?>\n<Invoice/>\n';
 
-  it('a signed document that is the only part stays unchanged, also inside an encryption', async () => {
+  it('stays unchanged if it is a signed document and the only part, even inside encryption', async () => {
     const documents = [
       ['application/pkcs7-mime', 'offer.pdf.p7m', PDF],
       ['application/x-pkcs7-mime; smime-type=signed-data', 'invoice.xml.p7m', XML],
@@ -120,14 +120,14 @@ describe('a payload of another kind', () => {
     }
   });
 
-  it('a signed MIME entity under another name is still a signed message', async () => {
+  it('is verified as a message if it is a MIME entity, even under a name other than smime.p7m', async () => {
     const der = stage.cmsSign('Content-Type: text/plain\r\n\r\nhello\r\n');
     const mail = await stage.read(buildMessage(pkcs7(der, 'application/pkcs7-mime; name="Message.p7m"')));
     assert.equal(mail.status, 'verified');
     assert.equal(mail.text, 'hello\r\n');
   });
 
-  it('a document signed as smime.p7m is shown, and the signed original is attached', async () => {
+  it('is shown, with the signed original attached, if it is a document named smime.p7m', async () => {
     for (const content of [PDF, XML]) {
       const original = stage.cmsSign(content);
       const mail = await stage.read(buildMessage(pkcs7(original)));
@@ -138,7 +138,7 @@ describe('a payload of another kind', () => {
     }
   });
 
-  it('an encrypted text file keeps its name and its line endings', async () => {
+  it('keeps its name and its line endings if it is an encrypted text file', async () => {
     const decryptFile = async (name: string, cipher: string): Promise<unknown> => {
       const part = pkcs7(stage.cmsEncrypt(XML, [cipher]), `application/pkcs7-mime; name="${name}.p7m"`);
       return (await stage.read(buildMessage(part))).files;
@@ -149,7 +149,7 @@ describe('a payload of another kind', () => {
     assert.deepEqual(await decryptFile('page.html', '-aes256'), { 'page.html.txt': Buffer.from(XML) });
   });
 
-  it('a MIME entity is unchanged, byte for byte', async () => {
+  it('keeps its type and content if it is a MIME entity', async () => {
     const entity = 'Content-Type: text/html; charset=utf-8\r\n\r\n<p>Grüße</p>\r\n';
     const mail = await readSigned(entity);
     assert.deepEqual(mail.parts, [{ type: 'text/html', name: '', text: '<p>Grüße</p>\r\n' }]);

@@ -89,7 +89,7 @@ describe('the command {proof}', () => {
     }
   });
 
-  it('has square brackets only if the rule set adds them', async () => {
+  it('is recognised in square brackets only if the rule set lists that form', async () => {
     await stage.publish(WIZARD_RULE_SET);
     const sending = stage.send(compose('[Proof] brochure'), [bob]);
     assert.deepEqual(await listProofRecipients(sending), []);
@@ -145,7 +145,7 @@ describe('the action proof', () => {
     ]);
   });
 
-  it('ignores what could start a loop, but not an application’s message', async () => {
+  it('skips automatic replies, bounces, forwarded proofs and incoming mail, but not an application’s message', async () => {
     await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const send = (field: string, subject = 'Offer', from: string | null = alice): Promise<string[]> =>
       listProofRecipients(stage.send(compose(subject, `${field}\n\ntext\n`), [bob], from));
@@ -174,7 +174,7 @@ describe('the action proof', () => {
     }
   });
 
-  it('weakens no later rule in the manual’s example, and covers that rule’s messages', async () => {
+  it('does not disable the encryption of later rules in the manual’s example, and gives their messages evidence', async () => {
     const manual = readFileSync('docs/reference/proof-of-delivery.md', 'utf8');
     const { value: example } = readYaml(/```yaml\n(.*?)```/s.exec(manual)![1]!) as { value: object[] };
     const hidesSubject = { ...ruleForAll({ ...ENCRYPT, headers: 'hidden' }), when: { recipient: carol } };
@@ -189,7 +189,7 @@ describe('the action proof', () => {
     ]);
   });
 
-  it('covers no copy that the sender does not know of', async () => {
+  it('gives no evidence for archive, forwarded or delegate copies', async () => {
     const archive = 'archive@example.org';
     const forward = { do: 'forward', to: ['legal@example.org'] };
     const passes = [{ deliverTo: archive, actions: [NOTHING] }, { actions: [NOTHING, forward, PROOF] }];
@@ -327,7 +327,7 @@ describe('the evidence', () => {
     assert.equal(evidence.protection.signature, 'smime');
   });
 
-  it('lists the files in winmail.dat, and counts those that it has no room for', async () => {
+  it('lists the files in winmail.dat', async () => {
     await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const content = Buffer.from('the contract');
     const winmail = winmailPart(simpleTnef('text', [{ title: 'deal.pdf', content }]));
@@ -335,6 +335,9 @@ describe('the evidence', () => {
     assert.deepEqual(unpacked?.message.attachments, [
       { name: 'deal.pdf', sha256: hash('sha256', content), sizeBytes: content.length },
     ]);
+  });
+
+  it('lists 100 attachments, and counts the rest', async () => {
     const parts = '--b\nContent-Type: application/pdf\n\nx\n'.repeat(103);
     const gallery = compose('Offer', `Content-Type: multipart/mixed; boundary=b\n\n${parts}--b--\n`);
     const [{ message }] = (await readEvidence(stage.send(gallery, [bob]))) as [ProofEvidence];

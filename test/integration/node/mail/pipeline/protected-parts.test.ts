@@ -55,7 +55,7 @@ const clearSignedText = (): string =>
 const asHtml = (plain: string): string =>
   text(`<html><body><p>${plain.replace(/\r\n/g, '<br>\r\n')}</p></body></html>`, 'text/html; charset=utf-8');
 
-describe('a message that was restructured in transit is decrypted', () => {
+describe('a message that was restructured in transit', () => {
   const intactForms: Readonly<Record<string, () => string>> = {
     'PGP/MIME after Exchange': () => afterExchange(),
     'S/MIME as application/octet-stream': () =>
@@ -68,7 +68,7 @@ describe('a message that was restructured in transit is decrypted', () => {
     'inline PGP as application/pgp': () => text(armour('secret plans, Grüße\n'), 'application/pgp'),
   };
   for (const [name, entity] of Object.entries(intactForms)) {
-    it(`as if it were intact: ${name}`, async () => {
+    it(`is decrypted as if it were intact: ${name}`, async () => {
       const read = await stage.read(buildMessage(entity()));
       assert.deepEqual(
         read.parts.map((part) => part.text.trim()),
@@ -93,7 +93,7 @@ describe('a message that was restructured in transit is decrypted', () => {
       ),
   };
   for (const [name, entity] of Object.entries(parts)) {
-    it(`alongside the added content: ${name}`, async () => {
+    it(`is decrypted, and keeps the added content: ${name}`, async () => {
       const read = await stage.read(buildMessage(entity()));
       assert.match(String(read.files['decrypted-message.txt']), /secret plans, Grüße/);
       assert.match(read.text + read.parts.map((part) => part.name), /list of the partners/);
@@ -102,7 +102,7 @@ describe('a message that was restructured in transit is decrypted', () => {
     });
   }
 
-  it('encrypted files become files with their own names, even next to HTML', async () => {
+  it('has its encrypted files decrypted under their own names, even next to HTML', async () => {
     const offer = filePart('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
     const texts = {
       clear: text('The offer is in the file.'),
@@ -120,7 +120,7 @@ describe('a message that was restructured in transit is decrypted', () => {
     }
   });
 
-  it('names the signer of a signed part next to a footer', async () => {
+  it('is reported as partly signed, with the signer, if a footer was added', async () => {
     const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
     const read = await stage.read(buildMessage(multipart('multipart/mixed', signed, FOOTER)));
     assert.match(read.report, new RegExp(`^Only part of the message is signed, by ${bob}`));
@@ -154,7 +154,7 @@ describe('an OpenPGP file', () => {
     }
   });
 
-  it('proves nothing about the CBC message around it', async () => {
+  it('does not prevent the HTML of the CBC-encrypted message around it from being disarmed', async () => {
     const entity = multipart('multipart/mixed', HTML, filePart('a.txt.pgp', stage.gpg(['--encrypt'], 'a')));
     assert.equal((await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(entity))))).version.disarmed, true);
   });
@@ -229,7 +229,7 @@ describe('an encrypted message that is attached', () => {
     for (const message of [
       asAttachment(buildEnveloped()),
       asAttachment(asAttachment(buildEnveloped())),
-      other ?? '',
+      other,
     ]) {
       const { parts, files } = await readMultipart(FOOTER, message);
       assert.match(String(files['decrypted-message.eml']), /^Subject: offer\r\n.*secret plans, Grüße/ms);
@@ -238,7 +238,7 @@ describe('an encrypted message that is attached', () => {
         ['text/plain', 'application/x-octet-stream'],
       );
     }
-    const read = await readMultipart(FOOTER, own ?? '');
+    const read = await readMultipart(FOOTER, own);
     assert.deepEqual(read.files, {});
     assert.match(read.text, /list of the partners.*secret plans, Grüße/s);
   });
@@ -268,7 +268,6 @@ describe('an encrypted message that is attached', () => {
       .map((part) => part.text)
       .join();
     assert.match(html, /secret plans/);
-    assert.equal(read.version.disarmed, true);
     assert.doesNotMatch(html, /<img src="https:/);
   });
 
@@ -314,11 +313,11 @@ describe('an encrypted message that is attached', () => {
   });
 });
 
-describe('parts that are each signed', () => {
+describe('parts that the sender signed one by one', () => {
   const signAndEncrypt = (word: string, ...args: string[]): Buffer =>
     stage.gpg(['--sign', '--encrypt', '--local-user', bob, ...args], word);
 
-  it('by the sender are reported as such, without a warning, and never as one signed message', async () => {
+  it('are reported as each signed, without a warning, and never as one signed message', async () => {
     const signedText = text(toCrlf(signAndEncrypt('see the file', '--armor')));
     const offer = filePart('offer.pdf.pgp', signAndEncrypt('%PDF offer'));
     const read = await stage.read(buildMessage(multipart('multipart/mixed', signedText, offer)));

@@ -1,4 +1,4 @@
-/** Neither text beside the protected data nor a warning about a signature escapes the reader. */
+/** The recipient sees any text beside the protected data, and any warning about a signature. */
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { after, before, describe, it } from 'node:test';
@@ -101,7 +101,7 @@ describe('a clear signature', () => {
       ]);
     });
 
-    it(`stays if it hides nothing: ${technology}`, async () => {
+    it(`is kept if it hides no warning: ${technology}`, async () => {
       for (const entity of [sign(withSubject('Invoice')), tamperWith(sign(ENTITY))])
         assert.equal((await readWithVisibleStatus(entity)).entity.contentType.value, 'multipart/signed');
     });

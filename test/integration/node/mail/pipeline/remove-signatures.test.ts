@@ -64,7 +64,7 @@ describe('removing signatures', () => {
       assert.deepEqual((await deliver(sign(multipart(MIXED, ENTITY, file)))).parts, [MIXED, TEXT, 'log.pdf']);
     });
 
-    it(`reaches below a list's footer, its signature and encryption: ${technology}`, async () => {
+    it(`also removes one that a mailing list has wrapped in a footer, a signature or encryption: ${technology}`, async () => {
       const listed = withFooter(sign(ENTITY));
       const parts = [MIXED, TEXT, 'Footer'];
       assert.deepEqual(await deliver(listed), { parts, signature: 'not-verified' });

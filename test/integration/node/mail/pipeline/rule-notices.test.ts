@@ -161,7 +161,7 @@ describe('an alert', () => {
     assert.deepEqual(from, ['From: <MAILER-DAEMON@example.org>', 'From: <MAILER-DAEMON@gw.mother.example>']);
   });
 
-  it("is never sent about this gateway's own alert, but is about a lookalike", async () => {
+  it("is never triggered by this gateway's own alert, but is by a forged one", async () => {
     const [own] = await collectNotices(buildMessage());
     assert.ok(own);
     const text = own.bytes.toString('latin1').replace(/\r\n/g, '\n');

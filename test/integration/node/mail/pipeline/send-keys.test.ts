@@ -141,7 +141,7 @@ describe('{send_keys}', () => {
     });
   }
 
-  it('goes inside the encryption of an encrypted message', async () => {
+  it('puts the keys inside the encryption of an encrypted message', async () => {
     const gpg = new Gnupg('gpg');
     try {
       const publicKey = gpg.makeKey(bob, [
@@ -212,8 +212,8 @@ describe('keys that cannot be attached to the message', () => {
   });
 });
 
-describe('the sender of the command', () => {
-  it('cannot be external, and nobody sees the command either', async () => {
+describe('the sender of {send_keys}', () => {
+  it('gets no keys attached if external, and the command is still removed', async () => {
     await stage.publish(createRuleSet({ do: 'verify' }));
     const { mails } = await stage.send(
       buildMessage('{send_keys} plans').replace(alice, bob),
@@ -226,7 +226,7 @@ describe('the sender of the command', () => {
     assert.deepEqual(shown!.files, []);
   });
 
-  it('cannot be someone whose mail is only relayed', async () => {
+  it('gets no keys attached if the message is only relayed', async () => {
     await stage.publish(createRuleSet({ do: 'sign' }));
     const received = 'Received: from x by gw.example.org (from outside); Mon, 23 Nov 2026 10:00:00 +0000\n';
     const { mails } = await stage.send(`${received}${buildMessage('{send_keys} plans')}`, [bob]);
@@ -235,7 +235,7 @@ describe('the sender of the command', () => {
     assert.deepEqual(shown!.files, []);
   });
 
-  it('uses the keyword from the rule set, and the old keyword is then plain text', async () => {
+  it('must use the keyword from the rule set once the command is renamed', async () => {
     await stage.publish({ ...createRuleSet({ do: 'sign' }), commands: { send_keys: 'Schlüssel' } });
     const renamed = await sendAndRead(buildMessage('=?utf-8?q?=7Bschl=C3=BCssel=7D_plans?='));
     assert.deepEqual(renamed.fields.Subject, ['plans']);
@@ -245,7 +245,7 @@ describe('the sender of the command', () => {
     assert.deepEqual(listFileNames(old), []);
   });
 
-  it('also sends the domain keys, once there are any', async () => {
+  it('gets the domain keys attached too, once there are any', async () => {
     await stage.publish(createRuleSet({ do: 'sign' }));
     const { ports } = stage.gateway;
     const request = { address: domainKeysAddress('example.org'), name: 'example.org' };
@@ -261,7 +261,7 @@ describe('the sender of the command', () => {
     await stage.withdraw(request.address);
   });
 
-  it('is notified if there are no keys', async () => {
+  it('gets a bounce if there are no keys', async () => {
     await stage.publish(createRuleSet({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
     await stage.withdraw('eve@example.org');
     const mail = buildMessage('{send_keys} plans').replace(alice, 'eve@example.org');

@@ -64,7 +64,7 @@ describe('a key in an unsigned message', () => {
     );
   });
 
-  it('is ignored if it belongs to someone else, or the message is an automatic reply', async () => {
+  it('is ignored if it belongs to someone else, is only gossip, or comes in an automatic reply', async () => {
     await stage.read(buildMessage(PART, autocryptFields().replace(`From: ${dora}`, `From: ${bob}`)));
     await stage.read(buildMessage(withKey(dora), `From: ${bob}`));
     await stage.read(buildMessage(PART, `${autocryptFields()}\r\nAuto-Submitted: auto-replied`));

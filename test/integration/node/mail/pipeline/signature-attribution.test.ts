@@ -43,7 +43,7 @@ describe('a signature around an encryption', () => {
     'between two encryptions': () => pkcs7(stage.cmsEncrypt(signedBy(bob, encryptedPart()))),
   };
   for (const [name, entity] of Object.entries(variants)) {
-    it(`is not the author's: ${name}`, async () => {
+    it(`is not reported as proof of authorship: ${name}`, async () => {
       const read = await stage.read(buildMessage(entity()));
       assert.match(read.text, /hello alice/);
       assert.equal(read.status, 'decrypted-not-verified');
@@ -85,12 +85,12 @@ describe('an OpenPGP signature from a clock that is an hour ahead', () => {
   });
 });
 
-describe('with two signatures', () => {
+describe('a message with two signatures', () => {
   for (const [name, inner, outer] of [
     ['outside', dora, bob],
     ['inside', bob, dora],
   ] as const) {
-    it(`the sender's is reported: ${name}`, async () => {
+    it(`is valid if the sender's signature is ${name}`, async () => {
       const twice = signedBy(outer, signedBy(inner));
       for (const entity of [
         twice,
@@ -103,7 +103,7 @@ describe('with two signatures', () => {
     });
   }
 
-  it('neither is valid if both are by others', async () => {
+  it('is not valid if both are by others', async () => {
     const read = await stage.read(buildMessage(signedBy(dora, signedBy(dora))));
     assert.equal(read.status, 'not-verified');
     assert.equal(read.version.verdict.problem, 'address-mismatch');
@@ -168,7 +168,7 @@ describe('line endings inside an encryption', () => {
     assert.equal(read.status, 'decrypted-verified', read.report);
   });
 
-  it('excuse no other change', async () => {
+  it('are the only change that is tolerated', async () => {
     const changed = toLf(signedBy(bob)).replace('hello alice', 'hello carol');
     const read = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(changed))));
     assert.equal(read.status, 'decrypted-not-verified');
@@ -198,7 +198,7 @@ describe('a post to a mailing list that replaces From', () => {
   const fields = 'From: Bob via Tools <tools@lists.example>';
   const FOOTER = 'Content-Type: text/plain\r\n\r\nTo unsubscribe, write to us.';
 
-  it('has its own tag, and is not verified', async () => {
+  it('is tagged "signer is not the sender", and is not verified', async () => {
     for (const entity of [signedBy(bob), pkcs7(stage.cmsSign(PART))]) {
       const read = await stage.read(buildMessage(entity, fields));
       assert.equal(read.status, 'not-verified');
@@ -242,7 +242,7 @@ describe('a post to a mailing list that replaces From', () => {
     }
   });
 
-  it('differs from a message whose signer gives another From inside the signature', async () => {
+  it('is NOT valid if the signed header names another sender', async () => {
     const inner = `From: <${dora}>\r\nSubject: plans\r\nContent-Type: text/plain; hp=clear\r\n\r\nhello\r\n`;
     assert.equal(
       (await stage.read(buildMessage(pkcs7(stage.cmsSign(inner))))).subject,

@@ -88,7 +88,7 @@ describe('a time stamp for a signature', () => {
     assert.equal(server.requests.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
 
-  it('comes from the next server if the first is down', async () => {
+  it('comes from the next server if the first is down, and fails with a reason if none is left', async () => {
     const unreachable = { url: 'http://127.0.0.1:9/' };
     assert.ok((await withServers(unreachable, {}).requestStamp()).token);
     assert.match(

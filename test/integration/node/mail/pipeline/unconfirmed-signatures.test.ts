@@ -61,14 +61,14 @@ const readSubject = async (mail: string): Promise<string> => (await stage.read(m
 const NOT_VALID = '[signature NOT valid] plans';
 
 describe('an S/MIME signature from an unknown CA', () => {
-  it('has its own tag and report, and keeps the released status', async () => {
+  it('is tagged "issuer unknown", and has the status not-verified', async () => {
     const { subject, report, statusLine } = await stage.read(buildMessage(signWithSmime()));
     assert.equal(subject, '[signed, issuer unknown] plans');
     assert.match(report, /^The message is signed, but the sender's identity is not confirmed: the issuer/);
     assert.match(statusLine, /status=not-verified;.*problem=not-trusted;\s+unconfirmed=issuer-unknown;/s);
   });
 
-  it('is NOT valid if it is modified, by someone else or weak', async () => {
+  it('is NOT valid if the text is modified, the signer is not the sender, or the digest is weak', async () => {
     assert.equal(await readSubject(buildMessage(signWithSmime().replace('pay 100', 'pay 900'))), NOT_VALID);
     assert.equal(await readSubject(buildMessage(signWithSmime(), `From: ${dora}`)), NOT_VALID);
     assert.equal(await readSubject(buildMessage(signWithSmime('-md', 'sha1'))), NOT_VALID);
@@ -118,7 +118,7 @@ describe('an OpenPGP signature', () => {
   });
 });
 
-it('removes the tags from replies and from incoming mail, in every language', async () => {
+it('removes the tags of unconfirmed signatures from replies, and detects them as forged in incoming mail, in every language', async () => {
   stage.standing.set(bob, { trusted: false });
   for (const entity of [signWithSmime(), signWithOpenPgp(bob), signWithOpenPgp(dora)]) {
     for (const language of LANGUAGES) {

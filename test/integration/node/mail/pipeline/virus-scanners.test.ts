@@ -255,7 +255,7 @@ describe("a file that ClamAV's own parser misses", () => {
     assert.deepEqual(result, { unscannable: 'too-large', virus: VIRUS_NAME });
   });
 
-  it('makes a fragment unscannable', async (t) => {
+  it('is unscannable in a message/partial fragment', async (t) => {
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
     const fragment = `Content-Type: message/partial; id=a; number=1\r\n\r\n${infected}`;
     assert.deepEqual(await scan(fragment), { unscannable: 'unsupported' });
@@ -393,8 +393,8 @@ describe('a file that ClamAV calls clean', () => {
   });
 });
 
-describe('a scanner that responds', () => {
-  it('is not trusted if it reports unreadable files as clean', async (t) => {
+describe('the self-test of a scanner', () => {
+  it('marks results as unsure if the scanner reports unreadable files as clean, unless another scanner confirms them', async (t) => {
     const silent = await runClamd('no');
     t.after(() => silent.remove());
     const row = { type: 'clamd', server: `127.0.0.1:${silent.port}` };
@@ -411,14 +411,14 @@ describe('a scanner that responds', () => {
     ['Wed Oct  5 07:59:06 2022', true],
     [new Date().toString().replace(/(\d{4}) (\S+).*/, '$2 $1'), false],
   ] as const)
-    it(`is ${isOutdated ? '' : 'not '}outdated with signatures of ${isOutdated ? 2022 : 'today'}`, async (t) => {
+    it(isOutdated ? 'reports signatures of 2022 as outdated' : "accepts today's signatures", async (t) => {
       const server = await startStandIn(t, 'stream: OK\0', `ClamAV 1.4.3/26687/${date}\0`);
       const [tested] = await (await connectTo(t, { type: 'clamd', server })).client.test();
       assert.equal(tested?.weaknesses.includes('outdated'), isOutdated);
     });
 });
 
-describe('rspamd in particular', () => {
+describe('rspamd with its own configuration', () => {
   async function startRspamd(t: TestContext, options: object, port = clamd.port) {
     const program = await runRspamd({ port }, options);
     t.after(() => program.remove());

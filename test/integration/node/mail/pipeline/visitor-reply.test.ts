@@ -7,7 +7,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { alice, sendingStage } from './sending-stage.ts';
 
-it('overrides the rules for a reply only once visitors have been able to write', async (t) => {
+it("a reply to a visitor's message is never sent unencrypted once upload links have been enabled", async (t) => {
   const stage = await sendingStage();
   t.after(() => stage.stop());
   const actions = [{ do: 'nothing' }];

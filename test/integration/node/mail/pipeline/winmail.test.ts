@@ -61,13 +61,17 @@ describe('winmail.dat in an outgoing message', () => {
     assert.match(getNote(result), /winmail\.dat was unpacked/);
   });
 
-  it('is kept if unpacking would only break its DKIM signature, and always for internal recipients', async () => {
+  it('is kept if unpacking would be the only change that breaks the DKIM signature', async () => {
     await stage.publish(createRuleSet({ do: 'addHeader', name: 'X-A', value: 'b' }));
     const signed = buildMessage(alice, bob, WINMAIL, 'DKIM-Signature: v=1; d=example.org; b=x');
     const result = await stage.send(signed, [bob]);
     assert.deepEqual(getFiles(result), ['winmail.dat']);
     assert.match(getNote(result), /unpacking would break the DKIM signature/);
     assert.deepEqual(getFiles(await stage.send(buildMessage(alice, bob, WINMAIL), [bob])), ['The list.pdf']);
+  });
+
+  it('is always or never unpacked if the rule set says so', async () => {
+    const signed = buildMessage(alice, bob, WINMAIL, 'DKIM-Signature: v=1; d=example.org; b=x');
     await stage.publish({
       ...createRuleSet({ do: 'addHeader', name: 'X-A', value: 'b' }),
       unpackWinmail: 'always',

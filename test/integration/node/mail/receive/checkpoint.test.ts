@@ -97,7 +97,7 @@ describe('a transaction with TRANSID', () => {
     smtp.close();
   });
 
-  it('that was already accepted gets the same reply, and is not accepted twice', async () => {
+  it('gets the same reply if it was already accepted, and is not accepted twice', async () => {
     const smtp = await beginTransaction('<taken@client.example>');
     const mail = 'Subject: taken\r\n\r\nx\r\n';
     smtp.raw(`${mail}.\r\n`);

@@ -96,7 +96,7 @@ describe('a client certificate', () => {
     );
   });
 
-  it('is presented again, because a TLS session cannot be resumed', async () => {
+  it('must be presented on every connection, because TLS sessions are not resumed', async () => {
     const { certFile, keyFile } = publicCa.issue(['client.example']);
     const session = join(publicCa.folder, 'session');
     const connect = async (...extraArgs: string[]): Promise<string> => {

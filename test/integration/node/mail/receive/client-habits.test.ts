@@ -39,7 +39,7 @@ async function halfClose(smtp: RawSmtpClient, text: string): Promise<number[]> {
 }
 
 describe('envelopes of real relays', () => {
-  it('are accepted on both sides', async () => {
+  it('are accepted from inside and from outside', async () => {
     const forwarded = `user+caf_=${'x'.repeat(60)}=ours.example@sender.example`;
     for (const zone of ['inside', 'outside'] as const) {
       const smtp = await RawSmtpClient.to(gateway[zone]);
@@ -115,7 +115,7 @@ describe('a client that closes its side after its last command', () => {
     await smtp.startTls();
     await smtp.expect(220);
     await smtp.expectReply('EHLO client.example', 250);
-    // The password check answers later.
+    // The password check is asynchronous, so its reply comes after the client has closed.
     const password = Buffer.from('\0nobody\0wrong').toString('base64');
     assert.deepEqual(await halfClose(smtp, `AUTH PLAIN ${password}\r\nQUIT\r\n`), [535, 221]);
   });
@@ -249,7 +249,7 @@ describe('old TLS', () => {
     }
   });
 
-  it('gets no REQUIRETLS below version 1.2', async () => {
+  it('does not allow REQUIRETLS below version 1.2', async () => {
     for (const options of OLD_TLS_OPTIONS) {
       const smtp = await connectAndRequestTls(gateway.inside);
       await smtp.startTls(options);
@@ -259,7 +259,7 @@ describe('old TLS', () => {
     }
   });
 
-  it('is rejected where passwords are sent, and a suite without encryption everywhere', async () => {
+  it('is rejected on the submission port, and a cipher suite without encryption on the outside port too', async () => {
     const attempts = [
       ...OLD_TLS_OPTIONS.map((options) => [gateway.submission, options] as const),
       [gateway.outside, tlsOptions('TLSv1.2', 'eNULL:aNULL')] as const,

@@ -144,7 +144,7 @@ describe('connection rules', () => {
     smtp.close();
   });
 
-  it('trust no client behind a proxy if the rule identifies proxies only by their listener', async () => {
+  it('do not let a client behind a proxy send XCLIENT if the rule identifies proxies only by their listener', async () => {
     await publishRules([{ name: 'Proxied', listeners: 'inside', xclient: 'login' }]);
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.expectReply('XCLIENT ADDR=198.51.100.7', 220);
@@ -154,7 +154,7 @@ describe('connection rules', () => {
     smtp.close();
   });
 
-  it('pick up the global limits from the log at run time', async () => {
+  it('apply newly published global limits to a connection that is already open', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await publishRules([], { recipientsMax: 1 });
     await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
@@ -259,7 +259,7 @@ describe('XCLIENT', () => {
     });
   });
 
-  it('is rejected if any part is invalid, and is unknown to all other clients', async () => {
+  it('is rejected if any attribute is invalid, or during a transaction', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     for (const wrong of [
       '',

@@ -248,7 +248,7 @@ describe('receive', () => {
     await smtp.expectReply('QUIT ', 221);
   });
 
-  it('says which header limit was exceeded', async () => {
+  it('names the limit when it rejects a header with too many fields, and does not count body lines as fields', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope();
     smtp.raw(`${'X-Spam: 1\r\n'.repeat(1000)}\r\ntext\r\n.\r\n`);
@@ -311,7 +311,7 @@ describe('receive', () => {
     smtp.close();
   });
 
-  it('traces what it accepted and what it rejected', async () => {
+  it('writes a trace record for each accepted message and rejected recipient', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     await smtp.expectReply('MAIL FROM:<traced@sender.example>', 250);
     await smtp.expectReply('RCPT TO:<b@elsewhere.example>', 550);

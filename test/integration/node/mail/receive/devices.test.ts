@@ -88,7 +88,7 @@ describe('an authenticated device', () => {
     );
   };
 
-  it('counts as inside with any client program, and its authentication method is recorded', async () => {
+  it('counts as inside when it logs in with curl or swaks, and its authentication method is recorded', async () => {
     const run = (program: string, ...args: string[]): Promise<{ stdout: string }> =>
       promisify(execFile)(program, args, { timeout: 15_000 });
     const mail = join(ca.folder, 'mail');
@@ -156,7 +156,7 @@ describe('an authenticated device', () => {
     }
   });
 
-  it('cannot use another sender, in the envelope or in From', async () => {
+  it('can use only its listed senders, in the envelope and in From', async () => {
     const smtp = await authenticate('scanner', OLD_PASSWORD); // It stays valid alongside the new one for a while.
     await smtp.expectReply('MAIL FROM:<boss@ours.example>', '550 5.7.1');
     for (const from of [
@@ -224,7 +224,7 @@ describe('an authenticated device', () => {
     assert.ok(isRejectedWithAuth);
   });
 
-  it('is rejected without its password, after it expires, from another address, or without TLS', async () => {
+  it('is rejected if it is unknown or expired, or uses an old password, another address or no TLS', async () => {
     const plain = await RawSmtpClient.connectAndGreet(receive.submission);
     await plain.expectReply(`AUTH PLAIN ${plainCredentials('scanner')}`, '538 5.7.11');
     await plain.expectReply('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
@@ -265,7 +265,7 @@ describe('an authenticated device', () => {
     smtp.close();
   });
 
-  it('is locked out only by its own wrong passwords, and a known correct one still works', async () => {
+  it('is locked out after five wrong passwords, but a password that has worked before still does', async () => {
     const tryPassword = async (password: string, code: number): Promise<void> => {
       const smtp = await connectWithTls();
       await smtp.expectReply(`AUTH PLAIN ${plainCredentials('scanner', password)}`, code);
@@ -284,7 +284,7 @@ describe('an authenticated device', () => {
     assert.equal(activity.devices.scanner?.by, 'password');
   });
 
-  it('that is too old for TLS 1.2 is reported to the operator', async () => {
+  it('is reported to the operator if it is too old for TLS 1.2', async () => {
     const args = [
       's_client',
       '-connect',

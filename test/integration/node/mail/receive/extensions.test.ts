@@ -58,7 +58,7 @@ describe('BINARYMIME', () => {
     smtp.close();
   });
 
-  it('allows no bare line ending in the header, or in a message that is not declared binary', async () => {
+  it('rejects a bare line ending in the header, or in a binary part of a message that is not declared BINARYMIME', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     for (const [body, text] of [
       ['BINARYMIME', 'Subject: x\nBcc: y\r\n\r\nz'],

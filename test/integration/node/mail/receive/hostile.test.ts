@@ -14,7 +14,7 @@ import { selfSigned } from '#test/support/node/mail/receive/self-signed.ts';
 
 const TIMEOUT_MS = 30_000;
 
-describe('only CRLF.CRLF ends a message', () => {
+describe('SMTP smuggling', () => {
   let gateway: RunningReceive;
   before(async () => {
     gateway = await runningReceive();
@@ -37,7 +37,7 @@ describe('only CRLF.CRLF ends a message', () => {
   for (const [name, end] of Object.entries(falseEndings)) {
     for (const zone of ['outside', 'inside'] as const) {
       for (const isByteWise of [false, true]) {
-        it(`${name} from ${zone} does not, sent ${isByteWise ? 'byte by byte' : 'in one piece'}`, async () => {
+        it(`${name} from ${zone} does not end a message, sent ${isByteWise ? 'byte by byte' : 'in one piece'}`, async () => {
           const smtp = await RawSmtpClient.connectAndGreet(gateway[zone]);
           await smtp.envelope();
           const text = `Subject: x\r\n\r\nfirst${end}${smuggled}\r\n.\r\n`;
@@ -69,7 +69,7 @@ describe('only CRLF.CRLF ends a message', () => {
     smtp.close();
   });
 
-  it('a command from outside ends with CRLF; a bare LF ends the session', async () => {
+  it('a command from outside that ends with a bare LF ends the session', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     smtp.raw('NOOP\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\n');
     await smtp.expect('521 5.5.2');
@@ -102,7 +102,7 @@ describe('only CRLF.CRLF ends a message', () => {
 });
 
 describe('a peer', () => {
-  it('cannot inject text into our output through HELO or xtext', async () => {
+  it('cannot inject text into Received through EHLO, or a line break through ENVID or ORCPT', async () => {
     const gateway = await runningReceive();
     const smtp = await RawSmtpClient.to(gateway.inside);
     await smtp.expect(220);

@@ -14,7 +14,7 @@ import { testDevice } from './test-device.ts';
 const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';
 const PEER = '127.0.0.1';
 
-it('fails temporarily, and counts no failure', async (t) => {
+it('authentication fails temporarily until the devices are loaded, and those attempts cause no lockout', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-devices-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const path = join(folder, 'devices.json');

@@ -77,7 +77,7 @@ async function connectAndGreet(port: number, from: string, header?: string | Buf
   return client;
 }
 
-it('applies peers, rules and limits to the conveyed address, and records it', async (t) => {
+it('applies peers, rules and limits to the client address in the PROXY header, and records that address', async (t) => {
   const { inside, outside, send, readTraces } = await startListener(t, [
     { name: 'slow', peers: ['203.0.113.0/24'], perMinute: { connections: 1 } },
   ]);

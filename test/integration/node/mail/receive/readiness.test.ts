@@ -34,11 +34,11 @@ async function startListener(t: TestContext, settings: ReceiveSettings = {}) {
     await smtp.expect(greeting);
     smtp.close();
   }
-  return { port, receive, layout: receive.layout, get, reports: assertReadiness };
+  return { port, receive, layout: receive.layout, get, assertReadiness };
 }
 
 it('serves nothing but the health checks, and closes with the process', async (t) => {
-  const { receive, get, reports: assertReadiness } = await startListener(t);
+  const { receive, get, assertReadiness } = await startListener(t);
   await assertReadiness(null, '220');
   for (const path of ['/', '/metrics', '/trpc/status.overview']) assert.equal((await get(path)).status, 404);
   await receive.stop();
@@ -46,19 +46,19 @@ it('serves nothing but the health checks, and closes with the process', async (t
 });
 
 it('is not ready with a full disk', async (t) => {
-  const { reports: assertReadiness } = await startListener(t, { freeBytesMin: Number.MAX_SAFE_INTEGER });
+  const { assertReadiness } = await startListener(t, { freeBytesMin: Number.MAX_SAFE_INTEGER });
   await assertReadiness('disk-full', '421 4.3.1');
 });
 
-it('follows the run level', async (t) => {
-  const { layout, reports: assertReadiness } = await startListener(t);
+it('is not ready at the run level "draining"', async (t) => {
+  const { layout, assertReadiness } = await startListener(t);
   mkdirSync(layout.levels, { recursive: true });
   writeRunLevel(layout, { level: 'draining', sinceMs: 0, actor: 'test', reason: 'test' });
   await assertReadiness('run-level', '421 4.3.2');
 });
 
-it('follows a drain, also in a session that is already open', async (t) => {
-  const { receive, layout, reports: assertReadiness } = await startListener(t);
+it('is not ready while the gateway is drained, and then defers DATA in an open session', async (t) => {
+  const { receive, layout, assertReadiness } = await startListener(t);
   const smtp = await RawSmtpClient.connectAndGreet(receive.inside);
   await smtp.expectReply('MAIL FROM:<a@ours.example>', 250);
   await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
@@ -69,8 +69,8 @@ it('follows a drain, also in a session that is already open', async (t) => {
   await assertReadiness(null, '220');
 });
 
-it('needs another gateway only while copies are required', async (t) => {
-  const { layout, reports: assertReadiness } = await startListener(t);
+it('is not ready without another gateway only while shadow copies are required', async (t) => {
+  const { layout, assertReadiness } = await startListener(t);
   writeSpoolPolicy(layout.spoolPolicy, { ...ACCEPTING_POLICY, shadow: 'require' });
   await assertReadiness('no-second-copy', '421 4.3.2'); // `peer` is down.
   let isAlone = false;
@@ -87,7 +87,7 @@ it('needs another gateway only while copies are required', async (t) => {
   await assertReadiness(null, '220');
 });
 
-it('lets the status tell a running process from one that only has an open port', async (t) => {
+it('respondsToHttp distinguishes a running process from one that only has an open port', async (t) => {
   const { port } = await startListener(t);
   assert.equal(await respondsToHttp({ address: '127.0.0.1', port }), true);
   const silentPort = await freePort();

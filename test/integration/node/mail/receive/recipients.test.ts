@@ -176,14 +176,14 @@ describe('a recipient from outside', () => {
     mailServer.script = usualScript;
   });
 
-  it('is checked against known users, or not at all, as the domain specifies', async () => {
+  it("is checked against known users, or not at all, as the domain's setting specifies", async () => {
     await smtp.expectReply('RCPT TO:<Anna@listed.example>', 250);
     await smtp.expectReply('RCPT TO:<anna+shop@listed.example>', 250);
     await smtp.expectReply('RCPT TO:<ben@listed.example>', '550 5.1.1');
     await smtp.expectReply('RCPT TO:<whoever@open.example>', 250);
   });
 
-  it('may be a signed return address (BATV) of a user', async () => {
+  it('is accepted as a signed return address (BATV) only for a known user', async () => {
     await smtp.expectReply('DATA', 354);
     await smtp.expectReply('Subject: resets the count of errors\r\n\r\n.', 250);
     await smtp.expectReply('MAIL FROM:<>', 250);
@@ -193,7 +193,7 @@ describe('a recipient from outside', () => {
     }
   });
 
-  it('may be abuse, or the return address of a forwarded message (SRS)', async () => {
+  it('is accepted if it is the abuse mailbox or the return address of a forwarded message (SRS)', async () => {
     for (const local of [
       'Abuse',
       'SRS0=ab12=XY=a.example=jo',
@@ -263,7 +263,7 @@ describe('the host that verifies a recipient', () => {
 });
 
 describe("a mail server's reply", () => {
-  it('counts only if it is about the address', () => {
+  it('counts as a rejection of the recipient only if it is about the address', () => {
     for (const reply of [
       '550 5.1.1 x',
       '550 5.1.10 RESOLVER.ADR.RecipientNotFound',

@@ -120,7 +120,7 @@ describe('binary content', () => {
     });
   }
 
-  it('that a signature covers is bounced rather than broken', async () => {
+  it('is bounced if a signature covers it and the next hop lacks BINARYMIME', async () => {
     const raw = binaryMail(
       END_OF_DATA_LOOKALIKES,
       'multipart/signed; protocol="application/pkcs7-signature"',
@@ -134,7 +134,7 @@ describe('binary content', () => {
 });
 
 describe('8-bit content', () => {
-  it('in the header only is encoded there, and the rest is unchanged', async () => {
+  it('is encoded only in the header for a next hop with 8BITMIME but without SMTPUTF8', async () => {
     const hop = await nextHop({ ehlo: ['8BITMIME'] });
     hops.push(hop);
     send = await runningSend([routeTo(hop.port)]);

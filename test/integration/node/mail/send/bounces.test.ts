@@ -64,7 +64,7 @@ describe('a message with a forged sender', () => {
     );
   });
 
-  it('stays quarantined when its domain is stopped, resumed or bounced', async () => {
+  it('is not affected by hold, release or bounce commands for its domain while it is quarantined', async () => {
     await send.queue({ ...forged, recipients: ['no@inside.example'] });
     await waitUntilQuarantined();
     for (const act of ['hold', 'release', 'return'] as const) {
@@ -149,7 +149,7 @@ describe('a message from outside with an unverified sender', () => {
     );
   });
 
-  it('is bounced for other reasons, and so is a message with a known sender', async () => {
+  it('is bounced if the rejection does not come from a filter, while one with a verified sender is always bounced', async () => {
     const replies = [
       '554 5.7.1 <spam@inside.example>: Relay access denied',
       '550 5.7.1 Not authorized by spam.inside.example',
@@ -168,7 +168,7 @@ describe('a message from outside with an unverified sender', () => {
 });
 
 describe('a domain without a mail server in DNS', () => {
-  it('bounces, unless it is one of ours: then the message waits for a route', async () => {
+  it('causes a bounce if it is external, and a deferral if it is one of ours', async () => {
     await send.queue({ recipients: ['bob@nowhere.example'] });
     await waitUntilEmpty(send);
     assert.match(hop.mails[0]?.raw.toString() ?? '', /Status: 5\.1\.2/);

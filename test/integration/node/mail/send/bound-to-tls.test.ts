@@ -130,7 +130,7 @@ describe('a message that is bound to verified TLS', () => {
       await assertFallsBack(/route has changed/);
     });
 
-  it('waits for an unavailable server for the stated time, also across a restart', async () => {
+  it('waits for an unavailable server across a restart, and has fallen back after an hour', async () => {
     await startHopAndSend({ greeting: () => '421 4.3.2 busy\r\n' });
     const queueId = await queueBoundMessage('mta-sts', 'bob@o.example');
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');

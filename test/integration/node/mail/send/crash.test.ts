@@ -53,8 +53,8 @@ function seededRandom(seed: number): () => number {
   };
 }
 
-describe('a sender that is killed under load', () => {
-  it('loses nothing, and repeats only deliveries that were not yet recorded', async () => {
+describe('the send process', () => {
+  it('loses no message when it is killed under load, and repeats only deliveries that were not yet recorded', async () => {
     const seed = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
     const random = seededRandom(seed);
     const arrivals = new Map<string, number[]>();

@@ -152,7 +152,7 @@ const tlsContext = ({ key, cert }: { key: string; cert: string }): SecureContext
   createSecureContext({ key, cert });
 
 describe('mail to a domain whose servers have TLSA records in a signed zone', () => {
-  it('is delivered to the certificate that they specify, whatever its contents', async () => {
+  it('is delivered to a server with the specified certificate, whatever its name and issuer', async () => {
     await sendToNewHop(`bob@own.${ZONE}`, { tls: tlsContext(currentCertificate) });
     assert.equal(await waitForProof(), 'dane');
   });
@@ -240,7 +240,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     assert.equal(await waitForProof(), undefined);
   });
 
-  it('is protected where the mail server is an alias', async () => {
+  it("is verified by DANE if the mail server's name is an alias", async () => {
     for (const name of ['alias', 'away']) {
       await sendToNewHop(`bob@${name}.${ZONE}`, { tls: tlsContext(currentCertificate) });
       assert.equal(await waitForProof(), 'dane', name);
@@ -251,7 +251,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await waitUntilDeferred(/does not match the TLSA records/);
   });
 
-  it('is protected without MX records, too', async () => {
+  it('waits for a matching certificate even if the domain has no MX records', async () => {
     await sendToNewHop(`bob@implicit.${ZONE}`, { tls: tlsContext(nextCertificate) });
     await waitUntilDeferred(/does not match the TLSA records/);
   });

@@ -44,7 +44,7 @@ describe('a queued message', () => {
     );
   });
 
-  it('that was queued before the start is also sent', async () => {
+  it('is sent if it was queued before the process started', async () => {
     const hop = await startHop();
     send = await runningSend([routeTo(hop.port)]);
     await send.stop();
@@ -81,7 +81,7 @@ describe('a queued message', () => {
     assert.deepEqual(fallback.mails[0]?.to, ['c@two.example']);
   });
 
-  it('with 250 recipients is sent in transactions of a hundred (RFC 5321 §4.5.3.1.8)', async () => {
+  it('is sent to 250 recipients in transactions of at most 100 (RFC 5321 §4.5.3.1.8)', async () => {
     const hop = await startHop();
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: Array.from({ length: 250 }, (_, i) => `r${i}@outside.example`) });
@@ -302,7 +302,7 @@ const SIGNED = [
   '',
 ].join('\r\n');
 
-describe('a next hop that cannot accept a message', () => {
+describe('a next hop with limited capabilities', () => {
   const cases: [string, HopScript, Parameters<RunningSend['queue']>[0], string][] = [
     ['signed 8-bit content without 8BITMIME', { ehlo: [] }, { raw: SIGNED }, '5.6.3'],
     [
@@ -314,7 +314,7 @@ describe('a next hop that cannot accept a message', () => {
     ['an internationalised address', { ehlo: ['8BITMIME'] }, { recipients: ['j\u00f6@o.example'] }, '5.6.7'],
   ];
   for (const [what, script, mail, status] of cases) {
-    it(`does not get it: ${what} causes a report with ${status}`, async () => {
+    it(`causes a bounce with ${status} for ${what}`, async () => {
       const hop = await startHop(script);
       send = await runningSend([routeTo(hop.port)]);
       await send.queue(mail);

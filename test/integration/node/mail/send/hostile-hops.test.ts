@@ -64,7 +64,7 @@ describe('faulty next hops', () => {
     });
   }
 
-  it('that are silent cost a message one timeout, and then it is deferred', async () => {
+  it('cause a deferral after one timeout if they fall silent', async () => {
     const hop = await startHop({ on: (line) => (line.startsWith('DATA') ? 'silent' : undefined), ehlo: [] });
     send = await runningSend([routeTo(hop.port)], { idleTimeoutMs: 3000 });
     await send.queue();
@@ -76,7 +76,7 @@ describe('faulty next hops', () => {
     assert.equal(hop.mails.length, 1);
   });
 
-  it('that hang up after the body leave the message queued, and it is resent because there was no 250', async () => {
+  it('get the message again if they hang up after the body without a 250', async () => {
     const hop = await startHop({ body: () => 'drop' });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ raw: numberedMessage('a') });
@@ -87,7 +87,7 @@ describe('faulty next hops', () => {
     assert.deepEqual(hop.mails.map(getId), ['a']);
   });
 
-  it('that allow only two connections get every message without a retry', async () => {
+  it('get every message without a retry if they allow only two connections', async () => {
     let open = 0;
     const hop = await startHop({ greeting: () => (++open > 2 ? '421 4.7.0 too many' : '220 hop') });
     send = await runningSend([routeTo(hop.port)]);
@@ -97,7 +97,7 @@ describe('faulty next hops', () => {
     assert.equal(hop.mails.length, 100);
   });
 
-  it('that mix 4xx, 5xx, 421 and disconnects get each message once, or it is bounced', async () => {
+  it('get each deliverable message once, and the rest is bounced, if they mix 4xx, 5xx, 421 and disconnects', async () => {
     let n = 0;
     const repliesToContent = [
       '250 2.0.0 Ok',
@@ -133,7 +133,7 @@ describe('faulty next hops', () => {
     assert.equal(hop.mails.filter((mail) => mail.from === '').length, 20);
   });
 
-  it('that send an endless or invalid greeting only cause a deferral', async () => {
+  it('cause only a deferral if they send an endless or invalid greeting', async () => {
     const hop = await startHop({
       greeting: (n) => (n === 1 ? `220-${'x'.repeat(3_000_000)}` : 'hello there'),
     });

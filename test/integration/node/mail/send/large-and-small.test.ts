@@ -34,11 +34,16 @@ async function setUp(t: TestContext, perDestinationMax: number) {
     await hop.close();
   });
   const queue = (name: string, raw: string) => send.queue({ recipients: [`${name}@outside.example`], raw });
-  return { arrived, queue, release: () => release(undefined), isEmpty: () => send.queued().length === 0 };
+  return {
+    arrived,
+    queue,
+    release: () => release(undefined),
+    isQueueEmpty: () => send.queued().length === 0,
+  };
 }
 
 it('delivers small messages while large ones are stuck on their connections and more are waiting', async (t) => {
-  const { arrived, queue, release, isEmpty: isQueueEmpty } = await setUp(t, 5);
+  const { arrived, queue, release, isQueueEmpty } = await setUp(t, 5);
   for (let n = 0; n < 7; n++) await queue(`held-${n}`, LARGE_MAIL);
   await waitUntil(() => arrived.length >= 4, 'large messages occupy their connections');
   for (let n = 0; n < 3; n++) await queue(`small-${n}`, MAIL);
@@ -50,7 +55,7 @@ it('delivers small messages while large ones are stuck on their connections and 
 });
 
 it('keeps the order on a single connection, so that large messages do not starve', async (t) => {
-  const { arrived, queue, release, isEmpty: isQueueEmpty } = await setUp(t, 1);
+  const { arrived, queue, release, isQueueEmpty } = await setUp(t, 1);
   await queue('held', LARGE_MAIL);
   await waitUntil(() => arrived.length === 1, 'the connection is occupied');
   await queue('large', LARGE_MAIL);

@@ -85,7 +85,7 @@ describe('a row of the mailer table', () => {
     assert.equal(isShared('b.relayed.example', 'c.relayed.example'), true);
   });
 
-  it('lists further hosts, which get the mail while the first is down', async () => {
+  it('uses its other hosts while the first is down', async () => {
     const first = await startHop();
     const second = await startHop();
     await first.close();
@@ -173,7 +173,7 @@ describe('a destination with limits', () => {
     }
   });
 
-  it('that asks to slow down is throttled, and recovers when it accepts mail again', async () => {
+  it('is throttled when it asks to slow down, and recovers when it accepts mail again', async () => {
     const hop = await startHop({
       on: (line) => (line.startsWith('MAIL') ? '421 4.7.0 slow down' : undefined),
     });

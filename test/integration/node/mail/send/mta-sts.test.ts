@@ -44,7 +44,7 @@ describe('a policy (RFC 8461 §3)', () => {
     assert.equal(parseStsPolicy('<html>not found</html>'), null);
   });
 
-  it('lists hosts, and its wildcard matches one label', () => {
+  it('allows the listed hosts, and its wildcard matches exactly one label', () => {
     const policy = { mx: ['mx1.o.example', '*.mail.example'] };
     const allowed = ['mx1.o.example', 'MX1.o.example.', 'a.mail.example'];
     const others = ['mx2.o.example', 'mail.example', 'a.b.mail.example', 'amail.example', 'x.mx1.o.example'];
@@ -157,7 +157,7 @@ describe('mail to a domain with a policy', () => {
     assert.equal(hop.mails.length, 0);
   }
 
-  it('is sent with verified TLS', async () => {
+  it('is sent over TLS to a server with a valid certificate', async () => {
     await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
     await waitUntilEmpty(send);
     await send.stop();
@@ -241,7 +241,7 @@ describe('mail to a domain with a policy', () => {
     assert.equal(hop.mails.length, 2);
   });
 
-  it('is still protected when DNS and policy server fall silent, also after a restart', async () => {
+  it('follows the cached policy until it expires when DNS and the policy server are unavailable, even after a restart', async () => {
     await sendUnderPolicy({ tls: mxCertificate }, 'enforce');
     await waitUntilEmpty(send);
     published = null;
@@ -257,7 +257,7 @@ describe('mail to a domain with a policy', () => {
     assert.equal(hop.mails.length, 2);
   });
 
-  it('follows a new policy, and fetches it only when there is one', async () => {
+  it('follows a new policy, and fetches the policy again only when its ID changes', async () => {
     requestCount = 0;
     await sendUnderPolicy({}, 'enforce');
     await waitUntilDeferred(/MTA-STS/);

@@ -80,7 +80,7 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
     assert.equal(mx.mails.length, 1);
   });
 
-  it('has one connection limit for all domains, which no idle connection uses up', async () => {
+  it('has one connection limit for all domains, and an idle connection does not block the next domain', async () => {
     const relay = await startHop();
     send = await runningSend([{ ...routeVia(relay, await startHop()), connectionsMax: 1 }], {}, dial);
     for (let n = 0; n < 15; n++) await send.queue({ recipients: [`a@d${n}.example`] });
@@ -102,8 +102,8 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
   });
 });
 
-describe('a server that defers', () => {
-  it('is followed by the next MX in the same attempt', async () => {
+describe('after a server has deferred a recipient', () => {
+  it('the next MX is tried in the same attempt', async () => {
     const first = await startHop(replyingTo('MAIL', '452 4.3.1 Insufficient system storage'));
     const second = await startHop({}, first.port, '127.0.0.2');
     const records: Record<string, unknown[]> = {
@@ -124,7 +124,7 @@ describe('a server that defers', () => {
     assert.equal(second.mails.length, 1);
   });
 
-  it('still gets the following messages first, and each recipient gets one copy', async () => {
+  it('later messages still go to that server first, and each recipient gets one copy', async () => {
     const first = await startHop(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
     const second = await startHop();
     send = await runningSend([{ ...routeToBoth(first, second), connectionsMax: 1 }]);
@@ -140,7 +140,7 @@ describe('a server that defers', () => {
     );
   });
 
-  it('by disconnecting after the content is followed by only one more server, because it may have delivered the message', async () => {
+  it('only one more server is tried if the first disconnected after the content, because it may have delivered the message', async () => {
     for (let n = 0; n < 4; n++) await startHop({ body: () => 'drop' });
     const otherHosts = hops.slice(1).map(({ port }) => `127.0.0.1:${port}`);
     send = await runningSend([{ ...routeTo(hops[0]!.port), otherHosts }]);
@@ -152,7 +152,7 @@ describe('a server that defers', () => {
     );
   });
 
-  it('has its accepted recipients recorded before the next server is tried', async () => {
+  it('the accepted recipients are recorded before the next server is tried', async () => {
     const first = await startHop(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
     const second = await startHop({ greeting: () => 'silent' });
     send = await runningSend([routeToBoth(first, second)]);
@@ -167,7 +167,7 @@ describe('a server that defers', () => {
     await waitUntil(() => first.mails.some(({ from }) => from === ''), 'the bounce has arrived');
   });
 
-  it('remains the reason shown in the queue, and still gets other mail, when the next server is down', async () => {
+  it('the queue shows its reply as the reason if the next server is down, and it still gets other mail', async () => {
     const first = await startHop(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
     const second = await startHop();
     await second.close();
@@ -179,7 +179,7 @@ describe('a server that defers', () => {
     await waitUntil(() => first.mails.length === 1, 'the next message has arrived');
   });
 
-  it('is not given as the reason in the queue once the next server has accepted its recipient', async () => {
+  it('the queue no longer shows its reply once the next server has accepted that recipient', async () => {
     const greylisting = await startHop(replyingTo('RCPT', '450 4.2.0 Greylisted'));
     const on = async (line: string) => {
       if (!line.startsWith('MAIL')) return undefined;
@@ -195,7 +195,7 @@ describe('a server that defers', () => {
     assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '450 4.2.0 Greylisted');
   });
 
-  it('one recipient still gets mail for other recipients without delay', async () => {
+  it('mail for other recipients is sent to it without delay', async () => {
     const reply = '450 4.7.1 <full@o.example>: Recipient address rejected: Service temporarily unavailable';
     const hop = await startHop(replyingTo('RCPT TO:<full@', reply));
     send = await runningSend([routeTo(hop.port)]);
@@ -205,7 +205,7 @@ describe('a server that defers', () => {
     await waitUntil(() => hop.mails.length === 1, 'delivered');
   });
 
-  it('is named beside its own reply in a delay notice and in the trace, also after a restart', async () => {
+  it('the delay notice and the trace name each server beside its own reply, even after a restart', async () => {
     const first = await startHop(replyingTo('RCPT', '451 4.3.0 first reply'));
     const second = await startHop({ greeting: () => '421 4.3.2 second reply' }, 0, '127.0.0.2');
     const inside = await startHop();

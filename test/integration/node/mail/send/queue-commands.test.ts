@@ -123,7 +123,7 @@ describe('messages that wait at a silent server', () => {
     );
   });
 
-  it('are delivered after stop and resume', async () => {
+  it('are delivered after hold and release', async () => {
     const greet = await startSilent();
     await queueMessages(7);
     await waitForListed(7);
@@ -135,7 +135,7 @@ describe('messages that wait at a silent server', () => {
     assert.equal(slow.mails.length, 7);
   });
 
-  it("keep an operator's hold that follows the hold of a drain", async () => {
+  it('stay on hold after a drain ends if an operator put them on hold during the drain', async () => {
     await startSilent();
     const spoolId = newSpoolId('a', 1, send.clock.nowMs);
     const queueId = await send.queue({
@@ -153,7 +153,7 @@ describe('messages that wait at a silent server', () => {
     assert.equal(listQueue(send.layout).journaled[0]?.held, false);
   });
 
-  it("keep an operator's hold that interrupts an attempt when a drain ends", async () => {
+  it("stay on hold after a drain ends if an operator's hold interrupted their attempt", async () => {
     await startSilent();
     const queueId = await send.queue({ recipients: ['a@slow.example'] });
     await waitForListed(1);
@@ -212,7 +212,7 @@ describe('a command during an SMTP transaction', () => {
     assert.deepEqual(tracedEvents(), ['delivered']);
   });
 
-  it('is cancelled by resume', async () => {
+  it('is cancelled if it is a hold and a release follows', async () => {
     const { reply } = await startTransaction();
     assert.deepEqual(await runForDomain('hold'), { 'in-progress': 1 });
     assert.deepEqual(await runForDomain('release'), { done: 1 });

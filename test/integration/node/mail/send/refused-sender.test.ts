@@ -88,7 +88,7 @@ describe('a next hop that rejects MAIL permanently', () => {
     [EXCHANGE, '550 5.7.60 SMTP; Client does not have permissions to send as this sender', '5.7.60'],
     [EXIM, '550 Administrative prohibition', '5.0.0'],
   ] as const) {
-    it(`is quoted with its own reason: ${status}`, async () => {
+    it(`has its reply quoted in the bounce: ${status}`, async () => {
       await startHopAndSend(rejectingSender(reply, disorder, 'ann@'));
       await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
       await waitUntilEmpty(send);
@@ -146,7 +146,7 @@ describe('a rejected report', () => {
     await waitUntil(() => listDeferred()[0]?.held === true, 'held');
   });
 
-  it('for an external sender is removed after its lifetime on hold, and the trace records that', async () => {
+  it('is removed after its lifetime on hold if it is for an external sender, and the trace records that', async () => {
     await startHopAndSend(rejectingSender('550 5.1.8 no such sender'));
     await send.queue({
       sender: 'forged@o.example',

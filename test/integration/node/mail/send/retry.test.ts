@@ -142,8 +142,8 @@ describe('an unreachable destination', () => {
   });
 });
 
-describe('operators', () => {
-  it('retry, flush a domain, hold, release and delete', async () => {
+describe('the queue commands of an operator', () => {
+  it('retry, flush, hold, release and delete only the deferred messages that they name', async () => {
     hop = await nextHop(greylisting);
     send = await runningSend([routeTo(hop.port)]);
     const first = await send.queue({ recipients: ['a@one.example'] });
@@ -198,7 +198,7 @@ describe('the schedule', () => {
     const suspendedUntilMs = 200;
     assert.equal(planAfterDeferral(mail, 0, suspendedUntilMs, settings).nextAtMs, suspendedUntilMs);
   });
-  it('gives up at the end, without a delay notice', () => {
+  it('gives up at the end of the lifetime, without a delay notice', () => {
     assert.deepEqual(planAfterDeferral({ ...mail, expiresAtMs: 2000 }, 2000, 0, settings), {
       giveUp: true,
       notifyDelay: false,

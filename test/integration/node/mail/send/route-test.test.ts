@@ -16,7 +16,7 @@ import { createTlsOptionsProvider } from '#node/mail/smtp-client/tls/tls-require
 import { requestRouteTest } from '#node/storage/queue/route-test-request.ts';
 import { freePort } from '#test/support/free-port.ts';
 
-it('tries a rejected password once in ten minutes, a new one at once, and no MX host', async (t) => {
+it('the route test retries a rejected password only after ten minutes and a new one at once, skips MX routes, and names a fallback host', async (t) => {
   const logins: unknown[] = [];
   const smartHost = new SMTPServer({
     disabledCommands: ['STARTTLS'],

@@ -51,7 +51,7 @@ async function assertDeferredBeforeMail(): Promise<void> {
 }
 
 describe('a slow next hop', () => {
-  it('keeps its TLS, however long greeting, EHLO and STARTTLS take together', async () => {
+  it('gets the message over TLS even if greeting, EHLO and STARTTLS each outlast the connect timeout', async () => {
     const afterDelay = async <T>(value: T): Promise<T> => pause(600, value);
     await startHopAndSend(
       {
@@ -84,7 +84,7 @@ describe('a slow next hop', () => {
     });
   }
 
-  it('that closes at STARTTLS gets nothing unencrypted', async () => {
+  it('gets nothing unencrypted if it replies 421 to STARTTLS', async () => {
     await startHopAndSend(
       {
         tls: ca.server('IP:127.0.0.1'),

@@ -174,7 +174,7 @@ describe('TLS levels of a route', () => {
     assert.match(await waitForDeferralReason(), /TLS failed/);
   });
 
-  it('REQUIRETLS raises the level to verified, and is passed on (RFC 8689)', async () => {
+  it('REQUIRETLS is passed on over TLS to a verified server that supports it (RFC 8689)', async () => {
     await startAtLevel('opportunistic', { tls: ca.server('IP:127.0.0.1'), ehlo: ['8BITMIME', 'REQUIRETLS'] });
     await send.queue({ envelope: { requireTls: true } });
     assert.match((await waitForDeliveryTls()) ?? '', /^TLSv1/);
@@ -239,7 +239,7 @@ describe('credentials of a route', () => {
     assert.equal(Buffer.from(auth.slice('AUTH PLAIN '.length), 'base64').toString(), '\0gate\0geheim');
   });
 
-  it('are never sent unencrypted, unless the route says `none`', async () => {
+  it('are not sent to a server without TLS if the route is opportunistic', async () => {
     hop = await nextHop(authenticating);
     send = await runningSend([]);
     await send.stop();

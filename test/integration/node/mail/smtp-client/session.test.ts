@@ -68,7 +68,7 @@ const formatResults = ({ results }: TransactionResult): string[] =>
 
 for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
   describe(`a session ${ehlo.includes('DSN') ? 'with' : 'without'} pipelining`, () => {
-    it('knows the advertised extensions', async () => {
+    it('records the advertised extensions with their parameters', async () => {
       await connectToHop({ ehlo });
       assert.equal(session.getExtension('DSN'), ehlo.includes('DSN') ? '' : null);
       assert.equal(session.getExtension('SIZE'), ehlo.includes('DSN') ? '1234' : null);
@@ -165,7 +165,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       }
     });
 
-    it('reports what it knows when the connection drops', async () => {
+    it('defers every recipient with 4.4.2 when the connection drops after the content', async () => {
       await connectToHop({ ehlo, body: () => 'drop' });
       const result = await sendMessage();
       assert.deepEqual(

@@ -90,7 +90,7 @@ interface Report {
 const unpackReport = (bytes: Uint8Array): Report => JSON.parse(gunzipSync(bytes).toString()) as Report;
 
 describe('the reporting policy of a domain', () => {
-  it('is a single record with addresses', () => {
+  it('is read only from a single TLSRPTv1 record, and yields its mailto and https addresses', () => {
     const uris = parseReportUris([
       'v=TLSRPTv1; rua=mailto:tls%2Bx@o.example?subject=x, https://o.example/r ;x=y',
       'other',
@@ -123,7 +123,7 @@ describe('a TLS report', () => {
     posted = [];
   });
 
-  it('is sent by email even if the TLS that it reports on fails, and is not counted in any report', async () => {
+  it('describes the failed session, and is sent by email even though TLS to that domain fails', async () => {
     await startHopAndSend({ tls: ca.server('DNS:other.example') });
     await send.queue({ recipients: ['bob@o.example'] });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');

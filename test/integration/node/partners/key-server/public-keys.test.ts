@@ -82,7 +82,7 @@ describe('published keys', () => {
     assert.equal(await users.keys.isPublished({ domain: '' }), false);
   });
 
-  it('appear on a page with the branding of the company whose host name it has', async () => {
+  it("get the branding of the mail domain that the page's host name belongs to", async () => {
     const readBranding = (host: string) => users.keys.branding({ host, language: 'de' });
     assert.equal((await readBranding('Keys.Example.org'))?.organisation, 'example.org');
     for (const host of ['127.0.0.1', 'example.net', 'org', ''])
@@ -171,7 +171,7 @@ describe('published keys', () => {
     const { ledger } = users.gateway.ports;
     const removeUser = { type: 'RemoveUser', at: nowMs } as const;
     await execute(ledger, userDecider, userStream(ALICE), removeUser, metaNow());
-    const { fingerprints = [] } = (await findByAddress(ALICE))?.openPgp ?? {};
+    const { fingerprints } = (await findByAddress(ALICE))?.openPgp ?? assert.fail();
     await users.update();
     assert.equal(await findByAddress(BERT), null);
     assert.equal(await findByAddress(ALICE), null);

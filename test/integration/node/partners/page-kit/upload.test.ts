@@ -207,7 +207,7 @@ describe('an upload', () => {
     assert.deepEqual((await readSubmission()).files, [['file', Buffer.from('content')]]);
   });
 
-  it('counts as a new reply if the content differs, and as the same reply otherwise', async () => {
+  it('has the same content digest if it is repeated, and another if its text differs', async () => {
     const contents: string[] = [];
     for (const text of ['first', 'first', 'first, and more']) {
       submissions = [];

@@ -22,7 +22,7 @@ const link = {
 };
 
 describe('a link', () => {
-  it('survives a round trip, and reveals nothing', async () => {
+  it('survives a round trip, and does not reveal its addresses', async () => {
     const token = await sealLink(gateway.ports.keys, 'pdf-reply', link);
     assert.match(token, /^[\w-]+$/);
     const bytes = Buffer.from(token, 'base64url').toString('latin1');
@@ -31,7 +31,7 @@ describe('a link', () => {
     const opened = await openLink(gateway.ports.keys, 'pdf-reply', token, AT);
     assert.deepEqual(opened, { link: { v: 1, ...link }, expired: false });
   });
-  it('is reported as expired, and is invalid if it is forged, modified or for another purpose', async () => {
+  it('is reported as expired from its expiry time on, and is invalid if it is forged, modified or for another purpose', async () => {
     const { keys } = gateway.ports;
     const token = await sealLink(keys, 'pdf-reply', link);
     const modified = `${token.slice(0, 40)}${token[40] === 'A' ? 'B' : 'A'}${token.slice(41)}`;

@@ -125,7 +125,7 @@ describe('a password that a user supplies', () => {
     assert.equal(state.version, 2);
     assert.equal(await decryptPassword(pair, currentPassword(state, AT)?.version ?? 0), supplied.password);
   });
-  it('is rejected if it breaks the rules', async () => {
+  it('is rejected if it is too short', async () => {
     const weak = { ...supplied, password: 'short' };
     const refused = await setPassword(gateway.ports, DEFAULT_PDF_POLICY, newPair(), weak, meta());
     assert.deepEqual(refused, { kind: 'refused', refusal: 'too-short' });
@@ -169,7 +169,7 @@ describe('the keys process', () => {
     await assert.rejects(client.call('pdfPassword', {}), { code: 'no-such-method' });
   });
 
-  it('decrypts a secret only in its own event', async () => {
+  it('does not decrypt a password whose event was copied to another pair', async () => {
     const pairA = newPair();
     const pairB = newPair();
     await createPassword(pairA, 'gw.1.one');
@@ -189,11 +189,11 @@ describe('the keys process', () => {
 describe('a login', () => {
   const attempt = (pair: PairId, password: string, atMs = AT) =>
     logIn(gateway.ports, pair, { password, messageSentAtMs: 0 }, meta({ atMs, actor: 'portal' }));
-  it('is compared inside keys, tolerating how a password is passed on by telephone', async () => {
+  it('accepts the password with spaces between its digits, but no other password or pair', async () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.login');
     const password = await decryptPassword(pair, 1);
-    assert.deepEqual(await attempt(pair, password.toUpperCase().replaceAll('-', ' ')), {
+    assert.deepEqual(await attempt(pair, password.replace(/\d{5}(?!$)/g, '$& ')), {
       kind: 'authenticated',
       passwordVersion: 1,
     });
@@ -215,7 +215,7 @@ describe('a login', () => {
       );
     assert.equal((await attempt(pair, password)).kind, 'authenticated');
   });
-  it('is delayed longer with every wrong password, even if all arrive at once', async () => {
+  it('is locked for five seconds after three wrong passwords, even if all arrive at once', async () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.guess');
     const guesses = await Promise.all(Array.from({ length: 8 }, (_, n) => attempt(pair, `guess ${n}`)));

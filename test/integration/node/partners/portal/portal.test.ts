@@ -108,7 +108,7 @@ describe('the portal', () => {
     assert.match(css, /--on-brand:#000/, 'readable on yellow');
   });
 
-  it('signs in only through the back end, and sends no session for a wrong password', async () => {
+  it('sets a session cookie for the right password, but not for a wrong one, and reports a lockout', async () => {
     signInResult = { kind: 'wrong' };
     const withWrongPassword = await post('answer/link', new URLSearchParams({ password: 'x' }));
     assert.equal(withWrongPassword.status, 403);
@@ -222,6 +222,10 @@ describe('the portal', () => {
       const page = await response.text();
       assert.equal(response.status, 422);
       assert.match(page, expectedText);
+      assert.ok(
+        page.replaceAll('\r', '').includes(`\n${form.get('message')}</textarea>`),
+        'the text is kept',
+      );
     }
     const cutOff = await fetch(`${portal.url}/reply`, {
       method: 'POST',
@@ -273,6 +277,9 @@ describe('the portal', () => {
     linkState = { kind: 'unavailable' };
     assert.equal((await get('answer/link')).status, 503);
     assert.equal((await get('somewhere/else')).status, 404);
+  });
+
+  it('shows its error page in the language of the browser', async () => {
     const headers = { 'accept-language': 'da, nl-BE;q=0.9, en;q=0.8' };
     const page = await (await fetch(`${portal.url}/nowhere`, { headers })).text();
     assert.match(page, /<html lang="nl">/, 'in the language of the browser');

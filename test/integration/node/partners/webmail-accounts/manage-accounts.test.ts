@@ -40,7 +40,7 @@ const ports = () => ({ ...gateway.ports, models: new ReadModels() });
 let requestCount = 0;
 const asActor = () => {
   requestCount += 1;
-  const origin = { requestId: `request ${requestCount}`, actor: 'operator/olga', reason: 'she called' };
+  const origin = { requestId: `request ${requestCount}`, actor: 'operator/olga', reason: 'the user called' };
   return meta({ ...origin, atMs: Date.now() });
 };
 const createAccount = (address: string, spoolId = 'gw.1.a'): Promise<WebmailAccount> => {
@@ -67,7 +67,7 @@ describe('a webmail account', () => {
     assert.equal((await loadAccount('two@client.example')).version, 1);
   });
 
-  it('gets a new password, which is shown once, and keeps its key', async () => {
+  it('gets a new password at a reset, and keeps its key', async () => {
     const address = 'mia@client.example';
     const { password: version } = await createAccount(address);
     const first = await pdfKeys.webmailPassword({ stream: webmailAccountStream(address), version });
@@ -78,7 +78,7 @@ describe('a webmail account', () => {
     assert.deepEqual(await unlockWithPassword(address, reset.password), key);
   });
 
-  it('gets one password per request, however often that is sent', async () => {
+  it('gets only one new password if the reset request is repeated', async () => {
     const address = 'once@client.example';
     await createAccount(address);
     const request = asActor();
@@ -105,7 +105,7 @@ describe('a webmail account', () => {
       ['WebmailAccountOpened', 'WebmailAccountClosed', 'WebmailAccountReopened', 'WebmailPasswordReset'],
     );
     assert.equal(history[1]?.actor, 'operator/olga');
-    assert.equal(history[1]?.reason, 'she called');
+    assert.equal(history[1]?.reason, 'the user called');
   });
 
   it('is created afresh if the same message is processed again after it was closed', async () => {
@@ -129,7 +129,7 @@ describe('a webmail account', () => {
     assert.deepEqual(rows.map(({ state }) => state).sort(), ['closed', 'told', 'told']);
   });
 
-  it('that does not exist cannot be changed', async () => {
+  it('cannot be reset, reopened or closed if it does not exist', async () => {
     const refused = { kind: 'refused', refusal: 'unknown' };
     assert.deepEqual(await resetAccount(ports(), 'nobody@client.example', PASSWORD_FORM, asActor()), refused);
     assert.deepEqual(

@@ -77,7 +77,7 @@ describe('the courier', () => {
     assert.ok(gateway.posts().includes('a.bad.sgf.refused'));
   });
 
-  it('leaves alone what the courier of another gateway has fetched', async () => {
+  it('does not fetch a post that the courier of another gateway has fetched', async () => {
     const identity = await createTlsIdentity('both', Date.now());
     const route = await server.routeNamed('dmz', identity);
     const other = await testCourier(undefined, 'two');
@@ -139,7 +139,7 @@ describe('a failing webmail server', () => {
     assert.equal(problemOf('healthy'), null);
   });
 
-  it('is reported when it has forgotten the gateways, and when it recovers', async () => {
+  it('is reported while it does not recognise the gateway, and no longer once it does', async () => {
     const route = await server.routeNamed('dmz');
     gateway.follow({ ...route, secret: 'x'.repeat(43) });
     await waitUntil(() => problemOf('dmz')?.kind === 'unknown');

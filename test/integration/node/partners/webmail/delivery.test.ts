@@ -123,7 +123,7 @@ describe('a message for a mailbox', () => {
     assert.equal(await readSize('m.1'), 3 * 1024 * 1024);
   });
 
-  it('that cannot be read to its end is reported as damaged, not as a dropped connection', async () => {
+  it('is reported as damaged, not as a dropped connection, if it cannot be read to its end', async () => {
     const mail = buildFrame(buildDelivery('m.1'), randomBytes(3 * 1024 * 1024));
     const damaged = Readable.from(
       (function* () {
@@ -155,7 +155,7 @@ describe('a message for a mailbox', () => {
     );
   });
 
-  it('is reported as unread if its recipient has a new key by then, and no message under that key is removed', async () => {
+  it('is reported as unreadable if its recipient has a new key by then, and messages for the new key are kept', async () => {
     const unreadable: string[] = [];
     server.store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
     const withNewKey = mailboxRecord(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
@@ -182,7 +182,7 @@ describe('a message for a mailbox', () => {
     assert.equal(await deliver(stranger, mail, mail.length), 'deferred 4.7.0');
   });
 
-  it('is rejected if it is invalid, and the server continues', async () => {
+  it('is deferred if its frame is invalid, and the server accepts the next message', async () => {
     const invalidFrames = [
       Buffer.alloc(0),
       Buffer.from('GET / HTTP/1.1'),

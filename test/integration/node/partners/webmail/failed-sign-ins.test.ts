@@ -46,9 +46,9 @@ describe('failed sign-ins', () => {
   it('delay a network that tries many accounts, even if it owns one of them', () => {
     const failedSignIns = openFailedSignIns(newPath());
     for (let i = 0; i < 20; i++) {
-      assert.equal(failedSignIns.beginAttempt(`account${i}`, 'net', NOW + i), 0);
-      failedSignIns.beginAttempt('own', 'other', NOW + i);
+      assert.equal(failedSignIns.beginAttempt('own', 'net', NOW + i), 0);
       failedSignIns.recordSuccess('own', NOW + i);
+      assert.equal(failedSignIns.beginAttempt(`account${i}`, 'net', NOW + i), 0);
     }
     assert.ok(failedSignIns.beginAttempt('another', 'net', NOW + 30) > 0);
     assert.equal(failedSignIns.beginAttempt('another', 'elsewhere', NOW + 30), 0);

@@ -57,7 +57,7 @@ async function areStoresInSync(): Promise<boolean> {
   }
 }
 
-describe('a change that a user waits for', () => {
+describe('a password change that waits for its copy on the other server', () => {
   /** The row is not in the first server's store, so ordinary replication cannot deliver it. */
   const row = { record: mailboxRecord(), chosen: { lock: chosenLock, atMs: 50 } };
   const waitForCopy = () => first.awaitedRows.waitForCopy({ key: mailboxKey(MAILBOX), row });

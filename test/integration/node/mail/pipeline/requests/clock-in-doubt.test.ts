@@ -40,7 +40,7 @@ async function readProblem(shape: CertificateShape): Promise<SignerResult['probl
   return (await lookups.signer(query)).problem;
 }
 
-it('gives the verdict that does not depend on the clock', async () => {
+it('gives a verdict at once if it does not depend on the clock', async () => {
   assert.equal(await readProblem({}), null);
   assert.equal(await readProblem({ notAfter: now - DAY }), 'expired');
 });

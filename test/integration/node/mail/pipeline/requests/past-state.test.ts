@@ -68,14 +68,14 @@ it('allows for an error in the measured difference', async () => {
   assert.equal(await countAppliedChanges([-30, 10.05], 10), null);
 });
 
-it('gives up on a change that a wrong clock has dated', async () => {
+it('gives up if a change is dated out of order or in the future', async () => {
   assert.equal(await countAppliedChanges([-30, 20, -1]), null);
   assert.equal(await countAppliedChanges([-30, 240]), null);
 });
 
 const headAt = (position: number) => ({ position: String(position), hash: `0${position}`.repeat(8) });
 
-it('goes by the recorded head, whatever the clocks say', async () => {
+it('uses the log position recorded with the message, whatever the clocks say', async () => {
   assert.equal(await countAppliedChanges([-30, -0.5], 0, { logHead: headAt(1) }), 1);
   assert.equal(await countAppliedChanges([-30, -5], 10, { logHead: headAt(1) }), 1);
   assert.equal(await countAppliedChanges([-30, 0.2, 0.5], 0, { logHead: headAt(2) }), 2);
@@ -102,6 +102,6 @@ it('waits for events that the majority may have', async () => {
     });
 });
 
-it('goes by time for its own message if a backup has a shorter log', async () => {
+it('uses the time of acceptance for its own message if the log was restored from an older backup', async () => {
   assert.equal(await countAppliedChanges([-30, 5], 0, { logHead: headAt(3), isAdopted: false }), 1);
 });

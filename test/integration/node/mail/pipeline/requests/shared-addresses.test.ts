@@ -88,13 +88,18 @@ async function findSigner(mailFrom: string, from: string, options: object = {}):
 describe('the signer of a message', () => {
   for (const [description, mailFrom, from, signer] of [
     ['a shared address that the sender may use', alice, sales, sales],
-    ['that address for a sender who uses an alias', alias, sales, sales],
+    ['the shared address even if the sender uses an alias', alias, sales, sales],
     ["the sender's alias", alice, alias, alias],
     ["the sender's plus address that has a seat", boss, 'boss+news@example.org', 'boss+news@example.org'],
     ['nobody for a plus address that would need a new seat', boss, 'boss+4711@example.org', null],
     ['the user for whom a listed application sends', application, boss, boss],
-    ['that user if the application tags its address', 'alice+bob=partner.example@example.org', boss, boss],
-    ['the sender, in any case', boss, 'Boss@Example.ORG', boss],
+    [
+      'the user in From if an application sends from a plus address',
+      'alice+bob=partner.example@example.org',
+      boss,
+      boss,
+    ],
+    ['the sender, whatever the letter case of From', boss, 'Boss@Example.ORG', boss],
     ['the first of several From addresses', boss, `${boss}, ${sales}`, boss],
     ['the author of a message that a list distributes', team, boss, boss],
     ['nobody if the sender may not use the shared address', boss, sales, null],
@@ -142,7 +147,7 @@ describe('the author, whose rules and PDF passwords apply,', () => {
   ] as const)
     it(`is ${description}`, async () => assert.equal((await send(mailFrom, from)).mail.facts.author, author));
 
-  it('has a message encrypted that an application sends in their name', async () => {
+  it('has their encryption rule applied to a message that an application sends in their name', async () => {
     const actions = [{ do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' }];
     const rules = [
       { name: 'boss', when: { sender: [boss] }, passes: [{ actions }] },

@@ -73,7 +73,7 @@ describe('a gateway in a cluster', () => {
     );
   });
 
-  it('leaves no lease on a standalone gateway', async () => {
+  it('writes no lease file once it is standalone', async () => {
     await grantsLease({ ...VOTER_STATUS, mode: 'single', quorumHead: null }, HEAD);
     assert.equal(existsSync(path), false);
   });

@@ -153,7 +153,7 @@ it('sends nothing to the null sender, or to one that may be forged', async () =>
   assert.deepEqual(await poll(), []);
 });
 
-it('ignores a brief deferral of an old message, and the time before a release', async () => {
+it('does not count a brief deferral of an old message, or the time before a release from quarantine, as a delay', async () => {
   const spoolId = deferMessage();
   await poll(1);
   reasons.delete(spoolId);

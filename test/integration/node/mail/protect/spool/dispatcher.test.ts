@@ -206,7 +206,7 @@ describe('a suspect message that has to wait', () => {
 });
 
 describe('a message on which another process always fails', () => {
-  it('does not wait forever', async () => {
+  it('is quarantined in the end', async () => {
     const { settled, quarantined, dispatch } = setUpDispatcher();
     await submitSkippingWaits(dispatch, { spoolId: 'i', path: 'doubtful' });
     assert.deepEqual(settled, []);
@@ -251,7 +251,7 @@ describe('a message that crashes its worker', () => {
     });
   }
 
-  it('is stopped when it takes too long', async () => {
+  it('is quarantined if it times out, and other messages complete', async () => {
     const { settled, quarantined, dispatch } = setUpDispatcher({ timeoutMs: 2_000 }); // On a busy machine, another message needs part of this time to start.
     for (const id of ['hang', 'n']) dispatch.submit({ spoolId: id, path: id });
     await dispatch.idle();
@@ -259,7 +259,7 @@ describe('a message that crashes its worker', () => {
     assert.deepEqual(settled, ['n: did n']);
   });
 
-  it('is recognised by its marker after it has crashed the whole process twice', async () => {
+  it('is quarantined at once if its marker shows that it has crashed the whole process twice', async () => {
     writeFileSync(join(markerFolder, 'bad.attempt'), '2');
     const { settled, quarantined, dispatch } = setUpDispatcher({ suspects: new Set(['bad']) });
     dispatch.submit({ spoolId: 'bad', path: 'x' });
@@ -273,7 +273,7 @@ describe('a message that crashes its worker', () => {
 describe('the set of messages in progress at a crash', () => {
   const path = join(markerFolder, 'running');
 
-  it('is suspect, and no other message is', () => {
+  it('is reported as suspect at the next start, without the messages that had finished', () => {
     const first = openInFlight(path);
     assert.deepEqual([...first.suspects], []);
     const finish = first.begin('a');
@@ -305,7 +305,7 @@ describe('the set of messages in progress at a crash', () => {
   });
 });
 
-it('retries each message of a chain when the one before it leaves, and only the first on a timer', async (t) => {
+it('retries each message of a conversation when its predecessor leaves, and only the first waiting one on a timer', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const order = new ReplyOrder();
   const ids = Array.from({ length: 50 }, (_, n) => newSpoolId('gw', 1, 1000 + n));
@@ -344,7 +344,7 @@ it('retries each message of a chain when the one before it leaves, and only the 
   assert.deepEqual(settled, ids);
 });
 
-it('retries a message of a chain on a timer if it was deferred for another reason', async (t) => {
+it('retries every message of a conversation on a timer if it was deferred by an outage', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const order = new ReplyOrder();
   const ids = Array.from({ length: 5 }, (_, n) => newSpoolId('gw', 1, 1000 + n));

@@ -92,7 +92,7 @@ describe('without a row in the mailer table', () => {
     );
   });
 
-  it('hosts of equal preference take turns (RFC 5321 §5.1)', async () => {
+  it('every host of the best preference is chosen at some point (RFC 5321 §5.1)', async () => {
     const { port } = await startHop();
     const names = ['a.example', 'b.example', 'c.example'];
     const records: Records = Object.fromEntries(names.map((name) => [`A ${name}`, [LOOPBACK]]));
@@ -215,7 +215,7 @@ describe('the source address of connections', () => {
     assert.deepEqual(hop.clients, ['127.0.0.7', '127.0.0.7']);
   });
 
-  it('has an enabled IP version, and without such an address the message is deferred', async () => {
+  it('belongs to an enabled IP version, and the message is deferred if no server has an address of that version', async () => {
     const hop = await startHop();
     const records = {
       'MX o.example': mxRecords(['a.example', 1], ['b.example', 2]),
@@ -261,7 +261,7 @@ describe('with an enforced MTA-STS policy', () => {
 });
 
 describe('a route', () => {
-  it('whose host does not respond defers the message', async () => {
+  it('defers the message if its host refuses the connection', async () => {
     const hop = await nextHop();
     await hop.close();
     const spec = createRouter([{ domain: '*', host: LOOPBACK, port: hop.port, tls: 'none' }])(

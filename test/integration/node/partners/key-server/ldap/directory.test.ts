@@ -95,7 +95,7 @@ describe('the directory', () => {
     for (const filter of filters) assert.deepEqual(await searchAddresses(filter), [], filter);
   });
 
-  it('answers a query for a few users at once, but not for many', async () => {
+  it("answers a query for several users, up to 20 addresses and the client's size limit", async () => {
     assert.deepEqual(await searchAddresses(`(|(mail=${ALICE})(mail=${BERT})(mail=no@example.org))`), [
       ALICE,
       BERT,
@@ -129,7 +129,7 @@ describe('the directory', () => {
     for (const { output } of [startTls, implicitTls]) assert.match(output, /^mail: alice@example\.org$/m);
   });
 
-  it('rejects passwords and changes with the right result code', async () => {
+  it('rejects passwords, changes and unsupported requests with the matching result codes', async () => {
     const results = {
       'name and password': [await ldapsearch('-D', 'cn=admin', '-w', 'x'), RESULT.invalidCredentials],
       'version 2': [await ldapsearch('-P', '2', '-b', '', `(mail=${ALICE})`), RESULT.protocolError],

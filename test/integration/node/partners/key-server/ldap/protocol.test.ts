@@ -153,7 +153,7 @@ describe('the LDAP protocol', () => {
     );
   });
 
-  it('does not wait forever for the next request or the rest of one', async (test) => {
+  it('closes a connection that is idle or stops in the middle of a request', async (test) => {
     test.mock.timers.enable({ apis: ['setTimeout'] });
     for (const bytes of [unbind.subarray(0, 3), Buffer.alloc(0)]) {
       let isClosed = false;

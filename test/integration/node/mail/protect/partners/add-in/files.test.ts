@@ -49,7 +49,7 @@ async function enableAddIn(): Promise<void> {
   await raiseFormat();
 }
 
-it('offers nothing until every gateway knows the header field, and no preview until it is turned on', async () => {
+it('serves nothing before log format 5, and no preview until it is turned on', async () => {
   await setPortalUrl();
   const paths = ['', 'outlook.xml', 'sealgate.xpi', 'core/texts.json', WELL_KNOWN];
   for (const path of paths) assert.equal((await get(path)).statusCode, 404, path);
@@ -144,7 +144,7 @@ function readAddInStatus(settings: object) {
   return { ...addInService(deps).status(), hasAlert };
 }
 
-it('names all that is missing, and raises an alert while the preview is on but cannot work', async () => {
+it('lists every missing prerequisite, and raises an alert while the preview is on but cannot work', async () => {
   function check(portal?: object): { problems: string; hasAlert: boolean } {
     const { problems, hasAlert } = readAddInStatus({ portal });
     return { problems: problems.filter((problem) => problem !== 'noRule').join(' '), hasAlert };
@@ -172,7 +172,7 @@ it('requires only a port in demo mode', async () => {
   assert.deepEqual(readAddInStatus({ tryOut: true, portal: { port: 8443 } }).problems, []);
 });
 
-it('notices a URL that leads to webmail, unless a proxy may route it', async () => {
+it('reports a portal URL that leads to webmail or another port, unless a proxy may route it', async () => {
   await publishChoices({});
   await raiseFormat();
   const url = 'https://secure.example.org/';
@@ -197,7 +197,7 @@ it('notices a URL that leads to webmail, unless a proxy may route it', async () 
   assert.equal(withPortTaken.suggestion.portal, '{address: 0.0.0.0, port: 8444}');
 });
 
-it('notices rules that would make the button bounce messages', async () => {
+it('reports a rule set under which the Encrypt button would bounce messages', async () => {
   const lacksRule = () => readAddInStatus({}).problems.includes('noRule');
   for (const [choices, expected] of [
     [{}, false],

@@ -48,6 +48,7 @@ afterEach(() => stage.stop());
 const preview = (draft: Partial<Draft>) =>
   stage.preview(token, { from: alice, to: [keyHolder, stranger], ...draft });
 
+const getError = async (draft: unknown) => (await stage.post('preview', draft, token)).json();
 /** By default for the key holder and the stranger. */
 const previewResults = async (draft: Partial<Draft> = {}): Promise<string> =>
   (await preview(draft)).recipients.map(({ result }) => result).join(' ');
@@ -83,7 +84,7 @@ it('lets other work run between the scenarios of a preview', async () => {
   assert.ok(turns >= 3, `${turns} turns`);
 });
 
-it('shows a lock for a subject that contains a hidden one', async () => {
+it('predicts encryption for a subject that contains a subject that was hidden earlier', async () => {
   await publishChoices({});
   const draft = { to: [stranger], subject: 'About Jane Wombat HIV clinic' };
   assert.equal(await previewResults(draft), 'unencrypted');
@@ -239,15 +240,18 @@ it("reveals neither another organisation's correspondents nor its users", async 
   assert.equal(await previewResults({ to, encrypt: true }), 'encrypted encrypted encrypted smime');
 });
 
-it('accepts 100 recipients and any subject, and rejects anything that is not a draft', async () => {
+it('accepts any subject and up to 100 recipients', async () => {
   const to = Array.from({ length: 100 }, (_, i) => `recipient-${i}@stranger.example`);
   await publishChoices({});
   const subject = `ü\r\nX-Sealgate-Encrypt: yes\r\n\r\n\ud800${'x'.repeat(3000)}`;
   assert.deepEqual(new Set((await previewResults({ to, subject })).split(' ')), new Set(['unencrypted']));
-  const getError = async (draft: unknown) => (await stage.post('preview', draft, token)).json();
+
   assert.deepEqual(await getError({ ...EMPTY_DRAFT, from: alice, to, bcc: [keyHolder] }), {
     error: 'too-many-recipients',
   });
+});
+
+it('rejects a request that is not a draft', async () => {
   for (const draft of [null, [], 'text', { from: alice }, { ...EMPTY_DRAFT, from: alice, to: [1] }])
     assert.deepEqual(await getError(draft), { error: 'invalid' });
 });

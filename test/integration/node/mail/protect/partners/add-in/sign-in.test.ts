@@ -82,7 +82,7 @@ describe('a code', () => {
     assert.equal(await post('token', { address: alice, code }), '400 wrong-code');
   });
 
-  it('expires', async () => {
+  it('has expired after 11 minutes', async () => {
     await post('code', { address: alice });
     const code = await stage.awaitCode(alice);
     stage.advance(11 * MINUTE_MS);

@@ -194,7 +194,7 @@ describe('an open invitation', () => {
       assert.match(text, /Reminder/);
     }
   });
-  it('expires on time', async () => {
+  it('expires after 14 days', async () => {
     nowMs = AT + 14.1 * DAY_MS;
     await createPdfReminderSender(ports)();
     assert.equal(models.pdf.getInvitation(alice, bob).status, 'expired');
@@ -203,7 +203,7 @@ describe('an open invitation', () => {
 });
 
 describe('a password that is delivered by the messenger', () => {
-  it('waits until the messenger has accepted it, and the request is signed', async () => {
+  it('is requested once with a signed request, and its PDF waits until the messenger accepts it', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl });
     messengerStatus = 503;
     const request = buildRequest('carol@partner.example');
@@ -282,7 +282,7 @@ describe('a password that the messenger accepts while there is no quorum', () =>
 });
 
 describe('without a quorum', () => {
-  it('the first PDF waits, and a known pair continues', async () => {
+  it('the first PDF for a recipient waits, and one for a recipient who has a password is sent', async () => {
     const known = await createPdfPasswordHandler(ports)(buildRequest('dora@partner.example'));
     assert.equal(known.kind, 'ready');
     isCutOff = true;

@@ -197,7 +197,7 @@ describe('an external user who must choose a password', () => {
     assert.ok(response.kind === 'ready' && response.isNew && response.sharedBy === alice);
   });
 
-  it('gets a password with the message that invited her, and only once', async () => {
+  it('gets one password when the message that caused the invitation is retried', async () => {
     const request = { spoolId: 'gateway-1.1.INVITING', sender: alice, recipient: 'ida@client.example' };
     const retry = () => createMailboxHandler(ports)({ ...request, reset: false });
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
@@ -284,7 +284,7 @@ describe('an external user to whom two organisations write', () => {
     assert.ok(models.webmail.listAccounts(ida).every(({ isSuperseded }) => !isSuperseded));
   });
 
-  it('keeps the password and the closed account of one organisation when the other resets or writes', async () => {
+  it('keeps the password and the closed account at one organisation when the other resets the password or sends a message', async () => {
     const eva = 'eva.both@client.example';
     const tom = 'tom.both@client.example';
     for (const recipient of [eva, tom]) await requestMailbox(recipient);

@@ -107,7 +107,7 @@ it('sends the proof without a required timestamp after an hour, and says so', as
   assert.match(readText(emails[0]), /no timestamp authority provided one/);
 });
 
-it('claims no real delivery in demo mode', async () => {
+it('marks the proof and its email as a demonstration in demo mode', async () => {
   await requestProofs([bob]);
   const { emails, runAfter } = startJob({ tryOut: true });
   await runAfter(0);
