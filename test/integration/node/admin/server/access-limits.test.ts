@@ -91,7 +91,7 @@ describe('a password', () => {
   });
 });
 
-describe('a lost majority', () => {
+describe('a cluster that has lost its majority', () => {
   const input = { confirmDead: [], reason: 'fire' };
 
   it('needs two operators to recover, and a token counts as its creator', async () => {
@@ -133,7 +133,7 @@ describe('a lost majority', () => {
 });
 
 describe('two-factor authentication', () => {
-  it('has recovery codes that work without the keys process, and survives a password reset', async (t) => {
+  it('accepts a recovery code while the keys process is down, and is still required after a password reset', async (t) => {
     await web.addOperator('rita', ['auditor']);
     const { nextCode, recoveryCodes } = await setUpApp('rita');
     assert.match(recoveryCodes[0]!, /^(\w{4}-){6}\w{4}$/);
@@ -180,8 +180,8 @@ describe('the break-glass account', () => {
   });
 });
 
-describe('the gateway as a whole', () => {
-  it("has metrics that neither an organisation's operator nor a partly signed-in operator can read", async () => {
+describe('gateway-wide data', () => {
+  it("in the metrics is denied to an organisation's operator and to one who must still change the password", async () => {
     await web.admin.mutate('organisations.add', { name: 'town' });
     await web.addOperator('town', ['administrator'], { organisation: 'town' });
     await web.addOperator('fresh', ['auditor'], { mustChange: true });
@@ -197,7 +197,7 @@ describe('the gateway as a whole', () => {
     assert.equal((await fetch(`${web.url}/api/v1/openapi.json`)).status, 401);
   });
 
-  it('has a log whose export, which contains password hashes, needs a token with that explicit scope', async () => {
+  it('in a log export, which contains password hashes, is denied to a token without that explicit scope', async () => {
     const refused = await callWithToken('operator/anna', 'logExport/begin', {});
     assert.equal(refused.status, 403);
     assert.match(refused.headers.get('www-authenticate') ?? '', /^Bearer .*error="insufficient_scope"/);

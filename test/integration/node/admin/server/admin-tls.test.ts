@@ -11,7 +11,7 @@ import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const WAIT_MS = 60_000;
 
-it('prefers TLS 1.3, accepts TLS 1.2 only with AEAD, and logs a failed handshake', async (t) => {
+it('prefers TLS 1.3, accepts TLS 1.2 only with AEAD, and logs a failed handshake, also after a certificate renewal', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-admin-tls-'));
   const files = tlsServerFiles(folder);
   const web = await runningWeb({ settings: { web: { tlsCertificate: files.chain, tlsKey: files.key } } });

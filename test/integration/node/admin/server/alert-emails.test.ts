@@ -147,7 +147,7 @@ it('the channel is marked as failing from when its mail domain is removed until 
   assert.equal(countQueued(), 1);
 });
 
-it('the alert file is not saved again whenever a figure in an active alert changes', async (t) => {
+it('the alert file is saved again when the severity of an alert changes, but not when only a figure does', async (t) => {
   const { parts } = await gatewayWith(t);
   const monitor = createAlertMonitor({ ...parts, incidents: NO_INCIDENTS });
   const updateAndReadFile = async (alert: Alert): Promise<string> => {

@@ -123,7 +123,7 @@ it('sends urgent alerts at once and together, and does not repeat them after a r
   assert.deepEqual(await poll(restarted, 5, ...urgent), []);
 });
 
-it('sends alerts at once to a receiver that rejects incidents, and shows that it does', async () => {
+it('sends alerts at once to a receiver that rejects incidents, and reports the rejection on the channel', async () => {
   const incident = { id: 'one', alarm: clusterAlert, sinceMs: 0, endedAtMs: 1 };
   const monitor = createMonitor(undefined, {
     incidents: { ...NO_INCIDENTS, listDue: () => [incident as never] },
@@ -134,7 +134,7 @@ it('sends alerts at once to a receiver that rejects incidents, and shows that it
   assert.match((await createService(monitor).channels())[0]!.failure!.problem, /400/);
 });
 
-it('resolves nothing while its source is unavailable', async () => {
+it('does not resolve a cluster alert while the event log is unreachable', async () => {
   const monitor = createMonitor();
   const logAlert = { ...queueAlert, code: 'log-unreachable' };
   await poll(monitor, 0, { ...clusterAlert, isUrgent: true });
@@ -201,7 +201,7 @@ it('stores the address and secret encrypted, and never sends the secret to anoth
   assert.deepEqual(received, ['unsigned']);
 });
 
-it('suggests a remedy for an unusable address', async () => {
+it('suggests a remedy for an unusable channel address', async () => {
   const set = (kind: 'mail' | 'webhook' | 'syslog', target: string) =>
     createService(createMonitor()).setChannel(
       { name: 'x', kind, target, least: 'red' },

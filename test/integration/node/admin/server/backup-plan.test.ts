@@ -63,7 +63,7 @@ const setPlan = (change: Partial<BackupPlanChange>) =>
 const readPlanEvents = () => gateway.parts.ledger.readStream(BACKUP_PLAN_STREAM);
 
 describe('the backup plan', () => {
-  it('is needed for a backup', async () => {
+  it('must be set before a backup can start', async () => {
     await assert.rejects(backups.start(gateway.asActor('sam')), /Set up backups first/);
   });
 
@@ -166,7 +166,7 @@ describe('old backups', () => {
     await removeExpired(gateway.parts, store, { node, name: nameOn(99), madeAtMs: 99 * dayMs, keepDays: 30 });
     assert.deepEqual(
       (await store.list()).map(({ name }) => name),
-      [99, 2, 1].map(nameOn),
+      [99, 2, 1].map(nameOn), // The new backup, and the last two that passed their test.
     );
   });
 });

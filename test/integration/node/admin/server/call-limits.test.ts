@@ -26,7 +26,7 @@ async function listDistinctStatuses(
 }
 
 describe('the rate limit', () => {
-  it('refuses an operator’s costly calls until Retry-After has passed, and nothing else', async (t) => {
+  it('refuses an operator’s costly calls until Retry-After has passed, but not cheap calls or those of others', async (t) => {
     const { web } = await startLimitedServer(t);
     const anna = webClient(web.url);
     const ben = webClient(web.url);
@@ -63,10 +63,10 @@ describe('the rate limit', () => {
     assert.equal(refused.headers.get('retry-after'), '2');
     assert.equal(code, 'rate-limited');
     assert.equal((await search(await newToken('two'))).status, 200);
-    for (let n = 0; n <= COSTLY_CALLS; n++) await local.query('mails.list', {});
+    for (let n = 0; n <= COSTLY_CALLS; n++) await assert.doesNotReject(local.query('mails.list', {}));
   });
 
-  it('covers all calls except those of the session, survives a clock that is set back, and can be off', () => {
+  it('covers all calls except those of the session, survives a clock that is set back, and can be turned off', () => {
     const state = { limit: 600, nowMs: 1e12 };
     const limits = createCallLimits(
       () => state.limit,

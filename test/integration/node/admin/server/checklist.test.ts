@@ -160,7 +160,7 @@ it('ticks the trust store and 2FA by their settings, and does not count our own 
   assert.equal(await readItemState('2fa'), 'done');
 });
 
-it('does not tick what another gateway lacks or cannot confirm', async (t) => {
+it('ticks alerts, HTTPS and failover only if every gateway responds and meets their conditions', async (t) => {
   const { parts, asActor, environment, readItemState } = await setUp(t);
   const alerts = createAlertsService({ ...parts, alertMonitor: null as never });
   await alerts.setChannel(
@@ -199,7 +199,7 @@ it('does not tick what another gateway lacks or cannot confirm', async (t) => {
   assert.equal(await readItemState('failover'), `routesUntested ${parts.settings.node}`);
 });
 
-it('accepts no expired certificate, and the built-in CA for the admin UI only', () => {
+it('lists a server as lacking HTTPS if its certificate has expired, or is from the built-in CA and not for the admin UI', () => {
   const settings = settingsSchema.parse({ data: '/nowhere' });
   const rows = [
     server('web', 'own-ca'),

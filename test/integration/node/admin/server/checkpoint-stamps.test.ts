@@ -76,7 +76,7 @@ describe('time stamps of the log', () => {
     assert.deepEqual(await listEventKinds(), ['Stamped']);
   });
 
-  it('are not triggered by earlier stamps', async () => {
+  it('are not requested if the only new event is the previous stamp', async () => {
     const before = requestCount;
     gateway.advance(LATER_MS);
     await poll();
@@ -114,7 +114,7 @@ describe('time stamps of the log', () => {
     );
   });
 
-  it("cannot be moved to another head, even with the gateway's key", async () => {
+  it("fail verification if reused for a later log position, even with the gateway's key", async () => {
     const { ledger } = parts;
     const old = JSON.parse(Buffer.from((await ledger.readStream(STAMPS_STREAM))[0]!.payload).toString());
     const { position, hash } = await ledger.head();

@@ -72,7 +72,7 @@ async function setUp(t: TestContext) {
   return { parts: gateway.parts, asActor: () => gateway.asActor('cli') };
 }
 
-it("checks the listener and the certificate of the gateway's own portal", async (t) => {
+it('reports a portal whose listener, certificate or URL is unusable for external users', async (t) => {
   const { parts } = await setUp(t);
   const companyFiles = tlsServerFiles(parts.layout.root, 'DNS:reply.clinic.de');
   const findingsWith = (portal: object | undefined, portalUrl = 'https://reply.clinic.de') =>
@@ -98,7 +98,7 @@ it("checks the listener and the certificate of the gateway's own portal", async 
   assert.deepEqual(findingsWith({ behindTls: true }, 'https://localhost'), ['link-loopback /pdf?tab=policy']);
 });
 
-it('counts built-in webmail as soon as it is planned, and checks its listener', async (t) => {
+it('accepts planned built-in webmail as a webmail server, and reports a listener that is on loopback only', async (t) => {
   const { parts } = await setUp(t);
   const findingsWith = (webmail: object) =>
     summarise(
@@ -179,7 +179,7 @@ it('distinguishes the sample domain from one of the same name that an operator a
   assert.deepEqual(findings(), []);
 });
 
-it('counts only a public CA as an issuer that strangers trust', async (t) => {
+it('reports signatures as untrusted unless the external issuer is a public CA', async (t) => {
   const { parts, asActor } = await setUp(t);
   for (const [settings, expected] of [
     [{ protocol: 'est' }, ['signature-untrusted']],

@@ -20,7 +20,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 describe('declared disclosures', () => {
-  it('include no response that the log stores for a repeated request', () => {
+  it('are absent from procedures whose response is stored in the log for replay', () => {
     for (const { name, storesResponse, discloses } of ADMIN_PROCEDURES)
       if (storesResponse) assert.equal(discloses, 'nothing', name);
   });
@@ -98,7 +98,7 @@ describe('a disclosure', () => {
     await assert.rejects(createApi(failWithFullDisk).cloud.words({ name: 'tenant' }), /disk is full/);
   });
 
-  it('is allowed while the log is read-only, and recorded once when it is writable again', async () => {
+  it('is allowed while the log is read-only, and recorded exactly once when the log is writable again', async () => {
     const readOnlyLedger = {
       ...ledger,
       status: async () => ({ ...(await ledger.status()), writable: false }),

@@ -19,7 +19,7 @@ import { resolveSigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const DAY_MS = 86_400_000;
-const CAROL = 'carol@example.org'; // She has no keys.
+const CAROL = 'carol@example.org'; // A user without personal keys.
 const domain = 'example.org';
 let gateway: RealParts;
 let domainKeys: DomainKeysService;
@@ -33,7 +33,7 @@ after(() => gateway?.stop());
 const listKeyIdsInUse = async (): Promise<string[]> =>
   (await domainKeys.list()).domains.flatMap(({ keys }) => keys.map(({ id }) => id));
 
-/** How many certificates and OpenPGP keys decrypt her mail. */
+/** How many certificates and OpenPGP keys decrypt Carol's mail. */
 const countDecryptionKeys = () => {
   const { models } = gateway.parts;
   return {

@@ -43,7 +43,7 @@ it('asks for recent authentication before a sensitive call, but not before a har
   assert.deepEqual(requests, ['change-keys']);
 });
 
-it('shows, binds and stores the version that an upgrade would install', async (t) => {
+it('includes the target version in the text, the bound input and the stored call of an upgrade approval', async (t) => {
   const guardedActions: GuardedAction[] = [];
   const web = await runningWeb();
   t.after(() => web.dispose());

@@ -40,7 +40,7 @@ describe('a new gateway', () => {
     assert.equal(await ensureFirstOperator(ledger, { isDemo: false }), null, 'only once');
   });
 
-  it('has confirmed the role split, so its CA operators keep no earlier permissions', async () => {
+  it('starts with the split between user operators and CA operators confirmed', async () => {
     assert.ok(foldStream(roleSplitDecider, await ledger.readStream(ROLE_SPLIT_STREAM)));
   });
 

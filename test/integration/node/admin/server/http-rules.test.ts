@@ -58,7 +58,7 @@ describe('every response', () => {
     }
   });
 
-  it('to a missing or wrong token follows RFC 6750', async () => {
+  it('carries an RFC 6750 challenge if the token is missing or wrong', async () => {
     const challenge = async (headers: Record<string, string>) =>
       (await fetch(`${web.url}/api/v1/people/list`, { method: 'POST', headers })).headers.get(
         'www-authenticate',
@@ -80,7 +80,7 @@ describe('a request', () => {
     assert.match(await sendRaw(withTwoLengths), /^HTTP\/1.1 400/);
   });
 
-  it('is rejected if it has an unknown field, a field of the wrong type, or a prototype key', async () => {
+  it('is rejected if it has an unknown field or one of the wrong type, and cannot pollute the object prototype', async () => {
     const eve = { address: 'eve@example.org', name: '' };
     const prototype = JSON.parse('{"__proto__":{"isPolluted":true}}');
     for (const invalidFields of [{ roles: ['administrator'] }, { name: ['x'] }, { name: 1 }])
@@ -90,7 +90,7 @@ describe('a request', () => {
     assert.ok(!('isPolluted' in {}));
   });
 
-  it('takes its input from one source, and decodes it once', async () => {
+  it('by POST takes its input from the body, not the URL, and decodes it only once', async () => {
     const input = (address: string) => JSON.stringify({ address, name: '%41&amp;\\u0041' });
     await fetch(`${web.url}/trpc/people.enroll?input=${encodeURIComponent(input('url@example.org'))}`, {
       method: 'POST',
@@ -101,7 +101,7 @@ describe('a request', () => {
     assert.ok(!web.deps.models.users.findEnrolled('url@example.org'));
   });
 
-  it('can be a query by POST, which needs the same header as a change', async () => {
+  it('can be a query by POST, which needs the x-sealgate-request header like a change', async () => {
     assert.equal((await anna.mutate('people.list', { search: 'eve' })).status, 200);
     assert.equal((await anna.mutate('people.list', { search: 'eve' }, {})).status, 403);
   });
@@ -136,7 +136,7 @@ describe('a request', () => {
 });
 
 describe("a browser's session cookie", () => {
-  it('is useless to another server on the same host, which never sees its key', async () => {
+  it('is accepted only with the key from local storage, which other servers on the host never see', async () => {
     const page = { 'x-sealgate-request': 'page', 'x-sealgate-browser-key': 'kept in local storage' };
     const signedIn = await webClient(web.url).mutate(
       'session.signIn',

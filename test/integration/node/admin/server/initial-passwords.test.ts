@@ -67,7 +67,7 @@ describe('a new gateway', () => {
     assert.equal(await nextStep(), '2fa');
   });
 
-  it('requires neither a new password nor 2FA in demo mode, and both once it has left', async (t) => {
+  it('requires neither a new password nor 2FA in demo mode, and both once demo mode has ended', async (t) => {
     const { servers, local, browser, password, signIn, nextStep, setDemoMode } = await startGateway(t, true);
     await local.mutate('signIn.setPolicy', { callsPerMinute: 900, reason: 'another setting' });
     servers.clock.nowMs += 100 * HOUR_MS;
@@ -84,7 +84,7 @@ describe('a new gateway', () => {
 });
 
 describe('an upgraded gateway', () => {
-  it('keeps initial passwords valid, and writes the old event, until an operator chooses otherwise', async (t) => {
+  it('keeps initial passwords valid, and records the policy in event schema 1, until an operator chooses otherwise', async (t) => {
     const { servers, local, port, signIn } = await startGateway(t, 'upgraded');
     const otto = { id: 'otto', name: '', roles: ['auditor'] };
     const { password } = await local.mutate<{ password: string }>('operators.create', otto);

@@ -87,14 +87,14 @@ describe('a machine', () => {
     assert.deepEqual(await alertCodes(), ['gateway-stopped']);
   });
 
-  it('says what to do if each process is a separate service', async () => {
+  it('refuses to restart a process that runs as a separate service, and names the command', async () => {
     await assert.rejects(
       runHostAction(shared.parts, { act: 'restart', process: 'send' }, shared.asActor('sam')),
       /"sealgate run send"/,
     );
   });
 
-  it('can be inspected and drained from another gateway, which reports refusals and timeouts', async () => {
+  it('can be inspected and drained from another gateway, which reports refusals and timeouts and passes route passwords on', async () => {
     const members = ['a', 'b', 'gone'].map((name) => ({ node: `id-${name}`, name, role: 'voter' }));
     // Two services on one log; `peer` only relays their calls.
     const gateway = (node: string): ReturnType<typeof systemService> => {

@@ -137,8 +137,8 @@ describe('a bulk import', () => {
 
   it('keeps an approved upload from being replaced after its job is evicted, and forgets it a day later', async () => {
     let nowMs = Date.now();
-    const service = importsService({ ...stage.parts, nowMs: () => nowMs });
-    const actor = stage.asActor('anna');
+    const service = importsService({ ...gateway.parts, nowMs: () => nowMs });
+    const actor = gateway.asActor('anna');
     const upload = (id: string) => service.upload({ id, offset: 0, bytes: Buffer.from('file') }, actor);
     const uploadAndFreeze = async (): Promise<string> => {
       const id = randomUUID();
@@ -152,7 +152,7 @@ describe('a bulk import', () => {
     await assert.rejects(upload(evicted), { code: 'conflict' });
 
     const kept = await uploadAndFreeze();
-    nowMs += DAY + 1;
+    nowMs += DAY_MS + 1;
     await uploadAndFreeze();
     await assert.rejects(upload(kept), { code: 'conflict' });
     assert.deepEqual(await upload(evicted), { receivedBytes: 4 });

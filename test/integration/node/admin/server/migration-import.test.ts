@@ -45,7 +45,7 @@ async function runImport(content: ImportContent, bytes: Buffer, isPreview = fals
   return (await state()).entries;
 }
 
-it('trusts only current roots that are not distrusted, and only on request', async () => {
+it('trusts only unexpired roots that are not distrusted, and only in an import of trusted CAs', async () => {
   const ca = (name: string, shape: CertificateShape = {}) =>
     createValidCertificate({ name, ca: true, usage: ['keyCertSign'], ...shape });
   const root = ca('Root');
@@ -72,7 +72,7 @@ it('trusts only current roots that are not distrusted, and only on request', asy
   assert.equal((await importTrustedCas(false))[0], 'already-known');
 });
 
-it('assigns a certificate to a domain only if it names it or is listed, and can be used', async () => {
+it('assigns a certificate to a domain only if it is usable, and either names the domain or is listed for it', async () => {
   const bytes = await zip({
     named: createValidCertificate({ mail: ['domain-confidentiality-authority@named.example'] }),
     personal: createValidCertificate({ mail: ['bob@provider.example'] }),
@@ -129,7 +129,7 @@ it('never replaces a PDF password, and does not restore one that was reset', asy
   assert.equal(revealed.password, 'another one');
 });
 
-it('needs the permission for what the import does, and a reason', async () => {
+it('requires a reason, and the permission that matches the imported content', async () => {
   const start = listProcedures(importsRouter).find(({ name }) => name === 'start')!;
   const call = (content: ImportContent, reason: string, ...allowed: string[]) => {
     const caller = {

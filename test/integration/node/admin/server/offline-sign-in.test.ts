@@ -63,7 +63,7 @@ describe('with offline operation enabled', () => {
     assert.equal(await signIn('b', nextCodeFor('a')), 'signed-in');
   });
 
-  it('a lone gateway accepts its own codes once, also after a restart, and records them later', async () => {
+  it('a cut-off gateway accepts each code of its own time steps once, also after a restart, and records them later', async () => {
     await servers.cut();
     const eventsBefore = (await readEvents()).length;
     const tina = servers.browser();
@@ -107,7 +107,7 @@ describe('with offline operation enabled', () => {
     assert.equal(await signIn('b', code), 'wrong-second-step');
   });
 
-  it('the wait for the next code is stated, and neither counts as a failure nor clears one', async () => {
+  it('a code of the other side gets the time to wait for the next one, and neither counts as a failure nor clears one', async () => {
     await servers.cut();
     const code = nextCodeFor('a');
     assert.deepEqual(
@@ -126,7 +126,7 @@ describe('with offline operation enabled', () => {
     assert.equal(await signIn('b', totpCode(secret, servers.clock.nowMs / TOTP_STEP_MS)), 'signed-in');
   });
 
-  it('after the time limit, a code confirms a session that the voter opened, but opens none', async () => {
+  it('after the offline time limit, a code on the cut-off gateway confirms an existing session, but opens no new one', async () => {
     const tina = servers.browser();
     await tina.signIn('a', 'tina', { code: nextCodeFor('a') });
     await servers.cut();

@@ -26,7 +26,7 @@ describe('permissions', () => {
     );
   });
 
-  it('cover everything that an auditor sees, and read permissions change nothing', () => {
+  it('for reading cover everything that an auditor sees, and allow no change', () => {
     const allowed = listAllowedProcedures(
       PERMISSIONS.filter(({ role }) => role === null).map(({ name }) => name),
     );
@@ -48,7 +48,7 @@ describe('permissions', () => {
     }
   });
 
-  it('never add up to an administrator', () => {
+  it('allow none of the changes reserved for administrators, even when all are combined', () => {
     const all = filterChanges(listAllowedProcedures(PERMISSIONS.map(({ name }) => name)));
     const reserved = procedureNames(
       (procedure) => procedure.access === 'operators' || allowedRoles(procedure).length === 0,

@@ -16,8 +16,8 @@ const YEAR_MS = 365 * 86_400_000;
 const ALL = { search: '', page: 0, pageRows: 50 };
 const procedures = adminRouter._def.procedures as unknown as Record<string, { _def: { type: string } }>;
 
-describe('procedures at a past time', () => {
-  it('allows no change in the past', () => {
+describe('the view of a past time', () => {
+  it('is supported by no mutation', () => {
     assert.deepEqual(
       procedureNames(({ isMutation, supportsPastView }) => isMutation && supportsPastView !== false),
       [],
@@ -119,11 +119,11 @@ describe('cached folds', () => {
         await end;
         return { value: name, dispose: async () => void steps.push(`drop ${name}`) };
       };
-    return { happened: steps, fold };
+    return { steps, fold };
   }
 
   it('are limited: the least recently used is evicted, but never one that is in use', async () => {
-    const { happened: steps, fold } = createCountingFolds();
+    const { steps, fold } = createCountingFolds();
     const folds = new FoldCache<string>(2);
     const gate = Promise.withResolvers<void>();
     const first = folds.use('a', fold('a'), () => gate.promise);

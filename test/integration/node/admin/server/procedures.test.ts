@@ -20,7 +20,7 @@ const names = Object.keys(adminRouter._def.record).flatMap((topic) =>
   Object.keys((adminRouter._def.record as Record<string, object>)[topic]!).map((name) => `${topic}.${name}`),
 );
 
-describe('roles', () => {
+describe('the access table', () => {
   it('lists every procedure of the router with its declaration, and nothing else', () => {
     assert.deepEqual(names.sort(), procedureNames(({ access, scope }) => access && scope).sort());
   });
@@ -138,7 +138,7 @@ describe('the running admin API', () => {
     assert.equal(mayCall('operators.setScope', ['administrator'], 'town'), false);
   });
 
-  it('adds the operator and the reason to a command', async () => {
+  it('requires a reason for a change of trust, and records it with the operator', async () => {
     const carl = webClient(web.url);
     await carl.signIn('carl', PASSWORD);
     const id = await addPetrasCertificate(web);
@@ -186,7 +186,11 @@ describe('the running admin API', () => {
 
   it('rejects cross-site requests', async () => {
     const input = { address: 'eve@example.org', name: '' };
-    assert.equal((await admin.mutate('people.enroll', input, {})).status, 403, 'no header of ours');
+    assert.equal(
+      (await admin.mutate('people.enroll', input, {})).status,
+      403,
+      'the x-sealgate-request header is missing',
+    );
     const foreign = { 'x-sealgate-request': 'x', 'sec-fetch-site': 'cross-site' };
     assert.equal(await rawStatus(web.url, '/trpc/people.enroll', foreign, admin.cookie), 403);
     const preflight = await fetch(`${web.url}/trpc/people.enroll`, {
@@ -197,7 +201,7 @@ describe('the running admin API', () => {
     assert.ok(!web.deps.models.users.findEnrolled('eve@example.org'));
   });
 
-  it('reads no large body before a sign-in', async () => {
+  it('rejects a large body with 413 unless the caller is signed in', async () => {
     const stranger = webClient(web.url);
     const base64 = 'A'.repeat(100_000);
     assert.equal((await stranger.mutate('certificates.import', { fileName: 'x', base64 })).status, 413);
@@ -205,7 +209,7 @@ describe('the running admin API', () => {
     assert.equal(imported.error?.data.refusal, 'malformed');
   });
 
-  it("asks for a file's password and reports each entry", async (t) => {
+  it('asks for the password of a PKCS #12 file, and reports each imported entry', async (t) => {
     const files = serverFiles();
     t.after(files.remove);
     const file = { fileName: 'keys.p12', base64: files.read('server.p12').toString('base64') };
@@ -232,7 +236,7 @@ describe('the running admin API', () => {
     assert.ok((broken.data as { problems: unknown[] }).problems.length > 0);
   });
 
-  it('saves and publishes, and rejects a concurrent change', async () => {
+  it('saves and publishes a rule set, and rejects publishing an outdated version', async () => {
     const { data } = await admin.query('policy.state');
     const { published, version } = data as { published: { book: { rules: unknown[] } }; version: number };
     const ruleSet = { ...published.book, rules: published.book.rules.slice(1) };
@@ -244,7 +248,7 @@ describe('the running admin API', () => {
     assert.equal((await policyState(web)).published?.book.rules.length, ruleSet.rules.length);
   });
 
-  it('shows a new operator’s password once, and requires it to be changed', async () => {
+  it('generates a password for a new operator, and requires it to be changed', async () => {
     const created = await admin.mutate('operators.create', { id: 'nora', name: 'Nora', roles: ['auditor'] });
     const { password } = created.data as { password: string };
     assert.match(password, /^[a-z2-9]{4}(-[a-z2-9]{4}){6}$/);

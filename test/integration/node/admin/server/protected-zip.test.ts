@@ -59,12 +59,12 @@ it('opens a nested ZIP file with its own password', async () => {
   assert.deepEqual(contentsByName(await Array.fromAsync(files)), { 'inner.zip/text.pem': FILES['text.pem'] });
 });
 
-it('names an unsupported compression method', async () => {
+it('reports that a compression method is not supported', async () => {
   const [file] = await read(createZip('7z a -tzip -mm=BZip2 -mem=AES256 -psecret', 'text.pem'), 'secret');
   assert.match(file?.problem ?? '', /compression method is not supported/);
 });
 
-it("names PKWARE's strong encryption", async () => {
+it("reports that a file uses PKWARE's strong encryption", async () => {
   const zip = createZip('zip -P secret', 'text.pem');
   zip[zip.lastIndexOf('PK\x01\x02', undefined, 'latin1') + 8]! |= 0x40; // APPNOTE 4.4.4, bit 6.
   assert.match((await read(zip, 'secret'))[0]?.problem ?? '', /^it uses PKWARE's strong encryption/);
@@ -83,7 +83,7 @@ it('stops at 256 MB in total, and says so', async () => {
   const zip = createZip('for i in $(seq 30); do ln -f large large$i; done; zip -1 -P secret', 'large[0-9]*');
   const problems: string[] = [];
   for await (const { problem } of readZipFiles(zip, () => ['secret'])) problems.push(problem);
-  assert.equal(problems.length, 26);
+  assert.equal(problems.length, 26); // 25 files of 10 MB fit, and the next one is reported.
   assert.match(problems.at(-1) ?? '', /256 MB unpacked/);
 });
 

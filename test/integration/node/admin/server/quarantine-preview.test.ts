@@ -173,7 +173,7 @@ describe('the preview of a quarantined message', () => {
     await assert.rejects(requestPreview(await recordAction(holdId, 'test', 'HeldMailReturned')), REFUSED);
   });
 
-  it('is returned by `protect` once per record, even after a restart, and only within a minute', async (t) => {
+  it('is returned by `protect` once per recorded request, even after a restart, and only within a minute', async (t) => {
     const { asActor, advance, holdId, recordAction, quarantine, parts } = await startTwoGateways(t);
     const requestPreview = (requestId: string) => quarantine.preview({ holdId, requestId });
     await recordSetting(parts, previewSetting, true, asActor('admin'));

@@ -328,7 +328,7 @@ it('counts a webmail message once its notification has left or it has been read'
   ]);
 });
 
-it('counts the messages of demo mode only while it lasts', async (t) => {
+it('counts demo messages only while demo mode is on', async (t) => {
   const { first, report, service, advanceTo } = await setUp(t);
   await first.restart(() => {}, { isDemo: true });
   first.deliver(
@@ -396,7 +396,7 @@ it("begins a month at midnight in the gateway's time zone", async (t) => {
   assert.equal(monthStartMs('2027-01', 'Asia/Kathmandu'), Date.parse('2026-12-31T18:15Z'));
 });
 
-it('keeps its counts when journals are moved or rotated, and names what is missing', async (t) => {
+it('keeps its counts when journals are moved or rotated, and reports lost records and unreachable gateways as gaps', async (t) => {
   const { first, report, peer } = await setUp(t);
   const file = first.file('protect');
   first.deliver(decidedRecord('m1', [recipientRecord('x@a.example', 'pdf')]));
@@ -425,7 +425,7 @@ it('keeps its counts when journals are moved or rotated, and names what is missi
   ]);
 });
 
-it('names the time before an older gateway began to count, and a gateway that was removed', async (t) => {
+it('reports gaps for the time before an upgraded gateway began to count, and for a removed gateway', async (t) => {
   const { deps } = await setUp(t);
   const nowMs = Date.now();
   const event = (kind: string, node: string, at: number) => ({

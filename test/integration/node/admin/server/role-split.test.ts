@@ -154,7 +154,7 @@ it('ends the kept permissions when the split is confirmed, for tokens too', asyn
   );
 });
 
-it('lets each role change only its own kind of certificate, so that an import gives no trust', async () => {
+it('lets only CA operators change CAs and only user operators change user certificates, and trusts no CA on import', async () => {
   const { parts } = gateway;
   const services = { certificates: certificatesService(parts), guard: createGuardService(parts) };
   async function call(id: string, name: string, input: object): Promise<unknown> {

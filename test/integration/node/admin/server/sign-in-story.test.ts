@@ -36,7 +36,7 @@ async function signedIn(name: string): Promise<Browser> {
 }
 
 describe('a session', () => {
-  it('survives a restart, and leaves the log readable by an older version', async () => {
+  it('survives a restart, and records no event that would stop an older version from reading the log', async () => {
     const before = (await readEvents()).length;
     const otto = await signedIn('otto');
     await servers.restart('a');
@@ -117,7 +117,7 @@ describe('a session', () => {
   });
 });
 
-describe('an authenticator app', () => {
+describe('two-factor authentication with an authenticator app', () => {
   let secret: string;
   let recoveryCodes: string[];
   let tina: Browser;
@@ -126,7 +126,7 @@ describe('an authenticator app', () => {
     return totpCode(secret, Math.floor(servers.clock.nowMs / STEP_MS));
   };
 
-  it('must be set up first if it is required, ends other sessions, and is stored encrypted', async () => {
+  it('must be set up first if it is required, ends other sessions, and keeps its secrets out of the log', async () => {
     const other = await signedIn('tina');
     tina = await signedIn('tina');
     await servers.all.a.port.setPolicy({ secondFactor: true }, cliActor());
@@ -156,7 +156,7 @@ describe('an authenticator app', () => {
     }
   });
 
-  it('is not counted as a guess while it cannot be checked', async (t) => {
+  it('does not count a code as a failed attempt while the keys process is down', async (t) => {
     const unavailable = Object.assign(new Error('keys is down'), { code: 'unavailable' });
     const openToken = t.mock.method(servers.real.parts.keys, 'openToken', () => Promise.reject(unavailable));
     const code = nextCode();
@@ -174,7 +174,7 @@ describe('an authenticator app', () => {
     assert.equal(results.at(-1), 'wait');
   });
 
-  it('is not accepted while its use cannot be recorded, but the break-glass account signs in and raises an alert', async () => {
+  it('accepts no code while the log is read-only, but the break-glass account signs in and raises an alert', async () => {
     const { id, password } = await servers.all.a.port.createBreakGlassAccount(cliActor());
     const countAlerts = async (gateway: 'a' | 'b') =>
       (await breakGlassAlerts(servers.all[gateway].parts)(0)).length;
@@ -197,7 +197,7 @@ describe('an authenticator app', () => {
     assert.equal(await countAlerts('b'), 0);
   });
 
-  it('is removed by an administrator when it is lost, which ends all sessions', async () => {
+  it('is removed by an administrator when the app is lost, which ends all sessions', async () => {
     assert.ok(await tina.isIn('b'));
     await servers.all.a.port.removeFactor({ id: 'tina', factor: 'all' }, cliActor());
     assert.equal(await tina.isIn('b'), false);

@@ -45,7 +45,7 @@ describe('signing in', () => {
     await webClient(web.url).signIn('anna', PASSWORD); // The address may sign in again without a wait.
   });
 
-  it('returns nothing without a session', async () => {
+  it('is required for a query, which gets 401 without a session', async () => {
     const { status, error } = await webClient(web.url).query('status.overview');
     assert.equal(status, 401);
     assert.equal(error?.data.code, 'UNAUTHORIZED');
@@ -86,7 +86,7 @@ describe('signing in', () => {
     await here.mutate('session.changePassword', { current: next, next: PASSWORD });
   });
 
-  it('allows a generated password only to set a new one', async () => {
+  it('with a generated password allows nothing but changing that password', async () => {
     const client = webClient(web.url);
     await client.signIn('fresh', PASSWORD);
     assert.equal((await client.query('status.overview')).error?.data.code, 'PRECONDITION_FAILED');
@@ -103,7 +103,7 @@ describe('signing in', () => {
 });
 
 describe('lock-out', () => {
-  it('slows down guessing per account and per address, and resets after a success', async () => {
+  it('doubles the wait after five wrong passwords, and resets after a success', async () => {
     const web = await runningWeb();
     web.stopClock();
     try {
@@ -128,7 +128,7 @@ describe('lock-out', () => {
     }
   });
 
-  it('counts concurrent attempts individually', async () => {
+  it('checks only five of twelve concurrent attempts', async () => {
     const web = await runningWeb();
     web.stopClock();
     try {

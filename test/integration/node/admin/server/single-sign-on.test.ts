@@ -232,7 +232,7 @@ describe('account checks', () => {
     assert.deepEqual(await alertCodes(), ['sso-tokens-suspended']);
   });
 
-  it('wait for a majority, during which signing in still works', async () => {
+  it('pause while the log is read-only, but signing in still works', async () => {
     await useProvider('okta');
     const nora = await signedIn();
     servers.log.isWritable = false;
@@ -246,7 +246,7 @@ describe('account checks', () => {
     assert.equal(await nora.browser.isIn('b'), true);
   });
 
-  it('record little, keep refresh tokens sealed, and never send them to another provider', async () => {
+  it('record one confirmation for five checks, keep refresh tokens sealed, and never send them to another provider', async () => {
     await useProvider('entra');
     const nora = await signedIn();
     const before = (await readEvents('ProviderAccountConfirmed')).length;
@@ -303,7 +303,7 @@ describe('re-authentication', () => {
   const callSensitiveProcedure = (browser: ReturnType<typeof servers.browser>) =>
     browser.call('b', 'operators.setEnabled', { id: 'anna', enabled: true, reason: 'a test' });
 
-  it('uses a code of the gateway if the provider cannot authenticate again', async () => {
+  it('uses an authenticator app registered on the gateway if the provider cannot authenticate again', async () => {
     await useProvider('google');
     const { browser, signInAtProvider } = await signedIn();
     const confirm = async (input: object) => (await browser.call('a', 'session.confirm', input)).kind;
@@ -325,7 +325,7 @@ describe('re-authentication', () => {
     assert.equal(await callSensitiveProcedure(browser), undefined);
   });
 
-  it('comes before the first factor if the provider can authenticate again', async () => {
+  it('at the provider is required before an authenticator app is set up, and replaces the session cookie', async () => {
     await useProvider('entra');
     const { browser, signInAtProvider } = await signedIn();
     assert.equal(await browser.call('a', 'session.beginApp', { host: 'x' }), 'needs-confirmation');
@@ -335,7 +335,7 @@ describe('re-authentication', () => {
     assert.notEqual(browser.cookie, before);
   });
 
-  it('keeps the token of a script that does not ask for a new one', async () => {
+  it('keeps the session cookie valid for a client that does not ask for a new one', async () => {
     const anna = servers.browser();
     await anna.signIn('a', 'anna');
     const script = Object.assign(servers.browser(), { cookie: anna.cookie });
@@ -345,7 +345,7 @@ describe('re-authentication', () => {
     assert.equal(await callSensitiveProcedure(script), undefined);
   });
 
-  it('replaces the token, and is needed to end a session', async () => {
+  it('replaces the session cookie on request, and is needed to end another session', async () => {
     const anna = servers.browser();
     const other = servers.browser();
     await other.signIn('a', 'anna');

@@ -6,7 +6,7 @@ import { runningWeb } from '#test/support/node/admin/server/running-web.ts';
 
 const SLOW_CHANGE_MS = 1000;
 
-it('answers a change that has begun before it stops', async (t) => {
+it('the admin server responds to a change in progress before it stops', async (t) => {
   const web = await runningWeb();
   const { addDomain } = web.services.users;
   let stopping: Promise<void> | undefined;

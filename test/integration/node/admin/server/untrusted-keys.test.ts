@@ -51,7 +51,7 @@ describe('an external CA', () => {
 });
 
 describe('a CA that names a trusted CA as its issuer', () => {
-  it('is trusted only if that CA signed it', async () => {
+  it('is not trusted if another key signed it', async () => {
     const root = makeCertificate({ name: 'Trusted Root', ca: true, ...validity });
     const impostor = makeCertificate({ name: 'Trusted Root', ca: true, ...validity });
     const issuedByImpostor = makeCertificate({ name: 'Claims', ca: true, issuer: impostor, ...validity });

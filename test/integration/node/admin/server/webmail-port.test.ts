@@ -81,7 +81,7 @@ describe('webmail administration', () => {
     assert.deepEqual(await listStates({ state: 'closed' }), []);
   });
 
-  it('generates a new password each time, and logs the operator and the reason but never the password', async () => {
+  it('generates a new password at each reset, and logs the operator and the reason but never the password', async () => {
     const first = await webmail.resetPassword(
       { address: 'MIA@client.example' },
       gateway.asActor('ursula', 'called back'),
@@ -115,7 +115,7 @@ describe('webmail administration', () => {
     assert.equal((await webmail.statistics()).byState.told, 1);
   });
 
-  it('does not recall a message that is unknown or was not sent by webmail', async () => {
+  it('refuses to recall an unknown message', async () => {
     await assert.rejects(webmail.recall({ spoolId: 'gw.1.x', recipient: mia }, gateway.asActor('netta')), {
       code: 'unknown',
     });

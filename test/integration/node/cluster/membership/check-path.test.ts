@@ -52,7 +52,7 @@ describe('the check of the path between two gateways', () => {
     assert.ok(finding.text.endsWith(`Allow TCP port ${port} from gateway-2 to gateway-1.`), finding.text);
   });
 
-  it('reports once that the member cannot resolve the name', async (t) => {
+  it('reports only once that the member cannot resolve the name of the joining gateway', async (t) => {
     const { settings, member } = await setUpGateways(t);
     assert.deepEqual(
       await checkPath(settings, member, async (endpoints) => endpoints.map(() => 'ENOTFOUND')),
@@ -60,7 +60,7 @@ describe('the check of the path between two gateways', () => {
     );
   });
 
-  it('does not count a connection that has reached another machine', async (t) => {
+  it("blocks the join if the member's connection has reached another machine", async (t) => {
     const { settings, member } = await setUpGateways(t);
     const [finding] = await checkPath(settings, member, async (endpoints) => endpoints.map(() => null));
     assert.equal(finding.isBlocking, true);

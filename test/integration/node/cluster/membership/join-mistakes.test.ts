@@ -20,7 +20,7 @@ after(() => webServer.close());
 const checkJoin = (target: string) =>
   requestCheck(target, { caSha256: '', id: '', secret: '' }, {} as CheckRequest);
 
-it('rejects a URL and an invalid port', async () => {
+it('rejects a URL or an invalid port as the address to join', async () => {
   for (const target of [`https://${address}`, `${address}/`, '127.0.0.1:99999'])
     await assert.rejects(checkJoin(target), /is not HOST:PORT\. .*not a URL/, target);
 });

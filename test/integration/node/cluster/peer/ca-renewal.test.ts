@@ -120,7 +120,7 @@ describe('a gateway whose CA is renewed', () => {
     assert.equal(await isSessionResumed(), false);
   });
 
-  it('is recognised through its cross-certificate by a peer that trusts only the old CA, but admits nobody through it', async () => {
+  it('presents its former certificate to a peer that trusts only the old CA, and lets it use only open routes', async () => {
     serverTls = firstTls.next;
     const createOutdatedClient = () => clientWith(() => secondTls.old);
     await assert.rejects(

@@ -119,7 +119,7 @@ describe('a request between gateways', () => {
     assert.equal(long.status, 413);
   });
 
-  it('reaches the intended gateway or none', async () => {
+  it('fails if the server is not the intended gateway, or its CA is not trusted', async () => {
     const tls = await authority.issueTls(SECOND);
     await assert.rejects(
       createClient(tls, 'gw-3-00000003')({}),
@@ -129,7 +129,7 @@ describe('a request between gateways', () => {
     await assert.rejects(createClient(foreign)({}), (error: PeerError) => error.code === 'unreachable');
   });
 
-  it('reveals nothing about an internal error, gets 404 for an unknown path, and times out without harming the connection', async () => {
+  it('gets an empty 500 for an internal error and 404 for an unknown path, and leaves the connection usable after a timeout', async () => {
     const call = createClient(await authority.issueTls(SECOND));
     const fault = await call({ method: 'GET', path: '/broken' });
     assert.equal(fault.status, 500);

@@ -135,7 +135,7 @@ describe('a message with a copy', () => {
 });
 
 describe('a message that was taken over', () => {
-  it('is copied to a gateway that had it before', async () => {
+  it('can be copied back to a gateway that owned it before', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     const id = newMessageId('a');
@@ -172,7 +172,7 @@ describe('a message that was taken over', () => {
 });
 
 describe('a message without a copy', () => {
-  it('is rejected within the time limit if two of three gateways are down', async () => {
+  it('is reported as not copied only after a wait if two of three gateways are down', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     await cluster.end('b');
     await cluster.end('c');
@@ -181,7 +181,7 @@ describe('a message without a copy', () => {
     assert.ok(performance.now() - startedMs > 5000, 'the gateway gave up too early');
   });
 
-  it('is accepted by a pair at once, and copied when the other is back', async () => {
+  it('stays on one gateway of a pair while the other is down, and is copied when it is back', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     await cluster.end('b');
     const a = cluster.at('a');

@@ -53,7 +53,7 @@ const queueIdFor = (id: string): string => buildQueueId(id, 0, ['x@example.com']
 /** Writes the queue state that `send` leaves after one delivery attempt. */
 function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean): void {
   mkdirSync(layout.queueState, { recursive: true });
-  const readDrainState = {
+  const state = {
     queueId: queueIdFor(id),
     spoolId: id,
     recipients: [],
@@ -61,7 +61,7 @@ function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean)
     held: isOnHold,
     lastAnswer: '',
   };
-  appendFileSync(journalPath(layout), `${JSON.stringify(readDrainState)}\n`);
+  appendFileSync(journalPath(layout), `${JSON.stringify(state)}\n`);
 }
 
 const readDrainState = (node: string): Promise<DrainState> =>
@@ -203,7 +203,7 @@ describe('a draining gateway', () => {
     assert.deepEqual(cluster.at('b').names(cluster.at('b').layout.spoolReady), [fileName(id)]);
   });
 
-  it('leaves a message alone if its handover got no response, and asks again', async () => {
+  it('neither delivers nor drops a message whose handover got no response, and repeats the request', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');

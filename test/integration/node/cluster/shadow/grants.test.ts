@@ -74,7 +74,7 @@ describe('a gateway that has taken over another one', () => {
     assert.deepEqual([...store.listEpochs('a')[0]!.ids], [id]);
   });
 
-  it('grants a message that the owner has got back since an earlier adoption', async (t) => {
+  it('grants a message to a holder if it was adopted in an earlier epoch and has since returned to its owner', async (t) => {
     const { journal, call } = createClaimant(t);
     const ids = [newSpoolId('a', 1, Date.now())];
     await journal.recordAdopted(ids, 1, 'c');
@@ -82,7 +82,7 @@ describe('a gateway that has taken over another one', () => {
     assert.deepEqual(await call('d', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: [], taken: ids });
   });
 
-  it('grants a message to one holder, and says so to an owner that asks meanwhile', async (t) => {
+  it('grants a message to only one of two holders, and reports the grant to the returning owner', async (t) => {
     const { call } = createClaimant(t);
     const ids = [newSpoolId('a', 1, Date.now())];
     const [toB, toD, toA] = await Promise.all([
@@ -126,11 +126,11 @@ describe('a message that was granted to its holder', () => {
       () => 'still returning',
     );
     cluster.dropResponses(null);
-    const countHolders = (): number[] => ids.map((id) => listOwners(id).length);
+    const countOwners = (): number[] => ids.map((id) => listOwners(id).length);
     await until(
-      () => countHolders().every((count) => count === 1),
+      () => countOwners().every((count) => count === 1),
       TIMEOUT_MS,
-      () => JSON.stringify(countHolders()),
+      () => JSON.stringify(countOwners()),
     );
   });
 });

@@ -1,4 +1,7 @@
-/** The standby of a pair without its voter: what it reports meanwhile, and which holds survive the voter's return. */
+/**
+ * A pair without a witness: `a` is the voter (the only etcd member with a vote) and `b` the standby. What the standby
+ * reports while the voter is unreachable, and which holds survive the voter's return.
+ */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -56,7 +59,7 @@ describe('the standby without its voter', { concurrency: true }, () => {
     assert.deepEqual(await readReportedCounts(), { mirrored: 1, unmirrored: 0, uncopiedIds: [] });
   });
 
-  it('yields to a hold that the voter has put on an additional copy', async (t) => {
+  it('keeps a message on hold after reconnecting if the voter has put its archive copy on hold', async (t) => {
     const world = await createPair(t, TAKEOVER_AFTER_MS);
     const { cluster } = world;
     const archive = 'later-copy@a.example';

@@ -1,4 +1,7 @@
-/** A pair without a witness: the standby takes over the messages of a silent voter, and the two settle when they meet again. */
+/**
+ * A pair without a witness: `a` is the voter (the only etcd member with a vote) and `b` the standby. The standby takes
+ * over the messages of an unresponsive voter, and the two reconcile when they reconnect.
+ */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -131,7 +134,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
   });
 
   for (const outlook of ['never', 'older-release'] as const) {
-    it(`leaves the messages waiting and says so: ${outlook}`, async (t) => {
+    it(`takes nothing over, and reports why, if ${outlook === 'never' ? 'takeover is turned off' : 'the voter runs an older release'}`, async (t) => {
       const world = await createPair(t, outlook === 'never' ? 'never' : 1000, ({ earlierReleases }) => {
         if (outlook === 'older-release') earlierReleases.add('a');
       });
@@ -265,7 +268,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     assert.equal(cluster.at('a').shadow.counts().adopted, 0);
   });
 
-  it('keeps what it took over when the voter is removed, and reports it when that machine rejoins', async (t) => {
+  it('keeps what it took over when the voter is removed, and nothing is delivered again when that machine rejoins', async (t) => {
     const world = await createPair(t, TAKEOVER_AFTER_MS);
     const kept = await world.accept('a', QUARANTINED);
     const sent = await world.accept('a', DEFERRED);

@@ -203,7 +203,7 @@ describe('a gateway that is restored from a backup', { concurrency: true }, () =
     await world.accept('a', DEFERRED);
   });
 
-  it('also loses no message if its epoch has advanced since the backup', async (t) => {
+  it('loses no message if its epoch has advanced since the backup', async (t) => {
     const world = await createWorld(t, 'a', 'b');
     const restore = await world.backUp('a');
     const id = await world.accept('a', QUARANTINED);

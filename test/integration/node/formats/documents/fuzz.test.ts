@@ -76,7 +76,7 @@ describe(`a mutated archive, seed ${SEED}`, () => {
       await fuzz({ ...OPTIONS, corpus, feed });
     });
 
-  it('in tar, whose content has no checksum, is read or reported while the text is in it', async () => {
+  it('in tar, whose content has no checksum, is read or reported as long as it still contains the text', async () => {
     const corpus = ['gnu', 'ustar', 'v7'].map((format) =>
       archive('files.tar', 'tar', `--format=${format}`, '--blocking-factor=1', '-cf'),
     );
@@ -107,7 +107,7 @@ describe(`a mutated archive, seed ${SEED}`, () => {
     }
   });
 
-  it('in 7z keeps to the limits if the checksum of its header is right', async () => {
+  it('in 7z is read within the limits even if its mutated header has a matching checksum', async () => {
     const corpus = [sevenZip('-mhc=off'), sevenZip('-mhc=off', '-m0=LZMA', '-ms=off')];
     await assertIntact(corpus);
     async function feed(input: Buffer): Promise<void> {

@@ -45,7 +45,7 @@ before(() => {
 });
 after(() => rmSync(folder, { recursive: true }));
 
-describe('text', () => {
+describe('text extraction from a PDF', () => {
   for (const [name, expected] of Object.entries({
     field: 'BSN\t111222333\n',
     typed: 'BSN\t111222333\n',
@@ -83,7 +83,7 @@ describe('text', () => {
     assert.deepEqual(await countHits(text, { detectors: ['iban'] }), { iban: 1 });
   });
 
-  it('repeats nothing in a preview', async () => {
+  it('yields the text of a column only once in a preview', async () => {
     let text = '';
     await readDocument(
       load('columns'),
@@ -109,7 +109,7 @@ describe('text', () => {
   });
 });
 
-describe('pictures', () => {
+describe('picture detection in a PDF', () => {
   for (const name of [
     'scan-with-footer',
     'outlines-with-footer',
@@ -132,7 +132,8 @@ describe('pictures', () => {
     'tiles-under-text',
     'scan-in-place-of-stationery',
   ])
-    it(`reports ${name}`, async () => assert.deepEqual((await read(load(name))).causes, ['no-text']));
+    it(`reports ${name} as unreadable`, async () =>
+      assert.deepEqual((await read(load(name))).causes, ['no-text']));
 
   it('searches the text layer of a scan', async () =>
     assert.match((await read(load('text-layer'))).text, /Thank you for your order/));
@@ -186,7 +187,7 @@ describe('pictures', () => {
     watermark: [],
     'text-layer': ['page'],
   }))
-    it(`hands over what OCR should read in ${name}`, async () =>
+    it(`passes the pictures of ${name} to OCR as [${placements}]`, async () =>
       assert.deepEqual(await listPlacementsAndCauses(load(name)), placements));
 
   it('reports a figure that cannot be decoded, but only with OCR', async () => {
@@ -217,7 +218,7 @@ describe('pictures', () => {
     ['scan-in-place-of-stationery', 13_000, ['page']],
     ['scan-in-place-of-stationery', 15_000, ['no-text']],
   ] as const)
-    it(`misses no screenshot and accepts logos without OCR: ${name} after ${usedMs} ms`, async (t) => {
+    it(`yields [${expected}] for ${name} without OCR, after ${usedMs} ms of CPU time`, async (t) => {
       t.mock.method(process, 'cpuUsage', () => ({ user: usedMs * 1000, system: 0 }));
       assert.deepEqual(await listPlacementsAndCauses(load(name), false), expected);
     });
@@ -248,7 +249,7 @@ describe('pictures', () => {
       'pasted-scan-under-text',
       'lines-on-stationery',
     ])
-      it(`hands over the print under a body of text: ${name}, ${hasOcr ? 'with' : 'without'} OCR`, async () =>
+      it(`returns a picture with text that lies under the page's own text: ${name}, ${hasOcr ? 'with' : 'without'} OCR`, async () =>
         assert.deepEqual(await listPlacementsAndCauses(load(name), hasOcr), ['illustration']));
 
   it('accepts a small watermark on every page, even when time is short', async (t) => {
@@ -264,7 +265,7 @@ describe('pictures', () => {
   it('finds a screenshot that lies on a larger figure', async () =>
     assert.ok((await listPlacementsAndCauses(load('rows-on-panels'))).includes('illustration')));
 
-  it('measures a background without a sharper strip beside it', async () =>
+  it('returns only one result for a background with a sharper strip beside it', async () =>
     assert.equal((await listPlacementsAndCauses(load('strip-beside-background'), false)).length, 1));
 
   it('reads each crop of a picture, even when time is short', async (t) => {

@@ -41,7 +41,7 @@ function createPdf(font: string, codes: string): Buffer {
   return Buffer.from(`%PDF-1.4\n${body}trailer << /Root 1 0 R >>\n%%EOF`, 'latin1');
 }
 
-describe('a single word', () => {
+describe('a single word in an embedded font', () => {
   for (const [name, font, codes] of [
     ['glyph numbers that look like letters', compositeFont(), toCodes('asthma')],
     ['glyph numbers that look like punctuation', compositeFont(), toCodes('HIV')],
@@ -66,6 +66,6 @@ describe('a single word', () => {
       assert.match(text, /HIV/);
     });
 
-  it('is not suspected in a row of tick boxes', async () =>
+  it('is not reported as unreadable if it looks like a row of tick boxes', async () =>
     assert.deepEqual((await read(createPdf(compositeFont(), toCodes('ooxoo')))).causes, []));
 });

@@ -42,7 +42,7 @@ async function countHits(bytes: Buffer): Promise<object> {
 before(() => run('/usr/bin/python3', resolve('test/support/node/formats/documents/generate.py'), folder));
 after(() => rmSync(folder, { recursive: true }));
 
-describe('from LibreOffice', () => {
+describe('the reader of LibreOffice documents', () => {
   for (const extension of ['odt', 'fodt', 'docx', 'doc', 'rtf'])
     it(`reads every part of a letter as .${extension}`, () =>
       assertReads(fixture(`letter.${extension}`), [
@@ -95,7 +95,7 @@ describe('from LibreOffice', () => {
     for (const [name, type] of Object.entries(types)) assert.equal((await read(fixture(name))).type, type);
   });
 
-  it('reports a password, and a document that is only a picture', async () => {
+  it('reports a password-protected document, and one that is only a picture', async () => {
     for (const extension of ['odt', 'doc', 'xls'])
       assert.deepEqual(await readCauses(fixture(`locked.${extension}`)), ['encrypted'], extension);
     for (const extension of ['odt', 'docx', 'doc', 'rtf'])
@@ -119,7 +119,7 @@ describe('from LibreOffice', () => {
   });
 });
 
-describe('from other generators', () => {
+describe('the reader of documents from Python libraries', () => {
   for (const name of [
     'python-docx.docx',
     'openpyxl.xlsx',
@@ -162,8 +162,8 @@ describe('from other generators', () => {
     assertReads(readGenerated('screenshot.docx'), ['See the screenshot'], ['no-text']));
 });
 
-describe('PDF', () => {
-  it('has the same words as pdftotext', async () => {
+describe('the PDF reader', () => {
+  it('extracts the same words as pdftotext', async () => {
     // Sealgate also reads the properties that ReportLab fills in, and the description of a link to a footnote.
     const extra = /^(?:\(anonymous\)|\(unspecified\)|1)$/;
     const sortedWords = (text: string): string[] =>
@@ -217,7 +217,7 @@ describe('PDF', () => {
   });
 });
 
-describe('RTF', () => {
+describe('the RTF reader', () => {
   const font = (controlWords: string): string => `{\\fonttbl{\\f0${controlWords} Name;}}\\f0`;
   for (const declaration of ['\\ansicpg850', '\\pc', '\\pca', font('\\fcharset255'), font('\\cpg852')])
     it(`reports text that it cannot decode after ${declaration}`, async () => {
@@ -229,7 +229,7 @@ describe('RTF', () => {
     assertReads(Buffer.from(`{\\rtf1\\mac f\\'9fr ${font('\\fcharset2')}\\'b7}`), ['für']));
 });
 
-describe('archives', () => {
+describe('the archive reader', () => {
   it('reads nested files and their names, and hands over an email with its depth', async () => {
     writeFileSync(join(folder, 'mail.txt'), 'MIME-Version: 1.0\r\nSubject: Hello\r\n\r\nText\r\n');
     run('zip', '-q', 'inner.zip', 'python-docx.docx', 'mail.txt');
@@ -259,7 +259,7 @@ describe('archives', () => {
     assert.deepEqual(await readCauses(readGenerated('adjusted.zip').subarray(0, -9)), ['damaged']);
   });
 
-  it('reports encrypted entries and other methods, and reads the rest', async () => {
+  it('reports encrypted entries and unsupported compression methods, and reads the rest', async () => {
     run('zip', '-q', '-P', 'secret', 'mixed.zip', 'form.pdf');
     run('7z', 'a', '-psecret', '-mem=AES256', 'mixed.zip', 'prose.pdf');
     run('7z', 'a', '-mm=BZip2', 'mixed.zip', 'numbers.xls');

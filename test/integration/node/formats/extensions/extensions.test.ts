@@ -75,7 +75,7 @@ describe('the extension that the documentation shows', () => {
   });
 });
 
-describe('an unusable extension prevents start-up, and the error gives the line', () => {
+describe('the start-up check of an extension', () => {
   let folder: string;
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-extension-'));
@@ -92,7 +92,7 @@ describe('an unusable extension prevents start-up, and the error gives the line'
   };
   const example = readFileSync(EXAMPLE, 'utf8');
 
-  it('unless it is valid', () => loadSource(example));
+  it('accepts the documented example', () => assert.doesNotThrow(() => loadSource(example)));
   for (const [fault, source, message] of [
     [
       'an error in its source',
@@ -117,8 +117,8 @@ describe('an unusable extension prevents start-up, and the error gives the line'
       /.* is already built in/,
     ],
   ] as const)
-    it(`for ${fault}`, () => assert.throws(() => loadSource(source), message));
-  it('for a checksum that differs from the settings', () =>
+    it(`rejects ${fault}`, () => assert.throws(() => loadSource(source), message));
+  it('rejects a checksum that differs from the settings', () =>
     assert.throws(
       () => loadSource(example, { sha256: '0'.repeat(64) }),
       /its SHA-256 is [0-9a-f]{64}, which does not match/,

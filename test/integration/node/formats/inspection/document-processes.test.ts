@@ -101,7 +101,7 @@ describe('the document reader', () => {
     assert.deepEqual(await findings(message, read, ['attachments']), ['attachments 1']);
   });
 
-  it('matches the text that exceeds the share of a worker thread', async () => {
+  it('finds values in texts that together are too long to be matched in a worker thread', async () => {
     const filler = 'Nothing to see here.\r\n'.repeat(30_000);
     const message = withFiles(
       file('a.txt', `${filler}PAT-0000001`),
@@ -212,7 +212,7 @@ describe('a document process', () => {
     });
   });
 
-  it('is granted nothing but reading, on any Node.js', async (t) => {
+  it('is started with --allow-fs-read as its only permission flag', async (t) => {
     const { text } = await startProcesses(t).read(request('options'));
     assert.deepEqual(new Set(text?.match(/--allow-[a-z-]+/g)), new Set(['--allow-fs-read']));
   });
@@ -226,7 +226,7 @@ describe('a document process', () => {
     assert.equal((await startProcesses(t).read(request(`connect ${port}`))).text, 'failed');
   });
 
-  it('is ended past its time or its memory outside the heap, and the next document is unharmed', async (t) => {
+  it('is killed if it exceeds its time or off-heap memory limit, and the next document is still read', async (t) => {
     const { read } = startProcesses(t, { memoryMb: 250 });
     assert.deepEqual((await read(request('hang', { timeoutMs: 100 }))).unreadable, ['too-large']);
     assert.deepEqual((await read(request('allocate'))).unreadable, ['too-large']);
@@ -234,7 +234,7 @@ describe('a document process', () => {
     assert.deepEqual((await read(request('pid'))).unreadable, []);
   });
 
-  it('cannot return text instead of counts', async (t) => {
+  it('has its document reported as damaged if it returns text instead of match counts', async (t) => {
     assert.deepEqual(await findings(withFiles(file('a.pdf', '%PDF-smuggle')), startProcesses(t).read), [
       'attachments damaged',
     ]);
@@ -255,7 +255,7 @@ describe('a document process', () => {
     );
   });
 
-  it('makes mail wait if it is busy or stopped', async (t) => {
+  it('causes mail to be deferred if it is busy or stopped', async (t) => {
     const { read, stop } = startProcesses(t);
     const unavailable = { code: 'unavailable' };
     const slow = [read(request('hang')), read(request('hang'))].map((pending) =>
@@ -266,7 +266,7 @@ describe('a document process', () => {
     await Promise.all(slow);
   });
 
-  it('makes mail wait if the host denies it processor time or memory', async (t) => {
+  it('causes mail to be deferred if the host denies it processor time or memory', async (t) => {
     const { read } = startProcesses(t);
     const isDeferred = (error: NodeJS.ErrnoException): boolean =>
       classifyFault(error.code) === 'dependency' && mayBePermanent(errorSubcode(error));
@@ -289,7 +289,7 @@ describe('a document process', () => {
     await Promise.all([first, read(request('pid', { waitMs: 0 }))]);
   });
 
-  it('makes mail wait if it cannot be started', async (t) => {
+  it('causes mail to be deferred if it cannot be started', async (t) => {
     const { read } = startProcesses(t, { program: program.replace('child-reader', 'missing') });
     await assert.rejects(
       findings(withFiles(file('a.pdf', '%PDF-1.7')), read),

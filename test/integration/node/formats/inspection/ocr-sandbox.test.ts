@@ -87,14 +87,14 @@ for (const options of [{ isInPath: true }, {}] as const)
     });
   });
 
-it('turns OCR off if the program works in no sandbox, and says how to turn it on', async (t) => {
+it('turns OCR off if the program fails in every sandbox, and says how to turn it on', async (t) => {
   const { reached, state, log } = await runStandIn(t, { needsOwnFiles: true, isInPath: true });
   assert.equal(state, 'noSandbox');
   assert.equal(reached, undefined);
   assert.match(log, /^warn - OCR is off: .* set protect\.ocr to its full path$/);
 });
 
-it('runs a program that works in no sandbox without one if it is given by path, and warns', async (t) => {
+it('runs a program unsandboxed, with a warning, if it fails in every sandbox and is given by path', async (t) => {
   const { reached, log } = await runStandIn(t, { needsOwnFiles: true });
   assert.deepEqual(reached, ALL_ATTEMPTS);
   assert.match(log, /^warn none starting OCR without a sandbox/);

@@ -23,13 +23,13 @@ const TABLE = ['Name\tNumber', 'Jane Smith\tPAT-4410231', 'Omar Khan\tPAT-557890
 const ROWS = drawText(620, 400, 14, TABLE);
 const LOGO = toPng(drawText(1000, 400, 80, ['Example Hospital']));
 
-describe('pictures with Tesseract', () => {
+describe('picture inspection with Tesseract', () => {
   const { read, stop } = createDocumentProcesses({ ocr: 'tesseract' });
   after(stop);
   const assertFindings = async (message: string, expected: string[]): Promise<void> =>
     assert.deepEqual(await findings(message, read), expected);
 
-  it('reads a screenshot wherever it is', async () => {
+  it('reads a screenshot in the body, in an archive and in a Word document', async () => {
     await assertFindings(withInlinePicture(toPng(ROWS)), ['body 2']);
     await assertFindings(await inArchive(toPng(ROWS)), ['attachments 2']);
     await assertFindings(await inWord(toPng(ROWS), REPORT), ['attachments 2']);
@@ -63,12 +63,12 @@ describe('pictures with Tesseract', () => {
     await assertFindings(withInlinePicture(toPng(logo)), ['body 1']);
   });
 
-  it('passes unreadable print in a badge, but not in a wider picture', async () => {
+  it('accepts illegible text in a 100-pixel badge, but reports it in a wider picture', async () => {
     await assertFindings(withInlinePicture(toPng(drawWriting(100, 100, 3, 8))), []);
     await assertFindings(withInlinePicture(toPng(drawWriting(300, 100, 3, 8))), ['body no-text']);
   });
 
-  it('counts the text of a page, but never accepts a page or a photo', async () => {
+  it('counts the matches on a scanned page, but still reports the page, or a photo, as unreadable', async () => {
     await assertFindings(withAttachedPictures(toJpeg(drawText(827, 1169, 16, TABLE))), [
       'attachments 2',
       'attachments no-text',
@@ -80,16 +80,16 @@ describe('pictures with Tesseract', () => {
     const photo = drawPhoto(900, 600);
     const label = drawText(240, 60, 24, ['PAT-4410231']);
     for (let y = 0; y < label.height; y += 1) {
-      const startStandIn = (300 + y) * photo.width;
+      const rowStart = (300 + y) * photo.width;
       // A fence of many shades, as high as the print.
       if (y >= 20 && y < 40)
-        for (let x = 0; x < 600; x += 1) photo.pixels[startStandIn + x] = (Math.floor(x / 3) * 97) % 256;
-      photo.pixels.set(label.pixels.subarray(y * label.width, (y + 1) * label.width), startStandIn + 600);
+        for (let x = 0; x < 600; x += 1) photo.pixels[rowStart + x] = (Math.floor(x / 3) * 97) % 256;
+      photo.pixels.set(label.pixels.subarray(y * label.width, (y + 1) * label.width), rowStart + 600);
     }
     await assertFindings(await inWord(toPng(photo), REPORT), ['attachments 1']);
   });
 
-  it('does not accept print that is too small or upside down', async () => {
+  it('reports text that is too small or upside down as unreadable', async () => {
     await assertFindings(withInlinePicture(toPng(drawText(300, 100, 5, [...TABLE, ...TABLE, ...TABLE]))), [
       'body no-text',
     ]);
@@ -97,7 +97,7 @@ describe('pictures with Tesseract', () => {
   });
 });
 
-describe('a program in the place of Tesseract', () => {
+describe('a stand-in for Tesseract', () => {
   const PICTURE = toPng(drawWriting(240, 80, 1, 8));
 
   /** It records each picture's run in a file, and then runs `script`. It needs that file, so it gets no sandbox. */

@@ -52,7 +52,7 @@ function metafile(...content: Buffer[]): Buffer {
   return Buffer.concat([header, ...content]);
 }
 
-describe('pictures without OCR', () => {
+describe('picture inspection without OCR', () => {
   const { read, stop } = createDocumentProcesses({ ocr: 'no-such-program' });
   after(stop);
   const assertFindings = async (message: string, expected: string[]): Promise<void> =>
@@ -65,7 +65,7 @@ describe('pictures without OCR', () => {
     await assertFindings(inDataUrl(toPng(logo(240, 80))), []);
   });
 
-  it('does not take rows of print for a logo', async () => {
+  it('reports a picture with many lines of text as unreadable, unlike a logo', async () => {
     const dark = { ...ROWS, pixels: ROWS.pixels.map((shade) => 255 - shade) };
     for (const picture of [ROWS, drawWriting(1100, 300, 9, 50), dark, orient(ROWS, 6)])
       await assertFindings(withInlinePicture(toPng(picture)), UNREADABLE_IN_BODY);
@@ -73,7 +73,7 @@ describe('pictures without OCR', () => {
     await assertFindings(inDataUrl(toPng(ROWS)), UNREADABLE_IN_BODY);
   });
 
-  it('finds white print on a transparent background', async () => {
+  it('reports white text on a transparent background', async () => {
     const { width, height, pixels } = ROWS;
     const rows = Buffer.alloc((1 + width * 2) * height);
     for (const [offset, shade] of pixels.entries())
@@ -109,7 +109,7 @@ describe('pictures without OCR', () => {
     );
   });
 
-  it('passes illustrations, but not a photo below a covering note', async () => {
+  it('passes illustrations in a document, but reports a photo that comes with little text', async () => {
     const photo = toPng(drawPhoto(900, 600));
     await assertFindings(await inWord(photo, REPORT), []);
     await assertFindings(await inWord(toPng(logo(1000, 400)), 'Kind regards'), []);

@@ -155,11 +155,6 @@ describe('malformed images', () => {
     assert.equal(readImage(gif.subarray(0, gif.length / 2)), null);
   });
 
-  it('are read the same way in every form of PNG', () => {
-    for (const name of ['interlaced.png', 'palette.png', 'logo.png'])
-      assert.ok(readImage(pdfFixture(name)), name);
-  });
-
   it('never make the parser throw', async () => {
     const whole = ['logo.png', 'interlaced.png', 'palette.png', 'photo.jpg', 'dot.gif'].map(pdfFixture);
     const edit = fc.tuple(fc.nat(), fc.nat(255));
@@ -185,6 +180,11 @@ describe('malformed images', () => {
     assertContains(text, /the fracture: image attached/);
     assert.deepEqual(attachments, ['x.webp']);
   });
+});
+
+it('interlaced, palette and transparent PNG files are read', () => {
+  for (const name of ['interlaced.png', 'palette.png', 'logo.png'])
+    assert.ok(readImage(pdfFixture(name)), name);
 });
 
 describe('attachments', () => {
@@ -233,7 +233,7 @@ describe('attachments', () => {
   });
 });
 
-describe('texts', () => {
+describe('text and header fields', () => {
   it('with an unknown, wrong or missing charset are still shown', () => {
     const mail = (charset: string, bytes: Buffer, type = 'text/plain') =>
       multipartMail('Charset', 'multipart/mixed', [part([`Content-Type: ${type}${charset}`], bytes)]);
@@ -257,7 +257,7 @@ describe('texts', () => {
     );
   });
 
-  it('in a subject or a name cannot end a line or a string', () => {
+  it('with line breaks and PDF syntax in the subject are shown literally on one line', () => {
     const mail = textMail('=?utf-8?Q?a=0D=0Ab=29_=3E=3E_endobj_=28=5C?=', 'text', 'text/plain');
     const { text } = renderAndInspect(mail);
     assertContains(text, /a b\) >> endobj \(\\/);

@@ -44,7 +44,7 @@ describe('an HTML message in the PDF', () => {
     assertInOrder(text, 'first', '1. second');
   });
 
-  it('from a word processor: lists, a data table, the signature image', () => {
+  it('from a word processor keeps its lists, data table and signature image', () => {
     const { text, tags, attachments, pictures } = fixture('outlook.html');
     assertInOrder(
       text,
@@ -73,7 +73,7 @@ describe('an HTML message in the PDF', () => {
     );
   });
 
-  it('from a newsletter: layout tables, which are not tagged as tables for screen readers', () => {
+  it('from a newsletter keeps its reading order, and its layout tables are not tagged as tables', () => {
     const { text, tags, decryptedSource } = fixture('newsletter.html');
     assertInOrder(
       text,
@@ -89,7 +89,7 @@ describe('an HTML message in the PDF', () => {
     assert.match(decryptedSource, /0\.173 0\.243 0\.314 rg/, 'the dark bar is drawn');
   });
 
-  it('from a thread: quotations, code, list numbers, superscript and subscript', () => {
+  it('from a thread keeps its quotations, code, list numbers and headings', () => {
     const { text, tags } = fixture('thread.html');
     assertInOrder(
       text,
@@ -106,7 +106,7 @@ describe('an HTML message in the PDF', () => {
     assert.match(tags, /H3/, 'below the subject, which is H1');
   });
 
-  it('from right to left', () => {
+  it('in a right-to-left script keeps its words and table headers', () => {
     const { text, tags } = fixture('hebrew.html');
     for (const word of ['סיכום ביקור', 'המשך טיפול', 'המוגלובין', 'English'])
       assert.ok(text.includes(word), word);
@@ -139,7 +139,7 @@ describe('an HTML message in the PDF', () => {
     assert.doesNotMatch(text, /\[2\]/);
   });
 
-  it('is legible whatever colours it specifies', () => {
+  it('does not use a text colour that is nearly the same as its background', () => {
     const { decryptedSource } = renderHtml(
       '<p style="color:#fefefe">pale</p><div style="background:#000"><p style="color:#111">dark</p></div>',
     );

@@ -49,7 +49,7 @@ describe('a link in a PDF', () => {
       assert.deepEqual(linksIn(`<a href="${href}">here</a>`), []);
   });
 
-  it('needs no note for a telephone number', () => {
+  it('to a telephone number gets no footnote', () => {
     const { links, pages } = renderAndInspect(
       htmlMail('Call', '<a href="tel:+442079460000">020 7946 0000</a>'),
     );

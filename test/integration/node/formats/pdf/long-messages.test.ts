@@ -71,7 +71,7 @@ describe('a message of hundreds of pages', () => {
   });
 });
 
-describe('chunks of a message', () => {
+describe('the batches into which a long message is split', () => {
   const text = (chars: number): Block => paragraph([textRun('word '.repeat(chars / 5), BODY_STYLE)]);
   const extractText = (block: Block): string => {
     if (block.kind === 'paragraph')
@@ -102,7 +102,7 @@ describe('chunks of a message', () => {
     rows: rows.map((children) => ({ cells: [cell(children)], background: null })),
   });
 
-  it('contain all of it, however it is nested', () => {
+  it('contain all of its text, however it is nested', () => {
     const quoted: Block = {
       kind: 'box',
       tag: 'BlockQuote',

@@ -32,7 +32,7 @@ const MAIL = multipartMail('Your results, Kilimanjaro', 'multipart/mixed', [
 
 describe('the PDF of a message', () => {
   for (const algorithm of ['aes-256', 'aes-128'] as const) {
-    it(`is read by every program with the password, and is ${algorithm}`, async () => {
+    it(`is encrypted with ${algorithm}, and qpdf, Poppler and PDF.js read it with the password`, async () => {
       const password = 'Wolke-Anker-7';
       const pdf = renderPdf(MAIL, { algorithm, password, attachOriginal: true });
       withPdf(
@@ -71,7 +71,7 @@ describe('the PDF of a message', () => {
     });
   }
 
-  it('does not open with a wrong password, with none, or with the password of another PDF', async () => {
+  it('does not open with no password, a wrong one, or one that differs only in case or a trailing space', async () => {
     const pdf = renderPdf(MAIL);
     withPdf(pdf, (disk) => {
       for (const wrong of ['', 'wrong', PASSWORD.toLowerCase(), `${PASSWORD} `]) {
@@ -164,7 +164,7 @@ describe('the PDF of a message', () => {
     }
   });
 
-  it('differs each time: no key, IV or identifier is reused', () => {
+  it('has different O, U, OE, UE and Perms entries each time it is generated', () => {
     const first = renderPdf(MAIL);
     const second = renderPdf(MAIL);
     const entries = (pdf: Buffer) =>

@@ -58,6 +58,7 @@ describe('an empty line in an HTML message', () => {
 });
 
 describe('empty lines at the end of a message', () => {
+  // Three pages are the minimum: the cover, the message, and the page with the reply button.
   it('do not create an extra page', () => {
     for (const end of ['<div><br></div>'.repeat(60), '<br>'.repeat(60), `<p>${'<br>'.repeat(60)}</p>`])
       withPdf(renderPdf(htmlMail('Subject', `<p>above</p>${end}`)), (disk) =>
@@ -150,7 +151,7 @@ describe('right-to-left names', () => {
     assert.ok(yamada!.y > leila!.y || yamada!.x > leila!.x);
   });
 
-  it('and directional marks do not reverse any of our text', () => {
+  it('with a right-to-left override reverse neither the subject nor the text of the cover', () => {
     const RLO = '\u202e';
     const wordBoxes = getWords(mail(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`), 2).map(
       ({ word }) => word,

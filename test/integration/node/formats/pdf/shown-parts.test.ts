@@ -51,7 +51,7 @@ describe('an image in a message without HTML', () => {
     }
   });
 
-  it('that is sent as an attachment stays one', () => {
+  it('is not shown in the text if it is sent as an attachment', () => {
     assert.equal(
       renderAndInspect(multipartMail('Photo', 'multipart/mixed', [text('before'), photo('attachment')]))
         .pictures,
@@ -100,7 +100,7 @@ describe('an invitation', () => {
     assert.deepEqual(attachments, ['invitation.ics']);
   });
 
-  it('in other forms: in UTC, all-day, recurring, cancelled, in other languages', () => {
+  it('is also shown if it is in UTC, all-day, recurring or cancelled, in the language of the PDF', () => {
     assert.match(
       renderInvitation(['DTSTART:20270112T130000Z', 'DURATION:PT30M']).text,
       /14:00.{1,3}14:30 \(UTC\+01:00\)/,

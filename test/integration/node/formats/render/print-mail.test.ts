@@ -56,16 +56,17 @@ describe('a message that Chromium prints', () => {
     });
   });
 
-  it('keeps quotations wide enough to read, and images in proportion on one page', async () => {
+  it('fits deep quotations and oversized images on one page, without shrinking the text', async () => {
     const thread = (depth: number): string =>
       depth === 0 ? '<p>the first words of this thread</p>' : `<blockquote>${thread(depth - 1)}</blockquote>`;
     const photo = (sides: string) => `<p>small</p><img src="cid:photo@klinik" ${sides}>`;
-    for (const [html, pages] of [
-      [thread(25), 3],
-      [photo('width="4000" height="2600"'), 3],
-      [photo('style="width:2000px;height:1300px"'), 3],
-      ['<img src="cid:photo@klinik" width="1080" height="1350">', 3],
-    ] as const) {
+    const pages = 3; // One for the message, between the two that we add.
+    for (const html of [
+      thread(25),
+      photo('width="4000" height="2600"'),
+      photo('style="width:2000px;height:1300px"'),
+      '<img src="cid:photo@klinik" width="1080" height="1350">',
+    ]) {
       const { pdf, fallbackReason } = await printToPdf(htmlMail('Seen', html));
       assert.equal(fallbackReason, null);
       withPdf(pdf, (disk) => {
@@ -144,7 +145,7 @@ describe('the built-in renderer takes over', () => {
     ['it exits immediately', localBrowser({ program: '/bin/false' }), /browser/],
     ['the render queue is full', failWithFullQueue, /too many/],
   ] as const) {
-    it(`when ${name}, and the trace says so`, async () => {
+    it(`when ${name}, and the reason is reported`, async () => {
       const result = await printToPdf(MAIL, print);
       assert.match(result.fallbackReason ?? '', problem);
       withPdf(result.pdf, (disk) => assert.match(disk.text(), /The text of the letter/));

@@ -52,7 +52,7 @@ const { signal } = new AbortController();
 
 type Gateway = Awaited<ReturnType<typeof startGateway>>;
 
-let stage: RealParts;
+let shared: RealParts;
 /** The site of each member, by node ID. */
 let members: Map<string, string>;
 let admitted: Set<string>;
@@ -63,9 +63,9 @@ let transferredBytes: number;
 let isLost: (part: string) => boolean;
 
 beforeEach(async () => {
-  stage = await realParts();
+  shared = await realParts();
   await until(
-    () => existsSync(stage.parts.layout.decisionsPublicKey),
+    () => existsSync(shared.parts.layout.decisionsPublicKey),
     30_000,
     () => '`keys` has not published the key for decision records',
   );
@@ -74,13 +74,13 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   for (const gateway of running.values()) await gateway.stop();
-  await stage.stop();
+  await shared.stop();
 });
 
 async function startGateway(node: string, { site = '', folder = node } = {}) {
   members.set(node, site);
   admitted.add(node);
-  const { decisionsPublicKey, keysDecisionsSocket, root } = stage.parts.layout;
+  const { decisionsPublicKey, keysDecisionsSocket, root } = shared.parts.layout;
   const layout = { ...dataLayout(join(root, folder)), decisionsPublicKey, keysDecisionsSocket };
   mkdirSync(layout.trace, { recursive: true });
   const models = {
@@ -108,8 +108,8 @@ async function startGateway(node: string, { site = '', folder = node } = {}) {
     if (query.includes('history-read')) transferredBytes += response.length;
     return response;
   }
-  const settings = structuredClone(stage.parts.settings);
-  const deps = { ...stage.parts, settings, layout, models, gateways, peerProxy: { adminRequest } };
+  const settings = structuredClone(shared.parts.settings);
+  const deps = { ...shared.parts, settings, layout, models, gateways, peerProxy: { adminRequest } };
   let isRestartRequested = false;
   const restart = () => {
     isRestartRequested = true;
@@ -273,7 +273,7 @@ function erase(name: string): void {
   });
 }
 
-it('keeps a copy at the other site, and hands it over until no original gateway is left', async () => {
+it('keeps a copy of each history at the other site, and loses nothing when all gateways are replaced one by one', async () => {
   const originals = [
     await startGateway('a', { site: '1' }),
     await startGateway('b', { site: '1' }),
@@ -298,7 +298,7 @@ it('keeps a copy at the other site, and hands it over until no original gateway 
   }
 });
 
-it('copies what only the index still has, then only changes, and nothing when idle', async () => {
+it('copies traces that are no longer in the journals, then transfers only changes, and nothing when idle', async () => {
   const a = await startGateway('a');
   for (let n = 0; n < 600; n++)
     traceMessage(a.layout.trace, `user${n}@example.org`, Date.now() - HOUR_MS - n);
@@ -323,7 +323,7 @@ it('copies what only the index still has, then only changes, and nothing when id
     assert.equal((await b.find(`${name}@example.org`)).length, 1);
 });
 
-it('takes nothing from a gateway that has not applied an erasure, and erases every copy', async () => {
+it('copies nothing from a gateway that has not applied an erasure, and erases every copy', async () => {
   const a = await startGateway('a');
   const b = await startGateway('b');
   await a.deliver(MARKER);
@@ -421,7 +421,7 @@ it('keeps what a restored gateway recorded after its backup, and counts everythi
   await original.deliver('counted', Date.now() - 9 * HOUR_MS);
   await pollAll();
   await original.stop();
-  const { root } = stage.parts.layout;
+  const { root } = shared.parts.layout;
   traceMessage(original.layout.trace, 'only-in-the-journals@example.org', Date.now() - 8 * HOUR_MS);
   cpSync(original.layout.root, join(root, 'backup'), { recursive: true });
   async function restore(folder: string): Promise<Gateway> {
@@ -447,7 +447,7 @@ it('keeps what a restored gateway recorded after its backup, and counts everythi
   assert.ok((await last.recordedSenders()).includes('after-backup'));
 });
 
-it('has the counts of its backup if no other gateway is left, also after a restart', async () => {
+it('keeps the counts from the backup on a restored gateway that has no peers, also after a restart', async () => {
   const original = await startGateway('a');
   await original.deliver('before');
   await original.poll();
@@ -513,7 +513,7 @@ it('keeps what a gateway recorded after the snapshot to which its machine is rev
   await original.deliver('before', Date.now() - 5 * HOUR_MS);
   await pollAll();
   await original.stop();
-  const { root } = stage.parts.layout;
+  const { root } = shared.parts.layout;
   cpSync(original.layout.root, join(root, 'snapshot'), { recursive: true });
   const restarted = await startGateway('a');
   await restarted.deliver('later', Date.now());
@@ -538,7 +538,7 @@ it('keeps what a gateway recorded after the snapshot to which its machine is rev
   assert.ok((await a.recordedSenders()).includes('last'));
 });
 
-it('has no copy while its disk is full, and catches up afterwards', async () => {
+it('makes no copy on a gateway whose disk is full, and catches up afterwards', async () => {
   const a = await startGateway('a');
   const b = await startGateway('b');
   await a.deliver('anna');

@@ -162,7 +162,7 @@ describe('the message search', () => {
     assert.deepEqual(await searchAll({ limit: 3, order: 'atMs' }), expected);
   });
 
-  it('says where it stopped if it could not cover everything', async () => {
+  it('reports the time at which it stopped if it could not scan all messages', async () => {
     for (let n = 0; n < 1_100; n++) traceSent(firstJournals, `m${n}`, { 'bob@p.example': 'clear' });
     const nothingVisible = createClusterTraces(queryGateways, {
       visibleParts: () => null,

@@ -154,7 +154,7 @@ it('does not report a message that has expired unread as delivered', async (t) =
   assert.equal((await createSentMessageFinder(traces).byId(ID))?.recipients[0]?.status, 'sent');
 });
 
-it('is not misled by the notification of a copy for somebody else', async (t) => {
+it("ignores the notification of another address's copy in a recipient's status", async (t) => {
   const { first, status } = await startCluster(t);
   const other = { ...NOTIFICATION, queueId: `${ID}.1.ba9876543210`, to: 'doctor@practice.example' };
   const extra = { ...COPY, queueId: `${ID}.1.0123456789ab`, deliverTo: other.to };
@@ -164,7 +164,7 @@ it('is not misled by the notification of a copy for somebody else', async (t) =>
   assert.equal(await status(), 'bounced: notification bounced');
 });
 
-it('remembers the password of a PDF when another gateway takes the message over', async (t) => {
+it('keeps tracking the password notice of a PDF when another gateway takes the message over', async (t) => {
   const { first, second, status } = await startCluster(t);
   const copies = [{ ...COPY, protection: 'pdf' }];
   first.decide({ copies, notices: [PASSWORD] });
@@ -208,7 +208,7 @@ it('names the bounced invitation of a waiting message', async (t) => {
   assert.equal(await status(), 'quarantined: invitation bounced');
 });
 
-it('lists each code, and counts the latest towards the message, whichever gateway sent it', async (t) => {
+it('lists each sign-in code, and gives the message the status of the latest, whichever gateway sent it', async (t) => {
   const { first, second, status, search, traces } = await startCluster(t);
   first.decide({ notices: [NOTIFICATION] });
   first.send(NOTIFICATION, 'delivered');

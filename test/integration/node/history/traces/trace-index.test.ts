@@ -92,7 +92,7 @@ describe('the trace index', () => {
     );
   });
 
-  it('lists them oldest first, within the requested period', async () => {
+  it('lists messages oldest first, within the requested period', async () => {
     const isOldestFirst = true;
     assert.deepEqual(await findSpoolIds({ isOldestFirst }), [MAIL_ID, QUARANTINED_ID, WAITING_ID]);
     const secondAtMs = journals.receive[1]?.atMs ?? 0;

@@ -289,7 +289,7 @@ test('the addresses move when the helper is killed', async () => {
   await waitUntil(() => existsSync(join(first.folder, 'keepalived.pid')));
 });
 
-test('a heartbeat cannot add a directive', async () => {
+test('a heartbeat cannot inject a directive into the keepalived configuration', async () => {
   const directive = '\nnotify /bin/true';
   for (const change of [
     { interface: `eth0${directive}` },

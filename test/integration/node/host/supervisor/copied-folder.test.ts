@@ -24,7 +24,7 @@ function claimFolder(root: string): string {
   return spawnSync(process.execPath, args, { encoding: 'utf8' }).stderr;
 }
 
-it('refuses the copy while the original runs, and the original while its copy runs', async () => {
+it('lets a data folder and its copy be used in turn, but refuses the original while the copy is in use', async () => {
   assert.equal(claimFolder(original), '');
   cpSync(original, copy, { recursive: true });
   assert.equal(claimFolder(copy), '');
@@ -33,7 +33,7 @@ it('refuses the copy while the original runs, and the original while its copy ru
   assert.match(claimFolder(original), new RegExp(`is a copy of the other, .*process ${process.pid}`));
 });
 
-it('names a data folder that it cannot write to', async () => {
+it('reports a data folder that cannot be written to, with its path', async () => {
   const file = join(parent, 'file');
   writeFileSync(file, '');
   await assert.rejects(claimDataFolder({ layout: dataLayout(join(file, 'data')) } as ProcessContext, []), {

@@ -45,7 +45,7 @@ function pairWithToken({ webmail }: Layout): void {
   assert.equal(openPairing(webmail, Date.now).pair('live certificate', secret, 'live'), 'paired');
 }
 
-it('runs its server in a new folder, and on the store of a built-in server', async (t) => {
+it('starts built-in webmail in a new folder, and on the store of an earlier built-in server', async (t) => {
   for (const isDemo of [true, false]) {
     const { layout, demoStartsWebmail } = await setUp(t);
     assert.equal(demoStartsWebmail(), true);
@@ -54,7 +54,7 @@ it('runs its server in a new folder, and on the store of a built-in server', asy
   }
 });
 
-it('recognises its own store without the offer, which a backup leaves out', async (t) => {
+it('starts built-in webmail on its own store without the pairing offer, which backups omit', async (t) => {
   const { layout, demoStartsWebmail } = await setUp(t);
   pairBuiltIn(layout, { isDemo: true });
   rmSync(layout.webmailPairingOffer);

@@ -120,13 +120,13 @@ async function serveGateway(t, down: ProcessName | null) {
   return {
     layout,
     path,
-    write: writeSettings,
+    writeSettings,
     reload: (previousFile?) => client.call<RestartReport>('reload', { wayBack: previousFile }),
   };
 }
 
 it('does not roll back a change for a process that was down anyway', async (t) => {
-  const { path, write: writeSettings, reload } = await serveGateway(t, 'webmail');
+  const { path, writeSettings, reload } = await serveGateway(t, 'webmail');
   const text = readFileSync(path, 'utf8');
   writeSettings('send: {routes: [{domain: partner.example, host: mx.partner.example, tls: verified}]}');
   const { undone, failed, restarted } = await reload({ path, text });
@@ -139,7 +139,7 @@ it('reports a process that is down at every plain reload', async (t) => {
     assert.deepEqual((await reload()).failed, [{ name: 'keys', problem: 'broken' }], attempt);
 });
 
-it('restarts a process that has read an edit which was then reverted', async (t) => {
+it('restarts a process that runs with an edit of the settings that has since been reverted', async (t) => {
   const { layout, reload } = await serveGateway(t, null);
   assert.deepEqual((await reload()).restarted, []);
   takeLock(layout.root, 'receive', true, 'the version with the edit');

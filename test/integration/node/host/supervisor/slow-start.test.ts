@@ -126,7 +126,7 @@ it('names the cause of a crash loop', async (t) => {
   ]);
 });
 
-it('gives up on a process that keeps abandoning its wait, whatever progress it reports in between', () => {
+it('gives up on a process that exits 20 times while waiting, although it reports progress in between', () => {
   const start = new PendingStart('web', () => null);
   for (let run = 0; run < 20; run++) {
     assert.equal(start.problem, undefined);

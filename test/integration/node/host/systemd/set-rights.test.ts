@@ -77,7 +77,7 @@ it('the permission table covers every folder that the supervisor would create fo
   );
 });
 
-describe('the data folder of a single-user version', {
+describe('a data folder from a single-user version, once permissions are applied,', {
   skip: process.getuid?.() !== 0 && 'needs root',
 }, () => {
   const outside = join(folder, 'outside');
@@ -211,13 +211,13 @@ describe('the data folder of a single-user version', {
     assert.equal(existsSync(link), false);
   });
 
-  it('is not overwritten by a process that finds a link in place of its record', () => {
+  it('does not let a symbolic link in place of a lock record redirect a write to another file', () => {
     symlinkSync(outside, join(layout.processLocks, 'fetch.json.tmp'));
     assert.ok(takeLock(layout.root, 'fetch', true));
     assert.equal(readFileSync(outside, 'utf8'), 'x');
   });
 
-  it('contains nothing that root would run or write on behalf of a process', () => {
+  it('does not let a process make root run its program or write through its link', () => {
     const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
     assert.ok(canCreate('webmail', planted));
     assert.ok(canRun('webmail', 'ln -s "$0" "$1"', outside, link));
@@ -228,7 +228,7 @@ describe('the data folder of a single-user version', {
     assert.equal(process.geteuid?.(), 0);
   });
 
-  it('follows no link that a process has created', () => {
+  it('is rejected, and nothing outside it changes, if a process has replaced a folder with a link', () => {
     rmSync(layout.scratch, { recursive: true });
     symlinkSync(folder, layout.scratch);
     lchownSync(layout.scratch, users.protect.uid, users.protect.gid);

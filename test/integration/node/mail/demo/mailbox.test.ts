@@ -118,7 +118,7 @@ describe('stored messages', () => {
     assert.equal(list.at(-1)?.subject, '5');
   });
 
-  it('stay within the size limit', () => {
+  it('are limited in total size: only two of four 100 MB messages are kept', () => {
     const store = createMessageStore();
     const raw = Buffer.alloc(100 * 1024 * 1024);
     for (let i = 0; i < 4; i += 1) store.add({ atMs: i, sender: null, recipients: [], raw });

@@ -43,7 +43,7 @@ after(async () => {
   silentServer.close();
 });
 
-interface Stage {
+interface Fixture {
   readonly cache: DirectoryCache;
   readonly searches: DirectorySearch[];
   nowMs: number;
@@ -51,7 +51,7 @@ interface Stage {
   timeoutMs: number;
 }
 
-function createStage(servers: readonly string[], lookup: object = {}, base = '', userFilter = ''): Stage {
+function createFixture(servers: readonly string[], lookup: object = {}, base = '', userFilter = ''): Fixture {
   const settings = directorySchema.parse({
     name: 'office',
     servers,
@@ -68,7 +68,7 @@ function createStage(servers: readonly string[], lookup: object = {}, base = '',
     users: { findDomain: (address: string) => (address.endsWith('@example.org') ? {} : null) },
     keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
   } as unknown as ReadModels;
-  const state: Omit<Stage, 'cache'> = { searches: [], nowMs: Date.now(), timeoutMs: 5000 };
+  const state: Omit<Fixture, 'cache'> = { searches: [], nowMs: Date.now(), timeoutMs: 5000 };
   const fetch = {
     searchDirectory(request: DirectorySearch) {
       state.searches.push(request);
@@ -84,7 +84,7 @@ function createStage(servers: readonly string[], lookup: object = {}, base = '',
 
 describe('an on-demand directory lookup', () => {
   it('returns attributes and groups, including parent groups, in one query for several users', async () => {
-    const { cache, searches } = createStage([slapd.url]);
+    const { cache, searches } = createFixture([slapd.url]);
     assert.equal(cache.getUserFacts(zoe).unknown?.because, 'not-asked');
     await cache.prefetch([
       'Zoe+tag@example.org',
@@ -102,7 +102,7 @@ describe('an on-demand directory lookup', () => {
   });
 
   it('accepts a filter without parentheses, as a synchronisation does', async () => {
-    const { cache } = createStage([slapd.url], {}, '', 'title=Nurse');
+    const { cache } = createFixture([slapd.url], {}, '', 'title=Nurse');
     await cache.prefetch([zoe]);
     assert.deepEqual(cache.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
   });
@@ -116,7 +116,7 @@ describe('an on-demand directory lookup', () => {
         `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Board\nmember: cn=Kim,${userBase}\n`,
       ].join(''),
     );
-    const { cache } = createStage([slapd.url], {}, userBase);
+    const { cache } = createFixture([slapd.url], {}, userBase);
     await cache.prefetch(['kim@example.org']);
     assert.deepEqual(cache.getUserFacts('kim@example.org'), {
       attributes: {},
@@ -126,7 +126,7 @@ describe('an on-demand directory lookup', () => {
   });
 
   it('is repeated only when the cached result is old, and never made for external addresses', async () => {
-    const fixture = createStage([slapd.url], { answerMinutes: 10 });
+    const fixture = createFixture([slapd.url], { answerMinutes: 10 });
     await fixture.cache.prefetch([zoe, 'nobody@example.org', 'eve@stranger.example']);
     const { length } = fixture.searches;
     assert.equal(
@@ -143,7 +143,7 @@ describe('an on-demand directory lookup', () => {
   });
 
   it('leaves a user unknown while the directory is not responding, and backs off', async () => {
-    const fixture = createStage([silentUrl]);
+    const fixture = createFixture([silentUrl]);
     fixture.timeoutMs = 200;
     await fixture.cache.prefetch([zoe]);
     const { unknown } = fixture.cache.getUserFacts(zoe);
@@ -157,7 +157,7 @@ describe('an on-demand directory lookup', () => {
   });
 
   it('tries the next server, and uses the last known result until that is too old', async () => {
-    const fixture = createStage([silentUrl, slapd.url], { answerMinutes: 10, lastKnownHours: 2 });
+    const fixture = createFixture([silentUrl, slapd.url], { answerMinutes: 10, lastKnownHours: 2 });
     fixture.timeoutMs = 2000;
     await fixture.cache.prefetch([zoe]);
     assert.deepEqual(fixture.cache.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);

@@ -113,7 +113,7 @@ describe('a DKIM signature', () => {
     assert.deepEqual(await signChunks([foreign]), foreign);
   });
 
-  it('survives relays that break long lines, because none is left', async () => {
+  it('is made after lines longer than 998 bytes are wrapped, so that no relay has to break them', async () => {
     const to = Array.from({ length: 100 }, (_, n) => `someone-${n}@partner.example`).join(',');
     const fields = `From: A <a@${DOMAIN}>\r\nTo: ${to}\r\nSubject: x\r\n`;
     const text = '<td>cell</td>'.repeat(1000);

@@ -1,4 +1,7 @@
-/** The help desk on a gateway without a majority: its actions, their merge, and the conflicts that operators are told of. */
+/**
+ * The help desk on a gateway without a majority: its actions, their merge, and the resulting conflicts.
+ * Of the pair, the voter keeps the majority and the standby is cut off.
+ */
 import assert from 'node:assert/strict';
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -115,7 +118,7 @@ const conflictKinds = (alerts: Awaited<ReturnType<typeof healAndListAlerts>>) =>
 const refusedAs = (code: string) => (error: { messageCode?: { code: string } }) =>
   error.messageCode?.code === `refused.offline.${code}`;
 
-describe('PDF passwords without a majority', () => {
+describe('PDF passwords on a gateway without a majority', () => {
   it('are listed and shown, also if made offline, and each view is recorded with operator, time and reason', async () => {
     const old = await sides.pdf('voter', 'old@clients.example');
     await isolateStandby();
@@ -187,7 +190,7 @@ describe('PDF passwords without a majority', () => {
     await check({ quorum: true, untilMs: 1 });
   });
 
-  it('report a conflict if one was shown here and reset there', async () => {
+  it('cause a conflict alert if one was shown offline and reset on the other side', async () => {
     const recipient = 'reset@clients.example';
     const { version } = await sides.pdf('voter', recipient);
     await isolateStandby();
@@ -248,7 +251,7 @@ describe('PDF passwords without a majority', () => {
     );
   });
 
-  it('unlock at once, and report later failures that the merge has cleared', async () => {
+  it('can be unlocked at once, with a conflict alert if the merge clears later failed sign-ins', async () => {
     const recipient = 'locked@clients.example';
     const sent = await sides.pdf('voter', recipient);
     await isolateStandby();
@@ -280,7 +283,7 @@ describe('a PDF command without a sender', () => {
 });
 
 describe('waiting messages without a majority', () => {
-  it('are deleted on the other side too, and others stay', async () => {
+  it('that are deleted offline are also deleted on the other side by the merge, and others stay', async () => {
     const deleted = quarantineOn(['voter', 'standby']);
     const other = quarantineOn(['voter', 'standby']);
     await isolateStandby();
@@ -371,7 +374,7 @@ describe('waiting messages without a majority', () => {
     );
   });
 
-  it('report a conflict if one was released here and deleted there, and the deletion stands', async () => {
+  it('cause a conflict alert if one was released offline and deleted on the other side, and stay deleted', async () => {
     const message = quarantineOn(['voter', 'standby']);
     await isolateStandby();
     await queueOn('voter').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor('vera'));
@@ -382,7 +385,7 @@ describe('waiting messages without a majority', () => {
     assert.deepEqual((await loadOperatorActions(ledger, message.spoolId)).deleted, [OTTO]);
   });
 
-  it('report an operator who was disabled meanwhile', async () => {
+  it('cause a conflict alert if they were deleted by an operator who was disabled meanwhile', async () => {
     await pair.real.addOperator('lars', 'auditor');
     const message = quarantineOn(['standby']);
     await isolateStandby();
@@ -394,7 +397,7 @@ describe('waiting messages without a majority', () => {
     assert.deepEqual(conflictKinds(await healAndListAlerts()), ['operator']);
   });
 
-  it('report an API token that was revoked meanwhile', async () => {
+  it('cause a conflict alert if they were deleted with an API token that was revoked meanwhile', async () => {
     const tokenId = 'tickets-1234';
     const at = pair.voter.nowMs();
     const run = (command) =>
@@ -413,7 +416,7 @@ describe('waiting messages without a majority', () => {
 });
 
 describe('a gateway without a majority', () => {
-  it('rejects every other change, with the cause', async () => {
+  it('rejects resetting or voiding a password, and changing an operator password, with the cause', async () => {
     const recipient = 'waits@clients.example';
     await sides.pdf('voter', recipient);
     await isolateStandby();

@@ -1,4 +1,7 @@
-/** Each merge rule, and the limits of offline operation. */
+/**
+ * Each merge rule, and the limits of offline operation. A cut separates a pair: the voter keeps the majority, and the
+ * standby works offline until its changes are merged.
+ */
 import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -159,7 +162,7 @@ describe('PDF passwords made offline', () => {
     assert.equal(await sides.current('standby', 'three@partner.example'), null);
   });
 
-  it('accept an invitation from before the cut', async () => {
+  it('can be registered with an invitation from before the cut', async () => {
     await sides.invite('voter', 'four@partner.example');
     await pair.cut();
     assert.equal(
@@ -302,7 +305,7 @@ describe("an external user's key that was found offline", () => {
 });
 
 describe('a merge', () => {
-  it('stops hiding the log from the gateway if it keeps failing, and is completed later', async () => {
+  it('that keeps failing lets the gateway see new events meanwhile, and is completed later', async () => {
     await sides.sign('voter', 'gus@example.org', 'openpgp');
     await pair.cut();
     const first = await sides.pdf('standby', 'stuck@partner.example');
@@ -389,7 +392,7 @@ describe('a gateway without a majority', () => {
     assert.equal(pair.voter.models.pdf.getAccess(SENDER, 'eight@partner.example').failures, 5);
   });
 
-  it('keeps room for senders however many sign-ins fail', async () => {
+  it('reserves journal space for outgoing mail, however many sign-ins fail', async () => {
     await pair.cut();
     const meta = () => ({ ...pair.real.asActor('cli'), reason: 'x'.repeat(JOURNAL_BYTES_MAX / 8) });
     const recordFailedSignIn = (n: number) =>

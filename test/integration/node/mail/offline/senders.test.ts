@@ -1,4 +1,7 @@
-/** What senders ask for in a subject while there is no majority, and what they are told after the merge. */
+/**
+ * What senders request in a subject while there is no majority, and what they are told after the merge. Of the pair,
+ * the voter keeps the majority and the standby is cut off.
+ */
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

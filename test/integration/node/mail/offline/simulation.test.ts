@@ -131,7 +131,7 @@ async function simulate(seed: number): Promise<void> {
   }
 }
 
-describe('both sides of a cut', () => {
+describe('the two gateways of a partitioned pair', () => {
   for (let seed = 1; seed <= SEEDS; seed++)
     it(`lose no key or password that was not erased, and end in the same state (seed ${seed})`, () =>
       simulate(seed));

@@ -1,4 +1,7 @@
-/** Webmail accounts on both sides of a cut, and what the merge makes of them. */
+/**
+ * Webmail accounts on a partitioned pair, and how they are merged. The voter keeps the majority, and the standby works
+ * offline.
+ */
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -182,7 +185,7 @@ const listAccountStates = (address: string) =>
     .sort();
 
 describe('a webmail account that was opened offline', () => {
-  it('is listed there with its history, without changing the read models of `web`', async () => {
+  it('is listed on the offline gateway with its history, without changing the read models of `web`', async () => {
     const address = await newRecipient({ selfRegistration: false });
     await pair.cut();
     const { suffix } = await openAccountOn('standby', address);
@@ -198,7 +201,7 @@ describe('a webmail account that was opened offline', () => {
     await heal();
   });
 
-  it('is invited and registered there, and is the account of its address after the merge', async () => {
+  it('is invited and registered offline, and is the account of its address after the merge', async () => {
     const address = await newRecipient({ selfRegistration: true });
     await pair.cut();
     assert.equal(await destination('standby', address), 'registration');
@@ -459,7 +462,7 @@ describe('a webmail account that was opened offline', () => {
 });
 
 describe('an existing webmail account without a majority', () => {
-  it('accepts its invitation', async () => {
+  it('can be registered offline, and keeps its password and language after the merge', async () => {
     const address = await newRecipient({ selfRegistration: true });
     const account = await openAccountOn('voter', address);
     await waitUntilCaughtUp('standby');
@@ -491,7 +494,7 @@ describe('an existing webmail account without a majority', () => {
     assert.equal(currentState(account).publicKey, account.publicKey);
   });
 
-  it('waits with a reset, and a reset on the other side outlasts a password chosen here', async () => {
+  it('defers a message that requests a reset, and a reset on the other side overrides a password chosen offline', async () => {
     const address = await newRecipient({ selfRegistration: false });
     const account = await openAccountOn('voter', address);
     await waitUntilCaughtUp('standby');
@@ -519,7 +522,7 @@ describe('an existing webmail account without a majority', () => {
     assert.equal(await destination('voter', address), next.name);
   });
 
-  it('has a message recalled, and only the side that knows of the recall takes the result', async () => {
+  it('has a message recalled, and only the side that knows of the recall accepts the result', async () => {
     const address = await newRecipient({ selfRegistration: false });
     const account = await openAccountOn('voter', address);
     await waitUntilCaughtUp('standby');

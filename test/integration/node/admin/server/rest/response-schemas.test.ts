@@ -120,7 +120,7 @@ async function seed(): Promise<void> {
   await web.admin.mutate('policy.saveDraft', { book: { ...published!.book, detachKeys: true }, version });
 }
 
-/** Calls for data that a new gateway lacks, or would fetch from other servers. */
+/** The input of each procedure that is called individually, mostly because it needs the sample data. */
 const calls = (): Readonly<Record<string, object>> => ({
   'alarms.test': { name: 'chat' },
   'authorities.requestAuthority': { reason },

@@ -112,7 +112,7 @@ describe('a token', () => {
     assert.ok(!(await readLogText()).includes(token.slice(4)));
   });
 
-  it('with the scope "all" cannot impersonate anyone or do anything dangerous', async () => {
+  it('with the scope "all" cannot manage operators, tokens or approvals, sign in, or export a private key', async () => {
     const { token } = await createToken(['all', 'operators.create', 'tokens.make']);
     const closed =
       'tokens/make operators/create operators/resetPassword approvals/decide approvals/setPolicy session/signIn cluster/token';
@@ -267,7 +267,7 @@ describe('an idempotency key', () => {
     assert.equal(await callForOutcome(token, 'people/enroll', userInput('fred'), { key: 'b' }), 'done');
   });
 
-  it('generates one password, and keeps it out of the log', async () => {
+  it('makes a repeated request generate only one password, which is not stored in the log', async () => {
     assert.equal(
       await callForOutcome(token, 'devices/add', {
         name: 'scanner',
@@ -287,7 +287,7 @@ describe('an idempotency key', () => {
     assert.equal(await countEvents('DevicePasswordSet'), eventCount);
   });
 
-  it('makes the second of two gateways wait', async () => {
+  it('is refused with 409 on a second gateway while the first is still making the change', async () => {
     const hasEntered = Promise.withResolvers<void>();
     const mayContinue = Promise.withResolvers<void>();
     enrolHooks = {

@@ -63,7 +63,7 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
     assert.equal(choice.algorithm, 'aes-256-cbc');
   });
 
-  it('reads our own list as an external user would', () => {
+  it('is AES-256-GCM with RSA-OAEP for the capabilities that Sealgate itself announces', () => {
     assert.deepEqual(chooseFor(readCapabilities(readBer(encodeAnnouncedCapabilities()))), {
       content: 'aes-256-gcm',
       transport: 'rsa-oaep-sha1',

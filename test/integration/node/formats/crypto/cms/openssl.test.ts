@@ -15,7 +15,7 @@ import { type CmsKeyKind, CmsUsers } from '#test/support/node/formats/crypto/cms
 const users = new CmsUsers();
 writeFileSync(users.path('mail'), MAIL);
 
-const SCHEMES: [CmsKeyKind, SignatureScheme, string][] = [
+const SCHEMES: [key: CmsKeyKind, scheme: SignatureScheme, name: string][] = [
   ['rsa-2048', { scheme: 'rsa-pkcs1', hash: 'sha256' }, 'RSA with SHA-256'],
   ['rsa-2048', { scheme: 'rsa-pkcs1', hash: 'sha384' }, 'RSA with SHA-384'],
   ['rsa-3072', { scheme: 'rsa-pkcs1', hash: 'sha512' }, 'RSA with SHA-512'],
@@ -27,7 +27,7 @@ const SCHEMES: [CmsKeyKind, SignatureScheme, string][] = [
   ['brainpool-256', { scheme: 'ecdsa', hash: 'sha256' }, 'ECDSA with SHA-256'],
 ];
 
-describe('signatures made here', () => {
+describe('our signatures', () => {
   for (const [kind, scheme, text] of SCHEMES) {
     it(`are verified by openssl: ${kind}, ${text}`, async () => {
       const user = users.person(kind);
@@ -88,7 +88,7 @@ describe('algorithms that openssl 3.0 lacks in CMS', () => {
     assert.deepEqual(report.signers[0]?.algorithms, ['SHA-512', 'Ed25519']);
   });
 
-  it('X25519: decrypts what was encrypted here (RFC 8418)', async () => {
+  it('X25519: a message survives our own encryption and decryption (RFC 8418)', async () => {
     const user = users.person('x25519');
     const { certificate } = user;
     const recipients = [
@@ -102,7 +102,7 @@ describe('algorithms that openssl 3.0 lacks in CMS', () => {
   });
 });
 
-const OPENSSL_SIGN: [CmsKeyKind, string, string][] = [
+const OPENSSL_SIGN: [key: CmsKeyKind, options: string, reportedAlgorithm: string][] = [
   ['rsa-2048', '-md sha256', 'RSA with SHA-256'],
   ['rsa-2048', '-md sha224', 'RSA with SHA-224'],
   ['rsa-3072', '-md sha512', 'RSA with SHA-512'],
@@ -146,6 +146,7 @@ describe('signatures made by openssl', () => {
   });
 });
 
+/** The transport is ignored for EC keys, which use key agreement. */
 const ENVELOPES: [CmsKeyKind, SendTransport, ContentAlgorithm][] = [
   ['rsa-2048', 'rsa-pkcs1', 'aes-256-cbc'],
   ['rsa-3072', 'rsa-pkcs1', 'aes-192-cbc'],
@@ -162,7 +163,7 @@ const ENVELOPES: [CmsKeyKind, SendTransport, ContentAlgorithm][] = [
   ['p-256', 'rsa-pkcs1', 'aes-256-gcm'],
 ];
 
-describe('messages encrypted here', () => {
+describe('messages that we encrypt', () => {
   for (const [kind, transport, algorithm] of ENVELOPES) {
     for (const identifierType of ['issuer-and-serial', 'subject-key-id'] as const) {
       it(`are decrypted by openssl: ${kind} ${transport} ${algorithm} ${identifierType}`, async () => {
@@ -201,7 +202,7 @@ describe('messages encrypted here', () => {
   });
 });
 
-const OPENSSL_ENCRYPT: [CmsKeyKind, string, string[], string[]][] = [
+const OPENSSL_ENCRYPT: [key: CmsKeyKind, options: string, algorithms: string[], weak: string[]][] = [
   ['rsa-2048', '-aes-256-cbc', ['AES-256-CBC', 'RSA'], []],
   ['rsa-2048', '-aes-192-cbc -keyid', ['AES-192-CBC', 'RSA'], []],
   ['rsa-3072', '-aes-128-cbc -stream', ['AES-128-CBC', 'RSA'], []],

@@ -161,7 +161,7 @@ describe('NSS cmsutil', () => {
     assert.ok(report.certificates.some((der) => Buffer.compare(der, alice.certificate.der) === 0));
   });
 
-  it('encrypts what is decrypted here', async () => {
+  it('encrypts messages that we can decrypt', async () => {
     cmsutil('-E', '-r', 'rsa-2048@example.org', '-i', 'mail', '-o', 'enc');
     const decrypted = await open(users, alice, readFileSync(users.path('enc')));
     assert.equal(decrypted.outcome, 'opened');

@@ -96,7 +96,7 @@ describe('a message to an ML-KEM key', () => {
     assert.deepEqual(await decrypt(cms, another), { ...intactReport, outcome: 'failed', text: '' });
   });
 
-  it('wraps its content key as in the test vectors of RFC 9936 appendix C', () => {
+  it('yields the content key given in the test vectors of RFC 9936 appendix C', () => {
     const hex = (text: string): Buffer => Buffer.from(text, 'hex');
     const info = sequence(
       integer(0),
@@ -115,7 +115,7 @@ describe('a message to an ML-KEM key', () => {
 });
 
 describe('the keys process', () => {
-  it('decrypts and signs with imported keys of both kinds', async () => {
+  it('decapsulates with an imported ML-KEM key, and signs with an imported ML-DSA key', async () => {
     const { keys, stop } = await runningKeys();
     try {
       const generatePair = (type: string) => generateKeyPairSync(type as 'ml-kem-768');

@@ -65,7 +65,7 @@ describe('altered ciphertext', () => {
     assert.notDeepEqual(decrypted.content, MAIL);
   });
 
-  it('in GCM mode is detected in the authenticated attributes too, and leaves no plaintext stored', async () => {
+  it('in GCM mode is detected if only the authenticated attributes changed, and its scratch store is closed', async () => {
     const cipher = newSendCipher('aes-256-gcm');
     const attribute = (type: string) => sequence(oid(OID.contentType), set(oid(type)));
     const encrypting = (cipher.createCipher() as CipherGCM).setAAD(encodeDer(set(attribute(OID.data))));
@@ -267,7 +267,7 @@ describe('CompressedData', () => {
     return { ...report, content: Buffer.concat(pieces) };
   };
 
-  it('is read', async () => {
+  it('is detected and decompressed', async () => {
     const cms = buildCompressed(deflateSync(MAIL));
     assert.equal(detectCmsType([cms]), 'compressed');
     const report = await unpack(cms, MAIL.length);
@@ -329,7 +329,7 @@ describe('failures after a key is used are indistinguishable', () => {
     ];
   };
 
-  it('AuthEnvelopedData: one outcome, no reason, no output', async () => {
+  it('AuthEnvelopedData: every kind of damage yields the same failure, without a reason', async () => {
     const reports = [];
     for (const [, cms] of buildDamagedVariants(buildEnveloped('aes-256-gcm')))
       reports.push(await open(users, alice, cms));
@@ -338,7 +338,7 @@ describe('failures after a key is used are indistinguishable', () => {
     assert.equal(reports[0]?.reason, null);
   });
 
-  it('EnvelopedData: one outcome, no reason, and a random key yields noise at most', async () => {
+  it('EnvelopedData: no kind of damage yields a reason or the original content', async () => {
     for (const [name, cms] of buildDamagedVariants(buildEnveloped('aes-128-cbc'))) {
       const report = await open(users, alice, cms);
       assert.equal(report.reason, null, name);
@@ -368,8 +368,8 @@ describe('failures after a key is used are indistinguishable', () => {
   });
 });
 
-describe('messages that are not addressed to us, or to anyone', () => {
-  it('are reported as such without using a key', async () => {
+describe('messages that we cannot decrypt', () => {
+  it('are reported as "no-key" if they are addressed to someone else', async () => {
     const report = await open(users, bob, buildEnveloped('aes-256-cbc'));
     assert.equal(report.outcome, 'no-key');
     assert.equal(report.keyId, null);
@@ -387,8 +387,10 @@ describe('messages that are not addressed to us, or to anyone', () => {
     }
     assert.equal(detectCmsType([Buffer.alloc(1000, 0x30)]), 'other');
   });
+});
 
-  it('a certificate that cannot encrypt is rejected when sending', () => {
+describe('encryption', () => {
+  it('rejects a recipient certificate that cannot encrypt', () => {
     assert.throws(() => buildEnveloped('aes-256-cbc', MAIL, users.person('ed25519')), RecipientKeyError);
   });
 });

@@ -12,7 +12,7 @@ import { type OurKey, OurSide } from '#test/support/node/formats/crypto/openpgp/
 const MODES = { OCB: enums.aead.ocb, GCM: enums.aead.gcm, EAX: enums.aead.eax };
 const CHUNK_BYTES = 256 * 1024;
 
-describe('SEIPDv2 interoperability with the library', () => {
+describe('SEIPDv2 interoperability with OpenPGP.js', () => {
   let ourSide: OurSide;
   let ourKey: OurKey;
   let privateKey: PrivateKey;

@@ -40,14 +40,14 @@ function importAndList(publicKey: Uint8Array, address: string, options: readonly
 
 describe('a key that we certify', () => {
   for (const algorithm of ['curve25519', 'rsa3072'] as const)
-    it(`is certified for GnuPG: ${algorithm}`, async () => {
+    it(`has a certification that GnuPG verifies: ${algorithm}`, async () => {
       const alice = await ourSide.make(algorithm);
       assert.deepEqual(importAndList(await certify(alice.publicKey, 'public'), 'alice@example.org'), [
         'sig ! 10x',
       ]);
     });
 
-  it('does not export a local certification, and any certification can be revoked', async () => {
+  it('has a local certification that GnuPG imports only on request, and that can be made public and then revoked', async () => {
     const { publicKey } = await ourSide.make('curve25519', 'bob@example.org');
     const local = await certify(publicKey, 'local');
     const keepLocal = ['--import-options', 'import-local-sigs'];
@@ -78,7 +78,7 @@ describe('a key that we certify', () => {
     ]);
   });
 
-  it('is not certified by an expired key', async () => {
+  it('is not certified if our certifying key has expired', async () => {
     const { publicKey } = await ourSide.make('curve25519');
     const nextWeek = Date.now() + 7 * 86_400_000;
     const late = certifyKey(publicKey, ourSide.signer(company), 'public', nextWeek);

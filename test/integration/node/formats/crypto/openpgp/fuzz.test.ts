@@ -102,6 +102,7 @@ describe('OpenPGP parsers', () => {
         : encryptCfb(plain, inside.length, key);
       return Buffer.concat([pkesk, packet(TAG.seipd, ...body)]);
     };
+    /** `form` is 0 for CFB, 1 for compressed CFB, 2 for AEAD, and 3 for compressed AEAD. */
     const isValid = async (inside: Buffer, form: number): Promise<boolean> => {
       const message = encryptPacket(form & 1 ? zipPacket(inside) : inside, form >= 2);
       const result = await decryptOpenPgp({

@@ -152,7 +152,7 @@ describe('a hostile OpenPGP message', () => {
     assertNotDecrypted(await decrypt(Buffer.concat([intact, intact])));
   });
 
-  it('of arbitrary bytes neither throws nor decrypts (fuzz)', async () => {
+  it('that is mutated or random never throws, and never yields altered content (fuzz)', async () => {
     const intact = await encryptPacket(literalPacket(MAIL));
     const changes = fc.array(fc.tuple(fc.nat(intact.length - 1), fc.nat(255)), {
       minLength: 1,
@@ -176,7 +176,7 @@ describe('a hostile OpenPGP message', () => {
     );
   });
 
-  it('that is too large is rejected', async () => {
+  it('that exceeds the size limit is not encrypted', async () => {
     const request = {
       recipients: [{ publicKey: ourKey.publicKey, hidden: false }],
       signer: null,
@@ -208,7 +208,7 @@ describe('a hostile OpenPGP signature', () => {
   const binarySignature = async (content = MAIL): Promise<Buffer> =>
     readArmour(await signature(content))[0]?.binary as Buffer;
 
-  it('is not verified if there is a second one, whichever is correct', async () => {
+  it('is not verified if it comes with a second signature, whichever of them is correct', async () => {
     const message = await createMessage({ binary: new Uint8Array(MAIL) });
     const eve = await sign({ message, signingKeys: evesKey, detached: true, format: 'binary' });
     const keys = [trustedKey(ourKey.publicKey), trustedKey(evesKey.toPublic().write())];

@@ -35,13 +35,13 @@ describe('inline PGP', () => {
   const readInline = (text: Uint8Array) =>
     decryptAndVerifyInline({ ...ourSide.opening(ourKey, [trustedKey(partner)]), text });
 
-  it('is not detected where there is none', async () => {
+  it('is not detected in plain text, a lone armour header or a quoted block', async () => {
     for (const text of ['', 'plain', '-----BEGIN PGP MESSAGE-----', '> -----BEGIN PGP MESSAGE-----\n> x\n']) {
       assert.equal(await readInline(Buffer.from(text)), null);
     }
   });
 
-  it('that is encrypted and signed as a whole is decrypted as a whole', async () => {
+  it('that is the entire body is decrypted, and its signature is reported as covering the whole text', async () => {
     const body = gpg.mustRun(['-r', ourKey.fingerprint, '--armor', '--sign', '--encrypt'], TEXT);
     const result = await readInline(Buffer.concat([Buffer.from('\r\n'), body, Buffer.from('\r\n \r\n')]));
     assert.equal(result?.whole, true);
@@ -131,7 +131,7 @@ describe('inline PGP', () => {
     );
   });
 
-  it('with long runs of spaces takes no longer than any other text', async () => {
+  it('with megabyte-long runs of spaces is processed within five seconds of CPU time', async () => {
     const clearsigned = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT).toString();
     const started = cpuMs();
     for (const blanks of [' '.repeat(1_000_000), '\t '.repeat(500_000)]) {
@@ -146,7 +146,7 @@ describe('inline PGP', () => {
     assert.ok(cpuMs() - started < 5_000);
   });
 
-  it('mangled in any way neither throws nor verifies (fuzz)', async () => {
+  it('that is mutated never throws, and verifies only if its text is unchanged (fuzz)', async () => {
     const clearsigned = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT);
     const change = fc.tuple(
       fc.nat(clearsigned.length - 1),

@@ -38,7 +38,7 @@ describe('OpenPGP with GnuPG 1', () => {
     await ourSide.gateway.stop();
   });
 
-  it('reads what we sign and encrypt', async () => {
+  it('GnuPG decrypts and verifies what we sign and encrypt', async () => {
     const request = { content: MAIL, signer: ourSide.signer(ourKey), atMs: Date.now() };
     const { message } = await encryptOpenPgp({
       ...request,
@@ -51,7 +51,7 @@ describe('OpenPGP with GnuPG 1', () => {
     assert.equal(gpg1.run(['--verify', gpg1.file('sig', signature), gpg1.file('mail', MAIL)]).status, 0);
   });
 
-  const ciphers = {
+  const isWeakByCipher = {
     '3DES': true,
     CAST5: true,
     BLOWFISH: true,
@@ -60,9 +60,9 @@ describe('OpenPGP with GnuPG 1', () => {
     AES256: false,
     TWOFISH: false,
   };
-  for (const [cipher, weak] of Object.entries(ciphers)) {
+  for (const [cipher, weak] of Object.entries(isWeakByCipher)) {
     for (const compression of ['none', 'zip', 'zlib', 'bzip2']) {
-      it(`is read: ${cipher}, compression ${compression}${weak ? ', named as weak' : ''}`, async () => {
+      it(`decrypts ${cipher} with compression ${compression}${weak ? ', and reports it as weak' : ''}`, async () => {
         const message = gpg1.mustRun(
           [
             '-r',
@@ -172,7 +172,7 @@ describe('OpenPGP with GnuPG 1', () => {
   });
 });
 
-it('an Ed25519 signature over SHA-1 is reported as such, not as an altered message', async () => {
+it('an Ed25519 signature over SHA-1 is reported as a forbidden algorithm, not as an altered message', async () => {
   const gpg = new Gnupg('gpg');
   try {
     const key = gpg.makeKey('carol@example.net', ['Key-Type: EDDSA', 'Key-Curve: ed25519']);

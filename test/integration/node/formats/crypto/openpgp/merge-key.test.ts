@@ -38,7 +38,7 @@ const mergeAndDescribe = async (
 };
 
 describe('a newer copy of a known key', () => {
-  it('adds nothing when it is the same, an older one, or written by another program', async () => {
+  it('adds nothing if it is identical, or a minimal export of the same key', async () => {
     assert.equal(await mergeAndDescribe(knownKey), null);
     assert.equal(
       await mergeAndDescribe(gpg.mustRun(['--export-options', 'export-minimal', '--export', bob])),
@@ -46,7 +46,7 @@ describe('a newer copy of a known key', () => {
     );
   });
 
-  it('extends its expiry, and an old copy does not undo that', async () => {
+  it('extends the expiry of the key, and an old copy does not undo that', async () => {
     gpg.mustRun(['--quick-set-expire', fingerprint, '1y']);
     gpg.mustRun(['--quick-set-expire', fingerprint, '1y', '*']);
     const newer = exportKey();
@@ -62,12 +62,12 @@ describe('a newer copy of a known key', () => {
     assert.equal(key?.keyIds.length, 3);
   });
 
-  it('does not bind it to an additional address', async () => {
+  it('does not bind the key to an additional address', async () => {
     gpg.mustRun(['--quick-add-uid', fingerprint, 'Bob <director@partner.example>']);
     assert.deepEqual((await mergeAndDescribe(exportKey()))?.addresses, [bob]);
   });
 
-  it('revokes it', async () => {
+  it('revokes the key if it carries a revocation', async () => {
     const certificate = gpg.mustRun(
       ['--command-fd', '0', '--no-batch', '--gen-revoke', fingerprint],
       'y\n0\n\ny\n',

@@ -68,7 +68,7 @@ describe('our own OpenPGP key', () => {
     }
   });
 
-  it('survives a restart', async () => {
+  it('still signs after a restart, and its public key has no private part', async () => {
     const key = await ourSide.make('rsa3072');
     await ourSide.gateway.restart();
     const { signature } = await signDetached(Buffer.from('x'), ourSide.signer(key), Date.now());
@@ -84,6 +84,7 @@ describe('the session key in an RSA block', () => {
   const key = randomBytes(32);
   const sum = key.reduce((total, byte) => (total + byte) & 0xffff, 0);
   const checksum = Buffer.from([sum >> 8, sum & 0xff]);
+  // In a 256-byte block, the padding takes 218 bytes, or 219 without the cipher byte (9 is AES-256).
   const block = (padding: Uint8Array, ...rest: Uint8Array[]): Buffer =>
     Buffer.concat([Buffer.from([0, 2]), padding, Buffer.from([0]), ...rest]);
   const filledBuffer = (length: number): Buffer => Buffer.alloc(length, 0xff);

@@ -38,26 +38,37 @@ describe('public OpenPGP keys', () => {
     const secret = await generateTestKey();
     const unknownVersion = Buffer.from(b);
     unknownVersion[2] = 99; // The version follows the two bytes of the packet header.
-    const files: [Uint8Array, number, string[]][] = [
-      [a, 1, []],
-      [Buffer.concat([a, b]), 2, []],
-      [armourKeys([a, b]), 2, []],
-      [Buffer.concat([armourKeys([a]), Buffer.from('\r\nsome text\r\n'), armourKeys([b])]), 2, []],
-      [Buffer.from(secret.armor()), 0, ['secret-key']],
-      [secret.write(), 0, ['secret-key']],
-      [Buffer.concat([armourKeys([a]), Buffer.from(secret.armor())]), 1, ['secret-key']],
-      [Buffer.concat([unknownVersion, a]), 1, ['malformed']],
-      [randomBytes(200).fill(0x01, 0, 1), 0, ['malformed']],
-      [Buffer.from('no key at all'), 0, ['malformed']],
-      [Buffer.alloc(0), 0, ['malformed']],
-      [armourKeys([a]).subarray(0, 200), 0, ['malformed']],
+    const files: [name: string, file: Uint8Array, keyCount: number, refusals: string[]][] = [
+      ['one binary key', a, 1, []],
+      ['two binary keys', Buffer.concat([a, b]), 2, []],
+      ['two keys in one armour', armourKeys([a, b]), 2, []],
+      [
+        'text between two armours',
+        Buffer.concat([armourKeys([a]), Buffer.from('\r\nsome text\r\n'), armourKeys([b])]),
+        2,
+        [],
+      ],
+      ['an armoured secret key', Buffer.from(secret.armor()), 0, ['secret-key']],
+      ['a binary secret key', secret.write(), 0, ['secret-key']],
+      [
+        'a public and a secret key',
+        Buffer.concat([armourKeys([a]), Buffer.from(secret.armor())]),
+        1,
+        ['secret-key'],
+      ],
+      ['an unknown version before a good key', Buffer.concat([unknownVersion, a]), 1, ['malformed']],
+      ['random bytes', randomBytes(200).fill(0x01, 0, 1), 0, ['malformed']],
+      ['plain text', Buffer.from('no key at all'), 0, ['malformed']],
+      ['an empty file', Buffer.alloc(0), 0, ['malformed']],
+      ['truncated armour', armourKeys([a]).subarray(0, 200), 0, ['malformed']],
     ];
-    for (const [file, count, reasons] of files) {
+    for (const [name, file, count, reasons] of files) {
       const { keys, refused } = await importPublicKeys(file, importOptions);
-      assert.equal(keys.length, count);
+      assert.equal(keys.length, count, name);
       assert.deepEqual(
         refused.map(({ reason }) => reason),
         reasons,
+        name,
       );
     }
   });
@@ -177,7 +188,7 @@ describe('a file of public keys, mangled in any way (fuzz)', () => {
 });
 
 describe('the address of a user id', () => {
-  it('is read by the strict parser, or is absent', () => {
+  it('is extracted only if the user ID contains exactly one well-formed address', () => {
     const cases: [string, string | null][] = [
       ['Alice <alice@example.net>', 'alice@example.net'],
       ['Alice (work) <Alice@EXAMPLE.net>', 'Alice@example.net'],

@@ -43,7 +43,7 @@ describe('a password with umlauts opens a file', () => {
       assert.equal(readPkcs12(exportPkcs12(bytes, options), PASSWORD).keys.length, 1));
   }
 
-  it('unless that has another password', () => {
+  it('unless the file was written with another password', () => {
     const other = exportPkcs12(Buffer.from('Gruesse'), MODERN);
     assert.throws(() => readPkcs12(other, PASSWORD), { code: 'wrong-password' });
   });

@@ -213,7 +213,7 @@ describe('a PKCS#12 file that we write', () => {
 
 describe('input that is not a PKCS#12 file', () => {
   const intact = exportPkcs12(rsa, '-passout', 'pass:x');
-  it('is malformed', () => {
+  it('is rejected as malformed', () => {
     const pem = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
     for (const input of [
       '',

@@ -25,7 +25,7 @@ function stampOver(data: Uint8Array, policy?: string): Uint8Array {
 
 describe('a time stamp', () => {
   const text = Buffer.from('the stamped content');
-  it('is requested and parsed as openssl does it', () => {
+  it('from openssl is parsed with its time, policy, nonce and certificates', () => {
     const stamp = readTimeStamp(stampOver(text), text);
     assert.ok(stamp);
     assert.ok(Math.abs(stamp.atMs - Date.now()) < 60_000);
@@ -51,7 +51,7 @@ describe('a time stamp', () => {
     });
   });
 
-  it('covers exactly these bytes, and must be intact', () => {
+  it('is rejected for other content or if it is truncated, and no changed bit alters its time or signer', () => {
     const token = stampOver(text);
     assert.equal(readTimeStamp(token, Buffer.from('something else')), null);
     for (let offset = 0; offset < token.length; offset += 7) {
@@ -69,7 +69,7 @@ describe('a time stamp', () => {
 });
 
 describe('a signature with a time stamp', () => {
-  it('carries it over the signature value, as openssl verifies', async () => {
+  it('has the stamp over its signature value, which openssl verifies', async () => {
     let signatureValue: Uint8Array = new Uint8Array(0);
     const cms = await signDetached([MAIL], {
       ...request(users.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),

@@ -89,7 +89,7 @@ describe('the addresses of a certificate', () => {
     const dns = withAltNames(implicit(2, ia5String('example.org')));
     assert.deepEqual(listBoundAddresses({ email: 'old@example.org', ...dns }), ['old@example.org']);
   });
-  it('match an address ignoring ASCII case, and nothing else', () => {
+  it('match regardless of ASCII case, but not with a trailing dot or a look-alike letter', () => {
     const { certificate } = makeCertificate({ mail: ['Alice@Example.ORG'] });
     assert.equal(bindsAddress(certificate, 'alice@example.org'), true);
     assert.equal(bindsAddress(certificate, 'alice@example.org.'), false);
@@ -195,13 +195,14 @@ describe('a bundle of certificates', () => {
   const fingerprints = [ca.certificate.sha256, alice.certificate.sha256];
   const listBundleEntries = (bytes: Uint8Array): string[] =>
     readBundle(bytes).map((entry) => (entry.ok ? entry.certificate.sha256 : `bad ${entry.entry}`));
-  it('is PEM, with anything between the blocks', () => {
+  it('is read from PEM, with anything between the blocks', () => {
     const text = `subject=x\n${pem(ca.certificate.der)}\r\nfoo: bar\n${pem(alice.certificate.der)}`;
     assert.deepEqual(listBundleEntries(Buffer.from(text)), fingerprints);
     assert.deepEqual(listBundleEntries(Buffer.from(text.replaceAll('\n', '\r\n'))), fingerprints);
   });
-  it('is DER', () => assert.deepEqual(listBundleEntries(alice.certificate.der), [alice.certificate.sha256]));
-  it('is P7B, binary or PEM, as OpenSSL writes it', () => {
+  it('is read from DER', () =>
+    assert.deepEqual(listBundleEntries(alice.certificate.der), [alice.certificate.sha256]));
+  it('is read from P7B, binary or PEM, as OpenSSL writes it', () => {
     inFolder((folder) => {
       const path = (name: string): string => join(folder, name);
       writeFileSync(path('all.pem'), pem(ca.certificate.der) + pem(alice.certificate.der));
@@ -215,7 +216,7 @@ describe('a bundle of certificates', () => {
     const text = pem(ca.certificate.der) + pem(Buffer.from('garbage')) + pem(alice.certificate.der);
     assert.deepEqual(listBundleEntries(Buffer.from(text)), [fingerprints[0], 'bad 2', fingerprints[1]]);
   });
-  it('is empty if there are none', () => {
+  it('is empty for input without certificates, and reports DER of another kind as a bad entry', () => {
     const key = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
     for (const text of ['', 'hello', key as string]) {
       assert.deepEqual(listBundleEntries(Buffer.from(text)), [], JSON.stringify(text));

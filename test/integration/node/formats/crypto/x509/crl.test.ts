@@ -225,7 +225,7 @@ describe('the status of a certificate according to CRLs', () => {
     assert.equal(toVerifiedCrl(list, root().certificate), null);
     assert.equal(toVerifiedCrl(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
   });
-  it("is unknown outside a CRL's scope", () => {
+  it('is unknown if the CRL covers only CAs or some reasons, is a delta, or has an unknown critical extension', () => {
     const scope = (...fields: DerNode[]) =>
       extension(OID.issuingDistributionPoint, sequence(...fields), true);
     const verdict = (...extensions: ReturnType<typeof extension>[]) =>

@@ -145,7 +145,7 @@ describe('the built-in CA', () => {
     });
   });
 
-  it('is self-signed, confined to certificates and CRLs', async () => {
+  it('is self-signed, and its key may sign only certificates and CRLs', async () => {
     const output = dumpWithOpenssl(await createRoot(keys.rsa!));
     assert.match(output, /Issuer: CN=Example Mail CA,O=Example Ltd,C=NL\n/);
     assert.match(output, /Subject: CN=Example Mail CA,O=Example Ltd,C=NL\n/);
@@ -176,7 +176,7 @@ describe('the built-in CA', () => {
     assert.ok([...serials].every((serial) => serial.length === 32));
   });
 
-  it('separates signature and encryption', async () => {
+  it('sets the key usage according to the purpose and the key type', async () => {
     const ca = await createRoot(keys['P-256']!);
     const listKeyUsage = async (change: Partial<MailCertificateRequest>) => {
       const issued = await issueMailCertificate(request(ca, change), softwareSigner(keys['P-256']!));
@@ -230,7 +230,7 @@ describe('the built-in CA', () => {
     assert.equal(opensslVerdict({ leaf, roots: [ca], strict: true }), 'OK');
   });
 
-  it('issues nothing that outlives it', async () => {
+  it('issues no certificate that expires after the CA', async () => {
     const ca = await createRoot(keys['P-256']!);
     const late = request(ca, { atMs: ca.notAfterMs - 86_400_000 });
     const leaf = await issueMailCertificate(late, softwareSigner(keys['P-256']!));
@@ -315,7 +315,7 @@ describe('the profile check', () => {
       assert.ok(violations.includes(expected), `${expected}: not in ${violations.join('; ')}`);
     }
   });
-  it('detects each violation in a root', () => {
+  it('reports the validity period and the incomplete subject of a non-conforming root', () => {
     const violations = rootProfileViolations(root().certificate);
     assert.deepEqual(violations, ['validity of 8 to 25 years', 'subject without CN, O and C']);
   });

@@ -1,7 +1,7 @@
 /**
  * Each rule of RFC 5280 §6.1, with one chain that satisfies it and one that violates it, validated by this gateway,
- * `openssl verify` and `gpgsm`. Where one of them disagrees, the row gives the reason. The letter that begins a title is
- * the step in §6.1.3 to §6.1.5. Name constraints are in `name-rules.test.ts`.
+ * `openssl verify` and `gpgsm`. Where one of them disagrees, the row gives the reason. The steps in the titles are
+ * those of §6.1.3 to §6.1.5. Name constraints are in `name-rules.test.ts`.
  */
 import { describe } from 'node:test';
 import {
@@ -102,10 +102,14 @@ function bridgedChain(shape: CertificateShape, back: boolean): Chain {
 }
 
 const BASIC: readonly Row[] = [
-  ['a.1 the signature is the issuer’s', 'ok', buildChain([{}])],
-  ['a.1 the signature is invalid', 'bad-signature', buildChain([{}], { signature: new Uint8Array(70) })],
+  ['step a.1: the signature is the issuer’s', 'ok', buildChain([{}])],
   [
-    'a.1 the signature uses SHA-1',
+    'step a.1: the signature is invalid',
+    'bad-signature',
+    buildChain([{}], { signature: new Uint8Array(70) }),
+  ],
+  [
+    'step a.1: the signature uses SHA-1',
     'weak-algorithm',
     buildChain([], { scheme: { scheme: 'ecdsa', hash: 'sha1' } }),
     {
@@ -113,50 +117,54 @@ const BASIC: readonly Row[] = [
       gpgsm: 'accepts it in certificates',
     },
   ],
-  ['a.2 each certificate is valid now', 'ok', buildChain([{ notAfter: NOW + DAY }], { notBefore: NOW })],
-  ['a.2 the leaf has expired', 'expired', buildChain([{}], { notAfter: NOW - DAY })],
-  ['a.2 the leaf is not yet valid', 'not-yet-valid', buildChain([{}], { notBefore: NOW + DAY })],
-  ['a.2 the intermediate CA has expired', 'expired', buildChain([{ notAfter: NOW - DAY }])],
   [
-    'a.4 the issuer name matches the CA’s subject in a different letter case (§7.1)',
+    'step a.2: each certificate is valid now',
+    'ok',
+    buildChain([{ notAfter: NOW + DAY }], { notBefore: NOW }),
+  ],
+  ['step a.2: the leaf has expired', 'expired', buildChain([{}], { notAfter: NOW - DAY })],
+  ['step a.2: the leaf is not yet valid', 'not-yet-valid', buildChain([{}], { notBefore: NOW + DAY })],
+  ['step a.2: the intermediate CA has expired', 'expired', buildChain([{ notAfter: NOW - DAY }])],
+  [
+    'step a.4: the issuer name matches the CA’s subject in a different letter case (§7.1)',
     'ok',
     chainWithIssuerName('HOME'),
     { gpgsm: 'compares names octet by octet' },
   ],
-  ['a.4 the issuer name differs, although the key matches', 'no-path', chainWithIssuerName('House')],
+  ['step a.4: the issuer name differs, although the key matches', 'no-path', chainWithIssuerName('House')],
   [
-    'f an unknown non-critical extension',
+    'step f: an unknown non-critical extension',
     'ok',
     chainWithExtensions([[unknownExtension(false)]], [unknownExtension(false)]),
   ],
   [
-    'f an unknown critical extension in the leaf',
+    'step f: an unknown critical extension in the leaf',
     'unknown-critical-extension',
     chainWithExtensions([[]], [unknownExtension(true)]),
   ],
   [
-    'o an unknown critical extension in a CA',
+    'step o: an unknown critical extension in a CA',
     'unknown-critical-extension',
     chainWithExtensions([[unknownExtension(true)]], []),
   ],
-  ['k the issuer is a CA', 'ok', buildChain([{}, {}])],
-  ['k the issuer has cA set to false', 'not-a-ca', buildChain([{ ca: false }])],
-  ['k the issuer has no basicConstraints', 'not-a-ca', buildChain([{ ca: 'absent' }])],
-  ['l, m as many CAs as the path length constraint permits', 'ok', buildChain([{ pathLength: 1 }, {}])],
+  ['step k: the issuer is a CA', 'ok', buildChain([{}, {}])],
+  ['step k: the issuer has cA set to false', 'not-a-ca', buildChain([{ ca: false }])],
+  ['step k: the issuer has no basicConstraints', 'not-a-ca', buildChain([{ ca: 'absent' }])],
+  ['step l, m: as many CAs as the path length constraint permits', 'ok', buildChain([{ pathLength: 1 }, {}])],
   [
-    'l, m one CA more than the path length constraint permits',
+    'step l, m: one CA more than the path length constraint permits',
     'path-too-long',
     buildChain([{ pathLength: 0 }, {}]),
   ],
   [
-    'l, m a self-issued certificate for a new CA key is not counted',
+    'step l, m: a self-issued certificate for a new CA key is not counted',
     'ok',
     buildChain([{ pathLength: 0, name: 'A' }, { name: 'A' }]),
     { gpgsm: 'counts self-issued certificates' },
   ],
-  ['n the CA’s key usage includes keyCertSign', 'ok', buildChain([{ usage: ['keyCertSign'] }])],
+  ['step n: the CA’s key usage includes keyCertSign', 'ok', buildChain([{ usage: ['keyCertSign'] }])],
   [
-    'n the CA’s key usage lacks keyCertSign',
+    'step n: the CA’s key usage lacks keyCertSign',
     'not-a-ca',
     buildChain([{ usage: ['cRLSign', 'digitalSignature'] }]),
     { gpgsm: 'checks a CA’s key usage when it verifies a message, but not when it lists certificates' },
@@ -222,27 +230,27 @@ const POLICIES: readonly Row[] = [
     chainWithExtensions([[policies(GOLD)]], [policies(SILVER)]),
   ],
   [
-    'f the leaf has the policy that a CA requires',
+    'step f: the leaf has the policy that a CA requires',
     'ok',
     chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], [policies(GOLD)]),
   ],
   [
-    'f the leaf has a different policy from the required one',
+    'step f: the leaf has a different policy from the required one',
     'policy',
     chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], [policies(SILVER)]),
   ],
   [
-    'f the leaf has no policy, although one is required',
+    'step f: the leaf has no policy, although one is required',
     'policy',
     chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], []),
   ],
   [
-    'i a policy is required only beyond the end of the path',
+    'step i: a policy is required only beyond the end of the path',
     'ok',
     chainWithExtensions([[policies(GOLD), requireExplicitPolicy(2)]], []),
   ],
   [
-    'i a policy is required from the leaf on',
+    'step i: a policy is required from the leaf on',
     'policy',
     chainWithExtensions([[policies(GOLD), requireExplicitPolicy(1)]], []),
   ],
@@ -252,7 +260,7 @@ const POLICIES: readonly Row[] = [
     chainWithExtensions([[policies(GOLD)]], [policies(SILVER), requireExplicitPolicy(0)]),
   ],
   [
-    'b the leaf has the policy that a CA maps to',
+    'step b: the leaf has the policy that a CA maps to',
     'ok',
     chainWithExtensions(
       [[policies(GOLD), requireExplicitPolicy(0), policyMapping(GOLD, SILVER)]],
@@ -260,7 +268,7 @@ const POLICIES: readonly Row[] = [
     ),
   ],
   [
-    'b the leaf has the policy that a CA maps from',
+    'step b: the leaf has the policy that a CA maps from',
     'policy',
     chainWithExtensions(
       [[policies(GOLD), requireExplicitPolicy(0), policyMapping(GOLD, SILVER)]],
@@ -268,7 +276,7 @@ const POLICIES: readonly Row[] = [
     ),
   ],
   [
-    'b a policy mapping that a higher CA inhibits',
+    'step b: a policy mapping that a higher CA inhibits',
     'policy',
     chainWithExtensions(
       [
@@ -290,12 +298,12 @@ const POLICIES: readonly Row[] = [
     { openssl: 'ignores it' },
   ],
   [
-    'a anyPolicy is mapped',
+    'step a: anyPolicy is mapped',
     'policy',
     chainWithExtensions([[policies(OID.anyPolicy), policyMapping(OID.anyPolicy, SILVER)]], []),
   ],
   [
-    'd anyPolicy in the last certificate that inhibitAnyPolicy allows',
+    'step d: anyPolicy in the last certificate that inhibitAnyPolicy allows',
     'ok',
     chainWithExtensions(
       [[policies(GOLD), requireExplicitPolicy(0), inhibitAny(1)], [policies(OID.anyPolicy)]],
@@ -303,7 +311,7 @@ const POLICIES: readonly Row[] = [
     ),
   ],
   [
-    'd anyPolicy after inhibitAnyPolicy has taken effect',
+    'step d: anyPolicy after inhibitAnyPolicy has taken effect',
     'policy',
     chainWithExtensions(
       [[policies(GOLD), requireExplicitPolicy(0), inhibitAny(1)], [policies(GOLD)]],

@@ -85,7 +85,7 @@ const alice = userCertificate(issuing);
 const chain = [middle, issuing];
 
 describe('a path to a trust anchor', () => {
-  it('goes through intermediates', () => {
+  it('is built through intermediate CAs', () => {
     assertValid(alice, [rootCa], chain);
     const result = validatePath(alice, [rootCa], chain);
     const names = result.ok ? result.path.map((c) => c.subject.rdns[0]?.[0]?.value) : [];
@@ -147,7 +147,7 @@ describe('validity', () => {
 
 describe('usage for mail (RFC 8550 §4.4)', () => {
   const encryptionOnly = userCertificate(issuing, { usage: ['keyEncipherment'] });
-  it('separates signature and encryption', () => {
+  it('does not allow encryption with a signing certificate, or the reverse', () => {
     assertInvalid('wrong-usage', alice, [rootCa], chain, { usage: 'encrypt' });
     assertInvalid('wrong-usage', encryptionOnly, [rootCa], chain, { usage: 'sign' });
     assertValid(encryptionOnly, [rootCa], chain, { usage: 'encrypt' });
@@ -163,7 +163,7 @@ describe('usage for mail (RFC 8550 §4.4)', () => {
     assertValid(unrestricted, [rootCa], chain, { usage: 'sign' });
     assertValid(unrestricted, [rootCa], chain, { usage: 'encrypt' });
   });
-  it('needs emailProtection or any', () => {
+  it('needs emailProtection or anyExtendedKeyUsage if there is an extended key usage', () => {
     assertInvalid(
       'wrong-usage',
       userCertificate(issuing, { extendedUsage: [OID.serverAuth] }),

@@ -54,7 +54,7 @@ function verdictFor(
 }
 
 describe('a time-stamping certificate', () => {
-  it('has no other purpose, in a critical extension', () => {
+  it('is valid only if a critical extension names time stamping as its only purpose', () => {
     assert.equal(verdictFor(tsaCertificate(rootCa)), 'ok');
     assert.equal(
       verdictFor(tsaCertificate(rootCa, { more: [usage(false, OID.timeStamping)] })),
@@ -68,7 +68,7 @@ describe('a time-stamping certificate', () => {
       'wrong-usage',
     );
   });
-  it('comes from a CA that is not restricted to other purposes', () => {
+  it('is invalid if its CA is restricted to other purposes', () => {
     const timeStampingCa = intermediateCa(rootCa, 'Clocks', { extendedUsage: [OID.timeStamping] });
     assert.equal(verdictFor(tsaCertificate(timeStampingCa), [timeStampingCa]), 'ok');
     const mail = intermediateCa(rootCa, 'Mail', { extendedUsage: [OID.emailProtection] });
