@@ -26,7 +26,7 @@ describe('the certificates', () => {
     assert.equal(rows.get('bb'), null);
   });
 
-  it('of one address keep their order of arrival, even after changes, so that a conflict is visible', () => {
+  it('keep their order of arrival per address, even after changes of trust', () => {
     const rows = projectionAfter(
       certificateImported('bb'),
       certificateImported('aa'),
@@ -63,7 +63,7 @@ describe('the certificates', () => {
     assert.equal(rows.get('aa')?.importedBy, 'node/one');
   });
 
-  it('of CAs are listed for path building', () => {
+  it('are listed separately for path building if they are CAs', () => {
     const rows = projectionAfter(
       certificateImported('ca', { usages: ['ca'], addresses: [] }),
       certificateImported('leaf'),
@@ -72,7 +72,7 @@ describe('the certificates', () => {
     assert.deepEqual(getIds(rows.all()), ['ca', 'leaf']);
   });
 
-  it('of CAs are materialised only after a change, because every message reads all of them', () => {
+  it('reuse the cached list of CAs until a CA changes', () => {
     const history = recordEvents(
       certificateImported('ca', { usages: ['ca'], addresses: [] }),
       certificateImported('leaf'),
@@ -99,7 +99,7 @@ describe('the certificates', () => {
     assert.deepEqual(rows.listAddressesByKey('one key'), ['bob@partner.example', 'eve@partner.example']);
   });
 
-  it('make an address contested when another key is known for it', () => {
+  it('report an address as conflicting if it has certificates with different keys', () => {
     const renewed = certificateImported('a2', { publicKeySha256: 'key of aa' });
     assert.deepEqual([...projectionAfter(certificateImported('aa'), renewed).listConflictingAddresses()], []);
     const other = certificateImported('bb', { addresses: ['BOB@partner.example', 'b@partner.example'] });

@@ -416,7 +416,7 @@ const everything: TestEvent[] = [
 ];
 
 describe('the state of the gateway', () => {
-  it('has a row for everything, and neither a secret nor a password hash', () => {
+  it('has rows for the recorded events, and contains no secret or password hash', () => {
     const state = stateAfter(...everything);
     assert.equal(state.position, String(everything.length));
     assert.equal(state.ruleBook?.position, '19');

@@ -40,7 +40,7 @@ describe("the gateway's keys", () => {
     assert.equal(rows.get('k1')?.status, 'active');
     assert.equal(rows.get('k3'), null);
   });
-  it('of a CA have no address', () => {
+  it('are not listed by address if they belong to a CA', () => {
     const rows = ownKeysAfter(generatedEvent('k1', { kind: 'authority', id: 'internal' }));
     assert.deepEqual(rows.listByAddress('internal'), []);
     assert.equal([...rows.all()].length, 1);
@@ -86,13 +86,13 @@ function partnerKeysAfter(...testEvents: TestEvent[]): PartnerKeysProjection {
 }
 
 describe("partners' OpenPGP keys", () => {
-  it('are found by fingerprint and address, and the sender of a key does not decide its trust', () => {
+  it('are found by fingerprint and address, and start as untrusted if they arrived by mail', () => {
     const rows = partnerKeysAfter(partnerKey('PartnerKeyImported', 'f1', ['Bob@partner.example']));
     assert.equal(rows.get('f1')?.status, 'untrusted');
     assert.equal(rows.listByAddress('bob@partner.example')[0]?.fingerprint, 'f1');
     assert.equal(rows.get('f1')?.importedAtMs, 10);
   });
-  it('that conflict for one address are both listed, in order', () => {
+  it('are all listed in order of arrival if several have the same address', () => {
     const rows = partnerKeysAfter(
       partnerKey('PartnerKeyImported', 'f2', ['bob@partner.example']),
       partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example']),

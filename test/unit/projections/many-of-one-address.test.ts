@@ -53,7 +53,7 @@ describe('many certificates for one address', () => {
     );
   });
 
-  it('expire with the last one', (t) => {
+  it('appear in the list of expiries only as the one that expires last', (t) => {
     const deps = {
       models: modelsAfter(certificates),
       settings: { receive: {} },
@@ -66,7 +66,7 @@ describe('many certificates for one address', () => {
     );
   });
 
-  it('wait behind the first older one with a different key, whatever their keys and times are', async () => {
+  it('await a decision exactly if an older one has a different key, and name the first such one as in use', async () => {
     const arrivals = fc.array(fc.record({ key: fc.constantFrom('a', 'b', 'c'), at: fc.nat(5) }));
     await fc.assert(
       fc.property(arrivals, (all) => {
@@ -85,7 +85,7 @@ describe('many certificates for one address', () => {
 });
 
 describe('many OpenPGP keys for one address', () => {
-  it('await a decision after a single lookup of the address', ({ mock }) => {
+  it('are all listed as undecided with a single lookup of the address', ({ mock }) => {
     const facts = {
       publicKey: 'mQ',
       addresses: [BOB],

@@ -28,8 +28,8 @@ function rowsAfter(...testEvents: TestEvent[]): PdfProjection {
   return copy;
 }
 
-describe('the passwords of pairs', () => {
-  it('are found by any spelling, and hold no secret', () => {
+describe('the PDF passwords of sender and recipient pairs', () => {
+  it('are found regardless of case, and their rows hold no secret', () => {
     const rows = rowsAfter({ pdfPair: `${alice}/${bob}`, event: passwordSet(alice) });
     const pair = rows.getPair('Alice@example.org', 'BOB@partner.example');
     assert.equal(currentPassword(pair, 20)?.version, 1);

@@ -82,7 +82,7 @@ describe('trust anchors and CAs', () => {
     assert.equal(removed.findAnchor('aa')?.status, 'removed');
     assert.equal(removed.revision, 2);
   });
-  it('know what the next CRL must list, and the last CRL', () => {
+  it("record a CA's revoked serial numbers and its last CRL", () => {
     const state = casAfter(
       authority,
       {

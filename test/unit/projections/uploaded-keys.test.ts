@@ -36,7 +36,7 @@ it('attributes an earlier upload to an organisation only if no other had an acco
   assert.deepEqual(attributedOrganisations('clerk@town.example', 'ward@clinic.example'), []);
 });
 
-it('forbids unencrypted mail from the organisations whose upload it may have been', () => {
+it('reports an unattributed upload as a known key only to the organisations that had an account', () => {
   const models = afterOldUpload('clerk@town.example', 'ward@clinic.example');
   const { methods, isKeyKnown } = checkUnattributedUpload(models, 'mia@client.example', 'clinic');
   assert.deepEqual(methods, ['openpgp']);

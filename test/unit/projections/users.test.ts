@@ -36,7 +36,7 @@ describe('the mail domains', () => {
       [{ domain: 'example.org', sinceMs: 10 }],
     );
   });
-  it('change their settings', () => {
+  it('have the new settings after a change', () => {
     const changed = { ...settings, certificatesPerPerson: 'one' as const };
     const rows = usersAfter(domainAdded(10), {
       domain: 'example.org',

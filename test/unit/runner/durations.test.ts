@@ -5,12 +5,12 @@ import { longestFirst, splitByDuration } from '#test/support/runner/durations.ts
 
 const durations = new Map(Object.entries({ a: 10, b: 100, c: 40, d: 50 }));
 
-describe('the recorded durations', () => {
-  it('start the longest file first, and a new file before the short ones', () => {
+describe('test files with recorded durations', () => {
+  it('are ordered longest first, with a new file before the short ones', () => {
     assert.deepEqual(longestFirst(['a', 'b', 'c', 'new'], durations), ['b', 'c', 'new', 'a']);
   });
 
-  it('balance shards by time, not by the number of files', () => {
+  it('are split into shards by time, not by the number of files', () => {
     assert.deepEqual(splitByDuration(['a', 'b', 'c', 'd'], 2, durations), [['b'], ['d', 'c', 'a']]);
   });
 });

@@ -47,7 +47,7 @@ describe('the packages in test/support/runner/suites.ts', () => {
       assert.deepEqual(gaps(sourcesWithHelpers(testFiles([folder])), packages), NOT_CALLED[folder] ?? []);
     });
 
-  it('are found missing in each form of use', () => {
+  it('are reported as missing, however a source file uses the program', () => {
     for (const [source, gap] of [
       ["promisify(execFile)('ldapsearch', query)", 'needs ldap-utils'],
       ["run('pdfinfo', ['a.pdf'])", 'needs poppler-utils'],

@@ -42,7 +42,7 @@ it('allows `send` to remember delivered messages, and nothing more', () => {
   assert.equal(failsAt(500), true);
 });
 
-it('allows bounded growth only in folders that keep data for each message', () => {
+it('allows limited disk growth per message in `trace/`, but not in `spool/hold/`', () => {
   assert.equal(
     failsGrowthCheck('trace/', 'disk MB', (mails) => mails * 0.001),
     false,

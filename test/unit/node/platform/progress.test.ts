@@ -30,47 +30,47 @@ async function watchForAnHour(
   return hang;
 }
 
-describe('a process hangs', () => {
-  it('after two minutes in which it does nothing', async (t) => {
+describe('the progress watchdog', () => {
+  it('reports a hang after two minutes without activity', async (t) => {
     const hang = await watchForAnHour(t, () => ({ isRunnable: false, cpuMs: 500 }));
     assert.deepEqual(hang, { kind: 'idle', stalledMs: 120_000 });
     assert.equal(describeHang(hang!), 'has done nothing for 2 minutes');
   });
 
-  it('even if it polls, and is often waiting for a CPU', async (t) => {
+  it('reports a process as idle even if it polls and often waits for a CPU', async (t) => {
     const hang = await watchForAnHour(t, (second) => ({ isRunnable: second % 3 === 0, cpuMs: second * 10 }));
     assert.equal(hang?.kind, 'idle');
   });
 
-  it('after three minutes in an endless loop', async (t) => {
+  it('reports a hang after three minutes in an endless loop', async (t) => {
     const hang = await watchForAnHour(t, (second) => ({ isRunnable: true, cpuMs: second * 1000 }));
     assert.equal(describeHang(hang!), 'has been busy for 3 minutes without making progress');
   });
 
-  it('only after half an hour if it gets a hundredth of a core', async (t) => {
+  it('waits half an hour if the process gets a hundredth of a core', async (t) => {
     const hang = await watchForAnHour(t, (second) => ({ isRunnable: true, cpuMs: second * 10 }));
     assert.deepEqual(hang, { kind: 'busy', stalledMs: 1_800_000 });
   });
 
-  it('only after half an hour if it is paused most of the time', async (t) => {
+  it('reports a process that is paused most of the time as busy, not idle', async (t) => {
     const pausedSample = (second: number) => ({ isRunnable: false, isStopped: true, cpuMs: second * 10 });
     assert.equal((await watchForAnHour(t, pausedSample))?.kind, 'busy');
   });
 
-  it('only after half an hour if its activity cannot be read', async (t) => {
+  it('waits half an hour if the activity of the process cannot be read', async (t) => {
     assert.deepEqual(await watchForAnHour(t, () => null), { kind: 'busy', stalledMs: 1_800_000 });
   });
 });
 
-describe('a process that reports progress never hangs', () => {
+describe('a process that reports progress', () => {
   const everyMinute = (second: number) => second % 60 === 0;
 
-  it('however long it computes', async (t) => {
+  it('is not reported as hanging, however long it computes', async (t) => {
     const busySample = (second: number) => ({ isRunnable: true, cpuMs: second * 1000 });
     assert.equal(await watchForAnHour(t, busySample, everyMinute), null);
   });
 
-  it('however long it waits for the network', async (t) => {
+  it('is not reported as hanging, however long it waits for the network', async (t) => {
     assert.equal(await watchForAnHour(t, () => ({ isRunnable: false, cpuMs: 0 }), everyMinute), null);
   });
 });

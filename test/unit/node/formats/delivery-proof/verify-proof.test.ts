@@ -223,7 +223,7 @@ describe('a forged proof', () => {
 });
 
 describe('a statement', () => {
-  it('with an unknown version or field, or without any event, is not accepted', async () => {
+  it('is rejected if it has an unknown version or field, or no event', async () => {
     const delivery = { kind: 'webmail', storedAt: null, firstOpenedAt: null };
     for (const change of [{ version: 2 }, { isRetracted: true }, { delivery }]) {
       const file = await signText(JSON.stringify({ ...statement, ...change }), await createSigner());
@@ -240,7 +240,7 @@ describe('a statement', () => {
     assert.equal(signed.includes('\u202e'), false);
   });
 
-  it('is displayed on one line, with visible control characters', () => {
+  it('is displayed on one line of limited length, with visible control characters', () => {
     assert.equal(
       toDisplayText('a\r\nRecipient\u2028\t b\u202egnp.exe\u001b'),
       'a Recipient b\ufffdgnp.exe\ufffd',

@@ -43,7 +43,7 @@ describe('Outlook', () => {
     it(`decodes a message and its attachments' names by its ${source}`, async () =>
       assert.equal(await readText(message(uint32(tag, 0, value, 0))), 'Диагноз\n'.repeat(4)));
 
-  it('reports another script without a code page, and an unknown code page', async () => {
+  it('reports non-Western text as unsupported if its code page is missing or unknown', async () => {
     for (const properties of [uint32(), uint32(0x3ffd0003, 0, 737, 0)])
       assert.deepEqual((await read(compoundFile(message(properties)))).causes, ['unsupported']);
   });
@@ -74,7 +74,7 @@ describe('Excel', () => {
     assert.deepEqual((await read(compoundFile({ Workbook }))).causes, ['damaged']);
   });
 
-  it('labels a custom property', async () => {
+  it('prefixes the value of a custom property with its name', async () => {
     const values = join(uint32(2, 1251), uint32(1, 2, 4), latin1('BSN\0'), uint32(0x1e, 7), CYRILLIC);
     const set = join(uint32(0, 3, 1, 32, 0, 40, 2, 56), values);
     const properties = join(Buffer.alloc(24), uint32(1), Buffer.alloc(16), uint32(48), set);
@@ -215,11 +215,14 @@ describe('ZIP', () => {
     assert.deepEqual((await read(archive)).causes, ['damaged']);
   });
 
-  it('reads the comment, and reports a name in another script', async () => {
+  it('reads file names in code page 437 and the archive comment', async () => {
     assert.match(
       await readText(zip({ '\x9aberweisung f\x81r.txt': latin1('a') }, 'a comment')),
       /Überweisung für.*a comment/s,
     );
+  });
+
+  it('reports a non-Western file name without a charset as unsupported', async () => {
     const archive = zip({ [`${CYRILLIC.toString('latin1')}.txt`]: latin1('a') });
     assert.deepEqual((await read(archive)).causes, ['unsupported']);
   });

@@ -1,4 +1,4 @@
-/** Base64, JSON escapes and the character sets of LDT hide nothing, and keys and tokens make nothing unreadable. */
+/** Decoding base64, JSON escapes and LDT character sets, without mistaking keys and tokens for unreadable files. */
 import assert from 'node:assert/strict';
 import { createHash, generateKeyPairSync } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -115,7 +115,7 @@ describe('a file in base64', () => {
 describe('base64 in a message', () => {
   const encoded = base64('The patient is PAT-0000001.');
 
-  it('counts where its text is', async () => {
+  it('is decoded, and a match counts for the body or attachment that contains it', async () => {
     assert.deepEqual(await findings(text(`See ${encoded}`), noProcess), ['body 1']);
     assert.deepEqual(await findings(part('Content-Type: text/html', `<p>${encoded}`), noProcess), ['body 1']);
     assert.deepEqual(await findings(withFiles(file('a.hl7', MSH + obx(encoded))), noProcess), [
@@ -123,12 +123,12 @@ describe('base64 in a message', () => {
     ]);
   });
 
-  it('is not an attachment for the conditions on attachments', async () => {
+  it('does not count as an attachment in rule conditions', async () => {
     const octets = toOctets(Buffer.from(text(base64(gzippedText(1)))));
     assert.deepEqual(await detectFiles(octets, parseEntity(octets), noProcess), []);
   });
 
-  it('is harmless as a key, a hash, a token or a link', async () => {
+  it('causes no finding if it is a key, a hash, a token or a link', async () => {
     const salted = Buffer.concat([latin1('Salted__'), pseudoRandomBytes(0, 200)]);
     const claims = (n: number): string =>
       Buffer.from(`{"sub":"user ${n}","scope":"read"}`).toString('base64url');
@@ -147,7 +147,7 @@ describe('base64 in a message', () => {
     assert.deepEqual(await findings(text(body.join('\r\n')), noProcess), []);
   });
 
-  it('leaves a number on the next line in the text', () => {
+  it('does not absorb a number on the following line', () => {
     const { texts } = decodeEmbeddedContent(`${base64('abc'.repeat(100))}\n4111111111111111`);
     assert.match(texts[0]!, /4111111111111111/);
   });

@@ -42,7 +42,7 @@ describe('HTML', () => {
   it('labels the value of an input', () =>
     assertText('<html>No.<input name="txtBSN" value="42"><br>x', 'No. 42 \nx\n42\ntxt BSN: 42'));
 
-  it('keeps the text proportional to the markup, and loses none', async () => {
+  it('limits the output for huge spans and deep nesting without losing any cell', async () => {
     const wide = `<html><table><tr>${'<td rowspan=9999>a'.repeat(3_000)}${'<tr><td colspan=9999><td>b'.repeat(3_000)}`;
     const deep = `<html>${'<table><tr><td>a<td>b '.repeat(3_000)}`;
     for (const html of [wide, deep]) {
@@ -121,7 +121,7 @@ describe('Word', () => {
     `<w:tc><w:tcPr><w:gridSpan w:val="${span}"/></w:tcPr><w:p>${runs}</w:p></w:tc>`;
   const table = (...rows: string[]): string => `<w:tbl><w:tr>${rows.join('</w:tr><w:tr>')}</w:tr></w:tbl>`;
 
-  it('lines up merged cells and rows that start late', () =>
+  it('lines up merged cells and rows that skip their first columns', () =>
     assertText(
       word(
         table(

@@ -7,6 +7,8 @@ const LETTER =
   'Dear Dr Shah, thank you for seeing Mrs Lee, who has asthma and diabetes. Her medication is listed on the next sheet of this letter.';
 /** The width of every glyph in the content, in points. */
 const GLYPH_WIDTH = 6;
+/** In the standard TrueType glyph order, the ID of an ASCII character is its code minus this offset. */
+const GLYPH_ID_OFFSET = 29;
 
 const toHex = (text: string): string => Buffer.from(text, 'utf16le').swap16().toString('hex');
 const stream = (data: string): string => `<< /Length ${data.length} >> stream\n${data}\nendstream`;
@@ -57,13 +59,13 @@ describe('a font without a Unicode map', () => {
     'accented letters': numberGlyphs(0x102),
     'letters of many alphabets': numberGlyphs(0x410, 197),
     'shifted letters': Array.from(LETTER.replaceAll(/\W/g, ''), (letter) =>
-      String.fromCharCode(letter.charCodeAt(0) - 29),
+      String.fromCharCode(letter.charCodeAt(0) - GLYPH_ID_OFFSET),
     ),
   }))
-    it(`is unreadable as ${name}`, async () =>
+    it(`makes the PDF unreadable if its text is extracted as ${name}`, async () =>
       assert.deepEqual((await read(createMappedPdf(characters))).causes, ['no-text']));
 
-  it('is unreadable beside more text in another font', async () => {
+  it('makes the PDF unreadable even if most of the text is in another font', async () => {
     const pdf = createMappedPdf(numberGlyphs(0x2701), draw(LETTER) + draw(LETTER, 60, 680));
     assert.deepEqual((await read(pdf)).causes, ['no-text']);
   });
@@ -71,7 +73,7 @@ describe('a font without a Unicode map', () => {
   const PAGE = Array.from({ length: 12 }, (_, line) => draw(LETTER, 60, 800 - 12 * line)).join('');
   const PHRASE = 'Mrs Lee has asthma and diabetes';
   const toGlyphIds = (text: string): string[] =>
-    Array.from(text, (character) => String.fromCharCode(character.charCodeAt(0) - 29));
+    Array.from(text, (character) => String.fromCharCode(character.charCodeAt(0) - GLYPH_ID_OFFSET));
   for (const [name, characters] of Object.entries({
     'a number in glyph IDs': toGlyphIds('111222333'),
     'a phrase in glyph IDs': toGlyphIds(PHRASE),
@@ -80,7 +82,7 @@ describe('a font without a Unicode map', () => {
     'a phrase in dingbats': numberGlyphs(0x2701, 1, PHRASE),
     'a phrase in private characters': numberGlyphs(0xf001, 1, PHRASE),
   }))
-    it(`is unreadable as ${name} on a page of other text`, async () =>
+    it(`makes a page of readable text unreadable if it yields ${name}`, async () =>
       assert.deepEqual((await read(createMappedPdf(characters, PAGE))).causes, ['no-text']));
 
   for (const [name, text] of Object.entries({
@@ -89,10 +91,10 @@ describe('a font without a Unicode map', () => {
     'a run of punctuation and digits': '!"#$%&\'()*+,-./0123456789',
     'an IBAN': 'DE89370400440532013000',
   }))
-    it(`is not suspected in ${name} in a separate font`, async () =>
+    it(`is not falsely detected for ${name} in a separate font`, async () =>
       assert.deepEqual((await read(createMappedPdf([...text], PAGE))).causes, []));
 
-  it('is not suspected in a font that only has the arrows of formulas', async () => {
+  it('is not falsely detected for a font that only has the arrows of formulas', async () => {
     const pdf = createMappedPdf([...'\uf075\uf072'.repeat(60)], draw(LETTER) + draw(LETTER, 60, 680));
     assert.deepEqual((await read(pdf)).causes, []);
   });
@@ -109,7 +111,7 @@ describe('a font without a Unicode map', () => {
     Chinese: '感谢您的订单，我们最晚将在下周一开始发货。',
     Czech: 'Příliš žluťoučký kůň úpěl ďábelské ódy. ',
   }))
-    it(`is not suspected in ${name}`, async () =>
+    it(`is not falsely detected for ${name}`, async () =>
       assert.deepEqual((await read(createMappedPdf([...text.repeat(text.length > 99 ? 1 : 4)]))).causes, []));
 });
 
@@ -119,11 +121,11 @@ describe('ligatures in the wrong byte order', () => {
     assert.equal(text, 'patient,office\n');
   });
 
-  it('are not suspected in Chinese', async () =>
+  it('are not falsely detected in Chinese text', async () =>
     assert.equal((await read(createMappedPdf([...'PDF最一开A']))).text, 'PDF最一开A\n'));
 });
 
-describe('overprinting', () => {
+describe('overprinted text', () => {
   const LINE = 'NHS number: 401 023 2137, bill 1100 00 00';
 
   for (const [name, parts] of Object.entries({ letter: [...LINE], word: LINE.split(/(?<= )/) }))

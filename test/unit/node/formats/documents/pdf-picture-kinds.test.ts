@@ -104,7 +104,7 @@ const CASES: Readonly<Record<string, Case>> = {
 
 describe('the kind of a picture in a PDF', () => {
   for (const [name, { place, isInReport = false, kinds }] of Object.entries(CASES)) {
-    it(`depends on the print in ${name}`, () => {
+    it(`depends on the share of print in ${name}`, () => {
       for (const [print, kind] of kinds)
         assert.equal(classifyPicture(place, isInReport, { print, isBlank: false }), kind, `print: ${print}`);
     });

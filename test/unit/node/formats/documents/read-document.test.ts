@@ -44,7 +44,7 @@ describe('text', () => {
       assert.equal(sniffMediaType(Buffer.from(start.padEnd(300, ' text'))), 'text/plain', start);
   });
 
-  it('is unreadable in another script without a charset', async () => {
+  it('is unreadable if it is non-Western and declares no charset', async () => {
     const koi8 = '\xc4\xc9\xc1\xc7\xce\xcf\xda';
     for (const content of [CSV + koi8, `<html>${koi8}</html>`, `<?xml version="1.0"?><a>${koi8}</a>`])
       assert.deepEqual((await read(latin1(content))).causes, ['unsupported']);
@@ -55,13 +55,13 @@ describe('text', () => {
     assert.equal((await readText(latin1(html))).trim(), '갂똠방 좥힣');
   });
 
-  it('stops at the limit, and says so', async () => {
+  it('is cut off at the character limit and reported as too large', async () => {
     const { text, causes } = await read('x'.repeat(20), { characters: 10 });
     assert.equal(text, 'xxxxxxxxxx\n');
     assert.deepEqual(causes, ['too-large']);
   });
 
-  it('is not binary data that begins with half a byte-order mark', async () => {
+  it('is not detected in binary data that begins with half a byte-order mark', async () => {
     const binary = Buffer.from(
       Array.from({ length: 200 }, (_, index) => (index % 8 === 4 ? 0 : 0x30 + (index % 64))),
     );
@@ -98,7 +98,7 @@ describe('HTML', () => {
   it('uses the charset that it declares', async () =>
     assert.match(await readText(latin1('<html><meta charset="iso-8859-2">\xa3ukasz')), /Łukasz/));
 
-  it('is a scan if it holds only a picture', async () =>
+  it('is reported as having no text if it contains only a picture', async () =>
     assert.deepEqual(
       (await read(`<html><img src="data:image/png;base64,${PNG.toString('base64')}">`)).causes,
       ['no-text'],
@@ -112,11 +112,14 @@ describe('XML', () => {
     assert.match(await readText(xml), /^id extension: 42\nBSN: 111222333\ndischarge letter /);
   });
 
-  it('expands no entities of its own, and limits nesting', async () => {
+  it('does not expand custom entities', async () => {
     assert.doesNotMatch(
       await readText('<?xml version="1.0"?><!DOCTYPE a [<!ENTITY b "bomb">]><a>&b;&b;</a>'),
       /bombbomb/,
     );
+  });
+
+  it('is reported if it is nested too deeply', async () => {
     assert.deepEqual((await read(`<?xml version="1.0"?>${'<a>'.repeat(2_000)}`)).causes, ['too-deep']);
   });
 });

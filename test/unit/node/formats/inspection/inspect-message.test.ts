@@ -20,8 +20,8 @@ import {
 } from '#test/support/node/formats/inspection/messages.ts';
 
 /** Every picture is blank, and there is no OCR. */
-const noProcess: DocumentPort = async ({ task, limits }) => {
-  assert.equal(task.kind, 'picture', 'the confined process was called');
+const blankPictureReader: DocumentPort = async ({ task, limits }) => {
+  assert.equal(task.kind, 'picture', 'the confined process was called for something other than a picture');
   const picture = { isPhoto: false, isAnimated: false, letters: 0 };
   return { unreadable: [], remainingLimits: limits, cpuTimeMs: 0, picture };
 };
@@ -296,12 +296,12 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
 describe('inspecting a message', () => {
   for (const [name, [message, ...expected]] of Object.entries(CASES))
     it(`reports ${expected.join(', ') || 'nothing'} for ${name}`, async () =>
-      assert.deepEqual(await findings(message, noProcess), expected));
+      assert.deepEqual(await findings(message, blankPictureReader), expected));
 
   it('reads only the places that a query names', async () => {
     const message = `Subject: ${FIRST_ID}\r\n${multipart('mixed', text(`${FIRST_ID} ${SECOND_ID}`), file('a.pdf', '%PDF-1.7'))}`;
-    assert.deepEqual(await findings(message, noProcess, ['subject']), ['subject 1']);
-    assert.deepEqual(await findings(message, noProcess, ['body']), ['body 2']);
+    assert.deepEqual(await findings(message, blankPictureReader, ['subject']), ['subject 1']);
+    assert.deepEqual(await findings(message, blankPictureReader, ['body']), ['body 2']);
   });
 
   it('counts text that was decrypted into an attachment as the body too', async () => {
@@ -309,24 +309,26 @@ describe('inspecting a message', () => {
       withFiles(file(name, `\ufeff${FIRST_ID}`, 'application/x-octet-stream'));
     for (const name of ['decrypted-message.txt', 'decrypted-message-2.html'])
       for (const place of ['body', 'attachments'] as const)
-        assert.deepEqual(await findings(attachedAs(name), noProcess, [place]), [`${place} 1`]);
-    assert.deepEqual(await findings(attachedAs('notes.txt'), noProcess, ['body']), []);
+        assert.deepEqual(await findings(attachedAs(name), blankPictureReader, [place]), [`${place} 1`]);
+    assert.deepEqual(await findings(attachedAs('notes.txt'), blankPictureReader, ['body']), []);
   });
 
   it('reports ciphertext and pasted pictures to a query for attachments too', async () => {
-    assert.deepEqual(await findings(smime(ENVELOPED), noProcess, ['attachments']), ['attachments encrypted']);
-    assert.deepEqual(await findings(withInlinePicture(png(1280, 720)), noProcess, ['attachments']), [
+    assert.deepEqual(await findings(smime(ENVELOPED), blankPictureReader, ['attachments']), [
+      'attachments encrypted',
+    ]);
+    assert.deepEqual(await findings(withInlinePicture(png(1280, 720)), blankPictureReader, ['attachments']), [
       'attachments no-text',
     ]);
   });
 
   it('stops a compression bomb', async () => {
-    assert.deepEqual(await findings(smime(buildCompressed(Buffer.alloc(51 << 20))), noProcess), [
+    assert.deepEqual(await findings(smime(buildCompressed(Buffer.alloc(51 << 20))), blankPictureReader), [
       'body too-large',
     ]);
   });
 
-  it('shares one allowance of time between the documents of a message', async () => {
+  it('shares one time budget between the documents of a message', async () => {
     const timeouts: number[] = [];
     const slowReader: DocumentPort = async ({ timeoutMs, limits }) => {
       timeouts.push(timeoutMs);
@@ -341,7 +343,7 @@ describe('inspecting a message', () => {
 describe('detecting the types of attachments', () => {
   async function listDetectedTypes(message: string): Promise<string[]> {
     const octets = toOctets(Buffer.from(message));
-    const files = await detectFiles(octets, parseEntity(octets), noProcess);
+    const files = await detectFiles(octets, parseEntity(octets), blankPictureReader);
     return files.map(({ name, detectedType }) => `${name}: ${detectedType}`);
   }
 
@@ -360,7 +362,7 @@ describe('detecting the types of attachments', () => {
     ]);
   });
 
-  it('marks a wrapper that cannot be opened', async () => {
+  it('reports an empty name and type for a truncated winmail.dat', async () => {
     assert.deepEqual(await listDetectedTypes(withFiles(winmail(simpleTnef(FIRST_ID, []).subarray(0, -9)))), [
       ': ',
     ]);
@@ -387,7 +389,9 @@ describe('several queries', () => {
         in: ['body', 'subject'],
       },
     ];
-    const results = await inspectMessage(octets, parseEntity(octets), queries, { documents: noProcess });
+    const results = await inspectMessage(octets, parseEntity(octets), queries, {
+      documents: blankPictureReader,
+    });
     assert.deepEqual(
       results.map(({ counts }) => ({ subject: counts.subject, body: counts.body })),
       [

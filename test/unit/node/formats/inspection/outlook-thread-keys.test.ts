@@ -7,7 +7,7 @@ import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts
 import { readOutlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
 import { findConversation } from '#node/mail/pipeline/requests/conversations.ts';
 
-it('counts an attached Outlook message as protected if the reader gives up', async () => {
+it('treats an unreadable attached Outlook message as part of an encrypted conversation', async () => {
   const octets = toOctets(Buffer.from('Content-Type: application/vnd.ms-outlook\r\n\r\nMessage\r\n'));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');

@@ -41,7 +41,7 @@ function createReader(cpuTimeMs: number, tesseractStart: Promise<void> = Promise
 }
 
 describe('reading pictures', () => {
-  it('reads a logo while a scan is being read, and keeps the scan for the deferred message', async () => {
+  it("reads a logo while a scan is in progress, and caches the scan's result for the retry of its message", async () => {
     const { read, examined, finishScan } = createReader(1);
     await assert.rejects(read(request(SCAN, 1)), { code: 'unavailable' });
     assert.ok((await read(request(logo(0), 60_000))).picture);
@@ -100,7 +100,7 @@ describe('reading pictures', () => {
   });
 
   for (const placement of ['figure', 'illustration', 'inline'] as const)
-    it(`does not clear writing in a picture placed as "${placement}" once the time for OCR has run out`, async () => {
+    it(`reports a picture with writing, placed as "${placement}", as unread once the time for OCR has run out`, async () => {
       const inspect = (count: number): Promise<string[]> => {
         const read = withPictureReading(
           async ({ task, limits }) => {

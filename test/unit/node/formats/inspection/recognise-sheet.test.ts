@@ -1,4 +1,4 @@
-/** Which doubts about a sheet a second OCR attempt may remove. Tesseract's output is scripted. */
+/** Which letters and numbers on a sheet count as doubtful after OCR and its retry. Tesseract's output is scripted. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { recogniseSheet } from '#node/formats/inspection/recognise-sheet.ts';
@@ -32,16 +32,16 @@ describe('recognising a sheet', () => {
     assert.equal((await recognise(LINE, {}, { scribble: 40 })).doubtfulLetters, 20);
   });
 
-  it('does not doubt a few very large letters, but doubts as many small ones', async () => {
+  it('ignores a few unrecognised letters if they are very large, but counts small ones as doubtful', async () => {
     assert.equal((await recognise({ ...LINE, bottom: 140, letters: 10 }, {})).doubtfulLetters, 0);
     assert.equal((await recognise({ ...LINE, letters: 10 }, {})).doubtfulLetters, 10);
   });
 
-  it('does not shrink a block of several lines', async () => {
+  it('counts a tall block of many unrecognised letters as doubtful, without a second attempt', async () => {
     assert.equal((await recognise({ ...LINE, bottom: 420, letters: 200 }, {})).doubtfulLetters, 200);
   });
 
-  it('doubts a number with one uncertain group, but not a few stray digits', async () => {
+  it('marks a number with one uncertain group as doubtful, but not a few stray digits', async () => {
     assert.equal((await recognise(LINE, { '4O1': 50, '023': 90, '2137': 90 })).hasDoubtfulNumber, true);
     assert.equal((await recognise(LINE, { Clinic: 90, '275': 50 })).hasDoubtfulNumber, false);
   });

@@ -57,7 +57,7 @@ describe('the time of an invitation', () => {
     );
   });
 
-  it('follows a Windows name, or the definition in the file', () => {
+  it('is converted from a Windows time zone name, or from a zone that the file defines', () => {
     const eastern = defineZone(
       observance('STANDARD', '-0400', '-0500', 'FREQ=YEARLY;BYDAY=-1SU;BYMONTH=10;UNTIL=20061029T060000Z'),
       observance('STANDARD', '-0400', '-0500', 'FREQ=YEARLY;BYDAY=1SU;BYMONTH=11', '20071104T020000'),
@@ -105,7 +105,7 @@ describe('the time of an invitation', () => {
     ]);
   });
 
-  it("in a PDF is in the zone of the message's date, with its daylight saving time if that is known", () => {
+  it("is shown in the zone of the message's Date field, with daylight saving time if that is known", () => {
     const sentAt = (offset: string, timeZone = 'Europe/Berlin'): TimeDisplay => ({
       timeZone,
       dateField: `Tue, 5 Jan 2027 12:00:00 ${offset}`,

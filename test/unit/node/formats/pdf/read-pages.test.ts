@@ -59,19 +59,25 @@ describe('a PDF from Chromium', () => {
     });
   });
 
-  it('is rejected if it is encrypted, or has too many pages, cycles or inconsistent streams', () => {
-    const assertRefused = (objects: readonly string[], trailer = ''): void =>
-      assert.equal(readPages(buildPdf(objects, trailer), 10), null);
-    assertRefused(OBJECTS, '/Encrypt 9 0 R');
-    assertRefused(OBJECTS, '/Prev 1');
-    assert.equal(readPages(buildPdf(OBJECTS), 0), null);
-    assertRefused(OBJECTS.with(1, '<</Type /Pages /Kids [2 0 R] /MediaBox [0 0 1 1]>>'));
-    assertRefused(OBJECTS.with(3, '<</Length 99999>> stream\nx\nendstream'));
-    assertRefused(OBJECTS.with(3, '<</Length 3 /Filter /FlateDecode>> stream\nxxx\nendstream'));
-    assertRefused(OBJECTS.with(3, '4 0 R'));
-    assertRefused(OBJECTS.with(4, '['.repeat(200)));
-    assert.equal(readPages(Buffer.from('%PDF-1.4'), 10), null);
-    assert.equal(readPages(Buffer.alloc(0), 10), null);
+  it('is rejected if it is encrypted, incrementally updated, too long or malformed', () => {
+    const assertRefused = (problem: string, objects: readonly string[], trailer = ''): void =>
+      assert.equal(readPages(buildPdf(objects, trailer), 10), null, problem);
+    assertRefused('encrypted', OBJECTS, '/Encrypt 9 0 R');
+    assertRefused('incrementally updated', OBJECTS, '/Prev 1');
+    assert.equal(readPages(buildPdf(OBJECTS), 0), null, 'too many pages');
+    assertRefused(
+      'a cycle in the page tree',
+      OBJECTS.with(1, '<</Type /Pages /Kids [2 0 R] /MediaBox [0 0 1 1]>>'),
+    );
+    assertRefused('a wrong stream length', OBJECTS.with(3, '<</Length 99999>> stream\nx\nendstream'));
+    assertRefused(
+      'invalid compressed data',
+      OBJECTS.with(3, '<</Length 3 /Filter /FlateDecode>> stream\nxxx\nendstream'),
+    );
+    assertRefused('an object that refers to itself', OBJECTS.with(3, '4 0 R'));
+    assertRefused('deep nesting', OBJECTS.with(4, '['.repeat(200)));
+    assert.equal(readPages(Buffer.from('%PDF-1.4'), 10), null, 'only a header');
+    assert.equal(readPages(Buffer.alloc(0), 10), null, 'an empty file');
   });
 
   it('never causes an exception, however it is modified', async () => {

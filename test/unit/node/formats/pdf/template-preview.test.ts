@@ -52,6 +52,9 @@ describe('the preview of a template', () => {
         if (sheet === 'notice') assert.match(preview.text, /xxxx-xxxx-xxxx-xxxx/);
       }
     }
+  });
+
+  it("begins the accompanying email with the template's own text", () => {
     const template = templateSchema.parse({ texts: { en: { mailText: 'From the house by the lake.' } } });
     const mail = renderTemplatePreview({ ...base, template, sheet: 'mail' }, NOW);
     assert.ok(mail.kind === 'text' && mail.text.startsWith('From the house by the lake.\n\n'));

@@ -46,7 +46,7 @@ it('compares reasons by their codes', () => {
   assert.deepEqual(differences(plan, describeReasons(other)), ['trace']);
 });
 
-it('accepts the order of steps and fields of an earlier release, but no missing cause', () => {
+it('tolerates reordered steps and fields and a missing intermediate step, but not a missing final reason', () => {
   const replay = (recorded: RecipientPlan) => differences(recorded, describeReasons(recorded.reasons));
   assert.deepEqual(replay({ ...plan, reasons: plan.reasons.toReversed() }), []);
   assert.deepEqual(replay({ ...plan, reasons: plan.reasons.toSpliced(1, 1) }), []);

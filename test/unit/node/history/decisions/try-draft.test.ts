@@ -130,7 +130,7 @@ it('examines and counts only the messages that the rule set governs', () => {
   assert.deepEqual(counts({ excludedOrganisations: ['first'] }), { examined: 0, changed: 0 });
 });
 
-it('has facts about a forwarding target who is also a recipient, as the replay does', () => {
+it('knows the keys of a forwarding target who is also a recipient, in both replay and draft test', () => {
   const ruleSet = createRuleSet(encrypt, { do: 'forward', to: ['carol@partner.example'] });
   const facts = (address: string) => ({ address, isOurs: false, possible, impossibleBecause: {} });
   const view = {

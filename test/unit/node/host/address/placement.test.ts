@@ -12,7 +12,7 @@ const LOCAL = [
   { device: 'eth2', cidr: '2001:db8::1/64' },
 ];
 
-test('each address goes to its subnet, and VRRP uses IPv4 from an address that is not virtual', () => {
+test('each address goes to the interface of its subnet, and the VRRP source is a non-virtual IPv4 address', () => {
   assert.deepEqual(placeAddresses({ addresses: ['2001:DB8:0::10/64', '192.0.2.10/24'] }, LOCAL), {
     addresses: [
       { device: 'eth1', cidr: '192.0.2.10/32' },

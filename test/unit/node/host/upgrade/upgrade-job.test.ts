@@ -257,7 +257,7 @@ describe('rolling upgrades', () => {
     );
   });
 
-  it('name a gateway that joined with an older version, but none that is ahead or unresponsive', () => {
+  it('list a gateway with an older version as outdated, but none that is ahead or unresponsive', () => {
     const versions = { a: '1.10.0', b: '1.9.0', c: '1.11.0', d: '' };
     const gateways = Object.entries(versions).map(([name, version]) => ({ name, version }));
     assert.deepEqual(listOutdatedGateways(gateways, '1.10.0'), ['b']);

@@ -33,7 +33,7 @@ describe('the demo partner at the first start', () => {
     rmSync(layout.root, { recursive: true, force: true });
   });
 
-  it('is not waited for indefinitely', async () => {
+  it('is skipped if its keys do not appear within the timeout', async () => {
     assert.equal(await importDemoPartner(ledger(), layout, now, 100), false);
   });
 

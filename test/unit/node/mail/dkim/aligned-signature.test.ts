@@ -45,7 +45,7 @@ it('distinguishes a modified message or a testing key from a DNS failure', async
   assert.equal(await checkSignature(signed, null), 'dkim-unavailable');
 });
 
-it('rejects a length limit, and parts that could be quoted text', async () => {
+it('reports a signature as partial if it has a body length limit, or omits Content-Type despite a long preamble', async () => {
   assert.equal(
     await checkSignature(await withDkim(buildMessage(), DOMAIN, { maxBodyLength: 5 })),
     'dkim-partial',

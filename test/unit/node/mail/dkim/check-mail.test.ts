@@ -139,7 +139,7 @@ describe('the authentication check of an incoming message', () => {
     assert.ok(longestLine <= 998, 'a line exceeds the limit of RFC 5322 §2.1.1');
   });
 
-  it('writes no line break from untrusted input, and never throws', async () => {
+  it('writes only folded, printable result lines for malformed input, and never throws', async () => {
     const malformed = [
       'From: <a@x.example>, <b@y.example>\r\nFrom: c\r\n\r\n',
       '\r\n',

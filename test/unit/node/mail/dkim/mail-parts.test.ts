@@ -32,7 +32,7 @@ describe('splitMessage', () => {
     }
   });
 
-  it('passes on a message whose header is too large', () => {
+  it('returns only the raw message if the header exceeds the limit', () => {
     for (const excessBytes of [0, 1, 100_000]) {
       const message = `${'A: '.padEnd(HEADER_BYTES_MAX - 2 + excessBytes, 'b')}\r\n\r\nbody\r\n`;
       const { raw, parts } = splitMessage(inChunks(message, 1024));

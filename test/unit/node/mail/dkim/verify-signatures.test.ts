@@ -1,4 +1,4 @@
-/** The verifier with our body hash gives the results of mailauth's own. */
+/** DKIM verification with our body hash gives the same results as with mailauth's. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as fc from 'fast-check';

@@ -25,7 +25,7 @@ function startWatching(untilMs: number | null) {
 
 const standby = (alive: boolean) => ({ node: 'b', role: 'standby', alive });
 
-it('expects changes while a gateway is unreachable, and for two minutes after its return or a start', async () => {
+it('expects unmerged changes while a gateway is unreachable, and for two minutes after its return or a start', async () => {
   const { publishView, expectsChangesAfter } = startWatching(1);
   for (let outage = 0; outage < 2; outage++) {
     assert.equal(await expectsChangesAfter(86_400_000), true);
@@ -37,7 +37,7 @@ it('expects changes while a gateway is unreachable, and for two minutes after it
   }
 });
 
-it('expects none from a witness, or if offline operation is off', async () => {
+it('expects no unmerged changes from a witness, or if offline operation is off', async () => {
   const withWitness = startWatching(1);
   withWitness.publishView({ node: 'w', role: 'witness', alive: false });
   assert.equal(await withWitness.expectsChangesAfter(0), false);

@@ -9,7 +9,7 @@ import { factsAbout } from '#test/support/node/mail/pipeline/known-users.ts';
 
 const BOB = 'bob@partner.example';
 
-it('encrypts an adopted message that repeats a hidden subject, although the past facts lack its conversation', async () => {
+it('encrypts a message from another gateway that repeats a hidden subject, even if the facts at acceptance omit that', async () => {
   using pipeline = new CheckedPipeline();
   const { mail, context } = await pipeline.decide({
     to: [BOB],

@@ -157,7 +157,7 @@ describe('a bounce', () => {
     assert.match(sent, /^Original-Recipient: rfc822; alice@example.org\r\nFinal-Recipient:/m);
   });
 
-  it('is distinguished from a file that the postmaster sends', async () => {
+  it('is not assumed for a file that the postmaster sends, which is quarantined', async () => {
     const text =
       'From: postmaster@example.org\nContent-Type: application/gzip\nContent-Disposition: attachment; filename=r.xml.gz\n\ndata\n';
     assert.equal((await send(HOSPITAL, { sender: null, text })).method, 'hold');
@@ -241,13 +241,13 @@ describe('an out-of-office reply', () => {
     }
   });
 
-  it('that matches a content rule has a trace which says that the content was not sent', async () => {
+  it('is stripped if it matches a content rule, and the trace says so', async () => {
     const { trace, sent } = await send(HOSPITAL, sieveReply(`${AWAY} NHS number 943 476 5919`));
     assert.doesNotMatch(sent, /943/);
     assert.match(trace, /content are left out, and only a standard notice is sent.*NHS number × 1/s);
   });
 
-  it('from an Exchange server that does not name its source is recognised by its subject', async () => {
+  it('is recognised by its subject if Exchange marks it only as auto-generated', async () => {
     const withSubject = (subject: string) => ({
       sender: null,
       text: `From: alice@example.org\nSubject: ${subject}\nAuto-Submitted: auto-generated\n\nI am away.\n`,
@@ -256,7 +256,7 @@ describe('an out-of-office reply', () => {
     assert.notEqual((await send(ALWAYS_ENCRYPT, withSubject('Your appointment'))).method, null);
   });
 
-  it('is distinguished from a message that has a sender or does not claim to reply', async () => {
+  it('is not assumed if the message has an envelope sender or is not marked auto-replied', async () => {
     const reply = sieveReply(`${AWAY} ${BODY}`);
     const generated = { ...reply, text: reply.text.replace('auto-replied', 'auto-generated') };
     for (const sample of [{ ...reply, sender: 'alice@example.org' }, generated]) {
@@ -269,7 +269,7 @@ describe('an out-of-office reply', () => {
   describe('that Exchange sends from the mailbox’s address', () => {
     const reply = { sender: 'Alice@example.org', text: ABSENCE_NOTICES.Exchange!.text };
 
-    it('needs no password, and has its own text only when encrypted', async () => {
+    it('is replaced by a standard text, unless the recipient has a key', async () => {
       for (const marks of [0, ...PROTECTED_MARKS]) {
         const { method, sent } = await send(ALWAYS_ENCRYPT, reply, { marks });
         assert.equal(method, null);
@@ -282,7 +282,7 @@ describe('an out-of-office reply', () => {
       assert.ok(sent.includes(AWAY));
     });
 
-    it('is distinguished from another inbox rule’s reply and from a redirected message', async () => {
+    it("is not assumed for another inbox rule's reply or a redirected message", async () => {
       const template = { ...reply, text: reply.text.replace(AWAY, BODY) };
       for (const sample of [template, { ...reply, sender: 'carol@example.org' }])
         assert.equal((await send(ALWAYS_ENCRYPT, sample)).method, 'pdf');
@@ -319,7 +319,7 @@ describe('an out-of-office reply', () => {
   });
 });
 
-it('nothing of a protected conversation leaves in an automatic message', async () => {
+it('an automatic message contains no text from a protected conversation', async () => {
   const quoting = sieveReply(`${AWAY} Your message ${SUBJECT} said that ${BODY}`);
   const withoutReferences = {
     ...quoting,

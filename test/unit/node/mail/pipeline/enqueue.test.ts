@@ -269,14 +269,14 @@ describe('a message whose attachments go to webmail', () => {
     return written;
   };
 
-  it('is queued to follow the attachments', async () => {
+  it('is queued to be sent only after the attachments are in the mailbox', async () => {
     const [mailboxCopy, ...others] = await queueAgain(() => []);
     assert.equal(others.length, 0);
     assert.equal(mailboxCopy?.header.webmail?.server, 'dmz');
     assert.equal(mailboxCopy?.followedBy?.length, 1);
   });
 
-  it('is not lost with a gateway that has sent only the files', async () => {
+  it('is still sent on a retry if only the attachments were sent before', async () => {
     const [next, ...others] = await queueAgain(([mailboxCopy]) => [mailboxCopy?.header.queueId ?? '']);
     assert.equal(others.length, 0);
     assert.equal(next?.header.webmail, undefined);

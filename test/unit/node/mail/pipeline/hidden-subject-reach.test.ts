@@ -30,7 +30,7 @@ it('a hidden subject applies only to the recipients of a rule for certain recipi
   assert.deepEqual(hidden?.recipients, [BOB]);
 });
 
-it('a hidden subject does not count if the rule would also have sent it unencrypted', async () => {
+it('a hidden subject is not remembered if the rule allows unencrypted delivery as a fallback', async () => {
   assert.equal(await describeFor({}, 'clear'), undefined);
 });
 

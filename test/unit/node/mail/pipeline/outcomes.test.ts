@@ -1,4 +1,4 @@
-/** The outcomes that go to the holder of a copy. */
+/** The encrypted outcomes and notices that are sent to the gateway that holds a message's replica. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -36,7 +36,7 @@ const listUnfinished = (outcomes, ...sentIds) =>
     ]);
 
 describe('outcomes', () => {
-  it('open only with the key of their message', () => {
+  it('can be decrypted only with the key of their message', () => {
     const header = newHeader();
     const first = outcome({ own: BOB });
     const markers = new Set(sealOutcome(header, first));
@@ -44,7 +44,7 @@ describe('outcomes', () => {
     assert.deepEqual(openOutcomes(newHeader(), markers), []);
   });
 
-  it('leave out what was sent, except a copy that may have failed over TLS', () => {
+  it('count as unfinished until they are sent, and a TLS copy even afterwards because it may have failed', () => {
     assert.deepEqual(listUnfinished([outcome({ archived: ARCHIVE, own: BOB })], 'own'), ['archived']);
     assert.deepEqual(listUnfinished([outcome({ own: BOB }, { encrypt: 'tls' })], 'own'), ['own']);
   });
@@ -58,7 +58,7 @@ describe('outcomes', () => {
 });
 
 describe('notices', () => {
-  it('stay with the holder, encrypted, until the last one has been sent', () => {
+  it('stay encrypted on the gateway that holds the replica until the last one has been sent', () => {
     const header = newHeader();
     const notices = [notice('password', 'Passwort für Bob'), notice('alert', 'logo'.repeat(20_000))];
     const markers = sealNotices(header, notices);

@@ -77,7 +77,7 @@ it('relays journal reports, automatic replies and delivery reports unchanged by 
   assert.equal(await bypassReason(WITHOUT_OPTION, DELIVERY_REPORT), 'a delivery report');
 });
 
-it('leaves them to the rules if the rule set strips automatic messages', async () => {
+it('applies the rules to reports and automatic replies if the rule set strips automatic messages', async () => {
   for (const text of [JOURNAL_REPORT, AUTOMATIC_REPLY, DELIVERY_REPORT])
     assert.equal(await bypassReason(STRIPPING, text), null, text);
 });

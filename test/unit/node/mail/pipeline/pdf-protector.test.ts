@@ -40,7 +40,7 @@ async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolea
 }
 
 describe('an unsigned PDF', () => {
-  it('waits for the queue unless it would occupy memory for every recipient meanwhile', async () => {
+  it('is rendered lazily, except for a message with winmail.dat or a link to files', async () => {
     const winmail = simpleTnef('Hello', [{ title: 'a.txt', content: Buffer.from('a') }]).toString('base64');
     const fields = 'Content-Type: application/ms-tnef; name=winmail.dat\r\nContent-Transfer-Encoding: base64';
     assert.equal(await isWrittenAtOnce('\r\nHello'), false);

@@ -5,7 +5,7 @@ import type { OutgoingMail } from '#domain/mail/stages.ts';
 import { indexRecipientResults } from '#node/mail/pipeline/contracts/report.ts';
 
 describe("a recipient's outcome", () => {
-  it('lists each of their copies once and in order, with their first quarantine or bounce', () => {
+  it("lists each of the recipient's copies once and in order, with the first quarantine or bounce", () => {
     const copies = [['a', 'b', 'a'], ['b'], ['a']];
     const outgoing = copies.map(
       (originalRecipients, index) => ({ index, originalRecipients }) as unknown as OutgoingMail,

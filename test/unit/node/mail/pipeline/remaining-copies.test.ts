@@ -13,21 +13,21 @@ const listUnsentIds = (...sentIds: string[]): string[] =>
     ({ header, followedBy = [] }) => header.queueId + followedBy.map((next) => `+${next.header.queueId}`),
   );
 
-describe('what remains to be sent of a message', () => {
-  it("is everything for one of the gateway's own messages", () => {
+describe('the unsent copies of a message', () => {
+  it('are all of them if nothing has been sent', () => {
     assert.deepEqual(listUnsentIds(), ['one+notification', 'two+notification', 'notice']);
   });
-  it('is only the notification if the message is already in the mailbox', () => {
+  it('are only the notification if the message is already in the mailbox', () => {
     assert.deepEqual(listUnsentIds('one', 'two', 'notice'), ['notification']);
   });
-  it('requests no proof of delivery for the notification about a message that has bounced', () => {
+  it('request no proof of delivery for the notification about a message that has bounced', () => {
     const withProof = { header: { queueId: 'note', proof: { mailbox: {} } } } as OutgoingCopy;
     const hasProof = (...sentIds: string[]): boolean =>
       'proof' in unsentCopies([copy('one', [withProof])], new Set(sentIds))[0]!.header;
     assert.equal(hasProof('one'), true);
     assert.equal(hasProof('one', 'one.f1.0'), false);
   });
-  it('is never a second notification', () => {
+  it('do not include a notification that was already sent', () => {
     assert.deepEqual(listUnsentIds('one', 'notification'), ['two', 'notice']);
   });
 });

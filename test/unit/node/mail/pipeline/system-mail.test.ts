@@ -60,7 +60,7 @@ it('keeps the invitation on hold if an operator has held or bounced it', () => {
   assert.equal(listUnsentEntries([firstId, secondId, onHoldMarker([PATIENT])])[0]!.header.onHold, true);
 });
 
-it('keeps the hold on the record for one server', () => {
+it('keeps only the held entry on hold if there is one for each webmail server', () => {
   const holds = listUnsentEntries([onHoldMarker([secondId])]).map((entry) => entry.header.onHold);
   assert.deepEqual(holds, [undefined, true]);
 });

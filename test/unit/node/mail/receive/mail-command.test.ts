@@ -66,7 +66,7 @@ describe('MAIL FROM', () => {
   });
 });
 
-describe('a sender as servers write it', () => {
+describe('a sender address in a form that real servers use', () => {
   for (const [path, address] of Object.entries({
     '@relay.example,@other.example:a@b.example': 'a@b.example',
     'bounce%a=x.example@List.example': 'bounce%a=x.example@list.example',

@@ -22,7 +22,7 @@ describe('the addresses of a host in the mailer table', () => {
   });
 });
 
-describe('a provider', () => {
+describe('a mail provider', () => {
   it('has one limit for all domains that its servers host', async () => {
     const resolve = async (domain: string) => [
       { exchange: domain === 'own.example' ? 'mx.own.example' : 'aspmx.l.google.com', priority: 1 },

@@ -9,7 +9,7 @@ import { openTlsStatistics } from '#node/mail/send/tls/tls-statistics.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { listResultDays, tlsResultsFile, tlsResultsFolder } from '#node/storage/queue/tls-results.ts';
 
-it('deletes TLS results after 30 days, however few there are, but not because of a wrong year', async (t) => {
+it('deletes TLS results after 30 days, but not when the clock jumps ahead by a year', async (t) => {
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-tls-results-')));
   t.after(() => rmSync(layout.root, { recursive: true }));
   mkdirSync(tlsResultsFolder(layout), { recursive: true });

@@ -23,12 +23,12 @@ async function resolveRequirementKind(
   return (await resolveTlsRequirement(host, ['partner.example'], { port: 25, policy, dns }))?.kind;
 }
 
-it('applies an enforced policy, with its list of hosts, if no record is usable', async () => {
+it('applies an enforced MTA-STS policy, with its list of hosts, if no TLSA record is usable', async () => {
   assert.equal(await resolveRequirementKind(PKIX_EE, 'enforce'), 'mta-sts');
   assert.equal(await resolveRequirementKind(PKIX_EE, 'enforce', 'other.example'), undefined);
 });
 
-it('applies DANE if a record is usable or the policy is only being tested', async () => {
+it('applies DANE if a TLSA record is usable or the MTA-STS policy is in testing mode', async () => {
   assert.equal(await resolveRequirementKind(DANE_EE, 'enforce'), 'dane');
   assert.equal(await resolveRequirementKind(PKIX_EE, 'testing'), 'dane');
 });

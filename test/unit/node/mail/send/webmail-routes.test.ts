@@ -79,8 +79,8 @@ describe('the route of a message for a mailbox', () => {
   });
 });
 
-describe('a message that follows one for a mailbox', () => {
-  it('gets its full queue lifetime, however long the first has waited', async () => {
+describe('a notification that is queued after a delivery to a mailbox', () => {
+  it('gets its full queue lifetime, however long that delivery took', async () => {
     const queued: QueueHeader[] = [];
     const ports = {
       enqueueFollowUps: async (mails: readonly FollowUpMessage[]) =>
@@ -102,11 +102,11 @@ describe('a message that follows one for a mailbox', () => {
 });
 
 describe('the delay of a message for a mailbox', () => {
-  it('is reported to the sender as long as no server has the message', () => {
+  it('is treated as that of ordinary mail while no server has the message', () => {
     assert.equal(asRedundantCopy(headerFor('one'), null, () => false).kind, 'mail');
   });
 
-  it('is reported to operators once another server has it, also after a restart, until the message is obsolete', () => {
+  it('is treated as that of an expiring extra copy once another server has the message, also after a restart', () => {
     const redundant = asRedundantCopy(headerFor('one'), null, (id) => id === 'mail.two');
     assert.equal(redundant.kind, 'copy');
     assert.equal(redundant.expiresAtMs, END_MS);

@@ -65,8 +65,8 @@ it('escapes each value for its place in the request', async (t) => {
   assert.equal(form.headers.authorization, `Basic ${btoa('firm:k$&y')}`);
 });
 
-it('reports a failure without the request or the response', async (t) => {
-  const cases: [object, object, string][] = [
+it('reports the cause of a failure without quoting the request or the response body', async (t) => {
+  const cases: [settings: object, response: object, detail: string][] = [
     [{ provider: GET }, { status: 302 }, 'HTTP status 302'],
     [{ provider: { ...GET, successText: 'OK' } }, {}, 'the response does not contain "OK"'],
     [
@@ -135,7 +135,7 @@ it('without successText, counts only a recognised confirmation as sent', async (
   }
 });
 
-it('limits concurrent SMS to one number for an hour', async (t) => {
+it('enforces the hourly limit per number, even for concurrent messages', async (t) => {
   const { clock, start } = setUp(t, { provider: GET, perNumberPerHour: 2 });
   const sms = start();
   const results = await Promise.all(

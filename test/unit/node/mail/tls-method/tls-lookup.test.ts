@@ -71,7 +71,7 @@ describe('the tls method', () => {
     assert.match(await lookUpLevel('down.example'), /^error: https:\/\/mta-sts\.down\.example.*timeout/);
   });
 
-  it('is not possible through a relay, unless the route is approved, and never for excluded domains', async () => {
+  it('is possible through a relay only if the route is approved, and not for cloud routes or excluded domains', async () => {
     const relay = { domain: '*', host: 'relay.example', tls: 'verified' };
     const approved = createLookup({ routes: [{ ...relay, tlsMethod: true }] });
     assert.equal(await approved.lookUpLevel('nothing.example'), 'listed');
@@ -89,9 +89,10 @@ describe('the tls method', () => {
       /cannot verify/,
     );
     assert.equal(await createLookup({ tlsExcludedDomains: [] }).lookUpLevel('gmail.com'), 'mta-sts');
-    assert.throws(
-      () => createLookup({ routes: [{ ...relay, tls: 'none', tlsMethod: true }] }),
-      /without TLS/,
-    );
+  });
+
+  it('cannot be approved for a route without TLS', () => {
+    const route = { domain: '*', host: 'relay.example', tls: 'none', tlsMethod: true };
+    assert.throws(() => createLookup({ routes: [route] }), /without TLS/);
   });
 });

@@ -142,7 +142,7 @@ describe('the folder of TLS reports', () => {
       { signingDomain: 'b.flood.example' },
     ],
   ] as const)
-    it(`lets ${source} displace only their own first arrival, whatever its date`, (t) => {
+    it(`evicts only the oldest report from ${source} when that source reaches its limit, whatever its date`, (t) => {
       const layout = createLayout(t);
       writeTlsReport(layout, genuine);
       fillSource(layout, buildReport('future', { ...first, toMs: FUTURE_MS }), REPORTS_PER_SOURCE_MAX);

@@ -46,7 +46,7 @@ test('large messages go to the least busy worker, at most eight per worker', () 
   );
 });
 
-test('a large message does not join small ones, and always has a worker of its own kind', () => {
+test('a large message does not join small ones, and one worker is reserved for large messages', () => {
   assert.equal(chooseForLarge(fastWorker(0), fastWorker(1), slowWorker(0, 7)), 2);
   assert.equal(chooseForLarge(fastWorker(32), fastWorker(32), null), 2);
   assert.equal(chooseForLarge(slowWorker(8), null), 1);

@@ -1,4 +1,7 @@
-/** The add-in's shared core, with a fake mail client and a fake network. */
+/**
+ * The add-in's shared core, with a fake mail client and a fake network.
+ * A lock is the icon that shows that a recipient will get the message encrypted.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
@@ -140,7 +143,7 @@ describe('the Encrypt button', () => {
     assert.equal(client.header, 'yes');
   });
 
-  it('gives up only its own locks when it is turned off offline', async (t) => {
+  it('restores the header of the last preview when it is turned off offline', async (t) => {
     const { gateway, client, session } = setUp(t);
     await session.refresh();
     await session.setEncrypt(true);
@@ -279,14 +282,14 @@ describe('the preview', () => {
 describe('the check before sending', () => {
   const lockLost = [{ kind: 'lock-lost', addresses: [SAM] }];
 
-  it('asks about a bounce, but not about a recipient who never had a lock', async (t) => {
+  it('warns about a bounce, but not about a recipient who was never shown as encrypted', async (t) => {
     const { gateway, session } = setUp(t);
     assert.deepEqual(await session.checkSend(), []);
     gateway.results[TOM] = 'bounce';
     assert.deepEqual(await session.checkSend(), [{ kind: 'bounce', addresses: [TOM] }]);
   });
 
-  it('asks about a lock that another script has shown, also if the gateway fails after it was lost', async (t) => {
+  it('warns if a recipient that another session showed as encrypted no longer is, even if the gateway then fails', async (t) => {
     const { gateway, draft, session, newSession } = setUp(t);
     await newSession().refresh();
     gateway.results[SAM] = 'unencrypted';
@@ -299,7 +302,7 @@ describe('the check before sending', () => {
   });
 
   for (const to of [[SAM, TOM], [TOM]]) {
-    it(`asks if a full lock was shown last, and the message now goes to ${to.join(' and ')}`, async (t) => {
+    it(`warns if all recipients were last shown as encrypted, and the message now goes to ${to.join(' and ')}`, async (t) => {
       const { draft, session, newSession } = setUp(t);
       draft.to = [SAM];
       await newSession().refresh();
@@ -310,7 +313,7 @@ describe('the check before sending', () => {
     });
   }
 
-  it('asks about a new recipient without a lock until the user has had time to see that', async (t) => {
+  it('warns about a new unencrypted recipient until the user has had time to see the preview', async (t) => {
     const { draft, session } = setUp(t);
     draft.to = [SAM];
     await session.refresh();
@@ -321,7 +324,7 @@ describe('the check before sending', () => {
     assert.deepEqual(await session.checkSend(), []);
   });
 
-  it('does not ask about a new recipient who is internal or has a lock', async (t) => {
+  it('does not warn about a new recipient who is internal or encrypted', async (t) => {
     const { gateway, draft, session } = setUp(t);
     draft.to = [SAM];
     await session.refresh();
@@ -330,14 +333,14 @@ describe('the check before sending', () => {
     assert.deepEqual(await session.checkSend(), []);
   });
 
-  it('asks about a lock of a reopened draft', async (t) => {
+  it('warns if a recipient of a reopened draft is no longer encrypted', async (t) => {
     const { gateway, client, session } = setUp(t);
     client.header = `previewed; except=${TOM}`;
     gateway.results[SAM] = 'unencrypted';
     assert.deepEqual(await session.checkSend(), lockLost);
   });
 
-  it('asks about a lost lock even if the mail client stalls', async (t) => {
+  it('warns about lost encryption even if the mail client stalls', async (t) => {
     const { gateway, adapter, session, measureTime } = setUp(t);
     await session.refresh();
     gateway.results[SAM] = 'unencrypted';
@@ -346,7 +349,7 @@ describe('the check before sending', () => {
     assert.deepEqual((await measureTime(session.checkSend())).result, lockLost);
   });
 
-  it('asks after a change to another account, and restores the header after a change back', async (t) => {
+  it('warns after a change to another account, and restores the header after a change back', async (t) => {
     const { gateway, client, draft, session } = setUp(t);
     await session.refresh();
     draft.from = PRIVATE;
@@ -358,7 +361,7 @@ describe('the check before sending', () => {
     assert.equal(client.header, `previewed; except=${TOM}`);
   });
 
-  it('asks about newsgroups if the button is on', async (t) => {
+  it('warns about newsgroups if the Encrypt button is on', async (t) => {
     const { draft, session } = setUp(t);
     Object.assign(draft, { newsgroups: ['misc.test'] });
     assert.deepEqual(await session.checkSend(), []);
@@ -381,7 +384,7 @@ describe('the check before sending', () => {
   });
 });
 
-describe('the source', () => {
+describe('the source and texts of the add-in', () => {
   const readCatalogue = (language: string) =>
     JSON.parse(readFileSync(`locales/${language}/add-in/client.json`, 'utf8'));
 

@@ -382,7 +382,7 @@ describe('a draft that is reopened in another Outlook', () => {
   }
 
   for (const event of ['change', 'send', 'click'] as const) {
-    it(`has no bar until a ${event} restores the button`, async () => {
+    it(`shows no notification bar, and gets its Encrypt header back on the next ${event}`, async () => {
       const message = compose(WITHOUT_KEY);
       await message.click();
       reopen(message.draft);
@@ -422,7 +422,7 @@ describe('a draft that is reopened in another Outlook', () => {
     assert.doesNotMatch(JSON.stringify(draft.customProperties), /@/);
   });
 
-  it('does not go back to the weaker header that this Outlook has kept', async () => {
+  it('replaces a weaker, outdated header with the one that was saved in the draft', async () => {
     const { draft, gateway, change, click, send, header } = composeSignedIn(WITH_KEY);
     for (const [request, expected] of [
       [change, 'previewed'],
@@ -450,7 +450,7 @@ describe('a draft that is reopened in another Outlook', () => {
     }
   });
 
-  it('keeps the button through a preview that could not read the record', async () => {
+  it('keeps Encrypt on after a preview that could not load the custom properties', async () => {
     const { outlook, draft, click, run, send, header } = composeSignedIn(WITH_KEY, WITHOUT_KEY);
     await click();
     reopen(draft);
@@ -481,7 +481,7 @@ describe('a draft that is reopened in another Outlook', () => {
     assert.equal((await completesInTime(t, send))?.allowEvent, false);
   });
 
-  it('tells a forward’s own request from that of the original', async () => {
+  it('does not inherit Encrypt when it is a forward, but keeps it if it was clicked in the forward', async () => {
     const { draft, click, send, header } = compose(WITHOUT_KEY);
     await click();
     reopen(draft);

@@ -98,7 +98,7 @@ describe('Outlook’s manifest', () => {
     assert.ok(icons.length > 0 && icons.every(([, id]) => findResource(id)?.name === 'bt:Image'));
   });
 
-  it('translates every text, within the shorter length limit', () => {
+  it('translates every text, in at most 125 characters', () => {
     const texts = [...findElements('bt:String'), ...findElements('Description')].filter(
       ({ attribs }) => attribs.DefaultValue && attribs.DefaultValue !== 'Sealgate',
     );
@@ -124,11 +124,11 @@ describe('Outlook’s manifest', () => {
     assert.deepEqual(new Set(names), new Set(Object.keys(handlers)));
   });
 
-  it('runs when a draft is reopened, to restore its header', () => {
+  it('subscribes to the compose event, which also fires when a draft is reopened', () => {
     assert.ok(findElements('LaunchEvent').some(({ attribs }) => attribs.Type === 'OnMessageCompose'));
   });
 
-  it('installs on Exchange Server, has no access to the mailbox, and cannot stop mail', () => {
+  it('requires only Mailbox 1.5, has access only to the current item, and lets the user override a warning', () => {
     const versions = elements().flatMap(
       ({ attribs }) => attribs.MinVersion ?? attribs.DefaultMinVersion ?? [],
     );

@@ -44,7 +44,7 @@ describe('a key request', () => {
     assert.deepEqual(await countResults(lookUp, 2, findNothing), { 'not-found': 1, 'rate-limited': 1 });
   });
 
-  it('for a kind of key that a user lacks does not count as a guess, and reveals nothing either', async () => {
+  it('does not count as a guess if the user exists but lacks that kind of key, and is delayed like any other miss', async () => {
     const { lookUp, delaysMs } = createLimitedLookup();
     const findUser = async () => ({ openPgp: null });
     for (let i = 0; i < 200; i++) {
@@ -69,7 +69,7 @@ describe('a key request', () => {
     assert.deepEqual(await lookUp('198.51.100.1', findKey), { kind: 'found', value: 'key' });
   });
 
-  it('without a result takes the same time, however long the lookup took', async () => {
+  it('is delayed to the next multiple of 50 ms if it finds nothing', async () => {
     const { lookUp, clock, delaysMs } = createLimitedLookup();
     for (const tookMs of [0, 3, 49, 50, 72]) {
       await lookUp('192.0.2.1', async () => {
@@ -80,7 +80,7 @@ describe('a key request', () => {
     assert.deepEqual(delaysMs, [50, 47, 1, 50, 28]);
   });
 
-  it('that the back end does not answer is reported as such, and does not count as a guess', async () => {
+  it('is reported as unavailable if the back end fails, and does not count as a guess', async () => {
     const { lookUp } = createLimitedLookup();
     const failLookup = async (): Promise<null> => Promise.reject(new Error('unreachable'));
     assert.deepEqual(await countResults(lookUp, 100, failLookup), { unavailable: 100 });

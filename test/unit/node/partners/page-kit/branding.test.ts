@@ -53,6 +53,9 @@ describe('a template', () => {
       { webmailUrl: 'https://a.example:port/' },
     ])
       assert.ok(!templateSchema.safeParse(input).success, JSON.stringify(input));
+  });
+
+  it('has its phone number linked without punctuation or trunk prefix', () => {
     assert.equal(telUrl('+44 (0)20 7946-0000'), 'tel:+442079460000');
   });
 
@@ -93,7 +96,7 @@ describe('a template', () => {
 });
 
 describe('the footer of a page', () => {
-  it('falls back to another language, links its addresses and keeps text as text', () => {
+  it('falls back to another language, links its addresses and escapes HTML', () => {
     const footer = '{company} <b>LLP</b>\nPrivacy: https://a.example/privacy?x=1&y=2. See www.a.example';
     const contact = {
       phone: '+49 40 1234',

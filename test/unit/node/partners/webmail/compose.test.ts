@@ -81,7 +81,7 @@ describe('the recipients available to an external user', () => {
     ]);
   });
 
-  it('exclude people outside the organisation, who are named instead', () => {
+  it('exclude people outside the organisation, who are listed as unreachable', () => {
     const original = {
       header,
       replyTo: ['agent@elsewhere.example', 'Carol@other.example', 'bob@example.org'],
@@ -97,7 +97,7 @@ describe('the recipients available to an external user', () => {
     assert.deepEqual(internalCoRecipients({ ...header, to, cc: '' }, owner), ['tom@example.org']);
   });
 
-  it('are read from the form, and from its draft', () => {
+  it('are read from the form without duplicates, and are the same in its saved draft', () => {
     const fields = new URLSearchParams([
       ['kind', 'answer'],
       ['about', 'm.1'],
@@ -111,6 +111,9 @@ describe('the recipients available to an external user', () => {
     assert.deepEqual(form.to, ['a@example.org', 'b@example.org']);
     assert.deepEqual(form.cc, []);
     assert.deepEqual(readDraft(serialiseDraft(form)), form);
+  });
+
+  it('are not read from a form that refers to an invalid message name', () => {
     assert.equal(readForm(new URLSearchParams({ about: '../../etc/passwd' })), null);
   });
 });
@@ -182,7 +185,7 @@ describe("an external user's certificate or key", () => {
       assert.equal(await checkKeyFile(file), 'private');
   });
 
-  it('is distinguished from any other file', async () => {
+  it('is reported as unknown if the file contains neither', async () => {
     for (const file of ['', 'plain text', '<html>', pem('CERTIFICATE', Buffer.from('no certificate'))])
       assert.equal(await checkKeyFile(Buffer.from(file)), 'unknown');
   });

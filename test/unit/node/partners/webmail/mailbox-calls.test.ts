@@ -49,7 +49,7 @@ it('a message is marked as read only once its sender is sure to be notified', as
   }
 });
 
-it('a chosen password is reported again at the next sign-in, as the same choice', async () => {
+it('the notification about a chosen password is repeated unchanged at the next sign-in', async () => {
   const folder = storeFolder();
   const store = await folder.open();
   const notes: Note[] = [];

@@ -119,8 +119,8 @@ describe('a mailbox with a new key', () => {
   });
 });
 
-describe('a damaged disk', () => {
-  it('is reported at start-up if rows are missing', async () => {
+describe('a store on a damaged disk', () => {
+  it('fails to open if rows are missing', async () => {
     for (const name of ['m.1', 'm.2', 'm.3'])
       await store.putItem(MAILBOX, mailNamed(name), streamText('sealed'));
     await store.close();
@@ -143,7 +143,7 @@ describe('a damaged disk', () => {
     assert.deepEqual(await itemNames(), ['m.1']);
   });
 
-  it('causes messages with missing files to be reported and accepted again', async () => {
+  it('reports a message whose file is missing, and accepts it again', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     rmSync(store.filePath(MAILBOX, { name: 'm.1', version: 1 }));
     const [lost] = await reconcileFiles(store, Date.now(), DAY_MS);
@@ -152,7 +152,7 @@ describe('a damaged disk', () => {
     assert.equal(await readText('m.1'), 'sealed');
   });
 
-  it('is cleared of files that a crash left behind', async () => {
+  it('deletes files that a crash left behind', async () => {
     await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), streamText('new'));
     const leftover = store.filePath(MAILBOX, { name: 'd.1', version: 1 });
     writeFileSync(leftover, 'old');

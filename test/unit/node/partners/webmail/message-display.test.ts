@@ -29,7 +29,7 @@ describe('a search', () => {
       assert.equal(matchesSearch(words), true, words);
   });
   it('requires all words', () => assert.equal(matchesSearch('müller rechnung'), false));
-  it('is empty without words', () => assert.equal(createMessageFilter('  '), null));
+  it('creates no filter if it has no words', () => assert.equal(createMessageFilter('  '), null));
 });
 
 describe('an attachment', () => {
@@ -59,7 +59,7 @@ describe('an attachment', () => {
 describe('a date', () => {
   const now = Date.UTC(2026, 11, 20, 12);
   const format = (atMs: number): string => formatRelativeDay('en', atMs, now, 'UTC');
-  it('is formatted naturally', () => {
+  it('is shown as a time, "yesterday", a weekday or a date, depending on its age', () => {
     assert.equal(format(Date.UTC(2026, 11, 20, 9, 5)), '09:05');
     assert.equal(format(Date.UTC(2026, 11, 19, 23)), 'yesterday');
     assert.equal(format(Date.UTC(2026, 11, 17)), 'Thursday');
@@ -70,7 +70,7 @@ describe('a date', () => {
 
 describe('plain text', () => {
   const toHtml = (text: string): string => textHtml(parseTextLines(text, false, false)).text;
-  it('stays text, with quotations and links', () => {
+  it('is escaped, with quotations and links marked up', () => {
     const html = toHtml('<b>See https://example.org/a?b=1&c=2.\n\n> earlier\n>> first');
     assert.ok(html.includes('&lt;b&gt;See <a href="https://example.org/a?b=1&amp;c=2"'), html);
     assert.equal(html.split('<blockquote>').length, 3);
@@ -78,7 +78,7 @@ describe('plain text', () => {
 });
 
 describe("a day in the organisation's time zone", () => {
-  it('begins at its midnight', () => {
+  it('begins at midnight in that zone', () => {
     const atMs = Date.UTC(2026, 6, 3, 22, 30);
     const nowMs = Date.UTC(2026, 6, 4, 8);
     assert.equal(formatRelativeDay('en', atMs, nowMs, 'Europe/Berlin'), '00:30');

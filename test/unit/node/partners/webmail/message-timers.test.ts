@@ -56,7 +56,7 @@ describe('the message timers', () => {
     return notes.map((note) => ('item' in note ? `${note.note} ${note.item}` : note.note));
   };
 
-  it('notify of unread messages together and once', async () => {
+  it('send a single notification for several unread messages', async () => {
     await putMessage('m.one', { announceAtMs: 60, atMs: 1 });
     await putMessage('m.two', { announceAtMs: 60, atMs: 2 });
     await putMessage('m.read', { announceAtMs: 60, atMs: 3, readAtMs: 4 });

@@ -25,27 +25,27 @@ const issueSecret = (forNewOwner = false): string =>
 
 it('a token works once, and expires after a day', () => {
   const secret = issueSecret();
-  assert.equal(pairing.pair('one', 'another', 'us'), 'no-token');
-  assert.equal(pairing.pair('one', secret, 'us'), 'paired');
-  assert.equal(pairing.pair('one', 'whatever', 'us'), 'known');
-  assert.equal(pairing.pair('two', secret, 'us'), 'no-token');
+  assert.equal(pairing.pair('one', 'wrong-secret', 'our-cluster'), 'no-token');
+  assert.equal(pairing.pair('one', secret, 'our-cluster'), 'paired');
+  assert.equal(pairing.pair('one', 'whatever', 'our-cluster'), 'known');
+  assert.equal(pairing.pair('two', secret, 'our-cluster'), 'no-token');
   const expiredSecret = issueSecret();
   nowMs += DAY_MS + 1;
-  assert.equal(pairing.pair('two', expiredSecret, 'us'), 'no-token');
+  assert.equal(pairing.pair('two', expiredSecret, 'our-cluster'), 'no-token');
 });
 
 it('a new token works without a restart, and invalidates the previous certificate', () => {
-  pairing.pair('old', issueSecret(), 'us');
-  assert.equal(pairing.pair('new', issueSecret(), 'us'), 'paired');
+  pairing.pair('old', issueSecret(), 'our-cluster');
+  assert.equal(pairing.pair('new', issueSecret(), 'our-cluster'), 'paired');
   assert.equal(pairing.isKnown('old'), false);
   assert.equal(pairing.isKnown('new'), true);
   assert.ok(openPairing(folder, () => nowMs).isKnown('new'));
 });
 
 it('another cluster is admitted only with a token created for that purpose', () => {
-  pairing.pair('ours', issueSecret(), 'us');
-  assert.equal(pairing.pair('theirs', issueSecret(), 'them'), 'other-owner');
+  pairing.pair('ours', issueSecret(), 'our-cluster');
+  assert.equal(pairing.pair('theirs', issueSecret(), 'other-cluster'), 'other-owner');
   assert.ok(pairing.isKnown('ours'));
-  assert.equal(pairing.pair('theirs', issueSecret(true), 'them'), 'paired');
+  assert.equal(pairing.pair('theirs', issueSecret(true), 'other-cluster'), 'paired');
   assert.ok(!pairing.isKnown('ours'));
 });

@@ -1,4 +1,7 @@
-/** Sanitising a message's HTML for display: no active content, no remote requests and no lost text. */
+/**
+ * Sanitising a message's HTML for display: no active content and no lost text. Remote URLs in CSS are kept; the frame's
+ * Content-Security-Policy blocks them (test/system/node/partners/webmail/reading.test.ts).
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Parser } from 'htmlparser2';
@@ -61,9 +64,10 @@ function assertSafeHtml(html: string): void {
 
 describe('the HTML of a message', () => {
   for (const [description, sample] of Object.entries(HOSTILE))
-    it(`is harmless with ${description}`, () => assertSafeHtml(getText(sanitise(sample))));
+    it(`keeps only allowed elements, attributes and link targets if it has ${description}`, () =>
+      assertSafeHtml(getText(sanitise(sample))));
 
-  it('stays harmless however the samples are combined and truncated', () => {
+  it('keeps only allowed markup however the samples are combined and truncated', () => {
     const samples = Object.values(HOSTILE);
     let seed = 20_261_220;
     const random = (below: number): number => {
@@ -96,6 +100,10 @@ describe('the HTML of a message', () => {
     assert.ok(!sanitised.hasBlockedImages);
   });
 
+  it('reports a remote background in a style as a blocked image', () => {
+    assert.equal(sanitise('<p style="background:url(https://evil.example/x)">p</p>').hasBlockedImages, true);
+  });
+
   it('never shows tracking pixels', () => {
     const pixel = sanitise('<img src="https://count.example/1.gif" width="1" height="1">', true);
     assert.equal(getText(pixel), '');
@@ -113,7 +121,7 @@ describe('the HTML of a message', () => {
     assert.ok(!hasLinkNote('mailto:anna@example.org', 'anna@example.org'));
   });
 
-  it('is truncated with a note if it is too long', () => {
+  it('is truncated if it is too long or nested too deeply', () => {
     const long = sanitise(`<p>${'a '.repeat(400_000)}</p>`);
     assert.ok(long.isTruncated && getText(long).length < 700_000);
     assert.ok(sanitise('<b>'.repeat(50_000)).pieces.length < 1_000);

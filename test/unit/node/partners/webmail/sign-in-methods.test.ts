@@ -63,7 +63,7 @@ describe('a message', () => {
     assert.throws(() => deliver(['sms'], null));
   });
 
-  it('has the same link on every attempt, and a card that only the link opens and nobody can widen', () => {
+  it('has the same link on every attempt, whose payload only its token decrypts and whose grant cannot be altered', () => {
     const { token = '', fields } = deliver(['sms']);
     assert.equal(deliver(['sms']).token, token);
     const sealed = fields.link?.card ?? '';
@@ -79,7 +79,7 @@ describe('a message', () => {
     for (const change of changes) assert.ok(!isAuthenticGrant(linkKey, { ...grant, ...change }));
   });
 
-  it('keeps its methods and link when an older server replicates it, and loses its card when it is deleted', () => {
+  it("keeps its methods and link when an older server replicates it, and loses the link's payload when it is deleted", () => {
     const stripped: ItemRow = { name: 'm.1', version: 1, atMs: 1, expiresAtMs: null, sizeBytes: 9 };
     const row = { ...stripped, ...deliver(['sms']).fields };
     assert.deepEqual(mergeItemRows(stripped, row), row);

@@ -41,7 +41,7 @@ describe('the list of upcoming expiries', () => {
     assert.equal(isRoutineCrlExpiry({ what: 'server-file', endsAtMs: NOW + 20 * DAY_MS }, NOW), false);
   });
 
-  it('tells what the gateway renews from what needs an operator', () => {
+  it('distinguishes what the gateway renews automatically from what needs an operator', () => {
     const isRenewed = (what: ExpiryRow['what'], days: number, more = {}, byAcme = false): boolean =>
       isAutoRenewed({ what, id: null, name: '', endsAtMs: NOW + days * DAY_MS, ...more }, NOW, byAcme);
     const ordered = { beginsAtMs: NOW - 60 * DAY_MS };
@@ -72,7 +72,7 @@ describe('the list of upcoming expiries', () => {
     assert.equal(hasWarning(398, 13), true);
   });
 
-  it('needs an operator for an imported OpenPGP key, unless it is revoked', (t) => {
+  it('warns about an imported OpenPGP key, but not about a revoked or generated one', (t) => {
     const models = new ReadModels();
     const keys: Record<string, object> = {
       generated: { status: 'active', facts: { imported: false } },
@@ -117,7 +117,7 @@ describe('the list of upcoming expiries', () => {
     );
   });
 
-  it('omits a certificate that has a successor', () => {
+  it('omits a certificate that has a successor or expired long ago', () => {
     const rows = expiriesAfter(
       certificateImported('aa', expiringIn(5)),
       certificateImported('bb', expiringIn(400)),
@@ -133,7 +133,7 @@ describe('the list of upcoming expiries', () => {
     );
   });
 
-  it('needs an operator for a trusted CA, but not for a partner', () => {
+  it("warns about a trusted CA, but not about a partner's certificate", () => {
     const anchor = { type: 'TrustAnchorAdded', sha256: 'ca', der: 'MAA', subject: 'CN=CA', at: 1 } as const;
     const rows = expiriesAfter(certificateImported('aa', expiringIn(2)), {
       anchor: 'ca',

@@ -75,7 +75,7 @@ function createSearch(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string |
 const methods = ['openpgp'] as const;
 
 describe('a key server', () => {
-  it('without a result is queried again after an hour, also for an address with a tag', async () => {
+  it('is queried again an hour after an empty result, which also covers subaddresses', async () => {
     const { server, keySearch } = createSearch();
     assert.deepEqual(keySearch.listDueSources(bob, methods), ['Server']);
     await keySearch.query('Server', 'bob+news@partner.example', 1000);
@@ -93,7 +93,7 @@ describe('a key server', () => {
     assert.ok(responses.every(({ kind }) => kind === 'success'));
   });
 
-  it('that fails gets no requests for a minute, and every lookup reports the failure', async () => {
+  it('gets no requests for a minute after a failure, and every lookup reports the failure', async () => {
     const { server, keySearch } = createSearch();
     server.respond = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     for (const address of [bob, bob, 'ann@other.example']) {
@@ -108,7 +108,7 @@ describe('a key server', () => {
     assert.equal((await keySearch.query('Server', bob, 1000)).kind, 'success');
   });
 
-  it('that limits the rate is queried again as Retry-After says, within an hour', async () => {
+  it('is queried again after its Retry-After delay, which is capped at an hour', async () => {
     for (const [afterMs, pauseMs] of [
       [5000, 5000],
       [600_000, 600_000],
@@ -141,7 +141,7 @@ describe('a key server', () => {
     assert.equal(server.requestCount, 2);
   });
 
-  it('with an internal error for one address is still queried for others', async () => {
+  it('is still queried for other addresses after an internal error for one', async () => {
     const { server, keySearch } = createSearch();
     server.respond = async () =>
       server.url.includes('bob') ? { ...NOT_FOUND, status: 500 } : keyResponse('key');
@@ -149,7 +149,7 @@ describe('a key server', () => {
     assert.equal((await keySearch.query('Server', 'ann@other.example', 1000)).kind, 'success');
   });
 
-  it('that is down for one partner does not affect other partners', async () => {
+  it('is still queried for other domains if the Web Key Directory of one is down', async () => {
     const { server, keySearch } = createSearch('wkd');
     server.respond = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     await keySearch.query('Server', bob, 1000);
@@ -170,7 +170,7 @@ describe('a key server', () => {
     assert.equal(server.requestCount, 1);
   });
 
-  it('that responds too late for one message has its result used for the next', async () => {
+  it('has a late result used for the next message', async () => {
     const { server, keySearch } = createSearch();
     let respond: (response: ExchangeResult) => void = () => {};
     server.respond = () =>
@@ -200,7 +200,7 @@ it('a slow key server may finish its response, and gets no further requests mean
   assert.equal(server.requestCount, 1);
 });
 
-it('an unexpected result is an outage at a Web Key Directory that has served a key, also after a restart', async () => {
+it('an unexpected response counts as an outage for 30 days after a Web Key Directory has served a key, also after a restart', async () => {
   for (const result of [
     REFUSED,
     okResponse('<html>'),
@@ -240,7 +240,7 @@ it('a new gateway knows from the event log which Web Key Directories have served
   assert.equal(await lookUp('ben@partner.example'), 'success');
 });
 
-it('a closed port is a failure while web servers that used to respond refuse too', async () => {
+it('a refused connection counts as an outage only while web servers that used to respond also refuse', async () => {
   const { server, restart, countAlerts } = createSearch('wkd');
   const lookUp = async (name: string) => (await restart().query('Server', `jo@${name}.example`, 1000)).kind;
   for (const name of ['first', 'second']) await lookUp(name);
@@ -254,7 +254,7 @@ it('a closed port is a failure while web servers that used to respond refuse too
   }
 });
 
-describe('a closed port, on a gateway that has never reached a web server', () => {
+describe('a Web Key Directory lookup with a refused connection, on a gateway that has never reached a web server', () => {
   const cases = [
     ['fails at once if the public host refuses too', 'roots.example', REFUSED, 1],
     ['fails at the second domain without a public host', null, REFUSED, 2],
@@ -279,7 +279,7 @@ describe('a closed port, on a gateway that has never reached a web server', () =
   }
 });
 
-it('the home page means no key at a directory that serves its policy file, but an error page does not', async () => {
+it('a Web Key Directory that serves its home page has no key, but one that serves an error page is unavailable', async () => {
   for (const [page, kind] of [
     ['<html>Welcome', 'success'],
     ['<html>Database error', 'unavailable'],
@@ -343,7 +343,7 @@ it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', 
 describe('a key in use', () => {
   const fingerprint = 'ab'.repeat(20);
 
-  it('is fetched by fingerprint once a day, whatever its addresses, and read only if it has changed', async () => {
+  it('is fetched by fingerprint every 20 hours, whatever its addresses, and returned only if it has changed', async () => {
     const { server, keySearch } = createSearch();
     const refresh = () => keySearch.refresh(fingerprint, [bob, 'bob@other.example']);
     server.respond = async () => keyResponse('key');

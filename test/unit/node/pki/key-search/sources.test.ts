@@ -54,7 +54,7 @@ describe('a Web Key Directory', () => {
     assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [key] } });
   });
 
-  it('is down if its own host name refuses the connection, unless that comes from a wildcard', async () => {
+  it('is unavailable if its subdomain refuses the connection, unless the subdomain comes from a DNS wildcard', async () => {
     const refused = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
     const ownHost = await searchSource(
       wkd,
@@ -95,19 +95,19 @@ describe('a key server', () => {
   });
 });
 
-describe('a directory', () => {
+describe('an LDAP directory', () => {
   it('gives an incomplete result with only a referral, or with too many entries', async () => {
     const directory = source({ kind: 'ldap', server: 'ldap://directory.example', base: 'o=x' });
     const entry = { dn: 'cn=a', attributes: {} };
-    for (const [entries, skippedReferrals, isIncomplete] of [
-      [[], [], false],
-      [[entry], ['other.example'], false],
-      [[], ['other.example'], true],
-      [Array(11).fill(entry), [], true],
-    ]) {
+    for (const [name, entries, skippedReferrals, isIncomplete] of [
+      ['no entry', [], [], false],
+      ['an entry and a referral', [entry], ['other.example'], false],
+      ['only a referral', [], ['other.example'], true],
+      ['too many entries', Array(11).fill(entry), [], true],
+    ] as const) {
       const fetch = { searchDirectory: async () => ({ kind: 'ok', entries, skippedReferrals }) } as never;
       const result = await querySource(directory, keys, { fetch, address: 'a@example.org', timeoutMs: 1000 });
-      assert.equal('incompleteReason' in result, isIncomplete);
+      assert.equal('incompleteReason' in result, isIncomplete, name);
     }
   });
 

@@ -22,7 +22,7 @@ const hsm: OwnTokenPorts['hsm'] = {
   isTrusted: async () => false,
 };
 
-it('a gateway with a copied token reports which trust is missing while it lacks the cluster key', async () => {
+it('a gateway with a copied token reports missing mutual trust until the token has the cluster key', async () => {
   const ledger = memoryLedger();
   const gateways = ['original', 'copy'];
   const listUnmetPrerequisites = async () =>

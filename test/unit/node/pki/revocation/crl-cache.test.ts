@@ -38,7 +38,7 @@ function createServer(): {
   };
 }
 
-it('a CRL is still available after a restart, and while its server is down', async () => {
+it('a cached CRL is available after a restart and while its server is down, unless its file is damaged', async () => {
   const path = join(tempDir, 'restart');
   const store = createCrlStore(path, rethrow);
   const crlServer = createServer();
@@ -80,7 +80,7 @@ it('the most recently used CRLs stay in memory, and the others are reloaded from
   assert.equal(crlServer.requestedUrls.length, 3);
 });
 
-it('the folder does not grow beyond its limit', async () => {
+it('the oldest CRL is deleted when the folder exceeds its size limit', async () => {
   const path = join(tempDir, 'small');
   const store = createCrlStore(path, rethrow, 250);
   for (const [i, url] of ['a', 'b', 'c'].entries()) {

@@ -143,8 +143,8 @@ describe('a CRL', () => {
   });
 });
 
-describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
-  it('from an OCSP responder is used for the next query', async () => {
+describe('a response that arrives after the timeout', { timeout: 30_000 }, () => {
+  it('is used for the next query if it is an OCSP response', async () => {
     const { ocsp, statusAfter } = setUp(1);
     const slow = Promise.withResolvers<void>();
     Object.assign(ocsp, { status: GOOD, delay: slow.promise });
@@ -154,7 +154,7 @@ describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
     assert.equal(await statusAfter(0), 'good');
   });
 
-  it('with a CA certificate is used for the next query', async () => {
+  it('is used for the next query if it is a CA certificate', async () => {
     const slow = Promise.withResolvers<FetchResult>();
     const fetchIssuerCertificates = createIssuerCache({ get: () => slow.promise }, () => NOW, 1);
     await assert.rejects(fetchIssuerCertificates(certificate.der), /no answer within/);
@@ -164,7 +164,7 @@ describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
   });
 });
 
-it('a timeout of LDAP or a web firewall is not taken for a missing CA certificate', async () => {
+it("an LDAP timeout or a web firewall's response makes a CA certificate unavailable, not missing", async () => {
   for (const [issuer, response] of [
     ['ldap://ca.example/cn=ca?cACertificate', { kind: 'timeout', detail: 'silent' }],
     ['http://ca.example/ca.cer', { kind: 'failed', detail: 'status 202', status: 202 }],

@@ -22,6 +22,6 @@ it('a hundred CAs with the same name, each signed by the next, are not all tried
   const top = buildIssuerChain(chain[0]!, new CertificatePool([...chain].reverse())).at(
     -1,
   ) as (typeof chain)[number];
-  assert.ok(signatureChecks <= 64, `${signatureChecks} signatures`);
+  assert.ok(signatureChecks > 0 && signatureChecks <= 64, `${signatureChecks} signatures`);
   assert.ok(chain.includes(top));
 });

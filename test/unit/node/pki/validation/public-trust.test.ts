@@ -111,7 +111,7 @@ describe('a public root', () => {
     assert.equal(await setUp(publicRoot).findProblem(bare, []), null);
   });
 
-  it('is reached although the signature has an expired issuer, or a new root instead of its cross-certificate', async () => {
+  it('is reached by downloading issuers if the message has an expired issuer, or a new root instead of its cross-certificate', async () => {
     const more = [aiaExtension({ issuer: 'http://ca.example/issuer.cer' })];
     const { findProblem, download } = setUp(otherRoot);
     const linked = intermediateCa(publicRoot, 'Linked', { more, ...validity });

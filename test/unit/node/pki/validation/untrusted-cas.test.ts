@@ -93,7 +93,7 @@ describe('the list of CAs awaiting a trust decision', () => {
     );
   });
 
-  it('ignores a modified message, a self-signed certificate and an oversized certificate', () => {
+  it('ignores a modified message, a self-signed signer, an issuer that is not a CA and an oversized certificate', () => {
     const cas = listCasAfter((tracker) => {
       tracker.recordUntrusted(certificate('ann', false), certificate('a'));
       tracker.recordMessage(signedBy('ann', { problem: 'bytes-altered' }));

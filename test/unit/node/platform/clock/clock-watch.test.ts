@@ -28,7 +28,7 @@ it('trusts a clock that is alone or agrees with the others', () => {
   }
 });
 
-it('doubts both clocks of a pair, but only the odd one of three', () => {
+it('doubts a clock that differs from its only peer or from both peers, but not one that agrees with one of two', () => {
   assert.deepEqual(setUp([HOUR_MS]).watch.uncertainty(), { earlierMs: 0, laterMs: HOUR_MS });
   assert.deepEqual(setUp([-HOUR_MS]).watch.uncertainty(), { earlierMs: HOUR_MS, laterMs: 0 });
   assert.deepEqual(setUp([-HOUR_MS, -HOUR_MS]).watch.uncertainty(), { earlierMs: HOUR_MS, laterMs: 0 });

@@ -22,25 +22,25 @@ describe('the retention clock', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('accepts time that has passed, and ordinary downtime', () => {
+  it('allows deletion after time has really passed, and after ordinary downtime', () => {
     elapsedDays = 500;
     assert.ok(clock.allowsDeletion(atDay(500)));
     assert.ok(restartClock().allowsDeletion(atDay(560)));
   });
 
-  it('pauses after a jump, also across a restart, until the clock is set back', () => {
+  it('pauses deletion after a jump, also across a restart, until the clock is set back', () => {
     assert.ok(!clock.allowsDeletion(atDay(30)));
     assert.ok(!restartClock().allowsDeletion(atDay(31)));
     assert.ok(restartClock().allowsDeletion(atDay(1)));
   });
 
-  it('accepts a start in another year only after three days', () => {
+  it('allows deletion only three days after a start with the clock a year ahead', () => {
     assert.ok(!restartClock().allowsDeletion(atDay(365)));
     assert.ok(!restartClock().allowsDeletion(atDay(367)));
     assert.ok(restartClock().allowsDeletion(atDay(368)));
   });
 
-  it('does not take a second jump for the end of the pause', () => {
+  it('restarts the pause after a second jump', () => {
     assert.ok(!clock.allowsDeletion(atDay(30)));
     assert.ok(!clock.allowsDeletion(atDay(3650)));
     assert.equal(clock.pausedUntilMs(), atDay(3653));

@@ -44,7 +44,7 @@ function createSettingsFile(text: string) {
 const entry = (name: string, value: unknown) => ({ path: name.split('.'), value });
 
 describe('numbers in sealgate.yaml', () => {
-  it('take units', () => {
+  it('can be written with units', () => {
     const { settings } = createSettingsFile(
       'receive: {sizeBytesMax: 50MB, idleTimeoutMs: 5 min, freeBytesMin: 1.5 GB}\n' +
         'send: {lifetimeMs: 5d, retryAfterMs: [200ms, 1h 30m]}\nprotect: {workerMemoryMb: 1GB, tracesKeptDays: 2w}\n',

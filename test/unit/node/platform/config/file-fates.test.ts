@@ -1,4 +1,4 @@
-/** The table of the files in the data folder. */
+/** The table that gives each file in the data folder a fate, such as replicated, derived or specific to the machine. */
 import assert from 'node:assert/strict';
 import { relative } from 'node:path';
 import { it } from 'node:test';
@@ -7,7 +7,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 
 const layout = dataLayout('/data');
 
-it('takes the fate of a file from the deepest row', () => {
+it('classifies a file by the row with the longest matching path', () => {
   assert.equal(findFileFate('tls/receive.pem')?.fate, 'machine');
   assert.equal(findFileFate('tls/shared-web/server.pem')?.fate, 'derived');
   assert.equal(findFileFate('spool/hold/1.sgf')?.fate, 'replicated');
@@ -19,7 +19,7 @@ it('does not classify a new file in a folder whose entries have different fates'
     assert.equal(findFileFate(`${folder}unknown.json`), null, folder);
 });
 
-it('covers every socket', () => {
+it('classifies every socket as specific to the machine', () => {
   for (const [name, path] of Object.entries(layout))
     if (name.endsWith('Socket'))
       assert.equal(findFileFate(relative(layout.root, path))?.fate, 'machine', name);

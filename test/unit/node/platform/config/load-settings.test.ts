@@ -109,7 +109,7 @@ describe('sealgate.yaml', () => {
     assert.match(expectLoadError('node: a\nnode: b\n'), /sealgate\.yaml:2: .*unique/);
   });
 
-  it('describes the mistake, not the grammar rule', () => {
+  it('explains each common syntax or value error in plain words, with its line', () => {
     const route = (domain: string): string =>
       `send:\n  routes:\n    - domain: ${domain}\n      host: relay.example\n`;
     for (const [text, line, cause] of [
@@ -230,7 +230,7 @@ describe('sealgate.yaml', () => {
     assert.match(ignored?.[0]?.problem ?? '', /'x y' is not a host name/);
   });
 
-  it('behaves as intended despite invalid entries: other entries apply, and no mail is routed differently', () => {
+  it('drops invalid list entries but keeps the valid ones, and keeps a route whose host is invalid', () => {
     const { send, web, portal, fetch } = load(`
 send:
   routes:
@@ -249,7 +249,7 @@ fetch: {allowPrivate: [intranet, 10.0.0.0/8]}
     assert.deepEqual(fetch.allowPrivate, ['10.0.0.0/8']);
   });
 
-  it('is read in the encoding that it was saved in', () => {
+  it('is read as UTF-8 or UTF-16, and values in a legacy code page are reported', () => {
     const text = 'node: gw-1\r\nca:\r\n  organization: Müller & Söhne\r\n';
     for (const bytes of [
       `\ufeff${text}`,
@@ -266,7 +266,7 @@ fetch: {allowPrivate: [intranet, 10.0.0.0/8]}
     assert.deepEqual(load(Buffer.from('# für Müller\nnode: gw-1\n', 'latin1')).ignored, []);
   });
 
-  it('is the base of every relative path in it', () => {
+  it('resolves relative paths against its own folder', () => {
     const settings = load(`
 data: data
 receive: {tlsCertificate: a.pem, tlsKey: sub/a.key}

@@ -33,7 +33,7 @@ it('reports a clash only if the addresses overlap', () => {
     assert.equal(listClashes(bothOn443(portal, webmail)).length, count, `${portal} ${webmail}`);
 });
 
-it('covers every listener, but no port that stays closed or is chosen at start-up', () => {
+it('reports clashes of the health, publish and demo ports, but ignores unused ports and port 0', () => {
   assert.deepEqual(listClashes('health: {port: 8080}'), ['web.port']);
   assert.deepEqual(listClashes('publish: {port: 389, ldapPort: 389}'), ['publish.port']);
   assert.deepEqual(listClashes('portal: {port: 2527}\ntryOut: true'), ['portal.port']);

@@ -27,7 +27,7 @@ it('an OAuth route needs a mailbox, named servers, verified TLS and an HTTPS sig
   assert.equal(findProblem({ oauth: { ...oauth, signInUrl: 'http://login.example' } }), 'oauth.signInUrl');
 });
 
-it('keeps a secret from another sign-in URL, scope or application, and from use as a password', () => {
+it('stores the secret separately for each sign-in URL, scope and tenant, and separately from a password', () => {
   const findFile = (changed: object | undefined) =>
     storedPasswordFile('/data', parse({ oauth: changed }).data!.routes[0]!);
   const changes = [{}, { signInUrl: 'https://other.example' }, { scope: 'other' }, { tenant: 'example.net' }];
@@ -36,7 +36,7 @@ it('keeps a secret from another sign-in URL, scope or application, and from use 
   assert.equal(findFile(Object.fromEntries(Object.entries(oauth).reverse())), findFile(oauth));
 });
 
-it('an OAuth route is shared only once every gateway can read it', () => {
+it('a shared setting with an OAuth route requires event schema 2', () => {
   const findSchema = (after: string) =>
     sharedSettingsDecider.minSchemaVersion?.({
       type: 'SharedSettingsChanged',

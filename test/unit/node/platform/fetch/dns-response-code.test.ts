@@ -8,7 +8,7 @@ const codeFor = (packet: Packet): string => readResponseCode(decode(encode({ typ
 const ns = { type: 'NS', name: 'example', data: 'ns.example' } as const;
 const soa = { type: 'SOA', name: 'example', data: { mname: 'ns.example', rname: 'admin.example' } } as const;
 
-it('tells a missing record from a referral and from a truncated response', () => {
+it('distinguishes a missing record from a referral and from a truncated response', () => {
   for (const authorities of [[], [soa], [soa, ns]]) assert.equal(codeFor({ authorities }), 'NOERROR');
   assert.equal(codeFor({ authorities: [ns] }), 'REFERRAL');
   assert.equal(codeFor({ flags: TRUNCATED_RESPONSE }), 'TRUNCATED');

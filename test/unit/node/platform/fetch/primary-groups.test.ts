@@ -34,7 +34,7 @@ it("a Unix account is in the group of its gidNumber, unless that group merely ha
   }
 });
 
-it('users are read by an account that sees no groups, but not while the group query gets no response', async () => {
+it('returns the users if the bind account cannot see the groups, but fails if the group query times out', async () => {
   const entries = [entry('ann', 500)];
   // LDAP result code 32 is noSuchObject.
   const hidden = await withPrimaryGroups(entries, async () => ({ kind: 'failed', detail: '', code: '32' }));

@@ -40,7 +40,7 @@ describe('the cached content of a folder', () => {
     const { state, put, readAfter } = createWatchedFolder(t);
     put('first');
     for (const ms of [0, 1000, 1000, 1000, 1000, 1000]) assert.deepEqual(readAfter(ms), ['first']);
-    assert.equal(state.readCount, 4);
+    assert.equal(state.readCount, 4, 'the last two calls use the cache');
     put('second');
     assert.deepEqual(readAfter(0), ['second']);
   });

@@ -1,4 +1,4 @@
-/** A wrong call does not compile. tsconfig.json includes this file, so the type check fails if one of these ever does. */
+/** Port clients and handlers. The expected errors below make the type check fail if a wrong call ever compiles. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -161,7 +161,7 @@ describe('a port client', () => {
 describe('handlers', () => {
   const greeter: Handlers<Greeter> = { greet: ({ name }) => `Hello, ${name}`, count: () => 1 };
 
-  it('are never inherited', async () => {
+  it('reject the names of inherited properties as unknown requests', async () => {
     const call = callHandlers<Greeter>(greeter) as (method: string, request: null) => Promise<unknown>;
     for (const method of ['constructor', 'toString', '__proto__', 'then'])
       await assert.rejects(call(method, null), /unknown request/);

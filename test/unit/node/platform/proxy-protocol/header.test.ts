@@ -22,7 +22,7 @@ function getClient(header: string | Buffer): string | null {
   return parsed.kind === 'header' ? (parsed.clientAddresses?.remoteAddress ?? null) : parsed.kind;
 }
 
-it('spells each address in one way', () => {
+it('normalises IPv6 and IPv4-mapped addresses', () => {
   assert.equal(getClient(proxyV1('2001:0DB8:0:0:0:0:0:7')), '2001:db8::7');
   assert.equal(getClient(proxyV1('::ffff:198.51.100.4')), '198.51.100.4');
   assert.equal(getClient(proxyV1('::ffff:c633:6404')), '198.51.100.4');
@@ -44,7 +44,7 @@ it('takes no address from LOCAL, UNKNOWN, UDP or a Unix socket', () => {
     assert.equal(getClient(header), null, String(header));
 });
 
-it('rejects whatever departs from the specification', () => {
+it('rejects headers that violate the specification', () => {
   for (const header of [
     'EHLO a\r\n',
     'proxy TCP4 1.2.3.4 1.2.3.5 1 2\r\n',
@@ -62,11 +62,11 @@ it('rejects whatever departs from the specification', () => {
     proxyV2(0x22, TCP4, hex(TCP4_ADDRESSES)), // Unknown command.
     proxyV2(PROXY, 0x41, hex(TCP4_ADDRESSES)), // Unknown address family.
     proxyV2(PROXY, 0x13, hex(TCP4_ADDRESSES)), // Unknown protocol.
-    proxyV2(PROXY, TCP6, hex(TCP4_ADDRESSES)),
-    proxyV2(PROXY, TCP4, hex(`${TCP4_ADDRESSES} 04 00`)),
-    proxyV2(PROXY, TCP4, hex(`${TCP4_ADDRESSES} 04 0002 00`)),
-    proxyV2(PROXY, TCP4, hex(`${TCP4_ADDRESSES} 03 0004 00000000`)),
-    proxyV2(PROXY, TCP4, Buffer.alloc(20_000)).subarray(0, 16),
+    proxyV2(PROXY, TCP6, hex(TCP4_ADDRESSES)), // Addresses too short for IPv6.
+    proxyV2(PROXY, TCP4, hex(`${TCP4_ADDRESSES} 04 00`)), // Truncated TLV header.
+    proxyV2(PROXY, TCP4, hex(`${TCP4_ADDRESSES} 04 0002 00`)), // Truncated TLV value.
+    proxyV2(PROXY, TCP4, hex(`${TCP4_ADDRESSES} 03 0004 00000000`)), // Wrong CRC32C checksum.
+    proxyV2(PROXY, TCP4, Buffer.alloc(20_000)).subarray(0, 16), // Declared length above the limit.
   ])
     assert.equal(getClient(header), 'invalid', String(header));
 });

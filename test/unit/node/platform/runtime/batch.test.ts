@@ -17,7 +17,7 @@ test('items added in one turn are processed together and in order, and those add
   assert.deepEqual(batches, [[1, 2], [3]]);
 });
 
-test('callers that wait for the end of a turn take each step together', async () => {
+test('callers that wait for the end of the same turn resume together, in order', async () => {
   const steps: string[] = [];
   const takeSteps = async (name: string): Promise<void> => {
     await endOfTick();

@@ -32,19 +32,19 @@ function startWatching({ mock }: TestContext, earlyMs: readonly number[], needsM
   };
 }
 
-describe('a thread releases memory', () => {
-  it('soon after it starts, and then not while it is idle', (t) => {
+describe('a thread', () => {
+  it('releases memory soon after it starts, and not again while it is idle', (t) => {
     const releasesDuring = startWatching(t, STARTUP_CHECK_INTERVALS_MS);
     assert.deepEqual(releasesDuring(1000, { busyMs: 7 }), [2]);
   });
 
-  it('after its start-up jobs', (t) => {
+  it('releases memory only after its start-up jobs have finished', (t) => {
     const releasesDuring = startWatching(t, STARTUP_CHECK_INTERVALS_MS);
     assert.deepEqual(releasesDuring(1, { busyMs: 200 }), []);
     assert.deepEqual(releasesDuring(9), [4]);
   });
 
-  it('never under load or in a short lull, but when the load has ended', (t) => {
+  it('releases memory when the load has ended, but not under load or in a short lull', (t) => {
     const releasesDuring = startWatching(t, []);
     const load = { busyMs: 100, growsMb: 1 };
     assert.deepEqual(releasesDuring(50, load), []);
@@ -53,12 +53,12 @@ describe('a thread releases memory', () => {
     assert.deepEqual(releasesDuring(100), [150]);
   });
 
-  it('only every few minutes under a trickle of mail', (t) => {
+  it('releases memory only every few minutes under a trickle of mail', (t) => {
     const releasesDuring = startWatching(t, []);
     assert.deepEqual(releasesDuring(700, { busyMs: 5, growsMb: 1 }), [30, 360, 690]);
   });
 
-  it('not for a few megabytes of a large heap', (t) => {
+  it('does not release memory if a large heap grows by a few megabytes', (t) => {
     const releasesDuring = startWatching(t, STARTUP_CHECK_INTERVALS_MS, 200);
     releasesDuring(2);
     assert.deepEqual(releasesDuring(10, { growsMb: 1 }), []);

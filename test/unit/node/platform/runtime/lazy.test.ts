@@ -17,7 +17,7 @@ describe('a lazily loaded function', () => {
     assert.equal(loads, 1);
   });
 
-  it('defers a message while its code is unavailable, and works once that is back', async () => {
+  it('fails with a dependency fault while its module is missing, and works once the module is back', async () => {
     let file = './no-such-file.ts';
     const basename = lazy(async () => (await import(file)).basename as (path: string) => string);
     await assert.rejects(basename('a/b'), ({ code, message }: NodeJS.ErrnoException) => {

@@ -63,7 +63,7 @@ it('forgets a conversation 24 months after the month of its last message', async
   assert.deepEqual(await searchFiles(folder, keys), [NO_MARK, MARK]);
 });
 
-it('makes the message wait if its marks cannot be written', async (t) => {
+it('fails with "unavailable" if the marks cannot be written', async (t) => {
   const { folder, store } = setUp(t);
   rmSync(folder, { recursive: true });
   await assert.rejects(store.add(['<a@b>'], MARK), { code: 'unavailable' });

@@ -110,12 +110,13 @@ describe('decision records', () => {
     );
   });
 
-  it('never block their writer: without a key they are dropped, which is reported once', async () => {
+  it('are dropped if the public key is missing, which is reported once', async () => {
     const records = createWriter({ publicKeyPath: join(root, 'none.pub') });
     records.write('lost');
     records.write('also lost');
     await records.close();
     assert.equal(errors.length, 1);
     assert.equal(readdirSync(root).includes('none.pub'), false);
+    assert.deepEqual(await readAllLines(), []);
   });
 });

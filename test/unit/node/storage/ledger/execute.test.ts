@@ -60,20 +60,20 @@ describe('a command', () => {
     assert.deepEqual(repeated.events, []);
     assert.equal(repeated.version, 1);
   });
-  it('that changes nothing records nothing', async () => {
+  it('records nothing if it changes nothing', async () => {
     const result = await run('a.example', { type: 'ChangeMailDomain', settings, at: 6 }, 'r3');
     assert.ok(result.kind === 'done');
     assert.deepEqual(result.events, []);
     assert.equal(result.version, 1);
   });
-  it('that lost a race is decided again on the new state', async () => {
+  it('is decided again on the new state if it loses a race', async () => {
     const results = await Promise.all(
       [1, 2, 3, 4].map((i) => run('b.example', add('b.example'), `race-${i}`)),
     );
     assert.equal(results.filter((r) => r.kind === 'done').length, 1);
     assert.equal(results.filter((r) => r.kind === 'refused' && r.refusal === 'already-ours').length, 3);
   });
-  it('that always loses gives up with the log’s error', async () => {
+  it('fails with a version conflict once its retries are used up', async () => {
     let appends = 0;
     const contested = {
       readStream: ledger.readStream,

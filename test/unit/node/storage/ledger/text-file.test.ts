@@ -108,8 +108,8 @@ it('texts that did not fit on a full disk are written and saved once there is sp
   for (const target of [file, next]) assertContains(target, [...texts, ...more]);
 });
 
-describe('read models with such a file', () => {
-  it('give the same results as without it, also after a restart', () => {
+describe('read models that keep long texts in a file', () => {
+  it('give the same results as read models in memory, also after a restart', () => {
     const der = randomText(900);
     const events = recordEvents(
       certificateImported('aa', { der }),

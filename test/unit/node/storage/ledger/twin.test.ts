@@ -44,7 +44,7 @@ afterEach(async () => {
 });
 
 describe('two machines that run as one gateway', () => {
-  it('are reported to all, and the original remains when the copy is gone', async () => {
+  it('are reported as duplicates on every gateway, until the copy is shut down', async () => {
     const original = await startMember('gw-1');
     const other = await startMember('gw-2');
     const copy = await startMember('gw-1');

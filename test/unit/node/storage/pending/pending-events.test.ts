@@ -1,4 +1,4 @@
-/** The store of pending events, on a real folder, with a kind that no other code knows. */
+/** The store of pending events, on a real folder, with an event kind that exists only in this test. */
 import assert from 'node:assert/strict';
 import {
   mkdirSync,
@@ -66,7 +66,7 @@ function breakDisk(): () => void {
   };
 }
 
-it('counts a new kind of either process, whose files have a declared fate', () => {
+it('counts the events of both processes, and their files are classified as specific to the machine', () => {
   assert.equal(countPendingEvents(layout), 0);
   open().add({ id: 'a' });
   open({ ...NOTES, owner: 'protect' }).add({ id: 'b' });
@@ -124,7 +124,7 @@ it('rewrites an event in its place, so that an erased address leaves the disk', 
   assert.equal(readdirSync(layout.web).length, 2);
 });
 
-it('records the events around a damaged file, and counts that until it is removed', async () => {
+it('flushes the events around a damaged file, and counts that file as pending until it is removed', async () => {
   addNotes('a', 'b', 'c');
   const damaged = pathOfNote(2);
   writeFileSync(damaged, '{"id":');
@@ -147,7 +147,7 @@ it('repairs a damaged file when its event is added again', () => {
   assert.deepEqual(waitingIds(), ['a', 'b']);
 });
 
-it('counts a folder that cannot be read as missing events', () => {
+it('reports pending events if a folder cannot be read', () => {
   breakDisk();
   assert.ok(countPendingEvents(layout) > 0);
 });
@@ -204,7 +204,7 @@ it('does not clear an edit that was saved after the settings record was read', (
   assert.deepEqual(waitingIds(edits), ['a', 'b']);
 });
 
-it('copies no linked file for a command on the host', () => {
+it('does not follow a symbolic link to a legacy file when a host command leaves an event', () => {
   const outside = join(layout.root, 'outside');
   writeFileSync(outside, 'not for web');
   symlinkSync(outside, join(layout.web, 'machine-acts.json'));

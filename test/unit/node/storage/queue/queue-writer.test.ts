@@ -57,7 +57,7 @@ describe('a queued message', () => {
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
 
-  it('is one of several copies, each with its own recipients', async () => {
+  it('keeps its own content when several copies are written together', async () => {
     const copies = ['a', 'b', 'c'].map((name) =>
       newCopy({ raw: `${name}\r\n`, recipients: [`${name}@o.example`] }, 0),
     );
@@ -67,7 +67,7 @@ describe('a queued message', () => {
       assert.equal(await readContent(copy.header.queueId), copy.chunks[0]?.toString());
   });
 
-  it('of several megabytes round-trips', async () => {
+  it('is read back unchanged if it has several megabytes', async () => {
     const { header } = newCopy({}, 0);
     const chunks = Array.from({ length: 400 }, (_, i) => Buffer.alloc(9000 + i, i));
     await folder.writer.write([{ header, chunks }]);
@@ -79,7 +79,7 @@ describe('a queued message', () => {
     assert.ok(Buffer.concat(pieces).equals(Buffer.concat(chunks)));
   });
 
-  it('that fails halfway leaves nothing behind, and the caller gets the error', async () => {
+  it('leaves nothing behind if writing fails halfway, and the caller gets the error', async () => {
     const { header } = newCopy({}, 0);
     function* failingChunks(): Generator<Uint8Array> {
       yield Buffer.alloc(2_000_000);
@@ -102,7 +102,7 @@ describe('a queued message', () => {
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
 
-  it('with a hundred copies writes few at a time, and queues none until the last is written', async () => {
+  it('has its hundred copies written a few at a time, and none is queued until the last is written', async () => {
     const countDescriptors = (): number => readdirSync('/proc/self/fd').length;
     const before = countDescriptors();
     let maxDescriptors = 0;
@@ -124,7 +124,7 @@ describe('a queued message', () => {
   });
 });
 
-describe('the name of a copy', () => {
+describe('the queue ID of a copy', () => {
   it('is the same for the same message, group and recipients, and different otherwise', () => {
     const id = buildQueueId('gateway-1.1.x', 0, ['a@x.example', 'b@x.example']);
     assert.equal(buildQueueId('gateway-1.1.x', 0, ['a@x.example', 'b@x.example']), id);

@@ -29,7 +29,7 @@ async function filesAfterTimeout<Request>(
   return readdirSync(folder).map((name) => join(folder, name));
 }
 
-describe('a request to send', () => {
+describe('a request to the `send` process', () => {
   it('runs once, is answered, and leaves no file', async () => {
     const folder = newFolder();
     const domains: string[] = [];
@@ -42,7 +42,7 @@ describe('a request to send', () => {
     assert.deepEqual(readdirSync(folder), []);
   });
 
-  it('outlives its caller if it is a command, and a late answer leaves no file', async () => {
+  it('stays on disk after a timeout if it is a queue command, and a late answer leaves no file', async () => {
     const command = { command: 'each', act: 'delete', domain: 'partner.example', by: 'cli' } as const;
     const [path = '', ...otherFiles] = await filesAfterTimeout(QUEUE_COMMAND, command);
     assert.deepEqual(otherFiles, []);
@@ -53,12 +53,12 @@ describe('a request to send', () => {
     assert.deepEqual(readdirSync(join(path, '..')), []);
   });
 
-  it('outlives its caller if it is a flush, but not if it is a route test', async () => {
+  it('stays on disk after a timeout if it is a flush, but not if it is a route test', async () => {
     assert.equal((await filesAfterTimeout(FLUSH_REQUEST, { domain: 'partner.example' })).length, 1);
     assert.deepEqual(await filesAfterTimeout(ROUTE_TEST_REQUEST, null), []);
   });
 
-  it('is dropped and reported if it is a command in the folder of receive', async () => {
+  it('is dropped and reported as malformed if a queue command is submitted as a flush request', async () => {
     const folder = newFolder();
     writeFileSync(join(folder, 'a.asked'), '{"command":"each","act":"delete","domain":"a.example","by":"x"}');
     const reported = Promise.withResolvers<Error>();
@@ -69,7 +69,7 @@ describe('a request to send', () => {
 });
 
 describe('a request file of version 1.0.0', () => {
-  const files: [RequestKind<unknown, unknown>, string, string][] = [
+  const files: [kind: RequestKind<unknown, unknown>, name: string, text: string][] = [
     [
       QUEUE_COMMAND,
       '001799100000000-0a1b2c3d4e5f.json',

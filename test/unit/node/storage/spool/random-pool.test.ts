@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 
-it('random bytes differ each time, have the requested length, and are not overwritten later', () => {
+it('random bytes have the requested length, never repeat, and are evenly distributed', () => {
   const sizes = [4, 16, 32, 100];
   const samples = Array.from({ length: 2000 }, (_, i) =>
     pooledRandomBytes(sizes[i % sizes.length] as number),

@@ -149,7 +149,7 @@ describe('a sealed file', () => {
     await fc.assert(property, { numRuns: 60, seed: 20261123 });
   });
 
-  it('is the same when written without copying, and leaves the message intact', async () => {
+  it('can be written with writeChunksSync, which leaves the input buffer intact', async () => {
     const message = randomBytes(3 * CHUNK_BYTES);
     const copy = Buffer.from(message);
     const sealer = new Sealer(key.publicKey);
@@ -164,7 +164,7 @@ describe('a sealed file', () => {
     file.close();
   });
 
-  it('decrypts a medium file once, while memory for it is left, and a large one on every read', async () => {
+  it('caches the plaintext of a medium file while memory is left, but never that of a large one', async () => {
     const medium = sealStreaming({}, [Buffer.alloc(63 * CHUNK_BYTES)]);
     const isCached = ({ octets }: OpenedFile<unknown>): boolean => {
       const first = [...octets.chunks()];

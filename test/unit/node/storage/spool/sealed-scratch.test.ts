@@ -62,7 +62,7 @@ describe('a sealed scratch file', () => {
     assert.deepEqual(openFiles(), []);
   });
 
-  it('frees its memory when it is closed, and then fails rather than return less', () => {
+  it('frees its memory when it is closed, after which reading throws', () => {
     const scratch = createSealedScratch(folder);
     scratch.write(Buffer.alloc(MIB, 'x'));
     const octets = scratch.octets();
@@ -72,7 +72,7 @@ describe('a sealed scratch file', () => {
     assert.throws(() => [...octets.chunks()], TypeError);
   });
 
-  it('keeps the copies of a message with an attachment out of memory, unless asked to', () => {
+  it('moves 3 MiB to disk by default, but keeps them in memory with a higher limit', () => {
     const scratches = [
       createSealedScratch(folder),
       createSealedScratch(folder),

@@ -86,7 +86,7 @@ describe('a spare file', () => {
     assert.deepEqual(readdirSync(spare), []);
   });
 
-  it('of the same size is preferred', async () => {
+  it('is chosen by size if one matches the new message', async () => {
     const inodes = [
       await recycleFile('a', 4096),
       await recycleFile('b', 12_288),
@@ -108,7 +108,7 @@ describe('a spare file', () => {
     assert.ok(readFileSync(hardLink).equals(bytes));
   });
 
-  it('is skipped if it is gone or already taken', async () => {
+  it('is skipped if it has disappeared', async () => {
     await recycleFile('a', 8192);
     await recycleFile('b', 8192);
     await sync.sync();
@@ -134,7 +134,7 @@ describe('finishing a message', () => {
     assert.deepEqual(readdirSync(spare), []);
   });
 
-  it('reports an error if the file is still there', async () => {
+  it('fails if the file can be neither recycled nor removed', async () => {
     const folder = join(ready, 'a');
     mkdirSync(folder);
     writeFileSync(join(folder, 'inside'), '');

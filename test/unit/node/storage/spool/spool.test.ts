@@ -164,7 +164,7 @@ describe('the spool', () => {
   });
 });
 
-describe('the name of a spooled message', () => {
+describe('a spool ID', () => {
   it('sorts by time, and is unique even for the same time', () => {
     const ids = [1, 2, 1_000, 1_795_462_333_700].map((ms) => newSpoolId('gateway-1', 1, ms));
     assert.deepEqual(ids.toSorted(), ids);

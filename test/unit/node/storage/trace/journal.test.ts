@@ -19,7 +19,7 @@ describe('a trace journal', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('promptly appends one line per record, and continues after a restart', async () => {
+  it('appends one line per record, and continues on a new line after a restart or a torn write', async () => {
     const first = openJournal(join(folder, 'traces'), 'x', { onError: fail });
     first.write({ n: 1 });
     first.write({ n: 2, text: 'two\nlines' });

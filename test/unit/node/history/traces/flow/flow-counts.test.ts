@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { countLine } from '#node/history/traces/flow/flow-counts.ts';
 
 it('the log line of a delivery attempt has a code only where a server replied', () => {
-  const codes: [string, string | undefined][] = [
+  const codes: [reply: string, code: string | undefined][] = [
     ['451 4.3.0 Not now', '451 4.3.0'],
     ['421-4.7.28 Rate limited 421 4.7.28 Try later', '421 4.7.28'],
     ['450 Busy', '450'],

@@ -62,7 +62,7 @@ describe('the deliveries of encrypted data', () => {
     assert.deepEqual(await recipientsIn(cluster(messages.map((mail) => toMessageRecords(mail)))), []);
   });
 
-  it("survive the release of another recipient's copy", async () => {
+  it('are still found after a later decision for another recipient of the message', async () => {
     assert.deepEqual(
       await recipientsIn(
         cluster([toMessageRecords(decidedRecord('a', ['a'], [DIGEST]), decidedRecord('b', []))]),

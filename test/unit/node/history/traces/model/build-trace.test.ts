@@ -134,7 +134,7 @@ describe('the status of a recipient', () => {
       assert.equal(row.state, state);
     });
 
-  it('does not depend on a copy for the archive, although a stuck copy shows in the message', () => {
+  it('ignores the archive copy, although a deferred archive copy makes the message deferred', () => {
     const withArchive = decidedRecord(1, { copies: [copy(ANN), copy(ARCHIVE)] });
     const onlyArchived = rowFor(
       withArchive,

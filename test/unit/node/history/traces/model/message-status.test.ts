@@ -11,11 +11,11 @@ const statusAfter = (...steps: string[]) =>
     }),
   );
 
-it('keeps a deletion despite later records from a gateway that has lost the message', () => {
+it('stays deleted despite later records from the gateway that no longer owns the entry', () => {
   assert.equal(statusAfter('deleted', 'deferred', 'stopped by cli'), 'deleted');
 });
 
-it('follows the copy that a merge has put on hold after the deletion', () => {
+it('follows later events if a merge has put a copy of the deleted entry on hold', () => {
   const merged = ['deleted', 'deferred', 'stopped by system'];
   assert.equal(statusAfter(...merged), 'on-hold');
   assert.equal(statusAfter(...merged, 'resumed', 'deferred'), 'deferred');

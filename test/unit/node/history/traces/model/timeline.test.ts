@@ -108,7 +108,7 @@ describe('a message in webmail', () => {
     assert.deepEqual(marks[0]?.[1], { act: 'read', afterMs: 3_000 });
   });
 
-  it('is summarised in one sentence, which no other message gets', () => {
+  it('is explained as a mailbox delivery, and other messages have no mailbox events', () => {
     const [first] = buildTrace(QUARANTINED_ID, parts).decision?.recipients ?? [];
     assert.ok(first);
     assert.equal(explainOutcome(first).kind, 'mailbox');
@@ -139,7 +139,7 @@ describe('the history of a message', () => {
   });
 });
 
-describe("the reason for a recipient's protection", () => {
+describe("the explanation of a recipient's outcome", () => {
   const explain = (overrides: object): OutcomeExplanation =>
     explainOutcome({
       rule: 'R',
@@ -153,20 +153,20 @@ describe("the reason for a recipient's protection", () => {
     copies: [{ queueId: 'q', deliverTo: otto, protection, attempts: [] }],
   });
 
-  it('is no rule for a decryption request, whether or not anything was decrypted', () => {
+  it('names no rule for a decryption request, whether or not anything was decrypted', () => {
     const request = { rule: null, reasonCodes: [reason('decrypt.requested', { owner: otto })] };
     for (const overrides of [withCopy('clear'), { end: 'deleted' as const }])
       assert.deepEqual(explain({ ...request, ...overrides }), { kind: 'decrypt-request', rule: '' });
     assert.equal(explain({ ...request, end: 'hold' }).kind, 'held');
   });
 
-  it('is not the rule if the gateway had to add the encryption', () => {
+  it('names no rule if the gateway had to add the encryption', () => {
     const added = { ...withCopy('webmail'), reasonCodes: [reason('step.repeatsHiddenSubject')] };
     assert.deepEqual(explain(added), { kind: 'mailbox', rule: '' });
     assert.deepEqual(explain(withCopy('webmail')), { kind: 'mailbox', rule: 'R' });
   });
 
-  it("is a rule that did not require it, a missing key, or the sender's own encryption", () => {
+  it('says why a message was not encrypted: not required, no key, already encrypted, or internal', () => {
     assert.deepEqual(explain(withCopy('clear')), { kind: 'not-asked', rule: 'R' });
     const reasons = [
       'smime not possible: no certificate known',
@@ -184,7 +184,7 @@ describe("the reason for a recipient's protection", () => {
     assert.equal(explain({ reasons: ['direction: internal'], ...withCopy('untouched') }).kind, 'inside');
   });
 
-  it('is the same for a trace with reason codes', () => {
+  it('derives why a message was not encrypted from reason codes too', () => {
     const explainSteps = (...steps: Reason[]) => explain({ ...describeReasons(steps), ...withCopy('clear') });
     const noKey = reason('step.methodUnavailable', {
       method: methodName('smime'),
@@ -201,7 +201,7 @@ describe("the reason for a recipient's protection", () => {
     assert.equal(explainSteps(reason('step.direction.internal')).kind, 'inside');
   });
 
-  it('is the removal of its content for an automatic message that the rule would encrypt', () => {
+  it('says that the content of an automatic message was removed', () => {
     for (const removed of ['all', 'quotes'] as const) {
       const steps = describeReasons([reason(`step.stripped.${removed}`)]);
       assert.deepEqual(explain({ ...steps, ...withCopy('clear') }), { kind: 'stripped', removed, rule: 'R' });

@@ -80,7 +80,7 @@ describe('the trace of a message with many recipients', () => {
     );
   });
 
-  it('has all transactions of one copy that end in the same millisecond', () => {
+  it('keeps all deliveries of one copy that end in the same millisecond', () => {
     const deliveries = USERS.map((address) => sendRecord('q', 'delivered', 2, [address]));
     assert.equal(
       getState(
@@ -93,7 +93,7 @@ describe('the trace of a message with many recipients', () => {
     );
   });
 
-  it('is complete from two gateways, whatever the first says about the takeover', () => {
+  it('keeps a bounce from before a takeover when the records of two gateways are merged', () => {
     const first = toMessageRecords(
       blindCopies,
       sendRecord(FIRST, 'bounced', 2, [FIRST]),

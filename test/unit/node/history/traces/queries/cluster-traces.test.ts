@@ -59,7 +59,7 @@ interface Gateways {
   readonly [name: string]: {
     readonly own: Messages;
     readonly copies?: Readonly<Record<string, Messages>>;
-    readonly isEarlier?: boolean;
+    readonly isOlderRelease?: boolean;
   } | null;
 }
 
@@ -68,7 +68,7 @@ const nodeOf = (name: string): string => `${name}-0000000a`;
 function createTraces(gateways: Gateways): ClusterTraces {
   return createClusterTraces(async (query) =>
     Object.entries(gateways).map(([name, gateway]): GatewayResponse => {
-      if (gateway === null || (gateway.isEarlier && 'isOldestFirst' in query))
+      if (gateway === null || (gateway.isOlderRelease && 'isOldestFirst' in query))
         return { node: nodeOf(name), name, sources: null };
       const copies = Object.entries(gateway.copies ?? {});
       return {
@@ -154,7 +154,8 @@ describe('a search across all gateways', () => {
     });
     const ids = await listAllIds(traces);
     assert.deepEqual(ids, ['m-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0', MAIL_ID]);
-    assert.deepEqual(await listAllIds(traces, 'in-line'), ids.slice(0, 6)); // This is how it looks to the first gateway alone.
+    // The first gateway alone sees the message as still in the pipeline; the merged result must not.
+    assert.deepEqual(await listAllIds(traces, 'in-line'), ids.slice(0, 6));
     assert.deepEqual(await listAllIds(traces, 'sent'), [MAIL_ID]);
     const { mail } = await traces.get(MAIL_ID);
     assert.deepEqual(mail?.gateways, [
@@ -182,7 +183,7 @@ describe('a search across all gateways', () => {
   it('reports a gateway that cannot list oldest first, and uses its replica instead', async () => {
     const old = { old: received('old', START) };
     const own = { young: received('young', START + 1) };
-    const earlier = { own: old, isEarlier: true };
+    const earlier = { own: old, isOlderRelease: true };
     const copied = createTraces({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
     assert.deepEqual(await listAllIds(copied), ['young', 'old']);
     const withoutReplica = createTraces({ 'gw-1': { own }, 'gw-2': earlier });

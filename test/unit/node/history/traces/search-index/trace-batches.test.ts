@@ -31,6 +31,7 @@ it('puts the records of a message into one batch although one journal lags', () 
   writeBacklog(1000);
   const batches = readBatches({});
   assert.equal(batches.flatMap(({ names }) => names).length, 2000);
+  // There are 1,300 distinct messages; one that is split over two batches would count twice.
   assert.equal(
     batches.reduce((sum, { messages }) => sum + messages, 0),
     1300,
@@ -47,5 +48,6 @@ it('loses no record when reading resumes after any batch, and advances within a 
     assert.equal(new Set([...received, ...rest]).size, 5000);
     return rest.length;
   });
+  // The checkpoints of both journals advance in steps of 2,048 records (eight chunks of 256 lines).
   assert.deepEqual([...new Set(remaining)], [5000, 5000 - 2 * 2048, 0]);
 });

@@ -51,7 +51,7 @@ async function passesCheck(scenario: Scenario, change: Change = () => ({})): Pro
   return 'checked' in checkCopies({ ...rewritten, ...mail }, changed, pipeline.ports);
 }
 
-it('passes a header that has outgrown the limit for input by being encoded', async () => {
+it('passes a copy whose header exceeds the input size limit only after encoding', async () => {
   const fields = Array.from({ length: 200 }, (_, n) => `X-Note-${n}: ${'ü '.repeat(270)}\n`).join('');
   assert.equal(await passesCheck({ ...encryptWith('smime'), text: `${fields}${PLAIN}` }), true);
 });
@@ -153,7 +153,7 @@ describe('an encrypted copy', () => {
     assert.equal(pipeline.startedPdfs, 1);
   });
 
-  it('is not sealed for webmail unless it goes to a webmail server', async () => {
+  it('fails as a webmail copy if it is not addressed to a webmail server', async () => {
     assert.equal(await passesCheck(encryptWith('webmail'), () => ({ mailbox: undefined })), false);
   });
 });
@@ -207,7 +207,7 @@ describe('a hidden subject', () => {
   });
 
   for (const method of ['smime', 'pdf', 'webmail'])
-    it(`may resemble the standard subject or other fields of ${method}`, async () => {
+    it(`does not fail a ${method} copy just because it equals the standard subject or another field`, async () => {
       using pipeline = new CheckedPipeline();
       const [copy] = (await pipeline.protect(await pipeline.decide(encryptWith(method)))).outgoing;
       const [, standard = ''] = /^Subject: (.*)/m.exec(
@@ -240,7 +240,7 @@ describe('a copy', () => {
       assert.equal(await passesCheck(encryptWith('smime'), () => ({ recipients })), false);
   });
 
-  it('must leave its linked files in a sealed mailbox', async () => {
+  it('with linked files passes only if the files are in a sealed mailbox copy', async () => {
     const scenario = {
       to: [BOB],
       passes: [{ actions: [{ do: 'linkFiles', above: 1, otherwise: 'hold' }] }],

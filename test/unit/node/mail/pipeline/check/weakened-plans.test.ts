@@ -118,7 +118,7 @@ describe('a plan', () => {
     ]);
   });
 
-  it('is quarantined if it has no floor', async () => {
+  it('is quarantined if its minimum protection is unknown', async () => {
     const removeFloors = (decided: Decided): Decided => ({
       ...decided,
       mail: { ...decided.mail, floors: new Map() },

@@ -82,7 +82,7 @@ describe('the keys of spooled messages', () => {
     );
   });
 
-  it('are correct for each of many concurrent requests', async () => {
+  it('are unsealed correctly for each of many concurrent requests', async () => {
     const vault = { listVersions: async () => [], find: async () => Buffer.from(pair.privateKey) };
     const keys = new SealingKeys(vault as never, 'spool');
     await keys.refresh(FIRST_KEY_VERSION);

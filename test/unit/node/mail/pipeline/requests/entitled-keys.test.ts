@@ -76,7 +76,7 @@ synchronise(200, {
   gail: ['gail@example.org', 'team@example.org'],
 });
 
-/** Anna has changed her name, and Carol has the address of a colleague who was renamed and had her old key assigned. */
+/** Anna has changed her name. Carol has the former address of a renamed colleague, who kept the old key. */
 const models = {
   ownKeys: {
     get: (keyId: string) => KEYS.find(({ facts }) => facts.keyId === keyId),
@@ -113,7 +113,7 @@ async function readKeys(
 }
 
 describe('the keys for an old message', () => {
-  it('include those of a former address, which in turn stands only for itself', async () => {
+  it('include those of a former address, but the former address gets only its own', async () => {
     assert.equal(await readKeys(anna), 'anna maiden');
     assert.equal(await readKeys(maidenName), 'maiden');
   });

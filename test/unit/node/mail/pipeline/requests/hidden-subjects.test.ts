@@ -200,7 +200,7 @@ it("keeps a subject that an outsider chose from affecting other recipients' mail
   assert.equal((await lookUp(`Re: ${SUBJECT}`)).conversationMarks, HIDDEN);
 });
 
-it('continues the conversation of a subject that only a PDF or webmail kept from being read', async (t) => {
+it('marks the conversation as encrypted, but does not hide the subject, if it was hidden only by PDF or webmail delivery', async (t) => {
   const { hide, lookUp } = setUp(t);
   await hide(SUBJECT, { reach: 'method' });
   const { conversationMarks, repeatsHiddenSubject } = await lookUp(`Read: ${SUBJECT}`);

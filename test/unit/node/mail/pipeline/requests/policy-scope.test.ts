@@ -81,14 +81,14 @@ describe('the owners of mail domains', () => {
 });
 
 describe('the applicable rule set', () => {
-  it("is the author's for mail from inside, for every recipient", () => {
+  it("is that of the author's organisation for mail from inside, for every recipient", () => {
     const recipients = ['x@partner.example', 'nurse@hospital.example', 'clerk@town.example'];
     const scope = scopeFor({ sender: 'mayor@town.example', recipients });
     for (const recipient of recipients)
       assert.deepEqual(scope.getRecipientRuleSet(recipient), { organisation: 'town', position: TOWN });
     assert.deepEqual(recipients.filter(scope.isInternal), ['clerk@town.example']);
   });
-  it("is each recipient's for mail from outside", () => {
+  it("is that of each recipient's organisation for mail from outside", () => {
     const recipients = ['nurse@hospital.example', 'clerk@town.example', 'pupil@school.example'];
     const scope = scopeFor({ sender: 'mayor@town.example', zone: 'outside', recipients });
     assert.deepEqual(recipients.map(scope.getRecipientRuleSet), [

@@ -24,7 +24,7 @@ it('defers a reply until its original leaves the spool, even if the reply is par
   assert.equal(await order.reasonToWait(reply, ['<original@a>']), null);
 });
 
-it('does not order the parts of a message that refers to itself', async () => {
+it('does not make one part of a split message wait for another if the message refers to itself', async () => {
   const order = new ReplyOrder();
   for (const spoolId of [original, reply]) {
     order.enter(spoolId);

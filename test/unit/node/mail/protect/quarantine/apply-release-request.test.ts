@@ -23,7 +23,7 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-release-')));
 after(() => rmSync(layout.root, { recursive: true, force: true }));
 
-it('bounces a message, or processes it after all if that is requested later', async () => {
+it('stores a bounce request in the header, and replaces it with a later release request', async () => {
   const key = importBoxPrivateKey(newBoxKey().privateKey);
   mkdirSync(dirname(layout.spoolPublicKey), { recursive: true });
   writeFileSync(layout.spoolPublicKey, exportRawPublicKey(key));

@@ -10,14 +10,14 @@ const findMethods = (reason: string, sms?: string) =>
     recipients: [{ webmail: { unavailableReason: '' }, sms }],
   }))('bob@partner.example', parseQuarantineReason(reason), { sender: 'alice@example.org', heldAtMs: 0 });
 
-it('counts webmail only once the SMS that a message waits for is possible', async () => {
+it('offers webmail for a message that waits for an SMS only once an SMS can be sent', async () => {
   assert.deepEqual(await findMethods('phone-number-missing', 'no-number'), []);
   assert.deepEqual(await findMethods('sms-unavailable'), []);
   assert.deepEqual(await findMethods('phone-number-missing', 'possible'), ['webmail']);
   assert.deepEqual(await findMethods('recipient-key-missing'), ['webmail']);
 });
 
-it('counts only S/MIME for a recipient with a strict profile', async () => {
+it('offers only S/MIME for a recipient with a strict profile', async () => {
   const findMethodsWithKeys = (keys: object) =>
     createMethodFinder({ webmail: { hasServers: () => true } } as never, async () => ({
       recipients: [

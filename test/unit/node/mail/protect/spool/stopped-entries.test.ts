@@ -77,7 +77,7 @@ for (const act of ['stop', 'remove', 'giveBack']) {
   });
 }
 
-it('lets a resumed domain end a hold, but not a deletion', async () => {
+it('ends a hold when the domain is resumed, but not if its mail was deleted', async () => {
   const resume = onDomain('resume', '.example');
   assert.equal(await isHeld([onDomain('stop'), resume]), false);
   assert.equal(await isHeld([resume, onDomain('stop'), onDomain('retry')]), true);
@@ -85,7 +85,7 @@ it('lets a resumed domain end a hold, but not a deletion', async () => {
   assert.equal(await isHeld([onDomain('retry'), resume]), false);
 });
 
-it('dates an invitation by its queue entry', async () => {
+it('compares an action with the time at which an invitation was queued, because its spool ID has no time', async () => {
   const spoolId = newSpoolId('a', 1, 0);
   assert.equal(await isHeld([onDomain('stop')], { spoolId }), false);
   assert.equal(await isHeld([onDomain('stop', undefined, 4000)], { spoolId }), true);

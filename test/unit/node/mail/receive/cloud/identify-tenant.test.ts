@@ -72,7 +72,7 @@ describe('a message from a cloud', () => {
   const tenantField = `X-MS-Exchange-CrossTenant-Id: ${TENANT.toUpperCase()}`;
   const internalField = 'X-MS-Exchange-CrossTenant-AuthAs: Internal';
 
-  it('is attributed to the tenant by its ID, and to one of its users only if the cloud says so', () => {
+  it('is attributed to the tenant by its ID, and to one of its users only if the cloud marks it as internal', () => {
     assert.deepEqual(identifyTenant(contoso, [tenantField, internalField]).origin, {
       server: 'contoso',
       by: 'tenant',

@@ -28,7 +28,7 @@ describe('the queue state journal', () => {
     }
   });
 
-  it('bounds the ids of delivered messages, in the sender and in readers of the queue', async (t) => {
+  it('remembers between 50,000 and 100,000 IDs of delivered messages, in the sender and in readers of the queue', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
     t.after(() => rmSync(folder, { recursive: true, force: true }));
     const layout = dataLayout(folder);

@@ -10,8 +10,8 @@ import { watchFolder } from '#node/mail/send/queue/watched-folder.ts';
 
 const FILES = 300;
 
-describe('a long queue', () => {
-  it('is relisted completely, with pauses', { timeout: 30_000 }, async (t) => {
+describe('a watched folder with many files', () => {
+  it('is listed at once at the start, and in batches with pauses later', { timeout: 30_000 }, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-watched-'));
     t.after(() => rmSync(folder, { recursive: true }));
     for (let n = 0; n < FILES; n++) writeFileSync(join(folder, String(n)), '');

@@ -65,7 +65,7 @@ describe('a key received in a message', () => {
     assert.equal(listStored(receivedKey({ signed: true }), importedEvent('01d')).length, 1);
   });
 
-  it('is ignored if an old message brings it again', () => {
+  it('is ignored if its message was sent before the known key was imported', () => {
     assert.deepEqual(listStored(receivedKey({ signed: true, sentAtMs: 500 }), importedEvent('01d')), []);
   });
 
@@ -83,7 +83,7 @@ describe('a key received in a message', () => {
     assert.equal(listStored({ ...copy('AAAB'), revoked: true }, importedEvent('b0b')).length, 1);
   });
 
-  it('cannot crowd out signed keys if it is unsigned', () => {
+  it('is ignored after a flood of other keys, unless its message is signed', () => {
     const flood = Array.from({ length: 100 }, (_, i) => importedEvent(`f${i}`, `x${i}@evil.example`));
     assert.deepEqual(listStored(receivedKey(), ...flood), []);
     assert.equal(listStored(receivedKey({ signed: true }), ...flood).length, 1);

@@ -160,7 +160,7 @@ it('a certificate is not used once its owner is erased', async () => {
   assert.equal(await isUsed(first), false);
 });
 
-it('records nothing for a certificate with other addresses, a webmail user, or without a majority', async (t) => {
+it('records nothing if the certificate names other addresses, the owner has a webmail account, or there is no quorum', async (t) => {
   const { offer, models, state } = createGateway();
   assert.equal(await offer(createCertificate([bob, 'ceo@bank.example'])), 'other-addresses');
   state.hasMajority = false;

@@ -50,14 +50,15 @@ describe("a visitor's message", () => {
   });
 
   it('is refused without a permit for exactly this message', async () => {
-    const others = [
-      { kind: 'ticket', ...parties },
-      { ...permit, id: id.replace('S2', 'S3') },
-      { ...permit, sizeBytes: 10 },
-      { ...permit, expiresAtMs: 1000 },
-    ] as const;
-    const tokens = await Promise.all(others.map((token) => sealVisitorToken(ports, token)));
-    for (const token of ['forged', ...tokens]) await assert.rejects(importWith(token), /no valid permit/);
+    const invalidPermits = {
+      'a ticket': { kind: 'ticket', ...parties },
+      'another message': { ...permit, id: id.replace('S2', 'S3') },
+      'a smaller message': { ...permit, sizeBytes: 10 },
+      expired: { ...permit, expiresAtMs: 1000 },
+    } as const;
+    for (const [name, invalid] of Object.entries(invalidPermits))
+      await assert.rejects(importWith(await sealVisitorToken(ports, invalid)), /no valid permit/, name);
+    await assert.rejects(importWith('forged'), /no valid permit/);
   });
 
   it('is refused if it claims another author', async () => {

@@ -13,8 +13,10 @@ const sender = 'alice@example.org';
 const recipient = 'mia@client.example';
 const atMs = Date.UTC(2026, 6, 3);
 
-/** Each note is its kind, its item and what its metadata adds. */
-async function emailsAfter(account: WebmailAccount | null, ...notes: [string, string, object][]) {
+async function emailsAfter(
+  account: WebmailAccount | null,
+  ...notes: [kind: string, item: string, metadata: object][]
+) {
   const { users, pdf, notices, policy, erasures } = new ReadModels();
   mock.method(users, 'findDomain', (address: string) =>
     address === sender ? { settings: { language: 'en' } } : null,
@@ -51,7 +53,7 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
 
 const pdfNotification = (item: string, holdsFiles = true) => ({ pdf: { recipient, item, holdsFiles } });
 
-it('signs a reminder as the notification was signed', async () => {
+it('signs a reminder with the same method as the original notification', async () => {
   const account = { address: recipient, status: 'open', language: 'en' } as WebmailAccount;
   const [reminder] = await emailsAfter(account, ['ending', 'm.1', { sign: { method: 'openpgp' } }]);
   assert.deepEqual(reminder?.signer, { method: 'openpgp', address: sender });

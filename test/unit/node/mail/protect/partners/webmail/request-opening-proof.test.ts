@@ -36,7 +36,7 @@ it('requests a proof only for the first opening, and again only if that report i
   assert.equal(await countRequests('gateway-1', 'm.1', 1000), 1, 'a retry after a crash');
 });
 
-it('reports the sign-in methods where an earlier release ignores them', () => {
+it('stores the sign-in methods outside the part of the header that an earlier release parses', () => {
   const released = { note: 'read', mailbox: MAILBOX, item: 'm.1', atMs: 1000 } as const;
   const header = toNoteHeader({ ...released, signIn: ['email'] });
   assert.deepEqual(header.told, released);
