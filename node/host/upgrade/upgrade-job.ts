@@ -40,7 +40,7 @@ export class UpgradeJob {
       : watchPeer(currentGateway.node, ports)
     ).catch(({ message }: Error): StepOutcome => ({ kind: 'waiting', reason: message }));
     this.waitsFor = isThisGateway && outcome.kind !== 'done' ? outcome.reason : '';
-    const { revision, step, patienceMs: timeoutMs } = upgrade;
+    const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
     if (this.#lastOutcome.revision !== revision || this.#lastOutcome.kind !== outcome.kind)
       this.#lastOutcome = { revision, kind: outcome.kind, sinceMs: ports.nowMs() };
     const elapsedMs = ports.nowMs() - this.#lastOutcome.sinceMs;
@@ -63,7 +63,7 @@ export class UpgradeJob {
   #isOverdue(upgrade: Upgrade, { node }: UpgradeJobPorts, elapsedMs: number): boolean {
     const isVerifying =
       getUpgradingGateway(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
-    const { at, patienceMs: timeoutMs } = upgrade;
+    const { at, patienceMs: timeoutMs } = upgrade; // legacy name
     return (isVerifying ? Date.now() - at : elapsedMs) > timeoutMs;
   }
 }

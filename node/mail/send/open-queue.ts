@@ -61,7 +61,7 @@ export async function openQueue(
   const writer = shutdown.add(withReportsSigned(createQueueWriter(layout), layout));
   const clock = watchClock(layout, log);
   const journal = await openStateJournal(layout, log, onBroken, (state) => {
-    // `delayTold`: the delay notification has already been sent.
+    // No wake-up is needed for a delay notification that has already been sent.
     const noticeAtMs = state.delayTold ? Infinity : state.queuedAtMs + send.delayNoticeAfterMs; // legacy name
     return Math.min(state.expiresAtMs, noticeAtMs) + clock.slackMs(state.queuedAtMs);
   });

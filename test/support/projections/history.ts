@@ -109,7 +109,7 @@ export type TestEvent = { readonly actor?: string; readonly reason?: string; rea
   | { readonly event: TimeStampEvent; readonly timeStamps: true }
   | { readonly event: DirectoriesEvent; readonly directories: true }
   | { readonly event: ExternalIssuerEvent; readonly issuers: true }
-  | { readonly event: ExternalRequestEvent; readonly getRequest: string }
+  | { readonly event: ExternalRequestEvent; readonly externalRequest: string }
   | { readonly event: CloudServerEvent; readonly cloud: string }
   | { readonly event: DeviceEvent; readonly device: string }
   | { readonly event: ConnectionPolicyEvent; readonly door: true }
@@ -161,8 +161,8 @@ function encodeTestEvent(testEvent: TestEvent): { stream: string } & ReturnType<
     return { stream: mailChecksSetting.stream, ...encodeEvent(mailChecksSetting, testEvent.event) };
   if ('issuers' in testEvent)
     return { stream: EXTERNAL_ISSUERS_STREAM, ...encodeEvent(externalIssuersDecider, testEvent.event) };
-  if ('getRequest' in testEvent) {
-    const stream = externalRequestStream(testEvent.getRequest);
+  if ('externalRequest' in testEvent) {
+    const stream = externalRequestStream(testEvent.externalRequest);
     return { stream, ...encodeEvent(externalRequestDecider, testEvent.event) };
   }
   if ('device' in testEvent)

@@ -281,7 +281,7 @@ const everything: TestEvent[] = [
     },
   },
   {
-    getRequest: 'a@x.example',
+    externalRequest: 'a@x.example',
     event: {
       type: 'ExternallyRequested',
       keyId: 'k',

@@ -20,9 +20,9 @@ export async function quarantineParts(message: ProtectedMail, layout: Layout): P
 
 /** Records the notices sent now, so that they are not repeated when the message is released. */
 export function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
-  const alreadyNotified = header.told ?? [];
+  const alreadyNotified = header.told ?? []; // legacy name
   const notified = new Set([...alreadyNotified, ...notices.flatMap((notice) => notice.ruleNotices ?? [])]);
-  return notified.size === 0 ? header : { ...header, told: [...notified] };
+  return notified.size === 0 ? header : { ...header, told: [...notified] }; // legacy name
 }
 
 /** If TLS has failed and no method is left, a release tries it again: the recipient's server may have been repaired. */

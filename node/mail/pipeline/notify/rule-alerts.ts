@@ -32,7 +32,7 @@ export async function buildRuleAlerts(
   facts: FactsResponse,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const { envelope, session, spoolId, told: notified = [] } = message.header;
+  const { envelope, session, spoolId, told: notified = [] } = message.header; // legacy name
   // A released message may now match another rule, whose contacts have not been alerted yet.
   const pending = message.plans.filter((plan) => !notified.includes(toNoticeKey(plan)));
   const alertAddresses = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));

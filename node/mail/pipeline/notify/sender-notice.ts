@@ -143,7 +143,7 @@ function shouldAcknowledge(message: MessageWithoutNotices): boolean {
   if (!canNotify(message)) return false;
   const wasQueued = header.tlsFailure !== undefined || header.redecisions !== undefined;
   const isNowQuarantined = wasQueued && message.quarantined.length > 0;
-  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowQuarantined;
+  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowQuarantined; // legacy name
   return plans.some(({ asks }) => asks?.acknowledge);
 }
 
@@ -218,7 +218,7 @@ async function composeSenderNotice(
 
 /** Distinct from the keys of earlier notices that the message was waiting, or this one would be dropped as a duplicate. */
 function buildNoticeKey({ header, outgoing }: MessageWithoutNotices, access: Access): string {
-  const { envelope, pdfWaited, told: notified } = header;
+  const { envelope, pdfWaited, told: notified } = header; // legacy name
   const recipients =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
   return `pdf-notice${recipients}${outgoing.length === 0 ? ' waiting' : ''}${formatNewPasswordIds(access)}`;

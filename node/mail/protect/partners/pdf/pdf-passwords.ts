@@ -116,7 +116,7 @@ async function buildReadyResponse(
   const stream = pdfPairStream(pair.sender, pair.recipient);
   // The sender has not received a password whose first message is still deferred.
   const isUndisclosed = origin === 'made' && ports.state?.reasons.has(spoolId) === true;
-  // Only its first sender is told a shared password, and no sender is told one that went by SMS or messenger.
+  // A shared password goes only to its first sender, and one that went by SMS or messenger goes to no sender.
   const isForSender = !isAnySender(pair.sender) && !handedOver;
   const isNew = spoolId === request.spoolId || (isUndisclosed && isForSender);
   const isInDoubt = !isNew && (isUndisclosed || (await mayHaveNewerPassword(ports, pair, since, request)));
