@@ -215,6 +215,10 @@ describe('the keys and certificates page', () => {
       'no conflict',
       async () => (await web.admin.query<{ rows: Conflict[] }>('certificates.conflicts', {})).rows[0],
     );
+    await eventually(
+      'no unknown CA',
+      async () => (await web.admin.query<unknown[]>('authorities.undecided'))[0],
+    );
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Review now' }).click();
     await page.getByRole('table', { name: 'Unknown CAs seen in signed mail' }).waitFor();
