@@ -19,13 +19,13 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
     status: {
       summary: 'Health of this gateway',
       example: 'status --json',
-      load: () => import('./commands/monitoring.ts'),
+      load: () => import('./commands/status.ts'),
     },
     alerts: {
       summary: 'Alerts and their channels',
       default: 'list',
       example: 'alerts set-channel ops --email ops@example.org --reason "on-call"',
-      load: () => import('./commands/monitoring.ts'),
+      load: () => import('./commands/alerts.ts'),
     },
     trace: {
       summary: 'Message tracking',
@@ -35,7 +35,7 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
     stats: {
       summary: 'Message counts over time',
       example: 'stats --range 7d',
-      load: () => import('./commands/monitoring.ts'),
+      load: () => import('./commands/stats.ts'),
     },
     report: {
       summary: 'Monthly encryption report',
@@ -59,7 +59,7 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
       summary: 'Quarantined messages',
       default: 'list',
       example: 'quarantine list --older-than 2d',
-      load: () => import('./commands/queue.ts'),
+      load: () => import('./commands/quarantine.ts'),
     },
     decrypt: {
       summary: 'Decrypt mail for e-discovery',
@@ -119,7 +119,7 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
     tls: {
       summary: 'TLS with other mail servers',
       example: 'tls check partner.example',
-      load: () => import('./commands/routes.ts'),
+      load: () => import('./commands/tls.ts'),
     },
     'webmail-only': {
       summary: 'Webmail server in the DMZ',
@@ -265,7 +265,7 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
       summary: 'Custom roles',
       default: 'list',
       example: 'roles remove support --reason "no longer used"',
-      load: () => import('./commands/operators.ts'),
+      load: () => import('./commands/roles.ts'),
     },
     'sign-in': {
       summary: 'Two-factor and single sign-on',
@@ -368,7 +368,7 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
     'support-bundle': {
       summary: 'Diagnostics for support',
       example: 'support-bundle --out support.zip',
-      load: () => import('./commands/backup.ts'),
+      load: () => import('./commands/support-bundle.ts'),
     },
     start: {
       summary: 'Run the gateway',

@@ -1,4 +1,4 @@
-/** `sealgate backup` and `support-bundle`. */
+/** `sealgate backup`: the backup schedule, its key, and backups on request. */
 
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -17,7 +17,7 @@ import {
   type Values,
 } from '../core/command.ts';
 import { listRows } from '../core/handlers.ts';
-import { formatTime, indent, table, writePrivate } from '../core/output.ts';
+import { formatTime, indent, table } from '../core/output.ts';
 import { digits, out } from '../core/values.ts';
 import { DEFAULT_REGION, describeRestoreTest, isStoreUrl, s3Options } from './restore.ts';
 
@@ -181,16 +181,6 @@ export const commands: Commands = {
         print(run, `${name}: ${describeResult(run)}`);
         return run.end.outcome === 'tested';
       }
-    },
-  }),
-
-  'support-bundle': command({
-    summary: 'Write a ZIP file with diagnostics',
-    details: 'It contains no secrets, messages or user addresses.',
-    options: { out },
-    async run({ api, print }, { out }) {
-      writePrivate(out, await api.backups.supportBundle.query());
-      print({ file: out }, `written to ${out}; you can review all of it before you share it`);
     },
   }),
 };

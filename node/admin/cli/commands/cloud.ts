@@ -4,7 +4,6 @@
  */
 
 import { writeFileSync } from 'node:fs';
-import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Input, Output } from '#node/admin/client/api.ts';
@@ -22,7 +21,7 @@ import {
   type Values,
 } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
-import { align, formatDate, printable } from '../core/output.ts';
+import { align, formatDate } from '../core/output.ts';
 import {
   list,
   omitUndefined,
@@ -33,16 +32,16 @@ import {
   serverValidated,
   yesNo,
 } from '../core/values.ts';
+import { formatChecklist } from './cloud-checklist.ts';
+import { testCommands } from './cloud-test.ts';
 
 type Server = Output<'cloud.list'>[number];
 type ServerSettings = Input<'cloud.add'>['settings'];
 
 const KINDS = { exchange: 'exchange-online', google: 'google-workspace' } as const;
-const TEST_WINDOW_MS = 30 * MINUTE_MS; // New rules in a cloud service can take this long to take effect.
 
 const name = arg('NAME');
 const secretArgs = { name, use: arg(oneOf(TOKEN_USES)) };
-const testArgs = { name, direction: arg(oneOf(['in', 'out'])), address: arg('ADDRESS') };
 const DOMAINS_HELP = 'Mail domains hosted there';
 
 const settingOptions = {
@@ -168,7 +167,7 @@ export const commands: Commands = {
       const google = guide.kind === 'google-workspace' ? await api.cloudGuide.googleSteps.mutate(input) : [];
       print(
         { server, guide, google },
-        buildChecklist(server, guide).map(([isDone, text], i) => `${isDone ? 'x' : ' '} ${i + 1}. ${text}`),
+        formatChecklist(server, guide),
         google.map(({ place: menuPath, fields }) => [
           '',
           menuPath,
@@ -230,50 +229,7 @@ export const commands: Commands = {
     },
   }),
 
-  'cloud test': command({
-    summary: 'Show what happened to a test message',
-    details: '`out` looks for a message sent by ADDRESS in the cloud, `in` for one sent to it.',
-    args: testArgs,
-    async run({ api, print }, { name, direction, address }) {
-      const result = await api.cloudGuide.find.query({
-        name,
-        test: direction,
-        address,
-        sinceMs: Date.now() - TEST_WINDOW_MS,
-      });
-      const { state, host, answer: reply, hint, spoolId } = result;
-      if (direction === 'out' && state !== 'nothing' && state !== 'not-proven')
-        await api.cloud.checkArrival.mutate({ name });
-      print(
-        result,
-        TEST_RESULTS[state],
-        !!reply && printable(`${host}: ${reply}`),
-        hint ? HINTS[hint] : null,
-        !!spoolId && `sealgate trace ${spoolId}`,
-      );
-      return state === 'passed';
-    },
-  }),
-
-  'cloud test-bounce': command({
-    summary: 'Send a test bounce over the return route',
-    details: '`in` sends it to a mailbox in the cloud, `out` through the cloud to an external address.',
-    args: testArgs,
-    async run({ api, print }, { name, direction, address }) {
-      const result = await api.cloud.sendBounce.mutate({ name, test: `bounce-${direction}`, address });
-      const { taken: isAccepted, host, answer: reply, hint } = result;
-      const failure = /^[245]\d\d/.test(reply)
-        ? 'The cloud service rejected it.'
-        : 'The gateway could not reach the cloud service.';
-      print(
-        result,
-        isAccepted ? 'The cloud service accepted it.' : failure,
-        printable([host, reply].filter(Boolean).join(': ')),
-        hint ? HINTS[hint] : null,
-      );
-      return isAccepted;
-    },
-  }),
+  ...testCommands,
 
   'cloud return-route': command({
     summary: 'Turn delivery back to the cloud service on or off',
@@ -324,88 +280,4 @@ export const commands: Commands = {
       print({ name }, 'removed');
     },
   }),
-};
-
-type ChecklistStep = [isDone: boolean, text: string];
-
-function buildChecklist(
-  { name, settings, certificate, passed, returns: hasReturnRoute }: Server,
-  guide: Output<'cloudGuide.get'>,
-): ChecklistStep[] {
-  const isExchange = guide.kind === 'exchange-online';
-  const steps: ChecklistStep[] = isExchange
-    ? [
-        [
-          passed['bounce-in'] !== undefined,
-          `Check that ${settings.host} is the MX value at admin.microsoft.com, Settings, Domains; if not: sealgate cloud update ${name} --host HOST --reason TEXT`,
-        ],
-        [
-          certificate !== null,
-          `sealgate cloud set-certificate ${name} FILE, or: sealgate cloud acme ${name} --directory URL --names HOST --agree-to-terms`,
-        ],
-        [
-          false,
-          `Add ${guide.certificateName ?? "the certificate's name"} to your tenant: admin.microsoft.com, Settings, Domains`,
-        ],
-        [false, `sealgate cloud script ${name} connect --out FILE, and run it in PowerShell`],
-      ]
-    : [[false, 'Enter the settings below at admin.google.com']];
-  if (guide.sharedTlsName !== null)
-    steps.unshift([
-      false,
-      `Give ${guide.gatewayHosts.join(', ')} server certificates from a public CA for their own host names, each with a name that matches ${guide.sharedTlsName}`,
-    ]);
-  const directions = settings.wayOut === 'tenant' ? (['in', 'out'] as const) : (['in'] as const);
-  steps.push(
-    [
-      passed.arrival !== undefined,
-      `Send a message from a cloud mailbox to an external address, with ${guide.testWord} in the subject; then: sealgate cloud test ${name} out ADDRESS`,
-    ],
-    ...directions.map(
-      (direction): ChecklistStep => [
-        passed[`bounce-${direction}`] !== undefined,
-        `sealgate cloud test-bounce ${name} ${direction} ADDRESS`,
-      ],
-    ),
-    [hasReturnRoute, `sealgate cloud return-route ${name} on --reason TEXT`],
-    [
-      false,
-      `Send a message from an external address to a cloud mailbox; then: sealgate cloud test ${name} in ADDRESS`,
-    ],
-    [
-      false,
-      isExchange
-        ? 'Run the script again with -SwitchOn'
-        : `Remove the expression with ${guide.testWord} from the rules at Google`,
-    ],
-  );
-  if (settings.setup.mx === 'gateway')
-    steps.push([false, `Point the MX records of your domains to ${guide.gatewayHosts.join(', ')}`]);
-  return steps;
-}
-
-const TEST_RESULTS: Readonly<Record<Output<'cloudGuide.find'>['state'], string>> = {
-  nothing:
-    'No such message has arrived in the last 30 minutes. New cloud rules can take that long to take effect. If the sender received a bounce with 5.7.1, the tenant ID or the secret is wrong.',
-  'not-proven': 'The message arrived, but the cloud service did not confirm that one of its users sent it.',
-  'on-its-way': 'The message is being delivered.',
-  waits: 'The next server deferred the message. The gateway retries automatically.',
-  held: 'The message is quarantined.',
-  returned: 'The message was rejected.',
-  'sent-back':
-    'The route works, but a gateway rule bounced the message, for example because the recipient has no key.',
-  again:
-    'The message looped back to the gateway: the cloud rules do not recognise the secret. Set them up again.',
-  passed: 'The message was delivered.',
-};
-
-const HINTS: Readonly<Record<string, string>> = {
-  'not-attributed':
-    'Exchange Online does not recognise the gateway: the connector for the return route is disabled or expects another certificate name, or that name is not a domain of the tenant.',
-  'other-connector': 'Another inbound connector of the tenant requires a different certificate or address.',
-  'direct-send': 'The connector for the return route does not match the certificate.',
-  'too-many-hops': 'The message is looping. Turn off the rules in the cloud service.',
-  'address-blocked': "The cloud service blocks the gateway's IP address.",
-  'relay-denied': 'The cloud service does not relay mail for this gateway.',
-  'no-connection': "Check whether a firewall blocks the gateway's connections to port 25.",
 };

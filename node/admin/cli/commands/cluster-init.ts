@@ -15,9 +15,9 @@ import {
   optionName,
   UsageError,
 } from '../core/command.ts';
+import { joinCommandLine } from '../core/join-token.ts';
 import { formatTime, type Lines } from '../core/output.ts';
 import { dnsName, list, passwordFile, valueType } from '../core/values.ts';
-import { joinCommandLine } from './cluster-members.ts';
 import { awaitRestart, formatSharePlan } from './config-outcome.ts';
 
 const NO_DOWNGRADE_NOTE =

@@ -64,6 +64,10 @@ export async function awaitGateways(api: Api): Promise<Comparison> {
   }
 }
 
+/** A gateway that is down applies the change when it returns. */
+export const isSettled = ({ state }: Comparison['gateways'][number]): boolean =>
+  state === 'applied' || state === 'down';
+
 /** `put-back` means that the change was rolled back. */
 export function describeSettingsOutcome({ kind, problem }: Outcome): string {
   if (kind === 'put-back')

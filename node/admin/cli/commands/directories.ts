@@ -29,23 +29,12 @@ import {
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
 import { describeInvalid } from '../core/invalid-input.ts';
-import {
-  flatten,
-  formatTime,
-  indent,
-  joinNames,
-  type Lines,
-  plural,
-  sampleLines,
-  singleLines,
-  table,
-} from '../core/output.ts';
+import { flatten, formatTime, indent, joinNames, plural, singleLines, table } from '../core/output.ts';
 import { decimal, omitUndefined, serverValidated, valueType, yesNo } from '../core/values.ts';
+import { formatReferrals, formatSync } from './directory-output.ts';
 import { directoryOptions, mergeDirectory, splitNames } from './directory-settings.ts';
-import { formatImport, formatPublication, formatReferrals } from './users-import.ts';
 
 type Directory = Output<'directories.list'>[number];
-type SyncPreview = Output<'directories.preview'>;
 
 const name = arg('NAME');
 const serverUrls = valueType('SERVER,…', (text) =>
@@ -252,8 +241,10 @@ function describeState({ settings, isStarted, condition }: Directory): string {
   if (!isStarted) return 'not read until you confirm its preview (sync --yes)';
   if (condition.kind === 'silent')
     return `unavailable since ${formatTime(condition.since)}: ${condition.why}`;
-  if (condition.kind === 'halted')
-    return `halted: ${flatten([condition.reasons.map(describeHalt), breaksRule(condition.reasons) && 'change the rule first']).join('; ')}`;
+  if (condition.kind === 'halted') {
+    const advice = breaksRule(condition.reasons) && 'change the rule first';
+    return `halted: ${flatten([condition.reasons.map(describeHalt), advice]).join('; ')}`;
+  }
   const { unwritten: writeError, doubts: uncertainMembers } = condition;
   const state = writeError === undefined ? 'ok' : `read, but certificates cannot be written: ${writeError}`;
   return uncertainMembers === undefined
@@ -283,62 +274,3 @@ const CLOUD_TEST_RESULT_TEXTS: Partial<typeof TEST_RESULT_TEXTS> = {
   'sign-in': 'authentication failed',
   nobody: 'no users were found: check --filter',
 };
-
-const WARNINGS: Readonly<Record<SyncPreview['warnings'][number]['kind'], string>> = {
-  'dynamic-groups': 'The directory lists no members for these dynamic groups, so rules cannot match them:',
-  'hidden-groups': 'The members of these groups are hidden. To use them in rules, grant Member.Read.Hidden:',
-  'other-domains':
-    'These groups have members in other domains, which this directory does not read. Rules may miss those members:',
-  'same-name': 'Several groups have each of these names, and rules treat them as one:',
-  'unknown-mailboxes': 'These disabled accounts may be shared mailboxes, so their seats stay as they are:',
-};
-
-const SKIP_REASONS = {
-  'other-address': 'it is for another address',
-  'shared-address': 'its entry shares the primary address with another one',
-  'no-encryption': 'it is not for encrypting mail',
-  expired: 'it has expired',
-  distrusted: 'it or its CA is distrusted or revoked',
-  'weak-key': 'its key is too weak, or of an unknown type',
-  unreadable: 'it cannot be read',
-};
-
-const formatSync = ({
-  people: users,
-  groups,
-  seats,
-  certificates,
-  published,
-  notAsked: skippedReferrals,
-  warnings,
-}: SyncPreview): Lines =>
-  singleLines(
-    formatImport(users),
-    groups && formatImport(groups),
-    seats && [
-      `Seats: ${plural(seats.size, 'user')}; ${seats.given.count} new, ${seats.renamed.count} renamed, ${seats.retired.count} retired`,
-      sampleLines(seats.given, 'seat'),
-      sampleLines(seats.renamed, 'renamed', ({ from, to }) => `${from} → ${to}`),
-      sampleLines(seats.retired, 'retired'),
-      sampleLines(seats.operators, 'managed by operators or another directory'),
-      seats.emptyGroups.map(
-        (group) =>
-          `the group ${group} is empty: check its spelling (in --seats, put ; after a name that contains a comma)`,
-      ),
-      seats.strangers > 0 &&
-        `${plural(seats.strangers, 'user is', 'users are')} in none of your mail domains. See: sealgate domains`,
-    ],
-    certificates && [
-      `Mail client certificates: ${plural(certificates.size, 'user')}; ${certificates.taken.count} new or changed, ${certificates.gone.count} removed`,
-      sampleLines(certificates.taken, 'certificate'),
-      sampleLines(certificates.gone, 'certificate removed'),
-      sampleLines(
-        certificates.passedOver,
-        'not used',
-        ({ address, why }) => `${address}: ${SKIP_REASONS[why]}`,
-      ),
-    ],
-    published && ['Certificates of the gateway in the directory:', formatPublication(published)],
-    warnings.map(({ kind, names }) => [WARNINGS[kind], sampleLines(names, 'warning')]),
-    formatReferrals(skippedReferrals),
-  );

@@ -16,7 +16,7 @@ import {
 import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime, plural } from '../core/output.ts';
 import { digits, serverValidated } from '../core/values.ts';
-import { describeForecast } from './ca.ts';
+import { describeForecast } from './ca-connections.ts';
 
 type Profile = Input<'issuance.setProfile'>['profile'];
 type ReissuePlan = Input<'issuance.beginReissue'>;

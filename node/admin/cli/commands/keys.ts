@@ -16,7 +16,8 @@ import {
 } from '../core/command.ts';
 import { formatDate, formatTime, plural, printable, shortId, table, writePrivate } from '../core/output.ts';
 import { outputFile, passwordFile, technology } from '../core/values.ts';
-import { changeCertificate, listCertificates } from './certs.ts';
+import { listCertificates } from './certs.ts';
+import { changeCertificate } from './certs-id.ts';
 
 type RecoverableKey = Output<'certificates.recoverable'>[number];
 

@@ -1,43 +1,30 @@
 /** `sealgate policy`: the published rules, the draft, and publishing. In the API, `book` is a rule set and `doubts` are warnings. */
 
 import { isWeakeningWarning } from '#domain/policy/analysis/weakened-rules.ts';
-import { formatReason, formatResult } from '#domain/policy/reasons.ts';
 import { type CoverageGap, coverageGaps, describeGap } from '#domain/policy/rules/coverage.ts';
 import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
-import { CONTENT_TEMPLATES, RULE_SET_TEMPLATES } from '#domain/policy/templates/template-names.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import type { Api, Output } from '#node/admin/client/api.ts';
-import { formatRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
+import type { Api } from '#node/admin/client/api.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { formatAlertLines } from '../core/alert-lines.ts';
 import {
   arg,
   type Commands,
   command,
   dryRunOptions,
   flag,
-  option,
   optionalReason,
   reason,
   requireOption,
 } from '../core/command.ts';
-import {
-  formatProblem,
-  formatTime,
-  joinNames,
-  type Lines,
-  plural,
-  printable,
-  table,
-} from '../core/output.ts';
-import { integer, oneOf, splitList, time } from '../core/values.ts';
+import { formatProblem, formatTime, joinNames, printable, table } from '../core/output.ts';
+import { time } from '../core/values.ts';
+import { compareCommands, formatLossWarnings, previewDraft } from './policy-compare.ts';
 import { explainCommand, organisation } from './policy-explain.ts';
 import { checkRuleSet } from './policy-findings.ts';
 import { pictureCommands } from './policy-pictures.ts';
-import { describeTemplateUpdates, SHORT_NOTES_WARNING } from './policy-template-updates.ts';
-
-const TEMPLATES = [...RULE_SET_TEMPLATES, ...CONTENT_TEMPLATES];
+import { describeTemplateUpdates } from './policy-template-updates.ts';
+import { templateCommands } from './policy-templates.ts';
 
 const formatGapComments = (gaps: readonly CoverageGap[]): string[] =>
   gaps.map((gap) => `# ${describeGap(gap)}`);
@@ -208,105 +195,8 @@ export const commands: Commands = {
 
   'policy explain': explainCommand,
 
-  'policy compare': command({
-    summary: 'Show how the draft would have handled recent messages',
-    details: 'The most serious differences come first. Nothing is changed.',
-    options: {
-      last: option(integer(1), 'Number of messages to compare (default: 1000)'),
-      days: option(integer(1), 'Only messages from the last N days'),
-      organisation,
-    },
-    async run({ api, print }, { last, days, organisation }) {
-      const comparison = await api.decisions.compare.mutate({ organisation, mailsMax: last, days });
-      print(comparison, formatComparison(comparison));
-    },
-  }),
-
-  'policy hits': command({
-    summary: 'Show how many messages each rule decided or monitored in the last 7 days',
-    options: { organisation },
-    async run({ api, print }, input) {
-      const hits = await api.decisions.hits.query(input);
-      const { published } = await api.policy.state.query(input);
-      print(
-        hits,
-        table(hits.rules, {
-          rule: ({ rule }) => printable(rule),
-          messages: formatCount,
-          ...(hits.rules.some(({ monitored }) => monitored) && { 'in monitor mode': formatMonitored }),
-        }),
-        hits.silent.map(describeUnreachable),
-        describeTemplateUpdates(published?.templateUpdates, input.organisation),
-      );
-    },
-  }),
-
-  'policy template': command({
-    summary: 'Print a ready-made rule set for `policy draft`',
-    details: `NAME is one of ${TEMPLATES.join(', ')}.`,
-    args: { name: arg(oneOf(TEMPLATES, 'NAME')) },
-    options: {
-      always: option('ADDRESSES', 'Senders on the board and in HR; required for board-and-hr'),
-      journal: option('ADDRESSES', 'Archives that get journal reports unchanged, over verified TLS', ''),
-      journalWithoutTls: flag('Send journal reports even without verified TLS'),
-    },
-    async run({ print }, { name, always, journal, journalWithoutTls }) {
-      const { ruleChoicesSchema } = await import('#domain/policy/templates/rule-set-choices.ts');
-      const { ruleSetTemplate } = await import('#domain/policy/templates/rule-set-templates.ts');
-      const archives = ruleChoicesSchema.shape.journalArchives.safeParse(splitList(journal));
-      if (!archives.success)
-        throw new CommandFailed('--journal takes up to 20 email addresses, not patterns.');
-      const senders = name === 'board-and-hr' ? splitList(requireOption(always, 'always')) : [];
-      const rules = ruleSetTemplate(name, senders, { journalArchives: archives.data, journalWithoutTls });
-      print(rules, formatRuleSource(rules).trimEnd());
-    },
-  }),
-
-  'policy add-template': command({
-    summary: 'Add a ready-made rule to the draft',
-    details: `NAME is conversation, which encrypts replies to protected messages, or a content rule in monitor mode: ${CONTENT_TEMPLATES.join(', ')}. Without a draft, it starts one from the published rules. If a rule has an earlier version of the template, the new rule is placed above it with the same actions, and the earlier one keeps applying.`,
-    args: { name: arg(oneOf([...CONTENT_TEMPLATES, 'conversation'] as const, 'NAME')) },
-    options: {
-      ruleName: option('TEXT', 'Name of the new rule'),
-      passUnreadable: flag(
-        'Do not encrypt a message only because of a photo, a scan or another unreadable file',
-      ),
-      organisation,
-      reason: optionalReason,
-    },
-    async run({ api, print }, { name: template, ruleName, passUnreadable, organisation, reason }) {
-      const { version, draft, published } = await api.policy.state.query({ organisation });
-      const current = (draft ?? published)?.book;
-      if (!current) throw new CommandFailed('No rules are published. Start with `policy template`.');
-      const { book } = await api.policy.withTemplate.mutate({
-        book: current,
-        template,
-        ruleName,
-        ...(passUnreadable && { encryptUnreadable: false }),
-      });
-      await api.policy.saveDraft.mutate({ organisation, book, version, reason });
-      const existingNames = new Set(current.rules.map(({ name }) => name));
-      const added = book.rules
-        .map(({ name, monitor }, index) => ({ name, monitor, position: index + 1 }))
-        .filter(({ name }) => !existingNames.has(name));
-      const { name: rule, monitor, position } = added[0]!;
-      const { findTemplateUpdates } = await import('#domain/policy/templates/template-updates.ts');
-      const updates = findTemplateUpdates(book).filter((update) => update.template === template);
-      const findings = template === 'conversation' ? [] : await api.policy.checkOcr.query();
-      print(
-        { saved: true, rule, position, findings },
-        added.map(
-          (entry) =>
-            `added '${printable(entry.name)}' to the draft as rule ${entry.position}${entry.monitor ? ', in monitor mode' : ''}`,
-        ),
-        `To ${monitor ? 'start counting its matches' : 'apply it'}, run sealgate policy publish.`,
-        template === 'conversation' ? [] : SHORT_NOTES_WARNING,
-        describeTemplateUpdates(updates, organisation),
-        formatAlertLines(findings),
-      );
-    },
-  }),
-
+  ...compareCommands,
+  ...templateCommands,
   ...pictureCommands,
 
   'policy conditions': command({
@@ -345,102 +235,3 @@ export const commands: Commands = {
     },
   }),
 };
-
-type Comparison = Output<'decisions.compare'>;
-
-const EFFECTS: Readonly<Record<Comparison['groups'][number]['effect'], string>> = {
-  'in-clear': 'WOULD BE SENT UNENCRYPTED',
-  'back-to-sender': 'would bounce',
-  held: 'would be quarantined',
-  deleted: 'would be deleted',
-  protected: 'would be protected',
-  delivered: 'would be delivered',
-  protection: 'would be protected differently',
-  details: 'would differ in details',
-  rule: 'same result from another rule',
-};
-
-const describeUnreachable = (name: string): string =>
-  `!  ${name} is not responding: its messages may be missing here.`;
-
-const formatLossWarnings = ({ lost: { encryption, signature, scan } }: Comparison): string[] =>
-  Object.entries({ encrypted: encryption, signed: signature, 'scanned for viruses': scan })
-    .filter(([, count]) => count > 0)
-    .map(
-      ([protection, count]) =>
-        `!  LOST PROTECTION: mail to ${plural(count, 'recipient')} was ${protection} and would no longer be`,
-    );
-
-/** A comparison that fails is reported, but does not prevent publishing: the new rules may be urgent. */
-async function previewDraft(
-  api: Api,
-  organisation: string | undefined,
-): Promise<{ comparison: Comparison | null; lines: Lines }> {
-  try {
-    const comparison = await api.decisions.compare.mutate({ organisation });
-    return { comparison, lines: formatComparison(comparison) };
-  } catch (error) {
-    const message = printable((error as Error).message);
-    return { comparison: null, lines: `!  the effect on recent messages is unknown: ${message}` };
-  }
-}
-
-function formatComparison(comparison: Comparison): Lines {
-  const {
-    mails: messageCount,
-    recipients,
-    sinceMs,
-    changed,
-    groups,
-    unknown,
-    silent: unreachableGateways,
-    keptDays,
-  } = comparison;
-  const emptyNote =
-    keptDays === 0
-      ? 'Decisions are not recorded (protect.decisionsKeptDays is 0).'
-      : 'No messages have been processed yet.';
-  return [
-    messageCount === 0
-      ? emptyNote
-      : `${plural(messageCount, 'message')} to ${plural(recipients, 'recipient')} since ${formatTime(sinceMs)}: ${changed} would be handled differently`,
-    formatLossWarnings(comparison),
-    groups.map((group) => [
-      `${group.recipients} ${EFFECTS[group.effect]}`,
-      `  now:   ${group.from.rule ?? 'no rule'}: ${formatResult(group.from)}`,
-      `  draft: ${group.to.rule ?? 'no rule'}: ${formatResult(group.to)}`,
-      group.looksForKey > 0 && `  for ${group.looksForKey} of them, a key would be looked up first`,
-      group.examples.map(
-        (example) => `  ${example.spoolId}  ${formatTime(example.atMs)}  ${printable(example.recipient)}`,
-      ),
-    ]),
-    unknown.map(
-      (group) =>
-        `!  ${plural(group.recipients, 'recipient')}: unknown, because ${describeMissingFact(group.asked)}`,
-    ),
-    unreachableGateways.map(describeUnreachable),
-  ];
-}
-
-type RuleHitRow = Output<'decisions.hits'>['rules'][number];
-
-const formatCount = ({ messages, isCapped }: Pick<RuleHitRow, 'messages' | 'isCapped'>): string =>
-  `${messages}${isCapped ? '+' : ''}`;
-
-const formatMonitored = ({ monitored = [] }: RuleHitRow): string =>
-  monitored
-    .map((entry) =>
-      formatReason({ code: `monitor.count.${entry.effect}`, params: { messages: formatCount(entry) } }),
-    )
-    .join(', ');
-
-/** Explains which input of the decision was not recorded. The codes are defined by `UnknownRecipient`. */
-function describeMissingFact(fact: string): string {
-  if (fact === '*') return 'these messages predate a keyword that the draft uses';
-  if (fact === '*tls') return "the TLS policy of the recipient's domain was not looked up at the time";
-  if (fact === '*content') return 'their content was not searched for these conditions at the time';
-  if (fact === '*people') return 'no directory was queried for these users at the time';
-  return fact.includes('@')
-    ? `the keys of ${fact} were not recorded`
-    : `the header field ${fact} was not recorded`;
-}

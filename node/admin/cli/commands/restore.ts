@@ -89,7 +89,7 @@ export const commands: Commands = {
         };
         await (input.test
           ? testBackup(context, request)
-          : restore(context, request, input.settings, !input.withoutMail));
+          : restore(context, request, { settingsPath: input.settings, withMail: !input.withoutMail }));
       }).finally(() => readAbort.abort());
     },
   }),
@@ -143,6 +143,7 @@ async function selectBackup(
 ): Promise<AsyncIterable<Uint8Array>> {
   const stored = await store.list();
   if (stored.length === 0) throw new CommandFailed('No Sealgate backup was found. Check the location.');
+  // The store lists the newest backups first.
   const newest = stored.filter((backup, i) => stored.findIndex(({ node }) => node === backup.node) === i);
   const [match, secondMatch] = name === undefined ? newest : stored.filter((backup) => backup.name === name);
   if (match && !secondMatch) return store.get(match.name);
@@ -184,8 +185,7 @@ async function testBackup({ print }: CommandContext, request: RestoreRequest): P
 async function restore(
   { layout, settings, print }: CommandContext,
   request: RestoreRequest,
-  settingsPath: string | undefined,
-  withMail: boolean,
+  { settingsPath, withMail }: { settingsPath: string | undefined; withMail: boolean },
 ): Promise<void> {
   const { restoreBackup } = await loadRestorer();
   const settingsFile = settingsPath === undefined ? settingsFilePath(settings) : resolve(settingsPath);

@@ -1,4 +1,4 @@
-/** Imports users, their attributes and groups from files and LDAP servers, and publishes certificates to such a server. */
+/** Imports users, their attributes and groups from files and LDAP servers. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
@@ -25,22 +25,19 @@ import {
   type Values,
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
-import { ldapOptions, readLdapCredentials } from '../core/ldap.ts';
+import { ldapOptions, toLdapConnection } from '../core/ldap.ts';
 import {
   createProgressReporter,
   formatTime,
-  indent,
   type Lines,
   plural,
-  printable,
-  sampleLines,
   singleLines,
   table,
 } from '../core/output.ts';
 import { list, oneOf, outputFile, splitList, valueType } from '../core/values.ts';
+import { formatCycle, formatImport, formatReferrals, formatSample } from './directory-output.ts';
 
-const server = arg('SERVER');
-const yes = flag('Make the changes instead of previewing them');
+export const yes = flag('Make the changes instead of previewing them');
 
 const importOptions = {
   list: option('NAME', 'Name of the list to create or replace', ''),
@@ -70,15 +67,6 @@ const fileOptions = {
   report: option(outputFile, 'Write the result for each row to this CSV file'),
 };
 
-const toLdapConnection = (input: Values<typeof ldapOptions> & { server: string }) => ({
-  server: input.server,
-  startTls: input.startTls,
-  authority: input.caFile ?? null,
-  user: readLdapCredentials(input),
-  base: input.base,
-  filter: input.filter,
-});
-
 export const importCommands: Commands = {
   'users import': command({
     summary: 'Preview or import users, their attributes and groups from a CSV, xlsx or LDIF file',
@@ -94,7 +82,8 @@ export const importCommands: Commands = {
       if (input.keys && !seats) throw new UsageError('--keys requires --seats or --seats-only');
       // `forRules` keeps the attributes and groups, so that rules can test them.
       const options = { ...toListOptions(input), seats, forRules: !input.seatsOnly };
-      return printImport(context, await importFile(context, input, options, input.yes), input.yes);
+      const mode = input.yes ? 'apply' : 'preview';
+      return printImport(context, await importFile(context, input, options, mode), mode);
     },
   }),
 
@@ -105,7 +94,7 @@ export const importCommands: Commands = {
     options: { ...fileOptions, dryRun, reason: optionalReason },
     async run(context, input) {
       const options = { seats: true, forRules: false, allRows: true, reason: input.reason };
-      const result = await importFile(context, input, options, !input.dryRun);
+      const result = await importFile(context, input, options, input.dryRun ? 'preview' : 'apply');
       context.print(
         toEnrolledEntries(result),
         formatFile(result),
@@ -118,7 +107,7 @@ export const importCommands: Commands = {
   'users import-ldap': command({
     summary: 'Preview or import user attributes or groups from an LDAP server',
     details: 'SERVER is a URL such as ldaps://dc1.example.org.',
-    args: { server },
+    args: { server: arg('SERVER') },
     options: {
       groups: flag('Import groups instead of users'),
       ...ldapOptions,
@@ -133,8 +122,9 @@ export const importCommands: Commands = {
         columns,
         follow,
       });
-      const result = await importList(context, { base64, ...toListOptions(input) }, input.yes);
-      return printImport(context, result, input.yes, formatReferrals(skippedReferrals));
+      const mode = input.yes ? 'apply' : 'preview';
+      const result = await importList(context, { base64, ...toListOptions(input) }, mode);
+      return printImport(context, result, mode, formatReferrals(skippedReferrals));
     },
   }),
 
@@ -163,33 +153,9 @@ export const importCommands: Commands = {
     options: { reason },
     run: mutate((api) => api.directory.remove, 'removed'),
   }),
-
-  'users publish-certificates': command({
-    summary: "Preview or write users' certificates to an LDAP server",
-    args: { server },
-    options: {
-      ...ldapOptions,
-      outlook: flag('Also write userSMIMECertificate, which Outlook prefers'),
-      yes,
-      reason: importOptions.reason,
-    },
-    async run({ api, print }, input) {
-      const request = { ...toLdapConnection(input), alsoSmime: input.outlook };
-      if (!input.yes) {
-        const preview = await api.directory.certificates.mutate(request);
-        print(preview, formatPublication(preview), 'Nothing has been changed. To write them, add: --yes');
-        return true;
-      }
-      const result = await api.directory.writeCertificates.mutate({
-        ...request,
-        reason: input.reason,
-      });
-      print(result, formatPublication(result), 'written');
-      return result.refused.count === 0;
-    },
-  }),
 };
 
+type ImportMode = 'preview' | 'apply';
 type ImportRequest = Input<'directory.import'>;
 /** `keyErrors` is keyed by line number. */
 type ImportResult = Output<'directory.import'> & { readonly keyErrors?: Readonly<Record<number, string>> };
@@ -211,17 +177,17 @@ const toListOptions = ({
 function importList(
   { api }: CommandContext,
   request: ImportRequest,
-  shouldApply: boolean,
+  mode: ImportMode,
 ): Promise<ImportResult> {
   const { confirmed: _, reason: __, ...file } = request;
-  return shouldApply ? api.directory.import.mutate(request) : api.directory.preview.mutate(file);
+  return mode === 'apply' ? api.directory.import.mutate(request) : api.directory.preview.mutate(file);
 }
 
 async function importFile(
   context: CommandContext,
   { file, encoding, sheet, map, keys, report }: Values<typeof fileOptions> & { file: string },
   options: Omit<ImportRequest, 'base64'>,
-  shouldApply: boolean,
+  mode: ImportMode,
 ): Promise<ImportResult> {
   const compressed = gzipSync(readFileSync(file));
   if (compressed.length > LIST_BYTES_MAX)
@@ -234,14 +200,16 @@ async function importFile(
     allRows: Boolean(keys || report),
     ...options,
   };
-  const imported = await importList(context, request, shouldApply);
+  const imported = await importList(context, request, mode);
   const result =
-    keys && shouldApply
+    keys && mode === 'apply'
       ? { ...imported, keyErrors: await createKeys(context, imported, keys, options.reason) }
       : imported;
   if (report) writeFileSync(report, formatCsvReport(result), { mode: 0o600 });
   return result;
 }
+
+const USERS_PER_PROGRESS_LINE = 100;
 
 /** One call for each key, because generating thousands takes longer than a request may. Valid keys are kept. */
 async function createKeys(
@@ -254,7 +222,8 @@ async function createKeys(
   const errors: Record<number, string> = {};
   const progress = createProgressReporter();
   for (const [index, { address, line }] of users.entries()) {
-    if (index % 100 === 0) progress(`Generating keys: ${index} of ${plural(users.length, 'user')}`);
+    if (index % USERS_PER_PROGRESS_LINE === 0)
+      progress(`Generating keys: ${index} of ${plural(users.length, 'user')}`);
     for (const technology of keys === 'both' ? (['smime', 'openpgp'] as const) : [keys])
       await api.certificates.createKeys.mutate({ address, technology, reason }).catch((error: Error) => {
         errors[line] = `Keys were not generated: ${error.message}`;
@@ -288,7 +257,7 @@ const isComplete = ({ problems, seats, keyErrors = {} }: ImportResult): boolean 
 function printImport(
   { print }: CommandContext,
   result: ImportResult,
-  isApplied: boolean,
+  mode: ImportMode,
   notes?: Lines,
 ): boolean {
   const flags = `--yes${result.mustConfirm ? ' --allow-removals' : ''}`;
@@ -296,12 +265,15 @@ function printImport(
     result,
     formatFile(result),
     notes,
-    isApplied ? 'imported' : `Nothing has been changed. To import it, add: ${flags}`,
+    mode === 'apply' ? 'imported' : `Nothing has been changed. To import it, add: ${flags}`,
   );
   return isComplete(result);
 }
 
 const NOTES_SHOWN_MAX = 20;
+
+const formatColumn = ({ header, role, attribute }: ImportResult['columns'][number]): string =>
+  `${header}=${role}${attribute ? `:${attribute}` : ''}`;
 
 function formatFile(result: ImportResult): Lines {
   const { columns, seats, rows, warnings, sample, list } = result;
@@ -320,7 +292,7 @@ function formatFile(result: ImportResult): Lines {
     seats && seats.restored > 0 && `Restored after removal: ${plural(seats.restored, 'user')}`,
     seats && seats.renamed > 0 && `Corrected: ${plural(seats.renamed, 'name')}`,
     firstNewUser && `First new user: ${firstNewUser.name} <${firstNewUser.address}>`,
-    `Columns (change with --map): ${usedColumns.map(({ header, role, attribute }) => `${header}=${role}${attribute ? `:${attribute}` : ''}`).join(', ')}`,
+    `Columns (change with --map): ${usedColumns.map(formatColumn).join(', ')}`,
     list === '' && sample !== null && formatSample(result),
     rowsWithNotes
       .slice(0, NOTES_SHOWN_MAX)
@@ -330,62 +302,3 @@ function formatFile(result: ImportResult): Lines {
     warnings.map(({ message }) => `warning: ${message}`),
   );
 }
-
-type ListPreview = Output<'directories.preview'>['people'];
-
-const formatSample = ({ encoding, sample }: ListPreview): string =>
-  `Read as ${encoding}: is "${sample}" right? If not, use --encoding`;
-
-/** A directory that spans several servers refers to the others. */
-export const formatReferrals = (hosts: readonly string[]): Lines =>
-  hosts.length > 0 &&
-  printable(`Referrals to other servers were not followed: ${hosts.join(', ')} (use --follow)`);
-
-const formatCycle = (groups: readonly string[]): string =>
-  `circular groups: ${[...groups, groups[0]].join(' > ')}`;
-
-export function formatImport(preview: ListPreview): Lines {
-  const {
-    list,
-    kind,
-    added,
-    changed,
-    gone: removed,
-    losing,
-    problems,
-    attributes,
-    leftOut: skippedColumns,
-    sample,
-    withoutAddress,
-  } = preview;
-  return singleLines(
-    `List ${list}: ${plural(preview.size, kind === 'people' ? 'user' : 'member')} (${preview.sizeBefore} before): ${added.count} new, ${changed.count} changed, ${removed.count} removed`,
-    attributes.length > 0 && `Attributes: ${attributes.join(', ')}`,
-    skippedColumns.length > 0 && `Columns not imported: ${skippedColumns.join(', ')} (use --columns)`,
-    sample !== null && formatSample(preview),
-    withoutAddress > 0 && `${plural(withoutAddress, 'line')} without an email address`,
-    sampleLines(changed, 'changed', ({ name, what }) => `${name}  ${what}`),
-    sampleLines(removed, 'removed'),
-    losing.count > removed.count &&
-      `${losing.count} are removed, or lose a group or an attribute without a replacement`,
-    sampleLines(problems, 'skipped', ({ line, message }) => `line ${line}: ${message}`),
-    indent('rule  ', preview.idleRules),
-    preview.circles.map(formatCycle),
-  );
-}
-
-export const formatPublication = ({
-  added,
-  removed,
-  absent,
-  hidden,
-  refused,
-}: Output<'directory.certificates'>): Lines =>
-  singleLines(
-    `${added.count} get a certificate, ${removed.count} lose one that is no longer valid`,
-    sampleLines(added, 'new'),
-    sampleLines(removed, 'removed'),
-    sampleLines(absent, 'not in the directory'),
-    sampleLines(hidden, 'Outlook prefers another certificate (userSMIMECertificate)'),
-    sampleLines(refused, 'refused'),
-  );

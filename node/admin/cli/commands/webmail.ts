@@ -1,4 +1,4 @@
-/** `sealgate webmail`: webmail servers, their policy, and the accounts of external users. */
+/** `sealgate webmail`: webmail servers and their policy. */
 
 import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -17,49 +17,27 @@ import {
   option,
   optionalReason,
   reason,
-  search,
   serviceOptions,
   UsageError,
   variadicArg,
 } from '../core/command.ts';
 import { runAsFolderOwner } from '../core/guard-root.ts';
-import { mutate } from '../core/handlers.ts';
 import { formatTime, type Lines, table } from '../core/output.ts';
-import { fetchPages, listOptions, printPage } from '../core/paging.ts';
 import { parseSetting } from '../core/parse-setting.ts';
-import { integer, oneOf, yesNo } from '../core/values.ts';
+import { integer, yesNo } from '../core/values.ts';
 import {
   awaitGateways,
   awaitRestart,
   describeGateway,
   describeOverride,
   describeSettingsOutcome,
+  isSettled,
 } from './config-outcome.ts';
+import { API_STATES, accountCommands } from './webmail-accounts.ts';
 
 type Server = Output<'webmail.servers'>[number];
 
 const GIGABYTE = 1024 ** 3;
-
-/** Maps the CLI's state names to the API's: `told` has an initial password, `chosen` has set their own (legacy name). */
-const API_STATES = { invited: 'invited', waiting: 'told', 'in-use': 'chosen', closed: 'closed' } as const;
-const STATE_NAMES = Object.keys(API_STATES) as (keyof typeof API_STATES)[];
-
-const address = arg('ADDRESS');
-
-const passwordCommand = (
-  procedure: (api: Api) => Api['webmail']['resetPassword' | 'reopen'],
-  summary: string,
-) =>
-  command({
-    summary,
-    details: 'The messages in the mailbox are kept.',
-    args: { address },
-    options: { reason },
-    async run({ api, print }, input) {
-      const { password } = await procedure(api).mutate(input);
-      print({ password }, password);
-    },
-  });
 
 export const commands: Commands = {
   webmail: command({ summary: 'Run a webmail server, on a separate machine', options: serviceOptions }),
@@ -128,7 +106,7 @@ export const commands: Commands = {
       const { byState, items, refusedPosts, letters: messages, readWithinDay, answered } = stats;
       print(
         { servers, ...stats },
-        formatServers(servers, false),
+        formatServers(servers, { isPast: false }),
         `accounts: ${byState.chosen} in use, ${byState[API_STATES.waiting] + byState.invited} yet to choose a password, ${byState.closed} closed`,
         `messages in mailboxes: ${items ?? '-'}`,
         `of ${messages} messages in the last 30 days: ${readWithinDay} read within a day, ${answered} replied to`,
@@ -138,123 +116,14 @@ export const commands: Commands = {
     },
   }),
 
-  'webmail accounts': command({
-    summary: 'List the accounts of external users',
-    options: {
-      search,
-      state: option(oneOf(STATE_NAMES), 'Only accounts in this state'),
-      ...listOptions({ address: 'address', partner: 'address', state: 'state' }),
-    },
-    supportsAt: true,
-    async run({ api, print }, input) {
-      const page = await fetchPages(input, (request) =>
-        api.webmail.accounts.query({ state: input.state ? API_STATES[input.state] : null, ...request }),
-      );
-      printPage(print, page, {
-        address: (r) => r.address,
-        state: (r) =>
-          `${STATE_NAMES.find((name) => API_STATES[name] === r.state)}${r.isSuperseded ? ' (no new messages)' : ''}`,
-        created: (r) => formatTime(r.openedAtMs),
-        'password since': (r) => formatTime(r.passwordAtMs),
-      });
-    },
-  }),
-
-  'webmail history': command({
-    summary: "Show an account's history, newest first",
-    args: { address },
-    supportsAt: true,
-    async run({ api, json, print }, input) {
-      const events = await api.webmail.history.query({ ...input, confirmAbsence: !json });
-      print(
-        events,
-        events.length === 0
-          ? `${input.address} has never had an account.`
-          : table(events, {
-              time: (e) => formatTime(e.atMs),
-              event: (e) => e.kind,
-              actor: (e) => e.actor,
-              reason: (e) => e.reason,
-            }),
-      );
-      return events.length > 0;
-    },
-  }),
-
-  'webmail reset-password': passwordCommand(
-    (api) => api.webmail.resetPassword,
-    'Generate a new initial password and show it once',
-  ),
-
-  'webmail reset-for-sender': command({
-    summary: 'Generate a new initial password and email it to the sender, without showing it',
-    details:
-      'It goes to the sender who received the previous one, separately for each organisation. The messages in the mailbox are kept.',
-    args: { address },
-    options: { reason },
-    async run({ api, print }, input) {
-      const result = await api.webmail.resetForSender.mutate(input);
-      print(result, `reset; the new password is queued for ${result.sender}`);
-    },
-  }),
-
-  'webmail remove-factor': command({
-    summary: 'Remove the authenticator app, passkeys and recovery codes of an account',
-    args: { address },
-    options: { reason },
-    run: mutate(
-      (api) => api.webmail.removeSecondStep,
-      'removed; the user signs in with the password alone, and is notified by email',
-    ),
-  }),
-
-  'webmail close': command({
-    summary: 'Close an account; the next message creates a new one',
-    args: { address },
-    options: { reason },
-    run: mutate((api) => api.webmail.close, 'closed'),
-  }),
-
-  'webmail reopen': passwordCommand(
-    (api) => api.webmail.reopen,
-    'Reopen a closed account and show its new password once',
-  ),
-
-  'webmail recall': command({
-    summary: 'Recall an unread message from a mailbox',
-    details: 'ID is the one that `trace` shows. The sender is notified of the result.',
-    args: { spoolId: arg('ID'), recipient: address },
-    options: { reason },
-    run: mutate((api) => api.webmail.recall, 'recall requested; `trace` shows the result'),
-  }),
-
-  'webmail withdraw': command({
-    summary: 'Remove a message from a mailbox, even if it has been read',
-    details: 'ID is the one that `trace` shows. The sender is notified of the result.',
-    args: { spoolId: arg('ID'), recipient: address },
-    options: { reason },
-    run: mutate((api) => api.webmail.withdraw, 'withdrawal requested; `trace` shows the result'),
-  }),
-
-  'webmail set-expiry': command({
-    summary: 'Make a message in a mailbox expire in a number of days',
-    details:
-      'ID is the one that `trace` shows. The message expires no later than `keepDays` after it was sent.',
-    args: { spoolId: arg('ID'), recipient: address, days: arg('DAYS') },
-    options: { reason },
-    async run({ api, print }, { days, ...input }) {
-      if (!/^\d+$/.test(days)) throw new UsageError('DAYS must be a whole number');
-      await api.webmail.setExpiry.mutate({ ...input, days: Number(days) });
-      print({ spoolId: input.spoolId }, 'expiry requested; `trace` shows the result');
-    },
-  }),
+  ...accountCommands,
 
   'webmail servers': command({
     summary: 'List webmail servers and their health',
     supportsAt: true,
     async run({ api, print, asOfMs }) {
       const rows = await api.webmail.servers.query();
-      print(rows, formatServers(rows, asOfMs !== undefined));
+      print(rows, formatServers(rows, { isPast: asOfMs !== undefined }));
     },
   }),
 
@@ -355,12 +224,12 @@ async function awaitOtherGateways(api: Api, { overridden }: Output<'webmail.enab
   if (overridden === undefined) return { isApplied: true, lines: [] };
   const { gateways } = await awaitGateways(api);
   return {
-    isApplied: gateways.every(({ state }) => state === 'applied' || state === 'down'),
+    isApplied: gateways.every(isSettled),
     lines: [gateways.map(describeGateway), overridden.map(describeOverride)],
   };
 }
 
-function formatServers(servers: readonly Server[], isPast: boolean): Lines {
+function formatServers(servers: readonly Server[], { isPast }: { isPast: boolean }): Lines {
   if (servers.length === 0)
     return 'There is no webmail server yet. See: sealgate webmail enable, or sealgate webmail add';
   return [

@@ -21,3 +21,8 @@ export async function readJoinToken({
   if (result === '') throw new UsageError('a token is required');
   return result;
 }
+
+export const joinCommandLine = (
+  role: string,
+  { address, token }: { address: string; token: string },
+): string => `sealgate ${role === 'witness' ? 'witness' : 'cluster'} join ${address} ${token}`;

@@ -20,3 +20,12 @@ export const readLdapCredentials = ({
   user === undefined
     ? null
     : { dn: user, password: readPasswordFile(requireOption(passwordFile, 'password-file')) };
+
+export const toLdapConnection = (input: Values<typeof ldapOptions> & { server: string }) => ({
+  server: input.server,
+  startTls: input.startTls,
+  authority: input.caFile ?? null,
+  user: readLdapCredentials(input),
+  base: input.base,
+  filter: input.filter,
+});

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { describeProtection } from '#node/admin/cli/commands/trace.ts';
+import { describeProtection } from '#node/admin/cli/commands/trace-labels.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 it('shows how a protected message arrived, and how any other message was sent', () => {

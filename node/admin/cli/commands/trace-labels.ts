@@ -1,0 +1,67 @@
+/** The wording that the search results and the details of `sealgate trace` share. */
+
+import type { Output } from '#node/admin/client/api.ts';
+import type { MessageStatus } from '#node/history/traces/model/message-status.ts';
+import { flatten } from '../core/output.ts';
+
+type Row = Output<'mails.list'>['rows'][number];
+
+export const formatStatus = (status: MessageStatus): string => status.replace('-', ' ');
+
+/** For example `bounced (notification)`, or `quarantined (invitation bounced)`. */
+export function formatOutcome({ status, missing }: Pick<Row, 'status' | 'missing'>): string {
+  if (!missing) return formatStatus(status);
+  const noticeStatus = missing.status === status ? '' : ` ${formatStatus(missing.status)}`;
+  return `${formatStatus(status)} (${missing.purpose}${noticeStatus})`;
+}
+
+export const describeNotice = ({ purpose, channel }: NonNullable<Row['notice']>): string =>
+  `${purpose} by ${channel === 'sms' ? 'SMS' : 'email'}`;
+
+const ARRIVAL_LABELS = {
+  opened: 'decrypted',
+  'not-opened': 'could not be decrypted',
+  valid: 'signature valid',
+  gateway: "signed by the sender's gateway",
+  'not-verified': 'signature NOT valid',
+};
+
+/** Signatures that are not valid, although nothing shows that the message was modified. */
+const SIGNATURE_WARNINGS: Readonly<Record<string, string>> = {
+  'issuer-unknown': 'signed, issuer unknown',
+  'key-not-verified': 'signed, key not verified',
+  'key-unknown': 'signed, key unknown',
+  'address-mismatch': 'signature NOT valid (signer is not the sender)',
+  'around-encryption': 'signed outside the encryption',
+  'revocation-unknown': 'certificate revocation not checked',
+  'issuer-unavailable': 'signature could NOT be checked',
+  'part-only': 'only partly signed',
+  'signed-apart': 'only partly signed',
+};
+
+/** The protection on arrival if there was any, otherwise on departure: a message decrypted for its reader is not "unencrypted". */
+export function describeProtection({ verdict, protections }: Pick<Row, 'verdict' | 'protections'>): string {
+  if (verdict?.writtenIn) return `written in ${verdict.writtenIn.place}`;
+  const { encryption = 'none', signature = 'none' } = verdict ?? {};
+  const warning = SIGNATURE_WARNINGS[verdict?.unconfirmed ?? verdict?.problem ?? ''];
+  const arrivalLabels = flatten([
+    encryption !== 'none' && ARRIVAL_LABELS[encryption],
+    signature !== 'none' && (warning ?? ARRIVAL_LABELS[signature]),
+  ]);
+  return (arrivalLabels.length > 0 ? arrivalLabels : protections).join(', ');
+}
+
+export const formatGateways = ({ gateways }: Pick<Row, 'gateways'>): string =>
+  gateways.map(({ name, isCopy }) => (isCopy ? `${name} (copy)` : name)).join(', ');
+
+export function describeUnreachable({
+  name,
+  hasCopy,
+  isOutdated,
+}: Output<'mails.get'>['silent'][number]): string {
+  const problem = isOutdated
+    ? 'runs an earlier version, which does not support this search'
+    : 'is not responding';
+  const consequence = hasCopy ? 'shown from the copy on another gateway' : 'missing here';
+  return `${name} ${problem}: its messages are ${consequence}.`;
+}
