@@ -47,92 +47,112 @@ export const listDiscoverySources = (models: ReadModels, address: string): strin
     : [];
 
 export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): PartnerKeySearch {
-  const { models, node, nowMs } = ports;
-  const lookups = boundedCache<Lookup>(DOMAINS_MAX);
-  const getAcceptedStatement = (domain: string) => models.discoveredDomains.getState(domain)?.accepted;
-
-  function getCachedLookup(domain: string): Lookup | null {
-    const lookup = lookups.get(domain);
-    if (!lookup || lookup.state === 'running') return lookup ?? null;
-    return lookup.expiresAtMs > nowMs() && lookup.issued === getAcceptedStatement(domain)?.issued
-      ? lookup
-      : null;
-  }
-
-  /** Returns the reason for a failure, or null. `onSummary` is called unless the domain's statement was recorded. */
-  async function discover(domain: string, onSummary: (summary: Message) => void): Promise<string | null> {
-    const found = await lookUpDomain(ports, domain);
-    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: DISCOVERY_SOURCE, atMs: nowMs() };
-    const results = [found.dnssec, found.https];
-    let failure = results.find((result) => result.kind === 'failed')?.reason ?? null;
-    try {
-      await recordLookup(ports, domain, found, meta);
-      if (results.some(({ kind }) => kind === 'found')) return null;
-    } catch (error) {
-      failure = isLogUnavailable(error) ? 'the event log is not writable' : (error as Error).message;
-    }
-    const code = found.dnssec.kind === 'unvalidated' ? 'domainKeyLookup.unvalidated' : 'domainKeyLookup.none';
-    onSummary(
-      reason(failure === null ? code : 'domainKeyLookup.failed', {
-        domain,
-        detail: failure ?? '',
-      }),
-    );
-    return failure;
-  }
-
-  function start(domain: string): Lookup {
-    const setSummary = (summary: Message): void => {
-      lookup.summary = summary;
-    };
-    const failure = discover(domain, setSummary).then((failureReason) => {
-      const { keys, issued } = getAcceptedStatement(domain) ?? {};
-      const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
-      lookup.expiresAtMs = nowMs() + (failureReason !== null || hasExpired ? MINUTE_MS : HOUR_MS);
-      lookup.issued = issued;
-      lookup.state = failureReason === null ? 'done' : 'failed';
-      return failureReason;
-    });
-    const lookup: Lookup = { expiresAtMs: Infinity, failure, state: 'running', summary: null };
-    lookups.set(domain, lookup);
-    return lookup;
-  }
-
-  async function queryDomain(domain: string, timeoutMs: number): Promise<LookupResult> {
-    const lookup = getCachedLookup(domain) ?? start(domain);
-    const hasKeys = (): boolean => (getAcceptedStatement(domain)?.keys.length ?? 0) > 0;
-    await withTimeout(lookup.failure, hasKeys() ? Math.min(timeoutMs, REFRESH_WAIT_MS) : timeoutMs);
-    if (hasKeys() || lookup.state === 'done') return NOT_FOUND;
-    return {
-      kind: 'unavailable',
-      reason: (lookup.state === 'failed' && (await lookup.failure)) || 'no answer in time',
-    };
-  }
-
+  const { models } = ports;
+  const lookups = new DomainLookups(ports);
   const listDueDiscoverySources = (address: string): string[] =>
-    listDiscoverySources(models, address).filter(() => getCachedLookup(getDomain(address))?.state !== 'done');
+    listDiscoverySources(models, address).filter(() => lookups.isDue(getDomain(address)));
 
   return {
-    ...search,
+    refresh: (fingerprint, addresses) => search.refresh(fingerprint, addresses),
+    markUsed: (source, address, problem) => search.markUsed(source, address, problem),
     listDueSources: (address, methods) => [
       ...search.listDueSources(address, methods),
       ...listDueDiscoverySources(address),
     ],
     query: (source, address, timeoutMs) =>
       source === DISCOVERY_SOURCE
-        ? queryDomain(getDomain(address), timeoutMs)
+        ? lookups.query(getDomain(address), timeoutMs)
         : search.query(source, address, timeoutMs),
     getSummary(address) {
-      const summary = isDiscoverable(models, address) ? lookups.get(getDomain(address))?.summary : null;
+      const summary = isDiscoverable(models, address) ? lookups.getSummary(getDomain(address)) : null;
       const otherSummary = search.getSummary(address);
       return summary ? joinReasons([otherSummary, summary].filter((part) => part !== '')) : otherSummary;
     },
     async hasNewKeys(address, methods) {
       const before = findDiscoveredDomain(models, address)?.accepted;
       if (listDueDiscoverySources(address).length > 0)
-        await queryDomain(getDomain(address), models.keySearch.search.waitMs);
+        await lookups.query(getDomain(address), models.keySearch.search.waitMs);
       const after = findDiscoveredDomain(models, address)?.accepted;
       return (after !== before && after?.keys.length !== 0) || search.hasNewKeys(address, methods);
     },
   };
+}
+
+/** The running and recent lookups, by domain. */
+class DomainLookups {
+  readonly #ports: Ports;
+  readonly #lookups = boundedCache<Lookup>(DOMAINS_MAX);
+
+  constructor(ports: Ports) {
+    this.#ports = ports;
+  }
+
+  isDue(domain: string): boolean {
+    return this.#getCached(domain)?.state !== 'done';
+  }
+
+  getSummary(domain: string): Message | null {
+    return this.#lookups.get(domain)?.summary ?? null;
+  }
+
+  async query(domain: string, timeoutMs: number): Promise<LookupResult> {
+    const lookup = this.#getCached(domain) ?? this.#start(domain);
+    const hasKeys = (): boolean => (this.#getAcceptedStatement(domain)?.keys.length ?? 0) > 0;
+    await withTimeout(lookup.failure, hasKeys() ? Math.min(timeoutMs, REFRESH_WAIT_MS) : timeoutMs);
+    if (hasKeys() || lookup.state === 'done') return NOT_FOUND;
+    const failure = lookup.state === 'failed' ? await lookup.failure : null;
+    return { kind: 'unavailable', reason: failure || 'no answer in time' };
+  }
+
+  #getAcceptedStatement(domain: string) {
+    return this.#ports.models.discoveredDomains.getState(domain)?.accepted;
+  }
+
+  #getCached(domain: string): Lookup | null {
+    const lookup = this.#lookups.get(domain);
+    if (!lookup) return null;
+    if (lookup.state === 'running') return lookup;
+    const isCurrent =
+      lookup.expiresAtMs > this.#ports.nowMs() &&
+      lookup.issued === this.#getAcceptedStatement(domain)?.issued;
+    return isCurrent ? lookup : null;
+  }
+
+  #start(domain: string): Lookup {
+    const { nowMs } = this.#ports;
+    const failure = discover(this.#ports, domain).then((outcome) => {
+      lookup.summary = outcome.summary;
+      const { keys, issued } = this.#getAcceptedStatement(domain) ?? {};
+      const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
+      lookup.expiresAtMs = nowMs() + (outcome.failure !== null || hasExpired ? MINUTE_MS : HOUR_MS);
+      lookup.issued = issued;
+      lookup.state = outcome.failure === null ? 'done' : 'failed';
+      return outcome.failure;
+    });
+    const lookup: Lookup = { expiresAtMs: Infinity, failure, state: 'running', summary: null };
+    this.#lookups.set(domain, lookup);
+    return lookup;
+  }
+}
+
+/** Looks up a domain's statement and records the result. `failure` and `summary` are those of a `Lookup`. */
+async function discover(
+  ports: Ports,
+  domain: string,
+): Promise<{ failure: string | null; summary: Message | null }> {
+  const { node, nowMs } = ports;
+  const found = await lookUpDomain(ports, domain);
+  const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: DISCOVERY_SOURCE, atMs: nowMs() };
+  const results = [found.dnssec, found.https];
+  let failure = results.find((result) => result.kind === 'failed')?.reason ?? null;
+  try {
+    await recordLookup(ports, domain, found, meta);
+    if (results.some(({ kind }) => kind === 'found')) return { failure: null, summary: null };
+  } catch (error) {
+    failure = isLogUnavailable(error) ? 'the event log is not writable' : (error as Error).message;
+  }
+  const notFoundCode =
+    found.dnssec.kind === 'unvalidated' ? 'domainKeyLookup.unvalidated' : 'domainKeyLookup.none';
+  const code = failure === null ? notFoundCode : 'domainKeyLookup.failed';
+  return { failure, summary: reason(code, { domain, detail: failure ?? '' }) };
 }

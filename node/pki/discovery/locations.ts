@@ -7,7 +7,7 @@ import type { DomainPublication } from '#domain/pki/discovery/domain-publication
 import { HTTPS_POINTER } from '#domain/pki/discovery/statement.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
-import { daneName } from '#node/pki/key-search/sources.ts';
+import { daneName } from '#node/pki/key-search/query-dane.ts';
 
 export const DOCUMENT_PATH = '/.well-known/mail-domain-key';
 

@@ -2,7 +2,7 @@
 import type { VerifiedStatement } from '#domain/pki/discovery/discovered-domain.ts';
 import { HTTPS_POINTER, isDiscoveryRecord, isWithdrawal } from '#domain/pki/discovery/statement.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { queryDane } from '#node/pki/key-search/sources.ts';
+import { queryDane } from '#node/pki/key-search/query-dane.ts';
 import { TXT_RECORD_TYPE } from '#node/platform/fetch/dns-query.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { documentUrl, recordName } from './locations.ts';

@@ -42,6 +42,9 @@ export const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 
 export const NOT_FOUND: LookupResult = { kind: 'success', found: { certificates: [], openPgp: [] } };
 
+/** The reason when `looksLikeOpenPgp` is false. */
+export const NOT_A_KEY = 'the response is not a key';
+
 export const openPgpResult = (bytes: Uint8Array): LookupResult => ({
   kind: 'success',
   found: { certificates: [], openPgp: [bytes] },

@@ -24,7 +24,7 @@ interface CacheEntry {
   /** Until then there is no new request, and an unused result is served. */
   untilMs: number;
   /** In progress, failed, or not used yet. */
-  response: Promise<LookupResult> | null;
+  result: Promise<LookupResult> | null;
   /** For the message trace. */
   summary: Message;
   /** A digest of the keys already delivered to a message, to detect unchanged results. */
@@ -49,108 +49,132 @@ export interface PartnerKeySearch {
   hasNewKeys(address: string, methods: readonly SignMethod[]): Promise<boolean>;
 }
 
-export function createPartnerKeySearch(ports: SourcePorts): PartnerKeySearch {
-  const { models, nowMs } = ports;
-  const cache = new BoundedMap<CacheEntry>();
-  const client = new SourceClient(ports);
-  const refresher = new KeyRefresher(ports, client);
-  /** Servers know an address without its subaddress tag. */
-  const baseAddress = (address: string): string =>
-    models.keyAssignments.listAddressVariants(address).at(-1) ?? address;
-  const searchSettings = () => models.keySearch.search;
+export const createPartnerKeySearch = (ports: SourcePorts): PartnerKeySearch => new CachingKeySearch(ports);
 
-  function isDue(source: KeySource, address: string): boolean {
-    const previous = cache.get(lookupKey(source.name, address));
-    return !previous || previous.untilMs <= nowMs() || previous.response !== null;
+class CachingKeySearch implements PartnerKeySearch {
+  readonly #models: SourcePorts['models'];
+  readonly #nowMs: () => number;
+  readonly #cache = new BoundedMap<CacheEntry>();
+  readonly #client: SourceClient;
+  readonly #refresher: KeyRefresher;
+
+  constructor(ports: SourcePorts) {
+    this.#models = ports.models;
+    this.#nowMs = ports.nowMs;
+    this.#client = new SourceClient(ports);
+    this.#refresher = new KeyRefresher(ports, this.#client);
   }
 
-  const dueSources = (address: string, methods: readonly SignMethod[]): KeySource[] =>
-    selectKeySources(searchSettings(), address, methods).filter((source) => isDue(source, address));
+  listDueSources(recipient: string, methods: readonly SignMethod[]): string[] {
+    return this.#dueSources(this.#baseAddress(recipient), methods).map(({ name }) => name);
+  }
 
-  function startLookup(source: KeySource, address: string): CacheEntry {
+  async refresh(fingerprint: string, recipients: readonly string[]): Promise<RefreshedKey[]> {
+    const addresses = recipients.map((recipient) => this.#baseAddress(recipient));
+    return this.#refresher.refresh(fingerprint, addresses);
+  }
+
+  async query(sourceName: string, recipient: string, timeoutMs: number): Promise<LookupResult> {
+    const address = this.#baseAddress(recipient);
+    const source = this.#settings.sources.find(({ name }) => name === sourceName);
+    if (!source) return { kind: 'refused', reason: 'the source has been removed' };
+    const entry = this.#startLookup(source, address);
+    if (!entry.result) return NOT_FOUND; // Another message has used the result meanwhile.
+    const waitMs = this.#client.isFailing(source, address) ? Math.min(timeoutMs, RETRY_WAIT_MS) : timeoutMs;
+    const result = await withTimeout(entry.result, waitMs, () => ({
+      kind: 'unavailable',
+      reason: 'no answer in time',
+    }));
+    if (result.kind === 'success') entry.keysDigest = digestKeys(result);
+    return result;
+  }
+
+  markUsed(sourceName: string, recipient: string, problem?: string): void {
+    const entry = this.#cache.get(lookupKey(sourceName, this.#baseAddress(recipient)));
+    // Keep a failure or a new request that has replaced the result meanwhile.
+    if (entry?.summary.code !== 'lookup.found') return;
+    entry.result = null;
+    if (problem === undefined) return;
+    const failure = { kind: 'unavailable', reason: problem } as const;
+    entry.result = Promise.resolve(failure);
+    entry.summary = describeResult(sourceName, failure);
+    entry.untilMs = computeRetryTime(this.#nowMs());
+    entry.keysDigest = ''; // The same result must be read again, or it would pass as "no key".
+  }
+
+  getSummary(recipient: string): Reason {
+    const address = this.#baseAddress(recipient);
+    return joinReasons(
+      this.#settings.sources.flatMap(({ name }) => this.#cache.get(lookupKey(name, address))?.summary ?? []),
+    );
+  }
+
+  async hasNewKeys(recipient: string, methods: readonly SignMethod[]): Promise<boolean> {
+    const address = this.#baseAddress(recipient);
+    const lookups = this.#dueSources(address, methods).map(async (source) => {
+      const entry = this.#startLookup(source, address);
+      const result = entry.result && (await withTimeout(entry.result, this.#settings.waitMs));
+      const isNew = result !== null && hasKeys(result) && digestKeys(result) !== entry.keysDigest;
+      if (!isNew && result && isComplete(result)) entry.result = null;
+      return isNew;
+    });
+    return (await Promise.all(lookups)).some(Boolean);
+  }
+
+  get #settings() {
+    return this.#models.keySearch.search;
+  }
+
+  /** Servers know an address without its subaddress tag. */
+  #baseAddress(recipient: string): string {
+    return this.#models.keyAssignments.listAddressVariants(recipient).at(-1) ?? recipient;
+  }
+
+  #dueSources(address: string, methods: readonly SignMethod[]): KeySource[] {
+    return selectKeySources(this.#settings, address, methods).filter((source) => {
+      const previous = this.#cache.get(lookupKey(source.name, address));
+      return !previous || previous.untilMs <= this.#nowMs() || previous.result !== null;
+    });
+  }
+
+  #startLookup(source: KeySource, address: string): CacheEntry {
     const key = lookupKey(source.name, address);
-    const previous = cache.get(key);
-    if (previous && previous.untilMs > nowMs()) return previous;
-    const response = client.request(source, address).then((result) => {
+    const previous = this.#cache.get(key);
+    if (previous && previous.untilMs > this.#nowMs()) return previous;
+    const pendingResult = this.#client.request(source, address).then((result) => {
       entry.summary = describeResult(source.name, result);
-      if (result.kind !== 'success') entry.untilMs = computeRetryTime(nowMs(), result.retryAtMs);
-      else if (result.incompleteReason) entry.untilMs = computeRetryTime(nowMs());
-      else entry.untilMs = nowMs() + (result.noDirectoryReason ? NO_DIRECTORY_MS : CACHE_MS);
-      if (isComplete(result) && !hasKeys(result)) entry.response = null;
+      entry.untilMs = nextLookupTime(result, this.#nowMs());
+      if (isComplete(result) && !hasKeys(result)) entry.result = null;
       return result;
     });
     const entry: CacheEntry = {
-      untilMs: nowMs() + CACHE_MS,
-      response,
+      untilMs: this.#nowMs() + CACHE_MS,
+      result: pendingResult,
       summary: reason('lookup.pending', { source: source.name }),
       keysDigest: previous?.keysDigest ?? '',
     };
-    cache.set(key, entry);
+    this.#cache.set(key, entry);
     return entry;
   }
-
-  return {
-    listDueSources: (recipient, methods) =>
-      dueSources(baseAddress(recipient), methods).map(({ name }) => name),
-    refresh: async (fingerprint, addresses) => refresher.refresh(fingerprint, addresses.map(baseAddress)),
-    async query(name, recipient, timeoutMs) {
-      const address = baseAddress(recipient);
-      const source = searchSettings().sources.find((item) => item.name === name);
-      if (!source) return { kind: 'refused', reason: 'the source has been removed' };
-      const entry = startLookup(source, address);
-      if (!entry.response) return NOT_FOUND; // Another message has used the result meanwhile.
-      const waitMs = client.isFailing(source, address) ? Math.min(timeoutMs, RETRY_WAIT_MS) : timeoutMs;
-      const response = await withTimeout(entry.response, waitMs, () => ({
-        kind: 'unavailable',
-        reason: 'no answer in time',
-      }));
-      if (response.kind === 'success') entry.keysDigest = digestKeys(response);
-      return response;
-    },
-    markUsed(name, recipient, problem) {
-      const entry = cache.get(lookupKey(name, baseAddress(recipient)));
-      // Keep a failure or a new request that has replaced the result meanwhile.
-      if (entry?.summary.code !== 'lookup.found') return;
-      entry.response = null;
-      if (problem === undefined) return;
-      const failure = { kind: 'unavailable', reason: problem } as const;
-      entry.response = Promise.resolve(failure);
-      entry.summary = describeResult(name, failure);
-      entry.untilMs = computeRetryTime(nowMs());
-      entry.keysDigest = ''; // The same response must be read again, or it would pass as "no key".
-    },
-    getSummary(recipient) {
-      const address = baseAddress(recipient);
-      return joinReasons(
-        searchSettings().sources.flatMap(({ name }) => cache.get(lookupKey(name, address))?.summary ?? []),
-      );
-    },
-    async hasNewKeys(recipient, methods) {
-      const address = baseAddress(recipient);
-      const lookups = dueSources(address, methods).map(async (source) => {
-        const entry = startLookup(source, address);
-        const response = entry.response && (await withTimeout(entry.response, searchSettings().waitMs));
-        const isNew = response !== null && hasKeys(response) && digestKeys(response) !== entry.keysDigest;
-        if (!isNew && response && isComplete(response)) entry.response = null;
-        return isNew;
-      });
-      return (await Promise.all(lookups)).some(Boolean);
-    },
-  };
 }
 
-const hasKeys = (response: LookupResult): boolean =>
-  response.kind === 'success' && response.found.certificates.length + response.found.openPgp.length > 0;
+function nextLookupTime(result: LookupResult, nowMs: number): number {
+  if (result.kind !== 'success') return computeRetryTime(nowMs, result.retryAtMs);
+  if (result.incompleteReason) return computeRetryTime(nowMs);
+  return nowMs + (result.noDirectoryReason ? NO_DIRECTORY_MS : CACHE_MS);
+}
 
-const isComplete = (response: LookupResult): boolean =>
-  response.kind === 'success' && !response.incompleteReason;
+const hasKeys = (result: LookupResult): boolean =>
+  result.kind === 'success' && result.found.certificates.length + result.found.openPgp.length > 0;
 
-function describeResult(source: string, response: LookupResult): Message {
-  if (response.kind !== 'success') return reason('lookup.failed', { source, detail: response.reason });
-  if (response.incompleteReason)
-    return reason('lookup.incomplete', { source, detail: response.incompleteReason });
-  if (hasKeys(response)) return reason('lookup.found', { source });
-  return response.noDirectoryReason
-    ? reason('lookup.notFoundBecause', { source, detail: response.noDirectoryReason })
+const isComplete = (result: LookupResult): boolean => result.kind === 'success' && !result.incompleteReason;
+
+function describeResult(source: string, result: LookupResult): Message {
+  if (result.kind !== 'success') return reason('lookup.failed', { source, detail: result.reason });
+  if (result.incompleteReason)
+    return reason('lookup.incomplete', { source, detail: result.incompleteReason });
+  if (hasKeys(result)) return reason('lookup.found', { source });
+  return result.noDirectoryReason
+    ? reason('lookup.notFoundBecause', { source, detail: result.noDirectoryReason })
     : reason('lookup.notFound', { source });
 }

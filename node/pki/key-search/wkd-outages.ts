@@ -8,7 +8,7 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type LookupRequest, type LookupResult, splitAddress } from './lookup-result.ts';
-import { queryWkd } from './sources.ts';
+import { queryWkd } from './query-wkd.ts';
 import { createWkdImportLookup } from './wkd-domains.ts';
 import { type HistoryLayout, readWkdHistory, type WkdHistory, writeWkdHistory } from './wkd-history.ts';
 

@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { queryWkd } from '#node/pki/key-search/sources.ts';
+import { queryWkd } from '#node/pki/key-search/query-wkd.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import type { ExchangeRequest, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
