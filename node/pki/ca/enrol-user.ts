@@ -7,19 +7,15 @@
 
 import type { NewEvent } from '#consensus/event-log.ts';
 import { addressKey, getDomain } from '#domain/formats/address/address.ts';
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream, type Instant } from '#domain/kernel/decider.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
   externalRequestDecider,
   externalRequestStream,
   lastIssuedCertificate,
 } from '#domain/pki/certificates/external-request.ts';
 import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { domainSignerAddress, parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import {
-  type CertifiedKey,
   listSmimeKeys,
   type SmimeKeys,
   type User,
@@ -29,9 +25,6 @@ import {
   userDecider,
   userStream,
 } from '#domain/users/user.ts';
-import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
   type CommandMeta,
   loadState,
@@ -40,10 +33,10 @@ import {
   tryAppend,
 } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type EffectiveProfile, resolveProfile } from './effective-profile.ts';
-import { collectEvents, generateKey } from './generate-key.ts';
+import { type CertifiedUser, certifyUser } from './certify-user.ts';
+import { resolveProfile } from './effective-profile.ts';
 import { areKeysUsable, hasPostQuantumKeys, isCompromised } from './key-status.ts';
-import { createCaSigner, issuerUrls, type OwnCa } from './own-ca.ts';
+import type { OwnCa } from './own-ca.ts';
 
 export interface EnrolRequest {
   /** Canonical. It is converted to lower case. */
@@ -74,7 +67,7 @@ export async function enrolUser(
   ports: CaPorts,
   settings: CaSettings,
   ca: OwnCa,
-  { address: rawAddress, name, isOnDemand = false, reissue: reissueOptions }: EnrolRequest,
+  { address: rawAddress, name, isOnDemand = false, reissue }: EnrolRequest,
   meta: CommandMeta,
 ): Promise<EnrolResult> {
   const address = addressKey(rawAddress);
@@ -83,16 +76,12 @@ export async function enrolUser(
   const { language } = domain.settings;
   const profile = await resolveProfile(ports, settings, domain.domain, domain.settings);
   const enrol: UserCommand = { type: 'EnrolPerson', address, name, language, isOnDemand, at: meta.atMs };
-  const replacedKeyIds = reissueOptions?.replacedKeyIds ?? [];
+  const replacedKeyIds = reissue?.replacedKeyIds ?? [];
   let created: CertifiedUser | null = null;
   for (let attempt = 0; ; attempt++) {
     const { user, version } = await readUser(ports, address);
     const smime = user.status === 'enrolled' ? user.smime : null;
-    const isReplaced =
-      smime !== null && listSmimeKeys(smime).some(({ keyId }) => replacedKeyIds.includes(keyId));
-    const isUsable =
-      smime !== null && !isReplaced && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
-    const validKeys = isUsable ? smime : null;
+    const validKeys = smime && (await canKeepKeys(ports, smime, reissue, meta.atMs)) ? smime : null;
     if (validKeys && (await hasPostQuantumKeys(ports, validKeys, profile.postQuantum.length, meta.atMs))) {
       return { kind: 'done', smime: validKeys };
     }
@@ -100,20 +89,12 @@ export async function enrolUser(
     if (enrolled.kind === 'refused') return enrolled;
     // The same request may recur at the next renewal, and its events then need different ids.
     const batchMeta = metaForStep(meta, version);
-    const keysToRecertify =
-      reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
+    const keysToRecertify = reissue?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
     const toCertify = { ca, profile, ocspUrl, address, keysToRecertify, replacedKeyIds, validKeys };
     created ??= await certifyUser(ports, toCertify, batchMeta);
-    const newEvents = await buildEnrolmentEvents(
-      ports,
-      created,
-      user,
-      enrolled.events,
-      address,
-      batchMeta,
-      reissueOptions,
-    );
+    const enrolment = { address, user, userEvents: enrolled.events, created, reissue };
+    const newEvents = await buildEnrolmentEvents(ports, enrolment, batchMeta);
     if (!(await tryAppend(ports.ledger, newEvents, { stream: userStream(address), version }, attempt))) {
       if (validKeys) created = null; // The keys that these were meant to supplement may have changed.
       continue;
@@ -129,30 +110,53 @@ async function readUser(ports: CaPorts, address: string): Promise<{ user: User; 
   return { user: foldStream(userDecider, stored), version: stored.length };
 }
 
+async function canKeepKeys(
+  ports: CaPorts,
+  smime: SmimeKeys,
+  reissue: ReissueOptions | undefined,
+  atMs: number,
+): Promise<boolean> {
+  const isReplaced = listSmimeKeys(smime).some(({ keyId }) => reissue?.replacedKeyIds?.includes(keyId));
+  return !isReplaced && areKeysUsable(ports, smime, atMs, reissue?.before);
+}
+
+interface Enrolment {
+  readonly address: string;
+  /** The state before the enrolment. */
+  readonly user: User;
+  /** The events that enrol the user, if any. */
+  readonly userEvents: readonly UserEvent[];
+  readonly created: CertifiedUser;
+  readonly reissue: ReissueOptions | undefined;
+}
+
 async function buildEnrolmentEvents(
   ports: CaPorts,
-  created: CertifiedUser,
-  user: User,
-  enrolled: readonly UserEvent[],
-  address: string,
+  enrolment: Enrolment,
   meta: CommandMeta,
-  reissue: ReissueOptions | undefined,
 ): Promise<NewEvent[]> {
+  const { address, userEvents, created } = enrolment;
   const assigned: UserEvent = { type: 'PersonEquippedWithSmime', smime: created.smime, at: meta.atMs };
-  const events = [...enrolled, assigned];
+  const events = [...userEvents, assigned];
   const newEvents = events.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i));
   newEvents.push(...created.buildEvents(newEvents.length));
-  const oldSmime = user.status === 'enrolled' && user.smime;
+  for (const keyId of await findReplacedKeyIds(ports, enrolment))
+    newEvents.push(...(await retireKey(ports, keyId, meta, newEvents.length)));
+  return newEvents;
+}
+
+async function findReplacedKeyIds(
+  ports: CaPorts,
+  { address, user, created, reissue }: Enrolment,
+): Promise<Set<string>> {
+  const oldKeys = user.status === 'enrolled' && user.smime ? listSmimeKeys(user.smime) : [];
   const request = await loadState(ports.ledger, externalRequestDecider, externalRequestStream(address));
   // The new keys only supplement a certificate from an external CA, unless they are meant to replace it.
   const keptCertificate = reissue && !reissue.keepExternalCertificate ? null : lastIssuedCertificate(request);
-  const replaced = oldSmime
-    ? listSmimeKeys(oldSmime).filter(({ certificate }) => certificate !== keptCertificate)
-    : [];
-  const oldKeys = new Set(replaced.map(({ keyId }) => keyId));
-  for (const { keyId } of listSmimeKeys(created.smime)) oldKeys.delete(keyId);
-  for (const keyId of oldKeys) newEvents.push(...(await retireKey(ports, keyId, meta, newEvents.length)));
-  return newEvents;
+  const replaced = oldKeys.filter(({ certificate }) => certificate !== keptCertificate);
+  const keyIds = new Set(replaced.map(({ keyId }) => keyId));
+  for (const { keyId } of listSmimeKeys(created.smime)) keyIds.delete(keyId);
+  return keyIds;
 }
 
 /**
@@ -172,145 +176,4 @@ async function retireKey(
   return decision.events.map((event, i) =>
     toNewEvent(keyRecordDecider, keyStream(keyId), event, meta, index + i),
   );
-}
-
-// A user's new keys and certificates, per the mail domain's profile, with the events that record them.
-
-export interface CertifiedUser {
-  readonly smime: SmimeKeys;
-  /** The events, numbered from the given index. */
-  buildEvents(firstIndex: number): NewEvent[];
-}
-
-export interface UserCertificationRequest {
-  readonly ca: OwnCa;
-  readonly profile: EffectiveProfile;
-  readonly ocspUrl: string | undefined;
-  /** Canonical. */
-  readonly address: string;
-  /** The keys to certify again, or null to generate new ones. */
-  readonly keysToRecertify: SmimeKeys | null;
-  /** The IDs of those `keysToRecertify` that must be replaced instead. */
-  readonly replacedKeyIds: readonly string[];
-  /** Valid keys to keep. Only the post-quantum keys are added. */
-  readonly validKeys: SmimeKeys | null;
-}
-
-interface KeyRequest {
-  readonly usage: 'sign' | 'encrypt' | 'both';
-  /** An existing key. If absent, a new one is generated. */
-  readonly keyId?: string | undefined;
-  readonly algorithm: KeyAlgorithm;
-}
-
-async function certifyUser(
-  ports: CaPorts,
-  user: UserCertificationRequest,
-  meta: CommandMeta,
-): Promise<CertifiedUser> {
-  const { validKeys, profile } = user;
-  const certifyAll = (requests: readonly KeyRequest[]) =>
-    Promise.all(requests.map((item) => certify(ports, user, item, meta)));
-  const classical = await certifyAll(validKeys ? [] : classicalKeyRequests(user));
-  const postQuantumKeys = await certifyAll(
-    profile.postQuantum.map((algorithm) => ({
-      usage: algorithm.type.startsWith('ml-kem') ? 'encrypt' : 'sign',
-      algorithm,
-    })),
-  );
-  const { postQuantum: _, ...smime } = validKeys ?? toSmimeKeys(classical);
-  return {
-    smime: {
-      ...smime,
-      ...(postQuantumKeys.length > 0 && { postQuantum: postQuantumKeys.map(({ certified }) => certified) }),
-    },
-    buildEvents: (firstIndex) => collectEvents([...classical, ...postQuantumKeys], firstIndex),
-  };
-}
-
-function classicalKeyRequests({
-  keysToRecertify,
-  replacedKeyIds,
-  profile,
-  address,
-}: UserCertificationRequest): KeyRequest[] {
-  const unlessReplaced = (keyId: string | undefined): string | undefined =>
-    keyId && replacedKeyIds.includes(keyId) ? undefined : keyId;
-  const signingKeyId = unlessReplaced(keysToRecertify?.signature.keyId);
-  const decryptionKeyId = unlessReplaced(keysToRecertify?.encryption.keyId);
-  const { algorithm, certificates } = profile;
-  // Partners must install domain certificates by hand, so a domain gets only one.
-  const prefersSeparateKeys = certificates === 'two' && parseDomainKeysAddress(address) === null;
-  const hasSeparateKeys =
-    (signingKeyId ?? decryptionKeyId) ? signingKeyId !== decryptionKeyId : prefersSeparateKeys;
-  const signature = { algorithm, keyId: signingKeyId };
-  if (!hasSeparateKeys) return [{ usage: 'both', ...signature }];
-  return [
-    { usage: 'sign', ...signature },
-    { usage: 'encrypt', algorithm, keyId: decryptionKeyId },
-  ];
-}
-
-function toSmimeKeys(created: readonly IssuedKey[]): SmimeKeys {
-  const signature = created[0]!;
-  const encryption = created.at(-1)!;
-  return {
-    signature: signature.certified,
-    encryption: encryption.certified,
-    notAfter: Math.min(signature.notAfterMs, encryption.notAfterMs),
-  };
-}
-
-interface IssuedKey {
-  readonly certified: CertifiedKey;
-  readonly notAfterMs: number;
-  buildEvents(firstIndex: number): NewEvent[];
-}
-
-async function certify(
-  ports: CaPorts,
-  { ca, profile, ocspUrl, address }: UserCertificationRequest,
-  { usage, keyId, algorithm }: KeyRequest,
-  meta: CommandMeta,
-): Promise<IssuedKey> {
-  const key = keyId
-    ? await loadRecordedKey(ports, keyId)
-    : await generateKey(ports, algorithm, { kind: 'person', address }, usage, meta);
-  const domain = parseDomainKeysAddress(address);
-  const certificate = await issueMailCertificate(
-    {
-      issuer: ca.certificate,
-      address,
-      aliases: domain === null ? [] : [domainSignerAddress(domain)],
-      publicKey: key.publicKey,
-      usage,
-      organization: profile.organization ?? undefined,
-      validityDays: profile.validityDays,
-      atMs: meta.atMs,
-      ...issuerUrls(ca),
-      ocspUrl,
-    },
-    createCaSigner(ports, ca),
-  );
-  const { authorityId } = ca.facts;
-  const facts = toCertificateDetails(certificate, key.keyId);
-  const issued = { type: 'CertificateIssued', authorityId, ...facts, at: meta.atMs } as const;
-  const stream = certificateStream(certificate.sha256);
-  return {
-    certified: { keyId: key.keyId, certificate: certificate.sha256 },
-    notAfterMs: certificate.notAfterMs,
-    buildEvents(firstIndex) {
-      const created = 'buildEvent' in key ? [key.buildEvent(firstIndex)] : [];
-      return [...created, toNewEvent(certificateDecider, stream, issued, meta, firstIndex + created.length)];
-    },
-  };
-}
-
-async function loadRecordedKey(
-  { ledger }: CaPorts,
-  keyId: string,
-): Promise<{ keyId: string; publicKey: Uint8Array }> {
-  const key = await loadState(ledger, keyRecordDecider, keyStream(keyId));
-  if (key.status === 'absent') throw new Error(`no key ${keyId} in the log`);
-  return { keyId, publicKey: fromBase64Url(key.facts.publicKey) };
 }

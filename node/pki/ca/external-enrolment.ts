@@ -7,7 +7,7 @@
 
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type Base64Url, fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -29,11 +29,8 @@ import {
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { type UserRefusal, userDecider, userStream } from '#domain/users/user.ts';
 import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
-import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import {
-  appendWithRetry,
   type CommandMeta,
   errorCode,
   execute,
@@ -47,8 +44,8 @@ import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { findUpdatedSmimeKeys } from './certified-keys.ts';
 import { type EnrolmentPorts, type IssuerResponse, toShortLine } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
-import { addImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { findNameForCertificate, isAtLimit, type OrderDeps } from './external-orders.ts';
+import { readIssued, recordIssued } from './issued-certificate.ts';
 import { createUserCsr } from './user-csr.ts';
 
 export interface IssuerPorts extends EnrolmentPorts, CaPorts, OrderDeps {
@@ -81,6 +78,12 @@ export type EnrolmentResult =
 
 type OrderRefusal = UserRefusal | 'not-our-domain' | 'order-limit';
 
+interface Order {
+  readonly settings: CaSettings;
+  readonly issuer: ExternalIssuer;
+  readonly subject: EnrolmentSubject;
+}
+
 type PendingRequest = Extract<ExternalRequest, { status: 'waiting' }>;
 
 const BACKOFF_MIN_MS = 60_000;
@@ -88,6 +91,7 @@ const BACKOFF_MAX_MS = HOUR_MS; // Recovers within an hour of the issuer.
 const POLL_BACKOFF_MAX_MS = DAY_MS;
 const RETRY_DELAY_MAX_MS = 30 * DAY_MS; // Caps the time that a server may ask for.
 
+/** How long other gateways leave a request to the one that is sending it. */
 const SEND_LEASE_MS = 3 * MINUTE_MS;
 const RETRY_REASON = 'retrying a failed request to an external CA';
 
@@ -121,7 +125,7 @@ export async function requestFromIssuer(
     state.status === 'waiting'
       ? state
       : await orderLock.run(() =>
-          createRequest(ports, settings, issuer, { ...subject, address }, stored, meta),
+          createRequest(ports, { settings, issuer, subject: { ...subject, address } }, stored, meta),
         );
   if (pending === null) return sentByOtherGateway;
   if ('refusal' in pending) return { kind: 'not-possible', refusal: pending.refusal };
@@ -159,7 +163,6 @@ async function recordResponse(
   response: IssuerResponse,
   meta: CommandMeta,
 ): Promise<EnrolmentResult> {
-  const { request, resume } = pending;
   const stream = externalRequestStream(address);
   const at = ports.nowMs();
   const submit = (command: ExternalRequestCommand) =>
@@ -173,23 +176,12 @@ async function recordResponse(
       return refuse(response.reason);
     case 'failed':
     case 'pending': {
-      const why =
-        response.kind === 'failed' ? response.reason : describePending(response, at - pending.since);
-      const since = response.kind === 'pending' ? (response.sinceMs ?? pending.since) : pending.since;
-      const retryAt = nextAttemptAt(since, response.askAtMs ?? null, at);
-      const nextResume = response.kind === 'pending' ? response.resume : resume;
-      await submit({
-        type: 'DeferExternalRequest',
-        askAt: retryAt,
-        why,
-        resume: nextResume,
-        expectedResume: resume,
-        at,
-      });
-      return { kind: 'waits', askAtMs: retryAt, why };
+      const deferral = toDeferral(pending, response, at);
+      await submit(deferral);
+      return { kind: 'waits', askAtMs: deferral.askAt, why: deferral.why };
     }
     case 'issued': {
-      const issued = readIssued(response.certificates, request, address, at);
+      const issued = readIssued(response.certificates, pending.request, address, at);
       if (issued.kind === 'unusable') return refuse(formatUnusableReason(issued.reason));
       try {
         await recordIssued(ports, issued, { address, keyId: pending.keyId }, { ...meta, atMs: at });
@@ -202,6 +194,23 @@ async function recordResponse(
       return { kind: 'issued', certificate: sha256, notAfterMs };
     }
   }
+}
+
+function toDeferral(
+  pending: PendingRequest,
+  response: Extract<IssuerResponse, { kind: 'failed' | 'pending' }>,
+  at: number,
+): Extract<ExternalRequestCommand, { type: 'DeferExternalRequest' }> {
+  const isPending = response.kind === 'pending';
+  const since = isPending ? (response.sinceMs ?? pending.since) : pending.since;
+  return {
+    type: 'DeferExternalRequest',
+    askAt: nextAttemptAt(since, response.askAtMs ?? null, at),
+    why: isPending ? describePending(response, at - pending.since) : response.reason,
+    resume: isPending ? response.resume : pending.resume,
+    expectedResume: pending.resume,
+    at,
+  };
 }
 
 /** Empty until the request is overdue. */
@@ -246,16 +255,15 @@ function nextAttemptAt(since: number, retryAtMs: number | null, at: number): num
  */
 async function createRequest(
   ports: IssuerPorts,
-  settings: CaSettings,
-  issuer: ExternalIssuer,
-  subject: EnrolmentSubject,
+  order: Order,
   stored: readonly StoredEvent[],
   meta: CommandMeta,
 ): Promise<PendingRequest | { readonly refusal: OrderRefusal } | null> {
+  const { issuer, subject } = order;
   if (subject.needsOrder || issuer.ordersPerMonth !== undefined) await ports.waitForModels();
   if (subject.needsOrder?.() === false) return null;
   if (isAtLimit(ports.models, issuer, meta.atMs)) return { refusal: 'order-limit' };
-  const { address, name, reuseRejectedKey } = subject;
+  const { address, reuseRejectedKey } = subject;
   const { url } = issuer;
   const stream = externalRequestStream(address);
   const before = foldStream(externalRequestDecider, stored);
@@ -264,11 +272,7 @@ async function createRequest(
   let csr: { readonly keyId: string; readonly request: string };
   if (state.status === 'refused' && reuseRejectedKey) csr = { keyId: state.keyId, request: state.request };
   else {
-    const old = await findRenewableCertificate(ports, lastIssuedCertificate(state), address);
-    const algorithm = (await CONNECTORS[issuer.protocol].requiredKey?.(ports, issuer)) ?? undefined;
-    const { requiresRsa } = CONNECTORS[issuer.protocol];
-    const csrOptions = { address, name, subject: old?.certificate.subject.der, algorithm, requiresRsa };
-    const created = await createUserCsr(ports, settings, csrOptions, meta);
+    const created = await createCsr(ports, order, lastIssuedCertificate(state), meta);
     if (created.kind === 'refused') return created;
     csr = { keyId: created.key.keyId, request: toBase64Url(created.request) };
     newEvents.push(created.key.buildEvent(1));
@@ -283,6 +287,22 @@ async function createRequest(
   newEvents.unshift(toNewEvent(externalRequestDecider, stream, requested, metaForStep(meta, 'request'), 0));
   if (!(await tryAppend(ports.ledger, newEvents, { stream, version: stored.length }, 0))) return null;
   return externalRequestDecider.evolve(before, requested) as PendingRequest;
+}
+
+/** Generates a key that the issuer accepts, and its CSR. `lastIssued` is the fingerprint of the certificate to renew. */
+async function createCsr(
+  ports: IssuerPorts,
+  { settings, issuer, subject }: Order,
+  lastIssued: string | null,
+  meta: CommandMeta,
+) {
+  const { address, name } = subject;
+  const connector = CONNECTORS[issuer.protocol];
+  const renewed = await findRenewableCertificate(ports, lastIssued, address);
+  const algorithm = (await connector.requiredKey?.(ports, issuer)) ?? undefined;
+  const { requiresRsa } = connector;
+  const options = { address, name, subject: renewed?.certificate.subject.der, algorithm, requiresRsa };
+  return createUserCsr(ports, settings, options, meta);
 }
 
 /**
@@ -317,48 +337,4 @@ export async function activateCertificate(
   if (!smime) return;
   const command = { type: 'ProvisionSmime', smime, at: meta.atMs } as const;
   await execute(ports.ledger, userDecider, userStream(address), command, metaForStep(meta, 'use'));
-}
-
-/** A certificate from an external issuer that was verified to match the request. */
-interface IssuedCertificate {
-  readonly kind: 'usable';
-  readonly leaf: X509Certificate;
-  /** The issuers up to a root, as far as the response included them. */
-  readonly issuers: readonly X509Certificate[];
-}
-
-/** `certificates` is DER, in any order. `reason` is for operators. */
-function readIssued(
-  certificates: readonly Uint8Array[],
-  request: Base64Url,
-  address: string,
-  atMs: number,
-): IssuedCertificate | { readonly kind: 'unusable'; readonly reason: string } {
-  const parsed = parseReadableCertificates(certificates);
-  const leaf = parsed.find((certificate) => matchesCsr(request, certificate));
-  const unusable = (reason: string) => ({ kind: 'unusable', reason }) as const;
-  if (!leaf) return unusable('it is for a different key');
-  if (!bindsAddress(leaf, address)) return unusable(`it does not contain ${address}`);
-  if (isCa(leaf) || !allowsMailUsage(leaf, 'sign')) return unusable('it is not valid for signing email');
-  if (leaf.notAfterMs <= atMs) return unusable('it has already expired');
-  if (leaf.notBeforeMs > atMs + DAY_MS) return unusable('it is not valid yet');
-  return { kind: 'usable', leaf, issuers: buildIssuerChain(leaf, parsed).filter(isCa) };
-}
-
-/** Records the completed request and the certificate atomically. */
-async function recordIssued(
-  { ledger }: Pick<CaPorts, 'ledger'>,
-  { leaf, issuers }: IssuedCertificate,
-  { address, keyId }: { readonly address: string; readonly keyId: string },
-  requestMeta: CommandMeta,
-): Promise<void> {
-  const meta = metaForStep(requestMeta, 'issued');
-  const at = meta.atMs;
-  const stream = externalRequestStream(address);
-  const { length: version } = await ledger.readStream(stream);
-  const { sha256: certificate, notAfterMs: notAfter } = leaf;
-  const completed = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
-  const newEvents = [toNewEvent(externalRequestDecider, stream, completed, meta, 0)];
-  await addImportEvents(ledger, newEvents, { leaf, issuers, keyId }, meta);
-  await appendWithRetry(ledger, newEvents, { stream, version });
 }

@@ -18,12 +18,13 @@ import { readCa, readIssuingCas } from './own-ca.ts';
 
 /** A month, so that recipients' cached copies are replaced before they expire. */
 export const RENEW_BEFORE_MS = 30 * DAY_MS;
+const TRUNCATED_MS_MAX = 999;
 
 type RecordedCertificate = Exclude<Certificate, { status: 'absent' }>;
 
 /** The issue time, derived from `notBefore`, which is backdated and truncated to whole seconds. */
 export const issuedAt = ({ notBefore }: Pick<CertificateDetails, 'notBefore'>): Instant =>
-  notBefore + BACKDATE_MS + 999;
+  notBefore + BACKDATE_MS + TRUNCATED_MS_MAX;
 
 /**
  * Whether a user's certificate must be replaced because its issuer is revoked. One issued after the revocation is kept
@@ -35,16 +36,16 @@ export const isDueForRevokedIssuer = (
   issuing: IssuingCas,
 ): boolean => revocation !== null && (authorityId !== issuing.people || revocation.at > issuedAt(facts));
 
-/** Ignores the post-quantum keys. */
+/** Ignores the post-quantum keys. A certificate that is older than `issuedSince` is not usable. */
 export async function areKeysUsable(
   { ledger }: Pick<CaPorts, 'ledger'>,
   { signature, encryption, notAfter }: SmimeKeys,
   at: Instant,
-  issuedBefore = 0,
+  issuedSince = 0,
 ): Promise<boolean> {
   if (notAfter < at + RENEW_BEFORE_MS) return false;
-  const isUsableFor = (item: CertifiedKey, usage: 'sign' | 'encrypt') =>
-    isUsable(ledger, item, usage, issuedBefore, at);
+  const isUsableFor = (key: CertifiedKey, usage: Usage) =>
+    isUsable(ledger, key, { usage, issuedSince, validFrom: at });
   return (await isUsableFor(signature, 'sign')) && (await isUsableFor(encryption, 'encrypt'));
 }
 
@@ -56,26 +57,32 @@ export async function hasPostQuantumKeys(
   at: Instant,
 ): Promise<boolean> {
   const usable = await Promise.all(
-    postQuantum.map((item) => isUsable(ledger, item, null, 0, at, at + RENEW_BEFORE_MS)),
+    postQuantum.map((key) => isUsable(ledger, key, { validFrom: at, validUntil: at + RENEW_BEFORE_MS })),
   );
   return usable.filter(Boolean).length >= requiredCount;
+}
+
+type Usage = 'sign' | 'encrypt';
+
+interface Requirements {
+  readonly usage?: Usage;
+  readonly issuedSince?: Instant;
+  readonly validFrom: Instant;
+  readonly validUntil?: Instant;
 }
 
 async function isUsable(
   ledger: CaPorts['ledger'],
   { keyId, certificate }: CertifiedKey,
-  usage: 'sign' | 'encrypt' | null,
-  issuedBefore: Instant,
-  from: Instant,
-  until: Instant = 0,
+  { usage, issuedSince = 0, validFrom, validUntil = 0 }: Requirements,
 ): Promise<boolean> {
   const key = await loadState(ledger, keyRecordDecider, keyStream(keyId));
   const issued = await loadState(ledger, certificateDecider, certificateStream(certificate));
   if (key.status !== 'active' || issued.status !== 'known') return false;
-  if (issuedAt(issued.facts) < issuedBefore || issued.facts.notAfter < until) return false;
-  if (issued.facts.notBefore > from) return false; // It was issued while a clock was ahead.
+  if (issuedAt(issued.facts) < issuedSince || issued.facts.notAfter < validUntil) return false;
+  if (issued.facts.notBefore > validFrom) return false; // It was issued while a clock was ahead.
   if (await isIssuerRevoked(ledger, issued)) return false;
-  return issued.trust !== 'distrusted' && (usage === null || issued.facts.usages.includes(usage));
+  return issued.trust !== 'distrusted' && (usage === undefined || issued.facts.usages.includes(usage));
 }
 
 async function isIssuerRevoked(

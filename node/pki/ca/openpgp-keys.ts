@@ -1,6 +1,6 @@
 /**
- * Provisions a user's OpenPGP key: generated in the `keys` process, certified by the company key, and recorded with the
- * user in one batch.
+ * Provisions and renews users' OpenPGP keys. A key is generated in the `keys` process, certified by the company key, and
+ * recorded with its user in one batch.
  *
  * The loser of a race (a message on another gateway) uses the winner's key. Its own is never recorded and is discarded.
  */
@@ -40,6 +40,7 @@ import {
 import { type CompanyKeyPorts, getCompanyCertifier } from './company-key.ts';
 import { generateOpenPgpKey, type KeyStorage } from './generate-key.ts';
 
+export const VALIDITY_MS = 2 * 365 * DAY_MS; // The same as for certificates from the built-in CA.
 const RENEW_BEFORE_MS = 30 * DAY_MS; // Recipients get the next key while the old one still works.
 
 export type ProvisionResult =
@@ -72,11 +73,7 @@ export async function provisionOpenPgpKey(
       if (isLongLived) return { kind: 'done', fingerprint: current.fingerprint };
       // An imported key's expiry was its owner's choice, so it is not extended.
       if (!isImported(key.facts)) {
-        const isRenewed = await renewOpenPgpKey(ports, [current.keyId], meta).catch((error) => {
-          // Without a quorum, keep using the key until it expires.
-          if (errorCode(error) === 'no-quorum' && (current.notAfter ?? Infinity) > meta.atMs) return true;
-          throw error;
-        });
+        const isRenewed = await renewIfPossible(ports, current, meta);
         if (isRenewed) return { kind: 'done', fingerprint: current.fingerprint };
         continue; // Revoked meanwhile, or another gateway has renewed it.
       }
@@ -95,6 +92,18 @@ export async function provisionOpenPgpKey(
   }
 }
 
+/** Without a quorum, the key counts as renewed, and stays in use until it expires. */
+function renewIfPossible(
+  ports: CompanyKeyPorts,
+  { keyId, notAfter }: { readonly keyId: string; readonly notAfter: number | null },
+  meta: CommandMeta,
+): Promise<boolean> {
+  return renewOpenPgpKey(ports, [keyId], meta).catch((error) => {
+    if (errorCode(error) === 'no-quorum' && (notAfter ?? Infinity) > meta.atMs) return true;
+    throw error;
+  });
+}
+
 /** Generates and certifies a key, and returns the events that enrol the user, assign the key and record it. */
 async function buildProvisionEvents(
   ports: CompanyKeyPorts,
@@ -110,10 +119,7 @@ async function buildProvisionEvents(
     eventRef,
     expiresInSeconds: VALIDITY_MS / 1000,
   });
-  const companyCertifier = await getCompanyCertifier(ports, meta);
-  const publicKey = companyCertifier
-    ? await certifyKey(created.publicKey, companyCertifier, 'public', meta.atMs)
-    : created.publicKey;
+  const publicKey = await certifyWithCompanyKey(ports, created.publicKey, meta);
   const generated: KeyEvent = {
     type: 'KeyGenerated',
     keyId,
@@ -138,15 +144,12 @@ async function buildProvisionEvents(
   ];
 }
 
-// Renewal of our OpenPGP keys: a new encryption subkey and two more years. The key keeps the fingerprint that partners
-// have verified.
-//
-// The renewed key gets a new record that also holds the earlier subkeys, and the previous record is retired. Each
-// gateway thus finds the new secret by the id that accompanies the new public key.
-
-export const VALIDITY_MS = 2 * 365 * DAY_MS; // The same as for certificates from the built-in CA.
-
 /**
+ * Gives a key a new encryption subkey and two more years. It keeps the fingerprint that partners have verified.
+ *
+ * The renewed key gets a new record that also holds the earlier subkeys, and the previous record is retired. Each
+ * gateway thus finds the new secret by the id that accompanies the new public key.
+ *
  * `keyIds` are the key's records, one per owner. Returns false if the key has been retired or revoked meanwhile.
  * Rejects with `no-such-key` if the primary secret key is stored elsewhere.
  */
@@ -202,9 +205,7 @@ async function buildRenewalEvents(
       kind === 'KeyImported'
         ? { type: 'RecordImportedKey', origin: 'openpgp', ...recorded }
         : { type: 'RecordGeneratedKey', ...recorded };
-    const decision = keyRecordDecider.decide(command, keyRecordDecider.initialState);
-    if (decision.kind === 'refused') throw new Error('a renewed key was refused');
-    for (const event of decision.events)
+    for (const event of decideNewRecord(command))
       newEvents.push(toNewEvent(keyRecordDecider, eventRef.stream, event, meta, newEvents.length));
     const assigned = await reassignKey(ports, facts, { keyId, notAfter, at: meta.atMs });
     if (assigned) {
@@ -215,6 +216,12 @@ async function buildRenewalEvents(
     newEvents.push(toNewEvent(keyRecordDecider, keyStream(facts.keyId), retired, meta, newEvents.length));
   }
   return newEvents;
+}
+
+function decideNewRecord(command: KeyCommand): readonly KeyEvent[] {
+  const decision = keyRecordDecider.decide(command, keyRecordDecider.initialState);
+  if (decision.kind === 'refused') throw new Error('a renewed key was refused');
+  return decision.events;
 }
 
 /** The subkey is generated where the key is. Returns the storage fields of each renewed record. */
@@ -232,8 +239,8 @@ async function addSubkey(
     keyId,
     eventRef: destinations[0]!.eventRef,
   });
-  const whole = { ...location, wrappable: key.wrappable && location.wrappable };
-  const storage: KeyStorage = isImported(key) ? { ...whole, imported: true } : whole;
+  const hsmStorage = { ...location, wrappable: key.wrappable && location.wrappable };
+  const storage: KeyStorage = isImported(key) ? { ...hsmStorage, imported: true } : hsmStorage;
   return { subkey, storages: destinations.map(() => storage) };
 }
 
@@ -263,9 +270,16 @@ async function renewPublicKey(
   const withNewExpiry =
     notAfter === null ? signer.publicKey : await withExtendedExpiry(signer, notAfter, meta.atMs);
   const extended = await replaceEncryptionSubkey({ ...signer, publicKey: withNewExpiry }, subkey, meta.atMs);
-  const companyCertifier = await getCompanyCertifier(ports, meta);
-  const publicKey = companyCertifier
-    ? await certifyKey(extended, companyCertifier, 'public', meta.atMs)
-    : extended;
+  const publicKey = await certifyWithCompanyKey(ports, extended, meta);
   return { publicKey, notAfter: notAfter ?? (await describeKey(publicKey, meta.atMs)).expiresAtMs };
+}
+
+/** Returns the key unchanged if there is no company key. */
+async function certifyWithCompanyKey(
+  ports: CompanyKeyPorts,
+  publicKey: Uint8Array,
+  meta: CommandMeta,
+): Promise<Uint8Array> {
+  const certifier = await getCompanyCertifier(ports, meta);
+  return certifier ? certifyKey(publicKey, certifier, 'public', meta.atMs) : publicKey;
 }

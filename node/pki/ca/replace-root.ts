@@ -21,8 +21,8 @@ import {
   metaForStep,
   toNewEvent,
 } from '#node/storage/ledger/execute.ts';
-import { createRootCa, createSubordinateCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { createRootCa, createSubordinateCa } from './create-ca.ts';
 import { collectEvents } from './generate-key.ts';
 import { readCa, readIssuingCas } from './own-ca.ts';
 import { ensureCrls } from './publish-crl.ts';
@@ -49,7 +49,7 @@ export async function replaceRoot(
   const { state } = await readIssuingCas(ports);
   const root = createRootCa(ports, settings, meta);
   const intermediates = (['people', 'servers'] as const).map((purpose) =>
-    createSubordinateCa(ports, settings, root, purpose, state, meta),
+    createSubordinateCa(ports, settings, { issuer: root, purpose, issuing: state }, meta),
   );
   const newEvents = collectEvents(await Promise.all([root, ...intermediates]));
 

@@ -18,8 +18,9 @@ import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-r
 import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { subordinateExtensions, writeCaName } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
-import { buildSubordinateName, ensureRootCa } from './ca-hierarchy.ts';
+import { ensureRootCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { buildSubordinateName } from './create-ca.ts';
 import { addImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { generateKey } from './generate-key.ts';
 import { buildCrlUrl, readIssuingCas } from './own-ca.ts';

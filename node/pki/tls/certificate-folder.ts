@@ -2,7 +2,7 @@
  * A TLS server's key and its certificate from our own CA, in a folder owned by the serving process.
  *
  * The process generates `key.pem`, which it never shares, and writes the public key to `public.pem` as its request.
- * `protect` responds with `certificate.pem` (node/pki/ca/process-certificates.ts), and deletes `public.pem` when a new
+ * `protect` responds with `certificate.pem` (node/pki/ca/certificate-issuer.ts), and deletes `public.pem` when a new
  * key is needed: before expiry or after revocation. A certificate that does not match the key is ignored.
  */
 
