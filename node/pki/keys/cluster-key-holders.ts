@@ -3,7 +3,7 @@
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import type { KeyStoreState } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { ClusterKeyHolder } from './port.ts';
+import type { ClusterKeyHolder } from './cluster-key-port.ts';
 
 export const findTokenKey = ({ tokens }: KeyStoreState, node: string): Uint8Array | undefined => {
   const published = tokens.find((item) => item.node === node);

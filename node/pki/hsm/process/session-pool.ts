@@ -17,7 +17,7 @@ interface PendingJob {
   readonly job: ThreadJob;
   readonly threadId?: number | undefined;
   isTimedOut?: boolean;
-  settle(response: ThreadResult): void;
+  settle(result: ThreadResult): void;
 }
 
 interface Thread {
@@ -77,9 +77,9 @@ class ThreadPool implements SessionPool {
       const pending: PendingJob = {
         job,
         threadId,
-        settle(response) {
+        settle(result) {
           clearTimeout(timer);
-          resolve(response);
+          resolve(result);
         },
       };
       const timer = setTimeout(() => {
@@ -131,13 +131,13 @@ class ThreadPool implements SessionPool {
     const thread: Thread = { worker, id: worker.threadId, current: null, sinceMs: 0, backoffUntilMs: 0 };
     this.#threads.add(thread);
     let exitReason = 'the thread ended';
-    worker.on('message', (response: ThreadResult) => {
+    worker.on('message', (result: ThreadResult) => {
       const { current } = thread;
       thread.current = null;
-      if (response.kind === 'no-session' && this.#availableThreads().some((other) => other !== thread)) {
+      if (result.kind === 'no-session' && this.#availableThreads().some((other) => other !== thread)) {
         thread.backoffUntilMs = performance.now() + BACKOFF_MS;
         if (current && !current.isTimedOut) this.#queue.unshift(current);
-      } else current?.settle(response);
+      } else current?.settle(result);
       this.#dispatch();
     });
     worker.on('error', (error: Error) => {
@@ -158,21 +158,23 @@ class ThreadPool implements SessionPool {
   }
 
   #findFreeThread(): Thread | null {
-    const ready = this.#availableThreads();
-    const idle = ready.find(({ current }) => current === null);
+    const available = this.#availableThreads();
+    const idle = available.find(({ current }) => current === null);
     if (idle) return idle;
-    if (ready.length < this.#threads.size) return ready.length === 0 ? [...this.#threads][0]! : null;
+    // While a thread is backing off, the token has no session for another one. If all are, the first tries again.
+    if (available.length < this.#threads.size) return available.length === 0 ? [...this.#threads][0]! : null;
     return this.#threads.size < this.#sessionsMax ? this.#spawnThread() : null;
   }
 
   #dispatch(): void {
     if (this.#isIdle()) this.#onIdle();
-    for (let index = 0; index < this.#queue.length && !this.#reloading; ) {
+    let index = 0;
+    while (index < this.#queue.length && !this.#reloading) {
       const { threadId } = this.#queue[index]!;
       const thread = this.#availableThreads().find(({ id }) => id === threadId) ?? this.#findFreeThread();
       if (!thread) return;
       if (thread.current === null) this.#assign(thread, this.#queue.splice(index, 1)[0]!);
-      else index += 1;
+      else index += 1; // Its thread is busy, so later jobs go first.
     }
   }
 

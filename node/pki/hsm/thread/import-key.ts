@@ -19,8 +19,8 @@ import {
 import { findKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
 import { supportsMechanism } from './mechanisms.ts';
 import { CURVES, ED25519_PARAMETERS, parsePublicKey, X25519_PARAMETERS } from './public-key.ts';
-import { withUnwrappingKey, wrappingKey } from './sealing-keys.ts';
 import { pkcs11ErrorCode, type TokenSession, tryVariants } from './token-session.ts';
+import { withUnwrappingKey, wrappingKey } from './wrapping-key.ts';
 
 /** One way to describe the key to a module. */
 interface KeyTemplateVariant {

@@ -6,15 +6,12 @@
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import type { ProtectionAttribute, SealingRestriction } from '#node/pki/hsm/port.ts';
 import {
-  OAEP,
   type Protection,
   SHAREABLE,
   sealingKeyTemplate,
   toAttributes,
   UNEXTRACTABLE,
   withProtection,
-  wrappingKey,
-  wrappingKeyTemplate,
 } from './sealing-keys.ts';
 import {
   findObject,
@@ -24,6 +21,7 @@ import {
   type TokenSession,
   tokenRefuses,
 } from './token-session.ts';
+import { OAEP, wrappingKey, wrappingKeyTemplate } from './wrapping-key.ts';
 
 const LEAK_MESSAGES: Readonly<Record<ProtectionAttribute, string>> = {
   CKA_SENSITIVE: 'the token reveals the key in plaintext',

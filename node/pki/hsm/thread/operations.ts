@@ -10,18 +10,16 @@ import { listMissingMechanisms } from './mechanisms.ts';
 import {
   generateSealingKey,
   importSealingKey,
-  isTrusted,
   open,
   removeSealingKey,
   seal,
   sealingKeys,
-  trustedKeys,
-  wrappingKey,
   wrapSealingKey,
 } from './sealing-keys.ts';
 import { sign } from './sign.ts';
 import { isLoggedIn, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
 import { importWrappedKey, lacksTransportKey, wrapKey } from './wrap-key.ts';
+import { isTrusted, trustedKeys, wrappingKey } from './wrapping-key.ts';
 import { findWrappingLimit } from './wrapping-limit.ts';
 
 export type TokenInfo = Pick<HsmStatus, 'token' | 'lacks'>;

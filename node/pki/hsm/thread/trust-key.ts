@@ -9,7 +9,6 @@ import pkcs11 from 'pkcs11js';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { readPublicKey, rsaComponents, thumbprint } from './public-key.ts';
-import { isTrusted, listTrustedObjects } from './sealing-keys.ts';
 import { syncSoftHsm } from './softhsm-files.ts';
 import {
   isRefusal,
@@ -22,6 +21,7 @@ import {
   type TokenSession,
 } from './token-session.ts';
 import { findTransportKeys, generateTransportKey } from './transport-keys.ts';
+import { isTrusted, listTrustedObjects } from './wrapping-key.ts';
 
 const LABEL = 'Sealgate trusted key';
 

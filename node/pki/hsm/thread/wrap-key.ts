@@ -4,9 +4,9 @@ import { HsmError, type HsmKeyType } from '#node/pki/hsm/port.ts';
 import type { WrappedKey } from '#node/pki/keys/port.ts';
 import { CKK_EC_EDWARDS, CKK_EC_MONTGOMERY } from './constants.ts';
 import { findKey, getPrivateKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
-import { isTrusted, withUnwrappingKey, wrapForTrustedToken } from './sealing-keys.ts';
 import { pkcs11ErrorCode, type TokenSession, tryVariants } from './token-session.ts';
 import { findTransportKeys, getKeyWrapMechanism } from './transport-keys.ts';
+import { isTrusted, withUnwrappingKey, wrapForTrustedToken } from './wrapping-key.ts';
 
 /** Enough for an imported RSA key of 16384 bits. */
 export const WRAPPED_BYTES_MAX = 16_384;

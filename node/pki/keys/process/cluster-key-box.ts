@@ -8,8 +8,8 @@
  *   3 | u8 count | each: 1 | 32 bytes, or 2 | id (16) | u16 length | the key, wrapped for the gateway's token
  */
 import type { KeyObject } from 'node:crypto';
+import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import { openWithPrivateKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { TOKEN_KEY_ID_BYTES, type TokenKey, type TokenKeys } from './token-keys.ts';
 import { CLUSTER_KEY_BYTES, SoftwareClusterKey } from './wrapping.ts';

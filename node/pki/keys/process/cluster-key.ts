@@ -8,8 +8,8 @@
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
+import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { exportRawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { type AnyClusterKey, openClusterKeys, sealClusterKeys } from './cluster-key-box.ts';

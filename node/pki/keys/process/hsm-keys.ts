@@ -7,16 +7,14 @@
  */
 
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { HsmKeyUris, HsmParts, MovedKey } from '#domain/pki/keys/key-record.ts';
 import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
-import { KEY_WITHOUT_HSM, NO_HSM_ANYWHERE } from '#node/pki/hsm/hsm-problem.ts';
+import { KEY_WITHOUT_HSM } from '#node/pki/hsm/hsm-problem.ts';
 import { hsmKeyType, toHsmKeyType } from '#node/pki/hsm/key-types.ts';
 import type { HsmKeyType, HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
-import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type {
   GeneratedHsmKey,
@@ -25,43 +23,10 @@ import type {
   KeyAlgorithm,
   ReplicationLimit,
 } from '#node/pki/keys/port.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
-import { createIpcClient } from '#node/platform/ipc/client.ts';
-import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
-import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { decryptsWithKey, holdsKey, type KeyOperation } from './hsm-proof.ts';
 import { HsmReplication, type ReplicatingHsm } from './hsm-replication.ts';
 import { parseSpki, performLocally, rethrowAsKeysError, testKeyInToken, uriById } from './local-token.ts';
-
-// Forwarding to other gateways goes through the local `peer` process.
-
-const EXTRA_TIMEOUT_MS = 1000; // `peer` itself may be unavailable.
-
-export function createForwardingClient(layout: Pick<Layout, 'clusterFile' | 'peerRequestSocket'>): {
-  readonly forward: HsmKeysDeps['forward'];
-  close(): void;
-} {
-  const ipc = createIpcClient<ForwardingPort>(layout.peerRequestSocket);
-  return {
-    async forward(gateways, operation) {
-      if (!existsSync(layout.clusterFile))
-        throw new KeysError('unavailable', NO_HSM_ANYWHERE, 'hsm-key-missing');
-      const request = { gateways, operation };
-      const timeoutMs = operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS;
-      try {
-        const result = await withTimeout(ipc.call('forwardHsmOperation', request), timeoutMs);
-        if (result === null) throw new Error('no other gateway completed the HSM operation in time');
-        return result;
-      } catch (error) {
-        const { code, message } = error as Error & { readonly code?: string };
-        if (code === 'malformed' || code === 'wrong-key-type') throw error;
-        throw new KeysError('unavailable', message, errorSubcode(error));
-      }
-    },
-    close: () => ipc.close(),
-  };
-}
 
 export interface HsmKeyRef {
   /** `hsm` marks a key that is stored in an HSM. */
@@ -100,6 +65,12 @@ export interface HsmKeysDeps {
   forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult>;
 }
 
+interface KeyToImport {
+  readonly id: string;
+  readonly key: KeyObject;
+  readonly decrypts: boolean;
+}
+
 /** Long enough to sign and record a new OpenPGP key. */
 const UNRECORDED_MS = 10 * MINUTE_MS;
 
@@ -107,8 +78,8 @@ export class HsmKeys {
   readonly #deps: HsmKeysDeps;
   /** Null if this gateway has no HSM. */
   readonly #replication: HsmReplication | null;
-  readonly #forwarded = { operations: 0, failed: 0 };
-  readonly #served = new Map<string, { operations: number; failed: number }>();
+  readonly #forwarded = new OperationCounter();
+  readonly #served = new Map<string, OperationCounter>();
   /** Ids of the keys just generated for other gateways. An OpenPGP key signs itself before it is recorded. */
   readonly #unrecorded = new Set<string>();
 
@@ -130,7 +101,7 @@ export class HsmKeys {
   }
 
   /** Copies private keys into this gateway's token and uses each there. If one fails, none is left behind. Returns the last one's URI. */
-  async import(keys: readonly { id: string; key: KeyObject; decrypts: boolean }[]): Promise<MovedKey> {
+  async import(keys: readonly KeyToImport[]): Promise<MovedKey> {
     const { node, hsm } = this.#deps;
     if (!hsm) throw new KeysError('unavailable', 'no HSM is set up on this gateway');
     const added: string[] = [];
@@ -144,13 +115,7 @@ export class HsmKeys {
         isWrappable &&= wrappable;
         uri = found ?? (await importIntoToken(hsm, id, key, wrappable));
         if (found === null) added.push(uri);
-        const tested = { keyId: id, publicKey: createPublicKey(key) };
-        const perform = (operation: KeyOperation) => performLocally(hsm, uri, operation);
-        if (!(await holdsKey(tested, perform)) || (decrypts && !(await decryptsWithKey(tested, perform))))
-          throw new KeysError(
-            'wrong-key-type',
-            'the token accepts the key but returns incorrect results with it',
-          );
+        await verifyImportedKey(hsm, uri, { id, key, decrypts });
       }
       return isWrappable ? { gateway: node, uri, wrappable: true } : { gateway: node, uri };
     } catch (error) {
@@ -227,16 +192,16 @@ export class HsmKeys {
   ): ForwardedOperationsPort {
     return {
       performForGateway: ({ gateway, operation }) => {
-        const counts = this.#served.get(gateway) ?? { operations: 0, failed: 0 };
-        this.#served.set(gateway, counts);
-        return countOperation(counts, () => this.#performForGateway(operation, findLocation));
+        const counter = this.#served.get(gateway) ?? new OperationCounter();
+        this.#served.set(gateway, counter);
+        return counter.run(() => this.#performForGateway(operation, findLocation));
       },
     };
   }
 
   usage(): HsmKeyUsage {
-    const served = [...this.#served].map(([gateway, counts]) => ({ gateway, ...counts }));
-    return { forwarded: { ...this.#forwarded }, asked: served };
+    const served = [...this.#served].map(([gateway, { counts }]) => ({ gateway, ...counts }));
+    return { forwarded: this.#forwarded.counts, asked: served };
   }
 
   async #performForGateway(
@@ -288,20 +253,26 @@ export class HsmKeys {
   }
 
   #forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult> {
-    return countOperation(this.#forwarded, () => this.#deps.forward(gateways, operation));
+    return this.#forwarded.run(() => this.#deps.forward(gateways, operation));
   }
 }
 
-async function countOperation<T>(
-  counts: { operations: number; failed: number },
-  run: () => Promise<T>,
-): Promise<T> {
-  counts.operations += 1;
-  try {
-    return await run();
-  } catch (error) {
-    counts.failed += 1;
-    throw error;
+class OperationCounter {
+  #operations = 0;
+  #failed = 0;
+
+  get counts(): { operations: number; failed: number } {
+    return { operations: this.#operations, failed: this.#failed };
+  }
+
+  async run<T>(operation: () => Promise<T>): Promise<T> {
+    this.#operations += 1;
+    try {
+      return await operation();
+    } catch (error) {
+      this.#failed += 1;
+      throw error;
+    }
   }
 }
 
@@ -324,6 +295,15 @@ async function importIntoToken(hsm: Hsm, id: string, key: KeyObject, wrappable: 
     .importKey({ id, pkcs8, wrappable })
     .catch(rethrowAsKeysError)
     .finally(() => pkcs8.fill(0));
+}
+
+async function verifyImportedKey(hsm: Hsm, uri: string, { id, key, decrypts }: KeyToImport): Promise<void> {
+  const tested = { keyId: id, publicKey: createPublicKey(key) };
+  const perform = (operation: KeyOperation) => performLocally(hsm, uri, operation);
+  const isUsable =
+    (await holdsKey(tested, perform)) && (!decrypts || (await decryptsWithKey(tested, perform)));
+  if (!isUsable)
+    throw new KeysError('wrong-key-type', 'the token accepts the key but returns incorrect results with it');
 }
 
 /** Verifies signatures, because a module may hold a different key under this name, for example after a restore. */

@@ -15,8 +15,8 @@
 import { z } from 'zod';
 import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
 import { Lock } from '#domain/kernel/lock.ts';
+import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import { type AnyClusterKey, CLUSTER_KEYS_MAX } from './cluster-key-box.ts';

@@ -19,8 +19,8 @@ import {
   secretsVersion,
 } from '#domain/cluster/master-key-store.ts';
 import { findTokenKey, listClusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
+import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
