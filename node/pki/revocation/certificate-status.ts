@@ -7,98 +7,21 @@
  */
 
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
-import type { Crl } from '#node/formats/crypto/x509/crl.ts';
-import {
-  type CrlVerdict,
-  checkCrlStatus,
-  toVerifiedCrl,
-  type VerifiedCrl,
-} from '#node/formats/crypto/x509/crl-verdict.ts';
-import { type CertificatePath, findPath } from '#node/formats/crypto/x509/path-builder.ts';
+import { type CrlVerdict, checkCrlStatus } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import type { CrlCache } from './crl-cache.ts';
+import { type CrlSignerPorts, type IssuerContext, signerCrlUrls, verifyCrl } from './crl-signer.ts';
 import type { FetchIssuers } from './issuer-cache.ts';
-import type { KnownCas } from './known-cas.ts';
-import type { LocalCrls } from './local-crls.ts';
 import type { OcspClient } from './ocsp-client.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';
 
 /** The sources of revocation status. */
-export interface StatusPorts {
-  readonly knownCas: Pick<KnownCas, 'getStatus' | 'pool'>;
-  readonly local: LocalCrls;
-  /** CRLs fetched from distribution points. */
-  readonly crls: CrlCache;
+export interface StatusPorts extends CrlSignerPorts {
   readonly responders: OcspClient;
-  readonly nowMs: () => number;
 }
 
-export interface StatusQuery {
+interface StatusRequest extends IssuerContext {
   readonly certificate: X509Certificate;
-  readonly issuer: X509Certificate;
-  /** The path's trust anchor. A CRL's signer must chain to it too. */
-  readonly anchor: X509Certificate;
-  readonly otherCertificates: readonly X509Certificate[];
-}
-
-/** Verifying a large CRL costs 40 ms per candidate key, and outsiders can send certificates with any name. */
-const SIGNERS_MAX = 4;
-
-/** Returns null unless the CRL was signed by an authorised signer. */
-function verifyCrl(ports: StatusPorts, request: StatusQuery, url: string, crl: Crl): VerifiedCrl | null {
-  const byIssuer = toVerifiedCrl(crl, request.issuer);
-  if (byIssuer) return byIssuer;
-  const path = findSignerPath(ports, request, crl);
-  if (path === null || !isSignerUnrevoked(ports, path, url)) return null;
-  return toVerifiedCrl(crl, request.issuer, { signer: path[0] as X509Certificate, url });
-}
-
-/** The CRL URLs for a delegated signer's path. Empty if the CA itself signed. */
-function signerCrlUrls(ports: StatusPorts, request: StatusQuery, crl: Crl): readonly string[] {
-  if (toVerifiedCrl(crl, request.issuer)) return [];
-  const path = findSignerPath(ports, request, crl) ?? [];
-  return path.slice(0, -1).flatMap(({ extensions }) => extensions.crlUrls);
-}
-
-function findSignerPath(
-  { knownCas, nowMs }: StatusPorts,
-  { anchor, otherCertificates }: StatusQuery,
-  crl: Crl,
-): CertificatePath | null {
-  const candidates = [
-    ...knownCas.pool.findBySubject(crl.issuer.key),
-    ...otherCertificates.filter((item) => item.subject.key === crl.issuer.key),
-  ];
-  const signer = candidates.slice(0, SIGNERS_MAX).find((item) => crl.isSignedBy(item));
-  if (!signer) return null;
-  const intermediates = new CertificatePool([...otherCertificates, ...knownCas.pool.all()]);
-  const request = { usage: null, atMs: nowMs(), anchors: new CertificatePool([anchor]), intermediates };
-  const found = findPath(signer, request);
-  return found.ok ? found.path : null;
-}
-
-/**
- * Checks a signer's path against CRLs signed directly by its CAs. The CRL at `url` is excluded, since it cannot vouch
- * for its own signer.
- */
-function isSignerUnrevoked(
-  { knownCas, crls, local, nowMs }: StatusPorts,
-  path: CertificatePath,
-  url: string,
-): boolean {
-  return path.slice(0, -1).every((certificate, index) => {
-    const issuer = path[index + 1] as X509Certificate;
-    const internalStatus = knownCas.getStatus(certificate, issuer, nowMs());
-    if (internalStatus) return internalStatus.kind === 'good';
-    const urls = certificate.extensions.crlUrls.filter((item) => item !== url);
-    const found = [...crls.getCached(urls).map(({ crl }) => crl), ...local.findByIssuer(issuer.subject.key)];
-    const verified = found.flatMap((crl) => toVerifiedCrl(crl, issuer) ?? []);
-    const { kind } = checkCrlStatus(verified, certificate, nowMs());
-    // A signer that names no other CRL is accepted.
-    return kind === 'good' || (kind === 'unknown' && urls.length === 0);
-  });
 }
 
 const HEAD_START_MS = 2_000; // OCSP's lead over CRLs. A healthy responder replies within a few hundred milliseconds.
@@ -110,7 +33,7 @@ type DefiniteStatus = Exclude<CertificateStatus, { kind: 'unknown' }>;
 /** Never rejects for server errors. Fetches still running after `timeoutMs` benefit the next call. */
 export async function checkCertificateStatus(
   ports: StatusPorts,
-  request: StatusQuery,
+  request: StatusRequest,
   timeoutMs: number,
 ): Promise<CertificateStatus> {
   const { certificate, issuer } = request;
@@ -125,6 +48,17 @@ export async function checkCertificateStatus(
     const hasCrl = ports.local.findByIssuer(issuer.subject.key).length > 0;
     return { kind: 'unknown', why: reason, noSource: true, ...(!hasCrl && { isIssuerWide: true }) };
   }
+  return checkRemoteSources(ports, request, urls, timeoutMs);
+}
+
+/** Consults the certificate's OCSP responders and the CRLs at `urls`, and falls back on their cached responses. */
+async function checkRemoteSources(
+  ports: StatusPorts,
+  request: StatusRequest,
+  urls: readonly string[],
+  timeoutMs: number,
+): Promise<CertificateStatus> {
+  const { certificate, issuer } = request;
   let cached = checkCachedCrls(ports, request, urls);
   if (cached.kind === 'revoked' && cached.reason === 'certificateHold') {
     // A later CRL may have lifted the hold (RFC 5280 §5.3.1).
@@ -158,7 +92,7 @@ const allCrlUrls = ({ extensions }: X509Certificate): string[] => [
 
 async function queryServers(
   ports: StatusPorts,
-  request: StatusQuery,
+  request: StatusRequest,
   onOcspProblem: (problem: string) => void,
   headStartMs: number,
 ): Promise<DefiniteStatus | null> {
@@ -178,7 +112,7 @@ function firstDefinite(pending: readonly Promise<DefiniteStatus | null>[]): Prom
 
 async function checkOcsp(
   ports: StatusPorts,
-  { certificate, issuer, anchor, otherCertificates }: StatusQuery,
+  { certificate, issuer, anchor, otherCertificates }: StatusRequest,
   onOcspProblem: (problem: string) => void,
 ): Promise<DefiniteStatus | null> {
   const result = await ports.responders.query(certificate, issuer);
@@ -188,9 +122,9 @@ async function checkOcsp(
   }
   if (result.delegate) {
     const { crlUrls } = result.delegate.extensions;
-    const delegateQuery = { certificate: result.delegate, issuer, anchor, otherCertificates };
+    const delegateRequest = { certificate: result.delegate, issuer, anchor, otherCertificates };
     const delegateStatus =
-      crlUrls.length === 0 ? null : await checkFetchedCrls(ports, delegateQuery, crlUrls);
+      crlUrls.length === 0 ? null : await checkFetchedCrls(ports, delegateRequest, crlUrls);
     // A responder certificate that names no CRL is accepted on account of its short life (RFC 6960 §4.2.2.2.1).
     if (crlUrls.length > 0 && delegateStatus?.kind !== 'good') {
       onOcspProblem('the revocation status of the OCSP responder certificate is unknown');
@@ -207,7 +141,7 @@ const isHttp = (url: string): boolean => /^https?:/i.test(url);
 /** Many CAs publish each CRL by HTTP and by LDAP, which firewalls often drop. After an HTTP response, LDAP gets only a short grace period. */
 async function checkFetchedCrls(
   ports: StatusPorts,
-  request: StatusQuery,
+  request: StatusRequest,
   urls: readonly string[],
 ): Promise<DefiniteStatus | null> {
   const fromAnyUrl = refreshAndCheck(ports, request, urls, () => true);
@@ -218,7 +152,7 @@ async function checkFetchedCrls(
 
 async function refreshAndCheck(
   ports: StatusPorts,
-  request: StatusQuery,
+  request: StatusRequest,
   urls: readonly string[],
   shouldFetch: (url: string) => boolean,
 ): Promise<DefiniteStatus | null> {
@@ -232,7 +166,7 @@ async function refreshAndCheck(
 }
 
 /** CRLs in the local folder stand in for those at the certificate's distribution points. */
-function checkLocalCrls(ports: StatusPorts, request: StatusQuery): CrlVerdict {
+function checkLocalCrls(ports: StatusPorts, request: StatusRequest): CrlVerdict {
   const { issuer, extensions } = request.certificate;
   const [url = ''] = extensions.crlUrls;
   const signed = ports.local
@@ -242,7 +176,7 @@ function checkLocalCrls(ports: StatusPorts, request: StatusQuery): CrlVerdict {
 }
 
 /** Uses only CRLs that have already been fetched. */
-function checkCachedCrls(ports: StatusPorts, request: StatusQuery, urls: readonly string[]): CrlVerdict {
+function checkCachedCrls(ports: StatusPorts, request: StatusRequest, urls: readonly string[]): CrlVerdict {
   const found = ports.crls.getCached(urls);
   const deltas = ports.crls.getCached(found.flatMap(({ crl }) => crl.deltaUrls));
   const signed = [...found, ...deltas].flatMap(({ url, crl }) => verifyCrl(ports, request, url, crl) ?? []);

@@ -126,12 +126,7 @@ class FetchingCrlCache implements CrlCache {
     if (response.kind !== 'ok') return this.#postpone(entry, response.detail, response.retryAtMs);
     const found = response.notModified && entry.crl ? entry.crl : parseCrl(response.bytes);
     if (typeof found === 'string') return this.#postpone(entry, found);
-    // A mirror that lags behind must not undo a revocation, nor replace a current CRL with an expired one.
-    const { thisUpdateMs = 0, nextUpdateMs = 0 } = entry.crl ?? {};
-    const isRollback =
-      found.thisUpdateMs < thisUpdateMs &&
-      thisUpdateMs <= this.#nowMs() &&
-      this.#nowMs() < (nextUpdateMs ?? 0);
+    const isRollback = entry.crl !== null && wouldRollBack(entry.crl, found, this.#nowMs());
     entry.olderCrl = isRollback ? found : undefined;
     if (isRollback && entry.crl) {
       entry.validators = undefined;
@@ -168,6 +163,12 @@ class FetchingCrlCache implements CrlCache {
     if (entry.running === null && entry.untilMs <= this.#nowMs()) entry.running = this.#start(entry, url);
     return entry.running ?? Promise.resolve();
   }
+}
+
+/** A mirror that lags behind must not undo a revocation, nor replace a current CRL with an expired one. */
+function wouldRollBack(cached: Crl, downloaded: Crl, nowMs: number): boolean {
+  const isCurrent = cached.thisUpdateMs <= nowMs && nowMs < (cached.nextUpdateMs ?? 0);
+  return isCurrent && downloaded.thisUpdateMs < cached.thisUpdateMs;
 }
 
 const sizeOf = ({ crl, olderCrl }: CacheEntry): number =>

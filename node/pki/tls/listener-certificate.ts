@@ -1,6 +1,6 @@
 /**
- * A listener's certificates, all reloaded when they are renewed or the settings change. In order of precedence: this gateway's PEM files, the
- * certificate that all gateways share, and one from our own CA.
+ * A listener's certificates, all reloaded when they are renewed or the settings change. In order of precedence: this
+ * gateway's PEM files, the certificate that all gateways share, and one from our own CA.
  *
  * A client gets the first that covers the requested name (SNI), otherwise the first. On the portal, a certificate for a
  * domain's own host name takes precedence.
@@ -77,8 +77,8 @@ export async function loadListenerCertificate(
   const initial = watcher.inUse;
   const selectForName: CertificateForName = (name) => watcher.selectForName(name);
   const options = section === 'web' ? STRICT_TLS : ({ minVersion: 'TLSv1.2' } as const);
-  const SNICallback = createSniCallback(selectForName, (item) =>
-    createSecureContext({ ...item, ...options }),
+  const SNICallback = createSniCallback(selectForName, (certificate) =>
+    createSecureContext({ ...certificate, ...options }),
   );
   return {
     initial,
@@ -101,8 +101,8 @@ class CertificateWatcher {
   #sources: Sources;
   #inUse: ServerCertificate | null;
   #listener: CertificateListener = () => {};
-  /** The listener's result for the certificate in use. */
-  #switched: unknown;
+  /** What the listener returned for the certificate in use. If it is a promise, a reload waits for it. */
+  #switchResult: unknown;
   #stopWatchingOwnCa: (() => void) | null = null;
   /** The portal's certificates for domains' own host names, and the file that they were parsed from. */
   #hosts = { text: null as string | null, byName: certificatesByHost([]) };
@@ -129,12 +129,7 @@ class CertificateWatcher {
   async start(settings: Settings): Promise<void> {
     this.#watch(() => this.#update({ files: this.#loadFiles(this.#currentSettings) }));
     this.#watch(() => this.#update({ shared: this.#loadShared() }));
-    if (this.#section === 'portal')
-      this.#watch(() => {
-        const text = readTextIfExists(hostCertificatesPath(this.#layout, 'portal'));
-        if (text !== this.#hosts.text)
-          this.#hosts = { text, byName: certificatesByHost(parseHostCertificates(text)) };
-      });
+    if (this.#section === 'portal') this.#watch(() => this.#loadHostCertificates());
     const initialFolder = findOwnCaFolder(settings, this.#layout, this.#section);
     // `receive` does not wait, and accepts mail without STARTTLS meanwhile.
     if (
@@ -150,7 +145,8 @@ class CertificateWatcher {
     const hostCertificate = this.#hosts.byName.get(name.toLowerCase());
     if (hostCertificate) return hostCertificate;
     const certificates = availableCertificates(this.#sources);
-    const found = certificates.length > 1 ? certificates.find((item) => coversHost(item, name)) : undefined;
+    const found =
+      certificates.length > 1 ? certificates.find((certificate) => coversHost(certificate, name)) : undefined;
     return found && found !== certificates[0] ? found : null;
   }
 
@@ -166,10 +162,10 @@ class CertificateWatcher {
     if (folder !== null && this.#stopWatchingOwnCa === null)
       ownCa = await awaitOwnCaCertificate(folder, this.#log);
     const files = this.#reloadFiles(next);
-    this.#switched = undefined;
+    this.#switchResult = undefined;
     this.#update({ files, ownCa }, next);
     this.#followOwnCa();
-    await this.#switched;
+    await this.#switchResult;
   }
 
   stop(): void {
@@ -181,10 +177,10 @@ class CertificateWatcher {
   #update(found: Partial<Sources>, nextSettings = this.#currentSettings): void {
     const nextSources = { ...this.#sources, ...found };
     // TLS stays on, with the previous certificate, until the built-in CA has issued one.
-    const [next = findOwnCaFolder(nextSettings, this.#layout, this.#section) ? this.#inUse : null] =
-      availableCertificates(nextSources);
+    const fallback = findOwnCaFolder(nextSettings, this.#layout, this.#section) ? this.#inUse : null;
+    const next = availableCertificates(nextSources)[0] ?? fallback;
     if (next !== this.#inUse) {
-      this.#switched = this.#listener(next);
+      this.#switchResult = this.#listener(next);
       this.#log.info({}, next ? 'a new certificate is in use' : 'there is no certificate; TLS is off');
     }
     this.#inUse = next;
@@ -226,13 +222,19 @@ class CertificateWatcher {
     }
   }
 
+  #loadHostCertificates(): void {
+    const text = readTextIfExists(hostCertificatesPath(this.#layout, 'portal'));
+    if (text !== this.#hosts.text)
+      this.#hosts = { text, byName: certificatesByHost(parseHostCertificates(text)) };
+  }
+
   #loadShared(): ServerCertificate | null {
     return readSharedCertificate(sharedCertificatePath(this.#layout, this.#section), this.#sources.shared);
   }
 }
 
 const availableCertificates = (sources: Sources): ServerCertificate[] =>
-  Object.values(sources).filter((item) => item !== null);
+  Object.values(sources).filter((certificate) => certificate !== null);
 
 /** Has no time limit. The supervisor notices if the CA makes no progress. */
 async function awaitOwnCaCertificate(folder: string, log: Log): Promise<ServerCertificate> {

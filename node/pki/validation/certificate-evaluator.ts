@@ -15,16 +15,14 @@ import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { type CertificatePath, findPath, findPaths } from '#node/formats/crypto/x509/path-builder.ts';
 import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import { findOwnIssuer } from '#node/pki/ca/own-issuer.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
-import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { resolveCertificateForOrganisation } from '#projections/upload-trust.ts';
 import { CaPools, findRecord, isDistrustedOrRevoked } from './ca-pools.ts';
 import { buildIssuerChain, fetchMissingIssuers } from './missing-issuers.ts';
 import { createNoStatusCache, type NoStatusCache } from './no-status-cache.ts';
 import { evaluatePaths, isRevokedAsOf, noPathVerdict, type PathVerdict } from './path-verdict.ts';
+import { findRecordedVerdict } from './recorded-verdict.ts';
 
 const VERDICT_TTL_MS = 5 * MINUTE_MS; // A revocation takes effect within five minutes of `validate` learning of it.
 const UNKNOWN_VERDICT_TTL_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
@@ -95,7 +93,7 @@ export class CertificateEvaluator {
   async evaluate(request: ValidationRequest, isExplicitlyTrusted = false): Promise<ValidationResult> {
     this.#refresh();
     const revisionBefore = this.#cachedRevision;
-    const recorded = findRecordedVerdict(this.#models, request, isExplicitlyTrusted);
+    const recorded = findRecordedVerdict(this.#models, request, { isExplicitlyTrusted });
     if (recorded !== 'by-path' && recorded !== 'trusted') return noPathVerdict(recorded);
     const key = `${recorded}|${cacheKey(request)}`;
     const cached = this.#verdicts.get(key);
@@ -173,8 +171,15 @@ export class CertificateEvaluator {
     }
   }
 
-  async #validateByPath(query: ValidationRequest): Promise<ValidationResult> {
-    const { leaf, otherCertificates: suppliedCertificates, usage, atMs, provenAtMs, allowedAnchors } = query;
+  async #validateByPath(request: ValidationRequest): Promise<ValidationResult> {
+    const {
+      leaf,
+      otherCertificates: suppliedCertificates,
+      usage,
+      atMs,
+      provenAtMs,
+      allowedAnchors,
+    } = request;
     const isTimeStamp = usage === 'time-stamp';
     const trusted = isTimeStamp ? this.#cas.timeStampAnchors : this.#cas.anchors;
     const checkPublicRoot = isTimeStamp || allowedAnchors ? null : this.#cas.createPublicRootCheck();
@@ -189,44 +194,60 @@ export class CertificateEvaluator {
       atMs,
       anchors: allowedAnchors ? new CertificatePool(allowedAnchors) : trusted,
     };
-    const request = { ...constraints, intermediates: this.#cas.buildIntermediatePool(suppliedCertificates) };
+    const pathRequest = {
+      ...constraints,
+      intermediates: this.#cas.buildIntermediatePool(suppliedCertificates),
+    };
     const problems: string[] = [];
-    const fetched = await fetchMissingIssuers(leaf, request, (item, isRequired) =>
-      this.#fetchIssuers(item, isRequired ? (problem) => problems.push(problem) : undefined),
+    const fetched = await fetchMissingIssuers(leaf, pathRequest, (certificate, isRequired) =>
+      this.#fetchIssuers(certificate, isRequired ? (problem) => problems.push(problem) : undefined),
     );
     const others = [...suppliedCertificates, ...fetched];
     const intermediates = this.#cas.buildIntermediatePool(others);
-    const statuses: CertificateStatus[] = [];
     const paths = findPaths(leaf, { ...constraints, intermediates });
-    const verdict = await evaluatePaths(paths, provenAtMs, async (path) => {
-      const pathStatuses = await this.#noStatusCache.getStatuses(path, () =>
-        this.#validate.getPathStatuses({
-          path: toDerList(path),
-          otherCertificates: toDerList(others),
-          timeoutMs: TIMEOUT_MS,
-        }),
-      );
-      statuses.push(...pathStatuses);
-      return pathStatuses;
-    });
-    if (verdict.problem !== 'not-trusted' || isDistrusted) return { ...verdict, statuses };
+    const verdict = await this.#evaluatePaths(paths, provenAtMs, others);
+    if (verdict.problem !== 'not-trusted' || isDistrusted) return verdict;
     const chain = buildIssuerChain(leaf, intermediates);
     if (usage === 'sign' && !allowedAnchors) this.#onUntrusted(leaf, chain.at(-1)!);
     const [issuerProblem] = problems;
     const isUnknown =
       verdict.isUnanchored &&
       checkValidityAndUsage(leaf, usage, atMs) === null &&
-      !chain.some((item) => this.#cas.hasRejectedIssuer(item));
+      !chain.some((certificate) => this.#cas.hasRejectedIssuer(certificate));
     return {
       ...verdict,
-      statuses,
       ...(issuerProblem && { issuerProblem }),
       ...(isUnknown && { unknownChain: chain }),
     };
   }
 
-  async #validateTrusted(query: ValidationRequest): Promise<ValidationResult> {
-    const { leaf, otherCertificates, usage, atMs, provenAtMs } = query;
+  /** Adds the revocation statuses of the paths tried to the verdict. */
+  async #evaluatePaths(
+    paths: ReturnType<typeof findPaths>,
+    provenAtMs: number | null,
+    otherCertificates: readonly X509Certificate[],
+  ): Promise<ValidationResult> {
+    const statuses: CertificateStatus[] = [];
+    const verdict = await evaluatePaths(paths, provenAtMs, async (path) => {
+      const pathStatuses = await this.#getStatuses(path, otherCertificates, TIMEOUT_MS);
+      statuses.push(...pathStatuses);
+      return pathStatuses;
+    });
+    return { ...verdict, statuses };
+  }
+
+  #getStatuses(path: CertificatePath, otherCertificates: readonly X509Certificate[], timeoutMs: number) {
+    return this.#noStatusCache.getStatuses(path, () =>
+      this.#validate.getPathStatuses({
+        path: toDerList(path),
+        otherCertificates: toDerList(otherCertificates),
+        timeoutMs,
+      }),
+    );
+  }
+
+  async #validateTrusted(request: ValidationRequest): Promise<ValidationResult> {
+    const { leaf, otherCertificates, usage, atMs, provenAtMs } = request;
     const valid: PathVerdict = {
       problem: null,
       isRevocationUnchecked: false,
@@ -235,58 +256,32 @@ export class CertificateEvaluator {
     };
     const problem = checkValidityAndUsage(leaf, usage, atMs);
     if (problem !== null) return { ...valid, problem };
-    const issuers = [
-      ...this.#cas.anchors.findIssuers(leaf),
-      ...this.#cas.buildIntermediatePool(otherCertificates).findIssuers(leaf),
-    ];
-    const isIssuer = (candidate: X509Certificate): boolean =>
-      candidate.sha256 !== leaf.sha256 && leaf.isSignedBy(candidate);
-    // These are stored without a chain, and no operator has reviewed them.
-    const origin = this.#models.certificates.get(leaf.sha256)?.origin;
-    const shouldFetchIssuer = (origin === 'directory' || origin === 'first-use') && !leaf.isSelfIssued;
-    const issuer =
-      issuers.find(isIssuer) ??
-      (shouldFetchIssuer ? (await this.#fetchIssuers(leaf)).find(isIssuer) : undefined);
+    const issuer = await this.#findIssuer(leaf, otherCertificates);
     if (!issuer) return valid;
-    const request = { path: toDerList([leaf, issuer]), otherCertificates: toDerList(otherCertificates) };
-    const [status] = await this.#noStatusCache.getStatuses([leaf, issuer], () =>
-      this.#validate.getPathStatuses({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
-    );
+    const [status] = await this.#getStatuses([leaf, issuer], otherCertificates, TRUSTED_TIMEOUT_MS);
     if (status?.kind !== 'revoked') return { ...valid, statuses: status ? [status] : [] };
     return isRevokedAsOf(status, provenAtMs)
       ? { ...valid, problem: 'revoked' }
       : { ...valid, revokedLaterAtMs: status.atMs };
   }
-}
 
-/** A problem that is on record, or else how the certificate is to be validated. */
-type RecordedVerdict = SignatureProblem | 'trusted' | 'by-path';
-
-function findRecordedVerdict(
-  models: ReadModels,
-  { leaf, provenAtMs, allowedAnchors }: ValidationRequest,
-  isExplicitlyTrusted: boolean,
-): RecordedVerdict {
-  const record = findRecord(models, leaf);
-  const verdict = getRecordedVerdict(
-    record && resolveCertificateForOrganisation(models, record, null),
-    provenAtMs,
-  );
-  // Our own certificates are trusted without a path, which would have shown this.
-  const issuer = record && findOwnIssuer(models, record);
-  if (getRecordedVerdict(issuer, provenAtMs) === 'revoked') return 'revoked';
-  if (verdict === 'trusted' && allowedAnchors !== undefined) return 'by-path';
-  return verdict === 'by-path' && isExplicitlyTrusted ? 'trusted' : verdict;
-}
-
-/** The verdict recorded by an operator or our own CA. */
-function getRecordedVerdict(record: KnownCertificate | null, provenAtMs: number | null): RecordedVerdict {
-  if (!record) return 'by-path';
-  const { revocation } = record;
-  const result = revocation && ({ kind: 'revoked', atMs: revocation.at, reason: revocation.reason } as const);
-  if (record.status === 'revoked' && (!result || isRevokedAsOf(result, provenAtMs))) return 'revoked';
-  if (record.trust === 'distrusted') return 'not-trusted';
-  return record.trust === 'trusted' ? 'trusted' : 'by-path';
+  async #findIssuer(
+    leaf: X509Certificate,
+    otherCertificates: readonly X509Certificate[],
+  ): Promise<X509Certificate | undefined> {
+    const candidates = [
+      ...this.#cas.anchors.findIssuers(leaf),
+      ...this.#cas.buildIntermediatePool(otherCertificates).findIssuers(leaf),
+    ];
+    const isIssuer = (candidate: X509Certificate): boolean =>
+      candidate.sha256 !== leaf.sha256 && leaf.isSignedBy(candidate);
+    // Certificates of these origins are stored without a chain, and no operator has reviewed them.
+    const origin = this.#models.certificates.get(leaf.sha256)?.origin;
+    const shouldFetch = (origin === 'directory' || origin === 'first-use') && !leaf.isSelfIssued;
+    return (
+      candidates.find(isIssuer) ?? (shouldFetch ? (await this.#fetchIssuers(leaf)).find(isIssuer) : undefined)
+    );
+  }
 }
 
 function checkValidityAndUsage(
