@@ -11,25 +11,12 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getDomain } from '#domain/formats/address/address.ts';
-import type { Decider } from '#domain/kernel/decider.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
-import { uploadLinkDecider, uploadLinkStream } from '#domain/partners/contact/upload-link.ts';
-import { pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { phoneNumberStream, phoneRecordDecider } from '#domain/partners/sms/phone-record.ts';
-import { webmailAccountDecider, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
-import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
-import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { delegationDecider, delegationStream } from '#domain/users/delegation.ts';
 import type { Identity } from '#domain/users/erasure/data-subject.ts';
 import {
   countErasable,
   ERASED_KINDS,
   type Erasable,
-  type ErasedKind,
   type ErasureCommand,
   type ErasureInProgress,
   erasureStream,
@@ -45,14 +32,12 @@ import {
   type Pseudonym,
 } from '#domain/users/erasure/pseudonym.ts';
 import { buildErasureStatement } from '#domain/users/erasure/statement.ts';
-import { userDecider, userStream } from '#domain/users/user.ts';
-import { userListDecider, userListStream } from '#domain/users/user-list.ts';
-import { closePdfMailbox, generateUnusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
-import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { closePdfMailbox } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { findPersonalData, type PersonalData, type PersonalDataDeps } from './find-personal-data.ts';
+import { createSteps, type StepPorts, splitId } from './erasure-steps.ts';
+import { findPersonalData, type PersonalData } from './find-personal-data.ts';
 import { identifySubject, type SubjectIdentity } from './identify.ts';
 import type { EraseLocally } from './local-erasure.ts';
 import { applyRedaction, planRedaction } from './redact-log.ts';
@@ -75,9 +60,8 @@ export interface RecordingPorts {
   readonly flushDisclosures: () => Promise<void>;
 }
 
-export interface ErasurePorts extends PersonalDataDeps, RecordingPorts {
+export interface ErasurePorts extends StepPorts, RecordingPorts {
   readonly layout: Layout;
-  readonly ca: Pick<CertificateAuthority, 'revoke'>;
   readonly eraseLocally: EraseLocally;
 }
 
@@ -101,12 +85,12 @@ export function runErasure(
     deps.models,
     () => new Map<string, Promise<ErasureOutcome>>(),
   );
-  return memoised(inProgress, address, () =>
-    (isPseudonym(address)
+  return memoised(inProgress, address, () => {
+    const outcome = isPseudonym(address)
       ? finishErasure(deps, address, [], meta)
-      : eraseInRounds(deps, address, extraRetained, meta)
-    ).finally(() => inProgress.delete(address)),
-  );
+      : eraseInRounds(deps, address, extraRetained, meta);
+    return outcome.finally(() => inProgress.delete(address));
+  });
 }
 
 /** Resumes interrupted erasures on behalf of the operator who started them. */
@@ -202,8 +186,8 @@ async function redactLog(
   { data, identity, recorded, pseudonym, meta }: RoundFindings,
 ): Promise<readonly RemainingData[] | null> {
   const ports = { ...deps, node: deps.settings.node };
-  for (const [password, sender] of (recorded['pdf-password'] ?? []).map(splitId))
-    await closePdfMailbox(ports, { sender, recipient: address }, Number(password));
+  for (const [version, sender] of (recorded['pdf-password'] ?? []).map(splitId))
+    await closePdfMailbox(ports, { sender, recipient: address }, Number(version));
   await deps.flushDisclosures();
   const redaction = await planRedaction(deps, identity, pseudonym, data);
   // Searching a large log takes long enough for a message to bring a new key or password.
@@ -245,80 +229,3 @@ async function finishErasure(
   await deps.record(erasureStream(pseudonym), { type: 'EndErasure', statement, at: endMeta.atMs }, endMeta);
   return 'done';
 }
-
-type Step = (id: string, meta: CommandMeta) => Promise<unknown>;
-
-/** A refusal means that the item has changed in the meantime. The next round finds what is left of it. */
-function createSteps(deps: ErasurePorts, address: string, recorded: Erasable): Record<ErasedKind, Step> {
-  const { ledger, models, keys } = deps;
-  const at = deps.nowMs();
-  const run = <C, E extends { readonly type: string }, S, R extends string>(
-    decider: Decider<C, E, S, R>,
-    stream: string,
-    command: NoInfer<C>,
-    meta: CommandMeta,
-  ) => execute(ledger, decider, stream, command, meta);
-  const eraseCertificate: Step = (id, meta) =>
-    run(certificateDecider, certificateStream(id), { type: 'EraseCertificate', at }, meta);
-  return {
-    seat: (_, meta) => run(userDecider, userStream(address), { type: 'RemoveUser', at }, meta),
-    request: (_, meta) =>
-      run(externalRequestDecider, externalRequestStream(address), { type: 'EraseExternalRequest', at }, meta),
-    deputy: (absentUser, meta) =>
-      run(delegationDecider, delegationStream(absentUser), { type: 'RemoveDelegate', at }, meta),
-    'upload-link': (id, meta) =>
-      run(uploadLinkDecider, uploadLinkStream(id), { type: 'EraseUploadLink', at }, meta),
-    assignment(id, meta) {
-      const [key, target] = splitId(id);
-      const command = { type: 'UnassignKey', target, key, at } as const;
-      return run(keyAssignmentDecider, keyAssignmentStream(target), command, meta);
-    },
-    async 'own-certificate'(id, meta) {
-      // External senders must stop encrypting to a key that no longer exists.
-      if ((models.certificates.get(id)?.facts.notAfter ?? 0) > at)
-        await deps.ca.revoke(id, 'cessationOfOperation', metaForStep(meta, 'revoke'));
-      await eraseCertificate(id, meta);
-    },
-    certificate: eraseCertificate,
-    'openpgp-key': (id, meta) =>
-      run(partnerKeyDecider, partnerKeyStream(id), { type: 'ErasePartnerKey', at }, meta),
-    'private-key': (id, meta) => run(keyRecordDecider, keyStream(id), { type: 'EraseKey', at }, meta),
-    profile: (_, meta) => run(partnerDecider, partnerStream(address), { type: 'ErasePartner', at }, meta),
-    'pdf-password': (id, meta) =>
-      run(pdfPairDecider, pdfPairStream(splitId(id)[1], address), { type: 'ErasePdfPasswords', at }, meta),
-    async mailbox(_, meta) {
-      const command = { type: 'EraseWebmailAccount', publicKey: generateUnusableKey(), at } as const;
-      for (const { suffix } of models.webmail.listAccounts(address))
-        await run(
-          webmailAccountDecider,
-          webmailAccountStream(address, suffix),
-          command,
-          metaForStep(meta, suffix),
-        );
-    },
-    'phone-number': (_, meta) =>
-      run(phoneRecordDecider, phoneNumberStream(address), { type: 'RemovePhoneNumber', at }, meta),
-    async 'list-row'(list, meta) {
-      const { kind = null, size = 0, version = 0 } = models.directory.list(list)?.state ?? {};
-      if (kind === null) return;
-      const change = {
-        list,
-        kind,
-        version,
-        set: [],
-        gone: [address],
-        size: size - 1,
-        losing: 1,
-        confirmed: true,
-      };
-      await run(userListDecider, userListStream(list), { type: 'ImportUserList', ...change, at }, meta);
-    },
-    'data-key': (subject) => keys.eraseDataKey({ subject, keyIds: recorded['private-key'] ?? [] }),
-  };
-}
-
-/** Splits at the first space. */
-const splitId = (id: string): [string, string] => [
-  id.slice(0, id.indexOf(' ')),
-  id.slice(id.indexOf(' ') + 1),
-];

@@ -3,8 +3,6 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
-import { isImported } from '#domain/pki/keys/key-record.ts';
-import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { offlineSubject } from '#domain/pki/keys/sealed-secret.ts';
 import { clientCertificatesStream } from '#domain/users/client-certificates.ts';
 import type { Erasable, ErasedKind, RemainingData, RemainingKind } from '#domain/users/erasure/erasure.ts';
@@ -12,109 +10,11 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import { userListStream } from '#domain/users/user-list.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
-import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
 import type { OrderedCertificate } from '#projections/external-issuing.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { LogPorts } from './log-ports.ts';
-
-/**
- * The keys and certificates that are erased with an address, and counts of those that must stay.
- *
- * Anything that another address needs is kept, or that address's mail could leave unencrypted. Anything revoked or
- * distrusted keeps its status, or the next message could bring it back as valid.
- */
-interface PersonalKeys {
-  /** Includes the records of an OpenPGP key from before its renewal. */
-  readonly privateKeys: readonly OwnKey[];
-  readonly ownCertificates: string[];
-  readonly certificates: string[];
-  readonly openPgpKeys: string[];
-  /** `<key> <address or domain>`. */
-  readonly assignments: string[];
-  /** The streams of those that are revoked or distrusted. */
-  readonly blocked: string[];
-  /** `shared`: also used by another address. `foreign`: may still be valid outside the gateway. */
-  readonly counts: { shared: number; foreign: number; imported: number };
-}
-
-/** `address` must be an `addressKey`. */
-function findPersonalKeys(models: ReadModels, address: string): PersonalKeys {
-  const isOwned = ({ facts: { owner } }: OwnKey): boolean =>
-    owner.kind === 'person' && addressKey(owner.address) === address;
-  const privateKeys = [...models.ownKeys.all()].filter(isOwned);
-  const imported = privateKeys.filter(({ facts }) => isImported(facts)).length;
-  const result: PersonalKeys = {
-    privateKeys,
-    ownCertificates: [],
-    certificates: [],
-    openPgpKeys: [],
-    blocked: [],
-    assignments: models.keyAssignments.get(address).keys.map(({ key }) => `${key} ${address}`),
-    counts: { shared: 0, foreign: 0, imported },
-  };
-  for (const fingerprint of new Set(privateKeys.flatMap(({ facts }) => facts.fingerprint ?? []))) {
-    const records = models.ownKeys.listByFingerprint(fingerprint);
-    if (!records.every(isOwned)) result.counts.shared += 1;
-    else {
-      if (models.ownKeys.findByFingerprint(fingerprint)?.status === 'active') result.counts.foreign += 1;
-      result.assignments.push(...listOtherAssignments(models, `openpgp/${fingerprint}`, address));
-    }
-  }
-  addCertificates(models, address, result);
-  for (const { fingerprint, status, facts, firstPosition } of models.partnerKeys.listByAddress(address)) {
-    const otherAddresses = listOtherAddresses(models, facts.addresses, address, firstPosition);
-    const assigned = listOtherAssignments(models, `openpgp/${fingerprint}`, address);
-    if (otherAddresses.length + assigned.length > 0) result.counts.shared += 1;
-    else if (status === 'revoked' || status === 'distrusted')
-      result.blocked.push(partnerKeyStream(fingerprint));
-    else result.openPgpKeys.push(fingerprint);
-  }
-  return result;
-}
-
-function addCertificates(models: ReadModels, address: string, result: PersonalKeys): void {
-  const inDirectory = models.clientCertificates.listByAddress(address, models.directory);
-  for (const { facts, status, trust, origin, firstPosition } of models.certificates.listAllByAddress(
-    address,
-  )) {
-    const { sha256, addresses, usages } = facts;
-    if (usages.includes('ca') || inDirectory.includes(sha256)) continue;
-    const otherAddresses = listOtherAddresses(models, addresses, address, firstPosition);
-    const assigned = listOtherAssignments(models, `smime/${sha256}`, address);
-    const hasKey = (owners: readonly string[]): boolean =>
-      findOwnKey(models, { ...facts, addresses: owners }) !== null;
-    // Once its only private key is erased, the certificate is useless, whatever other addresses it contains.
-    const losesOnlyKey = hasKey([address]) && !hasKey(otherAddresses);
-    if (!losesOnlyKey && otherAddresses.length + assigned.length > 0) result.counts.shared += 1;
-    else if (origin === 'own-ca') result.ownCertificates.push(sha256);
-    else if (status === 'revoked' || trust === 'distrusted') result.blocked.push(certificateStream(sha256));
-    else result.certificates.push(sha256);
-    if (losesOnlyKey) result.assignments.push(...assigned);
-    const isRevokedByCa = models.externalIssuing
-      .listByHolder(address)
-      .some((order) => order.sha256 === sha256 && order.autoRevoke);
-    if (losesOnlyKey && origin !== 'own-ca' && status !== 'revoked' && !isRevokedByCa)
-      result.counts.foreign += 1;
-  }
-}
-
-/** Ignores addresses erased since the key arrived; otherwise a key with two addresses could never be erased. */
-function listOtherAddresses(
-  models: ReadModels,
-  addresses: readonly string[],
-  address: string,
-  since: bigint,
-): string[] {
-  return addresses
-    .map(addressKey)
-    .filter((other) => other !== address && (models.erasures.findLatest(other)?.position ?? 0n) < since);
-}
-
-const listOtherAssignments = ({ keyAssignments }: ReadModels, key: string, address: string): string[] =>
-  keyAssignments
-    .listTargets(key)
-    .flatMap((target) => (addressKey(target) === address ? [] : [`${key} ${target}`]));
+import { findPersonalKeys, type PersonalKeys } from './personal-keys.ts';
 
 export interface PersonalDataDeps extends LogPorts {
   readonly cluster: Pick<ClusterClient, 'view'>;
@@ -308,10 +208,8 @@ function listAwaitingRevocation(deps: PersonalDataDeps, ordered: readonly Ordere
 function findRetainedLists({ directory }: ReadModels, address: string): string[] {
   const otherUsers = directory.findUsersByName(address).filter((name) => name !== entryKey(address));
   const retained = directory.lists().filter(({ directory: directoryKey, entries }) => {
-    return (
-      otherUsers.some((name) => entries.has(name)) ||
-      (directoryKey !== null && entries.has(entryKey(address)))
-    );
+    const isSynchronisedEntry = directoryKey !== null && entries.has(entryKey(address));
+    return isSynchronisedEntry || otherUsers.some((name) => entries.has(name));
   });
   return retained.map(({ name }) => name);
 }

@@ -1,8 +1,7 @@
 /** Searches the whole event log for one data subject, and redacts the events that mention them. */
 
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
-import { BATCH_BYTES_MAX, type RedactedContent, type StoredEvent } from '#consensus/event-log.ts';
-import { redactionBytes } from '#consensus/redact-events.ts';
+import type { RedactedContent, StoredEvent } from '#consensus/event-log.ts';
 import { settingsStream } from '#domain/admin/setup/settings-record.ts';
 import { canonicalJson, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
@@ -12,50 +11,21 @@ import { flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { DataSubject } from '#domain/users/erasure/data-subject.ts';
 import type { RemainingData, RemainingKind } from '#domain/users/erasure/erasure.ts';
-import { mapStrings, someString } from '#domain/users/erasure/mentions.ts';
 import type { Pseudonym } from '#domain/users/erasure/pseudonym.ts';
-import { type ImportedPart, redactList } from '#domain/users/erasure/redact-list.ts';
-import {
-  isPersonalDataStream,
-  type Payload,
-  redactRecord,
-  streamCategory,
-} from '#domain/users/erasure/redact-record.ts';
-import type { CommandMeta } from '#node/storage/ledger/execute.ts';
-import { errorCode } from '#node/storage/ledger/execute.ts';
+import { isPersonalDataStream, streamCategory } from '#domain/users/erasure/redact-record.ts';
+import { type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { hasOwnData, type PersonalData } from './find-personal-data.ts';
 import type { SubjectIdentity } from './identify.ts';
 import type { LogPorts } from './log-ports.ts';
+import { redactContent, type SearchContext } from './redact-event.ts';
+import { type Change, findOversizedStream, type OversizedStream, splitIntoCalls } from './redaction-calls.ts';
 import { settingStillMentions, settingsFileMentions } from './setting-mentions.ts';
 
 const PAGE_EVENTS = 500;
-const EVENT_OVERHEAD_BYTES = 1024;
 const TIME_SLICE_MS = 15;
-const CALL_BYTES_MAX = 16 * 1024 * 1024; // Half of what the ledger accepts.
-
 /** The ledger does not redact these. */
 const IMMUTABLE_STREAMS = new Set(['redactions', 'cluster', 'log-format']);
-/** Each stream of these categories is about one key, link, message or request. */
-const SINGLE_TOPIC_CATEGORIES = new Set([
-  'certificate',
-  'openpgp',
-  'key',
-  'upload-link',
-  'webmail-letter',
-  'approval',
-]);
-/** Stream categories from which a resumed erasure reads the subject's names. */
-const IDENTITY_SOURCES = new Set(['certificate', 'openpgp', 'person', 'people-list']);
-/** The ledger applies this much in one append. */
-const ATOMIC_MAX = { events: 100, bytes: 1024 * 1024 };
-/** A stream is renamed in one call and one append. These limits leave room for the events that the erasure adds. */
-const RENAMED_MAX = { events: 20_000, callBytes: 2 * CALL_BYTES_MAX, appendBytes: (7 / 8) * BATCH_BYTES_MAX };
-
-interface Change {
-  readonly event: StoredEvent;
-  readonly content: RedactedContent;
-}
 
 export interface Redaction {
   readonly subject: DataSubject;
@@ -65,18 +35,7 @@ export interface Redaction {
   /** The identity's `otherAddresses`, plus subaddresses that have data of their own. */
   readonly otherAddresses: readonly string[];
   /** A stream that cannot be renamed. */
-  readonly oversizedStream: { readonly category: string; readonly events: number } | null;
-}
-
-interface SearchContext {
-  readonly models: ReadModels;
-  readonly subject: DataSubject;
-  readonly data: PersonalData;
-  readonly testedAttributes: ReadonlySet<string>;
-  /** The streams that have turned out to concern the data subject. */
-  readonly subjectStreams: Set<string>;
-  readonly keptKeys: Set<string>;
-  readonly keptLists: Set<string>;
+  readonly oversizedStream: OversizedStream | null;
 }
 
 interface SearchResult {
@@ -86,7 +45,7 @@ interface SearchResult {
   readonly hasNewerData: boolean;
 }
 
-/** Changes nothing. */
+/** Finds the events to redact, and the data that must stay. Changes nothing. */
 export async function planRedaction(
   deps: LogPorts,
   identity: SubjectIdentity,
@@ -150,13 +109,13 @@ async function searchLog(deps: LogPorts, search: SearchContext): Promise<SearchR
     if (isSetting && mentionsSubject && !isStillMentioned.has(stream))
       isStillMentioned.set(stream, await settingStillMentions(deps, stream, subject));
     const effectiveContent = isStillMentioned.get(stream) ? { ...content, payload: event.payload } : content;
-    const isSame = (['stream', 'actor', 'reason', 'payload'] as const).every(
-      (name) => effectiveContent[name] === event[name],
-    );
-    if (!isSame) changes.push({ event, content: effectiveContent });
+    if (!isUnchanged(event, effectiveContent)) changes.push({ event, content: effectiveContent });
   }
   return { changes, isStillMentioned, hasNewerData };
 }
+
+const isUnchanged = (event: StoredEvent, content: RedactedContent): boolean =>
+  (['stream', 'actor', 'reason', 'payload'] as const).every((field) => content[field] === event[field]);
 
 /** The keys, lists, rules and settings that name the data subject and are still in use. */
 function listKeptData(
@@ -177,25 +136,6 @@ function listKeptData(
 
 const toRemaining = (kind: RemainingKind, count: number, names: readonly string[] = []): RemainingData[] =>
   count === 0 ? [] : [{ kind, count, names }];
-
-const estimateBytes = (changes: readonly Change[]): number =>
-  changes.reduce((sum, { event }) => sum + event.payload.length + EVENT_OVERHEAD_BYTES, 0);
-
-async function findOversizedStream(changes: readonly Change[]): Promise<Redaction['oversizedStream']> {
-  const renamed = changes.filter(({ event, content }) => content.stream !== event.stream);
-  for (const [stream, streamChanges] of Map.groupBy(renamed, ({ event }) => event.stream)) {
-    const oversized = { category: streamCategory(stream), events: streamChanges.length };
-    if (streamChanges.length > RENAMED_MAX.events || estimateBytes(streamChanges) > RENAMED_MAX.callBytes)
-      return oversized;
-    let bytes = 0;
-    for (const [index, { event, content }] of streamChanges.entries()) {
-      bytes += redactionBytes(event, content);
-      if (index % ATOMIC_MAX.events === 0) await yieldToOthers();
-    }
-    if (bytes > RENAMED_MAX.appendBytes) return oversized;
-  }
-  return null;
-}
 
 export async function* readAllEvents({ ledger }: LogPorts): AsyncGenerator<StoredEvent> {
   for (let from = 1n; ; ) {
@@ -226,82 +166,6 @@ function testedAttributes({ policy, organisations }: ReadModels): Set<string> {
   );
 }
 
-/** Null if the event cannot concern the data subject. An unchanged payload is the same object. */
-function redactContent(event: StoredEvent, search: SearchContext): RedactedContent | null {
-  const { subject, subjectStreams } = search;
-  const { position, redacted, stream, actor, reason } = event;
-  const json = Buffer.from(
-    event.payload.buffer,
-    event.payload.byteOffset,
-    event.payload.byteLength,
-  ).toString();
-  const isKnown = subjectStreams.has(stream.replace(/^key-export\//, 'key/'));
-  if (!isKnown && !subject.mayAppearIn(`${stream} ${actor} ${reason} ${json}`)) return null;
-  const category = streamCategory(stream);
-  const payload = JSON.parse(json) as Payload;
-  const hasAddress = (value: unknown): boolean => someString(value, (text) => subject.hasAddressIn(text));
-  // The reason for importing a list is about all of its entries.
-  const isInPayload = category !== 'people-list' && hasAddress(payload);
-  if (isInPayload && SINGLE_TOPIC_CATEGORIES.has(category)) subjectStreams.add(stream);
-  const isAboutSubject = isKnown || isInPayload || hasAddress([stream, actor, reason]);
-  const redactedFields = redactPayload(event, payload, search, { isInPayload, isAboutSubject });
-  const bytes = redactedFields === payload ? event.payload : canonicalJson(redactedFields);
-  return {
-    position,
-    ...(redacted !== undefined && { redacted }),
-    stream: isPersonalDataStream(stream) ? subject.redactAddresses(stream) : stream,
-    actor: /^(?:partner|sender)\//.test(actor) ? subject.redactAddresses(actor) : actor,
-    reason: subject.redactMentions(reason, isAboutSubject),
-    payload: Buffer.compare(bytes, event.payload) === 0 ? event.payload : bytes,
-  };
-}
-
-function redactPayload(
-  { stream, kind }: StoredEvent,
-  payload: Payload,
-  search: SearchContext,
-  { isInPayload, isAboutSubject }: { readonly isInPayload: boolean; readonly isAboutSubject: boolean },
-): object {
-  const { subject, data, models } = search;
-  const category = streamCategory(stream);
-  const id = stream.slice(category.length + 1);
-  if (data.keptStreams.has(stream)) return payload;
-  if (category === 'people-list') {
-    if (kind !== 'PeopleListImported') return payload;
-    const { part, isComplete } = redactList(
-      payload as unknown as ImportedPart,
-      subject,
-      search.testedAttributes,
-    );
-    if (!isComplete) search.keptLists.add(models.directory.list(id)?.name ?? id);
-    return part;
-  }
-  if (!isPersonalDataStream(stream))
-    return mapStrings(payload, (text) => subject.redactUnambiguousMentions(text));
-  const isLiveKey =
-    category === 'key' && models.ownKeys.get(id) !== null && !data.erasable['private-key']?.includes(id);
-  if (isLiveKey) return payload;
-  const isKey = category === 'certificate' || category === 'openpgp';
-  if (isKey && isInPayload && (data.streamsToRevoke.has(stream) || staysInUse(category, id, search))) {
-    search.keptKeys.add(stream);
-    return payload;
-  }
-  const isOwn = isKey ? isInPayload : search.subjectStreams.has(stream) || subject.hasAddressIn(stream);
-  return redactRecord(stream, payload, subject, { isOwn, isAboutSubject });
-}
-
-/** Whether a certificate or key that names the data subject is still needed with its contents. */
-function staysInUse(category: string, id: string, { models, data, subject }: SearchContext): boolean {
-  const { erasable, blockedStreams } = data;
-  const erasedIds = [erasable.certificate, erasable['own-certificate'], erasable['openpgp-key']].flat();
-  if (erasedIds.includes(id) || blockedStreams.includes(`${category}/${id}`)) return false;
-  if (category === 'certificate')
-    return models.certificates.get(id) !== null && !models.certificates.isErased(id);
-  // An update may have dropped the data subject from a key that someone else still uses.
-  const { addresses, userIds } = models.partnerKeys.get(id)?.facts ?? {};
-  return someString([addresses, userIds], (text) => subject.hasAddressIn(text));
-}
-
 /** Returns false if the log has changed since it was searched. Resolves when the read models have been rebuilt. */
 export async function applyRedaction(
   deps: LogPorts,
@@ -322,39 +186,6 @@ export async function applyRedaction(
     if (errorCode(error) === 'version-conflict') return false;
     throw error;
   }
-}
-
-/** The streams that an interrupted erasure needs in order to resume are redacted last. */
-const REDACTION_PHASES = ['other', 'identity', 'erasure'] as const;
-
-function redactionPhase({ event }: Change): (typeof REDACTION_PHASES)[number] {
-  const category = streamCategory(event.stream);
-  if (category === 'erasure') return 'erasure';
-  return IDENTITY_SOURCES.has(category) ? 'identity' : 'other';
-}
-
-/** Each call makes every process rebuild its read models, so there are as few as an interruption allows. */
-function splitIntoCalls(changes: readonly Change[]): Change[][] {
-  if (changes.length <= ATOMIC_MAX.events && estimateBytes(changes) <= ATOMIC_MAX.bytes)
-    return [[...changes]];
-  return REDACTION_PHASES.flatMap((phase) => {
-    // A stream is renamed in one call.
-    const units = Map.groupBy(
-      changes.filter((change) => redactionPhase(change) === phase),
-      ({ event, content }) => (content.stream === event.stream ? event.position : event.stream),
-    );
-    const calls: Change[][] = [];
-    let bytes = Number.POSITIVE_INFINITY;
-    for (const unit of units.values()) {
-      if (bytes > CALL_BYTES_MAX) {
-        calls.push([]);
-        bytes = 0;
-      }
-      bytes += estimateBytes(unit);
-      for (const change of unit) calls.at(-1)!.push(change);
-    }
-    return calls;
-  });
 }
 
 /**
