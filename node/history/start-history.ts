@@ -51,7 +51,7 @@ export async function startHistory(ports: HistoryPorts): Promise<History> {
   const { survey, listCopies, findOwner, noteTracesExpired, replicate } = openReplication(ports);
   const records = createLocalRecords(reader, models);
   const traces = shutdown.add(
-    await openLocalTraces(layout, log, records, isInternal, findOwner, noteTracesExpired),
+    await openLocalTraces(layout, log, records, isInternal, { findOwner, noteTracesExpired }),
   );
   const queryMembers = createGatewayQuerier(traces, peerProxy, gateways);
   const queryGateways = withHistoryCopies(queryMembers, traces, peerProxy, listCopies);

@@ -22,6 +22,7 @@ export const EFFECTS = [
   'details',
   'rule',
 ] as const;
+
 export type Effect = (typeof EFFECTS)[number];
 
 /** Facts about other addresses that the rules mention. */
@@ -57,9 +58,12 @@ export function compareDecisions(
     serialiseFacts([before.copies, before.end, before.keysApart]) ===
       serialiseFacts([after.copies, after.end, after.keysApart]);
   if (isSame && from.rule === to.rule) return null;
-  const effect = isSame
-    ? 'rule'
-    : classifyEffect(before, after, mail, recipient, otherRecipients, from.result === to.result);
+  const isInternal = (address: string): boolean =>
+    isInternalAddress(address, mail, recipient, otherRecipients);
+  const leavesUnencrypted = (plan: RecipientPlan): boolean =>
+    !mail.isEncrypted && plan.copies.some((copy) => isReadable(copy) && !isInternal(copy.deliverTo));
+  const minorEffect = from.result === to.result ? 'details' : 'protection';
+  const effect = isSame ? 'rule' : (findMajorEffect(before, after, leavesUnencrypted) ?? minorEffect);
   return { effect, loses: findLosses(before, after, mail, effect), from, to };
 }
 
@@ -99,34 +103,28 @@ function findLosses(before: RecipientPlan, after: RecipientPlan, mail: MailFacts
   ];
 }
 
-/** For a change that a gateway of an earlier version reported, this relies on the fixed wording of the results. */
+// A gateway of an earlier version reports no losses, so they are read from the fixed wording of its results.
+const SIGNED_RESULT = /(?:^|; )(?:signed by|encrypted [^;]*signed)/;
+const ENCRYPTED_RESULT = /(?:^|; )(?:encrypted|into the mailbox)/;
+const UNSENT_RESULT = /^(?:held|back to the sender|deleted|into the mailbox)/;
+
 export function getLosses({ loses, effect, from, to }: Change): readonly Loss[] {
   if (loses) return loses;
-  const SIGNED = /(?:^|; )(?:signed by|encrypted [^;]*signed)/;
-  const isDelivered = !/^(?:held|back to the sender|deleted|into the mailbox)/.test(to.result);
-  return [
-    ...(effect === 'in-clear' && /(?:^|; )(?:encrypted|into the mailbox)/.test(from.result)
-      ? ['encryption' as const]
-      : []),
-    ...(isDelivered && SIGNED.test(from.result) && !SIGNED.test(to.result) ? ['signature' as const] : []),
-  ];
+  const losses: Loss[] = [];
+  if (effect === 'in-clear' && ENCRYPTED_RESULT.test(from.result)) losses.push('encryption');
+  const isSent = !UNSENT_RESULT.test(to.result);
+  if (isSent && SIGNED_RESULT.test(from.result) && !SIGNED_RESULT.test(to.result)) losses.push('signature');
+  return losses;
 }
 
 const summarisePlan = (plan: RecipientPlan): DecisionSummary => ({ rule: plan.rule, ...describePlan(plan) });
 
-function classifyEffect(
+/** Null if the message ends as before, and neither starts nor stops leaving unencrypted. */
+function findMajorEffect(
   before: RecipientPlan,
   after: RecipientPlan,
-  mail: MailFacts,
-  recipient: RecipientFacts,
-  otherRecipients: OtherRecipients,
-  isSameResult: boolean,
-): Effect {
-  const leavesUnencrypted = (plan: RecipientPlan): boolean =>
-    !mail.isEncrypted &&
-    plan.copies.some(
-      (copy) => isReadable(copy) && !isInternalAddress(copy.deliverTo, mail, recipient, otherRecipients),
-    );
+  leavesUnencrypted: (plan: RecipientPlan) => boolean,
+): Effect | null {
   const newlyEndsWith = (kind: RecipientPlan['end']['kind']): boolean =>
     after.end.kind === kind && before.end.kind !== kind;
   if (leavesUnencrypted(after) && !leavesUnencrypted(before)) return 'in-clear';
@@ -135,7 +133,7 @@ function classifyEffect(
   if (newlyEndsWith('deleted')) return 'deleted';
   if (leavesUnencrypted(before) && !leavesUnencrypted(after)) return 'protected';
   if (newlyEndsWith('delivered')) return 'delivered';
-  return isSameResult ? 'details' : 'protection';
+  return null;
 }
 
 /** An unencrypted copy to an internal address, such as an archive, is not a leak. */

@@ -154,7 +154,7 @@ async function searchAll(
   request: TraceSearch,
 ): Promise<MessagePage> {
   const { compare } = sortDirection(request);
-  const { before, limit } = request;
+  const { before } = request;
   const searchResults = selectSources(
     await queryGateways({ ask: 'find', ...(view.narrowSearch?.(request) ?? request) }),
   );
@@ -163,10 +163,7 @@ async function searchAll(
   );
   const rejected = collectRejections(searchResults);
   const timeKeys = [...messageKeys, ...rejected.keys()].sort(compare);
-  const pageEnds = searchResults.sources.flatMap(({ response }) => response.next ?? []);
-  const last = timeKeys[limit - 1];
-  if (timeKeys.length > limit && last !== undefined) pageEnds.push(last);
-  const [end = null] = pageEnds.sort(compare);
+  const end = findPageEnd(searchResults, timeKeys, request);
   const isOnPage = (timeKey: string): boolean =>
     (end === null || compare(timeKey, end) <= 0) && (before === null || compare(timeKey, before) > 0);
   const timeKeysById = Map.groupBy(messageKeys.filter(isOnPage), spoolIdFromTimeKey);
@@ -186,6 +183,19 @@ async function searchAll(
   // A gateway running an earlier version may understand only the second query.
   const unreachable = mergeUnreachable([...fetched.unreachable, ...searchResults.unreachable]);
   return { rows: rows.map(({ row }) => row), ...page, silent: unreachable };
+}
+
+/** The time key at which the shortest gateway page ends, or at which the page is full. Null if this is the last page. */
+function findPageEnd(
+  { sources }: SelectedSources,
+  sortedTimeKeys: readonly string[],
+  request: TraceSearch,
+): string | null {
+  const { limit } = request;
+  const pageEnds = sources.flatMap(({ response }) => response.next ?? []);
+  const last = sortedTimeKeys[limit - 1];
+  if (sortedTimeKeys.length > limit && last !== undefined) pageEnds.push(last);
+  return pageEnds.sort(sortDirection(request).compare)[0] ?? null;
 }
 
 /** A message's row, at the earliest time key at which it is found. Null if it is hidden, or no longer matches the search. */
@@ -260,29 +270,46 @@ async function fetchSummaries(
     const { parts, partsByGateway } = combineSources(fetched, spoolId);
     const visible = partsByGateway.length > 0 ? view.visibleParts(parts) : null;
     if (!visible) return [];
-    const { session, decision } = buildTrace(spoolId, visible);
-    return partIds.map((id) => {
-      const allRecipients = decision?.recipients ?? [];
-      const copyRecipients = allRecipients
-        .map((recipient) => ({
-          ...recipient,
-          copies: recipient.copies.filter(({ queueId }) => queueId === id),
-        }))
-        .filter(({ copies }) => copies.length > 0);
-      // Any other ID is that of a quarantined part or of a notification, for which nothing has been encrypted.
-      const recipients =
-        copyRecipients.length > 0 ? copyRecipients : allRecipients.filter(({ end }) => end === 'hold');
-      const summary = summarizeMessage({
-        session,
-        decision: decision && recipients.length > 0 ? { ...decision, recipients } : null,
-      });
-      const rules = [...new Set(recipients.flatMap(({ rule }) => rule ?? []))];
-      const isQuarantined = copyRecipients.some(({ copies }) =>
-        copies.some(({ status }) => status === 'quarantined'),
-      );
-      return { id, ...summary, rules, isQuarantined };
-    });
+    const trace = buildTrace(spoolId, visible);
+    return partIds.map((id) => summarizePart(trace, id));
   });
+}
+
+function summarizePart({ session, decision }: MessageTrace, id: string): PartSummary {
+  const allRecipients = decision?.recipients ?? [];
+  const copyRecipients = allRecipients
+    .map((recipient) => ({
+      ...recipient,
+      copies: recipient.copies.filter(({ queueId }) => queueId === id),
+    }))
+    .filter(({ copies }) => copies.length > 0);
+  // Any other ID is that of a quarantined part or of a notification, for which nothing has been encrypted.
+  const recipients =
+    copyRecipients.length > 0 ? copyRecipients : allRecipients.filter(({ end }) => end === 'hold');
+  const summary = summarizeMessage({
+    session,
+    decision: decision && recipients.length > 0 ? { ...decision, recipients } : null,
+  });
+  const rules = [...new Set(recipients.flatMap(({ rule }) => rule ?? []))];
+  const isQuarantined = copyRecipients.some(({ copies }) =>
+    copies.some(({ status }) => status === 'quarantined'),
+  );
+  return { id, ...summary, rules, isQuarantined };
+}
+
+async function fetchTrace(
+  queryGateways: QueryGateways,
+  view: TraceView,
+  spoolId: string,
+): Promise<MessageTraceResult> {
+  const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [spoolId] }));
+  const { parts, gateways, partsByGateway } = combineSources(fetched, spoolId);
+  const visible = partsByGateway.length > 0 ? view.visibleParts(parts) : null;
+  if (!visible || isRemnant(visible)) return { mail: null, silent: fetched.unreachable };
+  const trace = buildTrace(spoolId, visible);
+  const explanations = trace.decision?.recipients.map(explainOutcome) ?? [];
+  const explained = { timeline: buildTimeline(visible), hops: buildHops(visible), answers: explanations };
+  return { mail: { ...trace, ...explained, gateways }, silent: fetched.unreachable };
 }
 
 export function createClusterTraces(
@@ -293,16 +320,7 @@ export function createClusterTraces(
     search: (request) => searchAll(queryGateways, view, request),
     summaries: (ids) => fetchSummaries(queryGateways, view, ids),
     flow: (query) => fetchFlow(queryGateways, query),
-    async get(spoolId) {
-      const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [spoolId] }));
-      const { parts, gateways, partsByGateway } = combineSources(fetched, spoolId);
-      const visible = partsByGateway.length > 0 ? view.visibleParts(parts) : null;
-      if (!visible || isRemnant(visible)) return { mail: null, silent: fetched.unreachable };
-      const trace = buildTrace(spoolId, visible);
-      const explanations = trace.decision?.recipients.map(explainOutcome) ?? [];
-      const explained = { timeline: buildTimeline(visible), hops: buildHops(visible), answers: explanations };
-      return { mail: { ...trace, ...explained, gateways }, silent: fetched.unreachable };
-    },
+    get: (spoolId) => fetchTrace(queryGateways, view, spoolId),
   };
 }
 
@@ -317,7 +335,7 @@ function selectSources(responses: readonly GatewayResponse[]): SelectedSources {
   const sources: Source[] = [];
   const replicated = new Set<string>();
   const names = new Map(responses.map(({ node, name }) => [node, name]));
-  const responding = new Set(responses.filter((item) => item.sources !== null).map(({ node }) => node));
+  const responding = new Set(responses.filter((gateway) => gateway.sources !== null).map(({ node }) => node));
   for (const { node, name, sources: responseSources } of responses) {
     for (const response of responseSources ?? []) {
       // `of` names the gateway whose replica this is. It is null for the responder's own trace.
@@ -335,7 +353,7 @@ function selectSources(responses: readonly GatewayResponse[]): SelectedSources {
     }
   }
   const unreachable = responses
-    .filter((item) => item.sources === null)
+    .filter((gateway) => gateway.sources === null)
     .map(({ node, name, isOutdated }) => ({
       name,
       hasCopy: replicated.has(node),
@@ -351,7 +369,7 @@ function combineSources(
   const partsByGateway: MessageRecords[] = [];
   const origins = new Map<string, TraceOrigin>();
   for (const { origin, response } of sources) {
-    const message = response.mails.find((item) => item.spoolId === spoolId);
+    const message = response.mails.find((candidate) => candidate.spoolId === spoolId);
     if (!message) continue;
     partsByGateway.push(message.parts);
     if (!origin.isCopy || !origins.has(origin.name)) origins.set(origin.name, origin);

@@ -3,27 +3,21 @@
  * of trace-query.ts.
  */
 
-import { rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
 import type { LocalRecords } from '#node/history/decisions/local-records.ts';
 import type { IsInternalAddress } from '#node/history/traces/flow/flow-counts.ts';
 import { buildSteps } from '#node/history/traces/flow/flow-steps.ts';
 import { type MailFlowCounters, openFlowTally } from '#node/history/traces/flow/flow-tally.ts';
 import { toFlowRowPage } from '#node/history/traces/search-index/flow-copy.ts';
-import {
-  openTraceIndex,
-  type TraceFolders,
-  type TraceIndex,
-} from '#node/history/traces/search-index/trace-index.ts';
+import { openTraceIndex, type TraceIndex } from '#node/history/traces/search-index/trace-index.ts';
 import { readInactiveSummaries } from '#node/pki/validation/inactive-certificates.ts';
 import { readSeenCas } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { copyLayout, ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
+import { copyLayout } from '#node/storage/history/copy-layout.ts';
 import { NO_ROWS, type Row, type RowStore } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
+import { ReplicaIndexes } from './replica-indexes.ts';
 import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
 
 export interface LocalTraces extends RowStore {
@@ -39,16 +33,23 @@ export interface LocalTraces extends RowStore {
   close(): Promise<void>;
 }
 
+interface Replication {
+  /** The gateway to which a replica belongs. */
+  readonly findOwner: (origin: string) => { node: string; isRestored: boolean };
+  readonly noteTracesExpired: (origin: string) => void;
+}
+
+const NO_REPLICATION: Replication = {
+  findOwner: (node) => ({ node, isRestored: false }),
+  noteTracesExpired: () => {},
+};
+
 export async function openLocalTraces(
   layout: Layout,
   log: Log,
   records: LocalRecords,
   isInternalAddress: IsInternalAddress,
-  findOwner: (origin: string) => { node: string; isRestored: boolean } = (node) => ({
-    node,
-    isRestored: false,
-  }),
-  onReplicaExpired: (origin: string) => void = () => {},
+  { findOwner, noteTracesExpired }: Replication = NO_REPLICATION,
 ): Promise<LocalTraces> {
   const flow = openFlowTally(layout, log, isInternalAddress);
   const folders = { journals: layout.trace, index: layout.traceIndex };
@@ -56,7 +57,7 @@ export async function openLocalTraces(
   const replicas = new ReplicaIndexes(
     layout,
     (replica) => openTraceIndex(replica, log, isInternalAddress),
-    onReplicaExpired,
+    noteTracesExpired,
   );
 
   async function findIndex(origin: string | null): Promise<TraceIndex | undefined> {
@@ -68,6 +69,29 @@ export async function openLocalTraces(
     await (await findIndex(origin))!.writeRows(rows);
   }
 
+  async function handleQuery(query: TraceQuery): Promise<TraceResponse> {
+    if (query.ask === 'find' || query.ask === 'parts') {
+      const copies = (await replicas.list()).map(async ([origin, index]) => {
+        const { node, isRestored } = findOwner(origin);
+        return { ...(await queryIndex(node, index, query)), ...(isRestored && { isBeforeRestore: true }) };
+      });
+      return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...copies]) };
+    }
+    const { origin = null } = query;
+    if (query.ask === 'flow') {
+      if (origin === null) return localResponse({ flow: await flow.steps(query) });
+      const hours = await (await findIndex(origin))?.flowHours(query.sinceMs ?? 0);
+      return localResponse({ flow: buildSteps(hours ?? {}, query) });
+    }
+    const files = origin === null ? layout : copyLayout(layout, origin);
+    if (query.ask === 'authorities') return localResponse({ authorities: readSeenCas(files) });
+    if (query.ask === 'inactive')
+      return localResponse({ inactive: readInactiveSummaries(files, query.address) });
+    if (query.ask === 'decisions') return localResponse({ records: await records.find(query) });
+    if (query.ask === 'try-draft') return localResponse({ tried: await records.testDraft(query) });
+    return localResponse((await (await findIndex(origin))?.ruleHits(query.sinceMs)) ?? { hits: [] });
+  }
+
   return {
     flow,
     flowRows: {
@@ -75,28 +99,7 @@ export async function openLocalTraces(
         origin === null ? toFlowRowPage(await flow.hours(), cursor) : NO_ROWS,
       writeRows,
     },
-    async handleQuery(query) {
-      if (query.ask === 'find' || query.ask === 'parts') {
-        const copies = (await replicas.list()).map(async ([origin, index]) => {
-          const { node, isRestored } = findOwner(origin);
-          return { ...(await queryIndex(node, index, query)), ...(isRestored && { isBeforeRestore: true }) };
-        });
-        return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...copies]) };
-      }
-      const { origin = null } = query;
-      if (query.ask === 'flow') {
-        if (origin === null) return localResponse({ flow: await flow.steps(query) });
-        const hours = await (await findIndex(origin))?.flowHours(query.sinceMs ?? 0);
-        return localResponse({ flow: buildSteps(hours ?? {}, query) });
-      }
-      const files = origin === null ? layout : copyLayout(layout, origin);
-      if (query.ask === 'authorities') return localResponse({ authorities: readSeenCas(files) });
-      if (query.ask === 'inactive')
-        return localResponse({ inactive: readInactiveSummaries(files, query.address) });
-      if (query.ask === 'decisions') return localResponse({ records: await records.find(query) });
-      if (query.ask === 'try-draft') return localResponse({ tried: await records.testDraft(query) });
-      return localResponse((await (await findIndex(origin))?.ruleHits(query.sinceMs)) ?? { hits: [] });
-    },
+    handleQuery,
     readRows: async (origin, cursor) => (await findIndex(origin))?.readRows(cursor) ?? NO_ROWS,
     writeRows,
     async scrub(scrubber) {
@@ -117,76 +120,6 @@ export async function openLocalTraces(
       for (const index of [ownIndex, ...replicas.opened()]) await (await index).close();
     },
   };
-}
-
-/** The indexes of other gateways' traces, by origin. Replicas appear and expire at run time. */
-class ReplicaIndexes {
-  readonly #layout: Layout;
-  readonly #openIndex: (folders: TraceFolders) => Promise<TraceIndex>;
-  readonly #onExpired: (origin: string) => void;
-  readonly #indexes = new Map<string, Promise<TraceIndex>>();
-  /** The replica that is being deleted, and must not be opened again. */
-  #removingOrigin: string | null = null;
-  #isClosed = false;
-
-  constructor(
-    layout: Layout,
-    openIndex: (folders: TraceFolders) => Promise<TraceIndex>,
-    onExpired: (origin: string) => void,
-  ) {
-    this.#layout = layout;
-    this.#openIndex = openIndex;
-    this.#onExpired = onExpired;
-  }
-
-  /** First opens the replicas that have appeared on disk. */
-  async list(): Promise<[string, TraceIndex][]> {
-    if (this.#isClosed) throw new Error('the traces are closed');
-    const { traceReplicas, traceReplicaIndexes } = this.#layout;
-    for (const origin of [traceReplicas, traceReplicaIndexes].flatMap(listFileNames))
-      if (ORIGIN_PATTERN.test(origin) && origin !== this.#removingOrigin) this.create(origin);
-    return Promise.all(
-      [...this.#indexes].map(async ([origin, index]): Promise<[string, TraceIndex]> => [origin, await index]),
-    );
-  }
-
-  /** Does nothing if the index is already open. */
-  create(origin: string): void {
-    if (!this.#isClosed && !this.#indexes.has(origin))
-      this.#indexes.set(origin, this.#openIndex(this.#folders(origin)));
-  }
-
-  /** Deletes the whole replica once it is empty and its gateway has been inactive for the retention period. */
-  async expire(origin: string, index: TraceIndex, expiry: TraceExpiry): Promise<void> {
-    if (await index.expire(expiry)) return;
-    const replica = this.#folders(origin);
-    const offsetFiles = listFileNames(replica.journals).filter((name) => name.endsWith('.at'));
-    if (offsetFiles.some((name) => statSync(join(replica.journals, name)).mtimeMs >= expiry.beforeMs)) return;
-    rmSync(replica.journals, { recursive: true, force: true });
-    this.#removingOrigin = origin;
-    this.#indexes.delete(origin);
-    await index.close().finally(() => {
-      rmSync(replica.index, { recursive: true, force: true });
-      this.#removingOrigin = null;
-    });
-    this.#onExpired(origin);
-  }
-
-  stopOpening(): void {
-    this.#isClosed = true;
-  }
-
-  /** For closing them, after `stopOpening`. */
-  opened(): Iterable<Promise<TraceIndex>> {
-    return this.#indexes.values();
-  }
-
-  #folders(origin: string): TraceFolders {
-    return {
-      journals: join(this.#layout.traceReplicas, origin),
-      index: join(this.#layout.traceReplicaIndexes, origin),
-    };
-  }
 }
 
 /** `of` is the gateway whose replica responds (null for this one), and `moments` are the time keys of the matches. */

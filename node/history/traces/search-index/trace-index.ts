@@ -1,5 +1,5 @@
 /**
- * A searchable index of the trace journals (see trace-search.ts).
+ * A searchable index of the trace journals (see search-traces.ts).
  *
  * Once the journals have rotated, it has the only record of a message, so an index of another FORMAT is converted.
  * New lines are ingested periodically and before each query, so results are never older than the journals.
@@ -37,6 +37,7 @@ import {
 } from './rejection-index.ts';
 import { canFindRejections } from './rejections.ts';
 import { countRuleHits, listAdoptedSince, type RuleHitCount } from './rule-hits.ts';
+import { searchTraces, type TraceMatches } from './search-traces.ts';
 import { readTraceBatches } from './trace-batches.ts';
 import { computeChanges } from './trace-changes.ts';
 import { COPIED_TRACE_PREFIXES, writeCopiedRows } from './trace-copy.ts';
@@ -49,7 +50,7 @@ import {
 } from './trace-keys.ts';
 import { type Store, sortDirection } from './trace-postings.ts';
 import { expireMessages, withoutErased, withoutOrphanedTerms } from './trace-removal.ts';
-import { searchTraces, type TraceMatches, type TraceSearch } from './trace-search.ts';
+import type { TraceSearch } from './trace-search.ts';
 
 const FORMAT = '4'; // Version of the key layout, and of how the terms are derived.
 /** The keys that any format derives from the messages. Release 0.1.0 had `addr!`, and no key `format`. */

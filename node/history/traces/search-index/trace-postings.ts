@@ -4,7 +4,7 @@
  * Each list returns its first time key after a bound, so a sparse list lets the others skip ahead and non-matching
  * entries are never read.
  */
-import type { ClassicLevel } from 'classic-level';
+import type { ClassicLevel, KeyIterator } from 'classic-level';
 
 export type Store = ClassicLevel<string, string>;
 
@@ -45,42 +45,62 @@ export const sortDirection = (request: { readonly isOldestFirst?: boolean | unde
   request.isOldestFirst ? OLDEST_FIRST : NEWEST_FIRST;
 
 /** The time keys stored under `prefix`. */
-export function storedPostings(store: Store, prefix: string, direction: Direction): Postings {
-  const keys = store.keys({ gte: prefix, lt: `${prefix}\uffff`, reverse: direction === NEWEST_FIRST });
-  let buffered: string[] = [];
-  let index = 0;
-  let count = KEYS_AFTER_SEEK;
-  let isStarted = false;
-  let isExhausted = false;
+export const storedPostings = (store: Store, prefix: string, direction: Direction): Postings =>
+  new StoredPostings(store, prefix, direction);
 
-  async function readBatch(): Promise<boolean> {
-    buffered = (await keys.nextv(count)).map((key) => key.slice(prefix.length));
-    index = 0;
-    count = Math.min(count * 2, KEYS_PER_READ_MAX);
-    isExhausted = buffered.length === 0;
-    return !isExhausted;
+class StoredPostings implements Postings {
+  readonly #keys: KeyIterator<Store, string>;
+  readonly #prefix: string;
+  readonly #direction: Direction;
+  /** The time keys of the last read. Those before `#index` have been passed. */
+  #batch: string[] = [];
+  #index = 0;
+  #batchSize = KEYS_AFTER_SEEK;
+  #isStarted = false;
+  #isExhausted = false;
+
+  constructor(store: Store, prefix: string, direction: Direction) {
+    this.#keys = store.keys({ gte: prefix, lt: `${prefix}\uffff`, reverse: direction === NEWEST_FIRST });
+    this.#prefix = prefix;
+    this.#direction = direction;
   }
 
-  return {
-    async firstAfter(bound) {
-      while (index < buffered.length && direction.compare(buffered[index] as string, bound) <= 0) index += 1;
-      if (index < buffered.length) return buffered[index] as string;
-      if (isExhausted) return null;
-      // For the immediately following entry, a sequential read is cheaper than a seek.
-      if (!isStarted || buffered.at(-1) !== bound) {
-        keys.seek(prefix + bound);
-        count = KEYS_AFTER_SEEK;
-      }
-      isStarted = true;
-      while (await readBatch()) {
-        index = buffered.findIndex((timeKey) => direction.compare(timeKey, bound) > 0);
-        if (index !== -1) return buffered[index] as string;
-        index = buffered.length;
-      }
-      return null;
-    },
-    close: () => keys.close(),
-  };
+  async firstAfter(bound: string): Promise<string | null> {
+    const buffered = this.#skipTo(bound);
+    if (buffered !== null || this.#isExhausted) return buffered;
+    // For the immediately following entry, a sequential read is cheaper than a seek.
+    if (!this.#isStarted || this.#batch.at(-1) !== bound) {
+      this.#keys.seek(this.#prefix + bound);
+      this.#batchSize = KEYS_AFTER_SEEK;
+    }
+    this.#isStarted = true;
+    while (await this.#readBatch()) {
+      const timeKey = this.#skipTo(bound);
+      if (timeKey !== null) return timeKey;
+    }
+    return null;
+  }
+
+  close(): Promise<void> {
+    return this.#keys.close();
+  }
+
+  /** Advances to the batch's first time key after `bound`. Returns null if it has none. */
+  #skipTo(bound: string): string | null {
+    for (; this.#index < this.#batch.length; this.#index += 1) {
+      const timeKey = this.#batch[this.#index] as string;
+      if (this.#direction.compare(timeKey, bound) > 0) return timeKey;
+    }
+    return null;
+  }
+
+  async #readBatch(): Promise<boolean> {
+    this.#batch = (await this.#keys.nextv(this.#batchSize)).map((key) => key.slice(this.#prefix.length));
+    this.#index = 0;
+    this.#batchSize = Math.min(this.#batchSize * 2, KEYS_PER_READ_MAX);
+    this.#isExhausted = this.#batch.length === 0;
+    return !this.#isExhausted;
+  }
 }
 
 /** A posting list from unsorted time keys in memory. */
@@ -100,11 +120,14 @@ export function inMemoryPostings(timeKeys: Iterable<string>, { compare }: Direct
 export function unionPostings(lists: readonly Postings[], { compare }: Direction): Postings {
   return {
     async firstAfter(bound) {
-      const firsts = await Promise.all(lists.map((item) => item.firstAfter(bound)));
-      return firsts.reduce((a, b) => (a === null || (b !== null && compare(b, a) < 0) ? b : a), null);
+      const firsts = await Promise.all(lists.map((list) => list.firstAfter(bound)));
+      let earliest: string | null = null;
+      for (const first of firsts)
+        if (earliest === null || (first !== null && compare(first, earliest) < 0)) earliest = first;
+      return earliest;
     },
     async close() {
-      await Promise.all(lists.map((item) => item.close()));
+      await Promise.all(lists.map((list) => list.close()));
     },
   };
 }

@@ -115,14 +115,7 @@ async function startGateway(node: string, { site = '', folder = node } = {}) {
     isRestartRequested = true;
   };
   const history = openReplication(deps as never);
-  const traces = await openLocalTraces(
-    layout,
-    deps.log,
-    {} as never,
-    isInternal,
-    history.findOwner,
-    history.noteTracesExpired,
-  );
+  const traces = await openLocalTraces(layout, deps.log, {} as never, isInternal, history);
   const tally = await openReportTally(layout, deps.log, { isInternal, getTimeZone: () => 'UTC' });
   const removal = {
     ...deps,

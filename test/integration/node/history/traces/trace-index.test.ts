@@ -11,12 +11,9 @@ import pino from 'pino';
 import { buildTrace, spoolIdFromTimeKey } from '#node/history/traces/model/build-trace.ts';
 import type { MessageTrace } from '#node/history/traces/model/trace-model.ts';
 import { toTerm } from '#node/history/traces/model/trace-terms.ts';
+import type { TraceMatches } from '#node/history/traces/search-index/search-traces.ts';
 import { openTraceIndex, type TraceIndex } from '#node/history/traces/search-index/trace-index.ts';
-import {
-  matchesSearch,
-  type TraceMatches,
-  type TraceSearch,
-} from '#node/history/traces/search-index/trace-search.ts';
+import { matchesSearch, type TraceSearch } from '#node/history/traces/search-index/trace-search.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { PROTECTION_KINDS, type ProtectionKind } from '#node/storage/trace/protection-label.ts';
 import {
