@@ -3,7 +3,7 @@
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { type DirectoryNames, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
-import { findDisplayName, isAddress, isGroupAddress, listEntryIds } from '#domain/users/aliases.ts';
+import { findDisplayName, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import {
   findGroupCycles,
@@ -13,41 +13,11 @@ import {
 } from '#domain/users/nested-groups.ts';
 import { unpackEntries } from '#domain/users/packed-entries.ts';
 import { type UserList, type UserListEvent, userListDecider } from '#domain/users/user-list.ts';
+import { type AddressHolder, recordHolder } from './address-holders.ts';
 import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
-/** The last holder of an address in a connected directory, even if no entry has the address any more. */
-export interface AddressHolder {
-  /** `idKey` values. There are several if entries share their primary address. */
-  readonly ids: readonly string[];
-  /** When the address was taken over from someone else, or 0. */
-  readonly reassignedAtMs: number;
-}
-
-const entryAddresses = ({ name, also }: ListEntry): string[] =>
-  [name, ...also].filter(isAddress).map(entryKey);
-
-/** `holders` is keyed by the address's `entryKey`. `before` is the entry being replaced. */
-function recordHolder(
-  holders: Map<string, AddressHolder>,
-  entry: ListEntry,
-  before: ListEntry | undefined,
-  atMs: number,
-): void {
-  const ids = listEntryIds(entry);
-  if (ids.length === 0) return;
-  const isSameAccount = (otherIds: readonly string[]): boolean => otherIds.some((id) => ids.includes(id));
-  const previousAddresses = before && isSameAccount(listEntryIds(before)) ? entryAddresses(before) : [];
-  for (const address of entryAddresses(entry)) {
-    const existing = holders.get(address);
-    if (!existing || isSameAccount(existing.ids))
-      holders.set(address, { ids, reassignedAtMs: existing?.reassignedAtMs ?? 0 });
-    // An address shared by several users does not change hands whenever one of them is updated.
-    else if (!previousAddresses.includes(address)) holders.set(address, { ids, reassignedAtMs: atMs });
-  }
-}
-
-/** Nearly every name has one key, which takes half the memory without an array around it. */
+/** A multimap. Nearly every name has one key, which takes half the memory without an array around it. */
 class KeysByName {
   readonly #keys = new Map<string, string | string[]>();
 
@@ -227,7 +197,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
         keys.some((key) => {
           const entry = entries.get(key);
           if (!entry || !(state.kind === 'people' || isGroupAddress(entry))) return false;
-          return key === address || entry.also.some((item) => entryKey(item) === address);
+          return key === address || entry.also.some((alias) => entryKey(alias) === address);
         }),
       );
   }
@@ -236,9 +206,9 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
   #findFormerNames(key: string): string[] {
     const otherAddresses = this.#findEntries(key).flatMap(({ also }) => also.filter(isAddress).map(entryKey));
     return otherAddresses.filter(
-      (item) =>
-        this.#findEntries(item).some((entry) => !isGroupAddress(entry)) &&
-        this.findPrimaryAddress(item) === key,
+      (address) =>
+        this.#findEntries(address).some((entry) => !isGroupAddress(entry)) &&
+        this.findPrimaryAddress(address) === key,
     );
   }
 
@@ -291,8 +261,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
    */
   listAccountAddresses(address: string): { readonly current: string[]; readonly former: string[] } {
     const key = entryKey(address);
-    const isFormer = (item: string): boolean =>
-      this.#findHolders(item).length === 1 && !this.#isAssigned(item, () => true);
+    const isFormer = (candidate: string): boolean =>
+      this.#findHolders(candidate).length === 1 && !this.#isAssigned(candidate, () => true);
     const [id, secondMatch] = this.#findHolders(key).flatMap(({ ids }) => ids);
     if (id === undefined || secondMatch !== undefined) return { current: [], former: [] };
     const [name] = this.findUsersByName(id);
