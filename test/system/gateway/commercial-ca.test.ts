@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import type { IssuerRow } from '#node/admin/features/pki/authorities/issuers-service.ts';
+import type { IssuerRow } from '#node/admin/features/pki/authorities/issuer-rows.ts';
 import { cli } from '#test/support/cluster/run-cluster.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';

@@ -13,7 +13,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
-import type { PublicRootStore } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
+import type { PublicRootStore } from '#node/admin/features/pki/public-roots/public-root-rows.ts';
 import { loadShippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { testBrowser } from '#test/support/e2e/browser.ts';
 import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { PublicRootStore } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
+import type { PublicRootStore } from '#node/admin/features/pki/public-roots/public-root-rows.ts';
 import { runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { releaseClock } from './release-clock.ts';

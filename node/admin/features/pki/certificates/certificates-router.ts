@@ -48,6 +48,12 @@ const toBase64File = (file: ExportedFile) => ({
   base64: Buffer.from(file.bytes).toString('base64'),
 });
 
+const toImportFile = ({ fileName, base64, password }: z.infer<typeof fileSchema>) => ({
+  fileName,
+  bytes: Buffer.from(base64, 'base64'),
+  password,
+});
+
 /** Adds the owners, because an ID alone means nothing to the approver. */
 async function describeWithOwners(
   { reason: _, ...input }: { id: string; reason?: string },
@@ -66,6 +72,13 @@ const readCertificates = queryProcedure({
   ...KEYS_OR_TRUST,
   additionalAreas: ['trust', 'authorities', 'private-keys'],
   scope: 'organisation',
+  supportsPastView: true,
+  discloses: 'nothing',
+});
+
+const readAcrossOrganisations = queryProcedure({
+  ...KEYS_OR_TRUST,
+  scope: 'gateway',
   supportsPastView: true,
   discloses: 'nothing',
 });
@@ -96,10 +109,9 @@ export const certificatesRouter = router({
   /** Previews an import. It is a mutation only because the file must be sent by POST. */
   look: mutationProcedure({ ...KEYS_OR_TRUST, scope: 'gateway', discloses: 'nothing', storesResponse: true })
     .input(fileSchema)
-    .mutation(({ ctx, input: { fileName, base64, password } }) => {
-      const bytes = Buffer.from(base64, 'base64');
+    .mutation(({ ctx, input }) => {
       const caOnly = !mayChange(ctx, 'certificates');
-      return ctx.services.certificates.preview({ fileName, bytes, password, caOnly });
+      return ctx.services.certificates.preview({ ...toImportFile(input), caOnly });
     }),
 
   import: mutationProcedure({
@@ -108,26 +120,23 @@ export const certificatesRouter = router({
     discloses: 'nothing',
     storesResponse: true,
     sensitiveAction: defineExposure<z.infer<typeof fileSchema>>('change-keys', {
-      async describe({ fileName, base64, password }, { certificates }) {
-        const bytes = Buffer.from(base64, 'base64');
-        const { entries } = await certificates.preview({ fileName, bytes, password });
+      async describe(input, { certificates }) {
+        const { entries } = await certificates.preview(toImportFile(input));
         const contents = entries.map(({ what, name, about }) => ({
           what,
           name,
           addresses: about?.addresses,
           fingerprint: about?.fingerprint,
         }));
-        return { fileName, contents };
+        return { fileName: input.fileName, contents };
       },
     }),
   })
     .input(fileSchema.extend({ reason: optionalReason }))
     .mutation(({ ctx, input }) => {
-      const bytes = Buffer.from(input.base64, 'base64');
-      const { fileName, password } = input;
       const caOnly = !mayChange(ctx, 'certificates');
       return ctx.services.certificates.import(
-        { fileName, bytes, password, caOnly },
+        { ...toImportFile(input), caOnly },
         actorFromContext(ctx, input.reason),
       );
     }),
@@ -175,21 +184,11 @@ export const certificatesRouter = router({
       ),
     ),
 
-  conflicts: queryProcedure({
-    ...KEYS_OR_TRUST,
-    scope: 'gateway',
-    supportsPastView: true,
-    discloses: 'nothing',
-  })
+  conflicts: readAcrossOrganisations
     .input(z.strictObject(pageInput('address')))
     .query(({ ctx, input }) => ctx.services.certificates.conflicts(input)),
 
-  endings: queryProcedure({
-    ...KEYS_OR_TRUST,
-    scope: 'gateway',
-    supportsPastView: true,
-    discloses: 'nothing',
-  })
+  endings: readAcrossOrganisations
     .input(
       z.strictObject({
         ...pageInput('name', 'what', 'endsAtMs'),
@@ -369,19 +368,9 @@ export const certificatesRouter = router({
     )
     .mutation(forwardTo((services) => services.certificates.chooseTagMark)),
 
-  firstUse: queryProcedure({
-    ...KEYS_OR_TRUST,
-    scope: 'gateway',
-    supportsPastView: true,
-    discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.certificates.firstUse()),
+  firstUse: readAcrossOrganisations.query(({ ctx }) => ctx.services.certificates.firstUse()),
 
-  firstUseKeys: queryProcedure({
-    ...KEYS_OR_TRUST,
-    scope: 'gateway',
-    supportsPastView: true,
-    discloses: 'nothing',
-  })
+  firstUseKeys: readAcrossOrganisations
     .input(z.strictObject(pageInput('address', 'sinceMs')))
     .query(({ ctx, input }) => ctx.services.certificates.firstUseKeys(input)),
 

@@ -2,8 +2,7 @@
 
 import type { KeyHolds, WithdrawnKey } from '#node/admin/features/mail/queue/key-holds.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
-import type { Actor, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal, type PageRequest } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
   effectiveNowMs,
@@ -43,33 +42,26 @@ export interface CertificatesDeps extends ServiceDeps {
   readonly holdForKey?: (key: WithdrawnKey, actor: Actor) => Promise<KeyHolds>;
 }
 
+interface TrustRequest {
+  readonly id: string;
+  readonly trust: 'trusted' | 'distrusted';
+  readonly publicly?: boolean;
+}
+
+interface RevokeRequest {
+  readonly id: string;
+  readonly reason: RevocationReason;
+}
+
 export type CertificatesService = ReturnType<typeof certificatesService>;
 
 export function certificatesService(deps: CertificatesDeps) {
-  const { models } = deps;
-  const createRowDeps = (): RowDeps => {
-    const nowMs = effectiveNowMs(deps);
-    const undecidedIds = new Set(listUndecidedKeys(models, nowMs).map(({ id }) => id));
-    const isListedInDirectory = ({ facts }: KnownCertificate): boolean =>
-      facts.addresses.some((address) =>
-        models.clientCertificates.listByAddress(address, models.directory).includes(facts.sha256),
-      );
-    return {
-      validator: deps.validator,
-      nowMs,
-      isTrustedCa: (authority) => isTrustedCa(models, authority),
-      isListedInDirectory,
-      isPinned: (stored) => models.partners.hasPinned(stored),
-      undecidedIds,
-      isHistorical: deps.pastView !== undefined,
-    };
-  };
+  const createListDeps = () => ({ ...createRowDeps(deps), timeoutMs: LIST_TIMEOUT_MS });
   return {
-    list: (request: CertificateListRequest) =>
-      listCertificates(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+    list: (request: CertificateListRequest) => listCertificates(deps, request, createListDeps()),
     listByOwner: ({ owner }: { owner: string }): Promise<readonly CertificateRow[]> =>
-      listOwnerKeys(deps, owner, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
-    get: (id: string) => loadDetail(deps, id, createRowDeps()),
+      listOwnerKeys(deps, owner, createListDeps()),
+    get: (id: string) => loadDetail(deps, id, createRowDeps(deps)),
     /** Previews an import without recording anything, so that fingerprints can be compared first. */
     preview: (request: ImportRequest) => previewFile(deps, request, effectiveNowMs(deps)),
     /**
@@ -84,8 +76,7 @@ export function certificatesService(deps: CertificatesDeps) {
       exportMany(deps, request, effectiveNowMs(deps)),
     /** Exports a private key in its technology's format. The export is recorded and may require four-eyes approval. */
     exportPrivate: exportPrivateKey.bind(null, deps),
-    conflicts: (request: PageRequest) =>
-      listConflicts(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+    conflicts: (request: PageRequest) => listConflicts(deps, request, createListDeps()),
     /**
      * Items that expire within `days` or expired recently, earliest first. `routine` includes CRLs that are not overdue.
      * `renewal` selects those that need an operator, or those that the gateway renews. `whose` filters by owner.
@@ -98,29 +89,8 @@ export function certificatesService(deps: CertificatesDeps) {
     /** Like `exportPrivate`, for several keys in one file. */
     recover: recoverKeys.bind(null, deps),
     /** With `publicly`, the company's certification of a trusted OpenPGP key is exportable; otherwise it is local. */
-    async setTrust(
-      { id, trust, publicly = false }: { id: string; trust: 'trusted' | 'distrusted'; publicly?: boolean },
-      actor: Actor,
-    ): Promise<KeyHolds | null> {
-      const stored = models.certificates.getWithContents(fingerprintFromId(id));
-      const key = models.partnerKeys.getWithContents(fingerprintFromId(id));
-      if (stored) await trustCertificate(deps, stored, trust, actor);
-      else if (key) await trustPartnerKey(deps, key, { trust, publicly }, actor);
-      else throw new AdminRefusal('unknown', 'certificates.notFound');
-      return trust === 'distrusted' ? holdQueued(deps, fingerprintFromId(id), actor) : null;
-    },
-    async revoke(
-      { id, reason }: { id: string; reason: RevocationReason },
-      actor: Actor,
-    ): Promise<KeyHolds | null> {
-      if (models.certificates.getWithContents(fingerprintFromId(id))) {
-        await requireNotIssuing(deps, fingerprintFromId(id));
-        const result = await deps.ca.revoke(fingerprintFromId(id), reason, actor).catch(throwRefusal);
-        if (result.kind === 'refused') throw refusal(result.refusal);
-        await awaitReadModels(deps);
-      } else await revokeOpenPgp(deps, fingerprintFromId(id), reason, actor);
-      return reason === 'superseded' ? null : holdQueued(deps, fingerprintFromId(id), actor);
-    },
+    setTrust: (request: TrustRequest, actor: Actor) => setTrust(deps, request, actor),
+    revoke: (request: RevokeRequest, actor: Actor) => revoke(deps, request, actor),
     /**
      * Adds a new encryption subkey to one of our OpenPGP keys, and two more years if the gateway generated it. The
      * fingerprint is unchanged.
@@ -143,14 +113,63 @@ export function certificatesService(deps: CertificatesDeps) {
     firstUse: async () => listFirstUseSettings(deps),
     /** Null removes a domain's own setting. Keys that were already accepted stay in use. */
     setTrustOnFirstUse: setFirstUse.bind(null, deps),
-    firstUseKeys: (request: PageRequest) =>
-      listFirstUseKeys(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+    firstUseKeys: (request: PageRequest) => listFirstUseKeys(deps, request, createListDeps()),
     /** Creates a user's keys now rather than on first use. Returns the new IDs. */
     createKeys: createKeys.bind(null, deps),
   };
 }
 
-/** Resolves to null unless the key is an external recipient's. */
+function createRowDeps(deps: CertificatesDeps): RowDeps {
+  const { models } = deps;
+  const nowMs = effectiveNowMs(deps);
+  const undecidedIds = new Set(listUndecidedKeys(models, nowMs).map(({ id }) => id));
+  const isListedInDirectory = ({ facts }: KnownCertificate): boolean =>
+    facts.addresses.some((address) =>
+      models.clientCertificates.listByAddress(address, models.directory).includes(facts.sha256),
+    );
+  return {
+    validator: deps.validator,
+    nowMs,
+    isTrustedCa: (authority) => isTrustedCa(models, authority),
+    isListedInDirectory,
+    isPinned: (stored) => models.partners.hasPinned(stored),
+    undecidedIds,
+    isHistorical: deps.pastView !== undefined,
+  };
+}
+
+async function setTrust(
+  deps: CertificatesDeps,
+  { id, trust, publicly = false }: TrustRequest,
+  actor: Actor,
+): Promise<KeyHolds | null> {
+  const fingerprint = fingerprintFromId(id);
+  const certificate = deps.models.certificates.getWithContents(fingerprint);
+  const openPgpKey = deps.models.partnerKeys.getWithContents(fingerprint);
+  if (certificate) await trustCertificate(deps, certificate, trust, actor);
+  else if (openPgpKey) await trustPartnerKey(deps, openPgpKey, { trust, publicly }, actor);
+  else throw new AdminRefusal('unknown', 'certificates.notFound');
+  return trust === 'distrusted' ? holdQueued(deps, fingerprint, actor) : null;
+}
+
+async function revoke(
+  deps: CertificatesDeps,
+  { id, reason }: RevokeRequest,
+  actor: Actor,
+): Promise<KeyHolds | null> {
+  const fingerprint = fingerprintFromId(id);
+  if (deps.models.certificates.getWithContents(fingerprint)) {
+    await requireNotIssuing(deps, fingerprint);
+    const result = await deps.ca.revoke(fingerprint, reason, actor).catch(throwRefusal);
+    if (result.kind === 'refused') throw refusal(result.refusal);
+    await awaitReadModels(deps);
+  } else {
+    await revokeOpenPgp(deps, fingerprint, reason, actor);
+  }
+  return reason === 'superseded' ? null : holdQueued(deps, fingerprint, actor);
+}
+
+/** Puts the queued messages that are encrypted to the key on hold. Resolves to null unless the key is an external recipient's. */
 async function holdQueued(
   { models, holdForKey }: CertificatesDeps,
   fingerprint: string,

@@ -23,86 +23,97 @@ interface ReplicatorDeps extends Pick<ServiceDeps, 'log'> {
 }
 
 /** Returns one round of the job. It rejects with errors from the event log. */
-export function createKeyReplicator(
-  { ledger, keys, models, log }: ReplicatorDeps,
-  nowMs: () => number,
-): () => Promise<void> {
+export function createKeyReplicator(deps: ReplicatorDeps, nowMs: () => number): () => Promise<void> {
+  const replicator = new KeyReplicator(deps, nowMs);
+  return () => replicator.replicate();
+}
+
+/** The token of another gateway, and the gateway that sends keys to it. */
+interface Transfer {
+  readonly self: string;
+  readonly gateway: string;
+  readonly token: string;
+  /** Whether keys that are not recorded as wrappable are tried too. */
+  readonly sendsAll: boolean;
+}
+
+class KeyReplicator {
+  readonly #deps: ReplicatorDeps;
+  readonly #nowMs: () => number;
   /** When to retry a failed copy, by receiving gateway, token and key ID. */
-  const backoffs = new Map<string, { readonly untilMs: number; readonly waitMs: number }>();
-  const lastProblemByGateway = new Map<string, string>();
+  readonly #backoffs = new Map<string, { readonly untilMs: number; readonly waitMs: number }>();
+  readonly #lastProblemByGateway = new Map<string, string>();
 
-  /** A permanent failure, such as a key that cannot be wrapped, is retried with exponential backoff. */
-  function backOff(name: string, isPermanent: boolean): void {
-    const previousMs = backoffs.get(name)?.waitMs;
-    const waitMs = isPermanent ? Math.min(2 * (previousMs ?? MINUTE_MS), DAY_MS) : 2 * POLL_MS;
-    backoffs.set(name, { untilMs: nowMs() + waitMs, waitMs });
+  constructor(deps: ReplicatorDeps, nowMs: () => number) {
+    this.#deps = deps;
+    this.#nowMs = nowMs;
   }
 
-  /** Logs a gateway's problem once, not for every key. */
-  function reportProblem(gateway: string, keyId: string, problem: string): void {
-    if (lastProblemByGateway.get(gateway) !== problem)
-      log.warn({ gateway, keyId, problem }, 'an HSM key could not be copied to another gateway');
-    lastProblemByGateway.set(gateway, problem);
+  async replicate(): Promise<void> {
+    const { ledger, models } = this.#deps;
+    const members = models.gateways.members.map(({ node }) => node);
+    if (members.length < 2) return;
+    const { node: self } = await ledger.identity();
+    const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
+    const recipients = listRecipientTokens(keyStore, self, members);
+    // A key that is not recorded as wrappable may still be wrappable in this token, or in part, like a renewed older OpenPGP key.
+    const sendsAll = (await readKeyStoragePolicy({ ledger })).replicate === true;
+    for (const { node: gateway, token } of recipients)
+      await this.#sendMissingKeys({ self, gateway, token, sendsAll });
   }
 
-  async function recordCopy(
-    self: string,
-    keyId: string,
-    handle: { gateway: string; uri: string },
-  ): Promise<void> {
-    const at = nowMs();
-    const meta = {
-      requestId: randomUUID(),
-      actor: `node/${self}`,
-      reason: 'copied to a trusted token',
-      atMs: at,
-    };
-    await execute(ledger, keyRecordDecider, keyStream(keyId), { type: 'AddKeyHandle', ...handle, at }, meta);
-  }
-
-  async function sendMissingKeys(
-    self: string,
-    gateway: string,
-    token: string,
-    sendsAll: boolean,
-  ): Promise<void> {
+  async #sendMissingKeys({ self, gateway, token, sendsAll }: Transfer): Promise<void> {
+    const { keys, models, log } = this.#deps;
     let sent = 0;
     let failures = 0;
     for (const key of [...models.ownKeys.all()]) {
       const { keyId, resident, wrappable } = key.facts;
-      if (!resident?.[self] || resident[gateway] || !(wrappable || sendsAll) || isSuperseded(key)) continue;
-      const name = `${gateway} ${token} ${keyId}`;
-      if (nowMs() < (backoffs.get(name)?.untilMs ?? 0)) continue;
-      const uri = await keys.replicateHsmKey({ keyId, gateway }).catch((error: Error) => error);
-      if (uri instanceof Error) {
-        const isPermanent = errorCode(uri) !== 'unavailable';
-        backOff(name, isPermanent);
-        if (wrappable) reportProblem(gateway, keyId, uri.message);
+      const isMissing = resident?.[self] && !resident[gateway];
+      if (!isMissing || !(wrappable || sendsAll) || isSuperseded(key)) continue;
+      const copyId = `${gateway} ${token} ${keyId}`;
+      if (this.#nowMs() < (this.#backoffs.get(copyId)?.untilMs ?? 0)) continue;
+      const result = await keys.replicateHsmKey({ keyId, gateway }).catch((error: Error) => error);
+      if (result instanceof Error) {
+        const isPermanent = errorCode(result) !== 'unavailable';
+        this.#backOff(copyId, { isPermanent });
+        if (wrappable) this.#reportProblem(gateway, keyId, result.message);
         if (!isPermanent && ++failures === FAILURES_MAX) break;
         continue;
       }
-      await recordCopy(self, keyId, { gateway, uri });
-      backoffs.delete(name);
-      lastProblemByGateway.delete(gateway);
+      await this.#recordCopy(self, keyId, { gateway, uri: result });
+      this.#backoffs.delete(copyId);
+      this.#lastProblemByGateway.delete(gateway);
       failures = 0;
       sent += 1;
     }
     if (sent > 0) log.info({ gateway, keys: sent }, 'HSM keys copied to another gateway');
   }
 
-  return async () => {
-    const members = models.gateways.members.map(({ node }) => node);
-    if (members.length < 2) return;
-    const { node: self } = await ledger.identity();
-    const recipients = listRecipientTokens(
-      await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM),
-      self,
-      members,
-    );
-    // A key that is not recorded as wrappable may still be wrappable in this token, or in part, like a renewed older OpenPGP key.
-    const sendsAll = (await readKeyStoragePolicy({ ledger })).replicate === true;
-    for (const { node, token } of recipients) await sendMissingKeys(self, node, token, sendsAll);
-  };
+  /** A permanent failure, such as a key that cannot be wrapped, is retried with exponential backoff. */
+  #backOff(copyId: string, { isPermanent }: { isPermanent: boolean }): void {
+    const previousMs = this.#backoffs.get(copyId)?.waitMs;
+    const waitMs = isPermanent ? Math.min(2 * (previousMs ?? MINUTE_MS), DAY_MS) : 2 * POLL_MS;
+    this.#backoffs.set(copyId, { untilMs: this.#nowMs() + waitMs, waitMs });
+  }
+
+  /** Logs a gateway's problem once, not for every key. */
+  #reportProblem(gateway: string, keyId: string, problem: string): void {
+    if (this.#lastProblemByGateway.get(gateway) !== problem)
+      this.#deps.log.warn({ gateway, keyId, problem }, 'an HSM key could not be copied to another gateway');
+    this.#lastProblemByGateway.set(gateway, problem);
+  }
+
+  async #recordCopy(self: string, keyId: string, handle: { gateway: string; uri: string }): Promise<void> {
+    const at = this.#nowMs();
+    const meta = {
+      requestId: randomUUID(),
+      actor: `node/${self}`,
+      reason: 'copied to a trusted token',
+      atMs: at,
+    };
+    const command = { type: 'AddKeyHandle', ...handle, at } as const;
+    await execute(this.#deps.ledger, keyRecordDecider, keyStream(keyId), command, meta);
+  }
 }
 
 export function createKeyReplicationJob(deps: ReplicatorDeps & Pick<ServiceDeps, 'settings'>): Job {

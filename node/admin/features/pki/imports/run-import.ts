@@ -128,7 +128,7 @@ export class Importer {
     progress: ImportProgress,
   ): Promise<void> {
     const { fileName, look: isPreview } = request;
-    const importRow = createPdfPasswordImporter(this.#deps, fileName, actor, isPreview);
+    const importRow = createPdfPasswordImporter(this.#deps, { fileName, actor, isPreview });
     for (const row of rows) progress.entries.push(await importRow(row));
     await awaitReadModels(this.#deps);
     progress.addFile([]);

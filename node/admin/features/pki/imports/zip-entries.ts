@@ -29,7 +29,8 @@ export interface ZipFile {
   readonly problem: string;
 }
 
-interface Budget {
+/** What has been unpacked so far, including nested archives. */
+interface Usage {
   files: number;
   bytes: number;
 }
@@ -41,25 +42,31 @@ export const isZip = (bytes: Uint8Array): boolean =>
 /** The passwords to try on an entry. `archive` is the name of the nested ZIP that contains it; otherwise empty. */
 type PasswordLookup = (name: string, archive: string) => readonly string[];
 
+/** Shared by an archive and those nested in it. */
+interface Walk {
+  readonly used: Usage;
+  readonly findPasswords: PasswordLookup;
+}
+
 export function readZipFiles(
   zip: Uint8Array,
   findPasswords: PasswordLookup = () => [],
 ): AsyncGenerator<ZipFile> {
-  return walkArchive(zip, '', 1, { files: 0, bytes: 0 }, findPasswords);
+  return walkArchive(zip, '', 1, { used: { files: 0, bytes: 0 }, findPasswords });
 }
 
 const STRONG_ENCRYPTION =
   "it uses PKWARE's strong encryption, which is not supported: extract it with PKZIP or 7-Zip, and import the folder";
 
-const isExhausted = ({ files, bytes }: Budget): boolean => files > FILES_MAX || bytes > TOTAL_BYTES_MAX;
+const exceedsLimits = ({ files, bytes }: Usage): boolean => files > FILES_MAX || bytes > TOTAL_BYTES_MAX;
 
 async function* walkArchive(
   zip: Uint8Array,
   folder: string,
   depth: number,
-  budget: Budget,
-  findPasswords: PasswordLookup,
+  walk: Walk,
 ): AsyncGenerator<ZipFile> {
+  const { used, findPasswords } = walk;
   const unreadable = (name: string, problem: string): ZipFile => ({ name, bytes: null, problem });
   try {
     const archive = await openZip(zip);
@@ -67,9 +74,9 @@ async function* walkArchive(
       const relativeName = entryName(entry);
       if (IGNORED_ENTRY.test(relativeName)) continue;
       const name = folder + relativeName;
-      budget.files += 1;
-      const content = await readEntry(archive, entry, findPasswords(name, folder.slice(0, -1)), budget);
-      if (isExhausted(budget)) {
+      used.files += 1;
+      const content = await readEntry(archive, entry, findPasswords(name, folder.slice(0, -1)), used);
+      if (exceedsLimits(used)) {
         yield unreadable(
           name,
           `more than ${FILES_MAX} files or 256 MB unpacked: import them in several parts`,
@@ -77,10 +84,9 @@ async function* walkArchive(
         return;
       }
       if (typeof content === 'string') yield unreadable(name, content);
-      else if (isZip(content) && depth < DEPTH_MAX)
-        yield* walkArchive(content, `${name}/`, depth + 1, budget, findPasswords);
+      else if (isZip(content) && depth < DEPTH_MAX) yield* walkArchive(content, `${name}/`, depth + 1, walk);
       else yield { name, bytes: content, problem: '' };
-      if (isExhausted(budget)) return;
+      if (exceedsLimits(used)) return;
     }
   } catch (error) {
     const { message } = error as Error;
@@ -89,19 +95,20 @@ async function* walkArchive(
   }
 }
 
-const UNSUPPORTED = 'its compression method is not supported: create the ZIP file again with Deflate';
+const UNSUPPORTED_COMPRESSION =
+  'its compression method is not supported: create the ZIP file again with Deflate';
 
-/** Returns the content, or an error text. */
+/** Returns the content, or an error text. Adds the entry's size to `used`. */
 async function readEntry(
   archive: Archive,
   entry: Entry,
   passwords: readonly string[],
-  budget: Budget,
+  used: Usage,
 ): Promise<Buffer | string> {
   // Unpacking stops at the declared size, so an entry gains nothing by understating it.
   const size = Math.max(entry.uncompressedSize, entry.compressedSize);
   if (size > FILE_BYTES_MAX) return 'larger than 10 MB, which is too large for a key file';
-  budget.bytes += size;
+  used.bytes += size;
   const raw = await archive
     .openReadStreamPromise(entry, { decodeFileData: false })
     .then(buffer)
@@ -119,5 +126,5 @@ async function readEntry(
 }
 
 async function unpack(packed: DecryptedEntry, entry: Entry): Promise<Buffer | string | null> {
-  return canUnpack(packed) ? await unpackEntry(packed, entry) : UNSUPPORTED;
+  return canUnpack(packed) ? await unpackEntry(packed, entry) : UNSUPPORTED_COMPRESSION;
 }

@@ -6,10 +6,7 @@ import {
   CCADB_URL,
   diffRootList,
   findListConcerns,
-  type ListChanges,
-  type ListConcern,
   type ListedRoot,
-  type ListOrigin,
   managedRoots,
   type PublicRootSettings,
   type PublicRootsCommand,
@@ -31,7 +28,17 @@ import {
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
 import { countLosingTrust } from './lost-trust.ts';
+import {
+  type PastRootListUpdate,
+  type PublicRootRow,
+  type PublicRootStatus,
+  type PublicRootStore,
+  type RootListUpdate,
+  toChangeRows,
+  toOriginRow,
+} from './public-root-rows.ts';
 import { createTlsRootsPublisher } from './publish-tls-roots.ts';
 import { downloadList, readRoots } from './root-lists.ts';
 import {
@@ -41,65 +48,6 @@ import {
   loadEffectiveStore,
   markForApproval,
 } from './root-stores.ts';
-
-export interface PublicRootRow {
-  /** `smime/<sha256 hex>` or `tls/<sha256 hex>` of its certificate. */
-  readonly id: string;
-  readonly subject: string;
-  readonly notAfterMs: number;
-  /** Certificates whose validity begins after this time are not trusted. */
-  readonly distrustAfterMs: number | null;
-  /** `pending`: awaits approval. `off`: the store is turned off. */
-  readonly state: 'trusted' | 'pending' | 'distrusted' | 'expired' | 'off';
-}
-
-export interface PublicRootStatus extends PublicRootSettings {
-  /** False until a list has been recorded. The store then shows the list that ships with this release. */
-  readonly isSetUp: boolean;
-}
-
-export interface PublicRootStore extends PublicRootStatus {
-  /** The URL of the CCADB's report. */
-  readonly defaultUrl: string;
-  readonly origin: RootListOrigin;
-  readonly roots: readonly PublicRootRow[];
-}
-
-export interface RootListOrigin {
-  readonly kind: ListOrigin['kind'];
-  /** The NSS version, the URL or the file name. */
-  readonly name: string;
-  readonly asOfMs: number;
-}
-
-export interface RootChange {
-  /** `pending`: added, but not trusted until approved. `distrust-date`: its distrust date changed. */
-  readonly change: 'added' | 'pending' | 'removed' | 'distrust-date';
-  readonly id: string;
-  readonly subject: string;
-  readonly distrustAfterMs: number | null;
-}
-
-export interface RootListUpdate {
-  readonly origin: RootListOrigin;
-  readonly changes: readonly RootChange[];
-  /** If there are any, the list is applied only with `force`. */
-  readonly concerns: readonly ListConcern[];
-  /** How many stored certificates of external users are trusted only through the removed roots. */
-  readonly losingTrust: number;
-  /** Identifies the list's content. Pass it as `expected` to apply exactly the list that was previewed. */
-  readonly digest: string;
-  readonly applied: boolean;
-}
-
-export interface PastRootListUpdate {
-  readonly position: string;
-  readonly atMs: number;
-  readonly actor: string;
-  readonly reason: string;
-  readonly origin: RootListOrigin;
-  readonly changes: readonly RootChange[];
-}
 
 interface TrustRequest {
   /** May be a prefix. */
@@ -240,8 +188,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
       const { purpose = 'smime' } = request;
       const list = await markForApproval(models, purpose, await loadList(request));
       const store = await loadEffectiveStore(models, purpose);
-      const content = list.roots.map(({ sha256, distrustAfter }) => `${sha256} ${distrustAfter}`).sort();
-      const digest = createHash('sha256').update(content.join()).digest('hex');
+      const digest = digestRootList(list);
       if (request.expected !== undefined && request.expected !== digest)
         throw new AdminRefusal('conflict', 'roots.changedSincePreview');
       const concerns = findListConcerns(store, list);
@@ -261,50 +208,38 @@ export function publicRootsService(deps: PublicRootsDeps) {
       const imported = models.certificates
         .listCas()
         .filter(({ facts }) => facts.publicKeySha256 === smimeKey);
-      if (trust === 'trusted') {
-        const blocked = imported.find(
-          (authority) => authority.trust === 'distrusted' || authority.status === 'revoked',
-        );
-        if (blocked) {
-          throw new AdminRefusal('not-allowed', 'roots.distrustedInList', {
-            id: blocked.facts.sha256.slice(0, 16),
-          });
-        }
-      }
+      if (trust === 'trusted') requireNotBlocked(imported);
       const type = trust === 'trusted' ? 'TrustPublicRoot' : 'DistrustPublicRoot';
-      for (const { purpose, sha256 } of roots)
-        await recordChange(
-          purpose,
-          { type, sha256 },
-          purpose === 'tls' ? { ...actor, ...metaForStep(actor, purpose) } : actor,
-        );
-      // The same CA must not stay trusted as a private one.
-      for (const certificate of imported) {
-        if (trust === 'distrusted' && models.cas.findAnchor(certificate.facts.sha256)?.status === 'trusted')
-          await trustCertificate(deps, certificate, trust, {
-            ...actor,
-            ...metaForStep(actor, certificate.facts.sha256),
-          });
+      for (const { purpose, sha256 } of roots) {
+        const stepActor = purpose === 'tls' ? { ...actor, ...metaForStep(actor, purpose) } : actor;
+        await recordChange(purpose, { type, sha256 }, stepActor);
       }
+      if (trust === 'distrusted') await distrustAnchors(deps, imported, actor);
     },
   };
 }
 
-const toOriginRow = ({ kind, name, asOf }: ListOrigin): RootListOrigin => ({ kind, name, asOfMs: asOf });
+function digestRootList({ roots }: RootList): string {
+  const content = roots.map(({ sha256, distrustAfter }) => `${sha256} ${distrustAfter}`).sort();
+  return createHash('sha256').update(content.join()).digest('hex');
+}
 
-function toChangeRows(purpose: RootPurpose, { added, removed, changed }: ListChanges): RootChange[] {
-  const toRow = (
-    change: RootChange['change'],
-    root: { sha256: string; subject: string; distrustAfter?: number | null },
-  ): RootChange => ({
-    change,
-    id: `${purpose}/${root.sha256}`,
-    subject: root.subject,
-    distrustAfterMs: root.distrustAfter ?? null,
-  });
-  return [
-    ...added.map((root) => toRow(root.needsApproval ? 'pending' : 'added', root)),
-    ...changed.map((root) => toRow('distrust-date', root)),
-    ...removed.map((root) => toRow('removed', root)),
-  ];
+/** A root cannot be trusted while an imported certificate with its key is distrusted or revoked. */
+function requireNotBlocked(imported: readonly KnownCertificate[]): void {
+  const blocked = imported.find(({ trust, status }) => trust === 'distrusted' || status === 'revoked');
+  if (!blocked) return;
+  throw new AdminRefusal('not-allowed', 'roots.distrustedInList', { id: blocked.facts.sha256.slice(0, 16) });
+}
+
+/** A distrusted public root must not stay trusted as a private CA. */
+async function distrustAnchors(
+  deps: ServiceDeps,
+  imported: readonly KnownCertificate[],
+  actor: Actor,
+): Promise<void> {
+  for (const certificate of imported) {
+    const { sha256 } = certificate.facts;
+    if (deps.models.cas.findAnchor(sha256)?.status === 'trusted')
+      await trustCertificate(deps, certificate, 'distrusted', { ...actor, ...metaForStep(actor, sha256) });
+  }
 }
