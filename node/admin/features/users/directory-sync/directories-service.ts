@@ -1,22 +1,15 @@
-/**
- * Reads synchronised directories from the read models and changes them through their deciders. Passwords are encrypted
- * by `keys`.
- */
+/** Reads synchronised directories from the read models and changes them through their deciders. */
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { type CloudDirectory, resolveEndpoints } from '#domain/users/cloud-directory.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import { describeDirectoryFailure } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
-import { CloudFailure } from '#node/platform/oauth/cloud-response.ts';
-import { checkSecret } from '#node/platform/oauth/credentials.ts';
 import type { DirectoryRow, SyncPreview } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';
 import { CONDITION_CHARS_MAX, conditionAfterSync, type PublishingDeps } from './publishing.ts';
+import { withSealedPassword } from './seal-secrets.ts';
 import {
   haltRefusal,
   loadSyncPlan,
@@ -34,41 +27,7 @@ interface Deps extends PublishingDeps {
 export type DirectoriesService = ReturnType<typeof directoriesService>;
 
 export function directoriesService(deps: Deps) {
-  const { models, keys, readScheduler, nowMs } = deps;
-
-  async function withSealedPassword(settings: DirectorySettings): Promise<DirectorySettings> {
-    if (settings.cloud) return { ...settings, cloud: await withSealedSecret(settings.cloud, settings) };
-    if (settings.user === null) return settings;
-    const { dn, password } = settings.user;
-    const token =
-      password === '' ? getStoredPassword(settings) : await sealPassword(keys, password).catch(throwRefusal);
-    return { ...settings, user: { dn, password: token } };
-  }
-
-  /** A stored secret is reused only for the endpoints that it was entered for. */
-  async function withSealedSecret(cloud: CloudDirectory, { name, authority }: DirectorySettings) {
-    if (cloud.secret !== '') {
-      const expiresOn = readSecretExpiry(cloud);
-      return { ...cloud, expiresOn, secret: await sealPassword(keys, cloud.secret).catch(throwRefusal) };
-    }
-    const stored = models.directories.find(name)?.settings;
-    const endpointKey = (directory: CloudDirectory): string =>
-      JSON.stringify([directory.provider, resolveEndpoints(directory)]);
-    if (stored?.cloud && stored.authority === authority && endpointKey(stored.cloud) === endpointKey(cloud))
-      return { ...cloud, secret: stored.cloud.secret };
-    throw new AdminRefusal('malformed', 'directories.secretMissing');
-  }
-
-  /** A stored password is reused only for the servers and connection settings that it was entered for. */
-  function getStoredPassword({ name, servers, follow, startTls, authority }: DirectorySettings): string {
-    const stored = models.directories.find(name)?.settings;
-    const hasSameTls = stored?.startTls === startTls && stored.authority === authority;
-    const isSubset = (subset: readonly string[], superset: readonly string[]) =>
-      subset.every((server) => superset.includes(server));
-    if (stored?.user && hasSameTls && isSubset(servers, stored.servers) && isSubset(follow, stored.follow))
-      return stored.user.password;
-    throw new AdminRefusal('malformed', 'directories.passwordMissing');
-  }
+  const { models, readScheduler, nowMs } = deps;
 
   /** A cloud directory is reported as unreadable, because it usually responds with an error. */
   function unreachableError(name: string, failure: FetchFailure): AdminRefusal {
@@ -121,7 +80,7 @@ export function directoriesService(deps: Deps) {
       const usesTls = settings.startTls || settings.servers.every((server) => server.startsWith('ldaps:'));
       if (settings.publishes !== 'no' && !(settings.user && usesTls))
         throw new AdminRefusal('malformed', 'directories.publishingNeedsTls');
-      const sealed = await withSealedPassword(settings);
+      const sealed = await withSealedPassword(deps, settings);
       await sendDirectoryCommand(deps, { type: 'SetDirectory', settings: sealed }, actor);
     },
     /** Its lists, users and seats are kept. */
@@ -131,7 +90,7 @@ export function directoriesService(deps: Deps) {
     },
     /** Records nothing. The directory need not be saved yet. */
     test: async ({ settings }: { settings: DirectorySettings }) =>
-      testServers(deps, await withSealedPassword(settings)),
+      testServers(deps, await withSealedPassword(deps, settings)),
     async preview({ name }: { name: string }): Promise<SyncPreview> {
       const plan = await readScheduler.enqueue(() => loadSyncPlan(deps, name));
       if ('failure' in plan) throw unreachableError(name, plan.failure);
@@ -155,12 +114,4 @@ export function directoriesService(deps: Deps) {
         return result.preview;
       }),
   };
-}
-
-function readSecretExpiry(cloud: CloudDirectory): string | null {
-  try {
-    return checkSecret(cloud.provider, cloud.secret) ?? cloud.expiresOn;
-  } catch (error) {
-    throw error instanceof CloudFailure ? new AdminRefusal('malformed', quotedText(error)) : error;
-  }
 }

@@ -1,6 +1,6 @@
 /** Reads all users and groups from a cloud directory, or from the first of a directory's LDAP servers that responds. */
 
-import { commonName, normaliseDn, toSingleLine } from '#domain/users/cell-values.ts';
+import { commonName, toSingleLine } from '#domain/users/cell-values.ts';
 import { type CloudDirectory, cloudLabel } from '#domain/users/cloud-directory.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
@@ -21,72 +21,8 @@ import type { CloudPorts } from './cloud/cloud-api.ts';
 import { toDirectoryEntries } from './cloud/cloud-entries.ts';
 import { readCloud } from './cloud/read-cloud.ts';
 import type { SyncWarning } from './directories-types.ts';
+import { attributeTexts, withExternalGroups } from './external-groups.ts';
 import { withNestedMembers } from './nested-groups.ts';
-
-const dnKey = (dn: string): string => entryKey(normaliseDn(dn));
-const groupNameKey = ({ dn }: DirectoryEntry): string => entryKey(commonName(dn));
-const attributeTexts = ({ attributes }: DirectoryEntry, ...names: readonly string[]): string[] =>
-  names.flatMap((name) => attributes[name] ?? []).map((value) => Buffer.from(value).toString('utf8'));
-const toValues = (texts: readonly string[]): Uint8Array[] => texts.map((text) => Buffer.from(text));
-
-/**
- * Combines the groups below the users' base DN with the others in the domain. Pure.
- *
- * Lists identify a group by name, and another branch may also have a `Board`. The parents of such a group get its
- * members instead of its name; otherwise our own board would appear to be in them.
- */
-function withExternalGroups(
-  groupsInBase: readonly DirectoryEntry[],
-  domainGroups: readonly DirectoryEntry[],
-  users: readonly DirectoryEntry[],
-): readonly DirectoryEntry[] {
-  if (groupsInBase.length === 0) return domainGroups;
-  const dnsInBase = new Set(groupsInBase.map(({ dn }) => dnKey(dn)));
-  const groupsOutsideBase = domainGroups.filter(({ dn }) => !dnsInBase.has(dnKey(dn)));
-  const groups = [...groupsInBase, ...groupsOutsideBase];
-  const byName = Map.groupBy(groups, groupNameKey);
-  const sameNameGroups = new Map(
-    groupsOutsideBase
-      .filter((group) => byName.get(groupNameKey(group))!.length > 1)
-      .map((group) => [dnKey(group.dn), group]),
-  );
-  if (sameNameGroups.size === 0) return groups;
-  // A primary group does not list its members.
-  const links = [...users, ...groups].flatMap((entry) =>
-    attributeTexts(entry, 'memberof').map((parent) => ({ parent: dnKey(parent), dn: entry.dn })),
-  );
-  const linked = Map.groupBy(links, ({ parent }) => parent);
-  const listMembers = (group: DirectoryEntry): string[] => [
-    ...attributeTexts(group, 'member', 'uniquemember'),
-    ...(linked.get(dnKey(group.dn)) ?? []).map(({ dn }) => dn),
-  ];
-  const readDns = new Set(groups.map(({ dn }) => dnKey(dn)));
-  return groups.map((group) => {
-    const { dn } = group;
-    const includedGroups = new Set([group]);
-    for (const includedGroup of includedGroups)
-      for (const sameNameGroup of listMembers(includedGroup).flatMap(
-        (member) => sameNameGroups.get(dnKey(member)) ?? [],
-      ))
-        includedGroups.add(sameNameGroup);
-    if (includedGroups.size === 1 && !sameNameGroups.has(dnKey(dn))) return group;
-    const members = new Set(
-      [...includedGroups].flatMap(listMembers).filter((member) => !sameNameGroups.has(dnKey(member))),
-    );
-    // Keep a parent group that was not read, since it has no member list through which it could be reached.
-    const parents = attributeTexts(group, 'memberof').filter(
-      (parent) => !sameNameGroups.has(dnKey(dn)) || !readDns.has(dnKey(parent)),
-    );
-    const attributes = {
-      ...group.attributes,
-      member: toValues([...members]),
-      uniquemember: [],
-      memberof: toValues(parents),
-      memberuid: [...includedGroups].flatMap((includedGroup) => includedGroup.attributes.memberuid ?? []),
-    };
-    return { dn, attributes };
-  });
-}
 
 export interface DirectoryReadPorts extends CloudPorts {
   readonly fetch: Pick<FetchPort, 'searchDirectory' | 'exchange'>;
@@ -116,6 +52,7 @@ const toWarnings = (kind: SyncWarning['kind'], names: readonly string[]): SyncWa
 const ACCOUNT_ATTRIBUTES = ['objectGUID', 'entryUUID', ...STATE_ATTRIBUTES];
 
 const BIND_TIMEOUT_MS = 10_000; // A short check, so that a dead domain controller does not use up the next one's time.
+const ROOT_ENTRY_BYTES_MAX = 1_000_000;
 
 /** A failure means that no server could be read. */
 export type ReadResult = ({ readonly kind: 'ok' } & DirectoryContents) | FetchFailure;
@@ -168,11 +105,17 @@ async function readFromCloud(
   };
 }
 
+/** Where and how to search, whatever is searched for. */
+type ServerAccess = Omit<ServerRequest, 'what' | 'filter'>;
+
 const DYNAMIC_GROUPS = '(|(objectClass=groupOfURLs)(objectClass=msExchDynamicDistributionList))';
+
+/** Wraps a filter in parentheses, unless it has them or is empty. */
+const parenthesise = (filter: string): string => filter.replace(/^(?!\().+/, '($&)');
 
 async function readFromLdap(
   ports: DirectoryReadPorts,
-  request: Omit<ServerRequest, 'what' | 'filter'>,
+  request: ServerAccess,
   { peopleFilter, groupsFilter, readsCertificates, publishes }: DirectorySettings,
 ): Promise<ReadResult> {
   const bindResult = await checkBind(ports, request);
@@ -190,8 +133,7 @@ async function readFromLdap(
           searchGroups(ports, request, filter, users.entries),
         );
   if (expandedGroups.kind !== 'ok') return expandedGroups;
-  // The replacement wraps a filter in parentheses if it has none.
-  const dynamicFilter = `(&${groupsFilter.replace(/^(?!\().+/, '($&)')}${DYNAMIC_GROUPS})`;
+  const dynamicFilter = `(&${parenthesise(groupsFilter)}${DYNAMIC_GROUPS})`;
   const dynamic = await searchGroups(ports, request, dynamicFilter, []);
   if (dynamic.kind !== 'ok') return dynamic;
   // OpenLDAP lists their members only with the dynlist overlay, and Exchange never does.
@@ -239,7 +181,7 @@ function groupsWithMembersElsewhere(
 /** Searches the whole domain, because users can be direct or nested members of groups outside their base DN. */
 export async function searchGroups(
   { fetch }: Pick<DirectoryReadPorts, 'fetch'>,
-  request: Omit<ServerRequest, 'what' | 'filter'> & { readonly entriesMax?: number },
+  request: ServerAccess & { readonly entriesMax?: number },
   filter: string,
   users: readonly DirectoryEntry[],
 ): Promise<DirectoryResult> {
@@ -253,12 +195,10 @@ export async function searchGroups(
       ...domainGroups,
       detail: `groups of all ${domain} (a filter for groups reads fewer): ${domainGroups.detail}`,
     };
+  const groups = withExternalGroups(groupsInBase.entries, domainGroups.entries, users);
   return {
     kind: 'ok',
-    entries: withExternalGroups(groupsInBase.entries, domainGroups.entries, users).slice(
-      0,
-      request.entriesMax,
-    ),
+    entries: groups.slice(0, request.entriesMax),
     skippedReferrals: [...(groupsInBase.skippedReferrals ?? []), ...(domainGroups.skippedReferrals ?? [])],
   };
 }
@@ -266,13 +206,13 @@ export async function searchGroups(
 /** Only connects and binds. */
 export const checkBind = (
   { fetch }: Pick<DirectoryReadPorts, 'fetch'>,
-  { server, startTls, authority, user }: Omit<ServerRequest, 'what' | 'filter'>,
+  { server, startTls, authority, user }: ServerAccess,
 ) =>
   fetch.searchDirectory({
     server,
     startTls,
     timeoutMs: BIND_TIMEOUT_MS,
-    bytesMax: 1_000_000,
+    bytesMax: ROOT_ENTRY_BYTES_MAX,
     entriesMax: 1,
     ...(authority !== null && { trust: authority }),
     ...(user && { user }),
@@ -286,7 +226,7 @@ export const buildServerRequest = (
   server: string,
   { startTls, authority, base, columns, follow }: DirectorySettings,
   user: ServerRequest['user'],
-): Omit<ServerRequest, 'what' | 'filter'> => ({ server, startTls, authority, user, base, columns, follow });
+): ServerAccess => ({ server, startTls, authority, user, base, columns, follow });
 
 export async function resolveBindUser(
   { keys }: Pick<DirectoryReadPorts, 'keys'>,

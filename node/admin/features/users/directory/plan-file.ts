@@ -10,16 +10,10 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import { DirectoryProjection, type ImportedList } from '#projections/directory.ts';
+import { chooseListName, type Maintainer } from './choose-list-name.ts';
 import type { ImportPreview } from './directory-types.ts';
 import type { FileDescription, ImportRequest } from './import-types.ts';
-import {
-  chooseListName,
-  type Maintainer,
-  type PlannedImport,
-  type PublishedRules,
-  planList,
-  previewWithoutList,
-} from './plan-import.ts';
+import { type PlannedImport, type PublishedRules, planList, previewWithoutList } from './plan-import.ts';
 import { type ParsedFile, parseListFile } from './read-file.ts';
 import type { ParsedRow } from './read-users.ts';
 

@@ -3,12 +3,10 @@
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isAddress, stripNamePrefix } from '#domain/users/aliases.ts';
-import { directoryKey } from '#domain/users/directories.ts';
 import { diffList, entryKey, type ListChange, type ListEntry } from '#domain/users/list-entry.ts';
-import { type ListKind, removesTooMany } from '#domain/users/user-list.ts';
+import { removesTooMany } from '#domain/users/user-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
-import type { ReadModels } from '#projections/read-models.ts';
 import { type ImportPreview, PREVIEW_ROWS, sample } from './directory-types.ts';
 import type { ParsedList } from './read-list.ts';
 
@@ -29,66 +27,18 @@ export interface PublishedRules {
   readonly book: RuleSet;
 }
 
+type ImportWarnings = Pick<ImportPreview, 'idleRules' | 'circles'>;
+
 interface Models {
   readonly directory: DirectoryProjection;
   readonly policy: { allPublished(): Iterable<PublishedRules> };
 }
 
-/** A connected directory and the lists that it writes. */
-export interface Maintainer {
-  readonly name: string;
-  readonly isStarted: boolean;
-  readonly peopleList: string;
-  readonly groupsList: string;
-}
-
-export const listMaintainers = ({ directories }: Pick<ReadModels, 'directories'>): Maintainer[] =>
-  directories.all().map(({ isStarted, settings: { name, peopleList, groupsList } }) => {
-    return { name, isStarted, peopleList, groupsList };
-  });
-
-/** Never chooses a list that a synchronised directory maintains, since each would overwrite the other's data. */
-export function chooseListName(
-  directory: DirectoryProjection,
-  maintainers: readonly Maintainer[],
-  requestedName: string,
-  kind: ListKind,
-): string {
-  if (requestedName === '') {
-    const alternativeName = `${kind} of files`;
-    return directory.list(alternativeName)?.state.kind || findMaintainer(directory, maintainers, kind)
-      ? alternativeName
-      : kind;
-  }
-  const maintainer = findMaintainer(directory, maintainers, requestedName);
-  if (maintainer === null) return requestedName;
-  throw new AdminRefusal('not-allowed', 'lists.maintainedByDirectory', {
-    directory: maintainer,
-    list: requestedName,
-  });
-}
-
-/** The name of the directory that maintains the list. A directory without groups leaves its group list to files. */
-function findMaintainer(
-  directory: DirectoryProjection,
-  maintainers: readonly Maintainer[],
-  list: string,
-): string | null {
-  const isThisList = (name: string): boolean => name.toLowerCase() === list.toLowerCase();
-  const stored = directory.list(list);
-  const lastWriter = stored?.entries.size ? stored.directory : null;
-  const maintainer = maintainers.find(({ isStarted, name, peopleList, groupsList }) =>
-    lastWriter === directoryKey(name)
-      ? isThisList(peopleList) || isThisList(groupsList)
-      : isStarted && isThisList(peopleList),
-  );
-  return maintainer?.name ?? null;
-}
-
 /** For an import that only assigns seats. */
 export function previewWithoutList(parsed: ParsedList): ImportPreview {
   const empty = new Map<string, ListEntry>();
-  return buildPreview('', parsed, empty, diffList(empty, []), empty, { idleRules: [], circles: [] });
+  const diff = { before: empty, change: diffList(empty, []), after: empty };
+  return buildPreview('', parsed, diff, { idleRules: [], circles: [] });
 }
 
 export function planList(
@@ -111,14 +61,8 @@ export function planList(
   const isUnchanged = change.added.length + change.changed.length + change.gone.length === 0;
   const after = isUnchanged ? before : applyChange(before, change);
   const directoryAfter = isUnchanged ? directory : copyDirectoryWithList(directory, list, after);
-  const preview = buildPreview(
-    list,
-    parsed,
-    before,
-    change,
-    after,
-    findImportWarnings(models, directoryAfter),
-  );
+  const warnings = findImportWarnings(models, directoryAfter);
+  const preview = buildPreview(list, parsed, { before, change, after }, warnings);
   return { change, version: stored?.state.version ?? 0, before, after, directoryAfter, preview };
 }
 
@@ -132,11 +76,10 @@ function applyChange(before: ReadonlyMap<string, ListEntry>, change: ListChange)
 function buildPreview(
   list: string,
   parsed: ParsedList,
-  before: ReadonlyMap<string, ListEntry>,
-  { added, changed: changedEntries, gone, losing }: ListChange,
-  after: ReadonlyMap<string, ListEntry>,
-  warnings: Pick<ImportPreview, 'idleRules' | 'circles'>,
+  { before, change, after }: Pick<PlannedImport, 'before' | 'change' | 'after'>,
+  warnings: ImportWarnings,
 ): ImportPreview {
+  const { added, changed, gone, losing } = change;
   return {
     list,
     kind: parsed.kind,
@@ -144,8 +87,8 @@ function buildPreview(
     size: after.size,
     added: sample(added.map(({ name }) => name)),
     changed: {
-      count: changedEntries.length,
-      first: changedEntries.slice(0, PREVIEW_ROWS).map((entry) => {
+      count: changed.length,
+      first: changed.slice(0, PREVIEW_ROWS).map((entry) => {
         return { name: entry.name, what: describeDifference(before.get(entryKey(entry.name)), entry) };
       }),
     },
@@ -203,7 +146,7 @@ function describeDifference(before: ListEntry | undefined, after: ListEntry): st
 function findImportWarnings(
   { directory, policy }: Models,
   directoryAfter: DirectoryProjection,
-): Pick<ImportPreview, 'idleRules' | 'circles'> {
+): ImportWarnings {
   // Ignore conditions that already matched nobody.
   const before = new Set(listRuleWarnings(policy, directory.names()));
   const idleRules = listRuleWarnings(policy, directoryAfter.names()).filter(

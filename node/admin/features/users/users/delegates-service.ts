@@ -15,6 +15,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import { parseAddressInput } from './parse-address.ts';
 
 export interface DelegateRow {
@@ -39,45 +40,6 @@ export type DelegatesService = ReturnType<typeof delegatesService>;
 
 export function delegatesService(deps: ServiceDeps) {
   const { models, nowMs } = deps;
-  const parseInternalAddress = (text: string): string => {
-    const address = parseAddressInput(text);
-    if (models.users.findDomain(address)) return address;
-    throw new AdminRefusal('not-allowed', 'users.addressOutside', { address });
-  };
-  /** Operators have no address, so this goes by their sign-in name and full name. */
-  function isActorOwnAddress(address: string, actor: Actor): boolean {
-    const operator = models.operators.get(accountableActor(actor.actor).replace(/^operator\//, ''));
-    if (!operator || accountableActor(actor.actor) === 'cli') return false;
-    const key = addressKey(address);
-    const names = [
-      key,
-      key.slice(0, key.lastIndexOf('@')),
-      models.users.findEnrolled(address)?.name.toLowerCase(),
-    ];
-    return [operator.operatorId, operator.name].some(
-      (name) => name !== '' && names.includes(name.toLowerCase()),
-    );
-  }
-  function validateDelegation(
-    { fromMs, untilMs, keepsMail, withPrivate, ...names }: AppointRequest,
-    actor: Actor,
-  ): Delegation {
-    const address = parseInternalAddress(names.address);
-    const delegate = parseInternalAddress(names.deputy);
-    if (models.users.findOrganisation(address) !== models.users.findOrganisation(delegate))
-      throw new AdminRefusal('not-allowed', 'delegates.otherOrganisation');
-    if (isActorOwnAddress(delegate, actor))
-      throw new AdminRefusal('not-allowed', 'delegates.selfAppointed', { address: delegate });
-    const delegation = { address, deputy: delegate, from: fromMs, until: untilMs, keepsMail, withPrivate };
-    if (formsCycle(delegation, (absentUser) => models.delegations.get(absentUser)))
-      throw new AdminRefusal('not-allowed', 'delegates.loop', { address: delegate });
-    const decision = delegationDecider.decide(
-      { type: 'AppointDelegate', ...delegation, at: actor.atMs },
-      null,
-    );
-    if (decision.kind === 'refused') throw refusal(decision.refusal);
-    return delegation;
-  }
   return {
     /** Current and future delegations, sorted by the absent user's address. */
     async list(): Promise<readonly DelegateRow[]> {
@@ -94,14 +56,8 @@ export function delegatesService(deps: ServiceDeps) {
     },
     /** What an approver sees. Rejects if `appoint` would. */
     async describe(request: AppointRequest, actor: Actor): Promise<object> {
-      const {
-        address,
-        deputy: delegate,
-        from,
-        until,
-        keepsMail,
-        withPrivate,
-      } = validateDelegation(request, actor);
+      const delegation = validateDelegation(models, request, actor);
+      const { address, deputy: delegate, from, until, keepsMail, withPrivate } = delegation;
       return {
         'absent user': address,
         delegate,
@@ -113,34 +69,64 @@ export function delegatesService(deps: ServiceDeps) {
     },
     /** Replaces any earlier delegation for the same user, who is notified. */
     async appoint(request: AppointRequest, actor: Actor) {
-      const delegation = validateDelegation(request, actor);
-      const { address, deputy: delegate, from, until, withPrivate } = delegation;
+      const delegation = validateDelegation(models, request, actor);
+      const { address } = delegation;
       const isUnchanged = isDeepStrictEqual(models.delegations.get(address), delegation);
-      await perform(
-        deps,
-        delegationDecider,
-        delegationStream(address),
-        { type: 'AppointDelegate', ...delegation },
-        actor,
-      );
-      if (isUnchanged) return;
-      const formatLocalDay = (ms: number): string =>
-        formatDay(ms, getAddressLanguage(models, address), resolveTimeZone(deps.settings));
-      const params = { delegate, from: formatLocalDay(from), until: formatLocalDay(until - 1) };
-      await notifyUser(
-        deps,
-        { to: address, kind: withPrivate ? 'privateDelegate' : 'delegate', params },
-        actor,
-      );
+      const command = { type: 'AppointDelegate', ...delegation } as const;
+      await perform(deps, delegationDecider, delegationStream(address), command, actor);
+      if (!isUnchanged) await notifyAbsentUser(deps, delegation, actor);
     },
     async dismiss({ address }: { address: string }, actor: Actor) {
-      await perform(
-        deps,
-        delegationDecider,
-        delegationStream(parseAddressInput(address)),
-        { type: 'RemoveDelegate' },
-        actor,
-      );
+      const stream = delegationStream(parseAddressInput(address));
+      await perform(deps, delegationDecider, stream, { type: 'RemoveDelegate' }, actor);
     },
   };
+}
+
+function parseInternalAddress(models: ReadModels, text: string): string {
+  const address = parseAddressInput(text);
+  if (models.users.findDomain(address)) return address;
+  throw new AdminRefusal('not-allowed', 'users.addressOutside', { address });
+}
+
+/** Operators have no address, so this goes by their sign-in name and full name. */
+function isActorOwnAddress(models: ReadModels, address: string, actor: Actor): boolean {
+  const operator = models.operators.get(accountableActor(actor.actor).replace(/^operator\//, ''));
+  if (!operator || accountableActor(actor.actor) === 'cli') return false;
+  const key = addressKey(address);
+  const names = [
+    key,
+    key.slice(0, key.lastIndexOf('@')),
+    models.users.findEnrolled(address)?.name.toLowerCase(),
+  ];
+  return [operator.operatorId, operator.name].some(
+    (name) => name !== '' && names.includes(name.toLowerCase()),
+  );
+}
+
+function validateDelegation(
+  models: ReadModels,
+  { fromMs, untilMs, keepsMail, withPrivate, ...names }: AppointRequest,
+  actor: Actor,
+): Delegation {
+  const address = parseInternalAddress(models, names.address);
+  const delegate = parseInternalAddress(models, names.deputy);
+  if (models.users.findOrganisation(address) !== models.users.findOrganisation(delegate))
+    throw new AdminRefusal('not-allowed', 'delegates.otherOrganisation');
+  if (isActorOwnAddress(models, delegate, actor))
+    throw new AdminRefusal('not-allowed', 'delegates.selfAppointed', { address: delegate });
+  const delegation = { address, deputy: delegate, from: fromMs, until: untilMs, keepsMail, withPrivate };
+  if (formsCycle(delegation, (absentUser) => models.delegations.get(absentUser)))
+    throw new AdminRefusal('not-allowed', 'delegates.loop', { address: delegate });
+  const decision = delegationDecider.decide({ type: 'AppointDelegate', ...delegation, at: actor.atMs }, null);
+  if (decision.kind === 'refused') throw refusal(decision.refusal);
+  return delegation;
+}
+
+async function notifyAbsentUser(deps: ServiceDeps, delegation: Delegation, actor: Actor): Promise<void> {
+  const { address, deputy: delegate, from, until, withPrivate } = delegation;
+  const formatLocalDay = (ms: number): string =>
+    formatDay(ms, getAddressLanguage(deps.models, address), resolveTimeZone(deps.settings));
+  const params = { delegate, from: formatLocalDay(from), until: formatLocalDay(until - 1) };
+  await notifyUser(deps, { to: address, kind: withPrivate ? 'privateDelegate' : 'delegate', params }, actor);
 }

@@ -1,14 +1,6 @@
 /** Reads users and mail domains from the read models and changes them through their deciders. */
 
 import { canonicalDomain, getDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
-import {
-  type MailDomainCommand,
-  mailDomainDecider,
-  mailDomainStream,
-  type RecipientCheck,
-} from '#domain/users/mail-domain.ts';
-import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { userDecider, userStream } from '#domain/users/user.ts';
 import {
   type Actor,
@@ -16,17 +8,11 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
-import {
-  matchesSearch,
-  paginate,
-  perform,
-  requireKnownOrganisation,
-  type ServiceDeps,
-  type WithOptionalTime,
-} from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { forEachYielding } from '#node/platform/runtime/for-each-yielding.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
-import { parseAddressInput, parseDomainInput } from './parse-address.ts';
+import { createMailDomainMethods } from './mail-domains.ts';
+import { parseAddressInput } from './parse-address.ts';
 import { buildUserSummary, listUserAddresses, type UserSummary } from './user-summaries.ts';
 
 export interface UserRow {
@@ -36,24 +22,6 @@ export interface UserRow {
   /** 1 if the user has such keys, even revoked or expired ones, since the next message creates new ones. */
   readonly smime: number;
   readonly openpgp: number;
-  readonly sinceMs: number;
-}
-
-export type MailLanguage = 'en' | 'de' | 'nl' | 'fr';
-
-export interface MailDomainRow {
-  readonly domain: string;
-  readonly organisation?: string;
-  /** The language of the status texts and reports that its users receive. */
-  readonly language: MailLanguage;
-  /** How its recipients are verified before incoming mail is accepted. */
-  readonly recipientCheck: RecipientCheck;
-  /** Whether the key server publishes its users' keys; null if this gateway has no key server. */
-  readonly published: boolean | null;
-  /** Its active users. */
-  readonly users: number;
-  /** The number of enrolled addresses: its active users, plus one if it has domain keys. */
-  readonly people: number;
   readonly sinceMs: number;
 }
 
@@ -94,13 +62,6 @@ export type UsersService = ReturnType<typeof usersService>;
 
 export function usersService(deps: ServiceDeps) {
   const { models } = deps;
-  async function changeDomain(
-    domain: string,
-    command: WithOptionalTime<MailDomainCommand>,
-    actor: Actor,
-  ): Promise<void> {
-    await perform(deps, mailDomainDecider, mailDomainStream(parseDomainInput(domain)), command, actor);
-  }
   return {
     async list(request: PageRequest): Promise<Page<UserRow>> {
       const rows = [...models.users.listEnrolledUsers()]
@@ -165,51 +126,6 @@ export function usersService(deps: ServiceDeps) {
         throw new AdminRefusal('not-allowed', 'users.notInternal');
       await perform(deps, userDecider, userStream(canonical), { type: 'RemoveUser', withoutSeat }, actor);
     },
-    async domains(): Promise<readonly MailDomainRow[]> {
-      const usersByDomain = Map.groupBy(models.users.listEnrolledUsers(), ({ address }) =>
-        getDomain(address).toLowerCase(),
-      );
-      return [...models.users.domains()].map(
-        ({ domain, organisation, settings, recipientCheck, published, sinceMs }) => ({
-          domain,
-          organisation,
-          language: settings.language,
-          recipientCheck,
-          published: deps.settings.publish ? published : null,
-          sinceMs,
-          users:
-            usersByDomain.get(domain)?.filter(({ address }) => parseDomainKeysAddress(address) === null)
-              .length ?? 0,
-          people: usersByDomain.get(domain)?.length ?? 0,
-        }),
-      );
-    },
-    /** `organisation` defaults to the first one. */
-    async addDomain(
-      { domain, organisation }: { domain: string; organisation?: string | undefined },
-      actor: Actor,
-    ) {
-      const canonical = parseDomainInput(domain);
-      const owner = requireKnownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
-      const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
-      const command = { type: 'AddMailDomain', domain: canonical, settings, organisation: owner } as const;
-      await changeDomain(domain, command, actor);
-    },
-    async setDomainLanguage({ domain, language }: { domain: string; language: MailLanguage }, actor: Actor) {
-      const canonical = parseDomainInput(domain);
-      const mailDomain = [...models.users.domains()].find((row) => row.domain === canonical);
-      if (!mailDomain) throw new AdminRefusal('unknown', 'domains.notFound');
-      await changeDomain(
-        domain,
-        { type: 'ChangeMailDomain', settings: { ...mailDomain.settings, language } },
-        actor,
-      );
-    },
-    setRecipientCheck: ({ domain, check }: { domain: string; check: RecipientCheck }, actor: Actor) =>
-      changeDomain(domain, { type: 'SetRecipientCheck', check }, actor),
-    setPublished: ({ domain, published }: { domain: string; published: boolean }, actor: Actor) =>
-      changeDomain(domain, { type: 'SetKeyPublication', published }, actor),
-    removeDomain: ({ domain }: { domain: string }, actor: Actor) =>
-      changeDomain(domain, { type: 'RemoveMailDomain' }, actor),
+    ...createMailDomainMethods(deps),
   };
 }
