@@ -1,17 +1,10 @@
 /** Builds a message's trace and its sort key from the journal records. Pure. */
-import { addressKey } from '#domain/formats/address/address.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { summarizeDelivery } from './delivery-attempts.ts';
-import { messageStatus, recipientStatus, STATE_BY_STATUS } from './message-status.ts';
-import { collectNotices, findMissingNotice, toNoticeTrace, usableNotices } from './recipient-notices.ts';
-import type {
-  MailboxEvent,
-  MessageTrace,
-  MissingNotice,
-  NoticeTrace,
-  RecipientOutcome,
-  RecipientTrace,
-} from './trace-model.ts';
+import { messageStatus, STATE_BY_STATUS } from './message-status.ts';
+import { toNoticeTrace } from './recipient-notices.ts';
+import type { MessageTrace, MissingNotice, RecipientOutcome } from './trace-model.ts';
+import { createRecipientTracer, indexByName } from './trace-recipient.ts';
 import type { MessageRecords, SendRecord } from './trace-records.ts';
 
 /** Records of messages that this one triggered but that are not copies of it. */
@@ -30,96 +23,6 @@ function buildReports(notifications: readonly SendRecord[]): MessageTrace['repor
     recipients: [...new Set(records.flatMap((record) => record.recipients))],
     ...summarizeDelivery(records),
   }));
-}
-
-type DecidedRecipient = NonNullable<MessageRecords['decided']>['recipients'][number];
-
-/** Returns a function that finds the records with any of the given names, in their original order. */
-function indexByName<T>(
-  records: readonly T[],
-  getNames: (record: T) => readonly string[],
-): (...names: string[]) => T[] {
-  if (records.length === 0) return () => [];
-  const indexes = new Map<string, number[]>();
-  for (const [index, record] of records.entries())
-    for (const name of getNames(record)) {
-      const positions = indexes.get(name) ?? [];
-      indexes.set(name, positions);
-      positions.push(index);
-    }
-  return (...names) =>
-    [...new Set(names.flatMap((name) => indexes.get(name) ?? []))]
-      .sort((a, b) => a - b)
-      .map((index) => records[index] as T);
-}
-
-/** Returns a function that gives a recipient's webmail events, or nothing if the message did not go to webmail. */
-function createMailboxEventFinder({
-  mailbox = [],
-}: MessageRecords): (
-  recipient: DecidedRecipient,
-  notices: readonly NoticeTrace[],
-) => MailboxEvent[] | undefined {
-  const findMailboxEvents = indexByName(mailbox, ({ recipient }) => [recipient]);
-  return ({ recipient, copies }, notices) => {
-    const webmailRecipients = copies.flatMap((copy) =>
-      copy.protection === 'webmail' ? [copy.deliverTo] : [],
-    );
-    const recordedEvents = findMailboxEvents(recipient, ...webmailRecipients);
-    if (webmailRecipients.length === 0 && recordedEvents.length === 0) return undefined;
-    const notifications = notices.filter(({ purpose }) => purpose === 'notification');
-    const notified = usableNotices('notification', notifications)
-      .flatMap(({ attempts }) => attempts)
-      .find(({ outcome }) => outcome === 'delivered');
-    const mailboxEvents = [
-      ...(notified ? [{ atMs: notified.atMs, act: 'announced' as const }] : []),
-      ...recordedEvents.map(({ atMs, act, untilMs }) => ({
-        atMs,
-        act,
-        ...(untilMs !== undefined && { untilMs }),
-      })),
-    ];
-    return mailboxEvents.sort((a, b) => a.atMs - b.atMs);
-  };
-}
-
-/** Returns a function that combines the decision for a recipient with what has happened since. */
-function createRecipientTracer(
-  parts: MessageRecords,
-  notifications: readonly SendRecord[],
-): (decided: DecidedRecipient, decidedAtMs: number) => RecipientTrace {
-  const findMailboxEvents = createMailboxEventFinder(parts);
-  const findActions = indexByName(parts.acts ?? [], ({ recipients }) => recipients);
-  // A record without recipients applies to all recipients of the copy.
-  const findSentRecords = indexByName(parts.sent, ({ queueId, recipients }) =>
-    recipients.length === 0 ? [queueId] : recipients.map((address) => `${queueId} ${address}`),
-  );
-  const findNotification = indexByName(notifications, ({ queueId, recipients }) => [queueId, ...recipients]);
-  const findTracedNotices = indexByName(parts.notices ?? [], ({ notice }) => [addressKey(notice.recipient)]);
-  return (decided, decidedAtMs) => {
-    const addresses = [decided.recipient, ...decided.copies.map(({ deliverTo }) => deliverTo)];
-    const traced = parts.notices ? findTracedNotices(...addresses.map(addressKey)) : [];
-    const notices = collectNotices(decided, decidedAtMs, findNotification, traced);
-    const mailbox = findMailboxEvents(decided, notices);
-    const { notices: _own, earlierNotices: _earlier, ...decision } = decided;
-    const recipient = {
-      ...decision,
-      ...(mailbox && { mailbox }),
-      ...(notices.length > 0 && { notices }),
-      acts: findActions(decided.recipient).map(({ atMs, act, by, reason }) => ({ atMs, act, by, reason })),
-      copies: decided.copies.map((copy) => ({
-        ...copy,
-        ...summarizeDelivery(findSentRecords(copy.queueId, `${copy.queueId} ${copy.deliverTo}`)),
-      })),
-    };
-    const status = recipientStatus(recipient, decidedAtMs);
-    const missing = notices.length > 0 ? findMissingNotice(decided, notices, mailbox ?? []) : undefined;
-    if (missing && status === 'delivered') return { ...recipient, status: missing.status, missing };
-    // The message stays in the quarantine, regardless of its invitation's status.
-    if (missing?.purpose === 'invitation' && status === 'quarantined')
-      return { ...recipient, status, missing };
-    return { ...recipient, status };
-  };
 }
 
 /** When the message arrived, as far as is known. A gateway may have only later events of another gateway's message. */
@@ -141,12 +44,8 @@ export const spoolIdFromTimeKey = (timeKey: string): string => timeKey.slice(TIM
  * The outcomes of a message without a decision. It is still being processed, unless only `send` knows it: the gateway
  * wrote it itself, or the earlier records have expired or are on an unreachable gateway.
  */
-function undecidedOutcomes({
-  received,
-  notice,
-  sent,
-  acts: actions = [],
-}: MessageRecords): RecipientOutcome[] {
+function undecidedOutcomes(parts: MessageRecords): RecipientOutcome[] {
+  const { received, notice, sent, acts: actions = [] } = parts;
   if (notice) {
     const { status } = toNoticeTrace({ notice, sent });
     return [{ recipient: notice.recipient, status, rule: null, protections: [] }];
@@ -175,6 +74,19 @@ function commonMissingNotice(
     (notice) => notice?.purpose === first?.purpose && notice?.status === first?.status,
   );
   return isCommon ? first : undefined;
+}
+
+function toSession(received: NonNullable<MessageRecords['received']>): MessageTrace['session'] {
+  return {
+    zone: received.zone,
+    listener: received.listener,
+    peerAddress: received.peer,
+    helo: received.helo,
+    tls: received.tls ?? '',
+    device:
+      received.device && received.provenBy ? { name: received.device, provenBy: received.provenBy } : null,
+    ...(received.cloud !== undefined && { cloud: received.cloud }),
+  };
 }
 
 export function buildTrace(spoolId: string, parts: MessageRecords): MessageTrace {
@@ -213,16 +125,7 @@ export function buildTrace(spoolId: string, parts: MessageRecords): MessageTrace
     recipients: received?.recipients ?? outcomes.map(({ recipient }) => recipient),
     messageId: decided?.messageId ?? '',
     sizeBytes: received?.sizeBytes ?? decided?.sizeBytes ?? 0,
-    session: received && {
-      zone: received.zone,
-      listener: received.listener,
-      peerAddress: received.peer,
-      helo: received.helo,
-      tls: received.tls ?? '',
-      device:
-        received.device && received.provenBy ? { name: received.device, provenBy: received.provenBy } : null,
-      ...(received.cloud !== undefined && { cloud: received.cloud }),
-    },
+    session: received && toSession(received),
     decision,
     reports: buildReports(notifications),
     // Who replayed the decision, and when.

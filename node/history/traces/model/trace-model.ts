@@ -213,18 +213,20 @@ export function toMessageRow(trace: MessageTrace): MessageRow {
     outcomes: trace.outcomes,
     ...(trace.notice && { notice: { purpose: trace.notice.purpose, channel: trace.notice.channel } }),
     protections: [...new Set(copies.map((copy) => copy.protection))],
-    verdict: verdict
-      ? {
-          signature: verdict.signature,
-          encryption: verdict.encryption,
-          ...(verdict.problem && { problem: verdict.problem }),
-          ...(verdict.unconfirmed && { unconfirmed: verdict.unconfirmed }),
-          ...(verdict.problem === 'around-encryption' && { signedAround: true }),
-          ...(verdict.problem === 'revocation-unknown' && { revocationUnknown: true }),
-          ...(verdict.writtenIn && { writtenIn: verdict.writtenIn }),
-        }
-      : null,
+    verdict: verdict ? toListedVerdict(verdict) : null,
     ...(mailboxes.length > 0 && { mailboxes }),
+  };
+}
+
+function toListedVerdict(verdict: Verdict): ListedVerdict {
+  return {
+    signature: verdict.signature,
+    encryption: verdict.encryption,
+    ...(verdict.problem && { problem: verdict.problem }),
+    ...(verdict.unconfirmed && { unconfirmed: verdict.unconfirmed }),
+    ...(verdict.problem === 'around-encryption' && { signedAround: true }),
+    ...(verdict.problem === 'revocation-unknown' && { revocationUnknown: true }),
+    ...(verdict.writtenIn && { writtenIn: verdict.writtenIn }),
   };
 }
 

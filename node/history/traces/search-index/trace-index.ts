@@ -1,7 +1,7 @@
 /**
  * A searchable index of the trace journals (see search-traces.ts).
  *
- * Once the journals have rotated, it has the only record of a message, so an index of another FORMAT is converted.
+ * Once the journals have rotated, it has the only record of a message, so an index of another format is converted.
  * New lines are ingested periodically and before each query, so results are never older than the journals.
  *
  * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of message-terms.ts;
@@ -13,49 +13,24 @@ import { Lock } from '#domain/kernel/lock.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { IsInternalAddress } from '#node/history/traces/flow/flow-counts.ts';
 import type { FlowHours } from '#node/history/traces/flow/flow-steps.ts';
-import { type MessageRecords, withCopyZones } from '#node/history/traces/model/trace-records.ts';
+import type { MessageRecords } from '#node/history/traces/model/trace-records.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
-import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
-import {
-  createChangeRow,
-  pruneChanges,
-  type Row,
-  type RowPage,
-  readRowPage,
-} from '#node/storage/trace/change-log.ts';
+import { pruneChanges, type Row, type RowPage, readRowPage } from '#node/storage/trace/change-log.ts';
 import { createJournalExpirer } from '#node/storage/trace/expire-journals.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
-import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
-import { JOURNALS } from '#node/storage/trace/journal.ts';
+import { openHistoryDatabase } from '#node/storage/trace/history-database.ts';
 import { pruneFlowHours, readFlowHours } from './flow-copy.ts';
-import {
-  ingestRejections,
-  pruneRejections,
-  type RejectionMatches,
-  searchRejections,
-} from './rejection-index.ts';
+import { ingest, prefixRange } from './ingest-traces.ts';
+import { pruneRejections, type RejectionMatches, searchRejections } from './rejection-index.ts';
 import { canFindRejections } from './rejections.ts';
 import { countRuleHits, listAdoptedSince, type RuleHitCount } from './rule-hits.ts';
 import { searchTraces, type TraceMatches } from './search-traces.ts';
-import { readTraceBatches } from './trace-batches.ts';
-import { computeChanges } from './trace-changes.ts';
 import { COPIED_TRACE_PREFIXES, writeCopiedRows } from './trace-copy.ts';
-import {
-  buildMessageWrites,
-  collectAddressKeys,
-  storedIndexKeys,
-  type Write,
-  writeAll,
-} from './trace-keys.ts';
 import { type Store, sortDirection } from './trace-postings.ts';
 import { expireMessages, withoutErased, withoutOrphanedTerms } from './trace-removal.ts';
 import type { TraceSearch } from './trace-search.ts';
 
-const FORMAT = '4'; // Version of the key layout, and of how the terms are derived.
-/** The keys that any format derives from the messages. Release 0.1.0 had `addr!`, and no key `format`. */
-const DERIVED_PREFIXES = ['addr!', 'address!', 'term!', 'time!'];
-const REINDEX_BATCH_SIZE = 256;
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024; // Terms overlap all tables, so LevelDB's 4 MB would cause many more merges.
 const INGEST_INTERVAL_MS = 5_000; // Only keeps the backlog small for the next query. A message in transit is indexed twice.
 
@@ -95,18 +70,9 @@ export async function openTraceIndex(
   const { closeSignal } = database;
   const expireJournals = createJournalExpirer(folders.journals);
   const writeLock = new Lock();
-  let running: Promise<void> | null = null;
-
-  /** Only one run at a time. A caller waits for a run that started after its call. */
-  async function catchUp(store: Store): Promise<void> {
-    if (running) await running.catch(() => {});
-    running ??= writeLock
-      .run(() => ingest(store, folders.journals, isInternalAddress, closeSignal))
-      .finally(() => {
-        running = null;
-      });
-    await running;
-  }
+  const catchUp = coalesceRuns((store) =>
+    writeLock.run(() => ingest(store, folders.journals, isInternalAddress, closeSignal)),
+  );
   const ingestInBackground = (): Promise<void> =>
     database.use(catchUp).catch((error: Error) => {
       if (!closeSignal.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
@@ -165,7 +131,17 @@ export async function openTraceIndex(
   };
 }
 
-const prefixRange = (prefix: string): { gt: string; lt: string } => ({ gt: prefix, lt: `${prefix}\uffff` });
+/** Allows only one run at a time. A caller waits for a run that started after its call. */
+function coalesceRuns(run: (store: Store) => Promise<void>): (store: Store) => Promise<void> {
+  let running: Promise<void> | null = null;
+  return async (store) => {
+    if (running) await running.catch(() => {});
+    running ??= run(store).finally(() => {
+      running = null;
+    });
+    await running;
+  };
+}
 
 async function hasRecords(store: Store): Promise<boolean> {
   const firstKeys = ['mail!', 'rejected!'].map((prefix) =>
@@ -184,59 +160,4 @@ async function search(store: Store, request: TraceSearch): Promise<TraceMatches 
     .flatMap((page) => page?.next ?? [])
     .sort(sortDirection(request).compare);
   return { moments: accepted?.moments ?? [], rejections: rejected?.rejections ?? [], next };
-}
-
-/**
- * Derives the terms again from the stored messages. A rebuild would lose those that the journals no longer have.
- * With millions of messages this takes minutes, so it stops for a shutdown and continues after the key `reindexed`.
- */
-async function reindex(store: Store, closeSignal: AbortSignal): Promise<void> {
-  const reindexed = await store.get('reindexed');
-  if (reindexed === undefined) for (const prefix of DERIVED_PREFIXES) await store.clear(prefixRange(prefix));
-  let after = reindexed ?? 'mail!';
-  for (;;) {
-    closeSignal.throwIfAborted();
-    const entries = await store.iterator({ gt: after, lt: 'mail!\uffff', limit: REINDEX_BATCH_SIZE }).all();
-    const last = entries.at(-1);
-    if (!last)
-      return writeAll(store, [
-        { type: 'put', key: 'format', value: FORMAT },
-        { type: 'del', key: 'reindexed' },
-      ]);
-    const notices = entries.filter(([key]) => isSharedNoticeId(key.slice('mail!'.length)));
-    if (notices.length > 0) await recordDeletion(store, 0); // Earlier releases indexed them.
-    const keys = entries.flatMap((entry) => (notices.includes(entry) ? [] : storedIndexKeys(...entry)));
-    after = last[0];
-    await writeAll(store, [
-      ...[...keys, ...collectAddressKeys(keys)].map((key): Write => ({ type: 'put', key, value: '' })),
-      ...notices.map(([key]): Write => ({ type: 'del', key })),
-      { type: 'put', key: 'reindexed', value: after },
-    ]);
-  }
-}
-
-async function ingest(
-  store: Store,
-  folder: string,
-  isInternalAddress: IsInternalAddress,
-  closeSignal: AbortSignal,
-): Promise<void> {
-  if ((await store.get('format')) !== FORMAT) await reindex(store, closeSignal);
-  await ingestRejections(store, folder);
-  const stored = await store.getMany(JOURNALS.map((journal) => `tail!${journal}`));
-  const from = Object.fromEntries(JOURNALS.map((journal, i) => [journal, JSON.parse(stored[i] ?? 'null')]));
-  for (const { records, checkpoints } of readTraceBatches(folder, JOURNALS, from)) {
-    closeSignal.throwIfAborted();
-    const zoned = records.map((record) => withCopyZones(record, isInternalAddress));
-    const changes = await computeChanges(store, zoned);
-    const writes = buildMessageWrites(changes);
-    if (changes.size > 0) {
-      const changedKeys = [...changes.keys()].map((id) => `mail!${id}`);
-      const [key, value] = await createChangeRow(store, changedKeys);
-      writes.push({ type: 'put', key, value });
-    }
-    for (const [journal, checkpoint] of Object.entries(checkpoints))
-      writes.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
-    await writeAll(store, writes);
-  }
 }
