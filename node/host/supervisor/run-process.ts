@@ -112,11 +112,7 @@ async function startProcess(
   await claimProcess(context, name, supervised);
   if (name === 'ledger' && !supervised) await serveSyncs(context);
   if (process.permission && SYNC_CLIENTS.includes(name)) await connectToSyncService(context);
-  if (context.settings.service.addresses.length > 0) {
-    const { extendListeners } = await import('#node/platform/service-address/virtual-listeners.ts');
-    const { getVirtualListeners } = await import('#node/platform/service-address/service-listeners.ts');
-    extendListeners(getVirtualListeners(context.settings), context.log);
-  }
+  if (context.settings.service.addresses.length > 0) await listenOnServiceAddresses(context);
   const { start } = await load();
   const running = await start(context).catch((error: Error) => failStart(error, context));
   stop = stopOnSignals(running, context);
@@ -127,6 +123,12 @@ async function startProcess(
   });
   void link?.report('ready');
   releaseMemoryWhenIdle(STARTUP_CHECK_INTERVALS_MS);
+}
+
+async function listenOnServiceAddresses({ settings, log }: ProcessContext): Promise<void> {
+  const { extendListeners } = await import('#node/platform/service-address/virtual-listeners.ts');
+  const { getVirtualListeners } = await import('#node/platform/service-address/service-listeners.ts');
+  extendListeners(getVirtualListeners(settings), log);
 }
 
 /** Exits if another process is unavailable. Otherwise throws, a `SettingsError` if the operator can solve the problem. */
