@@ -24,7 +24,7 @@ interface SavedCertificates {
 
 /** `address` must be in lower case. */
 const hasAddress = ({ facts }: KnownCertificate, address: string): boolean =>
-  facts.addresses.some((item) => item.toLowerCase() === address);
+  facts.addresses.some((candidate) => candidate.toLowerCase() === address);
 
 const isBlocked = ({ status, trust }: KnownCertificate): boolean =>
   status === 'revoked' || trust === 'distrusted';
@@ -97,7 +97,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     this.#byFingerprint.add(sha256, row);
     this.#byKey.add(publicKeySha256, row);
     if (usages.includes('ca')) this.#authorities.add(row);
-    for (const address of new Set(addresses.map((item) => item.toLowerCase()))) {
+    for (const address of new Set(addresses.map((written) => written.toLowerCase()))) {
       const matches = (other: number): boolean =>
         !this.#erased.has(other) && hasAddress(this.#table.at(other), address);
       const last = this.#byAddress.findLast(address, matches);
@@ -175,7 +175,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   listByKey(publicKeySha256: string): KnownCertificate[] {
     const certificates = this.#loadVisible(this.#byKey.candidates(publicKeySha256));
     return certificates.filter(
-      (item) => item.facts.publicKeySha256 === publicKeySha256 && !isOnlyInDirectory(item),
+      (certificate) =>
+        certificate.facts.publicKeySha256 === publicKeySha256 && !isOnlyInDirectory(certificate),
     );
   }
 

@@ -98,8 +98,8 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     const counts = this.#counts.get(issuerId(change));
     if (counts) this.#counts.set(issuerId(change), { ...counts, unusable: 0 });
     for (const holder of this.#certificatesByHolder.keys())
-      this.#updateCertificates(holder, (item) => {
-        const issuer = findIssuerForRequest(this.issuers, item.address, item);
+      this.#updateCertificates(holder, (certificate) => {
+        const issuer = findIssuerForRequest(this.issuers, certificate.address, certificate);
         return issuer ? { autoRevoke: issuer.autoRevoke === true } : {};
       });
   }
@@ -107,13 +107,7 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
   #applyRequest(address: string, change: ExternalRequestEvent): void {
     const before = this.getRequest(address);
     if (change.type === 'ExternalRequestErased') {
-      const departure = { at: change.at, account: null };
-      this.#updateCertificates(address, (item) => ({
-        address: item.address.slice(item.address.lastIndexOf('@')),
-        departure,
-      }));
-      this.#moveCertificates(address, ERASED_HOLDER);
-      this.#requests.delete(address);
+      this.#erase(address, change.at);
       return;
     }
     const after = externalRequestDecider.evolve(before, change);
@@ -123,20 +117,31 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     if (issuer) this.#updateCounts(issuer, before, change);
     if (change.type !== 'ExternalRequestAnswered' || before.status !== 'waiting') return;
     const { certificate: sha256, notAfter, at } = change;
-    const origin = { address, issuer: before.issuer, group: before.group };
     const ordered = {
       sha256,
-      ...origin,
+      address,
+      issuer: before.issuer,
+      group: before.group,
       at,
       notAfter,
       autoRevoke: issuer?.autoRevoke === true,
       departure: null,
     };
     const otherCertificates = this.listByHolder(address).filter(
-      (item) => item.notAfter > at && item.sha256 !== sha256,
+      (certificate) => certificate.notAfter > at && certificate.sha256 !== sha256,
     );
     this.#certificatesByHolder.set(address, [...otherCertificates, ordered]);
     if (this.#users.getState(address).status === 'removed') this.#recordDeparture(address, at);
+  }
+
+  #erase(address: string, at: Instant): void {
+    const departure = { at, account: null };
+    this.#updateCertificates(address, (certificate) => ({
+      address: certificate.address.slice(certificate.address.lastIndexOf('@')),
+      departure,
+    }));
+    this.#moveCertificates(address, ERASED_HOLDER);
+    this.#requests.delete(address);
   }
 
   #updateCounts(issuer: ExternalIssuer, before: ExternalRequest, change: ExternalRequestEvent): void {
@@ -181,7 +186,10 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     holder: string,
     patch: (certificate: OrderedCertificate) => Partial<OrderedCertificate>,
   ): void {
-    const changed = this.listByHolder(holder).map((item) => ({ ...item, ...patch(item) }));
+    const changed = this.listByHolder(holder).map((certificate) => ({
+      ...certificate,
+      ...patch(certificate),
+    }));
     if (changed.length > 0) this.#certificatesByHolder.set(holder, changed);
   }
 
@@ -208,7 +216,11 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
 
   /** The last certificate that was ordered for this address, unless its user has left. */
   findLatestCertificate(address: string): OrderedCertificate | null {
-    return this.listByHolder(address).findLast((item) => item.address === address && !item.departure) ?? null;
+    return (
+      this.listByHolder(address).findLast(
+        (certificate) => certificate.address === address && !certificate.departure,
+      ) ?? null
+    );
   }
 
   listOrderedCertificates(): OrderedCertificate[] {
