@@ -6,7 +6,6 @@
  */
 
 import { hash } from 'node:crypto';
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { joinTexts, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
@@ -15,29 +14,22 @@ import {
   throwRefusal,
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import { certificateAddresses, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
 import type { ImportEntry, ImportReport } from './certificates-types.ts';
+import { findDomainKeys } from './find-domain-keys.ts';
 import { importCertificate, previewCertificate } from './import-certificate.ts';
-import {
-  assignDomainKeys,
-  type DomainKey,
-  listOwnerAddresses,
-  toOpenPgpDomainKey,
-  toSmimeDomainKey,
-} from './import-domain-keys.ts';
+import { assignDomainKeys, type DomainKey, listOwnerAddresses } from './import-domain-keys.ts';
 import { errorNote, keyNote } from './import-notes.ts';
 import { importOwnOpenPgp } from './import-openpgp-keys.ts';
 import { importPartnerKey, previewPartnerKey } from './import-partner-key.ts';
-import { trustRoot } from './import-roots.ts';
+import { trustRoots } from './import-roots.ts';
 import { importSmimeKey } from './import-smime-keys.ts';
 import {
   collectCertificates,
   type ParsedImport,
   parseImportFile,
-  readableCertificates,
   unreadableEntry,
 } from './parse-import-file.ts';
 import { assignKeys } from './select-imported-keys.ts';
@@ -71,14 +63,9 @@ export async function importFile(
     ];
     requireReadableEntry(entries);
     if (request.trustsRoots || request.domains) await awaitReadModels(deps);
-    return {
-      entries: [
-        ...(request.trustsRoots
-          ? await trustRoots(deps, parsed, entries, actor, { isPreview: false })
-          : entries),
-        ...(await assignDomainKeys(deps, domainKeys, entries, actor, { isPreview: false })),
-      ],
-    };
+    const mode = { isPreview: false };
+    const fileEntries = request.trustsRoots ? await trustRoots(deps, parsed, entries, actor, mode) : entries;
+    return { entries: [...fileEntries, ...(await assignDomainKeys(deps, domainKeys, entries, actor, mode))] };
   } catch (error) {
     throw toRefusal(error as Error);
   } finally {
@@ -93,10 +80,25 @@ export async function previewFile(
   atMs: number,
 ): Promise<ImportReport> {
   const parsed = await parseImportFile(deps, request).catch(throwRefusal);
+  const entries = await previewEntries(deps, parsed, atMs);
+  requireReadableEntry(entries);
+  const actor = { actor: '', reason: '', requestId: '', atMs }; // Nothing is recorded.
+  const domainKeys = await findDomainKeys(deps, parsed, request.domains, atMs);
+  const mode = { isPreview: true };
+  const fileEntries = request.trustsRoots ? await trustRoots(deps, parsed, entries, actor, mode) : entries;
+  return { entries: [...fileEntries, ...(await assignDomainKeys(deps, domainKeys, entries, actor, mode))] };
+}
+
+const ownKeyEntry = (name: string): ImportEntry => ({
+  what: 'private-key',
+  name,
+  outcome: 'new',
+  ...keyNote('withPrivateKey'),
+  id: null,
+});
+
+async function previewEntries(deps: ServiceDeps, parsed: ParsedImport, atMs: number): Promise<ImportEntry[]> {
   const entries = [...parsed.entries, ...parsed.smime.flatMap((file) => file.refused)];
-  const ownKeyEntry = (name: string): ImportEntry => {
-    return { what: 'private-key', name, outcome: 'new', ...keyNote('withPrivateKey'), id: null };
-  };
   for (const { name } of parsed.smime.flatMap((file) => file.keys)) entries.push(ownKeyEntry(name));
   for (const entry of readCertificateBundle(collectCertificates(parsed))) {
     if (entry.ok) entries.push(previewCertificate(deps, entry.certificate, atMs));
@@ -107,81 +109,7 @@ export async function previewFile(
     entries.push({ ...ownKeyEntry(name), ...(about ? { about } : {}) });
   }
   for (const key of parsed.partnerKeys) entries.push(await previewPartnerKey(deps, key, atMs));
-  requireReadableEntry(entries);
-  const actor = { actor: '', reason: '', requestId: '', atMs }; // Nothing is recorded.
-  const domainKeys = await findDomainKeys(deps, parsed, request.domains, atMs);
-  return {
-    entries: [
-      ...(request.trustsRoots
-        ? await trustRoots(deps, parsed, entries, actor, { isPreview: true })
-        : entries),
-      ...(await assignDomainKeys(deps, domainKeys, entries, actor, { isPreview: true })),
-    ],
-  };
-}
-
-async function trustRoots(
-  deps: ServiceDeps,
-  parsed: ParsedImport,
-  entries: readonly ImportEntry[],
-  actor: Actor,
-  { isPreview }: { isPreview: boolean },
-): Promise<ImportEntry[]> {
-  const byId = new Map(
-    readableCertificates(parsed).map((certificate) => [`smime/${certificate.sha256}`, certificate]),
-  );
-  const result: ImportEntry[] = [];
-  for (const entry of entries) {
-    const certificate = byId.get(entry.id ?? '');
-    result.push(certificate ? await trustRoot(deps, entry, certificate, actor, isPreview) : entry);
-  }
-  return result;
-}
-
-/** Returns the file's private keys or, if it has none, its public keys. Omits the CAs of their chains. */
-async function findDomainKeys(
-  deps: ServiceDeps,
-  parsed: ParsedImport,
-  listedDomains: readonly string[] | undefined,
-  atMs: number,
-): Promise<DomainKey[]> {
-  if (!listedDomains) return [];
-  const ownKeyHashes = parsed.smime
-    .flatMap((file) => file.keys)
-    .map(({ source }) => hash('sha256', source.publicKey));
-  const storedCertificates = ownKeyHashes
-    .flatMap((publicKeySha256) => deps.models.certificates.listByKey(publicKeySha256))
-    .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
-  const candidates = [
-    ...new Map(
-      [...readableCertificates(parsed), ...storedCertificates].map((certificate) => [
-        certificate.sha256,
-        certificate,
-      ]),
-    ).values(),
-  ];
-  const leaves = candidates.some((certificate) => !isCa(certificate))
-    ? candidates.filter((certificate) => !isCa(certificate))
-    : candidates;
-  const certificates =
-    ownKeyHashes.length > 0
-      ? candidates.filter((certificate) => ownKeyHashes.includes(certificate.publicKeySha256))
-      : leaves;
-  const keys = certificates.map((certificate) =>
-    toSmimeDomainKey(
-      previewCertificate(deps, certificate, atMs),
-      certificate,
-      ownKeyHashes.length > 0,
-      listedDomains,
-    ),
-  );
-  const isOwn = parsed.ownOpenPgp.length > 0;
-  const openPgpKeys = isOwn ? parsed.ownOpenPgp.map(({ keyData }) => keyData.publicKey) : parsed.partnerKeys;
-  for (const key of openPgpKeys) {
-    const entry = await previewPartnerKey(deps, key, atMs);
-    if (entry.id !== null) keys.push(toOpenPgpDomainKey(entry, isOwn, listedDomains));
-  }
-  return keys;
+  return entries;
 }
 
 function requireReadableEntry(entries: readonly ImportEntry[]): void {

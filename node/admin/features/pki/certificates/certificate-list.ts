@@ -4,11 +4,10 @@
  */
 
 import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { matchesSearch, paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import {
   certificateKind,
@@ -17,7 +16,7 @@ import {
   toOwnKeyRow,
   toPartnerKeyRow,
 } from './certificate-rows.ts';
-import type { CertificateRow, Conflict } from './certificates-types.ts';
+import type { CertificateRow } from './certificates-types.ts';
 import { fingerprintFromId, listOwnCas } from './known-certificates.ts';
 
 /** A list entry with its sort fields. */
@@ -151,6 +150,9 @@ function buildMatcher(search: string): Matcher {
   };
 }
 
+const isPreferred = (key: OwnKey, existing: OwnKey): boolean =>
+  existing.status === 'retired' || (existing.status !== 'active' && key.status === 'active');
+
 /** Deduplicates OpenPGP keys: a key has one record per user and per renewal. */
 function uniqueKeys(keys: Iterable<OwnKey>): Iterable<OwnKey> {
   const byFingerprint = new Map<string, OwnKey>();
@@ -158,41 +160,9 @@ function uniqueKeys(keys: Iterable<OwnKey>): Iterable<OwnKey> {
     const id = key.facts.fingerprint;
     if (id === undefined) continue;
     const existing = byFingerprint.get(id);
-    if (
-      !existing ||
-      existing.status === 'retired' ||
-      (existing.status !== 'active' && key.status === 'active')
-    )
-      byFingerprint.set(id, key);
+    if (!existing || isPreferred(key, existing)) byFingerprint.set(id, key);
   }
   return byFingerprint.values();
-}
-
-/** Certificates and keys awaiting an operator's decision, each with the one in use meanwhile. */
-export async function listConflicts(
-  deps: ServiceDeps,
-  request: PageRequest,
-  rowDeps: RowDeps,
-): Promise<Page<Conflict>> {
-  const undecided = listUndecidedKeys(deps.models, rowDeps.nowMs).filter(({ address }) =>
-    matchesSearch(request.search, address),
-  );
-  const page = paginate(undecided.reverse(), request); // Newest first.
-  const conflicts = await Promise.all(
-    page.rows.map(async ({ address, id, inUse }): Promise<Conflict[]> => {
-      const received = await findRowById(deps, id, rowDeps);
-      return received
-        ? [
-            {
-              address,
-              came: received,
-              inUse: inUse === null ? null : await findRowById(deps, inUse, rowDeps),
-            },
-          ]
-        : [];
-    }),
-  );
-  return { rows: conflicts.flat(), total: page.total };
 }
 
 export async function findRowById(

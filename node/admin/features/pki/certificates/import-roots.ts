@@ -8,15 +8,16 @@ import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { keyNote, type Note } from './import-notes.ts';
 import { isTrustedCa } from './known-certificates.ts';
+import { type ParsedImport, readableCertificates } from './parse-import-file.ts';
 import { trustCertificate } from './trust-certificate.ts';
 
 /** Returns the entry with the outcome of trusting it. The read models must already reflect the import. */
-export async function trustRoot(
+async function trustRoot(
   deps: ServiceDeps,
   entry: ImportEntry,
   certificate: X509Certificate,
   actor: Actor,
-  isPreview: boolean,
+  { isPreview }: { isPreview: boolean },
 ): Promise<ImportEntry> {
   const refuse = (note: Note): ImportEntry => ({ ...entry, outcome: 'refused', ...note });
   if (entry.what !== 'authority' || entry.outcome === 'refused') return entry;
@@ -38,4 +39,22 @@ export async function trustRoot(
   if (!stored) return refuse(keyNote('notStored'));
   await trustCertificate(deps, stored, 'trusted', metaForStep(actor, `trust|${facts.sha256}`));
   return { ...entry, name, outcome: 'imported', ...keyNote('isRoot') };
+}
+
+export async function trustRoots(
+  deps: ServiceDeps,
+  parsed: ParsedImport,
+  entries: readonly ImportEntry[],
+  actor: Actor,
+  mode: { isPreview: boolean },
+): Promise<ImportEntry[]> {
+  const byId = new Map(
+    readableCertificates(parsed).map((certificate) => [`smime/${certificate.sha256}`, certificate]),
+  );
+  const result: ImportEntry[] = [];
+  for (const entry of entries) {
+    const certificate = byId.get(entry.id ?? '');
+    result.push(certificate ? await trustRoot(deps, entry, certificate, actor, mode) : entry);
+  }
+  return result;
 }

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
+  type ListedRoot,
   type PublicRootsCommand,
   publicRootsDecider,
   ROOT_STREAMS,
@@ -103,7 +104,7 @@ class RootMaintainer {
       return;
     }
     const shipped = origin && (await findShippedUpdate(this.#deps.models, this.#purpose));
-    if (shipped) await this.#applyList(shipped, true, 'software upgrade');
+    if (shipped) await this.#applyList(shipped, 'software upgrade', { force: true });
     const url = this.#scheduledUrl();
     if (this.#deps.mayDownload && url !== null && this.#deps.nowMs() >= this.#downloadAtMs)
       await this.#download(url);
@@ -115,10 +116,7 @@ class RootMaintainer {
     const { asOf } = origin ?? (await loadShippedSummary(this.#purpose));
     const enabledAt = this.#deps.models.publicRoots.store.enabledAt ?? 0;
     const prefix = this.#purpose === 'tls' ? 'tls-roots' : 'public-roots';
-    const unapproved = roots.filter(({ needsApproval, notAfter }) => needsApproval && notAfter >= atMs);
-    const distrusted =
-      unapproved.length > 0 ? getDistrustedKeys(this.#deps.models, this.#purpose) : new Set();
-    const pendingCount = unapproved.filter(({ publicKeySha256 }) => !distrusted.has(publicKeySha256)).length;
+    const pendingCount = this.#countPending(roots, atMs);
     const isStale = atMs > Math.max(asOf + STALE_MS, enabledAt + GRACE_MS);
     const days = Math.floor((atMs - asOf) / DAY_MS);
     const { reason = '', alertAtMs = Infinity } = this.#currentFailure() ?? {};
@@ -148,6 +146,14 @@ class RootMaintainer {
     return this.#failure?.sourceKey === this.#currentSourceKey() ? this.#failure : null;
   }
 
+  /** The number of roots that await an operator's approval. */
+  #countPending(roots: readonly ListedRoot[], atMs: number): number {
+    const unapproved = roots.filter(({ needsApproval, notAfter }) => needsApproval && notAfter >= atMs);
+    if (unapproved.length === 0) return 0;
+    const distrusted = getDistrustedKeys(this.#deps.models, this.#purpose);
+    return unapproved.filter(({ publicKeySha256 }) => !distrusted.has(publicKeySha256)).length;
+  }
+
   /** The number of external users' certificates that recent updates have left untrusted. */
   #countRecentlyUntrusted(atMs: number): number {
     const { version } = this.#currentStore();
@@ -160,7 +166,7 @@ class RootMaintainer {
     return this.#lostTrustCache.count;
   }
 
-  async #applyList(list: RootList, force: boolean, reason: string) {
+  async #applyList(list: RootList, reason: string, { force = false } = {}) {
     const at = this.#deps.nowMs();
     const lostCount = this.#purpose === 'smime' ? countLosingTrust(this.#deps.models, list, at) : 0;
     const result = await executeCommand(
@@ -194,14 +200,11 @@ class RootMaintainer {
       if (this.#scheduledUrl() !== url) return; // Changed during the download.
       // The first download, too, is compared with a known list.
       if (this.#currentStore().origin === null) {
-        await this.#applyList(await loadShippedList(this.#purpose), false, 'first list');
+        await this.#applyList(await loadShippedList(this.#purpose), 'first list');
         await this.#deps.waitForCatchUp();
       }
-      const result = await this.#applyList(
-        await markForApproval(this.#deps.models, this.#purpose, list),
-        false,
-        'scheduled update',
-      );
+      const marked = await markForApproval(this.#deps.models, this.#purpose, list);
+      const result = await this.#applyList(marked, 'scheduled update');
       this.#downloadAtMs = this.#deps.nowMs() + DAY_MS;
       if (result.kind === 'refused')
         this.#recordFailure('The downloaded list looks truncated or outdated.', this.#deps.nowMs());
