@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { disclosureDecider, disclosureStream } from '#domain/admin/audit/disclosure.ts';
 import { userDecider, userStream } from '#domain/users/user.ts';
-import type { ErasurePreview } from '#node/admin/features/users/erasure/erasure-service.ts';
+import type { ErasurePreview } from '#node/admin/features/users/erasure/erasure-preview.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { benchGateway, listProcesses, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
 import { type BenchRow, figureRow } from './bench-row.ts';

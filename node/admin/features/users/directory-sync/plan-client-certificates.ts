@@ -68,21 +68,14 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   const skipped: SkippedCertificate[] = [];
   // Previously accepted certificates need no new check, unless a CA may have been distrusted or revoked since.
   const alreadyChecked = models.certificates.listCas().some(isDistrustedOrRevoked) ? null : before;
-  for (const [address, { own: entries, shared }] of entriesByUser(sources)) {
-    for (const { name, entry } of shared) {
-      const listed = extractCertificates(models, [entry], []);
-      if (listed.some((candidate) => candidate === null || isClientCertificate(models, candidate)))
-        skipped.push({ address: name, why: 'shared-address' });
-    }
-    const usable: CertificateDetails[] = [];
-    for (const candidate of extractCertificates(models, entries, alreadyChecked?.get(address) ?? [])) {
-      if (candidate === null) skipped.push({ address, why: 'unreadable' });
-      else if (isClientCertificate(models, candidate)) {
-        const reason = findSkipReason(sources, address, candidate);
-        if (reason === null) usable.push(candidate.facts);
-        else skipped.push({ address, why: reason });
-      }
-    }
+  for (const [address, entries] of entriesByUser(sources)) {
+    const { usable, rejected } = checkUserCertificates(
+      sources,
+      address,
+      entries,
+      alreadyChecked?.get(address) ?? [],
+    );
+    for (const certificate of rejected) skipped.push(certificate);
     const accepted = usable.sort(latestExpiryFirst).slice(0, CERTIFICATES_MAX);
     for (const facts of accepted)
       if (!models.certificates.get(facts.sha256)) newCertificates.set(facts.sha256, facts);
@@ -97,14 +90,40 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   const lostCount = [...before].filter(
     ([address, previous]) => !after.has(address) && previous.some(isUnexpired),
   ).length;
-  const sizes = { sizeBefore: before.size, size: after.size };
   return {
     newCertificates: [...newCertificates.values()],
     changes,
-    ...sizes,
+    sizeBefore: before.size,
+    size: after.size,
     lostCount,
     passedOver: skipped,
   };
+}
+
+/** `alreadyChecked` are the fingerprints of the user's certificates that need not be parsed again. */
+function checkUserCertificates(
+  sources: CertificateSources,
+  address: string,
+  { own, shared }: UserEntries,
+  alreadyChecked: readonly string[],
+): { usable: CertificateDetails[]; rejected: SkippedCertificate[] } {
+  const { models } = sources;
+  const usable: CertificateDetails[] = [];
+  const rejected: SkippedCertificate[] = [];
+  for (const { name, entry } of shared) {
+    const listed = extractCertificates(models, [entry], []);
+    if (listed.some((candidate) => candidate === null || isClientCertificate(models, candidate)))
+      rejected.push({ address: name, why: 'shared-address' });
+  }
+  for (const candidate of extractCertificates(models, own, alreadyChecked)) {
+    if (candidate === null) rejected.push({ address, why: 'unreadable' });
+    else if (isClientCertificate(models, candidate)) {
+      const reason = findSkipReason(sources, address, candidate);
+      if (reason === null) usable.push(candidate.facts);
+      else rejected.push({ address, why: reason });
+    }
+  }
+  return { usable, rejected };
 }
 
 const latestExpiryFirst = (a: CertificateDetails, b: CertificateDetails): number =>
@@ -136,14 +155,8 @@ function entriesByUser(sources: CertificateSources): Map<string, UserEntries> {
       const entry = withCertificates.get(account.dn);
       if (!entry || eligible.includes(account)) return [];
       const otherAddresses = enabledEntries.filter((other) => other !== account).flatMap(entryAddresses);
-      return [
-        {
-          name:
-            entryAddresses(account).find((candidateAddress) => !otherAddresses.includes(candidateAddress)) ??
-            address,
-          entry,
-        },
-      ];
+      const uniqueAddress = entryAddresses(account).find((candidate) => !otherAddresses.includes(candidate));
+      return [{ name: uniqueAddress ?? address, entry }];
     });
     byAddress.set(address, { own: eligible.flatMap(({ dn }) => withCertificates.get(dn) ?? []), shared });
   }

@@ -3,21 +3,18 @@
  * seat lets a user sign and decrypt with the gateway. A list entry's `also` holds its aliases.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
-import { type Directory, type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
+import { type Directory, directoryKey } from '#domain/users/directories.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { withAncestorGroups } from '#domain/users/nested-groups.ts';
 import { sample } from '#node/admin/features/users/directory/directory-types.ts';
-import { entriesToTable } from '#node/admin/features/users/directory/exported-entries.ts';
-import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
-import { readRows } from '#node/admin/features/users/directory/read-list.ts';
+import type { PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
 import { toPublishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
 import type { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type EntriesByName, entriesByName, findUserEntries, toAccount, withAccountIds } from './accounts.ts';
+import { entriesByName } from './accounts.ts';
 import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-types.ts';
-import { withNameColumns, withoutNamesOfMailboxes } from './name-attributes.ts';
 import { type ClientCertificatesPlan, planClientCertificates } from './plan-client-certificates.ts';
+import { planGroups, planUsers } from './plan-lists.ts';
 import { planSeats, type SeatsPlan } from './plan-seats.ts';
 import { type PublishingPlan, planPublishing } from './publishing.ts';
 import type { DirectoryContents } from './read-entries.ts';
@@ -34,15 +31,6 @@ export interface SyncPlan {
 
 type Entries = ReadonlyMap<string, ListEntry>;
 const NO_ENTRIES: Entries = new Map();
-const ENCODING = { encoding: 'utf-8', isEncodingAssumed: false };
-const NO_GROUPS = {
-  kind: 'groups',
-  entries: [],
-  attributes: [],
-  leftOut: [],
-  problems: [],
-  withoutAddress: 0,
-} as const;
 
 export function planSync(
   models: ReadModels,
@@ -56,9 +44,9 @@ export function planSync(
   // Group members are resolved against the users from this same sync.
   const directory = users.directoryAfter;
   const groups = planGroups({ directory, policy: models.policy }, settings, contents);
-  const groupsBefore = models.directory.list(groupsList)?.entries ?? NO_ENTRIES;
-  const before = createMembershipLookup(users.before, groupsBefore, models.directory);
-  const after = createMembershipLookup(users.after, groups?.after ?? groupsBefore, directory);
+  const storedGroups = models.directory.list(groupsList)?.entries ?? NO_ENTRIES;
+  const groupsBefore = createMembershipLookup(users.before, storedGroups, models.directory);
+  const groupsAfter = createMembershipLookup(users.after, groups?.after ?? storedGroups, directory);
   const seatGroups = settings.seats?.groups.map(entryKey) ?? [];
   const hasSeat = (userGroups: ReadonlySet<string>): boolean =>
     seatGroups.length === 0 || seatGroups.some((group) => userGroups.has(group));
@@ -71,7 +59,7 @@ export function planSync(
       accounts,
       atMs,
       possibleSharedMailboxes: contents.possibleSharedMailboxes,
-      isInSeatGroup: (key) => hasSeat(after(key)),
+      isInSeatGroup: (key) => hasSeat(groupsAfter(key)),
     });
   const certificates = planClientCertificates({
     models,
@@ -83,15 +71,15 @@ export function planSync(
     before: models.clientCertificates.holders(directoryKey(settings.name)),
   });
   const publishing = planPublishing(models, settings, contents, atMs);
-  const emptyGroups = groupsWithoutMembers(settings.seats?.groups ?? [], users.after, after);
+  const emptyGroups = groupsWithoutMembers(settings.seats?.groups ?? [], users.after, groupsAfter);
   const halts = findHalts(models, { settings, isStarted }, contents, {
     users,
     groups,
     seats,
     certificates,
     emptyGroups,
-    groupsBefore: before,
-    groupsAfter: after,
+    groupsBefore,
+    groupsAfter,
     hasSeat,
   });
   const preview: SyncPreview = {
@@ -110,45 +98,6 @@ export function planSync(
   return { users, groups, seats, certificates, publishing, preview };
 }
 
-function planUsers(
-  models: ReadModels,
-  settings: DirectorySettings,
-  contents: DirectoryContents,
-  accounts: EntriesByName,
-): PlannedImport {
-  const { directory } = models;
-  const columns = [
-    ...withNameColumns(settings, models).columns,
-    ...Object.keys(directory.names().attributes),
-  ];
-  const people = contents.users.map(withoutNamesOfMailboxes);
-  const parsed = readRows(entriesToTable(people, 'people', columns, directory), columns, directory);
-  const entriesWithIds = parsed.entries.map((user) => withAccountIds(user, accounts));
-  const entries = withGroupsOfFormerAddresses(models, settings, entriesWithIds, accounts);
-  return planList(
-    models,
-    { ...parsed, ...ENCODING, entries },
-    { list: settings.peopleList, isPartial: false },
-  );
-}
-
-/** Returns null if the directory has no groups and does not own the list, so that an imported file stays in effect. */
-function planGroups(
-  models: Pick<ReadModels, 'directory' | 'policy'>,
-  { name, groupsList: list }: DirectorySettings,
-  contents: DirectoryContents,
-): PlannedImport | null {
-  const { directory } = models;
-  const rows = entriesToTable(contents.groups, 'groups', [], directory);
-  // Groups without a known member carry no information.
-  const hasGroups = rows[0]?.cells.includes('member');
-  const storedList = directory.list(list);
-  if (!hasGroups && (storedList?.directory !== directoryKey(name) || storedList.entries.size === 0))
-    return null;
-  const parsed = hasGroups ? readRows(rows, [], directory) : NO_GROUPS;
-  return planList(models, { ...parsed, ...ENCODING }, { list, isPartial: false });
-}
-
 function groupsWithoutMembers(
   seatGroups: readonly string[],
   users: Entries,
@@ -162,12 +111,8 @@ function groupsWithoutMembers(
   return [...empty.values()];
 }
 
-function toSeatsPreview({
-  changes,
-  size,
-  manuallyManaged,
-  externalCount,
-}: SeatsPlan): Omit<SeatsPreview, 'emptyGroups'> {
+function toSeatsPreview(plan: SeatsPlan): Omit<SeatsPreview, 'emptyGroups'> {
+  const { changes, size, manuallyManaged, externalCount } = plan;
   const addresses = (kind: 'grant' | 'retire'): string[] =>
     changes.flatMap((change) => (change.kind === kind ? [change.address] : []));
   return {
@@ -194,40 +139,6 @@ function toCertificatesPreview(plan: ClientCertificatesPlan): ClientCertificates
     gone: sample(removed.map(({ address }) => address)),
     passedOver: sample(passedOver),
   };
-}
-
-/**
- * Gives users the groups that the file lists for a now unused address at which their account has or had its seat. The
- * groups go into the list so that rules see them; otherwise mail would leave without the protection that those groups
- * require.
- */
-function withGroupsOfFormerAddresses(
-  models: Pick<ReadModels, 'directory' | 'users'>,
-  { name, groupsList }: DirectorySettings,
-  users: readonly ListEntry[],
-  accounts: EntriesByName,
-): readonly ListEntry[] {
-  const file = models.directory.list(groupsList);
-  if (file === null || file.directory !== null) return users;
-  const inUse = new Set(users.flatMap((user) => [user.name, ...user.also]).map(entryKey));
-  const byAccount = new Map<string, readonly string[]>();
-  for (const [address, { groups }] of file.entries) {
-    if (inUse.has(address) || !address.includes('@')) continue;
-    const state = models.users.getState(addressKey(address));
-    const seat = state.status === 'removed' ? state.retired : state;
-    const link = seat && 'link' in seat ? seat.link : null;
-    if (link?.directory === directoryKey(name))
-      byAccount.set(link.id, [...(byAccount.get(link.id) ?? []), ...groups]);
-  }
-  if (byAccount.size === 0) return users;
-  return users.map((user) => {
-    const inheritedGroups = findUserEntries(user, accounts).flatMap(
-      (entry) => byAccount.get(toAccount(entry).id) ?? [],
-    );
-    if (inheritedGroups.length === 0) return user;
-    const groups = new Map([...inheritedGroups, ...user.groups].map((group) => [entryKey(group), group]));
-    return { ...user, groups: [...groups.values()] };
-  });
 }
 
 /**

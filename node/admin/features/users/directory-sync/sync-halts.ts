@@ -16,8 +16,6 @@ import type { DirectoryContents } from './read-entries.ts';
 
 const TOLERATED_LOSS = 2; // Two users may leave a small company or group on the same day.
 
-type Entries = PlannedImport['before'];
-
 interface PlannedChanges {
   readonly users: PlannedImport;
   readonly groups: PlannedImport | null;
@@ -36,72 +34,72 @@ export function findHalts(
   models: ReadModels,
   { settings, isStarted }: Pick<Directory, 'settings' | 'isStarted'>,
   contents: DirectoryContents,
-  {
-    users,
-    groups,
-    seats,
-    certificates,
-    emptyGroups,
-    groupsBefore: before,
-    groupsAfter: after,
-    hasSeat,
-  }: PlannedChanges,
+  changes: PlannedChanges,
 ): HaltReason[] {
-  const shrunk = checkShrunkGroups(models, settings, users.before, before, after);
-  const lost = checkLostGroups({
-    emptyGroups,
-    groupEntries: contents.groups,
-    users: [...users.before.keys()],
-    before,
-    lostViaGroupsFile: (groups === null ? (seats?.changes ?? []) : []).filter(
-      ({ kind, address }) =>
-        kind === 'retire' && !hasSeat(before(models.directory.findPrimaryAddress(address) ?? '')),
-    ).length,
-  });
+  const { users, groups, seats, certificates } = changes;
+  const { duplicateNames } = contents;
   return [
     ...checkLostUsers(settings, users),
-    ...[...shrunk, ...lost.filter(({ name }) => !shrunk.some((halt) => halt.name === name))].map((halt) => {
-      const knownSpellings = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
-      return { ...halt, name: knownSpellings.find((group) => entryKey(group) === halt.name) ?? halt.name };
-    }),
-    ...(isStarted && groups && contents.duplicateNames
-      ? checkAmbiguousGroups(models, settings, groups, contents.duplicateNames)
+    ...checkGroups(models, settings, contents.groups, changes),
+    ...(isStarted && groups && duplicateNames
+      ? checkAmbiguousGroups(models, settings, groups, duplicateNames)
       : []),
     ...(seats ? checkLostSeats(settings, seats) : []),
     ...checkLostCertificates(settings, certificates),
-    ...[...new Set([users, groups].flatMap((planned) => planned?.preview.idleRules ?? []))].map(
-      (name): HaltReason => ({ what: 'rule', name, before: 1, after: 0 }),
-    ),
+    ...checkIdleRules(changes),
   ];
 }
 
-interface LostGroupsInput {
-  /** Seat groups that have no members after the sync. */
-  readonly emptyGroups: readonly string[];
-  readonly groupEntries: readonly DirectoryEntry[];
-  /** The keys of the users before the sync; `before` gives each one's groups. */
-  readonly users: readonly string[];
-  readonly before: (key: string) => ReadonlySet<string>;
-  /** Number of users who lose their seats through a groups file, whose earlier contents are unknown. */
-  readonly lostViaGroupsFile: number;
+/** The groups that have shrunk or are lost, each once and under its usual spelling. */
+function checkGroups(
+  models: ReadModels,
+  settings: DirectorySettings,
+  groupEntries: readonly DirectoryEntry[],
+  changes: PlannedChanges,
+): HaltReason[] {
+  const shrunk = checkShrunkGroups(models, settings, changes);
+  const lost = checkLostGroups(models, groupEntries, changes);
+  return [...shrunk, ...lost.filter(({ name }) => !shrunk.some((halt) => halt.name === name))].map((halt) => {
+    const knownSpellings = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
+    return { ...halt, name: knownSpellings.find((group) => entryKey(group) === halt.name) ?? halt.name };
+  });
+}
+
+/** Halts if a rule would no longer match anybody. */
+function checkIdleRules({ users, groups }: PlannedChanges): HaltReason[] {
+  const rules = new Set([users, groups].flatMap((planned) => planned?.preview.idleRules ?? []));
+  return [...rules].map((name) => ({ what: 'rule', name, before: 1, after: 0 }));
+}
+
+/** The number of users who lose their seats through a groups file, whose earlier contents are unknown. */
+function countLostViaGroupsFile(
+  { directory }: ReadModels,
+  { groups, seats, groupsBefore, hasSeat }: PlannedChanges,
+): number {
+  if (groups !== null || !seats) return 0;
+  return seats.changes.filter(
+    ({ kind, address }) =>
+      kind === 'retire' && !hasSeat(groupsBefore(directory.findPrimaryAddress(address) ?? '')),
+  ).length;
 }
 
 /**
  * Seat groups that can no longer be found. These halt the sync however small they are, because the group was probably
- * renamed or moved. Pure.
+ * renamed or moved.
  */
-function checkLostGroups({
-  emptyGroups,
-  groupEntries,
-  users,
-  before,
-  lostViaGroupsFile,
-}: LostGroupsInput): HaltReason[] {
+function checkLostGroups(
+  models: ReadModels,
+  groupEntries: readonly DirectoryEntry[],
+  changes: PlannedChanges,
+): HaltReason[] {
+  const { emptyGroups, groupsBefore } = changes;
+  const userKeys = [...changes.users.before.keys()];
+  const lostViaGroupsFile = countLostViaGroupsFile(models, changes);
   return emptyGroups.map(entryKey).flatMap((name): HaltReason[] => {
     const matchingGroups = groupEntries.filter(({ dn }) => entryKey(commonName(dn)) === name);
     // The group exists and its last member has left. A group with unknown members may merely share the name.
     if (matchingGroups.length > 0 && matchingGroups.every(hasNoMember)) return [];
-    const memberCount = users.filter((key) => before(key).has(name)).length || lostViaGroupsFile;
+    const memberCount = userKeys.filter((key) => groupsBefore(key).has(name)).length || lostViaGroupsFile;
     return memberCount === 0 ? [] : [{ what: 'group', name, before: memberCount, after: 0 }];
   });
 }
@@ -159,11 +157,8 @@ function checkAmbiguousGroups(
     for (const group of groups) {
       const groupKey = entryKey(group);
       getSizes(groupKey).after += 1;
-      if (
-        !previousGroups.includes(groupKey) &&
-        (getSizes(groupKey).before === 0 || duplicateNames.has(groupKey))
-      )
-        names.set(groupKey, group);
+      const isAmbiguous = getSizes(groupKey).before === 0 || duplicateNames.has(groupKey);
+      if (isAmbiguous && !previousGroups.includes(groupKey)) names.set(groupKey, group);
     }
   }
   // Another list may have a group of this name, nested in one that is in use.
@@ -181,15 +176,13 @@ function checkAmbiguousGroups(
 function checkShrunkGroups(
   models: ReadModels,
   settings: DirectorySettings,
-  users: Entries,
-  before: (key: string) => ReadonlySet<string>,
-  after: (key: string) => ReadonlySet<string>,
+  { users, groupsBefore, groupsAfter }: PlannedChanges,
 ): HaltReason[] {
   const isInUse = createGroupUsageCheck(models, settings);
   const sizes = new Map<string, { before: number; lost: number }>();
-  for (const key of users.keys()) {
-    const previousGroups = before(key);
-    const currentGroups = after(key);
+  for (const key of users.before.keys()) {
+    const previousGroups = groupsBefore(key);
+    const currentGroups = groupsAfter(key);
     for (const group of previousGroups) {
       const size = sizes.get(group) ?? { before: 0, lost: 0 };
       size.before += 1;

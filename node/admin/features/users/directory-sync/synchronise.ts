@@ -5,12 +5,6 @@
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import {
-  clientCertificatesDecider,
-  clientCertificatesStream,
-  HOLDERS_MAX,
-} from '#domain/users/client-certificates.ts';
 import {
   breaksRule,
   DIRECTORIES_STREAM,
@@ -22,8 +16,6 @@ import {
   hasOnlyNameClashes,
   isSameCondition,
 } from '#domain/users/directories.ts';
-import { userListDecider, userListStream } from '#domain/users/user-list.ts';
-import type { PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
@@ -36,14 +28,14 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
-import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { SyncPreview } from './directories-types.ts';
 import { withNameColumns } from './name-attributes.ts';
-import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
 import { planSync, type SyncPlan } from './plan-sync.ts';
 import { type PublishingDeps, publishCertificates } from './publishing.ts';
 import { readEntries } from './read-entries.ts';
-import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
+import { recordClientCertificates } from './record-client-certificates.ts';
+import { ENTRIES_PER_APPEND, recordList } from './record-list.ts';
 import { recordSeats } from './record-seats.ts';
 
 export type SyncResult =
@@ -93,61 +85,11 @@ export async function synchronise(
   // Record certificates at a new primary address before the list points there, so that no message finds the user
   // without them.
   await recordHolders('new');
-  for (const list of groups ? [users, groups] : [users]) await importList(deps, directory, list, actor);
+  for (const list of groups ? [users, groups] : [users]) await recordList(deps, directory, list, actor);
   await recordHolders('listed');
   if (seats) await recordSeats(deps, directory, seats.changes, actor).catch(throwRefusal);
   const published = publishing && (await publishCertificates(deps, publishing, actor));
   return { kind: 'done', preview: { ...preview, published } };
-}
-
-const ENTRIES_PER_APPEND = 10_000; // The event log accepts 7.5 MB per append, which allows 750 bytes per entry.
-
-/**
- * Imports in parts, since a directory cannot be split into several lists; removals go last. The list's stream is not
- * read again: the append expects the version that the read models have.
- */
-async function importList(
-  deps: ServiceDeps,
-  directory: string,
-  plannedImport: PlannedImport,
-  actor: Actor,
-): Promise<void> {
-  const { change, preview } = plannedImport;
-  const { list, kind, size } = preview;
-  const stream = userListStream(list);
-  const upserts = [...change.added, ...change.changed];
-  let state = deps.models.directory.list(list)?.state ?? userListDecider.initialState;
-  let { version } = plannedImport;
-  for (
-    let offset = 0;
-    offset < upserts.length || (offset === 0 && change.gone.length > 0);
-    offset += ENTRIES_PER_APPEND
-  ) {
-    const isLast = offset + ENTRIES_PER_APPEND >= upserts.length;
-    const command = {
-      type: 'ImportUserList' as const,
-      list,
-      kind,
-      version,
-      size,
-      directory,
-      set: upserts.slice(offset, offset + ENTRIES_PER_APPEND),
-      gone: isLast ? change.gone : [],
-      losing: change.losing.length,
-      confirmed: true,
-      at: actor.atMs,
-    };
-    const decision = userListDecider.decide(command, state);
-    if (decision.kind === 'refused') throw refusal(decision.refusal);
-    const meta = metaForStep(actor, `${kind}|${offset}`);
-    const drafts = decision.events.map((event, index) =>
-      toNewEvent(userListDecider, stream, event, meta, index),
-    );
-    await appendWithRetry(deps.ledger, drafts, { stream, version }).catch(throwRefusal);
-    state = decision.events.reduce(userListDecider.evolve, state);
-    version = state.version;
-  }
-  await awaitReadModels(deps);
 }
 
 export async function recordCondition(
@@ -180,42 +122,6 @@ export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
       advice: refusalText(breaksRule(halts) ? 'directories.changeRuleFirst' : 'directories.confirmPreview'),
     },
   );
-}
-
-/** Records users' certificates from a directory: first the new certificates, then their holders. */
-async function recordClientCertificates(
-  deps: BatchDeps,
-  directory: string,
-  { newCertificates, changes }: Pick<ClientCertificatesPlan, 'newCertificates' | 'changes'>,
-  meta: CommandMeta,
-): Promise<void> {
-  const { certificates, directories } = deps.models;
-  const at = meta.atMs;
-  const stepMeta = (step: string): CommandMeta => metaForStep(meta, step);
-  await recordInBatches(deps, newCertificates, stepMeta('certificates'), (facts, changeMeta, firstIndex) => {
-    const keyKnownFor = certificates.listAddressesByKey(facts.publicKeySha256);
-    const decision = certificateDecider.decide(
-      { type: 'ImportCertificate', ...facts, origin: 'directory', keyKnownFor, at },
-      certificates.get(facts.sha256) ?? certificateDecider.initialState,
-    );
-    if (decision.kind === 'refused') return []; // A concurrent change; the next sync will see it.
-    const stream = certificateStream(facts.sha256);
-    return decision.events.map((event, index) =>
-      toNewEvent(certificateDecider, stream, event, changeMeta, firstIndex + index),
-    );
-  });
-  const batches = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, index) =>
-    changes.slice(index * HOLDERS_MAX, (index + 1) * HOLDERS_MAX),
-  );
-  await recordInBatches(deps, batches, stepMeta('holders'), (holders, changeMeta, firstIndex) => {
-    const command = { type: 'RecordClientCertificates', holders, at } as const;
-    const decision = clientCertificatesDecider.decide(command, null);
-    if (decision.kind === 'refused' || directories.find(directory) === null) return [];
-    const stream = clientCertificatesStream(directory);
-    return decision.events.map((event, index) =>
-      toNewEvent(clientCertificatesDecider, stream, event, changeMeta, firstIndex + index),
-    );
-  });
 }
 
 /** Tracks when this gateway last read each directory, and serialises reads because a large one uses a lot of memory. */

@@ -3,7 +3,8 @@
 import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import type { RefusalText } from '#node/admin/server/api/refusal-text.ts';
 import { serveJobs } from '#node/mail/workers/worker-jobs.ts';
-import { type FetchEntries, type FileJob, type FilePlan, planFile } from './plan-file.ts';
+import type { FetchEntries } from './copy-lists.ts';
+import { type FileJob, type FilePlan, planFile } from './plan-file.ts';
 
 export type ImportReply = FilePlan | ({ readonly refused: RefusalCode } & RefusalText);
 

@@ -9,9 +9,10 @@ import { callHandlers } from '#node/platform/ipc/port.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { listMaintainers } from './choose-list-name.ts';
+import type { FetchEntries } from './copy-lists.ts';
 import type { ImportRequest } from './import-types.ts';
 import type { ImportPort, ImportReply } from './import-worker.ts';
-import type { FetchEntries, FileJob, FilePlan } from './plan-file.ts';
+import type { FileJob, FilePlan } from './plan-file.ts';
 
 const MEMORY_MB = 256; // Fits 200,000 users in the file and as many in the lists. With a higher limit, V8 collects less often.
 const YOUNG_GENERATION_MB = 6;

@@ -1,33 +1,24 @@
 /** Streams the rows of one sheet of an Excel workbook (.xlsx, ECMA-376). A formula yields its last calculated value. */
 
 import { posix } from 'node:path';
-import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
-import { type Entry, fromBufferPromise } from 'yauzl';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
-import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   createCellTextCollector,
   normalizeCellNumber,
   parseColumnIndex,
 } from '#node/formats/documents/sheet-cells.ts';
-import { type Attributes, createXmlParser, type XmlHandler } from '#node/formats/documents/xml-parser.ts';
+import type { Attributes, XmlHandler } from '#node/formats/documents/xml-parser.ts';
 import type { Warn } from './import-warnings.ts';
+import { openArchive, type ParsePart, throwUnreadable, unreadableError } from './workbook-archive.ts';
 
-const PART_BYTES_MAX = 200 * 1024 * 1024; // Unpacked. A sheet of 100,000 rows and 40 columns has about 150 MB.
-const PARTS_MAX = 10_000;
 const COLUMNS_MAX = 1000;
 const LONG_STRING_CHARS = 300; // Above this length, deflating saves more than it adds.
-
-const unreadableError = (problem: RefusalText): AdminRefusal =>
-  new AdminRefusal('malformed', 'tables.unreadableWorkbook', { problem });
-
-function throwUnreadable(error: unknown): never {
-  throw error instanceof AdminRefusal ? error : unreadableError(refusalText('tables.workbook.damaged'));
-}
-
-/** Parses a part of the archive, pausing after each chunk. */
-type ParsePart = (path: string, handler: XmlHandler) => AsyncGenerator<void>;
+// Each call allocates its buffers, so they are no larger than one cell needs.
+const DEFLATE_OPTIONS = { windowBits: 10, memLevel: 2, chunkSize: 512 };
+const INFLATE_OPTIONS = { windowBits: 10, chunkSize: 2048 };
 
 interface Workbook {
   /** The names of the visible sheets. */
@@ -57,7 +48,7 @@ export async function openWorkbook(
     ? await readSharedStrings(parsePart, resolvePath(sharedStringsRelation))
     : () => '';
   const readRows = (path: string, warnForRow: Warn) =>
-    readSheetRows(parsePart, path, getSharedString, isStale, warnForRow);
+    readSheetRows(parsePart, path, new RowCollector({ getSharedString, isStale }, warnForRow));
   const findFirstList = async () => {
     for (const sheet of visible) if (await isList(readRows(sheet.path, () => {}))) return sheet;
     return visible[0];
@@ -95,36 +86,6 @@ async function listSheets(parsePart: ParsePart, relations: readonly Attributes[]
   });
 }
 
-async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
-  const archive = await fromBufferPromise(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), {
-    lazyEntries: true,
-  });
-  if (archive.entryCount > PARTS_MAX) throw unreadableError(refusalText('tables.workbook.tooManyParts'));
-  const parts = new Map<string, Entry>();
-  for await (const entry of archive.eachEntry()) parts.set(entry.fileName.toLowerCase(), entry);
-  if (!parts.has('xl/workbook.xml')) throw new AdminRefusal('malformed', 'tables.notWorkbook');
-  return async function* (path, handler) {
-    const entry = parts.get(path.toLowerCase());
-    if (!entry) throw unreadableError(refusalText('tables.workbook.partMissing'));
-    // Unpacking stops at the declared size, so a part gains nothing by understating it.
-    if (entry.uncompressedSize > PART_BYTES_MAX)
-      throw unreadableError(refusalText('tables.workbook.tooLarge'));
-    const parser = createXmlParser(handler);
-    const decoder = new TextDecoder();
-    let checksum = 0;
-    try {
-      for await (const chunk of await archive.openReadStreamPromise(entry)) {
-        checksum = crc32(chunk, checksum);
-        parser.write(decoder.decode(chunk, { stream: true }));
-        yield;
-      }
-    } catch (error) {
-      throwUnreadable(error);
-    }
-    if (checksum !== entry.crc32) throw unreadableError(refusalText('tables.workbook.damaged'));
-  };
-}
-
 type SharedStrings = (index: number) => string;
 
 /** Long strings are kept deflated, since each user's list of groups is one. */
@@ -134,7 +95,7 @@ async function readSharedStrings(parsePart: ParsePart, path: string): Promise<Sh
     value.length < LONG_STRING_CHARS
       ? value
       : {
-          deflated: deflateRawSync(value, { windowBits: 10, memLevel: 2, chunkSize: 512 }).toString('latin1'),
+          deflated: deflateRawSync(value, DEFLATE_OPTIONS).toString('latin1'),
         };
   const text = createCellTextCollector();
   const close = (name: string, content: string): unknown =>
@@ -146,64 +107,98 @@ async function readSharedStrings(parsePart: ParsePart, path: string): Promise<Sh
     const entry = strings[index] ?? '';
     return typeof entry === 'string'
       ? entry
-      : inflateRawSync(Buffer.from(entry.deflated, 'latin1'), { windowBits: 10, chunkSize: 2048 }).toString();
+      : inflateRawSync(Buffer.from(entry.deflated, 'latin1'), INFLATE_OPTIONS).toString();
   };
 }
 
-/** `isStale`: the workbook asks to be calculated when it is opened. */
+/** What all sheets of a workbook share. */
+interface WorkbookContext {
+  readonly getSharedString: SharedStrings;
+  /** The workbook asks to be calculated when it is opened. */
+  readonly isStale: boolean;
+}
+
 async function* readSheetRows(
   parsePart: ParsePart,
   path: string,
-  getSharedString: SharedStrings,
-  isStale: boolean,
-  warn: Warn,
+  collector: RowCollector,
 ): AsyncGenerator<TableRow[]> {
-  const rows: TableRow[] = [];
-  const text = createCellTextCollector();
-  let cells: string[] = [];
-  let line = 0;
-  let column = 0;
-  let type = '';
-  let isHidden = false;
-  let isFormula = false;
-  function open(name: string, { r: reference, t: cellType = 'n', hidden = '', ref = '' }: Attributes): void {
+  const handler: XmlHandler = {
+    open: (name, attributes) => collector.open(name, attributes),
+    close: (name, content) => collector.close(name, content),
+  };
+  for await (const _ of parsePart(path, handler)) yield collector.takeRows();
+}
+
+/** Builds rows from the XML elements of a sheet. */
+class RowCollector {
+  readonly #workbook: WorkbookContext;
+  readonly #warn: Warn;
+  readonly #rows: TableRow[] = [];
+  readonly #text = createCellTextCollector();
+  #cells: string[] = [];
+  #line = 0;
+  #isHiddenRow = false;
+  #column = 0;
+  #cellType = '';
+  #isFormula = false;
+
+  constructor(workbook: WorkbookContext, warn: Warn) {
+    this.#workbook = workbook;
+    this.#warn = warn;
+  }
+
+  /** The rows that have been completed since the last call. */
+  takeRows(): TableRow[] {
+    return this.#rows.splice(0);
+  }
+
+  open(name: string, { r: reference, t: cellType = 'n', hidden = '', ref: range = '' }: Attributes): void {
     if (name === 'row') {
-      line = Number(reference) || line + 1;
-      column = -1;
-      cells = [];
-      isHidden = /1|true/.test(hidden);
+      this.#line = Number(reference) || this.#line + 1;
+      this.#column = -1;
+      this.#cells = [];
+      this.#isHiddenRow = /1|true/.test(hidden);
     }
     if (name === 'c') {
-      column = reference ? parseColumnIndex(reference) : column + 1;
-      type = cellType;
-      isFormula = false;
+      this.#column = reference ? parseColumnIndex(reference) : this.#column + 1;
+      this.#cellType = cellType;
+      this.#isFormula = false;
     }
-    if (name === 'f') isFormula = true;
-    if (name === 'mergeCell' && new Set(ref.match(/\d+/g)).size > 1) warn('mergedCells', { range: ref });
+    if (name === 'f') this.#isFormula = true;
+    if (name === 'mergeCell' && spansRows(range)) this.#warn('mergedCells', { range });
   }
-  function closeCell(): void {
-    const value = text.take();
+
+  close(name: string, content: string): void {
+    if (name === 'c') this.#closeCell();
+    else if (name === 'row' && this.#cells.length > 0) this.#closeRow();
+    else this.#text.close(name, content);
+  }
+
+  #closeCell(): void {
+    const { getSharedString, isStale } = this.#workbook;
+    const type = this.#cellType;
+    const value = this.#text.take();
     // Scripts write formulas without results, or with 0 as a placeholder. An empty result has the type `str`.
     const lacksResult = value === '' && type !== 'str';
     const isPlaceholder = isStale && type === 'n' && value === '0';
-    const isUncalculated = isFormula && (lacksResult || isPlaceholder);
-    if (isUncalculated) warn('uncalculated', { line });
+    const isUncalculated = this.#isFormula && (lacksResult || isPlaceholder);
+    if (isUncalculated) this.#warn('uncalculated', { line: this.#line });
     if (isUncalculated || value === '') return;
-    if (!(column >= 0 && column < COLUMNS_MAX))
+    if (!(this.#column >= 0 && this.#column < COLUMNS_MAX))
       throw unreadableError(refusalText('tables.workbook.tooManyColumns', { max: COLUMNS_MAX }));
-    cells[column] = decodeCell(type, value, getSharedString);
+    this.#cells[this.#column] = decodeCell(type, value, getSharedString);
   }
-  function closeRow(): void {
-    if (isHidden) warn('hiddenRows', { line });
-    rows.push({ line, cells: Array.from(cells, (cell = '') => cell) });
+
+  #closeRow(): void {
+    const line = this.#line;
+    if (this.#isHiddenRow) this.#warn('hiddenRows', { line });
+    this.#rows.push({ line, cells: Array.from(this.#cells, (cell = '') => cell) });
   }
-  function close(name: string, content: string): void {
-    if (name === 'c') closeCell();
-    else if (name === 'row' && cells.length > 0) closeRow();
-    else text.close(name, content);
-  }
-  for await (const _ of parsePart(path, { open, close })) yield rows.splice(0);
 }
+
+/** `range` is a reference such as `A1:B2`. */
+const spansRows = (range: string): boolean => new Set(range.match(/\d+/g)).size > 1;
 
 /** `type` is the cell's `t` attribute. */
 function decodeCell(type: string, value: string, getSharedString: SharedStrings): string {

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type CloudDirectory, resolveEndpoints } from '#domain/users/cloud-directory.ts';
 import { type ApiResponse, CloudFailure, parseApiResponse } from '#node/platform/oauth/cloud-response.ts';
 import { createEntraClient } from '#node/platform/oauth/entra-client.ts';
-import { type CloudApi, type CloudProtocol, type Page, readAllPages } from './cloud-api.ts';
+import type { CloudApi, CloudProtocol } from './cloud-api.ts';
 import {
   type CloudContents,
   type CloudQuery,
@@ -11,11 +11,10 @@ import {
   type Member,
   withMembers,
 } from './cloud-entries.ts';
+import { buildListPath, createPager, getBatched, optionalString, PAGE_SIZE } from './graph-requests.ts';
 
 type EntraDirectory = Extract<CloudDirectory, { provider: 'entra' }>;
 
-const PAGE_SIZE = 999;
-const BATCH_SIZE = 20;
 const PROBE_ACCOUNTS = 5;
 const PERMISSION_ADVICE =
   'grant the application permissions User.Read.All and GroupMember.Read.All, with admin consent';
@@ -48,7 +47,6 @@ const PROPERTIES = new Map([
   ['sn', 'surname'],
 ]);
 
-const optionalString = z.string().nullish();
 const addressFields = {
   id: z.string().min(1),
   mail: optionalString,
@@ -68,27 +66,6 @@ const memberSchema = z.object({ id: z.string().min(1), '@odata.type': z.string()
 const mailboxSchema = z.object({
   userPurpose: optionalString.or(z.object({ value: optionalString }).transform(({ value }) => value)),
 });
-const batchSchema = z.object({
-  responses: z.array(
-    z.object({
-      id: z.string(),
-      status: z.number(),
-      headers: z.record(z.string(), z.coerce.string()).nullish(),
-      body: z.unknown().optional(),
-    }),
-  ),
-});
-
-function createPager<T>(api: CloudApi, itemSchema: z.ZodType<T>, isSample: boolean) {
-  const schema = z.object({ value: z.array(itemSchema), '@odata.nextLink': optionalString });
-  const toPage = ({ body }: ApiResponse): Page<T> => {
-    const page = parseApiResponse(schema, body);
-    return { items: page.value, next: isSample ? undefined : (page['@odata.nextLink'] ?? undefined) };
-  };
-  return (firstResponse: ApiResponse): Promise<T[]> =>
-    readAllPages(toPage(firstResponse), (url) => api.call(url).then(toPage));
-}
-
 /** `SMTP:` marks the primary address. The sign-in name is never used, since it may merely look like an address. */
 function collectAddresses({ mail, proxyAddresses }: z.infer<typeof groupSchema>): string[] {
   const withPrefix = (prefix: string): string[] =>
@@ -98,57 +75,8 @@ function collectAddresses({ mail, proxyAddresses }: z.infer<typeof groupSchema>)
   return [...new Set([...withPrefix('SMTP:'), ...(mail ? [mail] : []), ...withPrefix('smtp:')])];
 }
 
-/** Gets the paths in JSON batches. A request that fails within its batch is repeated on its own, with the usual retries. */
-async function getBatched<T>(
-  api: CloudApi,
-  paths: readonly string[],
-  expected: readonly number[],
-  handleResponse: (response: ApiResponse, index: number) => T | Promise<T>,
-): Promise<T[]> {
-  const getBatch = async (start: number): Promise<T[]> => {
-    const requests = paths
-      .slice(start, start + BATCH_SIZE)
-      .map((url, offset) => ({ id: `${offset}`, method: 'GET', url }));
-    const { responses } = parseApiResponse(
-      batchSchema,
-      (await api.call('/v1.0/$batch', { body: { requests } })).body,
-    );
-    for (const { status, headers } of responses) {
-      const [, retryAfter] =
-        Object.entries(headers ?? {}).find(([name]) => /^retry-after$/i.test(name)) ?? [];
-      if (status === 429 || retryAfter !== undefined) api.backOff(retryAfter);
-    }
-    return Promise.all(
-      requests.map(async ({ id, url }, offset) => {
-        const { status = 500, body } = responses.find((response) => response.id === id) ?? {};
-        const isFinal = status === 200 || (status < 500 && expected.includes(status));
-        return handleResponse(
-          isFinal ? { status, body } : await api.call(`/v1.0${url}`, { expected }),
-          start + offset,
-        );
-      }),
-    );
-  };
-  const starts = Array.from(
-    { length: Math.ceil(paths.length / BATCH_SIZE) },
-    (_, offset) => offset * BATCH_SIZE,
-  );
-  return (await Promise.all(starts.map(getBatch))).flat();
-}
-
-const buildListPath = (
-  resource: string,
-  properties: readonly string[],
-  filter: string,
-  size = PAGE_SIZE,
-): string =>
-  `/v1.0/${resource}?$select=${[...new Set(properties)].join(',')}&$top=${size}` +
-  (filter && `&$filter=${encodeURIComponent(filter)}`);
-
-async function readUsers(
-  api: CloudApi,
-  { peopleFilter, columns, sampleSize }: CloudQuery,
-): Promise<CloudUser[]> {
+async function readUsers(api: CloudApi, query: CloudQuery): Promise<CloudUser[]> {
+  const { peopleFilter, columns } = query;
   const additional = columns
     .filter(
       (name) => /^[a-z]\w*$/i.test(name) && !/^(?:costCenter|division|extensionAttribute\d+)$/i.test(name),
@@ -157,27 +85,33 @@ async function readUsers(
   const attributes = Object.entries({ ...Object.fromEntries(additional), ...ATTRIBUTES });
   const properties = [...Object.keys(userSchema.shape), ...attributes.map(([, property]) => property)];
   const firstResponse = await api.call(buildListPath('users', properties, peopleFilter));
-  const users = await createPager(api, userSchema, sampleSize !== undefined)(firstResponse);
+  const users = await createPager(api, userSchema, query)(firstResponse);
   // With only User.ReadBasic.All, Graph omits the state instead of refusing.
   if (users.length > 0 && users.every(({ accountEnabled }) => typeof accountEnabled !== 'boolean'))
     throw new CloudFailure('permission', `the state of the accounts is not visible: ${PERMISSION_ADVICE}`);
-  return users.flatMap((user): CloudUser[] => {
-    const addresses = collectAddresses(user);
-    if (addresses.length === 0) return [];
-    const accountState = user.accountEnabled === false ? 'disabled' : 'active';
-    const state = user.userType === 'Guest' ? 'external' : accountState;
-    const byLowerCase = new Map(Object.entries(user).map(([name, value]) => [name.toLowerCase(), value]));
-    // A disabled account that sends mail is a shared mailbox or a room, whatever its name says.
-    const values = attributes
-      .filter(([, property]) => state !== 'disabled' || !/^(?:givenName|surname)$/i.test(property))
-      .map(([name, property]) => [name, byLowerCase.get(property.toLowerCase())]);
-    const allAttributes = {
-      ...user.onPremisesExtensionAttributes,
-      ...user.employeeOrgData,
-      ...Object.fromEntries(values),
-    };
-    return [{ id: user.id, name: user.displayName ?? '', addresses, state, attributes: allAttributes }];
-  });
+  return users.flatMap((user) => toCloudUser(user, attributes) ?? []);
+}
+
+/** Null for an account without an address. `attributes` pairs each attribute's name with Graph's property. */
+function toCloudUser(
+  user: z.infer<typeof userSchema>,
+  attributes: readonly (readonly [string, string])[],
+): CloudUser | null {
+  const addresses = collectAddresses(user);
+  if (addresses.length === 0) return null;
+  const accountState = user.accountEnabled === false ? 'disabled' : 'active';
+  const state = user.userType === 'Guest' ? 'external' : accountState;
+  const byLowerCase = new Map(Object.entries(user).map(([name, value]) => [name.toLowerCase(), value]));
+  // A disabled account that sends mail is a shared mailbox or a room, whatever its name says.
+  const values = attributes
+    .filter(([, property]) => state !== 'disabled' || !/^(?:givenName|surname)$/i.test(property))
+    .map(([name, property]) => [name, byLowerCase.get(property.toLowerCase())]);
+  const allAttributes = {
+    ...user.onPremisesExtensionAttributes,
+    ...user.employeeOrgData,
+    ...Object.fromEntries(values),
+  };
+  return { id: user.id, name: user.displayName ?? '', addresses, state, attributes: allAttributes };
 }
 
 /** The accounts of these mailboxes are disabled although they are in use. */
@@ -213,19 +147,19 @@ async function withSharedMailboxes(api: CloudApi, users: readonly CloudUser[]) {
   return { users: updatedUsers, unknownMailboxes };
 }
 
-async function readGroups(api: CloudApi, { groupsFilter, sampleSize }: CloudQuery) {
-  const isSample = sampleSize !== undefined;
+async function readGroups(api: CloudApi, query: CloudQuery) {
+  const { groupsFilter, sampleSize } = query;
   const firstResponse = await api.call(
     buildListPath('groups', Object.keys(groupSchema.shape), groupsFilter, sampleSize),
   );
-  const listed = await createPager(api, groupSchema, isSample)(firstResponse);
+  const listed = await createPager(api, groupSchema, query)(firstResponse);
   const hidden = new Map(
     listed
       .filter((group) => group.visibility?.toLowerCase() === 'hiddenmembership')
       .map((group) => [group.id, group]),
   );
   const hiddenGroups: string[] = [];
-  const readAllMembers = createPager(api, memberSchema, isSample);
+  const readAllMembers = createPager(api, memberSchema, query);
   const readMembers = async (id: string, response: ApiResponse): Promise<Member[]> => {
     if (response.status === 403 && !hidden.has(id))
       throw new CloudFailure('permission', `the members of a group are not visible: ${PERMISSION_ADVICE}`);
