@@ -19,7 +19,7 @@ const PasswordForm = lazy(async () => ({
   default: (await import('#ui/auth/password-form.tsx')).PasswordForm,
 }));
 const ProviderReturnPage = lazy(() => import('#ui/auth/provider-return-page.tsx'));
-const TwoFactorSetupPage = lazy(() => import('#ui/auth/two-factor-settings.tsx'));
+const TwoFactorSetupPage = lazy(() => import('#ui/auth/two-factor-setup-page.tsx'));
 
 export function AuthGate() {
   const { t } = useTranslation();

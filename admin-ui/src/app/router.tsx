@@ -1,6 +1,5 @@
-/** The UI's routes and error pages. All pages but the overview are loaded on demand. */
+/** The UI's routes. All pages but the overview are loaded on demand. */
 
-import { Button, Stack } from '@mantine/core';
 import {
   createRootRoute,
   createRoute,
@@ -9,37 +8,12 @@ import {
   type RouteComponent,
   redirect,
 } from '@tanstack/react-router';
-import { useEffect } from 'react';
-import { useTranslation } from 'react-i18next';
 import { VIEWED_AT } from '#ui/api/past.ts';
-import { PageHeader } from '#ui/components/layout.tsx';
-import { ButtonLink } from '#ui/components/links.tsx';
-import { Notice } from '#ui/components/notice.tsx';
-import { MissingFileError, reloadWhenReachable } from '#ui/loading/missing-file.ts';
 import { OverviewPage } from '#ui/pages/overview/overview-page.tsx';
 import { AuthGate } from './auth-gate.tsx';
+import { NotFound, UnexpectedError } from './error-pages.tsx';
 import { FirstPage } from './menu.tsx';
-
-const SEARCH_CHARS_MAX = 320; // The longest email address.
-
-const toSearchText = (value: unknown): string =>
-  typeof value === 'string' ? value.slice(0, SEARCH_CHARS_MAX) : '';
-
-type Search<Name extends string> = { [Key in Name]?: string | undefined };
-
-/** Accepts these search parameters as text. Empty ones are dropped from the URL. */
-const textParams =
-  <Name extends string>(...names: Name[]) =>
-  (search: Record<string, unknown>) =>
-    Object.fromEntries(names.map((name) => [name, toSearchText(search[name]) || undefined])) as Search<Name>;
-
-/** Like `textParams`, but also accepts numbers, which is how the router parses digits. */
-const scalarParams =
-  <Name extends string>(...names: Name[]) =>
-  (search: Record<string, unknown>): Search<Name> =>
-    Object.fromEntries(
-      names.flatMap((name) => (search[name] ? [[name, toSearchText(String(search[name]))]] : [])),
-    ) as never;
+import { type Search, scalarParams, textParams } from './url-params.ts';
 
 type SetupSearch = Search<'step' | 'from' | 'to'> & { since?: number | undefined };
 
@@ -63,8 +37,25 @@ const messages = createRoute({
   getParentRoute: () => root,
   path: '/mails',
   validateSearch: scalarParams(
-    ...(['view', 'group', 'order', 'open', 'search', 'from', 'to', 'address', 'direction', 'left'] as const),
-    ...(['status', 'state', 'rule', 'server', 'since', 'until', 'domain', 'kind', 'age'] as const),
+    'view',
+    'group',
+    'order',
+    'open',
+    'search',
+    'from',
+    'to',
+    'address',
+    'direction',
+    'left',
+    'status',
+    'state',
+    'rule',
+    'server',
+    'since',
+    'until',
+    'domain',
+    'kind',
+    'age',
   ),
   component: lazy(() => import('#ui/pages/messages/messages-page.tsx'), 'MessagesPage'),
 });
@@ -95,13 +86,13 @@ const systemSetup = createRoute({
   }),
   component: lazy(() => import('#ui/pages/system/setup/setup-page.tsx'), 'SetupPage'),
 });
-const log = createRoute({
+const auditLog = createRoute({
   getParentRoute: () => root,
   path: '/log',
   validateSearch: scalarParams('show', 'search', 'actor', 'kind', 'from', 'to'),
   component: lazy(() => import('#ui/pages/audit-log/audit-log-page.tsx'), 'AuditLogPage'),
 });
-const logDifference = createRoute({
+const auditLogChanges = createRoute({
   getParentRoute: () => root,
   path: '/log/difference',
   validateSearch: scalarParams('from', 'to'),
@@ -131,7 +122,7 @@ const reports = createRoute({
   validateSearch: scalarParams('month', 'by', 'organisation'),
   component: lazy(() => import('#ui/pages/reports/reports-page.tsx'), 'ReportsPage'),
 });
-const logHistory = createRoute({
+const auditLogHistory = createRoute({
   getParentRoute: () => root,
   path: '/log/history',
   validateSearch: scalarParams('of', 'id', 'organisation'),
@@ -283,9 +274,9 @@ export const router = createRouter({
       () => import('#ui/pages/mail-flow/cloud/cloud-server-page.tsx'),
       'CloudServerPage',
     ),
-    log,
-    logDifference,
-    logHistory,
+    auditLog,
+    auditLogChanges,
+    auditLogHistory,
     page('/operators/tokens', () => import('#ui/pages/operators/tokens/tokens-page.tsx'), 'TokensPage'),
     page('/operators', () => import('#ui/pages/operators/operators-page.tsx'), 'OperatorsPage'),
     page('/operators/roles', () => import('#ui/pages/operators/roles-page.tsx'), 'RolesPage'),
@@ -314,36 +305,4 @@ declare module '@tanstack/react-router' {
   interface Register {
     router: typeof router;
   }
-}
-
-function NotFound() {
-  const { t } = useTranslation();
-  return (
-    <PageHeader
-      title={t('notFound.title')}
-      lead={t('notFound.text')}
-      actions={<ButtonLink to="/">{t('notFound.home')}</ButtonLink>}
-    />
-  );
-}
-
-/** Reports a bug in the UI and offers to reload. If a file is missing, it reloads by itself. */
-function UnexpectedError({ error }: { error: unknown }) {
-  const { t } = useTranslation();
-  const isFileMissing = error instanceof MissingFileError;
-  useEffect(() => {
-    if (isFileMissing) void reloadWhenReachable();
-  }, [isFileMissing]);
-  return (
-    <Stack p="md" align="flex-start">
-      {isFileMissing ? (
-        <Notice tone="calm">{t('nav.missingFile')}</Notice>
-      ) : (
-        <Notice tone="bad" title={t('unexpected.title')}>
-          {t('unexpected.text')} ({error instanceof Error ? error.message : String(error)})
-        </Notice>
-      )}
-      <Button onClick={() => location.reload()}>{t('unexpected.reload')}</Button>
-    </Stack>
-  );
 }

@@ -1,4 +1,5 @@
 /** The global search: a combobox in a dialog. The focus stays in the field while the arrow keys select a result. */
+
 import { Loader, TextInput } from '@mantine/core';
 import { IconSearch } from '@tabler/icons-react';
 import { useNavigate } from '@tanstack/react-router';
@@ -7,7 +8,8 @@ import { useTranslation } from 'react-i18next';
 import { Dialog } from '#ui/components/dialog.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { Caption } from '#ui/components/text.tsx';
-import { type SearchResult, useSearchResults } from './search-results.ts';
+import type { SearchResult } from './search-group.ts';
+import { useSearchResults } from './search-results.ts';
 import './search.css';
 
 const SEARCH_CHARS_MAX = 200;

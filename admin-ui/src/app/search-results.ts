@@ -2,124 +2,24 @@
 
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQueries, useQuery } from '@tanstack/react-query';
-import type { LinkProps } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { type QueryScope, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { addressLink, domainLink } from '#ui/components/address-link.tsx';
-import { formatDateTime } from '#ui/components/format.tsx';
 import { loadManualSearch } from '#ui/manual/search-index.ts';
 import { SWITCHES } from '#ui/pages/system/settings/declared-settings.ts';
 import { searchableSettings } from '#ui/pages/system/settings/setting-texts.ts';
 import { MENU, PAGES, type Page } from './navigation.ts';
 import { fieldLabels, SEARCHABLE_FORMS } from './search-fields.ts';
+import { GROUP_ROWS, type ResultGroup, type SearchResult } from './search-group.ts';
+import { LOOKUPS } from './search-lookups.ts';
+import { bestMatches } from './search-ranking.ts';
 import { linkTo, useIsPageAvailable } from './use-navigation.ts';
 
 const DEBOUNCE_MS = 200;
-const GROUP_ROWS = 5;
 const LOOKUP_CHARS_MIN = 2;
 const ADDRESS = /^[^\s@<>]+@[^\s@<>]+\.[^\s@<>]+$/;
 const DOMAIN = /^@?((?:[\p{L}\d-]+\.)+\p{L}{2,})$/u;
-const MESSAGE_ID = /^(?=.*[\d<])\S{8,}$/; // At least 8 characters without spaces, including a digit or `<`.
-
-export interface SearchResult {
-  readonly label: string;
-  readonly detail?: string | undefined;
-  /** A route of the admin UI, or a URL in the manual. */
-  readonly link: LinkProps | string;
-}
-
-/** The heading is `globalSearch.group.<name>`. */
-export interface ResultGroup {
-  readonly name: string;
-  readonly results: readonly SearchResult[];
-}
-
-interface Lookup {
-  readonly name: string;
-  readonly requires: string;
-  readonly source: QueryScope;
-  applies?(search: string): boolean;
-  find(search: string): Promise<SearchResult[]>;
-}
-
-function collectStrings(value: unknown): string[] {
-  if (typeof value === 'string') return [value];
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(collectStrings) : [];
-}
-
-const LOOKUPS: readonly Lookup[] = [
-  {
-    name: 'rules',
-    requires: 'policy.state',
-    source: trpc.policy.state,
-    async find(search) {
-      const { rules = [], commands = {} } = (await api.policy.state.query()).published?.book ?? {};
-      const candidates = rules.map(({ name, when }) => {
-        const values = collectStrings(when);
-        // A rule that tests a subject command is also found by that command's keywords.
-        const keywords = Object.entries(commands).flatMap(([command, words]) =>
-          values.includes(command) ? words : [],
-        );
-        return { label: name, keywords: [...values, ...keywords].join(' '), link: linkTo({ to: '/rules' }) };
-      });
-      return bestMatches(candidates, search).slice(0, GROUP_ROWS);
-    },
-  },
-  {
-    name: 'users',
-    requires: 'people.search',
-    source: trpc.people.search,
-    async find(search) {
-      const { rows } = await api.people.search.query({ search, pageRows: GROUP_ROWS });
-      return rows.map(({ address, name }) => ({
-        label: address,
-        detail: name ?? undefined,
-        link: addressLink(address),
-      }));
-    },
-  },
-  {
-    name: 'externalUsers',
-    requires: 'externalUsers.list',
-    source: trpc.externalUsers.list,
-    async find(search) {
-      const { rows } = await api.externalUsers.list.query({ search, pageRows: GROUP_ROWS });
-      return rows.map(({ address }) => ({ label: address, link: addressLink(address) }));
-    },
-  },
-  {
-    name: 'domains',
-    requires: 'people.domains',
-    source: trpc.people.domains,
-    async find(search) {
-      const domains = await api.people.domains.query();
-      const candidates = domains.map(({ domain }) => ({
-        label: domain,
-        keywords: `@${domain}`,
-        link: domainLink(domain),
-      }));
-      return bestMatches(candidates, search).slice(0, GROUP_ROWS);
-    },
-  },
-  {
-    name: 'messages',
-    requires: 'mails.list',
-    source: trpc.mails.list,
-    // Any other text would start a search of all gateways on each keystroke. The link to message tracking covers it.
-    applies: (search) => MESSAGE_ID.test(search),
-    async find(search) {
-      const { rows } = await api.mails.list.query({ search, limit: GROUP_ROWS, rejected: 'include' });
-      return rows.map(({ spoolId, sender, recipients, atMs }) => ({
-        label: `${sender || '<>'} → ${recipients.join(', ')}`,
-        detail: formatDateTime(atMs),
-        link: { to: '/mails/$spoolId', params: { spoolId } },
-      }));
-    },
-  },
-];
 
 const SEARCHABLE_LISTS = [
   { name: 'messages', requires: 'mails.list', to: '/mails' },
@@ -246,39 +146,4 @@ export function useSearchResults(search: string): {
     failed: manual.hasFailed ? [...failed, manual.group.name] : failed,
     isLoading: manual.isLoading || queries.some(({ isPending }) => isPending),
   };
-}
-
-/** Ignores case, accents, spaces, hyphens and apostrophes, so that "smarthost" finds "Smart host". */
-const normalize = (text: string): string =>
-  text
-    .toLowerCase()
-    .normalize('NFD')
-    .replace(/[\p{M}\s'’-]/gu, '');
-
-/**
- * Returns the entries whose label or keywords contain every search word. Those whose label contains the whole phrase
- * come first, then those whose keywords do, then the rest.
- */
-function bestMatches<Entry extends { readonly label: string; readonly keywords: string }>(
-  entries: readonly Entry[],
-  search: string,
-): Entry[] {
-  const phrase = normalize(search);
-  const words = search.split(/\s+/).map(normalize);
-  const getRank = (entry: Entry): number => {
-    const label = normalize(entry.label);
-    const keywords = normalize(entry.keywords);
-    return [
-      label === phrase,
-      label.startsWith(phrase),
-      label.includes(phrase),
-      keywords.includes(phrase),
-      words.every((word) => label.includes(word) || keywords.includes(word)),
-    ].indexOf(true);
-  };
-  return entries
-    .map((entry) => ({ entry, rank: getRank(entry) }))
-    .filter(({ rank }) => rank !== -1)
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ entry }) => entry);
 }

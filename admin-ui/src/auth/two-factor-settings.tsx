@@ -1,25 +1,22 @@
 /** Lists, adds and removes the operator's own second factors, and renews the recovery codes. */
-import { Button, Center, Code, Group, Stack, TextInput } from '@mantine/core';
+
+import { Button, Code, Group, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { INPUTS } from '#ui/api/input-bounds.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { actionProps, CopyTextButton, SecondaryButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
 import { formatDate } from '#ui/components/format.tsx';
-import { StackForm } from '#ui/components/forms.tsx';
-import { PageHeader, Surface } from '#ui/components/layout.tsx';
+import { Surface } from '#ui/components/layout.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { BodyText, Caption, Hint, RowTitle } from '#ui/components/text.tsx';
-import { toastError } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
-import { useForm } from '#ui/components/use-form.ts';
-import { createPasskey, supportsPasskeys } from './passkeys.ts';
-import { ACCOUNT_QUERIES, useFactors, useSession, useSignOut } from './use-session.ts';
+import { type AddFactorResult, AppDialog, PasskeyDialog } from './add-factor-dialogs.tsx';
+import { supportsPasskeys } from './passkeys.ts';
+import { ACCOUNT_QUERIES, useFactors } from './use-session.ts';
 
 type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
 
@@ -143,93 +140,6 @@ function FactorItem({ name, details, action, onConfirm }: FactorItemProps) {
   );
 }
 
-const QR_PX = 200;
-
-interface AddFactorResult {
-  readonly recoveryCodes: readonly string[];
-}
-
-interface AddFactorCallbacks {
-  onAdded(added: AddFactorResult): unknown;
-  onClose(): void;
-}
-
-interface AddDialogProps extends AddFactorCallbacks {
-  readonly title: string;
-  readonly label: string;
-  readonly maxLength: number;
-  readonly children: ReactNode;
-  add(value: string): Promise<AddFactorResult>;
-}
-
-function AddDialog({ title, label, maxLength, children, add, onAdded, onClose }: AddDialogProps) {
-  const { t } = useTranslation();
-  const form = useForm({ value: '' });
-  const addFactor = useMutation({ mutationFn: () => add(form.values.value), onSuccess: onAdded });
-  return (
-    <Dialog opened title={title} onClose={onClose}>
-      <StackForm onSubmit={form.onSubmit(() => addFactor.mutate())}>
-        {children}
-        <TextInput
-          label={label}
-          {...form.field('value')}
-          autoComplete="off"
-          maxLength={maxLength}
-          required
-          data-autofocus
-        />
-        <ErrorNotice error={addFactor.error} />
-        <Button type="submit" loading={addFactor.isPending}>
-          {t('factors.setUp')}
-        </Button>
-      </StackForm>
-    </Dialog>
-  );
-}
-
-type AppEnrolment = Awaited<ReturnType<typeof api.session.beginApp.mutate>>;
-
-/** Sets up an authenticator app. */
-function AppDialog({ enrolment, ...props }: AddFactorCallbacks & { enrolment: AppEnrolment }) {
-  const { t } = useTranslation();
-  const add = (code: string) => api.session.addApp.mutate({ ticket: enrolment.ticket, code });
-  return (
-    <AddDialog
-      title={t('factors.addApp')}
-      label={t('factors.firstCode')}
-      {...INPUTS.session.addApp.code}
-      add={add}
-      {...props}
-    >
-      <BodyText>{t('factors.scan')}</BodyText>
-      <img src={enrolment.picture} alt={t('factors.picture')} width={QR_PX} height={QR_PX} />
-      <RevealedSecret secret={enrolment.secret} />
-    </AddDialog>
-  );
-}
-
-function PasskeyDialog({ existingIds, ...props }: AddFactorCallbacks & { existingIds: readonly string[] }) {
-  const { t } = useTranslation();
-  const operator = useSession().name;
-  const add = async (name: string) =>
-    api.session.addPasskey.mutate({
-      ...(await createPasskey(operator, existingIds)),
-      name,
-      page: location.origin,
-    });
-  return (
-    <AddDialog
-      title={t('factors.addPasskey')}
-      label={t('factors.passkeyName')}
-      {...INPUTS.session.addPasskey.name}
-      add={add}
-      {...props}
-    >
-      <BodyText>{t('factors.passkeyText', { page: location.origin })}</BodyText>
-    </AddDialog>
-  );
-}
-
 function RecoveryCodes({ codes, onClose }: { codes: readonly string[]; onClose(): void }) {
   const { t } = useTranslation();
   return (
@@ -245,22 +155,5 @@ function RecoveryCodes({ codes, onClose }: { codes: readonly string[]; onClose()
         </Group>
       </Stack>
     </Dialog>
-  );
-}
-
-/** Shown before any other page if two-factor authentication is required and the operator has not set it up. */
-export default function TwoFactorSetupPage({ onSetUp }: { onSetUp(): void }) {
-  const { t } = useTranslation();
-  const signOut = useSignOut();
-  return (
-    <Center mih="100vh" p="md" component="main">
-      <Stack w="100%" maw={560}>
-        <PageHeader title={t('factors.demanded')} lead={t('factors.demandedLead')} />
-        <TwoFactorSettings onSetUp={onSetUp} />
-        <Button variant="subtle" onClick={() => signOut().catch(toastError)}>
-          {t('signOut')}
-        </Button>
-      </Stack>
-    </Center>
   );
 }

@@ -1,21 +1,17 @@
 /** Tables with search, sorting, paging and export: `DataTable` works in the browser, `PagedTable` on the server. */
-import { Box, Group, Pagination } from '@mantine/core';
+
 import { useDebouncedValue } from '@mantine/hooks';
-import { IconSearchOff } from '@tabler/icons-react';
 import { keepPreviousData, type QueryFunction, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { useTranslation } from 'react-i18next';
 import { queryClient, type trpc } from '#ui/api/query-client.ts';
-import { SecondaryButton } from './buttons.tsx';
 import { ExportButton } from './export-button.tsx';
-import { type FieldProps, SearchField } from './fields.tsx';
-import { EmptyState, Surface } from './layout.tsx';
+import { Surface } from './layout.tsx';
 import { applyView, type Column, cellText, fetchAllPages, type ListView } from './list-view.ts';
 import { QueryResult } from './query-result.tsx';
 import { type RowButtonsProps, useRowButtons } from './row-buttons.tsx';
-import { SelectField } from './select-field.tsx';
 import { Table, type TableProps } from './table.tsx';
-import { Caption, Hint } from './text.tsx';
+import { NoResults, Pager, TableFilter, TableSearch } from './table-controls.tsx';
+import { Caption } from './text.tsx';
 import { useRestoredState } from './use-restored-state.ts';
 
 const PAGE_ROWS = 50;
@@ -59,7 +55,8 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
     ? matching.findIndex((row) => props.rowKey(row) === props.followKey)
     : -1;
   useFollowRow(followedIndex, setPage);
-  const page = Math.max(0, Math.min(requestedPage, Math.ceil(matching.length / PAGE_ROWS) - 1));
+  const lastPage = Math.ceil(matching.length / PAGE_ROWS) - 1;
+  const page = Math.max(0, Math.min(requestedPage, lastPage));
   const onViewChange = (change: Partial<ListView>): void => {
     setView({ ...view, ...change });
     setPage(0);
@@ -144,46 +141,6 @@ function ViewFields<Row>({ rows, columns, view, onViewChange }: ViewFieldsProps<
   );
 }
 
-/** The search field in a table's toolbar. */
-export function TableSearch({ placeholder, ...field }: FieldProps<string> & { placeholder?: string }) {
-  const { t } = useTranslation();
-  return (
-    <SearchField
-      {...field}
-      size="xs"
-      flex="1 1 200px"
-      maw={420}
-      label={undefined}
-      aria-label={t('search')}
-      placeholder={placeholder ?? t('search')}
-    />
-  );
-}
-
-interface TableFilterProps extends FieldProps<string> {
-  readonly label: string;
-  readonly choices: readonly { readonly value: string; readonly label: string }[];
-}
-
-/** A filter in a table's toolbar. The empty value stands for all rows. */
-export function TableFilter({ label, choices, ...field }: TableFilterProps) {
-  const { t } = useTranslation();
-  const data = [{ value: '', label: t('list.all') }, ...choices].map((choice) => ({
-    value: choice.value,
-    label: `${label}: ${choice.label}`,
-  }));
-  return <SelectField {...field} size="xs" maw={240} aria-label={label} data={data} />;
-}
-
-export function NoResults() {
-  const { t } = useTranslation();
-  return (
-    <EmptyState icon={<IconSearchOff />} title={t('nothingFound.title')}>
-      {t('list.nothingFits')}
-    </EmptyState>
-  );
-}
-
 type ProcedureKey = ReturnType<typeof trpc.pathKey>;
 
 interface PageRequest {
@@ -242,6 +199,10 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
   if (!wasLong && (query.data?.total ?? 0) > SHORT_LIST_ROWS_MAX) setWasLong(true);
   const { rowActions, dialog } = useRowButtons(props);
   const showToolbars = !props.compact || wasLong;
+  const fetchAllRows = () =>
+    fetchAllPages((part) =>
+      queryClient.query({ ...pageQuery(part.page, part.pageRows), staleTime: 0, gcTime: 0 }),
+    );
   return (
     <Surface title={props.title} aside={props.aside} flush>
       {showToolbars && (
@@ -265,15 +226,7 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
             {total > 0 && showToolbars && (
               <div className="sg-table-bar">
                 <Pager page={page} total={total} pageRows={PAGE_ROWS} onPageChange={setPage} />
-                <ExportButton
-                  name={props.name}
-                  columns={props.columns}
-                  rows={() =>
-                    fetchAllPages((part) =>
-                      queryClient.query({ ...pageQuery(part.page, part.pageRows), staleTime: 0, gcTime: 0 }),
-                    )
-                  }
-                />
+                <ExportButton name={props.name} columns={props.columns} rows={fetchAllRows} />
               </div>
             )}
           </>
@@ -281,55 +234,5 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
       </QueryResult>
       {dialog}
     </Surface>
-  );
-}
-
-interface PagerProps {
-  readonly page: number;
-  readonly total: number;
-  readonly pageRows: number;
-  onPageChange(page: number): void;
-}
-
-/** Moves through a long list. `page` is zero-based; the displayed numbers start at 1. */
-function Pager({ page, total, pageRows, onPageChange }: PagerProps) {
-  const { t } = useTranslation();
-  const pages = Math.ceil(total / pageRows);
-  return (
-    <Box flex={1}>
-      <Group justify="space-between" gap="sm">
-        <Hint aria-live="polite">{t('pager.total', { count: total })}</Hint>
-        {pages > 1 && (
-          <Pagination
-            size="sm"
-            total={pages}
-            value={page + 1}
-            onChange={(value) => onPageChange(value - 1)}
-            getControlProps={(control) => ({ 'aria-label': t(`pager.${control}`) })}
-          />
-        )}
-      </Group>
-    </Box>
-  );
-}
-
-interface MoreButtonProps {
-  readonly label: string;
-  readonly query: {
-    readonly hasNextPage: boolean;
-    readonly isFetchingNextPage: boolean;
-    fetchNextPage(): Promise<unknown>;
-  };
-}
-
-/** Loads more rows of an infinite list. Hidden once all are loaded. */
-export function MoreButton({ label, query }: MoreButtonProps) {
-  if (!query.hasNextPage) return null;
-  return (
-    <Group justify="center">
-      <SecondaryButton loading={query.isFetchingNextPage} onClick={() => void query.fetchNextPage()}>
-        {label}
-      </SecondaryButton>
-    </Group>
   );
 }

@@ -62,46 +62,65 @@ export type RowAction<Row> = { readonly list: RecordList<Row> } & (
   | { readonly kind: 'delete'; readonly row: Row }
 );
 
-export function RowDialog<Row extends ConfigRecord>({
-  action,
-  onClose,
-}: {
-  action: RowAction<Row>;
+interface RowDialogProps<Row> {
+  readonly action: RowAction<Row>;
   onClose(): void;
-}) {
-  const { t } = useTranslation();
-  const { list } = action;
-  const { topic, textPrefix = topic } = list;
-  const previous = action.row;
-  const others = list.rows.filter((row) => row !== previous);
-  const [position, setPosition] = useState(previous ? String(list.rows.indexOf(previous)) : '');
+}
+
+/** Saves the list. If that raises a `SaveWarning`, `warning` shows it until it is cleared. */
+function useConfirmedSave<Row>(list: RecordList<Row>) {
   const [warning, setWarning] = useState<SaveWarning | null>(null);
   const [isConfirmed, setIsConfirmed] = useState(false);
-  const clearWarning = (): void => {
-    setWarning(null);
-    setIsConfirmed(false);
+  return {
+    warning: warning?.render(isConfirmed, setIsConfirmed),
+    clearWarning(): void {
+      setWarning(null);
+      setIsConfirmed(false);
+    },
+    save: (change: Omit<RowChange<Row>, 'isConfirmed'>) =>
+      list.save({ ...change, isConfirmed }).catch((error: unknown) => {
+        if (!(error instanceof SaveWarning)) throw error;
+        setWarning(error);
+        throw new TextError('record.unconfirmed');
+      }),
   };
-  const save = (change: Omit<RowChange<Row>, 'isConfirmed'>) =>
-    list.save({ ...change, isConfirmed }).catch((error: unknown) => {
-      if (!(error instanceof SaveWarning)) throw error;
-      setWarning(error);
-      throw new TextError('record.unconfirmed');
-    });
-  if (action.kind === 'delete')
-    return (
-      <ReasonDialog
-        title={t(`${textPrefix}.delete`, { name: list.getLabel(action.row) })}
-        explanation={t(`${textPrefix}.deleteText`)}
-        action={t('record.delete')}
-        dangerous
-        needsReason={false}
-        onConfirm={(reason) => save({ rows: others, reason })}
-        onClose={onClose}
-      >
-        {list.renderNotes?.()}
-        {warning?.render(isConfirmed, setIsConfirmed)}
-      </ReasonDialog>
-    );
+}
+
+export function RowDialog<Row extends ConfigRecord>({ action, onClose }: RowDialogProps<Row>) {
+  return action.kind === 'delete' ? (
+    <DeleteRowDialog list={action.list} row={action.row} onClose={onClose} />
+  ) : (
+    <EditRowDialog action={action} onClose={onClose} />
+  );
+}
+
+function DeleteRowDialog<Row>({ list, row, onClose }: { list: RecordList<Row>; row: Row; onClose(): void }) {
+  const { t } = useTranslation();
+  const { topic, textPrefix = topic } = list;
+  const { warning, save } = useConfirmedSave(list);
+  return (
+    <ReasonDialog
+      title={t(`${textPrefix}.delete`, { name: list.getLabel(row) })}
+      explanation={t(`${textPrefix}.deleteText`)}
+      action={t('record.delete')}
+      dangerous
+      needsReason={false}
+      onConfirm={(reason) => save({ rows: list.rows.filter((other) => other !== row), reason })}
+      onClose={onClose}
+    >
+      {list.renderNotes?.()}
+      {warning}
+    </ReasonDialog>
+  );
+}
+
+function EditRowDialog<Row extends ConfigRecord>({ action, onClose }: RowDialogProps<Row>) {
+  const { t } = useTranslation();
+  const { list, row: previous } = action;
+  const { topic, textPrefix = topic } = list;
+  const others = list.rows.filter((row) => row !== previous);
+  const [position, setPosition] = useState(previous ? String(list.rows.indexOf(previous)) : '');
+  const { warning, clearWarning, save } = useConfirmedSave(list);
   const insertIndex = (row: ConfigRecord): number =>
     position === '' ? (list.findPosition?.(row as Row, others) ?? others.length) : Number(position);
   const positions = [
@@ -145,7 +164,7 @@ export function RowDialog<Row extends ConfigRecord>({
             />
           )}
           {list.renderNotes?.(row as Row)}
-          {warning?.render(isConfirmed, setIsConfirmed)}
+          {warning}
         </>
       )}
     </RecordDialog>

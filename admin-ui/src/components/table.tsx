@@ -39,15 +39,11 @@ interface Sorting {
 }
 
 export function Table<Row>(props: TableProps<Row> & Sorting) {
-  const { name, rows, rowKey, onOpen, rowActions, bulkActions, isSelectable = () => true } = props;
+  const { name, rows, rowKey, rowActions, bulkActions, isSelectable = () => true } = props;
   const { t } = useTranslation();
-  const [selectedKeys, setSelectedKeys] = useState<ReadonlySet<string>>(new Set());
   const columns = props.columns.filter(({ hidden }) => !hidden);
   const selectable = bulkActions ? rows.filter(isSelectable) : [];
-  const selected = selectable.filter((row) => selectedKeys.has(rowKey(row)));
-  const select = (selection: readonly Row[]): void => setSelectedKeys(new Set(selection.map(rowKey)));
-  const getRowLabel = (row: Row): string =>
-    props.rowLabel?.(row) ?? (columns[0] ? cellText(columns[0], row) : '');
+  const [selected, select] = useSelection(selectable, rowKey);
   return (
     <div className="sg-table">
       <table aria-label={name} hidden={rows.length === 0}>
@@ -80,44 +76,15 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
         </thead>
         <tbody>
           {rows.map((row) => (
-            <tr
+            <BodyRow
               key={rowKey(row)}
-              data-opens={onOpen && true}
-              data-marked={rowKey(row) === props.openKey || selected.includes(row) || undefined}
-              onClick={(event) => {
-                if (isPlainClick(event)) onOpen?.(row);
-              }}
-            >
-              {bulkActions && (
-                <td className="sg-select">
-                  {isSelectable(row) && (
-                    <RowCheckbox
-                      label={t('list.select', { name: getRowLabel(row) })}
-                      checked={selected.includes(row)}
-                      onChange={(checked) =>
-                        select(checked ? [...selected, row] : selected.filter((other) => other !== row))
-                      }
-                    />
-                  )}
-                </td>
-              )}
-              {columns.map((column, index) => (
-                <BodyCell key={column.label} column={column} row={row}>
-                  {onOpen && index === 0 ? (
-                    <button type="button" className="sg-opener" onClick={() => onOpen(row)}>
-                      {renderCell(column, row) ?? getRowLabel(row)}
-                    </button>
-                  ) : (
-                    renderCell(column, row)
-                  )}
-                </BodyCell>
-              ))}
-              {rowActions && (
-                <td className="sg-actions">
-                  <div>{rowActions(row)}</div>
-                </td>
-              )}
-            </tr>
+              table={{ ...props, columns, isSelectable }}
+              row={row}
+              isSelected={selected.includes(row)}
+              onSelect={(checked) =>
+                select(checked ? [...selected, row] : selected.filter((other) => other !== row))
+              }
+            />
           ))}
         </tbody>
       </table>
@@ -129,6 +96,65 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
         </section>
       )}
     </div>
+  );
+}
+
+/** Remembers rows by key, so that the selection survives a refetch. */
+function useSelection<Row>(selectable: readonly Row[], rowKey: (row: Row) => string) {
+  const [selectedKeys, setSelectedKeys] = useState<ReadonlySet<string>>(new Set());
+  const selected = selectable.filter((row) => selectedKeys.has(rowKey(row)));
+  const select = (selection: readonly Row[]): void => setSelectedKeys(new Set(selection.map(rowKey)));
+  return [selected, select] as const;
+}
+
+interface BodyRowProps<Row> {
+  /** With only the visible columns. */
+  readonly table: TableProps<Row> & { isSelectable(row: Row): boolean };
+  readonly row: Row;
+  readonly isSelected: boolean;
+  onSelect(isSelected: boolean): void;
+}
+
+function BodyRow<Row>({ table, row, isSelected, onSelect }: BodyRowProps<Row>) {
+  const { columns, rowKey, rowLabel, openKey, onOpen, rowActions, bulkActions, isSelectable } = table;
+  const { t } = useTranslation();
+  const getLabel = (): string => rowLabel?.(row) ?? (columns[0] ? cellText(columns[0], row) : '');
+  return (
+    <tr
+      data-opens={onOpen && true}
+      data-marked={rowKey(row) === openKey || isSelected || undefined}
+      onClick={(event) => {
+        if (isPlainClick(event)) onOpen?.(row);
+      }}
+    >
+      {bulkActions && (
+        <td className="sg-select">
+          {isSelectable(row) && (
+            <RowCheckbox
+              label={t('list.select', { name: getLabel() })}
+              checked={isSelected}
+              onChange={onSelect}
+            />
+          )}
+        </td>
+      )}
+      {columns.map((column, index) => (
+        <BodyCell key={column.label} column={column} row={row}>
+          {onOpen && index === 0 ? (
+            <button type="button" className="sg-opener" onClick={() => onOpen(row)}>
+              {renderCell(column, row) ?? getLabel()}
+            </button>
+          ) : (
+            renderCell(column, row)
+          )}
+        </BodyCell>
+      ))}
+      {rowActions && (
+        <td className="sg-actions">
+          <div>{rowActions(row)}</div>
+        </td>
+      )}
+    </tr>
   );
 }
 

@@ -1,39 +1,24 @@
-/**
- * The cluster's condition, its operations in progress and its members. A departure is a gateway being drained or removed. The
- * generation increases with each recovery from a lost quorum.
- */
+/** The cluster's condition, its operations in progress and its members. The generation increases with each recovery from a lost quorum. */
 
 import { DataList, Group, Stack } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
-import { trpc } from '#ui/api/query-client.ts';
-import type {
-  ClusterCondition,
-  ClusterDeparture,
-  ClusterMember,
-  ClusterStatus,
-  MemberSummary,
-} from '#ui/api/types.ts';
+import type { ClusterCondition, ClusterMember, ClusterStatus, MemberSummary } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
-import { formatNumber } from '#ui/components/format.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { Surface } from '#ui/components/layout.tsx';
-import { TextLink } from '#ui/components/links.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
-import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
-import { LoadFailure } from '#ui/components/query-result.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, DataListEntry, type Tone } from '#ui/components/text.tsx';
-import { useAction } from '#ui/components/use-action.ts';
 import { AlertList } from '#ui/pages/system/alerts/alert-text.tsx';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
 import { CONDITION_TONES, offlineNames } from './cluster-state.tsx';
+import { CopiesCard } from './copies-card.tsx';
+import { DepartureNotice } from './departure-notice.tsx';
 import { HistoryCard } from './history-copies.tsx';
 import { type MemberAction, MemberMenu, memberColumns } from './member-row.tsx';
-import { DrainProgress } from './operation-progress.tsx';
 import { ReplacementNotice } from './replacement-dialog.tsx';
 import { SwitchoverNotice } from './switchover.tsx';
+import { useOverview } from './use-overview.ts';
 
 interface ConditionNoticeProps {
   readonly condition: ClusterCondition;
@@ -78,9 +63,7 @@ export function Members({ status, onOpen }: MembersProps) {
   const { condition, departure, members, reason, replacement, switchover } = status;
   const createDialogOpener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
     can(procedure) ? () => onOpen(dialog) : null;
-  const overview = useQuery(
-    trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }),
-  ).data;
+  const overview = useOverview().data;
   // The notices below already cover the condition and a drain.
   const coveredCodes = [condition, 'log-not-writable', 'gateway-leaving', 'member-drained'];
   const alerts = overview?.clusterAlarms ?? [];
@@ -198,67 +181,5 @@ function ClusterDetails({ status }: { status: ClusterStatus }) {
         {renderItem('id', <code>{status.clusterId}</code>)}
       </DataList>
     </Surface>
-  );
-}
-
-const REFRESH_MS = 5_000;
-const COUNTS = ['mirrored', 'unmirrored', 'held', 'adopted', 'possibleDoubles'] as const;
-
-/** Counts of messages replicated to and from other gateways. Hidden if the gateway reports none. */
-function CopiesCard() {
-  const { t } = useTranslation();
-  const query = useQuery(trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
-  const copies = query.data?.status.copies;
-  if (!copies) return <LoadFailure title={t('copies.title')} error={query.error} />;
-  return (
-    <Surface title={t('copies.title')}>
-      <DataList labelWidth={240}>
-        {COUNTS.map((name) => (
-          <DataListEntry key={name} label={t(`copies.${name}`)}>
-            {formatNumber(copies[name])}
-          </DataListEntry>
-        ))}
-      </DataList>
-      <Stack gap={2} mah={240} style={{ overflowY: 'auto' }}>
-        {copies.duplicates.ids.map((spoolId) => (
-          <TextLink key={spoolId} size="sm" className="sg-long" to="/mails/$spoolId" params={{ spoolId }}>
-            {spoolId}
-          </TextLink>
-        ))}
-      </Stack>
-    </Surface>
-  );
-}
-
-interface DepartureNoticeProps {
-  readonly departure: ClusterDeparture;
-  /** False if the operator lacks permission, or if the drain is part of a replacement, which must be cancelled instead. */
-  readonly canCancel: boolean;
-}
-
-/** A gateway is being drained: the progress or the reason for failure, and a button to cancel. */
-function DepartureNotice({ departure, canCancel }: DepartureNoticeProps) {
-  const { t } = useTranslation();
-  const { node, name, aim: purpose, reason, givenUp: failure } = departure;
-  const cancel = useAction(
-    () => api.cluster.drain.mutate({ member: node, on: false, reason: t('cluster.drain.stay') }),
-    { invalidates: CLUSTER_QUERIES },
-  );
-  const isInProgress = failure === '';
-  const retryHint = purpose === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
-  return (
-    <Notice tone="warn" title={t(isInProgress ? 'cluster.drain.title' : 'cluster.drain.stays', { name })}>
-      {isInProgress ? <DrainProgress node={node} /> : <BodyText>{failure}</BodyText>}
-      <BodyText>{t(isInProgress ? `cluster.drain.${purpose}` : retryHint)}</BodyText>
-      {reason !== '' && <BodyText>{t('cluster.replace.why', { reason })}</BodyText>}
-      <ErrorNotice error={cancel.error} />
-      {canCancel && (
-        <Group mt="xs">
-          <SecondaryButton size="xs" {...actionProps(cancel)}>
-            {t(isInProgress ? 'cluster.drain.stay' : 'close')}
-          </SecondaryButton>
-        </Group>
-      )}
-    </Notice>
   );
 }

@@ -1,4 +1,5 @@
 /** The table of message tracking. The gateways return its rows a page at a time, each with the cursor of the next. */
+
 import { Group, Stack } from '@mantine/core';
 import { keepPreviousData, type QueryKey, useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
@@ -13,8 +14,8 @@ import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { Table, type TableProps } from '#ui/components/table.tsx';
 import { Hint } from '#ui/components/text.tsx';
-import { describeRow, type TrackedMessage } from './message-columns.tsx';
 import { useTrackingUrl } from './message-filters.tsx';
+import { describeRow, type TrackedMessage } from './tracked-message.ts';
 
 const REFRESH_MS = 10_000;
 const PAGE_ROWS = 100; // Bulk actions apply to one page at a time.

@@ -1,5 +1,6 @@
-/** The buttons and the dialog for acting on quarantined and queued messages: in a row, for a selection or in a trace. */
-import { Button, Text } from '@mantine/core';
+/** The buttons for acting on quarantined and queued messages: in a row, for a selection or in a trace. */
+
+import { Button } from '@mantine/core';
 import {
   IconArrowBackUp,
   IconPlayerPause,
@@ -9,27 +10,17 @@ import {
   IconTrash,
 } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
-import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { isApiError } from '#ui/api/client.ts';
-import { INPUTS } from '#ui/api/input-bounds.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
-import { TextField } from '#ui/components/fields.tsx';
-import { ReasonDialog } from '#ui/components/form-dialog.tsx';
-import { formatNumber } from '#ui/components/format.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { toast, toastError } from '#ui/components/toast.tsx';
-import { type Form, useForm } from '#ui/components/use-form.ts';
-import {
-  applyMessageAction,
-  FINDINGS,
-  type MessageAction,
-  type WaitingMessages,
-} from './waiting-messages.ts';
+import { useForm } from '#ui/components/use-form.ts';
+import { ConfirmationDialog, isDestructive, needsConfirmation } from './action-confirmation.tsx';
+import { applyMessageAction, type MessageAction, type WaitingMessages } from './waiting-messages.ts';
 
-const NAMED_MESSAGES_MAX = 3;
 const AFFECTED_QUERIES = [trpc.mails, trpc.queue];
 
 const ICONS = {
@@ -41,8 +32,6 @@ const ICONS = {
   bounce: IconArrowBackUp,
   delete: IconTrash,
 };
-
-const isDestructive = (action: MessageAction): boolean => action === 'bounce' || action === 'delete';
 
 /** The messages to act on. */
 interface Target {
@@ -57,12 +46,14 @@ interface ActionRequest {
   readonly target: Target;
 }
 
+interface Confirmation extends ActionRequest {
+  readonly waiting: WaitingMessages;
+}
+
 /** Render `dialog` outside the rows, which an action may remove. */
 export function useMessageActions() {
   const { t } = useTranslation();
-  const [confirmation, setConfirmation] = useState<(ActionRequest & { waiting: WaitingMessages }) | null>(
-    null,
-  );
+  const [confirmation, setConfirmation] = useState<Confirmation | null>(null);
   const form = useForm({ text: '' });
   async function run(
     { action, target }: ActionRequest,
@@ -80,10 +71,7 @@ export function useMessageActions() {
     async mutationFn(request: ActionRequest) {
       const { action, target } = request;
       const waiting = await target.findMessages(action);
-      // An auditor needs a reason only for overriding a rule, and for what cannot be undone.
-      const needsReason =
-        isDestructive(action) || (action === 'release' && quarantineRules(waiting).length > 0);
-      if (needsReason && countMessages(waiting) > 0) setConfirmation({ ...request, waiting });
+      if (needsConfirmation(action, waiting)) setConfirmation({ ...request, waiting });
       else await run(request, waiting, '');
     },
     onError: (error) =>
@@ -107,78 +95,6 @@ export function useMessageActions() {
       if (!start.isPending) start.mutate(request);
     },
   };
-}
-
-interface ConfirmationDialogProps {
-  readonly action: MessageAction;
-  readonly waiting: WaitingMessages;
-  /** Holds the text of a bounce. */
-  readonly form: Form<{ text: string }>;
-  onConfirm(reason: string): Promise<void>;
-  onClose(): void;
-}
-
-function ConfirmationDialog({ action, waiting, form, onConfirm, onClose }: ConfirmationDialogProps) {
-  const { t } = useTranslation();
-  return (
-    <ReasonDialog
-      size="lg"
-      title={t(`messageAction.${action}.title`, { count: countMessages(waiting) })}
-      explanation={
-        action === 'release' ? releaseText(t, quarantineRules(waiting)) : t(`messageAction.${action}.text`)
-      }
-      action={t(`messageAction.${action}.action`)}
-      dangerous={isDestructive(action) || (action === 'release' && hasVirus(waiting))}
-      form={form}
-      onConfirm={onConfirm}
-      onClose={onClose}
-    >
-      <AffectedMessages {...waiting} />
-      {action === 'bounce' && (
-        <TextField
-          label={t('messageAction.bounce.label')}
-          description={t('messageAction.bounce.help')}
-          {...INPUTS.queue.actOnHeld.text}
-          {...form.field('text')}
-        />
-      )}
-    </ReasonDialog>
-  );
-}
-
-/** Names the messages, because the dialog covers their rows. */
-function AffectedMessages({ quarantined = [], queued = [] }: WaitingMessages) {
-  const { t } = useTranslation();
-  const lines = [
-    ...quarantined,
-    ...queued.map(({ sender, waiting }) => ({ sender, recipients: waiting })),
-  ].flatMap(({ sender, recipients }) => (recipients ? `${sender || '<>'} → ${recipients.join(', ')}` : []));
-  if (lines.length === 0) return null;
-  const hiddenCount = lines.length - NAMED_MESSAGES_MAX;
-  return (
-    <Text size="sm" className="sg-long" style={{ whiteSpace: 'pre-line' }}>
-      {lines.slice(0, NAMED_MESSAGES_MAX).join('\n')}
-      {hiddenCount > 0 && `\n${t('messageAction.more', { number: formatNumber(hiddenCount) })}`}
-    </Text>
-  );
-}
-
-const countMessages = ({ quarantined = [], queued = [] }: WaitingMessages): number =>
-  quarantined.length + queued.length;
-const quarantineRules = ({ quarantined = [] }: WaitingMessages): string[] => [
-  ...new Set(quarantined.flatMap(({ rule }) => rule ?? [])),
-];
-
-const hasVirus = (waiting: WaitingMessages): boolean =>
-  quarantineRules(waiting).some((name) => FINDINGS.get(name) === 'virus');
-
-function releaseText(t: TFunction, overridden: readonly string[]): string {
-  const findings = [...FINDINGS].filter(([name]) => overridden.includes(name));
-  const rules = overridden.filter((name) => !FINDINGS.has(name));
-  return [
-    ...findings.map(([, kind]) => t(`messageAction.release.finding.${kind}`)),
-    ...(rules.length > 0 ? [t('messageAction.release.text', { rule: rules.join(', ') })] : []),
-  ].join(' ');
 }
 
 /** Reprocessing differs from releasing only where a rule would be skipped. */

@@ -7,74 +7,15 @@ import {
   IconLockOpen,
 } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
-import type { MessagePage, MessageRow, RejectionRow } from '#ui/api/types.ts';
+import type { MessageRow } from '#ui/api/types.ts';
 import { formatDateTime, formatNumber, formatTime } from '#ui/components/format.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { StatusBadge } from '#ui/components/text.tsx';
 import { toWallTime } from '#ui/components/time-zone.ts';
-import { describeGateway, describeProtection } from './message-row.tsx';
+import { describeProtection } from './message-row.tsx';
 import { MessageStatusBadge, statusLabel } from './status-badge.tsx';
+import { senderLabel, type TrackedMessage } from './tracked-message.ts';
 import './tracking.css';
-
-/** A row of any view: an accepted message, the part of one that is queued or quarantined, or a rejection. */
-export interface TrackedMessage extends Pick<MessageRow, 'direction' | 'encryption'> {
-  /** The spool ID, or the ID of the rejection. */
-  readonly id: string;
-  readonly atMs: number;
-  /** Empty for the null sender; null if there is none yet. */
-  readonly sender: string | null;
-  readonly recipients: readonly string[];
-  readonly status: MessageRow['status'] | 'rejected' | 'rejected-for-now';
-  readonly missing?: MessageRow['missing'];
-  /** Present if the row is a notice, such as a code. */
-  readonly notice?: MessageRow['notice'];
-  /** Each recipient's status, if they can differ. */
-  readonly outcomes?: MessageRow['outcomes'];
-  readonly rules: readonly string[];
-  /** Empty on a standalone gateway. */
-  readonly gateway: string;
-  readonly accepted?: MessageRow;
-  readonly rejection?: RejectionRow;
-}
-
-export const toTrackedRejection = (rejection: RejectionRow, t: TFunction): TrackedMessage => ({
-  ...rejection,
-  direction: rejection.zone && (rejection.zone === 'inside' ? 'outbound' : 'inbound'),
-  encryption: [],
-  status: rejection.reply.startsWith('4') ? 'rejected-for-now' : 'rejected',
-  rules: rejection.rule === null ? [] : [rejection.rule],
-  gateway: describeGateway(rejection, t).join(', '),
-  rejection,
-});
-
-/** The accepted and the rejected messages of a page, in one list. */
-export function toTrackedMessages(
-  { rows, rejections = [] }: MessagePage,
-  t: TFunction,
-  isOldestFirst = false,
-): TrackedMessage[] {
-  const accepted = rows.map((row) => ({
-    ...row,
-    accepted: row,
-    id: row.spoolId,
-    sender: row.sender ?? '',
-    rules: [...new Set(row.outcomes.flatMap(({ rule }) => rule ?? []))],
-    gateway: describeGateway(row, t).join(', '),
-  }));
-  const sign = isOldestFirst ? 1 : -1;
-  return [...accepted, ...rejections.map((rejection) => toTrackedRejection(rejection, t))].sort(
-    (a, b) => sign * (a.atMs - b.atMs),
-  );
-}
-
-export const senderLabel = ({ sender }: Pick<TrackedMessage, 'sender'>, t: TFunction): string | null =>
-  sender === '' ? t('mails.nullSender') : sender;
-
-export const describeRow = (row: TrackedMessage, t: TFunction): string =>
-  t('tracking.row', {
-    sender: senderLabel(row, t) ?? row.rejection?.peer,
-    recipient: row.recipients[0] ?? '',
-  });
 
 const DIRECTION_ICONS = {
   inbound: IconArrowDownLeft,
@@ -89,9 +30,11 @@ const EXACT_TIME = {
   second: '2-digit',
 } as const;
 
+const getYear = (atMs: number): string => toWallTime(atMs).slice(0, 'YYYY'.length);
+
 /** The current year is left out, to leave room for the addresses. */
 export function renderExactTime(atMs: number) {
-  const isThisYear = toWallTime(atMs).slice(0, 4) === toWallTime(Date.now()).slice(0, 4);
+  const isThisYear = getYear(atMs) === getYear(Date.now());
   return (
     <time dateTime={new Date(atMs).toISOString()} title={formatDateTime(atMs)}>
       {formatTime(atMs, isThisYear ? EXACT_TIME : { ...EXACT_TIME, year: '2-digit' })}
@@ -146,18 +89,6 @@ function RowStatus({ row: { status, missing }, t }: { row: TrackedMessage; t: TF
 }
 
 const withFraction = (text: string, fraction: string): string => (fraction ? `${text} (${fraction})` : text);
-
-type ColumnName =
-  | 'time'
-  | 'direction'
-  | 'sender'
-  | 'recipient'
-  | 'protection'
-  | 'status'
-  | 'rule'
-  | 'details'
-  | 'id'
-  | 'gateway';
 
 const directionColumn = (t: TFunction): Column<TrackedMessage> => ({
   label: t('tracking.direction'),
@@ -236,6 +167,18 @@ const statusColumn = (t: TFunction): Column<TrackedMessage> => ({
     </>
   ),
 });
+
+type ColumnName =
+  | 'time'
+  | 'direction'
+  | 'sender'
+  | 'recipient'
+  | 'protection'
+  | 'status'
+  | 'rule'
+  | 'details'
+  | 'id'
+  | 'gateway';
 
 /** The gateway column is shown only if one of `rows` names a gateway. */
 export function messageColumns(

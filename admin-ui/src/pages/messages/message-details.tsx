@@ -1,6 +1,6 @@
 /** What happened to one message: the verdict and the actions, then the TLS of each hop, then the history. */
 
-import { Anchor, DataList, Group, Stack } from '@mantine/core';
+import { Anchor, Group, Stack } from '@mantine/core';
 import { IconMailOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -10,19 +10,20 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { Decision, MessageTrace } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { formatBytes, Time } from '#ui/components/format.tsx';
-import { Card, EmptyList, Surface } from '#ui/components/layout.tsx';
+import { Time } from '#ui/components/format.tsx';
+import { Card, EmptyList } from '#ui/components/layout.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { DataListEntry, Hint, ItemTitle } from '#ui/components/text.tsx';
+import { Hint, ItemTitle } from '#ui/components/text.tsx';
 import { HopsCard } from './hops-card.tsx';
 import { LastAttempt } from './last-attempt.tsx';
-import { describeGateway, UnreachableNotice } from './message-row.tsx';
+import { MessageProperties } from './message-properties.tsx';
+import { UnreachableNotice } from './message-row.tsx';
 import { NoticeCard } from './notice-details.tsx';
 import { QuarantineCards } from './quarantine-card.tsx';
 import { RecipientCard } from './recipient-card.tsx';
 import { ReplayCard } from './replay-card.tsx';
 import { MessageStatusBadge } from './status-badge.tsx';
-import { StageProgress, TimelineCard } from './timeline-card.tsx';
+import { TimelineCard } from './timeline-card.tsx';
 import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
 
@@ -149,49 +150,6 @@ const isNotification = (
   (decision?.recipients ?? [])
     .filter(({ mailbox }) => mailbox)
     .some(({ copies }) => copies.some(({ deliverTo }) => recipients.includes(deliverTo)));
-
-function MessageProperties({ message }: { message: MessageTrace }) {
-  const { t } = useTranslation();
-  const { session, decision } = message;
-  const renderItem = (label: string, value: React.ReactNode) => (
-    <DataListEntry label={label}>{value}</DataListEntry>
-  );
-  return (
-    <Surface title={t('mail.details')}>
-      <DataList labelWidth={140}>
-        {!decision && renderItem(t('mail.recipients'), message.recipients.join(', '))}
-        {message.messageId !== '' && renderItem(t('mail.messageId'), message.messageId)}
-        {message.sizeBytes > 0 && renderItem(t('mail.size'), formatBytes(message.sizeBytes))}
-        {session && renderItem(t('mail.listener'), `${session.listener} (${t(`zoneShort.${session.zone}`)})`)}
-        {session?.device &&
-          renderItem(
-            t('mail.device'),
-            `${session.device.name} (${t(`devices.by.${session.device.provenBy}`)})`,
-          )}
-        {decision?.checks &&
-          renderItem(
-            t('mail.checks'),
-            Object.entries(decision.checks)
-              .map(([method, result]) => `${method.toUpperCase()} ${result}`)
-              .join(', '),
-          )}
-        {decision?.firstUse &&
-          renderItem(
-            t('firstUse.title'),
-            t(`firstUseOutcome.${decision.firstUse.outcome}`, decision.firstUse.outcome),
-          )}
-        {renderItem(t('mail.id'), <code>{message.spoolId}</code>)}
-        {message.gateways.length > 0 && renderItem(t('mail.gateway'), describeGateway(message, t).join(', '))}
-      </DataList>
-      {decision && decision.stages.length > 0 && (
-        <details className="sg-fold">
-          <summary>{t('mail.line')}</summary>
-          <StageProgress message={message} />
-        </details>
-      )}
-    </Surface>
-  );
-}
 
 function DecisionPosition({ decision: { position, ruleBookPosition, atMs } }: { decision: Decision }) {
   const { t } = useTranslation();

@@ -6,7 +6,7 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { RowButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { type FieldProps, TextField } from '#ui/components/fields.tsx';
-import { TableFilter, TableSearch } from '#ui/components/lists.tsx';
+import { TableFilter, TableSearch } from '#ui/components/table-controls.tsx';
 import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
 
 const DEBOUNCE_MS = 250;

@@ -1,7 +1,8 @@
 /** The queue and the quarantine know only a message's envelope. The other columns come from its trace. */
+
 import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
-import type { TrackedMessage } from './message-columns.tsx';
+import type { TrackedMessage } from './tracked-message.ts';
 
 const IDS_PER_CALL = INPUTS.mails.summaries.ids.maxItems;
 

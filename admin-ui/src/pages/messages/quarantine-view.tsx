@@ -11,17 +11,18 @@ import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { EmptyState, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
-import { NoResults } from '#ui/components/lists.tsx';
+import { NoResults } from '#ui/components/table-controls.tsx';
 import { HOUR_MS } from '#ui/components/time-units.ts';
 import { SettingSwitches } from '#ui/pages/system/settings/setting-switches.tsx';
 import { CursorTable, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import { DigestCard } from './digest-card.tsx';
 import { failureText } from './failure-text.ts';
 import { ActionButtons, quarantineActions, RowActions, useMessageActions } from './message-actions.tsx';
-import { describeRow, messageColumns, type TrackedMessage } from './message-columns.tsx';
+import { messageColumns } from './message-columns.tsx';
 import { ChoiceFilter, FilterBar, findChoice, useTrackingUrl } from './message-filters.tsx';
 import { fetchSummaries } from './part-summaries.ts';
 import { usePreview } from './preview-dialog.tsx';
+import { describeRow, type TrackedMessage } from './tracked-message.ts';
 
 const KINDS = [
   'rule',

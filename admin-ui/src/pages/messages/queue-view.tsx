@@ -11,8 +11,8 @@ import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { EmptyState, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
-import { NoResults } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { NoResults } from '#ui/components/table-controls.tsx';
 import { CursorTable, GapNotices, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import {
   ActionButtons,
@@ -21,11 +21,12 @@ import {
   RowActions,
   useMessageActions,
 } from './message-actions.tsx';
-import { describeRow, messageColumns, renderExactTime, type TrackedMessage } from './message-columns.tsx';
+import { messageColumns, renderExactTime } from './message-columns.tsx';
 import { ChoiceFilter, FilterBar, findChoice, useTrackingUrl } from './message-filters.tsx';
 import { fetchSummaries } from './part-summaries.ts';
 import { QueueDomains } from './queue-domains.tsx';
 import { RouteCard } from './route-card.tsx';
+import { describeRow, type TrackedMessage } from './tracked-message.ts';
 import type { MessageAction } from './waiting-messages.ts';
 
 const STATES = INPUTS.queue.queuedEverywhere.state;

@@ -1,4 +1,5 @@
 /** The latest messages, for a page about something else. A row opens in message tracking. */
+
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
@@ -7,8 +8,9 @@ import { TextLink } from '#ui/components/links.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { Table } from '#ui/components/table.tsx';
 import { Hint } from '#ui/components/text.tsx';
-import { describeRow, messageColumns, toTrackedMessages } from './message-columns.tsx';
+import { messageColumns } from './message-columns.tsx';
 import { UnreachableNotice } from './message-row.tsx';
+import { describeRow, toTrackedMessages } from './tracked-message.ts';
 
 const REFRESH_MS = 10_000;
 

@@ -1,4 +1,5 @@
 /** The details of an SMTP rejection. The message was never accepted, so it has no trace. */
+
 import { DataList } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -10,8 +11,8 @@ import { TextLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { DataListEntry } from '#ui/components/text.tsx';
-import { senderLabel, toTrackedRejection } from './message-columns.tsx';
 import { UnreachableNotice } from './message-row.tsx';
+import { senderLabel, toTrackedRejection } from './tracked-message.ts';
 
 export const isRejectionId = (id: string): boolean => /^rejected\.[0-9a-f]{12}\.[0-9a-f]{12}$/.test(id);
 

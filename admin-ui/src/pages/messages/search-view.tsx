@@ -1,72 +1,27 @@
 /** The views that search the traces: all messages, or only the rejected ones. */
 
-import { IconLockOpen, IconMail } from '@tabler/icons-react';
+import { IconMail } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { MessagePage, MessageRow } from '#ui/api/types.ts';
-import { useCan } from '#ui/auth/use-session.ts';
-import { RowButton } from '#ui/components/buttons.tsx';
+import type { MessagePage } from '#ui/api/types.ts';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { EmptyList, Surface } from '#ui/components/layout.tsx';
 import { applyView, type Column } from '#ui/components/list-view.ts';
 import { CursorTable, type Gap, useCursorPages } from './cursor-table.tsx';
-import {
-  ActionButtons,
-  ON_HOLD_ACTIONS,
-  QUEUED_ACTIONS,
-  RowActions,
-  useMessageActions,
-} from './message-actions.tsx';
-import { describeRow, messageColumns, type TrackedMessage, toTrackedMessages } from './message-columns.tsx';
-import { ChoiceFilter, FilterBar, findChoice, parseTime, useTrackingUrl } from './message-filters.tsx';
+import { useMessageActions } from './message-actions.tsx';
+import { messageColumns } from './message-columns.tsx';
+import { parseTime, useTrackingUrl } from './message-filters.tsx';
 import { unreachableTexts } from './message-row.tsx';
-import { findWaitingMessages, type MessageAction } from './waiting-messages.ts';
+import { MessageFilterBar, RejectionFilterBar, useChoiceFilters } from './search-filters.tsx';
+import { type TrackedMessage, toTrackedMessages } from './tracked-message.ts';
+import { useSearchActions } from './use-search-actions.tsx';
 
 type View = 'all' | 'rejected';
 
 const PAGE_ROWS = 50;
 const SORTED_PAGE_ROWS = 500; // The server sorts by time only. Other orders sort this many rows locally.
-
-const DIRECTIONS = INPUTS.mails.list.direction;
-const PROTECTIONS = [
-  'unencrypted',
-  'encrypted',
-  'smime',
-  'openpgp',
-  'pdf',
-  'webmail',
-  'tls',
-  'by-sender',
-  'signed',
-] as const;
-const STATUSES = [
-  'delivered',
-  'partly-delivered',
-  'processing',
-  'queued',
-  'deferred',
-  'on-hold',
-  'quarantined',
-  'bounced',
-  'recalled',
-  'deleted',
-] as const satisfies readonly MessageRow['status'][];
-const ACTIONS = ['release', 'retry', 'resume', 'hold', 'bounce', 'delete'] as const;
-
-/** The values of `state` and `left` in older links. */
-const LEGACY_VALUES: Readonly<Record<string, string>> = {
-  'in-line': 'processing',
-  held: 'quarantined',
-  returned: 'bounced',
-  sending: 'deferred',
-  sent: 'delivered',
-  clear: 'unencrypted',
-  untouched: 'unencrypted',
-};
-const migrateValue = (value = ''): string => LEGACY_VALUES[value] ?? value;
 
 function buildColumns(view: View, t: TFunction, rows?: readonly TrackedMessage[]): Column<TrackedMessage>[] {
   const { time, direction, sender, recipient, protection, status, rule, details, id, gateway } =
@@ -114,7 +69,7 @@ export function SearchView({ view }: { view: View }) {
   const pages = useSearchPages(view, sorting);
   const rows = pages.query.data?.rows;
   const columns = buildColumns(view, t, rows);
-  const actionProps = useActionProps(actions, rows);
+  const actionProps = useSearchActions(actions, rows);
   const unfilteredTopic = view === 'all' ? 'mails.none' : 'tracking.noRejections';
   return (
     <Surface flush>
@@ -154,20 +109,10 @@ function useSorting(view: View): Sorting {
   return { order, localOrder: index === 0 ? '' : `${sign}${index}` };
 }
 
-/** The filters in the URL that have a fixed set of values. */
-function useChoices() {
-  const { filters } = useTrackingUrl();
-  return {
-    direction: findChoice(DIRECTIONS, filters.direction),
-    protection: findChoice(PROTECTIONS, migrateValue(filters.left)),
-    status: findChoice(STATUSES, migrateValue(filters.status ?? filters.state)),
-  };
-}
-
 function useSearchPages(view: View, { order, localOrder }: Sorting) {
   const { t } = useTranslation();
   const { search, from, to, address, rule, since, until, server } = useTrackingUrl().filters;
-  const { direction, protection, status } = useChoices();
+  const { direction, protection, status } = useChoiceFilters();
   const isSortedLocally = localOrder !== '';
   const isOldestFirst = order === 'atMs';
   const request = {
@@ -188,7 +133,7 @@ function useSearchPages(view: View, { order, localOrder }: Sorting) {
     [...trpc.mails.list.pathKey(), request, isSortedLocally],
     async ({ after, limit, isExport }) => {
       const page = await api.mails.list.query({ ...request, before: after, limit, isExport });
-      const rows = toTrackedMessages(page, t, isOldestFirst);
+      const rows = toTrackedMessages(page, t, { isOldestFirst });
       const warnings = unreachableGaps(page, t);
       if (page.stoppedAtMs !== undefined && (isSortedLocally || rows.length < limit)) {
         const topic = isSortedLocally ? 'mails.sorted' : 'mails.stopped';
@@ -202,124 +147,5 @@ function useSearchPages(view: View, { order, localOrder }: Sorting) {
       return { rows, next: page.next, warnings };
     },
     isSortedLocally ? SORTED_PAGE_ROWS : PAGE_ROWS,
-  );
-}
-
-function hasStatus({ status, outcomes = [] }: TrackedMessage, wanted: MessageRow['status']): boolean {
-  return status === wanted || outcomes.some((outcome) => outcome.status === wanted);
-}
-
-/** The table's props for selecting messages and acting on them. Null if no row of the page has an action. */
-function useActionProps(
-  actions: ReturnType<typeof useMessageActions>,
-  pageRows: readonly TrackedMessage[] = [],
-) {
-  const { t } = useTranslation();
-  const can = useCan();
-  const canUseQueue = can('queue.actOnQueued');
-  const availableActions = (row: TrackedMessage): MessageAction[] => {
-    const available = [
-      ...(hasStatus(row, 'quarantined') && can('queue.actOnHeld')
-        ? (['release', 'bounce', 'delete'] as const)
-        : []),
-      ...(hasStatus(row, 'on-hold') && canUseQueue ? ON_HOLD_ACTIONS : []),
-      ...((hasStatus(row, 'queued') || hasStatus(row, 'deferred')) && canUseQueue ? QUEUED_ACTIONS : []),
-    ];
-    return ACTIONS.filter((action) => available.includes(action));
-  };
-  const isSelectable = (row: TrackedMessage): boolean => availableActions(row).length > 0;
-  const createTargetFinder = (rows: readonly TrackedMessage[]) => async (action: MessageAction) => {
-    const ids = rows.filter((row) => availableActions(row).includes(action)).map(({ id }) => id);
-    const found = await findWaitingMessages(action, ids, canUseQueue);
-    return { ...found, skipped: found.skipped + rows.length - ids.length };
-  };
-  if (!pageRows.some(isSelectable)) return null;
-  return {
-    isSelectable,
-    rowActions: (row: TrackedMessage) => (
-      <RowActions
-        isMenuOnly
-        actions={actions}
-        label={describeRow(row, t)}
-        available={availableActions(row)}
-        target={{ id: row.id, findMessages: createTargetFinder([row]) }}
-      />
-    ),
-    bulkActions: (rows: readonly TrackedMessage[], clear: () => void) => (
-      <ActionButtons
-        actions={actions}
-        available={ACTIONS.filter((action) => rows.some((row) => availableActions(row).includes(action)))}
-        target={{ id: '', findMessages: createTargetFinder(rows), onDone: clear }}
-      />
-    ),
-  };
-}
-
-function MessageFilterBar() {
-  const { t } = useTranslation();
-  const { change } = useTrackingUrl();
-  const { protection, status } = useChoices();
-  const isUnencrypted = protection === 'unencrypted';
-  return (
-    <FilterBar
-      placeholder={t('mails.placeholder')}
-      fields={['from', 'to', 'address', 'rule', 'server', 'since', 'until']}
-      more={{
-        isSet: protection !== undefined && !isUnencrypted,
-        controls: (
-          <ChoiceFilter
-            name="left"
-            label={t('tracking.protection')}
-            choices={PROTECTIONS}
-            value={protection}
-            getLabel={(choice) => t(`tracking.encryption.${choice}`)}
-          />
-        ),
-      }}
-    >
-      <DirectionFilter choices={DIRECTIONS} />
-      <ChoiceFilter
-        name="status"
-        replaces="state"
-        label={t('list.state')}
-        choices={STATUSES}
-        value={status}
-        getLabel={(choice) => t(`messageStatus.${choice}`)}
-      />
-      <RowButton
-        variant={isUnencrypted ? 'filled' : 'default'}
-        aria-pressed={isUnencrypted}
-        leftSection={<IconLockOpen size={15} aria-hidden />}
-        onClick={() => change({ left: isUnencrypted ? undefined : 'unencrypted' })}
-      >
-        {t('tracking.encryption.unencrypted')}
-      </RowButton>
-    </FilterBar>
-  );
-}
-
-function RejectionFilterBar() {
-  const { t } = useTranslation();
-  return (
-    <FilterBar
-      placeholder={t('tracking.rejectedPlaceholder')}
-      fields={['from', 'to', 'address', 'rule', 'since', 'until']}
-    >
-      <DirectionFilter choices={DIRECTIONS.filter((direction) => direction !== 'internal')} />
-    </FilterBar>
-  );
-}
-
-function DirectionFilter({ choices }: { choices: readonly (typeof DIRECTIONS)[number][] }) {
-  const { t } = useTranslation();
-  const { direction } = useChoices();
-  return (
-    <ChoiceFilter
-      name="direction"
-      label={t('tracking.direction')}
-      choices={choices}
-      value={direction}
-      getLabel={(choice) => t(`tracking.directions.${choice}`)}
-    />
   );
 }

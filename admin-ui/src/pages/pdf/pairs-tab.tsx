@@ -1,8 +1,6 @@
 /** Lists pairs (one sender and one recipient, who share a PDF password), with each password's state and actions. */
 
-import { Stack } from '@mantine/core';
 import { IconBell, IconEye, IconFileText, IconLockOpen, IconRefresh } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -12,18 +10,24 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { PdfPairRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
-import { Dialog } from '#ui/components/dialog.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '#ui/components/format.tsx';
 import { EmptyList } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { PagedTable } from '#ui/components/lists.tsx';
-import { Notice } from '#ui/components/notice.tsx';
-import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
-import { SelectField } from '#ui/components/select-field.tsx';
 import { Caption, Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { PdfFigures } from './pdf-figures.tsx';
+import { RevealPasswordDialog } from './reveal-password-dialog.tsx';
+
+type PairAction = 'show' | 'resend' | 'reset' | 'unlock';
+
+const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
+  'in-force': 'good',
+  invited: 'calm',
+  expired: 'warn',
+  none: 'none',
+};
 
 export function PairsTab() {
   const can = useCan();
@@ -99,15 +103,6 @@ function ActionDialog({ selection, onClose }: ActionDialogProps) {
   );
 }
 
-type PairAction = 'show' | 'resend' | 'reset' | 'unlock';
-
-const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
-  'in-force': 'good',
-  invited: 'calm',
-  expired: 'warn',
-  none: 'none',
-};
-
 function pairColumns(t: TFunction): Column<PdfPairRow>[] {
   const stateLabel = (row: PdfPairRow): string =>
     t(`pdf.state.${row.lockedUntilMs === null ? row.state : 'locked'}`);
@@ -168,59 +163,5 @@ function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAct
       getLabel={(action) => t(`pdf.action.${action}`)}
       onAction={onAction}
     />
-  );
-}
-
-/** Reveals the current or an earlier password after asking for a reason, which is recorded. */
-function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
-  const { t } = useTranslation();
-  const [passwordNumber, setPasswordNumber] = useState('');
-  const [password, setPassword] = useState<string | null>(null);
-  const { sender = '', recipient = '' } = row ?? {};
-  const query = useQuery(trpc.pdf.pair.queryOptions({ sender, recipient }, { enabled: row !== null }));
-  const history = query.data?.history ?? [];
-  const selectedNumber = passwordNumber === '' ? String(history[0]?.number ?? '') : passwordNumber;
-  const show = async (reason: string): Promise<void> => {
-    const revealed = await api.pdf.show.mutate({ sender, recipient, number: Number(selectedNumber), reason });
-    setPassword(revealed.password);
-  };
-  const close = (): void => {
-    setPasswordNumber('');
-    setPassword(null);
-    onClose();
-  };
-  return (
-    <>
-      <ReasonDialog
-        opened={row !== null && password === null}
-        title={t('pdf.action.show')}
-        explanation={t('pdf.explain.show', { recipient })}
-        blocked={selectedNumber === ''}
-        onClose={() => {
-          // The dialog also closes after a successful confirmation, in which case the password must stay visible.
-          setPassword((current) => {
-            if (current === null) close();
-            return current;
-          });
-        }}
-        onConfirm={show}
-      >
-        <SelectField
-          label={t('pdf.which')}
-          value={selectedNumber}
-          onChange={setPasswordNumber}
-          data={history.map((entry, index) => ({
-            value: String(entry.number),
-            label: `${t(index === 0 && entry.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(entry.sinceMs)}`,
-          }))}
-        />
-      </ReasonDialog>
-      <Dialog opened={password !== null} onClose={close} title={t('pdf.passwordOf', { recipient })}>
-        <Stack>
-          <Notice tone="calm">{t('pdf.shownText')}</Notice>
-          <RevealedSecret secret={password ?? ''} />
-        </Stack>
-      </Dialog>
-    </>
   );
 }

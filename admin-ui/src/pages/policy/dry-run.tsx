@@ -8,7 +8,6 @@ import {
   CloseButton,
   FileButton,
   Group,
-  List,
   SegmentedControl,
   SimpleGrid,
   Stack,
@@ -20,19 +19,17 @@ import { IconMail } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { INPUTS } from '#ui/api/input-bounds.ts';
-import { reasonText, resultText } from '#ui/api/reasons.ts';
-import type { DryRunDecision } from '#ui/api/types.ts';
 import { NumberField } from '#ui/components/fields.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
-import { Card, Surface } from '#ui/components/layout.tsx';
+import { Surface } from '#ui/components/layout.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
-import { BodyText, LongText, RowTitle } from '#ui/components/text.tsx';
+import { LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
+import { DryRunResult } from './dry-run-result.tsx';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 import { usePolicyScope } from './editor/policy-context.ts';
-import { EvaluatedRules } from './evaluated-rules.tsx';
 import { EMPTY_MESSAGE, evaluateMessage, type TestMessage } from './test-message.ts';
 
 const ZONES = INPUTS.policy.explain.mail.zone;
@@ -193,64 +190,3 @@ function ConditionSwitch({ kind, name, form }: ConditionSwitchProps) {
   const { t } = useTranslation();
   return <Switch label={conditionText(t, `${kind}.name`)} {...form.checkbox(name)} />;
 }
-
-/** The dry-run result for one recipient, with each rule that was evaluated. */
-function DryRunResult({ decision }: { decision: DryRunDecision }) {
-  const { t } = useTranslation();
-  return (
-    <Card title={decision.recipient} aside={<BodyText>{t(`direction.${decision.direction}`)}</BodyText>}>
-      <RowTitle>{resultText(decision, t)}</RowTitle>
-      <BodyText>
-        {decision.rule === null ? t('mail.noRule') : t('mail.rule', { rule: decision.rule })}
-      </BodyText>
-      {decision.actions.length > 0 && (
-        <List size="sm" spacing={2}>
-          {decision.actions.map((action, index) => (
-            <List.Item key={action}>{reasonText(decision.actionCodes?.[index], action, t)}</List.Item>
-          ))}
-        </List>
-      )}
-      {decision.copies.map((copy) => (
-        <DryRunCopy
-          key={`${copy.deliverTo} ${copy.result}`}
-          copy={copy}
-          isOnly={decision.copies.length === 1 && copy.deliverTo === decision.recipient}
-        />
-      ))}
-      <EvaluatedRules rules={decision.reasons} />
-    </Card>
-  );
-}
-
-type Copy = DryRunDecision['copies'][number];
-
-/**
- * One message that would be sent: its recipient, the keys used, and the header fields visible in transit. `isOnly` omits
- * the recipient and result, which the parent already shows.
- */
-function DryRunCopy({ copy, isOnly }: { copy: Copy; isOnly: boolean }) {
-  const { t } = useTranslation();
-  const { deliverTo, encryptsWith, signsWith, header } = copy;
-  return (
-    <Stack gap={2}>
-      {!isOnly && (
-        <RowTitle>
-          {deliverTo}: {resultText(copy, t)}
-        </RowTitle>
-      )}
-      {encryptsWith && <BodyText>{t('dryRun.encryptsWith', { key: describeKey(encryptsWith) })}</BodyText>}
-      {signsWith && <BodyText>{t('dryRun.signsWith', { key: describeKey(signsWith) })}</BodyText>}
-      {header && (
-        <details className="sg-details">
-          <summary>{t('dryRun.header')}</summary>
-          <pre className="sg-source">{header.map(({ name, value }) => `${name}: ${value}`).join('\n')}</pre>
-        </details>
-      )}
-    </Stack>
-  );
-}
-
-const ID_DIGITS = 16;
-
-const describeKey = ({ name, issuer, fingerprint }: NonNullable<Copy['signsWith']>): string =>
-  [name, issuer, fingerprint.slice(0, ID_DIGITS)].filter((part) => part !== '').join(' · ');

@@ -45,7 +45,7 @@ interface NoticeFormProps {
 
 /** The unsaved notice texts and branding, and the actions that save or remove them. */
 function useTemplateDrafts(
-  { domain, domainTemplates, inherited, kind, language }: NoticeFormProps,
+  { domain, domainTemplates, inherited }: NoticeFormProps,
   kinds: readonly NoticeKind[],
 ) {
   const { t } = useTranslation();
@@ -54,44 +54,21 @@ function useTemplateDrafts(
     texts: domainTemplates?.texts ?? inherited?.texts ?? emptyTemplate(kinds),
     branding: domainTemplates?.branding ?? inherited?.branding ?? EMPTY_TEMPLATE,
   }));
-  const [draft, setDraft] = useState(saved.texts);
+  const [texts, setTexts] = useState(saved.texts);
   const [branding, setBranding] = useState(saved.branding);
   const isRebranded = branding !== saved.branding;
-  const brandingProps = {
-    value: branding,
-    onChange: (change: Partial<PdfTemplate>) => setBranding((previous) => ({ ...previous, ...change })),
-  };
-  const setFooter = (footer: string): void =>
-    brandingProps.onChange({
-      texts: { ...branding.texts, [language]: { ...branding.texts[language], footer } },
-    });
+  const updateBranding = (change: Partial<PdfTemplate>): void =>
+    setBranding((previous) => ({ ...previous, ...change }));
   const actionOptions = {
     success: t('notices.saved'),
     invalidates: [trpc.notices.templates, trpc.pdf.templates],
   };
   const save = useAction(async () => {
     if (isRebranded) await api.pdf.setTemplate.mutate({ domain, template: branding });
-    if (draft !== saved.texts) await api.notices.setTemplate.mutate({ domain, template: draft });
+    if (texts !== saved.texts) await api.notices.setTemplate.mutate({ domain, template: texts });
   }, actionOptions);
   const remove = useAction(() => api.notices.removeTemplate.mutate({ domain }), actionOptions);
-  const { subject, text } = draft[language][kind] ?? { subject: '', text: '' };
-  const updateNotice = (change: Partial<{ subject: string; text: string }>): void =>
-    setDraft({
-      ...draft,
-      [language]: { ...draft[language], [kind]: { subject, text, ...change } },
-    });
-  return {
-    draft,
-    branding,
-    isRebranded,
-    brandingProps,
-    subject,
-    text,
-    setFooter,
-    updateNotice,
-    save,
-    remove,
-  };
+  return { texts, setTexts, branding, updateBranding, isRebranded, save, remove };
 }
 
 /** Edits the branding, and one notice in one language, next to a preview. An empty text uses the built-in one. */
@@ -100,32 +77,20 @@ function NoticeForm(props: NoticeFormProps) {
   const { t } = useTranslation();
   const can = useCan();
   const kinds = Object.keys(placeholders) as NoticeKind[];
-  const {
-    draft,
-    branding,
-    isRebranded,
-    brandingProps,
-    subject,
-    text,
-    setFooter,
-    updateNotice,
-    save,
-    remove,
-  } = useTemplateDrafts(props, kinds);
+  const { texts, setTexts, branding, updateBranding, isRebranded, save, remove } = useTemplateDrafts(
+    props,
+    kinds,
+  );
+  const { subject, text } = texts[language][kind] ?? { subject: '', text: '' };
+  const updateNotice = (change: Partial<Wording>): void =>
+    setTexts({ ...texts, [language]: { ...texts[language], [kind]: { subject, text, ...change } } });
+  const setFooter = (footer: string): void =>
+    updateBranding({ texts: { ...branding.texts, [language]: { ...branding.texts[language], footer } } });
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="xl">
       <fieldset disabled={!can('notices.setTemplate')} className="sg-fieldset">
         <Stack>
-          <Title order={3}>{t('branding.title')}</Title>
-          <Hint>{t('branding.lead')}</Hint>
-          <BrandingFields {...brandingProps} />
-          <ContactFields {...brandingProps} />
-          {domain !== '*' && (
-            <>
-              <UrlFields {...brandingProps} />
-              <Hint>{t('branding.urlHelp')}</Hint>
-            </>
-          )}
+          <BrandingSection domain={domain} value={branding} onChange={updateBranding} />
           <Title order={3} mt="sm">
             {t('branding.texts')}
           </Title>
@@ -138,24 +103,7 @@ function NoticeForm(props: NoticeFormProps) {
             />
             <TemplateLanguageSelect value={language} onChange={setLanguage} />
           </SimpleGrid>
-          {kind !== 'body' && (
-            <TextField
-              label={t('notices.subject')}
-              placeholder={t('pdf.template.builtIn')}
-              {...INPUTS.notices.setTemplate.template.en.newMessage.subject}
-              value={subject}
-              onChange={(input) => updateNotice({ subject: input })}
-            />
-          )}
-          <Textarea
-            label={t('notices.text')}
-            placeholder={t('pdf.template.builtIn')}
-            autosize
-            minRows={6}
-            {...INPUTS.notices.setTemplate.template.en.newMessage.text}
-            value={text}
-            onChange={(event) => updateNotice({ text: event.currentTarget.value })}
-          />
+          <WordingFields kind={kind} value={{ subject, text }} onChange={updateNotice} />
           <Hint>{t('notices.words')}</Hint>
           <PlaceholderList placeholders={placeholders[kind]} />
           <Textarea
@@ -181,10 +129,71 @@ function NoticeForm(props: NoticeFormProps) {
         domain={domain}
         language={language}
         kind={kind}
-        template={draft}
+        template={texts}
         branding={isRebranded ? branding : undefined}
       />
     </SimpleGrid>
+  );
+}
+
+interface BrandingSectionProps {
+  readonly domain: string;
+  readonly value: PdfTemplate;
+  onChange(change: Partial<PdfTemplate>): void;
+}
+
+function BrandingSection({ domain, ...fieldProps }: BrandingSectionProps) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <Title order={3}>{t('branding.title')}</Title>
+      <Hint>{t('branding.lead')}</Hint>
+      <BrandingFields {...fieldProps} />
+      <ContactFields {...fieldProps} />
+      {domain !== '*' && (
+        <>
+          <UrlFields {...fieldProps} />
+          <Hint>{t('branding.urlHelp')}</Hint>
+        </>
+      )}
+    </>
+  );
+}
+
+interface Wording {
+  readonly subject: string;
+  readonly text: string;
+}
+
+interface WordingFieldsProps {
+  readonly kind: NoticeKind;
+  readonly value: Wording;
+  onChange(change: Partial<Wording>): void;
+}
+
+function WordingFields({ kind, value, onChange }: WordingFieldsProps) {
+  const { t } = useTranslation();
+  return (
+    <>
+      {kind !== 'body' && (
+        <TextField
+          label={t('notices.subject')}
+          placeholder={t('pdf.template.builtIn')}
+          {...INPUTS.notices.setTemplate.template.en.newMessage.subject}
+          value={value.subject}
+          onChange={(subject) => onChange({ subject })}
+        />
+      )}
+      <Textarea
+        label={t('notices.text')}
+        placeholder={t('pdf.template.builtIn')}
+        autosize
+        minRows={6}
+        {...INPUTS.notices.setTemplate.template.en.newMessage.text}
+        value={value.text}
+        onChange={(event) => onChange({ text: event.currentTarget.value })}
+      />
+    </>
   );
 }
 

@@ -17,6 +17,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { DraftComparison } from './draft-comparison.tsx';
 import { DraftDiff } from './draft-diff.tsx';
+import { DraftErrors, DraftNotice } from './draft-notices.tsx';
 import { DryRun } from './dry-run.tsx';
 import { conditionKindsQuery } from './editor/condition-kinds.ts';
 import { AddContentTemplate } from './editor/content-templates.tsx';
@@ -27,11 +28,13 @@ import { SettingsTab } from './editor/settings-tab.tsx';
 import { SourceTab } from './editor/source-tab.tsx';
 import { TemplateUpdateNotice } from './editor/template-update.tsx';
 import { type Draft, EMPTY_RULE_SET, useDraft } from './editor/use-draft.ts';
+import { getLinkedRule } from './linked-rule.ts';
 import { NoticesTab } from './notices-tab.tsx';
-import { type DraftAction, DraftDialog, DraftErrors, DraftNotice, UndoButton } from './publishing.tsx';
+import { type DraftAction, DraftDialog } from './publishing.tsx';
 import { RuleChanges } from './rule-changes.tsx';
 import { RuleSetNotes } from './rule-set-findings.tsx';
-import { getLinkedRule, RuleTable } from './rule-table.tsx';
+import { RuleTable } from './rule-table.tsx';
+import { UndoButton } from './undo-button.tsx';
 import './policy.css';
 
 const route = getRouteApi('/rules');
@@ -79,8 +82,14 @@ const TABS = {
 };
 type Tab = keyof typeof TABS;
 
-function useTab(draft: Draft, hasChanges: boolean) {
+const EDITING_TABS: readonly Tab[] = ['rules', 'settings', 'yaml'];
+
+const hasUnpublishedChanges = (state: PolicyState, draft: Draft): boolean =>
+  state.draft !== null || draft.isEdited;
+
+function useTab(state: PolicyState, draft: Draft) {
   const can = useCan();
+  const hasChanges = hasUnpublishedChanges(state, draft);
   const { tab: requested } = route.useSearch();
   const navigate = route.useNavigate();
   const tabs = (Object.keys(TABS) as Tab[]).filter(
@@ -104,8 +113,9 @@ function useTab(draft: Draft, hasChanges: boolean) {
 }
 
 /** Chooses between the draft and the published rules. */
-function useShownRules(state: PolicyState, draft: Draft, hasChanges: boolean) {
+function useShownRules(state: PolicyState, draft: Draft) {
   const can = useCan();
+  const hasChanges = hasUnpublishedChanges(state, draft);
   // Read-only operators, past views and links from a message start on the published rules.
   const [prefersDraft, setPrefersDraft] = useState(
     () => can('policy.saveDraft') && VIEWED_AT === null && !(hasChanges && getLinkedRule()),
@@ -117,6 +127,7 @@ function useShownRules(state: PolicyState, draft: Draft, hasChanges: boolean) {
   return {
     isDraft,
     setPrefersDraft,
+    /** Null while the published rules are shown although there are changes. */
     workingDraft,
     editableDraft: workingDraft?.isEditable ? workingDraft : null,
     saved,
@@ -147,10 +158,11 @@ function RuleSetView({ state }: { state: PolicyState }) {
   const { t } = useTranslation();
   const draft = useDraft(state);
   const editing = useRuleEditing(draft);
-  const hasChanges = state.draft !== null || draft.isEdited;
-  const { tabs, tab, select } = useTab(draft, hasChanges);
-  const shown = useShownRules(state, draft, hasChanges);
+  const hasChanges = hasUnpublishedChanges(state, draft);
+  const { tabs, tab, select } = useTab(state, draft);
+  const shown = useShownRules(state, draft);
   const { workingDraft, editableDraft, saved, ruleSet } = shown;
+  const showsToolbar = EDITING_TABS.includes(tab) && (hasChanges || draft.isEditable);
   const { action, startAction, closeAction } = useDraftAction(state, draft, editing);
   return (
     <Tabs
@@ -167,7 +179,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
             </Tabs.Tab>
           ))}
         </Tabs.List>
-        {['rules', 'settings', 'yaml'].includes(tab) && (hasChanges || draft.isEditable) && (
+        {showsToolbar && (
           <Group gap="sm" mih={40}>
             {editableDraft && tab === 'rules' && <AddRuleMenu onAdd={editing.add} />}
             {editableDraft && tab === 'rules' && !editing.openRule && (
@@ -184,20 +196,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
         )}
         <DraftErrors draft={draft} />
         <Tabs.Panel value="rules">
-          <Stack gap="sm">
-            {state.isCommon && !shown.isDraft && <Notice tone="calm" title={t('organisation.usesCommon')} />}
-            <WeakCiphersNotice ruleSet={ruleSet} />
-            {saved && !workingDraft?.isEdited && <AnalysisNotices saved={saved} draft={editableDraft} />}
-            <RuleTable
-              state={state}
-              rules={ruleSet.rules}
-              draft={editableDraft}
-              openIndex={editing.openRule?.index}
-              onOpen={editing.edit}
-            />
-            {ruleSet.stripAutomaticMessages && <Hint long>{t('stripAutomaticMessages.note')}</Hint>}
-            <PublishedBy state={state} />
-          </Stack>
+          <RulesTab state={state} shown={shown} editing={editing} />
         </Tabs.Panel>
         <Tabs.Panel value="settings">
           <SettingsTab ruleSet={ruleSet} draft={editableDraft} />
@@ -207,7 +206,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
         </Tabs.Panel>
         {hasChanges && (
           <Tabs.Panel value="changes">
-            <Changes state={state} draft={draft} />
+            <ChangesTab state={state} draft={draft} />
           </Tabs.Panel>
         )}
         {tabs.includes('test') && (
@@ -225,6 +224,35 @@ function RuleSetView({ state }: { state: PolicyState }) {
       <RulePanel draft={draft} editing={editing} onPublish={() => startAction('publish')} />
       {action && <DraftDialog state={state} draft={draft} action={action} onClose={closeAction} />}
     </Tabs>
+  );
+}
+
+function RulesTab({
+  state,
+  shown,
+  editing,
+}: {
+  state: PolicyState;
+  shown: ShownRules;
+  editing: RuleEditing;
+}) {
+  const { t } = useTranslation();
+  const { isDraft, workingDraft, editableDraft, saved, ruleSet } = shown;
+  return (
+    <Stack gap="sm">
+      {state.isCommon && !isDraft && <Notice tone="calm" title={t('organisation.usesCommon')} />}
+      <WeakCiphersNotice ruleSet={ruleSet} />
+      {saved && !workingDraft?.isEdited && <AnalysisNotices saved={saved} draft={editableDraft} />}
+      <RuleTable
+        state={state}
+        rules={ruleSet.rules}
+        draft={editableDraft}
+        openIndex={editing.openRule?.index}
+        onOpen={editing.edit}
+      />
+      {ruleSet.stripAutomaticMessages && <Hint long>{t('stripAutomaticMessages.note')}</Hint>}
+      <PublishedBy state={state} />
+    </Stack>
   );
 }
 
@@ -255,14 +283,9 @@ function AnalysisNotices({ saved, draft }: { saved: NonNullable<ShownRules['save
   );
 }
 
-function Changes({
-  state: { published, draft: saved, version },
-  draft,
-}: {
-  state: PolicyState;
-  draft: Draft;
-}) {
+function ChangesTab({ state, draft }: { state: PolicyState; draft: Draft }) {
   const { t } = useTranslation();
+  const { published, draft: saved, version } = state;
   return (
     <Stack gap="md">
       <Card title={t('ruleChanges.title')}>

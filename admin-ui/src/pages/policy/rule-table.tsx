@@ -11,19 +11,12 @@ import {
   IconPencil,
   IconTrash,
 } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { trpc } from '#ui/api/query-client.ts';
-import { reasonText } from '#ui/api/reasons.ts';
 import type { PolicyState, Rule } from '#ui/api/types.ts';
 import { HistoryLink } from '#ui/auth/history-link.tsx';
-import { useCan } from '#ui/auth/use-session.ts';
 import { IconButton } from '#ui/components/buttons.tsx';
-import { formatNumber } from '#ui/components/format.tsx';
 import { EmptyList } from '#ui/components/layout.tsx';
-import { TextLink } from '#ui/components/links.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
@@ -35,7 +28,9 @@ import { usePolicyScope } from './editor/policy-context.ts';
 import { uniqueName } from './editor/rule-templates.ts';
 import { withOptional } from './editor/shared-fields.tsx';
 import type { Draft } from './editor/use-draft.ts';
+import { getLinkedRule } from './linked-rule.ts';
 import { ActionChips, ConditionChips } from './rule-chips.tsx';
+import { useRuleHits } from './rule-hits.tsx';
 
 interface Row {
   readonly rule: Rule;
@@ -53,16 +48,6 @@ function toRows(rules: readonly Rule[]): Row[] {
   });
 }
 
-/** The rule that a message trace links to. */
-export function getLinkedRule(): string | undefined {
-  if (!location.hash.startsWith('#rule')) return undefined;
-  try {
-    return decodeURIComponent(location.hash).slice('#rule:'.length);
-  } catch {
-    return location.hash.slice('#rule:'.length); // The name contains a percent sign.
-  }
-}
-
 interface RuleTableProps {
   readonly state: PolicyState;
   readonly rules: readonly Rule[];
@@ -75,7 +60,7 @@ interface RuleTableProps {
 export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableProps) {
   const { t } = useTranslation();
   const scope = usePolicyScope();
-  const hits = useHits(state);
+  const hits = useRuleHits(state);
   const [linkedRule] = useState(getLinkedRule);
   const [moved, setMoved] = useState<{ rule: string; position: number } | null>(null);
   const rows = toRows(rules);
@@ -87,7 +72,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
     update((current) => current.toSpliced(index, 1).toSpliced(to, 0, rule));
     setMoved({ rule: rule.name, position: to + 1 });
   };
-  const columns = [...useRuleColumns(draft, linkedRule, update), ...hits.columns];
+  const columns: Column<Row>[] = [...useRuleColumns(draft, linkedRule, update), ...hits.columns];
   return (
     <>
       {hits.warning && <Notice tone="warn" title={hits.warning} />}
@@ -184,59 +169,6 @@ function useRuleColumns(
 
 const scrollIntoView = (element: HTMLElement | null): void =>
   void element?.scrollIntoView({ block: 'center' });
-
-/** The column of hit counts, if the operator may see them, and a warning if counts are missing. */
-function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning: string | null } {
-  const { t } = useTranslation();
-  const can = useCan();
-  const scope = usePolicyScope();
-  const { data, error, isEnabled } = useQuery({
-    queryKey: [...trpc.decisions.hits.pathKey(), scope, published?.position],
-    queryFn: () => api.decisions.hits.query(scope),
-    enabled: can('decisions.hits'),
-    staleTime: 60_000,
-  });
-  const byRule = new Map(data?.rules.map((entry) => [entry.rule, entry]));
-  /** The messages that the rule decided, then those that it matched in monitor mode. */
-  const hitCounts = ({ name, monitor }: Rule) => {
-    const hits = byRule.get(name);
-    if (!hits) return undefined;
-    const monitored = monitor ? (hits.monitored ?? []) : [];
-    return [{ ...hits, effect: null }, ...monitored].filter(({ messages }) => messages > 0);
-  };
-  const column: Column<Row> = {
-    label: t('rules.column.hits'),
-    value: ({ rule }) => hitCounts(rule)?.reduce((sum, { messages }) => sum + messages, 0) ?? null,
-    fit: 'number',
-    render({ rule }) {
-      const counts = hitCounts(rule);
-      if (!data || !counts) return '–';
-      if (counts.length === 0) return formatNumber(0);
-      const search = { rule: rule.name, since: new Date(data.sinceMs).toISOString() };
-      return counts.map((entry) => {
-        const messages = `${formatNumber(entry.messages)}${entry.isCapped ? '+' : ''}`;
-        const hits = entry.effect
-          ? reasonText({ code: `monitor.count.${entry.effect}`, params: { messages } }, messages, t)
-          : messages;
-        return (
-          <div key={entry.effect ?? ''}>
-            {can('mails.list') ? (
-              <TextLink to="/mails" search={search} aria-label={t('rules.hitsOf', { hits, rule: rule.name })}>
-                {hits}
-              </TextLink>
-            ) : (
-              hits
-            )}
-          </div>
-        );
-      });
-    },
-  };
-  const unreachableWarning = data?.silent.length
-    ? t('rules.hitsMissing', { names: data.silent.join(', ') })
-    : null;
-  return { columns: isEnabled ? [column] : [], warning: error ? t('rules.hitsFailed') : unreachableWarning };
-}
 
 interface RuleActionsProps {
   readonly row: Row;

@@ -1,6 +1,6 @@
 /** The webmail accounts of external users, with the state and actions of each. */
 
-import { Menu, SimpleGrid } from '@mantine/core';
+import { Menu } from '@mantine/core';
 import {
   IconDeviceMobileOff,
   IconHistory,
@@ -10,7 +10,6 @@ import {
   IconMailbox,
   IconRefresh,
 } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
@@ -19,17 +18,27 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { WebmailAccountRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
-import { formatBytes, formatDate, locale } from '#ui/components/format.tsx';
-import { EmptyState, Figure } from '#ui/components/layout.tsx';
+import { formatDate } from '#ui/components/format.tsx';
+import { EmptyState } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
-import { PagedTable, TableFilter } from '#ui/components/lists.tsx';
-import { QueryResult } from '#ui/components/query-result.tsx';
+import { PagedTable } from '#ui/components/lists.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
+import { TableFilter } from '#ui/components/table-controls.tsx';
 import { Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { ChangeDialog, HistoryDialog, PasswordDialog } from './account-dialogs.tsx';
+import { WebmailFigures } from './webmail-figures.tsx';
 
 /** `told` (legacy name): the account still has its generated password. `chosen`: the user has set their own. */
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
+
+type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
+
+const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
+  invited: 'calm',
+  told: 'calm',
+  chosen: 'good',
+  closed: 'none',
+};
 
 export function AccountsTab() {
   const can = useCan();
@@ -92,15 +101,6 @@ export function AccountsTable({ address }: { address?: string }) {
   );
 }
 
-type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
-
-const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
-  invited: 'calm',
-  told: 'calm', // The account still has its generated password (legacy name).
-  chosen: 'good',
-  closed: 'none',
-};
-
 export function AccountState({ state }: Pick<WebmailAccountRow, 'state'>) {
   const { t } = useTranslation();
   return (
@@ -124,23 +124,21 @@ const accountColumns = (t: TFunction): Column<WebmailAccountRow>[] => [
     order: 'state',
   },
   { label: t('webmail.created'), value: (row) => row.openedAtMs, isTime: true, order: 'openedAtMs' },
-  {
-    label: t('list.details'),
-    value: (row) =>
-      [
-        row.state === 'told' && t('webmail.passwordMade', { day: formatDate(row.passwordAtMs) }),
-        row.isCodeOnly && t('webmail.codeOnly'),
-        row.state === 'chosen' &&
-          !row.isCodeOnly &&
-          t('webmail.passwordChosen', { day: formatDate(row.passwordAtMs) }),
-        row.invitedUntilMs !== null && t('webmail.invitedUntil', { day: formatDate(row.invitedUntilMs) }),
-        row.isSuperseded && t('webmail.superseded'),
-        row.closed && t(`webmail.closedBy.${row.closed.by}`, { day: formatDate(row.closed.atMs) }),
-      ]
-        .filter(Boolean)
-        .join(' · '),
-  },
+  { label: t('list.details'), value: (row) => describeAccount(row, t) },
 ];
+
+function describeAccount(row: WebmailAccountRow, t: TFunction): string {
+  const { state, isCodeOnly, passwordAtMs, invitedUntilMs, isSuperseded, closed } = row;
+  const facts = [
+    state === 'told' && t('webmail.passwordMade', { day: formatDate(passwordAtMs) }),
+    isCodeOnly && t('webmail.codeOnly'),
+    state === 'chosen' && !isCodeOnly && t('webmail.passwordChosen', { day: formatDate(passwordAtMs) }),
+    invitedUntilMs !== null && t('webmail.invitedUntil', { day: formatDate(invitedUntilMs) }),
+    isSuperseded && t('webmail.superseded'),
+    closed && t(`webmail.closedBy.${closed.by}`, { day: formatDate(closed.atMs) }),
+  ];
+  return facts.filter(Boolean).join(' · ');
+}
 
 function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(action: AccountAction): void }) {
   const { t } = useTranslation();
@@ -175,35 +173,5 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
         </Menu.Item>
       )}
     </RowMenu>
-  );
-}
-
-/** The accounts whose users have not chosen a password yet. */
-function countWaiting(byState: Readonly<Record<WebmailAccountRow['state'], number>>): number {
-  return byState.told + byState.invited; // legacy name
-}
-
-/** Statistics on webmail accounts and mailbox contents. */
-function WebmailFigures() {
-  const { t } = useTranslation();
-  const formatPercent = (part: number, total: number): string =>
-    total === 0 ? '–' : (part / total).toLocaleString(locale(), { style: 'percent' });
-  const query = useQuery(trpc.webmail.statistics.queryOptions());
-  return (
-    <QueryResult query={query}>
-      {({ byState, items, itemsBytes, letters: messages, readWithinDay, answered: repliedTo }) => (
-        <SimpleGrid cols={{ base: 2, lg: 3 }} spacing={{ base: 'sm', sm: 'lg' }}>
-          <Figure name={t('webmail.figure.inUse')} value={byState.chosen} />
-          <Figure name={t('webmail.figure.waiting')} value={countWaiting(byState)} />
-          <Figure name={t('webmail.figure.items')} value={items ?? '–'} />
-          <Figure
-            name={t('webmail.figure.bytes')}
-            value={itemsBytes === null ? '–' : formatBytes(itemsBytes)}
-          />
-          <Figure name={t('webmail.figure.read')} value={formatPercent(readWithinDay, messages)} />
-          <Figure name={t('webmail.figure.answered')} value={formatPercent(repliedTo, messages)} />
-        </SimpleGrid>
-      )}
-    </QueryResult>
   );
 }

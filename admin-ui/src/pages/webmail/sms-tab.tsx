@@ -54,7 +54,10 @@ function toProvider({ kind, url, body, headers, user, successText, to, from, sub
     request: kind,
     url: url.trim(),
     body: kind === 'get' ? '' : body.trim(),
-    headers: headers.split('\n').flatMap((line) => line.trim() || []),
+    headers: headers
+      .split('\n')
+      .map((line) => line.trim())
+      .filter(Boolean),
     user: user.trim() || null,
     successText: successText || null,
   };
@@ -113,19 +116,17 @@ export function SmsTab() {
   );
 }
 
+/** The names of the values that hold free text. */
 type TextName = { [Name in keyof Values]: string extends Values[Name] ? Name : never }[keyof Values];
 
-function SmsTextField({
-  form,
-  name,
-  example,
-  multiline,
-}: {
-  form: Form<Values>;
-  name: TextName;
-  example?: string;
-  multiline?: boolean;
-}) {
+interface SmsTextFieldProps {
+  readonly form: Form<Values>;
+  readonly name: TextName;
+  readonly example?: string;
+  readonly multiline?: boolean;
+}
+
+function SmsTextField({ form, name, example, multiline }: SmsTextFieldProps) {
   const { t } = useTranslation();
   const props = {
     label: t(`sms.field.${name}`),

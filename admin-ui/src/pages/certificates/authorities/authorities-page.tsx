@@ -18,13 +18,14 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { Tone } from '#ui/components/text.tsx';
 import { shortName } from '../certificate-text.ts';
+import { CompanyRootCard } from './company-root-card.tsx';
 import { DomainKeysCard } from './domain-keys-card.tsx';
 import { HsmKeysCard } from './hsm-keys-card.tsx';
 import { IssuersCard } from './issuers-card.tsx';
 import { OutstandingRevocations } from './outstanding-revocations.tsx';
 import { ProfilesCard } from './profiles-card.tsx';
 import { ReissueCard } from './reissue-card.tsx';
-import { CompanyRootCard, RootKeyCard } from './root-cards.tsx';
+import { RootKeyCard } from './root-key-card.tsx';
 
 export function AuthoritiesPage() {
   const { t } = useTranslation();

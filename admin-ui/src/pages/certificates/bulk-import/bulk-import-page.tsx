@@ -1,29 +1,21 @@
 /** Imports thousands of keys and certificates from one file, with a chunked upload, progress and a downloadable report. */
 
 import { Button, FileInput, Group, PasswordInput, Progress, Stack, TextInput } from '@mantine/core';
-import { IconDownload } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { ImportJob } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { RowButton } from '#ui/components/buttons.tsx';
-import { badgeColumn } from '#ui/components/columns.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
-import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
-import { SidePanel } from '#ui/components/side-panel.tsx';
-import { BodyText, Caption, LongText } from '#ui/components/text.tsx';
-import { useForm } from '#ui/components/use-form.ts';
-import { formatFingerprint } from '../certificate-text.ts';
-import { noteText } from '../note-text.ts';
-import { EntryDetails, OUTCOME_TONES } from '../report-list.tsx';
+import { BodyText, LongText } from '#ui/components/text.tsx';
+import { type Form, useForm } from '#ui/components/use-form.ts';
+import { JobReport } from './job-report.tsx';
 import { type Content, useImportJob } from './use-import-job.ts';
 
 /** The content types, each with the procedure whose permission is required to import it. */
@@ -34,20 +26,35 @@ const CONTENTS = [
   ['pdf-passwords', 'pdf.show'],
 ] as const;
 
+interface FormValues {
+  readonly content: Content;
+  readonly file: File | null;
+  readonly domains: File | null;
+  readonly zipPassword: string;
+  readonly passwords: File | null;
+  readonly password: string;
+  readonly reason: string;
+}
+
+/** Whether a preview has finished and found entries that can be imported. */
+const hasImportableEntries = ({ state, counts }: ImportJob): boolean =>
+  state === 'done' && counts.new + counts['already-known'] > 0;
+
 export function BulkImportPage() {
   const { t } = useTranslation();
   const can = useCan();
   const job = useImportJob();
-  const form = useForm({
-    content: (CONTENTS.find(([, procedure]) => can(procedure))?.[0] ?? 'keys') as Content,
-    file: null as File | null,
-    domains: null as File | null,
+  const contents = CONTENTS.filter(([, procedure]) => can(procedure)).map(([content]) => content);
+  const form = useForm<FormValues>({
+    content: contents[0] ?? 'keys',
+    file: null,
+    domains: null,
     zipPassword: '',
-    passwords: null as File | null,
+    passwords: null,
     password: '',
     reason: '',
   });
-  const { file, content, reason } = form.values;
+  const { file, reason } = form.values;
   const submit = form.onSubmit(() => {
     if (file) job.start({ ...form.values, file, reason: '', isPreview: true });
   });
@@ -55,6 +62,43 @@ export function BulkImportPage() {
   const confirm = form.onSubmit(() => {
     if (job.request) job.start({ ...job.request, reason: reason.trim(), isPreview: false });
   });
+  const previewed = job.request?.isPreview ? job.request : null;
+  return (
+    <>
+      <PageHeader
+        title={t('importMany.title')}
+        lead={<TextLink to="/certificates">← {t('certificate.back')}</TextLink>}
+      />
+      <UnfinishedImports />
+      <Surface>
+        <StackForm onSubmit={submit} maw={560}>
+          <SourceFields form={form} contents={contents} />
+          <Group>
+            <Button type="submit" loading={job.isRunning} disabled={file === null}>
+              {t('importMany.look')}
+            </Button>
+          </Group>
+        </StackForm>
+      </Surface>
+      <ErrorNotice error={job.error} />
+      {job.uploadProgress !== null && <UploadProgress fraction={job.uploadProgress} />}
+      {job.state && (
+        <JobReport job={job.state} fileName={previewed?.file.name} onSave={job.saveReport}>
+          {previewed && hasImportableEntries(job.state) && (
+            <StackForm onSubmit={confirm} maw={560} p="md">
+              <ConfirmationFields form={form} content={previewed.content} />
+            </StackForm>
+          )}
+        </JobReport>
+      )}
+    </>
+  );
+}
+
+/** The file to import, and the passwords and lists that its content type needs. */
+function SourceFields({ form, contents }: { form: Form<FormValues>; contents: readonly Content[] }) {
+  const { t } = useTranslation();
+  const { content } = form.values;
   const renderFileField = (name: 'passwords' | 'domains') => (
     <FileInput
       label={t(`importMany.${name}`)}
@@ -72,72 +116,42 @@ export function BulkImportPage() {
       autoComplete="off"
     />
   );
-  const previewedContent = job.request?.content ?? 'keys';
-  const isPreview = job.request?.isPreview === true;
   return (
     <>
-      <PageHeader
-        title={t('importMany.title')}
-        lead={<TextLink to="/certificates">← {t('certificate.back')}</TextLink>}
+      <SelectField
+        label={t('importMany.content')}
+        data={contents.map((value) => ({ value, label: t(`importMany.contents.${value}`) }))}
+        {...form.field('content')}
       />
-      <UnfinishedImports />
-      <Surface>
-        <StackForm onSubmit={submit} maw={560}>
-          <SelectField
-            label={t('importMany.content')}
-            data={CONTENTS.filter(([, procedure]) => can(procedure)).map(([value]) => ({
-              value,
-              label: t(`importMany.contents.${value}`),
-            }))}
-            {...form.field('content')}
-          />
-          <BodyText>{t(`importMany.lead.${content}`)}</BodyText>
-          <FileInput label={t('importMany.file')} {...form.field('file')} required />
-          {content === 'domain-keys' && renderFileField('domains')}
-          {content !== 'pdf-passwords' && (
-            <>
-              {content !== 'trusted-cas' && renderPasswordField('password')}
-              {content !== 'trusted-cas' && renderFileField('passwords')}
-              {renderPasswordField('zipPassword')}
-            </>
-          )}
-          <Group>
-            <Button type="submit" loading={job.isRunning} disabled={file === null}>
-              {t('importMany.look')}
-            </Button>
-          </Group>
-        </StackForm>
-      </Surface>
-      <ErrorNotice error={job.error} />
-      {job.uploadProgress !== null && <UploadProgress fraction={job.uploadProgress} />}
-      {job.state && (
-        <JobReport
-          job={job.state}
-          fileName={isPreview ? job.request?.file.name : undefined}
-          onSave={job.saveReport}
-        >
-          {isPreview &&
-            job.state.state === 'done' &&
-            job.state.counts.new + job.state.counts['already-known'] > 0 && (
-              <StackForm onSubmit={confirm} maw={560} p="md">
-                <Notice tone="warn">
-                  {t(
-                    previewedContent === 'keys' ? 'import.compare' : `importMany.warning.${previewedContent}`,
-                  )}
-                </Notice>
-                <TextInput
-                  label={t(previewedContent === 'keys' ? 'import.reason' : 'reason.label')}
-                  required={previewedContent !== 'keys'}
-                  {...form.field('reason')}
-                  {...INPUTS.imports.start.reason}
-                />
-                <Group>
-                  <Button type="submit">{t('import.confirm')}</Button>
-                </Group>
-              </StackForm>
-            )}
-        </JobReport>
+      <BodyText>{t(`importMany.lead.${content}`)}</BodyText>
+      <FileInput label={t('importMany.file')} {...form.field('file')} required />
+      {content === 'domain-keys' && renderFileField('domains')}
+      {content !== 'pdf-passwords' && (
+        <>
+          {content !== 'trusted-cas' && renderPasswordField('password')}
+          {content !== 'trusted-cas' && renderFileField('passwords')}
+          {renderPasswordField('zipPassword')}
+        </>
       )}
+    </>
+  );
+}
+
+function ConfirmationFields({ form, content }: { form: Form<FormValues>; content: Content }) {
+  const { t } = useTranslation();
+  const isKeys = content === 'keys';
+  return (
+    <>
+      <Notice tone="warn">{t(isKeys ? 'import.compare' : `importMany.warning.${content}`)}</Notice>
+      <TextInput
+        label={t(isKeys ? 'import.reason' : 'reason.label')}
+        required={!isKeys}
+        {...form.field('reason')}
+        {...INPUTS.imports.start.reason}
+      />
+      <Group>
+        <Button type="submit">{t('import.confirm')}</Button>
+      </Group>
     </>
   );
 }
@@ -165,96 +179,5 @@ function UploadProgress({ fraction }: { fraction: number }) {
       <BodyText>{t('importMany.sending')}</BodyText>
       <Progress value={fraction * 100} aria-label={t('importMany.sending')} />
     </Stack>
-  );
-}
-
-interface JobReportProps {
-  readonly job: ImportJob;
-  /** Set only for a preview. */
-  readonly fileName: string | undefined;
-  readonly children: ReactNode;
-  onSave(): void;
-}
-
-function JobReport({ job, fileName, children, onSave }: JobReportProps) {
-  const { t } = useTranslation();
-  const isDone = job.state === 'done';
-  const hiddenCount = Object.values(job.counts).reduce((sum, count) => sum + count) - VISIBLE_ENTRIES_MAX;
-  return (
-    <Surface
-      title={
-        isDone && fileName
-          ? t('importMany.found', { fileName })
-          : t(isDone ? 'importMany.done' : 'importMany.running', { count: job.files })
-      }
-      aside={
-        isDone && (
-          <RowButton leftSection={<IconDownload size={16} aria-hidden />} onClick={onSave}>
-            {t('importMany.save')}
-          </RowButton>
-        )
-      }
-      flush
-    >
-      <BodyText px="md" pb="sm" role="status">
-        {t(fileName ? 'importMany.countsFound' : 'importMany.counts', {
-          fresh: job.counts.new,
-          imported: job.counts.imported,
-          known: job.counts['already-known'],
-          refused: job.counts.refused,
-        })}
-        {job.filesBefore > 0 && ` ${t('importMany.before', { count: job.filesBefore })}`}
-      </BodyText>
-      <ImportReportRows entries={job.entries} hiddenCount={hiddenCount} />
-      {children}
-    </Surface>
-  );
-}
-
-type Entry = ImportJob['entries'][number];
-
-/** The number of entries displayed, rejected ones first. The downloadable report has them all. */
-const VISIBLE_ENTRIES_MAX = 100;
-
-function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[]; hiddenCount: number }) {
-  const { t } = useTranslation();
-  const isRejected = (entry: Entry): boolean => entry.outcome === 'refused';
-  const [openEntry, setOpenEntry] = useState<Entry | null>(null);
-  const rows = [...entries.filter(isRejected), ...entries.filter((entry) => !isRejected(entry))]
-    .slice(0, VISIBLE_ENTRIES_MAX)
-    .map((entry, index) => ({ ...entry, index }));
-  return (
-    <>
-      <DataTable<(typeof rows)[number]>
-        bare
-        name={t('importMany.title')}
-        rows={rows}
-        columns={[
-          { label: t('list.name'), value: (row) => row.name },
-          { label: t('importMany.fileColumn'), value: (row) => row.file },
-          {
-            label: t('certificate.fingerprint'),
-            value: (row) => formatFingerprint(row.about?.fingerprint ?? ''),
-            fit: 'truncate',
-          },
-          badgeColumn(
-            t('list.state'),
-            (row) => t(`importOutcome.${row.outcome}`),
-            (row) => OUTCOME_TONES[row.outcome],
-          ),
-          { label: t('list.details'), value: (row) => noteText(row, t), width: '35%' },
-        ]}
-        rowKey={(row) => String(row.index)}
-        onOpen={setOpenEntry}
-        truncationNote={hiddenCount > 0 && t('importMany.more', { number: hiddenCount })}
-      />
-      {openEntry && (
-        <SidePanel title={openEntry.name} onClose={() => setOpenEntry(null)}>
-          <Caption long>{openEntry.file}</Caption>
-          {openEntry.about && <EntryDetails details={openEntry.about} />}
-          <LongText>{noteText(openEntry, t)}</LongText>
-        </SidePanel>
-      )}
-    </>
   );
 }

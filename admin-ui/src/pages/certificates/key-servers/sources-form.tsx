@@ -1,6 +1,6 @@
 /** The ordered list of key servers and the search limits, which are saved together with a reason. */
 
-import { Button, Group, Menu, PasswordInput, TextInput } from '@mantine/core';
+import { Button, Group, Menu, TextInput } from '@mantine/core';
 import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
@@ -11,15 +11,8 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { KeySearchState, KeySource } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { IconButton, SecondaryButton } from '#ui/components/buttons.tsx';
-import {
-  NumberField,
-  RadioGroupField,
-  StartTlsField,
-  TextField,
-  TrustedCaField,
-  updateBindCredentials,
-} from '#ui/components/fields.tsx';
-import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { NumberField } from '#ui/components/fields.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Card, EmptyList, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
@@ -27,6 +20,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, Caption } from '#ui/components/text.tsx';
 import { SECOND_MS } from '#ui/components/time-units.ts';
 import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
+import { SourceDialog } from './source-dialog.tsx';
 
 const toSearchValues = ({ search }: KeySearchState) => ({ ...search, never: search.never.join(', ') });
 
@@ -67,7 +61,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
           otherNames={sources.filter((_, i) => i !== editing.index).map(({ name }) => name)}
           onClose={() => setEditing(null)}
           onDone={(source) => {
-            setSources([...sources.slice(0, editing.index), source, ...sources.slice(editing.index + 1)]);
+            setSources(sources.toSpliced(editing.index, 1, source));
             setEditing(null);
           }}
         />
@@ -95,7 +89,7 @@ function SourcesTable({ sources, onChange, onEdit }: SourcesTableProps) {
   const { t } = useTranslation();
   const canEdit = useCan()('keySearch.set');
   const moveUp = (index: number, source: KeySource): void =>
-    onChange([...sources.slice(0, index - 1), source, sources[index - 1]!, ...sources.slice(index + 1)]);
+    onChange(sources.toSpliced(index, 1).toSpliced(index - 1, 0, source));
   const addMenu = <AddSourceMenu onAdd={(source) => onEdit({ index: sources.length, source })} />;
   return (
     <Surface title={t('keyServers.order')} aside={canEdit && sources.length > 0 ? addMenu : undefined} flush>
@@ -230,109 +224,4 @@ function createSource(kind: KeySource['kind'], name: string): KeySource {
         user: null,
       };
   }
-}
-
-interface SourceDialogProps {
-  readonly source: KeySource;
-  readonly otherNames: readonly string[];
-  onClose(): void;
-  onDone(source: KeySource): void;
-}
-
-type SourceValues = KeySource & { addressList: string };
-
-/** The connection settings of a key server. */
-function SourceDialog({ source, otherNames, onClose, onDone }: SourceDialogProps) {
-  const { t } = useTranslation();
-  const form = useForm<SourceValues>({ ...source, addressList: source.addresses.join(', ') });
-  const { addressList, ...draft } = form.values;
-  const isDuplicateName = otherNames.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase());
-  const isServerInvalid = 'server' in draft && !/^\w+:\/\/[^\s/]+\/?$/.test(draft.server);
-  const name = draft.name.trim();
-  const apply = (): void => {
-    if (name !== '') onDone({ ...draft, name, addresses: splitList(addressList) });
-  };
-  return (
-    <FormDialog
-      title={t(`keyServers.kind.${source.kind}.name`)}
-      action={t('keyServers.take')}
-      blocked={isDuplicateName || isServerInvalid}
-      staysOpen
-      onClose={onClose}
-      onSubmit={apply}
-    >
-      <TextInput
-        data-autofocus
-        label={t('keyServers.name')}
-        {...form.field('name')}
-        maxLength={60}
-        required
-        error={isDuplicateName ? t('keyServers.nameTaken') : undefined}
-      />
-      {'server' in draft && (
-        <TextInput
-          label={t('keyServers.server')}
-          description={t(`keyServers.kind.${draft.kind}.server`)}
-          {...form.parsed('server', (text) => text.trim())}
-          required
-        />
-      )}
-      {draft.kind === 'ldap' && <DirectoryFields directory={draft} form={form} />}
-      <TextInput
-        label={t('keyServers.addresses')}
-        description={t('keyServers.addressesHelp')}
-        placeholder="partner.example, .example.org"
-        {...form.field('addressList')}
-      />
-      <RadioGroupField
-        label={t('keyServers.trust')}
-        value={String(draft.vouches)}
-        onChange={(value) => form.setValues({ vouches: value === 'true' })}
-        choices={{ false: t('keyServers.checkedLong'), true: t('keyServers.believedLong') }}
-      />
-      {'authority' in draft && <TrustedCaField {...form.field('authority')} />}
-    </FormDialog>
-  );
-}
-
-type Directory = Extract<KeySource, { kind: 'ldap' }>;
-
-function DirectoryFields({ directory, form }: { directory: Directory; form: Form<SourceValues> }) {
-  const { server, user } = directory;
-  const { t } = useTranslation();
-  return (
-    <>
-      {server.startsWith('ldap:') && <StartTlsField {...form.field('startTls')} />}
-      <TextInput
-        label={t('keyServers.base')}
-        description={t('keyServers.baseHelp')}
-        placeholder="ou=people,dc=partner,dc=example"
-        {...form.field('base')}
-      />
-      <TextInput
-        label={t('keyServers.filter')}
-        description={t('keyServers.filterHelp')}
-        placeholder="(mail=%a)"
-        {...form.field('filter')}
-      />
-      <TextField
-        label={t('keyServers.user')}
-        description={t('keyServers.userHelp')}
-        autoComplete="off"
-        value={user?.dn ?? ''}
-        onChange={(input) => form.setValues({ user: updateBindCredentials(user, { dn: input }) })}
-      />
-      {user && (
-        <PasswordInput
-          label={t('keyServers.password')}
-          description={t('keyServers.passwordHelp')}
-          autoComplete="new-password"
-          value={user.password}
-          onChange={(event) =>
-            form.setValues({ user: updateBindCredentials(user, { password: event.currentTarget.value }) })
-          }
-        />
-      )}
-    </>
-  );
 }

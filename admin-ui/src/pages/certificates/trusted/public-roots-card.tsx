@@ -1,7 +1,6 @@
 /** A public root store: its state and settings, and its roots. */
 
 import { Button, Group, Stack, TextInput } from '@mantine/core';
-import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -9,52 +8,14 @@ import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { PublicRootStore, RootPurpose } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { dateColumn, ExpiryBadge, expiresSoon } from '#ui/components/columns.tsx';
 import { RadioGroupField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonButton, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
-import type { Column } from '#ui/components/list-view.ts';
-import { DataTable } from '#ui/components/lists.tsx';
-import { BodyText, Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
+import { BodyText, LongText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { shortName } from '../certificate-text.ts';
-import { BulkTrustButton, TrustButton } from '../trust-button.tsx';
 import { UpdateDialog } from './root-updates.tsx';
-
-type Root = PublicRootStore['roots'][number];
-
-const STATE_TONES = {
-  trusted: 'good',
-  pending: 'warn',
-  untrusted: 'warn',
-  distrusted: 'bad',
-  revoked: 'bad',
-  expired: 'none',
-  off: 'none',
-} as const;
-
-/** A trusted CA that is about to expire shows the time left instead. */
-export function trustColumn(t: TFunction): Column<{ state: keyof typeof STATE_TONES; notAfterMs: number }> {
-  return {
-    label: t('list.state'),
-    value: ({ state }) => t(`trustedCas.state.${state}`),
-    filter: true,
-    render: ({ state, notAfterMs }) =>
-      state === 'trusted' && expiresSoon(notAfterMs) ? (
-        <ExpiryBadge atMs={notAfterMs} />
-      ) : (
-        <StatusBadge tone={STATE_TONES[state]}>{t(`trustedCas.state.${state}`)}</StatusBadge>
-      ),
-  };
-}
-
-const DECISIONS = ['trusted', 'distrusted'] as const;
-const canChangeTrust = ({ state }: Root, trust: (typeof DECISIONS)[number]): boolean =>
-  state !== trust && ['pending', 'trusted', 'distrusted'].includes(state);
-
-/** Roots that need a decision come first, then the exceptions. */
-const STATE_ORDER: readonly Root['state'][] = ['pending', 'distrusted', 'trusted', 'off', 'expired'];
+import { RootsTable } from './roots-table.tsx';
 
 export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; store: PublicRootStore }) {
   const { t } = useTranslation();
@@ -109,76 +70,6 @@ export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; stor
     </Surface>
   );
 }
-
-function RootsTable({ roots, canDecide }: { roots: readonly Root[]; canDecide: boolean }) {
-  const { t } = useTranslation();
-  const procedure = api.publicRoots.decide;
-  const rows = roots.toSorted(
-    (a, b) =>
-      STATE_ORDER.indexOf(a.state) - STATE_ORDER.indexOf(b.state) ||
-      shortName(a.subject).localeCompare(shortName(b.subject)),
-  );
-  return (
-    <DataTable<Root>
-      bare
-      name={t('publicRoots.title')}
-      rows={rows}
-      columns={rootColumns(t)}
-      rowKey={(row) => row.id}
-      rowActions={(row) =>
-        DECISIONS.map(
-          (trust) =>
-            canDecide &&
-            canChangeTrust(row, trust) && (
-              <TrustButton
-                key={trust}
-                id={row.id}
-                name={row.subject}
-                trust={trust}
-                procedure={procedure}
-                note={t(`publicRoots.decision.${trust}`)}
-              />
-            ),
-        )
-      }
-      bulkActions={
-        canDecide &&
-        ((selected, onDone) =>
-          DECISIONS.map((trust) => (
-            <BulkTrustButton
-              key={trust}
-              items={selected
-                .filter((row) => canChangeTrust(row, trust))
-                .map(({ id, subject }) => ({ id, name: subject }))}
-              trust={trust}
-              procedure={procedure}
-              note={t(`publicRoots.decision.${trust}`)}
-              onDone={onDone}
-            />
-          )))
-      }
-    />
-  );
-}
-
-const rootColumns = (t: TFunction): Column<Root>[] => [
-  {
-    label: t('list.name'),
-    value: (row) => shortName(row.subject),
-    render: ({ subject, distrustAfterMs }) => (
-      <>
-        {shortName(subject)}
-        {distrustAfterMs !== null && (
-          <Caption>{t('publicRoots.distrustAfter', { day: formatDate(distrustAfterMs) })}</Caption>
-        )}
-      </>
-    ),
-  },
-  { label: t('certificate.subject'), value: (row) => row.subject, fit: 'truncate' },
-  dateColumn(t('certificate.until'), (row) => row.notAfterMs),
-  trustColumn(t),
-  { label: t('list.id'), value: (row) => row.id, hidden: true },
-];
 
 function SettingsDialog({ store, onClose }: { store: PublicRootStore; onClose(): void }) {
   const { t } = useTranslation();

@@ -20,8 +20,9 @@ import { ImportDialog } from '../import-dialog.tsx';
 import { TrustButton } from '../trust-button.tsx';
 import { useCanChangeCertificate } from '../use-can-change-certificate.ts';
 import { PendingCasCard } from './pending-cas-card.tsx';
-import { PublicRootsCard, trustColumn } from './public-roots-card.tsx';
+import { PublicRootsCard } from './public-roots-card.tsx';
 import { HistoryCard } from './root-updates.tsx';
+import { trustColumn } from './trust-column.tsx';
 
 export function TrustedPage() {
   const { t } = useTranslation();

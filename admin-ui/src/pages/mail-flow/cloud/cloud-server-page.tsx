@@ -19,9 +19,10 @@ import { BodyText } from '#ui/components/text.tsx';
 import { CertificateStep } from './certificate-step.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
-import { BounceStep, InboundTestStep, OutboundTestStep, ReturnStep, StartStep } from './mail-flow-steps.tsx';
+import { BounceStep, InboundTestStep, OutboundTestStep } from './mail-flow-steps.tsx';
 import { ExchangeStep, GoogleStep } from './provider-steps.tsx';
 import { SecretsCard } from './secrets-card.tsx';
+import { ReturnStep, StartStep } from './switch-steps.tsx';
 
 const ACME_POLL_MS = 3000; // An order takes seconds.
 

@@ -1,9 +1,6 @@
-/**
- * The setup steps that test mail flow, with a real message and with a bounce, and then switch it over to the gateway. The return
- * route carries processed mail back to the provider.
- */
+/** The setup steps that test mail flow, with a real message and with a bounce. */
 
-import { Button, Code, Group, Text, TextInput } from '@mantine/core';
+import { Code, Group, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -13,15 +10,14 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { TestFinding } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { ReasonButton } from '#ui/components/form-dialog.tsx';
 import { InlineForm } from '#ui/components/forms.tsx';
 import { TextLink } from '#ui/components/links.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
-import { BodyText, LongText } from '#ui/components/text.tsx';
+import { LongText } from '#ui/components/text.tsx';
 import { MINUTE_MS } from '#ui/components/time-units.ts';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
-import { CloudStep, Commands, type StepProps } from './cloud-step.tsx';
+import { CloudStep, type StepProps } from './cloud-step.tsx';
 
 type TestDirection = 'out' | 'in';
 
@@ -198,60 +194,5 @@ function BounceTestForm({ name, test, isReady }: { name: string; test: BounceTes
         </Notice>
       )}
     </form>
-  );
-}
-
-/** Makes the gateway return mail to the provider. Not allowed until the preceding tests have passed. */
-export function ReturnStep({ number, server }: StepProps) {
-  const { t } = useTranslation();
-  const { name, returns: isEnabled, whyNoReturn: blockedReason } = server;
-  const can = useCan();
-  const title = t(isEnabled ? 'cloud.return.off' : 'cloud.return.on');
-  return (
-    <CloudStep number={number} title={t('cloud.return.title')} text={t('cloud.return.text')} done={isEnabled}>
-      {!isEnabled && blockedReason && <Notice tone="calm">{t(`cloud.return.${blockedReason}`)}</Notice>}
-      {can('cloud.switchReturn') && (
-        <ReasonButton
-          needsReason={false}
-          button={
-            <Button
-              variant={isEnabled ? 'default' : 'filled'}
-              disabled={!isEnabled && blockedReason !== null}
-            >
-              {title}
-            </Button>
-          }
-          title={title}
-          explanation={t(isEnabled ? 'cloud.return.offText' : 'cloud.return.onText')}
-          dangerous={isEnabled}
-          onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !isEnabled, reason })}
-          invalidates={CLOUD_QUERIES}
-        />
-      )}
-    </CloudStep>
-  );
-}
-
-/** The changes at the provider and in DNS that route all mail through the gateway. */
-export function StartStep({ number, server: { name, settings, returns: hasReturnRoute }, guide }: StepProps) {
-  const { t } = useTranslation();
-  const isExchange = settings.kind === 'exchange-online';
-  return (
-    <CloudStep number={number} title={t('cloud.start.title')} text={t('cloud.start.text')} done={null}>
-      {!hasReturnRoute && <Notice tone="warn">{t('cloud.start.wait')}</Notice>}
-      {isExchange ? (
-        <>
-          <Commands lines={[`.\\sealgate-${name}-connect.ps1 -SwitchOn`]} />
-          <BodyText>{t('cloud.start.exchange')}</BodyText>
-        </>
-      ) : (
-        <BodyText>{t('cloud.start.google', { word: guide.testWord })}</BodyText>
-      )}
-      {settings.setup.mx === 'gateway' && (
-        <LongText>
-          {t('cloud.start.mx', { host: guide.gatewayHosts.join(', '), domains: settings.domains.join(', ') })}
-        </LongText>
-      )}
-    </CloudStep>
   );
 }

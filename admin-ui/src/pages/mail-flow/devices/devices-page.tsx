@@ -27,12 +27,8 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Caption, Hint, StatusBadge } from '#ui/components/text.tsx';
 import { OtherGatewaysNotice } from '#ui/pages/system/alerts/other-gateways.tsx';
-import {
-  type DeviceAction,
-  DeviceActionDialog,
-  DeviceDialog,
-  describeCertificate,
-} from './device-dialogs.tsx';
+import { type DeviceAction, DeviceActionDialog, describeCertificate } from './device-action-dialog.tsx';
+import { DeviceDialog } from './device-dialog.tsx';
 
 export function DevicesPage() {
   const { t } = useTranslation();

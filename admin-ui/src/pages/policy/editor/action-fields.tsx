@@ -9,39 +9,10 @@ import { type FieldProps, NumberField, TextField } from '#ui/components/fields.t
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
+import { EncryptFields } from './encrypt-fields.tsx';
 import { usePolicyScope } from './policy-context.ts';
-import {
-  type ActionProps,
-  AddressesField,
-  ExpiryField,
-  KeyKinds,
-  OptionSelect,
-  withOptional,
-} from './shared-fields.tsx';
+import { type ActionProps, AddressesField, KeyKinds, OptionSelect, withOptional } from './shared-fields.tsx';
 import { SignInField } from './sign-in-field.tsx';
-
-type Method = ActionProps<'encrypt'>['action']['methods'][number];
-const METHOD_ORDERS: readonly (readonly Method[])[] = [
-  ['smime', 'openpgp'],
-  ['openpgp', 'smime'],
-  ['smime', 'openpgp', 'pdf'],
-  ['openpgp', 'smime', 'pdf'],
-  ['smime', 'openpgp', 'webmail'],
-  ['openpgp', 'smime', 'webmail'],
-  ['smime', 'openpgp', 'pdf', 'webmail'],
-  ['smime', 'openpgp', 'tls'],
-  ['smime', 'openpgp', 'tls', 'pdf'],
-  ['smime', 'openpgp', 'tls', 'webmail'],
-  ['tls', 'pdf'],
-  ['tls', 'webmail'],
-  ['smime', 'pdf'],
-  ['smime', 'webmail'],
-  ['pdf'],
-  ['webmail'],
-  ['smime'],
-  ['openpgp'],
-  ['tls'],
-];
 
 export function ActionFields({ action, onChange }: ActionProps) {
   const { t } = useTranslation();
@@ -154,7 +125,9 @@ function SignFields({ action, onChange }: ActionProps<'sign'>) {
         topic="signFor"
         options={['everyone', 'trusted']}
         value={action.onlyIfTrusted ? 'trusted' : 'everyone'}
-        onChange={(choice) => onChange(withOptional(action, 'onlyIfTrusted', choice === 'trusted' || ''))}
+        onChange={(choice) =>
+          onChange(withOptional(action, 'onlyIfTrusted', choice === 'trusted' ? true : ''))
+        }
       />
       {action.method !== 'openpgp' && <TimeStampField action={action} onChange={onChange} />}
     </Group>
@@ -203,71 +176,6 @@ function ScanFields({ action, onChange }: ActionProps<'scan'>) {
       <Hint w="100%">{t('scanRule.help')}</Hint>
       {[infected, unscannable].includes('back-to-sender') && (
         <Notice tone="warn">{t('scanRule.backscatter')}</Notice>
-      )}
-    </Group>
-  );
-}
-
-/** The predefined orders, plus the current one if it was written by hand in the YAML. */
-const methodOrderOptions = (current: readonly Method[]): readonly (readonly Method[])[] =>
-  METHOD_ORDERS.some((methods) => methods.join() === current.join())
-    ? METHOD_ORDERS
-    : [...METHOD_ORDERS, current];
-
-const requiresSignIn = (methods: readonly Method[]): boolean =>
-  methods.includes('pdf') || methods.includes('webmail');
-
-function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
-  const { t } = useTranslation();
-  const toOption = (methods: readonly Method[]) => ({
-    value: methods.join(),
-    label: methods.map((method) => t(`technology.${method}`)).join(', '),
-  });
-  return (
-    <Group gap="xs">
-      <SelectField
-        aria-label={t('action.field.methods')}
-        value={action.methods.join()}
-        onChange={(choice) => {
-          const changed = { ...action, methods: choice.split(',') as Method[] };
-          onChange(requiresSignIn(changed.methods) ? changed : withOptional(changed, 'signIn', ''));
-        }}
-        data={methodOrderOptions(action.methods).map(toOption)}
-      />
-      <OptionSelect
-        name="otherwise"
-        topic="otherwise"
-        options={['back-to-sender', 'hold', 'clear']}
-        value={action.otherwise}
-        onChange={(otherwise) => onChange({ ...action, otherwise })}
-      />
-      <OptionSelect
-        name="encryptTo"
-        topic="encryptTo"
-        unset="any"
-        options={['', 'client']}
-        value={action.to ?? ''}
-        onChange={(to) => onChange(withOptional(action, 'to', to))}
-      />
-      <OptionSelect
-        name="headers"
-        topic="headersWords"
-        options={['copied', 'hidden']}
-        value={action.headers}
-        onChange={(headers) => onChange({ ...action, headers })}
-      />
-      {action.methods.includes('tls') && <Hint w="100%">{t('ruleTls.help')}</Hint>}
-      {action.methods.includes('webmail') && (
-        <ExpiryField
-          value={action.expiresAfterDays ?? ''}
-          onChange={(days) => onChange(withOptional(action, 'expiresAfterDays', days))}
-        />
-      )}
-      {requiresSignIn(action.methods) && (
-        <SignInField
-          value={action.signIn ?? ''}
-          onChange={(signIn) => onChange(withOptional(action, 'signIn', signIn))}
-        />
       )}
     </Group>
   );
@@ -332,7 +240,9 @@ function VerifyFields({ action, onChange }: ActionProps<'verify'>) {
         topic="verifiedSignature"
         options={['kept', 'removed']}
         value={action.removeSignature ? 'removed' : 'kept'}
-        onChange={(choice) => onChange(withOptional(action, 'removeSignature', choice === 'removed' || ''))}
+        onChange={(choice) =>
+          onChange(withOptional(action, 'removeSignature', choice === 'removed' ? true : ''))
+        }
       />
     </Group>
   );
@@ -344,6 +254,8 @@ function RouteField({ value, onChange }: FieldProps<string>) {
   const scope = usePolicyScope();
   const { data: names, error } = useQuery(trpc.policy.routes.queryOptions(scope));
   const isUnknown = value !== '' && names?.includes(value) === false;
+  // The current value is always listed. If it is empty, it comes first, as a prompt to choose.
+  const options = new Set(value === '' ? ['', ...(names ?? [])] : [...(names ?? []), value]);
   return (
     <>
       <SelectField
@@ -351,10 +263,7 @@ function RouteField({ value, onChange }: FieldProps<string>) {
         value={value}
         onChange={onChange}
         error={isUnknown && t('ruleRoute.unknown')}
-        data={[...new Set([...(value === '' ? [''] : []), ...(names ?? []), value])].map((name) => ({
-          value: name,
-          label: name || t('contentRule.choose'),
-        }))}
+        data={[...options].map((name) => ({ value: name, label: name || t('contentRule.choose') }))}
       />
       <Hint w="100%">{t(names?.length === 0 ? 'ruleRoute.none' : 'ruleRoute.help')}</Hint>
       <ErrorNotice error={error} />

@@ -24,6 +24,32 @@ export const EMPTY_RULE_SET: RuleSet = { version: 1, commands: {}, rules: [] };
 
 export const isJsonEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
+interface ValidationFailure {
+  /** The rules that the problems' paths refer to. */
+  readonly rules: readonly Rule[];
+  readonly problems: readonly SourceProblem[];
+}
+
+/** Validates edits on the server, and keeps the problems of the last check for display. */
+function useValidation() {
+  const [lastFailure, setLastFailure] = useState<ValidationFailure | null>(null);
+
+  /** Returns null if the edits are invalid. */
+  const validate = async ({ ruleSet, source }: Edits): Promise<RuleSet | null> => {
+    const { book: validated, problems } =
+      source === undefined
+        ? { book: ruleSet, ...(await api.policy.sourceOf.mutate({ book: { ...ruleSet } })) }
+        : await api.policy.checkSource.mutate({ source });
+    if (problems.length > 0) {
+      setLastFailure({ rules: source === undefined ? ruleSet.rules : [], problems });
+      return null;
+    }
+    setLastFailure(null);
+    return validated;
+  };
+  return { lastFailure, validate, clearFailure: () => setLastFailure(null) };
+}
+
 export type Draft = ReturnType<typeof useDraft>;
 
 export function useDraft(state: PolicyState) {
@@ -36,11 +62,7 @@ export function useDraft(state: PolicyState) {
   const edits = canEdit ? stored : null;
   const saved = (state.draft ?? state.published)?.book ?? EMPTY_RULE_SET;
   const unedited: Edits = { version: state.version, ruleSet: saved };
-  /** The errors that the last check found, and the rules that their paths refer to. */
-  const [lastFailure, setLastFailure] = useState<{
-    rules: readonly Rule[];
-    problems: readonly SourceProblem[];
-  } | null>(null);
+  const { lastFailure, validate, clearFailure } = useValidation();
 
   const change = (update: (ruleSet: RuleSet) => RuleSet): void =>
     setEdits((current) => {
@@ -48,18 +70,6 @@ export function useDraft(state: PolicyState) {
       const next = update(ruleSet);
       return isJsonEqual(next, saved) ? null : { version, ruleSet: next };
     });
-
-  /** Returns null, and keeps the problems for display, if the edits are invalid. */
-  const validate = async ({ ruleSet, source }: Edits): Promise<RuleSet | null> => {
-    const { book: validated, problems } =
-      source === undefined
-        ? { book: ruleSet, ...(await api.policy.sourceOf.mutate({ book: { ...ruleSet } })) }
-        : await api.policy.checkSource.mutate({ source });
-    setLastFailure(
-      problems.length > 0 ? { rules: source === undefined ? ruleSet.rules : [], problems } : null,
-    );
-    return problems.length > 0 ? null : validated;
-  };
 
   const parseSource = useAction(async (): Promise<boolean> => {
     if (edits?.source === undefined) return true;
@@ -108,7 +118,7 @@ export function useDraft(state: PolicyState) {
     save,
     discard(): void {
       setEdits(() => null);
-      setLastFailure(null);
+      clearFailure();
       save.reset();
     },
     /** Rebases the edits on `version`, so that the next save overwrites it. */

@@ -17,7 +17,8 @@ import { Hint } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { AlertHistory } from './alert-history.tsx';
 import { AlertList } from './alert-text.tsx';
-import { type Channel, ChannelDialog, ChannelTable } from './channel.tsx';
+import { ChannelDialog } from './channel-dialog.tsx';
+import { type Channel, ChannelTable } from './channel-table.tsx';
 import { OtherGatewaysNotice } from './other-gateways.tsx';
 
 const REFRESH_MS = 15_000;

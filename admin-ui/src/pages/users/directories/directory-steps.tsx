@@ -23,6 +23,12 @@ import {
   withKind,
 } from './new-directory.ts';
 
+const SERVERS_MAX = 10;
+const COLUMNS_MAX = 100;
+const REFERRAL_HOSTS_MAX = 50;
+const SEAT_GROUPS_MAX = 200;
+const PARTNER_DOMAINS_MAX = 200;
+
 export interface StepProps {
   readonly form: Form<DirectorySettings>;
   readonly isNew: boolean;
@@ -67,11 +73,6 @@ export function SourceStep({ form, isNew }: StepProps) {
   );
 }
 
-const CLOUD_FILTERS = {
-  entra: { people: "companyName eq 'Example'", groups: 'securityEnabled eq true' },
-  google: { people: 'orgUnitPath=/Staff', groups: 'email:mail-*' },
-};
-
 export function ServerStep({ form, oneTimePurpose }: StepProps) {
   const { t } = useTranslation();
   const { servers } = form.values;
@@ -84,7 +85,7 @@ export function ServerStep({ form, oneTimePurpose }: StepProps) {
         description={!oneTimePurpose && t('directories.serversHelp')}
         placeholder={servers.length === 0 ? 'dc1.example.org' : undefined}
         value={[...servers]}
-        maxTags={oneTimePurpose ? 1 : 10}
+        maxTags={oneTimePurpose ? 1 : SERVERS_MAX}
         acceptValueOnBlur
         required
         error={
@@ -127,9 +128,16 @@ export function BindStep({ form, isNew, oneTimePurpose }: StepProps) {
   );
 }
 
+const CLOUD_FILTER_EXAMPLES = {
+  entra: { people: "companyName eq 'Example'", groups: 'securityEnabled eq true' },
+  google: { people: 'orgUnitPath=/Staff', groups: 'email:mail-*' },
+};
+
 export function UsersStep({ form, oneTimePurpose }: StepProps) {
   const { columns, follow, cloud } = form.values;
-  const examples = cloud && CLOUD_FILTERS[cloud.provider];
+  const examples = cloud && CLOUD_FILTER_EXAMPLES[cloud.provider];
+  const readsUsers = !oneTimePurpose || oneTimePurpose === 'people';
+  const readsGroups = !oneTimePurpose || oneTimePurpose === 'groups';
   const { t } = useTranslation();
   return (
     <>
@@ -152,7 +160,7 @@ export function UsersStep({ form, oneTimePurpose }: StepProps) {
           {...form.field('peopleFilter')}
         />
       )}
-      {(!oneTimePurpose || oneTimePurpose === 'groups') && (
+      {readsGroups && (
         <TextInput
           label={t('directories.groupsFilter')}
           description={t('directories.groupsFilterHelp')}
@@ -161,23 +169,23 @@ export function UsersStep({ form, oneTimePurpose }: StepProps) {
           {...form.field('groupsFilter')}
         />
       )}
-      {(!oneTimePurpose || oneTimePurpose === 'people') && (
+      {readsUsers && (
         <TagsInput
           label={t('directories.columns')}
           description={t('directories.columnsHelp')}
           value={[...columns]}
-          maxTags={100}
+          maxTags={COLUMNS_MAX}
           acceptValueOnBlur
           onChange={(names) => form.setValues({ columns: names })}
         />
       )}
-      {!cloud && (!oneTimePurpose || oneTimePurpose === 'people' || oneTimePurpose === 'groups') && (
+      {!cloud && (readsUsers || readsGroups) && (
         <TagsInput
           label={t('directories.follow')}
           description={t('directories.followHelp')}
           placeholder={follow.length === 0 ? 'dc1.berlin.example.org' : undefined}
           value={[...follow]}
-          maxTags={50}
+          maxTags={REFERRAL_HOSTS_MAX}
           acceptValueOnBlur
           onChange={(tags) => form.setValues({ follow: [...new Set(tags.map(normaliseReferralHost))] })}
         />
@@ -207,7 +215,7 @@ export function SeatsStep({ form }: StepProps) {
             description={t('directories.seatGroupsHelp')}
             data={[...(names.data?.groups ?? [])]}
             value={[...seats.groups]}
-            maxTags={200}
+            maxTags={SEAT_GROUPS_MAX}
             splitChars={[]} // A group may have a comma in its name.
             acceptValueOnBlur
             onChange={form.field('seats.groups').onChange}
@@ -254,7 +262,7 @@ export function LookupStep({ form }: StepProps) {
             description={t('directories.lookup.partnersHelp')}
             placeholder={lookup.partners.length === 0 ? 'partner.example' : undefined}
             value={[...lookup.partners]}
-            maxTags={200}
+            maxTags={PARTNER_DOMAINS_MAX}
             acceptValueOnBlur
             onChange={form.field('lookup.partners').onChange}
           />

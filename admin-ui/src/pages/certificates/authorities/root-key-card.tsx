@@ -1,7 +1,6 @@
-/** The root CA: the gateway's own root key, or the organisation's root above the gateway. */
+/** Manages the root CA's private key, which is either stored on the gateways or kept offline and loaded for an hour at a time. */
 
-import { Button, FileInput, Group, PasswordInput } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
+import { FileInput, Group, PasswordInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -12,7 +11,6 @@ import { fileAsBase64, saveFile } from '#ui/components/files.ts';
 import { dialogTexts, ReasonDialog, type ReasonDialogProps } from '#ui/components/form-dialog.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
-import { LoadFailure } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useApprovalRedirect } from '#ui/components/use-action.ts';
@@ -21,7 +19,6 @@ import { useForm } from '#ui/components/use-form.ts';
 const PASSWORD_CHARS_MIN = INPUTS.authorities.saveKey.password.minLength;
 type KeyAction = 'save' | 'remove' | 'lend';
 
-/** Manages the root CA's private key, which is either stored on the gateways or kept offline and loaded for an hour at a time. */
 export function RootKeyCard({ keyLocation }: { keyLocation: 'here' | 'away' }) {
   const { t } = useTranslation();
   const isKeyOnline = keyLocation === 'here'; // The API reports an offline key as `away`.
@@ -126,88 +123,5 @@ function KeyFileDialog({ onConfirm, ...dialog }: KeyFileDialogProps) {
         required
       />
     </ReasonDialog>
-  );
-}
-
-/** Creates an issuing CA under the organisation's own root: download a CSR, then install the certificate. */
-export function CompanyRootCard() {
-  const { t } = useTranslation();
-  const [action, setAction] = useState<'request' | 'install' | 'drop' | null>(null);
-  const form = useForm({ file: null as File | null });
-  const { file } = form.values;
-  const requests = useQuery(trpc.authorities.requests.queryOptions());
-  const pendingRequest = requests.data?.[0];
-  const close = (): void => setAction(null);
-  const download = (pem: string): void =>
-    saveFile({ fileName: 'issuing-ca.csr', mediaType: 'application/pkcs10', base64: btoa(pem) });
-  if (!requests.data) return <LoadFailure title={t('authorities.company.title')} error={requests.error} />;
-  return (
-    <Surface title={t('authorities.company.title')}>
-      <BodyText mb="md">
-        {t(pendingRequest ? 'authorities.company.waiting' : 'authorities.company.text')}
-      </BodyText>
-      <Group>
-        {pendingRequest ? (
-          <>
-            <Button onClick={() => setAction('install')}>{t('authorities.company.install.action')}</Button>
-            <SecondaryButton onClick={() => download(pendingRequest.pem)}>
-              {t('authorities.company.download')}
-            </SecondaryButton>
-            <Button variant="subtle" onClick={() => setAction('drop')}>
-              {t('authorities.company.drop.action')}
-            </Button>
-          </>
-        ) : (
-          <SecondaryButton onClick={() => setAction('request')}>
-            {t('authorities.company.ask.action')}
-          </SecondaryButton>
-        )}
-      </Group>
-      <ReasonDialog
-        needsReason={false}
-        opened={action === 'request'}
-        title={t('authorities.company.ask.action')}
-        explanation={t('authorities.company.ask.text')}
-        onClose={close}
-        onConfirm={async (reason) => {
-          download((await api.authorities.requestAuthority.mutate({ reason })).pem);
-        }}
-        invalidates={[trpc.authorities]}
-      />
-      <ReasonDialog
-        opened={action === 'install'}
-        title={t('authorities.company.install.action')}
-        explanation={t('authorities.company.install.text')}
-        blocked={file === null}
-        onClose={close}
-        onConfirm={async (reason) => {
-          if (!file) return;
-          await api.authorities.installAuthority.mutate({ base64: await fileAsBase64(file), reason });
-          form.setValues({ file: null });
-          toast(t('authorities.make.done'));
-        }}
-        invalidates={[trpc.authorities]}
-      >
-        <FileInput
-          label={t('authorities.company.file')}
-          placeholder="issuing-ca.p7b"
-          accept=".pem,.crt,.cer,.der,.p7b,.p7c"
-          {...form.field('file')}
-          required
-        />
-      </ReasonDialog>
-      <ReasonDialog
-        needsReason={false}
-        opened={action === 'drop'}
-        title={t('authorities.company.drop.action')}
-        explanation={t('authorities.company.drop.text')}
-        dangerous
-        onClose={close}
-        onConfirm={(reason) =>
-          api.authorities.dropRequest.mutate({ authorityId: pendingRequest?.authorityId ?? '', reason })
-        }
-        invalidates={[trpc.authorities]}
-      />
-    </Surface>
   );
 }

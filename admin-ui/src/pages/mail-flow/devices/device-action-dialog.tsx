@@ -1,6 +1,6 @@
-/** The dialogs of the Devices page. */
+/** The dialogs that change a device's credentials, and that enable, disable or remove it. */
 
-import { Button, Checkbox, Group, NumberInput, Stack, Textarea, TextInput } from '@mantine/core';
+import { Button, Group, NumberInput, Stack, Textarea, TextInput } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -14,8 +14,14 @@ import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText } from '#ui/components/text.tsx';
-import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
-import { splitList, useForm } from '#ui/components/use-form.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
+
+const FINGERPRINT_DIGITS_SHOWN = 16;
+
+export const describeCertificate = (certificate: DeviceRow['certificates'][number], t: TFunction): string =>
+  certificate.by === 'name'
+    ? t('devices.proof.name', { name: certificate.name })
+    : t('devices.proof.certificate', { id: certificate.sha256.slice(0, FINGERPRINT_DIGITS_SHOWN) });
 
 export type DeviceAction =
   'password' | 'certificate' | 'trust' | 'distrust' | 'disable' | 'enable' | 'remove';
@@ -56,20 +62,25 @@ async function distrust(
   if (certificate) await api.devices.distrust.mutate({ name, certificate, reason });
 }
 
-/** The actions on a device: set a new password (shown once), issue or trust a certificate, enable, disable or remove it. */
+const credentialOptions = ({ passwords, certificates }: DeviceRow, t: TFunction) => [
+  ...(passwords.length > 0 ? [{ value: 'password', label: t('devices.proof.password') }] : []),
+  ...certificates.map((trusted, index) => ({ value: String(index), label: describeCertificate(trusted, t) })),
+];
+
+interface ActionValues {
+  readonly oldForHours: number | string;
+  readonly certificate: string;
+  readonly host: string;
+  readonly credential: string;
+}
+
 export function DeviceActionDialog({ action, device, onClose }: DeviceActionDialogProps) {
   const { t } = useTranslation();
   const { name } = device;
   const [password, setPassword] = useState<string | null>(null);
-  const credentials = [
-    ...(device.passwords.length > 0 ? [{ value: 'password', label: t('devices.proof.password') }] : []),
-    ...device.certificates.map((trusted, index) => ({
-      value: String(index),
-      label: describeCertificate(trusted, t),
-    })),
-  ];
-  const form = useForm({
-    oldForHours: 0 as number | string,
+  const credentials = credentialOptions(device, t);
+  const form = useForm<ActionValues>({
+    oldForHours: 0,
     certificate: '',
     host: '',
     credential: credentials[0]?.value ?? '',
@@ -122,25 +133,30 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
       {action === 'distrust' && (
         <SelectField label={t('devices.field.proof')} data={credentials} {...form.field('credential')} />
       )}
-      {action === 'trust' && (
-        <>
-          <Textarea
-            label={t('devices.field.certificate')}
-            description={t('devices.help.certificate')}
-            {...form.field('certificate')}
-            minRows={3}
-            maxRows={8}
-            autosize
-          />
-          <TextInput
-            label={t('devices.field.host')}
-            description={t('devices.help.host')}
-            placeholder="mail.branch.example.org"
-            {...form.field('host')}
-          />
-        </>
-      )}
+      {action === 'trust' && <TrustFields form={form} />}
     </ReasonDialog>
+  );
+}
+
+function TrustFields({ form }: { form: Form<ActionValues> }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <Textarea
+        label={t('devices.field.certificate')}
+        description={t('devices.help.certificate')}
+        {...form.field('certificate')}
+        minRows={3}
+        maxRows={8}
+        autosize
+      />
+      <TextInput
+        label={t('devices.field.host')}
+        description={t('devices.help.host')}
+        placeholder="mail.branch.example.org"
+        {...form.field('host')}
+      />
+    </>
   );
 }
 
@@ -156,93 +172,5 @@ function NewPasswordDialog({ name, password, onClose }: { name: string; password
         </Group>
       </Stack>
     </Dialog>
-  );
-}
-
-export const describeCertificate = (certificate: DeviceRow['certificates'][number], t: TFunction): string =>
-  certificate.by === 'name'
-    ? t('devices.proof.name', { name: certificate.name })
-    : t('devices.proof.certificate', { id: certificate.sha256.slice(0, 16) });
-
-interface DeviceDialogProps {
-  /** Null for a new device. */
-  readonly device: DeviceRow | null;
-  onClose(): void;
-}
-
-const toDateInput = (atMs: number | null): string => (atMs === null ? '' : toWallTime(atMs).slice(0, 10));
-
-/** Adds a device, or edits its allowed senders, source addresses and rate limit. */
-export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
-  const { t } = useTranslation();
-  const current = device?.settings;
-  const form = useForm({
-    name: device?.name ?? '',
-    senders: current?.senders.join(', ') ?? '',
-    peers: current?.peers.join(', ') ?? '',
-    byAddress: current?.byAddress ?? false,
-    perHour: (current?.mailsPerHour ?? '') as number | string,
-    until: toDateInput(current?.endsAtMs ?? null),
-    note: current?.note ?? '',
-  });
-  const { name, senders, peers, byAddress, perHour, until, note } = form.values;
-  const save = async (reason: string): Promise<void> => {
-    const settings = {
-      senders: splitList(senders),
-      peers: splitList(peers),
-      byAddress,
-      mailsPerHour: perHour === '' ? null : Number(perHour),
-      endsAtMs:
-        until === toDateInput(current?.endsAtMs ?? null)
-          ? (current?.endsAtMs ?? null)
-          : fromWallTime(until) || null,
-      note: note.trim(),
-    };
-    const change = { name: name.trim().toLowerCase(), settings, reason };
-    await (device ? api.devices.change.mutate(change) : api.devices.add.mutate(change));
-  };
-  const fieldProps = (field: string) => ({
-    label: t(`devices.field.${field}`),
-    description: t(`devices.help.${field}`),
-  });
-  return (
-    <ReasonDialog
-      title={t(device ? 'devices.editTitle' : 'devices.add')}
-      explanation={t('devices.dialogText')}
-      action={t('devices.save')}
-      needsReason={device !== null}
-      blocked={name.trim() === '' || senders.trim() === '' || (byAddress && peers.trim() === '')}
-      onClose={onClose}
-      onConfirm={save}
-      invalidates={[trpc.devices]}
-    >
-      <TextInput
-        data-autofocus
-        {...fieldProps('name')}
-        placeholder="scanner-3"
-        {...form.field('name')}
-        readOnly={device !== null}
-        required
-      />
-      <TextInput
-        {...fieldProps('senders')}
-        placeholder="scanner@example.org"
-        {...form.field('senders')}
-        required
-      />
-      <TextInput {...fieldProps('peers')} placeholder="10.1.0.0/16" {...form.field('peers')} />
-      <Checkbox {...fieldProps('byAddress')} {...form.checkbox('byAddress')} />
-      <NumberInput
-        {...fieldProps('perHour')}
-        {...INPUTS.devices.add.settings.mailsPerHour}
-        {...form.field('perHour')}
-      />
-      <TextInput type="date" label={t('devices.field.until')} {...form.field('until')} />
-      <TextInput
-        label={t('devices.field.note')}
-        {...form.field('note')}
-        {...INPUTS.devices.add.settings.note}
-      />
-    </ReasonDialog>
   );
 }
