@@ -18,8 +18,9 @@ import { examinePicture } from '#node/formats/pictures/examine-picture.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { checkFile } from './check-file.ts';
-import { type PartReader, readArchivedMessage, readFileParts } from './message-parts.ts';
+import { readArchivedMessage, readFileParts } from './message-parts.ts';
 import { type PackedQuery, unpackQuery } from './packed-query.ts';
+import type { PartReader } from './part-context.ts';
 import { createPictureCollector } from './picture-collector.ts';
 import type { DocumentRequest, DocumentResult, DocumentTask } from './port.ts';
 

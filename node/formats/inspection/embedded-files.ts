@@ -4,26 +4,34 @@ import { embedsFile } from '#domain/mail/structure/calendar-object.ts';
 import { findFilesInText } from '#domain/mail/structure/files-in-text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 
+interface EmbeddedFile {
+  readonly name: string;
+  readonly bytes: Buffer;
+}
+
 export interface SeparatedText {
   readonly text: string;
-  readonly files: readonly { readonly name: string; readonly bytes: Buffer }[];
+  readonly files: readonly EmbeddedFile[];
   readonly html?: readonly string[];
   /** Something in the text is encoded in a way that is not read. */
   readonly unreadable?: UnreadableCause | undefined;
 }
 
 export const EMBEDDED_FILE_MARKER = /^(?:begin[ -]|=ybegin |\(This file must|-----BEGIN PGP MESSAGE)/m;
+const BASE64_LINE = /[A-Za-z0-9+/]+={0,2}\r?\n/y;
+const UUENCODED_LINE = /[!-`][ -`]{0,85}\r?\n/y;
 
+/** Decodes the files that uuencode wrote, in either of its encodings. */
 export function extractEncodedFiles(source: string): SeparatedText {
   if (!EMBEDDED_FILE_MARKER.test(source)) return { text: source, files: [] };
-  const files: SeparatedText['files'][number][] = [];
+  const files: EmbeddedFile[] = [];
   const opening = /^begin(-base64)? +[0-7]{3,4} +(\S.*)\r?\n/gm;
   let text = '';
   let offset = 0;
   for (let match = opening.exec(source); match; match = opening.exec(source)) {
     const [, isBase64, name = ''] = match;
     const start = opening.lastIndex;
-    const end = skipLines(source, start, isBase64 ? /[A-Za-z0-9+/]+={0,2}\r?\n/y : /[!-`][ -`]{0,85}\r?\n/y);
+    const end = skipLines(source, start, isBase64 ? BASE64_LINE : UUENCODED_LINE);
     const closing = isBase64 ? /====/y : /(?: ?\r?\n)?end\b/y;
     closing.lastIndex = end;
     opening.lastIndex = end;
@@ -57,7 +65,7 @@ export const unfoldLines = (bytes: Buffer): Buffer =>
   Buffer.from(bytes.toString('latin1').replace(/\r?\n[ \t]/g, ''), 'latin1');
 
 export function extractCalendarContent(unfoldedText: string): SeparatedText {
-  const files: SeparatedText['files'][number][] = [];
+  const files: EmbeddedFile[] = [];
   const html: string[] = [];
   const text = unfoldedText.replace(/^.+$/gm, (line) => {
     if (embedsFile(line)) {

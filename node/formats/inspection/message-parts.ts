@@ -4,14 +4,9 @@
  *
  * A part's content determines how it is read. Its Content-Type determines only where its matches count.
  */
-import { isUtf8 } from 'node:buffer';
-import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts';
 import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
-import { decodeCharset, isDecodable } from '#domain/formats/mime/charset.ts';
-import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
-import { firstValue } from '#domain/formats/mime/header.ts';
+import { isDecodable } from '#domain/formats/mime/charset.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
-import { percentDecode } from '#domain/formats/mime/parameters.ts';
 import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
 import { asBuffer, concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody, hasUnknownEncoding } from '#domain/formats/mime/transfer.ts';
@@ -19,12 +14,12 @@ import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
 import { toMeeting } from '#domain/formats/tnef/meeting.ts';
 import type { OutlookMessage } from '#domain/formats/tnef/outlook-message.ts';
-import { createTnefBudget, readTnef, type TnefBudget } from '#domain/formats/tnef/read-tnef.ts';
-import { isProtocolPart, isSmimeLayer, OPAQUE_TYPE } from '#domain/mail/structure/attachment-facts.ts';
+import { readTnef } from '#domain/formats/tnef/read-tnef.ts';
+import { isProtocolPart } from '#domain/mail/structure/attachment-facts.ts';
 import { extractSignedCmsContent } from '#domain/mail/structure/cms-structure.ts';
 import { isDecryptedTextName } from '#domain/mail/structure/decrypted-text.ts';
 import { cmsKindFromPrefix } from '#domain/mail/structure/protection-kind.ts';
-import type { Place, UnreadableCause } from '#domain/policy/content/inspection.ts';
+import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { unfoldQuotedFields } from '#node/formats/documents/csv-text.ts';
 import { decodeEmbeddedContent } from '#node/formats/documents/encoded-text.ts';
@@ -38,6 +33,7 @@ import {
   readDeclaredCharset,
 } from '#node/formats/documents/plain-text.ts';
 import type { DocumentLimits } from '#node/formats/documents/reader-context.ts';
+import { classifyPart, isOpaque, isSignature, type PartRole } from './classify-part.ts';
 import {
   extractCalendarContent,
   extractEncodedFiles,
@@ -45,80 +41,34 @@ import {
   type SeparatedText,
   unfoldLines,
 } from './embedded-files.ts';
+import { decodeFileName, readFields } from './header-text.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
-import type { FoundPicture } from './port.ts';
+import {
+  ATTACHMENTS,
+  attachedContext,
+  attachmentPlaces,
+  bodyPlaces,
+  createContext,
+  isSearched,
+  nestedContext,
+  type PartContext,
+  type PartReader,
+  type Places,
+  possiblePlaces,
+} from './part-context.ts';
 
-/** Where a part is: subject, body or attachments. There are several if this is unknown, as for ciphertext. */
-type Places = readonly Place[];
-
-interface FoundFile {
-  readonly name: string;
-  /** The declared media type; empty if there is none. */
-  readonly declaredType: string;
-  /** The media type detected from its first bytes. */
-  readonly type: string;
-  readonly bytes: Buffer;
-}
-
-export interface PartReader {
-  /** Parts in other places are not decoded. */
-  readonly places: ReadonlySet<Place>;
-  readonly limits: DocumentLimits;
-  /** Only what a mail client shows as a file is of interest, so bare base64 in a text is not decoded. */
-  readonly filesOnly?: boolean;
-  text(text: string, places: Places): Promise<void> | void;
-  document(bytes: Buffer, depth: number, places: Places, name?: string): Promise<void> | void;
-  picture(picture: FoundPicture, places: Places, name: string): Promise<void> | void;
-  /** Receives text that is too long to decode in a worker thread, wrapped in a MIME message. */
-  longText?(message: Buffer, depth: number, places: Places): Promise<void> | void;
-  reportUnreadable(cause: UnreadableCause, places: Places): void;
-  /** A text may have been misread. Unlike an unreadable part, it hides no file. */
-  reportUnknownCharset(places: Places): void;
-  /** Called for each attachment, before it is read. */
-  file?(file: FoundFile): Promise<void>;
-}
-
-interface PartContext {
-  readonly reader: PartReader;
-  readonly tnef: TnefBudget;
-  /** The content IDs that the HTML so far refers to. */
-  readonly referencedContentIds: Set<string>;
-  /** The number of files and wrappers around the part. */
-  readonly depth: number;
-  /** Everything inside an attachment counts as an attachment. */
-  readonly isAttached: boolean;
-  /** The attachment holds the text of the message, so it counts as the body too. */
-  readonly isDecryptedText?: boolean;
-}
+const CRLF_BYTES = 2;
+/** A short text with a stray control character is still text. */
+const STRAY_BYTES_MAX = 1024;
+/** A longer text goes to the reader's `longText`. */
+const TEXT_BYTES_MAX = 1024 * 1024;
 
 interface Content {
   readonly bytes: Buffer;
-  /** `inline`: a file that is shown in the text. `layer`: a wrapper of the message itself. */
-  readonly role: 'body' | 'attachment' | 'inline' | 'layer';
+  readonly role: PartRole;
   readonly name?: string;
   readonly declaredType?: MimeEntity['contentType'];
 }
-
-const ATTACHMENTS: Places = ['attachments'];
-const BODY_OR_ATTACHMENTS: Places = ['body', 'attachments'];
-const attachmentPlaces = ({ isDecryptedText }: PartContext): Places =>
-  isDecryptedText ? BODY_OR_ATTACHMENTS : ATTACHMENTS;
-const bodyPlaces = (context: PartContext): Places =>
-  context.isAttached ? attachmentPlaces(context) : ['body'];
-const possiblePlaces = (context: PartContext): Places =>
-  context.isAttached ? attachmentPlaces(context) : BODY_OR_ATTACHMENTS;
-const createContext = (
-  reader: PartReader,
-  { depth, isAttached }: Pick<PartContext, 'depth' | 'isAttached'>,
-): PartContext => ({
-  reader,
-  tnef: createTnefBudget(),
-  referencedContentIds: new Set(),
-  depth,
-  isAttached,
-});
-const nestedContext = (context: PartContext): PartContext => ({ ...context, depth: context.depth + 1 });
-const attachedContext = (context: PartContext): PartContext => ({ ...context, isAttached: true });
 
 export const readMessageParts = (octets: Octets, entity: MimeEntity, reader: PartReader): Promise<void> =>
   readMessage(octets, entity, createContext(reader, { depth: 0, isAttached: false }));
@@ -144,48 +94,6 @@ async function readMessage(octets: Octets, entity: MimeEntity, context: PartCont
   if (context.isAttached) await readFields(entity, /^(?:subject|from|to|cc)$/, ATTACHMENTS, context);
   else await readFields(entity, /^subject$/, ['subject'], context);
   if (isSearched(possiblePlaces(context), context)) await readEntity(octets, entity, null, context);
-}
-
-const isSearched = (places: Places, { reader }: PartContext): boolean =>
-  places.some((place) => reader.places.has(place));
-
-async function readFields(
-  { header }: MimeEntity,
-  keys: RegExp,
-  places: Places,
-  context: PartContext,
-): Promise<void> {
-  for (const { raw, value } of header.fields.filter(({ key }) => keys.test(key))) {
-    if (isMisdecoded(raw, value)) context.reader.reportUnknownCharset(places);
-    await context.reader.text(decodeField(value, places, context), places);
-  }
-}
-
-const decodeField = (value: string, places: Places, { reader }: PartContext): string =>
-  decodeEncodedWords(
-    value,
-    (charset, bytes) => {
-      if (!isDecodable(charset, bytes)) reader.reportUnknownCharset(places);
-      return isUtf8(bytes) ? asBuffer(bytes).toString() : decodeLeniently(charset, bytes);
-    },
-    (charset, bytes) => {
-      const text = isPlausibleCharset(charset, bytes)
-        ? decodeCharset(charset, bytes)
-        : decodePlainText(bytes);
-      if (text !== null && isMisdecoded(bytes, text)) reader.reportUnknownCharset(places);
-      return text;
-    },
-  );
-
-/** `getFileName` leaves an encoded word in an unknown charset as it is, and guesses at an RFC 2231 value in one. */
-function decodeFileName(entity: MimeEntity, context: PartContext): string {
-  for (const key of ['content-disposition', 'content-type']) {
-    const field = firstValue(entity.header, key) ?? '';
-    const charset = /name\*(?:0\*)?\s*=\s*"?([^';]{1,40})'/i.exec(field)?.[1];
-    if (charset && !isDecodable(charset, percentDecode(field)))
-      context.reader.reportUnknownCharset(ATTACHMENTS);
-  }
-  return decodeField(getFileName(entity), ATTACHMENTS, context);
 }
 
 async function readEntity(
@@ -214,7 +122,7 @@ async function readEntity(
     });
     return readMessage(octets, children[0], attachedContext(context));
   }
-  const role = classifyPart(entity, parent, context);
+  const role = classifyPart(entity, parent, context.referencedContentIds);
   const partContext = isDecryptedTextName(name) ? { ...context, isDecryptedText: true } : context;
   const places = role === 'attachment' ? attachmentPlaces(partContext) : possiblePlaces(context);
   if (!isSearched(places, context)) return;
@@ -229,40 +137,6 @@ async function readEntity(
   await readContent({ bytes, role, name, declaredType }, partContext);
 }
 
-/** A multipart without parts is plain text, unless it has parts in a form that only some clients decode. */
-const isOpaque = ({ contentType: { value }, defects }: MimeEntity, bytes: Buffer): boolean =>
-  value.startsWith('multipart/')
-    ? defects.includes('encoded-composite') || /^content-transfer-encoding:/im.test(bytes.toString('latin1'))
-    : OPAQUE_TYPE.test(value);
-
-const isSignature = (bytes: Buffer): boolean =>
-  cmsKindFromPrefix(bytes) === 'signed'
-    ? extractSignedCmsContent([bytes]) === null
-    : /^\s*(?:-----BEGIN PGP SIGNATURE-----|Version: 1\s*$)/.test(bytes.toString('latin1', 0, 100));
-
-function classifyPart(
-  entity: MimeEntity,
-  parent: MimeEntity | null,
-  { referencedContentIds }: PartContext,
-): Content['role'] {
-  const name = getFileName(entity);
-  const type = entity.contentType.value;
-  const container = parent?.contentType.value;
-  if (container === 'multipart/encrypted' || (parent === null && isSmimeLayer(entity))) return 'layer';
-  if (/ms-tnef$/.test(type) || /^winmail\.dat$/i.test(name)) return 'layer';
-  // Outlook attaches the pictures of a message that is forwarded as plain text.
-  if (/^(?:image\d{3,6}|Outlook-[^.]{1,12}|~WRD\d{3,4})\.(?:png|jpe?g|gif)$/.test(name)) return 'inline';
-  // Applications and signature tools also mark the pictures that the text shows as attachments.
-  if (
-    type.startsWith('image/') &&
-    referencedContentIds.has(firstValue(entity.header, 'content-id')?.replace(/^<|>$/g, '') ?? '')
-  )
-    return 'inline';
-  if (getDisposition(entity) === 'attachment' && container !== 'multipart/related') return 'attachment';
-  if (name === '' && /^(?:text|multipart)\//.test(type)) return 'body';
-  return type.startsWith('image/') || container === 'multipart/related' ? 'inline' : 'attachment';
-}
-
 async function readMultipart(octets: Octets, entity: MimeEntity, context: PartContext): Promise<void> {
   for (const child of entity.children) await readEntity(octets, child, entity, context);
   if (hasPartInEpilogue(octets, entity)) context.reader.reportUnreadable('damaged', possiblePlaces(context));
@@ -271,7 +145,7 @@ async function readMultipart(octets: Octets, entity: MimeEntity, context: PartCo
     [entity.bodyStart, entity.preambleEnd],
     [entity.epilogueStart, entity.end],
   ] as const) {
-    if (end - start <= 2) continue;
+    if (end - start <= CRLF_BYTES) continue;
     const bytes = readBounded(octets.chunks(start, end));
     if (bytes === null) context.reader.reportUnreadable('too-large', possiblePlaces(context));
     else await readText({ bytes, role: 'body' }, { isHtml: false }, context);
@@ -294,9 +168,6 @@ function splitCamelCase(name: string): string {
   const spaced = name.replace(/(?<=\p{Ll})(?=\p{Lu})/gu, ' ');
   return spaced === name ? name : `${name}\n${spaced}`;
 }
-
-/** A short text with a stray control character is still text. */
-const STRAY_BYTES_MAX = 1024;
 
 async function readContent(content: Content, context: PartContext): Promise<void> {
   const { bytes, role, name = '', declaredType } = content;
@@ -389,6 +260,7 @@ async function readCms(
   if (kind !== 'signed' || !/\.p7[bcs]$/i.test(name)) reader.reportUnreadable(inner, possiblePlaces(context));
 }
 
+/** Deducts what it unpacks from `limits`. */
 async function inflateCms(bytes: Buffer, limits: DocumentLimits): Promise<Buffer | UnreadableCause> {
   const chunks: Uint8Array[] = [];
   const { reason, contentBytes } = await readCompressed({
@@ -435,8 +307,6 @@ async function readOutlookMessage(message: OutlookMessage, context: PartContext)
   }
 }
 
-const TEXT_BYTES_MAX = 1024 * 1024;
-
 async function readText(
   { bytes, declaredType }: Content,
   { isHtml }: { readonly isHtml: boolean },
@@ -454,13 +324,12 @@ async function readText(
     return decoded;
   }
   if (context.reader.longText && bytes.length > TEXT_BYTES_MAX) {
-    const declared = useDeclaredCharset ? `; charset=${charset.slice(0, 40).replace(/[^\w.:-]/g, '')}` : '';
-    const header = `Content-Type: text/${isHtml ? 'html' : 'plain'}${declared}${hasSoftLineBreaks ? '; delsp=yes' : ''}\r\n\r\n`;
-    return context.reader.longText(
-      Buffer.concat([Buffer.from(header), bytes]),
-      context.depth,
-      possiblePlaces(context),
-    );
+    const message = wrapInMessage(bytes, {
+      isHtml,
+      charset: useDeclaredCharset ? charset : null,
+      hasSoftLineBreaks,
+    });
+    return context.reader.longText(message, context.depth, possiblePlaces(context));
   }
   if (!isDecodable(useDeclaredCharset ? charset : readDeclaredCharset(bytes, { isMarkup: isHtml }), bytes))
     context.reader.reportUnknownCharset(bodyPlaces(context));
@@ -475,11 +344,22 @@ async function readText(
   await readSeparated({ ...separated, text: unfoldQuotedFields(separated.text) }, 'attachment', context);
 }
 
-async function readSeparated(
-  content: SeparatedText,
-  role: Content['role'],
-  context: PartContext,
-): Promise<void> {
+/** Adds a header that tells another process how to decode the text. */
+function wrapInMessage(
+  text: Buffer,
+  {
+    isHtml,
+    charset,
+    hasSoftLineBreaks,
+  }: { isHtml: boolean; charset: string | null; hasSoftLineBreaks: boolean },
+): Buffer {
+  let contentType = isHtml ? 'text/html' : 'text/plain';
+  if (charset !== null) contentType += `; charset=${charset.slice(0, 40).replace(/[^\w.:-]/g, '')}`;
+  if (hasSoftLineBreaks) contentType += '; delsp=yes';
+  return Buffer.concat([Buffer.from(`Content-Type: ${contentType}\r\n\r\n`), text]);
+}
+
+async function readSeparated(content: SeparatedText, role: PartRole, context: PartContext): Promise<void> {
   if (!context.reader.filesOnly) {
     const { texts, files } = decodeEmbeddedContent(content.text);
     await context.reader.text(texts.join('\n'), bodyPlaces(context));
