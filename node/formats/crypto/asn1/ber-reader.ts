@@ -21,6 +21,8 @@ export interface BitString {
   readonly bytes: Uint8Array;
 }
 
+type ElementRange = Pick<BerElement, 'contentStart' | 'contentEnd' | 'end'>;
+
 /** One element: identifier, length and content as offsets into the array it was read from. */
 export class BerElement {
   readonly bytes: Uint8Array;
@@ -31,12 +33,7 @@ export class BerElement {
   readonly end: number;
   readonly depth: number;
 
-  constructor(
-    bytes: Uint8Array,
-    start: number,
-    range: { contentStart: number; contentEnd: number; end: number },
-    depth: number,
-  ) {
+  constructor(bytes: Uint8Array, start: number, range: ElementRange, depth: number) {
     this.bytes = bytes;
     this.tag = bytes[start] as number;
     this.start = start;
@@ -85,28 +82,28 @@ export class BerElement {
   }
 
   oid(): string {
-    return decodeOid(this.primitive());
+    return decodeOid(this.#primitive());
   }
 
   /** INTEGER of any size. */
   integer(): bigint {
-    return decodeInteger(this.primitive());
+    return decodeInteger(this.#primitive());
   }
 
   /** INTEGER or ENUMERATED that must fit a safe number. */
   number(): number {
-    return decodeNumber(this.primitive());
+    return decodeNumber(this.#primitive());
   }
 
   boolean(): boolean {
-    const content = this.primitive();
+    const content = this.#primitive();
     if (content.length !== 1) throw new Asn1Error('malformed', 'BOOLEAN is one octet');
     return content[0] !== 0;
   }
 
   /** UTCTime or GeneralizedTime in milliseconds since 1970. */
   time(): number {
-    return decodeTime(this.tag, this.primitive());
+    return decodeTime(this.tag, this.#primitive());
   }
 
   /** A character string of any common type. Control characters are not removed. */
@@ -114,7 +111,7 @@ export class BerElement {
     return decodeString(tag, this.octets());
   }
 
-  private primitive(): Uint8Array {
+  #primitive(): Uint8Array {
     if (this.constructed) throw new Asn1Error('malformed', 'a primitive value is constructed');
     return this.content;
   }
@@ -148,7 +145,7 @@ export class BerCursor {
   next(tag?: number): BerElement {
     const found = this.peek;
     if (found === null) throw new Asn1Error('truncated', 'an element is missing');
-    if (tag !== undefined && found !== tag && !(isString(tag) && found === (tag | CONSTRUCTED))) {
+    if (tag !== undefined && !matchesTag(found, tag)) {
       throw new Asn1Error('malformed', `expected tag 0x${tag.toString(16)}, found 0x${found.toString(16)}`);
     }
     const range = readRange(this.bytes, this.position, this.end);
@@ -160,9 +157,7 @@ export class BerCursor {
   /** The next element if it has this tag (or its constructed form), else null. */
   optional(tag: number): BerElement | null {
     const found = this.peek;
-    return found === tag || (found !== null && isString(tag) && found === (tag | CONSTRUCTED))
-      ? this.next()
-      : null;
+    return found !== null && matchesTag(found, tag) ? this.next() : null;
   }
 
   /** The next element if it is [tagNumber] of the context-specific class, else null. */
@@ -213,11 +208,16 @@ export function readBer(bytes: Uint8Array, tag?: number): BerElement {
   return element;
 }
 
+/** A string also matches in its constructed form. */
+function matchesTag(found: number, expected: number): boolean {
+  return found === expected || (isString(expected) && found === (expected | CONSTRUCTED));
+}
+
 function isString(tag: number): boolean {
   return tag === TAG.octetString || tag === TAG.bitString || (tag >= TAG.utf8String && tag <= TAG.bmpString);
 }
 
-function readRange(bytes: Uint8Array, start: number, end: number) {
+function readRange(bytes: Uint8Array, start: number, end: number): ElementRange {
   const { contentStart, length } = readHeader(bytes, start, end);
   if (length !== null) {
     const contentEnd = contentStart + length;

@@ -5,13 +5,10 @@
  * keys that the caller names. All failures look the same to outsiders; the reason in the report is for the trace.
  * Large plaintext goes to scratch space. Nothing parses plaintext before all of it is authenticated.
  */
-import { createSecretKey } from 'node:crypto';
-import { type Key, LiteralDataPacket, type Message, OnePassSignaturePacket, readMessage } from 'openpgp';
+import { type Key, LiteralDataPacket, OnePassSignaturePacket } from 'openpgp';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import type { OpenPgpSessionKey, PrivateKeyOperations } from '../key-operations/port.ts';
-import { decryptAead, hasNativeAead } from './aead-data.ts';
 import {
   cipherNameById,
   contentCipherName,
@@ -19,33 +16,14 @@ import {
   postQuantumName,
   publicKeyName,
 } from './algorithms.ts';
-import { decryptCfb } from './cfb-data.ts';
-import {
-  ChunkReader,
-  createMemoryScratch,
-  IN_MEMORY_BYTES_MAX,
-  type Scratch,
-  type Source,
-} from './chunks.ts';
-import { DECRYPT_CONFIG, type DecompressionBudget, decompress, parseInnerPackets } from './compressed.ts';
-import {
-  ENCRYPTED_TAGS,
-  type EncryptedParts,
-  type ParsedMessage,
-  parseOpenPgpMessage,
-} from './encrypted-parts.ts';
+import { createMemoryScratch, type Scratch, type Source } from './chunks.ts';
+import { type DecompressionBudget, decompress } from './compressed.ts';
+import { decryptPackets, parseMessage, type ScratchFactory } from './decrypt-packets.ts';
+import { type EncryptedParts, type ParsedMessage, parseOpenPgpMessage } from './encrypted-parts.ts';
 import { type EncryptedReport, failedReport } from './failed-report.ts';
 import { parseKeyCached } from './key-cache.ts';
-import {
-  type MessagePackets,
-  RawCompressedPacket,
-  readPackets,
-  rethrowAsMalformed,
-  toMessagePackets,
-} from './message-packets.ts';
+import { type MessagePackets, RawCompressedPacket, readPackets } from './message-packets.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { collectPackets, toPlainUint8Array } from './packet-list.ts';
-import { packet, scanPackets, TAG } from './packets.ts';
 import { type FindSigners, verifySignatures } from './verify.ts';
 
 export type { DecompressionBudget } from './compressed.ts';
@@ -75,8 +53,6 @@ export type DecryptionResult<Content = Uint8Array> =
       readonly layers: readonly LayerReport[];
     }
   | { readonly kind: 'not-opened'; readonly layers: readonly LayerReport[] };
-
-type ScratchFactory = () => Scratch;
 
 /** Like `decryptAndVerifyToScratch`, with the content in memory. */
 export async function decryptOpenPgp(request: DecryptionRequest): Promise<DecryptionResult> {
@@ -180,86 +156,6 @@ async function findSessionKeys(
 function keyAlgorithmName(key: Key, keyId: string | null): NamedAlgorithm | null {
   const part = key.getKeys().find((candidate) => candidate.getKeyID().toHex() === keyId) ?? key.subkeys[0];
   return part ? publicKeyName(part.getAlgorithmInfo()) : null;
-}
-
-/** Returns null if decryption fails. The cause is deliberately not reported, even internally. */
-async function decryptPackets(
-  parts: EncryptedParts,
-  sessionKey: OpenPgpSessionKey,
-  createScratch: ScratchFactory,
-): Promise<MessagePackets | null> {
-  try {
-    const chunks = decryptNatively(parts, sessionKey);
-    if (!chunks) {
-      const data = packet(parts.data.tag, concatChunks(parts.data.body()));
-      return toMessagePackets(await decryptWithLibrary(data, sessionKey).catch(rethrowAsMalformed));
-    }
-    const plain = bufferChunks(chunks, parts.data.sizeBytes > IN_MEMORY_BYTES_MAX ? createScratch() : null);
-    return await readPackets(plain, createScratch(), (outline) =>
-      parts.integrity === 'mdc' ? parseDecryptedMessage(outline) : parseInnerPackets(outline, DECRYPT_CONFIG),
-    );
-  } catch (error) {
-    if (!(error instanceof OpenPgpError)) throw error;
-    return null;
-  }
-}
-
-/** Null if the cipher is left to the library. The chunks are authentic only if their iteration ends without an error. */
-function decryptNatively(
-  { integrity, cipher, aead, data }: EncryptedParts,
-  { algorithm, key }: OpenPgpSessionKey,
-): Iterable<Uint8Array> | null {
-  const body = new ChunkReader(data.body());
-  if (integrity === 'mdc')
-    return algorithm === `aes${key.length * 8}`
-      ? decryptCfb(body, data.sizeBytes, createSecretKey(key))
-      : null;
-  const isNative = data.tag === TAG.seipd && hasNativeAead(cipher ?? 0, aead ?? 0);
-  return isNative ? decryptAead(body, data.sizeBytes, createSecretKey(key)) : null;
-}
-
-async function decryptWithLibrary(data: Buffer, { key, algorithm }: OpenPgpSessionKey): Promise<unknown[]> {
-  const message = await readMessage({ binaryMessage: toPlainUint8Array(data), config: DECRYPT_CONFIG });
-  const decrypt = message as unknown as DecryptingMessage;
-  const keys = [{ data: Uint8Array.from(key), algorithm }];
-  return readMessagePackets(await decrypt.decrypt(undefined, undefined, keys, undefined, DECRYPT_CONFIG));
-}
-
-/** Consumes all chunks, whose memory must not be reused, and returns a function that replays them. */
-function bufferChunks(chunks: Iterable<Uint8Array>, scratch: Scratch | null): () => Iterable<Uint8Array> {
-  if (scratch === null) {
-    const buffered = [...chunks];
-    return () => buffered;
-  }
-  for (const chunk of chunks) scratch.write(chunk);
-  const octets = scratch.octets();
-  return () => octets.chunks();
-}
-
-const parseMessage = async (binaryMessage: Uint8Array<ArrayBuffer>): Promise<unknown[]> =>
-  readMessagePackets(await readMessage({ binaryMessage, config: DECRYPT_CONFIG }));
-
-/** `parseMessage` checks the order of the packets, but would allow a second layer of encryption. */
-async function parseDecryptedMessage(outline: Uint8Array<ArrayBuffer>): Promise<unknown[]> {
-  if ([...scanPackets(outline)].some(({ tag }) => NESTED_ENCRYPTION_TAGS.includes(tag)))
-    throw new Error('nested encryption');
-  return parseMessage(outline);
-}
-
-const NESTED_ENCRYPTION_TAGS: readonly number[] = [TAG.pkesk, TAG.skesk, ...ENCRYPTED_TAGS];
-
-const readMessagePackets = (message: Message<Uint8Array>): Promise<unknown[]> =>
-  collectPackets((message as unknown as { packets: unknown }).packets);
-
-/** Message.decrypt of openpgp.js, which its typings omit. */
-interface DecryptingMessage {
-  decrypt(
-    decryptionKeys: undefined,
-    passwords: undefined,
-    sessionKeys: readonly { data: Uint8Array; algorithm: string | null }[],
-    date: undefined,
-    config: object,
-  ): Promise<Message<Uint8Array>>;
 }
 
 /** Reads a message that is only signed or only compressed. */

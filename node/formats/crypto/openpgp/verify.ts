@@ -5,16 +5,14 @@
  * The caller checks that the signer matches the From address and that the signature covers the whole message. Multiple
  * signatures are never valid. The library's error messages are never reported.
  */
-import { createHash, type Hash } from 'node:crypto';
 import { enums, type Key, LiteralDataPacket, PacketList, SignaturePacket } from 'openpgp';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/structure/verdict.ts';
-import { hashName, hashStrength, isKnownHash, LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
+import { hashName, hashStrength, LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
 import { isArmoured, readArmour } from './armour.ts';
-import { splitIntoBlocks } from './chunks.ts';
 import { CLOCK_SKEW_MS, parseKeyCached, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { toPlainUint8Array } from './packet-list.ts';
+import { checkSignatureValue, type SignedContent } from './signature-value.ts';
 import { listBoundUserIds } from './user-ids.ts';
 
 export interface VerificationKey {
@@ -70,13 +68,9 @@ async function parseSignatures(signature: Uint8Array): Promise<PacketList<Signat
   }
 }
 
-interface VerificationRequest {
+interface VerificationRequest extends SignedContent {
   /** Signature packets. Those that the library could not parse have a different class. */
   readonly signatures: readonly unknown[];
-  /** Supplies the format, file name and date. Its data is replaced. */
-  readonly literal: LiteralDataPacket;
-  readonly content: Octets;
-  readonly detached: boolean;
   readonly findSigners: FindSigners;
   readonly atMs: number;
   /** The caller knows that the signature covers the whole message. */
@@ -95,7 +89,7 @@ export async function verifySignatures(request: VerificationRequest): Promise<Si
   if (!found)
     return { ...notVerified('signer-key-unknown', whole), ...algorithms, unconfirmed: 'key-unknown' };
   const problem =
-    (await checkSignatureValue(signature, found, request)) ??
+    (await checkSignatureValue(signature, found.packet, request)) ??
     (await checkSigningKey(signature, found.key, request.atMs)) ??
     (hashStrength(signature.hashAlgorithm as number) === 'weak' ? 'weak-algorithm' : null) ??
     found.blocked ??
@@ -167,81 +161,6 @@ function describeAlgorithms(
     weak: names.filter(({ weak }) => weak).map(({ name }) => name),
   };
 }
-
-/** Forbidden hashes are not even computed. */
-async function checkSignatureValue(
-  signature: SignaturePacket,
-  { packet }: FoundKey,
-  { literal, content, detached }: VerificationRequest,
-): Promise<SignatureProblem | null> {
-  if (hashStrength(signature.hashAlgorithm as number) === 'forbidden') return 'forbidden-algorithm';
-  const { algorithm, bits = 0 } = packet.getAlgorithmInfo();
-  if (algorithm.startsWith('rsa') && (bits < LENIENT_CONFIG.minRSABits || bits > RSA_BITS_MAX))
-    return 'forbidden-algorithm';
-  if (!isKnownHash(signature.hashAlgorithm as number)) return 'bytes-altered';
-  const internals = signature as unknown as SignatureInternals;
-  const kind = signature.signatureType as enums.signature;
-  const hash = content.sizeBytes > LIBRARY_HASHED_BYTES_MAX ? hashContent(signature, content) : null;
-  const data = toPlainUint8Array(content.slice(0, hash ? 0 : content.sizeBytes));
-  const literalInternals = literal as unknown as LiteralInternals;
-  literalInternals.setBytes(data, literalInternals.format);
-  try {
-    if (hash) {
-      const withoutData = internals.toHash(kind, literal, detached);
-      await internals.hash(kind, literal, withoutData); // Checks the length of the salt.
-      internals.hashed = toPlainUint8Array(
-        hash.update(withoutData.subarray(internals.salt?.length ?? 0)).digest(),
-      );
-    }
-    // Times are checked separately in `checkSigningKey`, which reports a specific problem for each.
-    const noDate = null as unknown as undefined;
-    await signature.verify(packet, kind, literal, noDate, detached, LENIENT_CONFIG);
-    return null;
-  } catch (error) {
-    const { message } = error as Error;
-    if (/too weak/.test(message)) return 'forbidden-algorithm'; // RFC 9580 §5.2.3.4: Ed25519 over a short hash.
-    return /critical|not support/i.test(message) ? 'unsupported' : 'bytes-altered';
-  }
-}
-
-/**
- * The library copies the content, and for RSA and ECDSA hashes it twice. Given a digest instead, it verifies these
- * signatures in JavaScript, which pays off only for larger content.
- */
-const LIBRARY_HASHED_BYTES_MAX = 256 * 1024;
-
-/** Members of openpgp.js packets that their typings omit. */
-interface SignatureInternals {
-  /** Version 6 only. */
-  readonly salt: Uint8Array | null;
-  /** If set, `verify` uses this digest. */
-  hashed?: Uint8Array;
-  /** Salt, data, signature fields and trailer (RFC 9580 §5.2.4). */
-  toHash(kind: enums.signature, literal: LiteralDataPacket, detached: boolean): Uint8Array;
-  hash(kind: enums.signature, literal: LiteralDataPacket, toHash: Uint8Array): Promise<unknown>;
-}
-
-interface LiteralInternals {
-  readonly format: number;
-  setBytes(bytes: Uint8Array, format: number): void;
-}
-
-/** Hashes the salt and the content. For a text signature, a bare LF counts as CRLF (RFC 9580 §5.2.1.2). */
-function hashContent(signature: SignaturePacket, content: Octets): Hash {
-  const { salt } = signature as unknown as SignatureInternals;
-  const hash = createHash(hashName(signature.hashAlgorithm as number)).update(salt ?? new Uint8Array(0));
-  let isAfterCr = false;
-  for (const block of splitIntoBlocks(content.chunks())) {
-    if (signature.signatureType === enums.signature.text) {
-      const text = block.toString('latin1').replace(/(?<!\r)\n/g, '\r\n');
-      hash.update(isAfterCr && block[0] === 0x0a ? text.slice(1) : text, 'latin1');
-      isAfterCr = block.at(-1) === 0x0d;
-    } else hash.update(block);
-  }
-  return hash;
-}
-
-const RSA_BITS_MAX = 8192; // Larger keys take up to seconds to verify, which invites denial of service.
 
 /** Checks that the key could sign at the claimed time and is not revoked now. */
 async function checkSigningKey(

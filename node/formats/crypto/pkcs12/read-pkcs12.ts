@@ -11,8 +11,9 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { verifyMac } from './mac.ts';
 import { type EncodedPassword, listPasswordEncodings } from './password-encodings.ts';
-import { decryptWithPassword, verifyMac } from './password-protection.ts';
+import { decryptWithPassword } from './password-protection.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
 
 const FILE_BYTES_MAX = 4 * 1024 * 1024; // A key with a long chain has some 20 KB.
@@ -54,7 +55,7 @@ function readWithPassword(octets: Uint8Array, password: EncodedPassword): Pkcs12
   let isAuthentic = false;
   try {
     const pfx = readBer(octets, TAG.sequence).children();
-    pfx.number();
+    pfx.number(); // The version.
     const safe = readDataContent(pfx.sequence());
     const macData = pfx.optional(TAG.sequence);
     if (macData && !verifyMac(macData.children(), safe, password)) {
@@ -102,7 +103,7 @@ function readDataContent(contentInfo: BerCursor): Uint8Array {
 function decryptContent(contentInfo: BerCursor, password: EncodedPassword): Uint8Array {
   contentInfo.oid();
   const encrypted = contentInfo.next().children().sequence();
-  encrypted.number();
+  encrypted.number(); // The version.
   const content = encrypted.sequence();
   content.oid();
   const algorithm = readAlgorithm(content);

@@ -18,7 +18,8 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { bmpPassword, pkcs12Mac } from './password-protection.ts';
+import { bmpPassword } from './key-derivation.ts';
+import { pkcs12Mac } from './mac.ts';
 
 /** The same for both derivations, since an attacker would target the weaker one. The whole file takes about 0.1 s. */
 const ITERATIONS = 100_000;

@@ -18,7 +18,8 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import { extension, schemeForIssuer } from './certificate-content.ts';
-import { readCrl, reasonToCode } from './crl.ts';
+import { readCrl } from './crl.ts';
+import { reasonToCode } from './revocation.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 import { X509Error } from './x509-error.ts';
 

@@ -1,11 +1,10 @@
 /**
- * Parses, verifies and indexes a CRL (RFC 5280 §5). Half a million entries take milliseconds.
+ * Parses and verifies a CRL (RFC 5280 §5), and looks up certificates in it.
  *
  * The index holds only each entry's offset; its date and reason are parsed on lookup. `crl-verdict.ts` combines several
  * CRLs into a verdict.
  */
 
-import { randomInt } from 'node:crypto';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
@@ -13,139 +12,17 @@ import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { withX509Errors, type X509Certificate } from './certificate.ts';
+import { CrlIndex } from './crl-index.ts';
 import { type DistinguishedName, readName } from './distinguished-name.ts';
 import { ALL_REASONS, type PointName, readPointName, readReasons } from './distribution-point.ts';
 import { iterateExtensions, readDistributionPointUrls } from './extensions.ts';
 import { readGeneralNames } from './general-name.ts';
-import type { Revocation } from './revocation.ts';
+import { type Revocation, reasonFromCode } from './revocation.ts';
 import { readSignatureAlgorithm, type SignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 import { malformed, X509Error } from './x509-error.ts';
 
-// The index is an open-addressing hash table of entry offsets, keyed by serial number. At four octets per slot, half a
-// million entries take a few milliseconds and 4 MB; one string each would take half a second and 60 MB.
-//
-// The issuer chooses the serial numbers, so the hash is keyed with a secret, and a CRL that still causes too many
-// collisions is rejected.
-
-const PROBES_PER_ENTRY_MAX = 32; // A half-full table needs one or two.
-const FNV_PRIME = 0x01000193;
-const hashSeed = randomInt(2 ** 32);
-/** The encoding of an extension's critical flag. The same octets may also occur elsewhere by chance. */
-const CRITICAL_FLAG = Buffer.from([TAG.boolean, 1, 0xff]);
-
-class CrlIndex {
-  readonly count: number;
-  /** Some entry has a critical extension. The only known one occurs in indirect CRLs. */
-  readonly hasCriticalExtension: boolean;
-  readonly #der: Uint8Array;
-  /** 0 marks a free slot, since no entry is at offset 0. */
-  readonly #slots: Uint32Array;
-
-  /** The entries lie from `start` to `end`. Throws X509Error and Asn1Error. */
-  constructor(der: Uint8Array, start: number, end: number) {
-    this.#der = der;
-    let count = 0;
-    let hasCriticalExtension = false;
-    let nextCriticalFlag = findCriticalFlag(der, start);
-    for (let offset = start; offset < end; ) {
-      const next = entryEnd(der, offset, end);
-      count += 1;
-      if (nextCriticalFlag < next) {
-        hasCriticalExtension = isCritical(der, offset);
-        nextCriticalFlag = hasCriticalExtension ? Number.POSITIVE_INFINITY : findCriticalFlag(der, next);
-      }
-      offset = next;
-    }
-    this.count = count;
-    this.hasCriticalExtension = hasCriticalExtension;
-    this.#slots = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(4, count * 2))));
-    let probesLeft = (count + 16) * PROBES_PER_ENTRY_MAX;
-    const slotMask = this.#slots.length - 1;
-    for (let offset = start; offset < end; offset = entryEnd(der, offset, end)) {
-      const serial = serialStart(der, offset);
-      let slot = hashSerial(der, serial, serial + der[serial - 1]!) & slotMask;
-      for (; this.#slots[slot] !== 0; slot = (slot + 1) & slotMask) {
-        if (probesLeft-- <= 0) throw malformed('too many colliding serial numbers');
-      }
-      this.#slots[slot] = offset;
-    }
-  }
-
-  /** The entry's offset, or null if the serial number is not listed. */
-  find(serial: Uint8Array): number | null {
-    const slotMask = this.#slots.length - 1;
-    let slot = hashSerial(serial, 0, serial.length) & slotMask;
-    for (; this.#slots[slot] !== 0; slot = (slot + 1) & slotMask) {
-      const offset = this.#slots[slot]!;
-      const start = serialStart(this.#der, offset);
-      const found = this.#der.subarray(start, start + this.#der[start - 1]!);
-      if (Buffer.compare(found, serial) === 0) return offset;
-    }
-    return null;
-  }
-}
-
-function findCriticalFlag(der: Uint8Array, offset: number): number {
-  const found = Buffer.from(der.buffer, der.byteOffset, der.length).indexOf(CRITICAL_FLAG, offset);
-  return found < 0 ? Number.POSITIVE_INFINITY : found;
-}
-
-function isCritical(der: Uint8Array, entry: number): boolean {
-  const fields = new BerCursor(der, entry).sequence();
-  fields.next(TAG.integer);
-  fields.next();
-  const extensions = fields.optional(TAG.sequence)?.children();
-  return extensions !== undefined && [...iterateExtensions(extensions)].some(({ critical }) => critical);
-}
-
-function hashSerial(octets: Uint8Array, start: number, end: number): number {
-  let hash = hashSeed;
-  for (let i = start; i < end; i++) hash = Math.imul(hash ^ octets[i]!, FNV_PRIME);
-  hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b);
-  return (hash ^ (hash >>> 13)) >>> 0;
-}
-
-/** The offset of the serial number's content. Its length is in the preceding octet. */
-function serialStart(der: Uint8Array, entry: number): number {
-  const length = der[entry + 1]!;
-  return entry + 4 + (length < 0x80 ? 0 : length & 0x7f);
-}
-
-/** Has a fast path for typical entries, because creating an element object for each would be ten times slower. */
-function entryEnd(der: Uint8Array, offset: number, end: number): number {
-  const length = der[offset + 1]!;
-  const next = offset + 2 + length;
-  const isTypical =
-    length < 0x80 && next <= end && der[offset] === TAG.sequence && der[offset + 2] === TAG.integer;
-  if (isTypical && der[offset + 3]! < length - 1) return next;
-  const cursor = new BerCursor(der, offset, end);
-  const serial = cursor.sequence().next(TAG.integer);
-  if (serial.contentStart !== serialStart(der, offset) || serial.contentEnd - serial.contentStart >= 0x80) {
-    throw malformed('invalid serial number');
-  }
-  return cursor.position;
-}
-
 /** The largest public CRLs are about 10 MB; a million entries would take 40 MB. */
 const CRL_BYTES_MAX = 64 * 1024 * 1024;
-
-/** RFC 5280 §5.3.1, by number; 7 is not used, 8 occurs in delta CRLs only. */
-const REASONS: readonly (RevocationReason | null)[] = [
-  'unspecified',
-  'keyCompromise',
-  'cACompromise',
-  'affiliationChanged',
-  'superseded',
-  'cessationOfOperation',
-  'certificateHold',
-  null,
-  null,
-  'privilegeWithdrawn',
-  'aACompromise',
-];
-
-export const reasonToCode = (reason: RevocationReason): number => REASONS.indexOf(reason);
-export const reasonFromCode = (code: number): RevocationReason => REASONS[code] ?? 'unspecified';
 
 /** Lifts a hold; used only in delta CRLs. */
 const REMOVE_FROM_CRL = 8;

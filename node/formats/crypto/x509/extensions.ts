@@ -86,104 +86,48 @@ export const NO_EXTENSIONS: Extensions = {
 
 const EXTENSIONS_MAX = 100; // Real certificates have about ten.
 
-type MutableExtensions = { -readonly [K in keyof Extensions]: Extensions[K] };
-type ReadExtension = (result: MutableExtensions, value: Uint8Array) => void;
-
-const READERS: Readonly<Record<string, ReadExtension>> = {
-  [OID.subjectKeyIdentifier]: (result, value) => {
-    result.subjectKeyId = readBer(value, TAG.octetString).octets();
+/** Each reader returns the fields that its extension determines. */
+const READERS: Readonly<Record<string, (value: Uint8Array, critical: boolean) => Partial<Extensions>>> = {
+  [OID.subjectKeyIdentifier]: (value) => ({ subjectKeyId: readBer(value, TAG.octetString).octets() }),
+  [OID.authorityKeyIdentifier]: (value) => ({
+    authorityKeyId: readSequence(value).optionalContext(0)?.octets() ?? null,
+  }),
+  [OID.keyUsage]: (value, critical) => ({ keyUsage: readKeyUsage(value), keyUsageCritical: critical }),
+  [OID.extendedKeyUsage]: (value, critical) => ({
+    extendedKeyUsage: readAll(readSequence(value), (usages) => usages.oid()),
+    extendedKeyUsageCritical: critical,
+  }),
+  [OID.basicConstraints]: (value) => ({ basicConstraints: readBasicConstraints(value) }),
+  [OID.subjectAltName]: (value) => ({ subjectAltName: readGeneralNames(readSequence(value)) }),
+  [OID.nameConstraints]: (value) => ({ nameConstraints: readNameConstraints(value) }),
+  [OID.certificatePolicies]: (value) => ({
+    policies: readAll(readSequence(value), (policies) => policies.sequence().oid()),
+  }),
+  [OID.policyMappings]: (value) => ({ policyMappings: readPolicyMappings(value) }),
+  [OID.policyConstraints]: (value) => ({ policyConstraints: readPolicyConstraints(value) }),
+  [OID.inhibitAnyPolicy]: (value) => ({ inhibitAnyPolicy: readBer(value, TAG.integer).number() }),
+  [OID.crlDistributionPoints]: (value) => {
+    const distributionPoints = readPoints(value);
+    return { distributionPoints, crlUrls: listUrls(distributionPoints) };
   },
-  [OID.authorityKeyIdentifier]: (result, value) => {
-    result.authorityKeyId = readSequence(value).optionalContext(0)?.octets() ?? null;
-  },
-  [OID.keyUsage]: (result, value) => {
-    const { bytes } = readBer(value, TAG.bitString).bits();
-    result.keyUsage = new Set(KEY_USAGE.filter((_, bit) => (bytes[bit >> 3] ?? 0) & (0x80 >> (bit & 7))));
-  },
-  [OID.extendedKeyUsage]: (result, value) => {
-    result.extendedKeyUsage = readAll(readSequence(value), (usages) => usages.oid());
-  },
-  [OID.basicConstraints]: (result, value) => {
-    const fields = readSequence(value);
-    const ca = fields.optional(TAG.boolean)?.boolean() ?? false;
-    const pathLength = fields.optional(TAG.integer)?.number() ?? null;
-    fields.finish();
-    if (pathLength !== null && pathLength < 0) throw malformed('negative path length');
-    result.basicConstraints = { ca, pathLength };
-  },
-  [OID.subjectAltName]: (result, value) => {
-    result.subjectAltName = readGeneralNames(readSequence(value));
-  },
-  [OID.nameConstraints]: (result, value) => {
-    const fields = readSequence(value);
-    const permitted = readSubtrees(fields.optionalContext(0)?.children());
-    const excluded = readSubtrees(fields.optionalContext(1)?.children());
-    fields.finish();
-    const all = [...permitted, ...excluded];
-    result.nameConstraints = {
-      permitted: permitted.map(({ base }) => base),
-      excluded: excluded.map(({ base }) => base),
-      hasDistances: all.some(({ hasDistance }) => hasDistance),
-    };
-  },
-  [OID.certificatePolicies]: (result, value) => {
-    result.policies = readAll(readSequence(value), (policies) => policies.sequence().oid());
-  },
-  [OID.policyMappings]: (result, value) => {
-    result.policyMappings = readAll(readSequence(value), (mappings) => {
-      const mapping = mappings.sequence();
-      return { from: mapping.oid(), to: mapping.oid() };
-    });
-  },
-  [OID.policyConstraints]: (result, value) => {
-    const fields = readSequence(value);
-    const requireExplicitPolicy = readOptionalCount(fields, 0);
-    const inhibitPolicyMapping = readOptionalCount(fields, 1);
-    fields.finish();
-    result.policyConstraints = { requireExplicitPolicy, inhibitPolicyMapping };
-  },
-  [OID.inhibitAnyPolicy]: (result, value) => {
-    result.inhibitAnyPolicy = readBer(value, TAG.integer).number();
-  },
-  [OID.crlDistributionPoints]: (result, value) => {
-    result.distributionPoints = readPoints(value);
-    result.crlUrls = result.distributionPoints.flatMap((point) => point.name?.urls ?? []);
-  },
-  [OID.freshestCrl]: (result, value) => {
-    result.deltaUrls = readDistributionPointUrls(value);
-  },
-  [OID.authorityInfoAccess]: (result, value) => {
-    const accesses = readAll(readSequence(value), (descriptions) => {
-      const description = descriptions.sequence();
-      return { method: description.oid(), location: readGeneralName(description.next()) };
-    });
-    const urls = (expected: string): string[] =>
-      accesses.flatMap(({ method, location }) =>
-        method === expected && location.kind === 'uri' ? [location.value] : [],
-      );
-    result.ocspUrls = urls(OID.ocsp);
-    result.issuerUrls = urls(OID.caIssuers);
-  },
-  [OID.ocspNoCheck]: (result) => {
-    result.ocspNoCheck = true;
-  },
+  [OID.freshestCrl]: (value) => ({ deltaUrls: readDistributionPointUrls(value) }),
+  [OID.authorityInfoAccess]: readAuthorityInfoAccess,
+  [OID.ocspNoCheck]: () => ({ ocspNoCheck: true }),
 };
 
 /** Reads the SEQUENCE OF Extension. */
 export function readExtensions(cursor: BerCursor): Extensions {
-  const found: MutableExtensions = { ...NO_EXTENSIONS };
+  let found = NO_EXTENSIONS;
   const unknownCritical: string[] = [];
   const seen = new Set<string>();
   for (const { type, critical, value } of iterateExtensions(cursor)) {
     if (seen.has(type)) throw malformed('duplicate extension'); // RFC 5280 §4.2
     if (seen.add(type).size > EXTENSIONS_MAX) throw malformed('too many extensions');
     const read = READERS[type];
-    if (read) read(found, value);
+    if (read) found = { ...found, ...read(value, critical) };
     else if (critical) unknownCritical.push(type);
     if (type === OID.certificatePolicies && critical && !qualifiersAreKnown(value))
       unknownCritical.push(type);
-    if (type === OID.keyUsage) found.keyUsageCritical = critical;
-    if (type === OID.extendedKeyUsage) found.extendedKeyUsageCritical = critical;
   }
   return { ...found, unknownCritical };
 }
@@ -207,6 +151,59 @@ function readAll<T>(cursor: BerCursor, read: (cursor: BerCursor) => T): T[] {
   const items: T[] = [];
   while (!cursor.atEnd) items.push(read(cursor));
   return items;
+}
+
+function readKeyUsage(value: Uint8Array): Set<KeyUsageBit> {
+  const { bytes } = readBer(value, TAG.bitString).bits();
+  return new Set(KEY_USAGE.filter((_, bit) => (bytes[bit >> 3] ?? 0) & (0x80 >> (bit & 7))));
+}
+
+function readBasicConstraints(value: Uint8Array): Extensions['basicConstraints'] {
+  const fields = readSequence(value);
+  const ca = fields.optional(TAG.boolean)?.boolean() ?? false;
+  const pathLength = fields.optional(TAG.integer)?.number() ?? null;
+  fields.finish();
+  if (pathLength !== null && pathLength < 0) throw malformed('negative path length');
+  return { ca, pathLength };
+}
+
+function readNameConstraints(value: Uint8Array): NameConstraints {
+  const fields = readSequence(value);
+  const permitted = readSubtrees(fields.optionalContext(0)?.children());
+  const excluded = readSubtrees(fields.optionalContext(1)?.children());
+  fields.finish();
+  return {
+    permitted: permitted.map(({ base }) => base),
+    excluded: excluded.map(({ base }) => base),
+    hasDistances: [...permitted, ...excluded].some(({ hasDistance }) => hasDistance),
+  };
+}
+
+function readPolicyMappings(value: Uint8Array): Extensions['policyMappings'] {
+  return readAll(readSequence(value), (mappings) => {
+    const mapping = mappings.sequence();
+    return { from: mapping.oid(), to: mapping.oid() };
+  });
+}
+
+function readPolicyConstraints(value: Uint8Array): PolicyConstraints {
+  const fields = readSequence(value);
+  const requireExplicitPolicy = readOptionalCount(fields, 0);
+  const inhibitPolicyMapping = readOptionalCount(fields, 1);
+  fields.finish();
+  return { requireExplicitPolicy, inhibitPolicyMapping };
+}
+
+function readAuthorityInfoAccess(value: Uint8Array): Pick<Extensions, 'ocspUrls' | 'issuerUrls'> {
+  const accesses = readAll(readSequence(value), (descriptions) => {
+    const description = descriptions.sequence();
+    return { method: description.oid(), location: readGeneralName(description.next()) };
+  });
+  const urls = (expected: string): string[] =>
+    accesses.flatMap(({ method, location }) =>
+      method === expected && location.kind === 'uri' ? [location.value] : [],
+    );
+  return { ocspUrls: urls(OID.ocsp), issuerUrls: urls(OID.caIssuers) };
 }
 
 /** §4.2.1.4: if the policies are critical, their qualifiers must be understood too. Both known qualifiers are informational. */
@@ -247,6 +244,8 @@ function readOptionalCount(cursor: BerCursor, tag: number): number | null {
 const readPoints = (value: Uint8Array): DistributionPoint[] =>
   readAll(readSequence(value), (points) => readDistributionPoint(points.sequence()));
 
+const listUrls = (points: readonly DistributionPoint[]): string[] =>
+  points.flatMap((point) => point.name?.urls ?? []);
+
 /** The URLs in CRLDistributionPoints. */
-export const readDistributionPointUrls = (value: Uint8Array): string[] =>
-  readPoints(value).flatMap((point) => point.name?.urls ?? []);
+export const readDistributionPointUrls = (value: Uint8Array): string[] => listUrls(readPoints(value));

@@ -19,9 +19,9 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { extractKeyBits, type X509Certificate } from './certificate.ts';
 import { extension, schemeForIssuer } from './certificate-content.ts';
-import { reasonToCode } from './crl.ts';
 import { type CertificateId, writeCertificateId } from './ocsp-request.ts';
 import type { OcspCertStatus } from './ocsp-response.ts';
+import { reasonToCode } from './revocation.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 
 /** §4.2.1, by number. */

@@ -7,11 +7,10 @@ import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/a
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { extractKeyBits, readCertificate, withX509Errors, type X509Certificate } from './certificate.ts';
-import { reasonFromCode } from './crl.ts';
 import { readName } from './distinguished-name.ts';
 import { iterateExtensions } from './extensions.ts';
 import { type CertificateId, isSameId, readCertificateId } from './ocsp-request.ts';
-import type { Revocation } from './revocation.ts';
+import { type Revocation, reasonFromCode } from './revocation.ts';
 import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 import { malformed } from './x509-error.ts';
 

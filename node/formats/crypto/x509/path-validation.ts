@@ -10,6 +10,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
 import { allowsMailUsage, extendedUsageAllowsMail, type MailUsage } from './mail-usage.ts';
 import { namesArePermitted } from './name-constraints.ts';
+import { satisfiesPolicies } from './path-policies.ts';
 
 export type PathProblem =
   | 'no-path' // no known issuers lead to a trust anchor
@@ -39,6 +40,9 @@ export interface PathRequirements {
   readonly atMs: number;
 }
 
+/** notAfter is inclusive, so the whole of its last second counts (RFC 5280 §4.1.2.5). */
+const WHOLE_SECOND_MS = 1_000;
+
 export function validatePath(
   path: readonly X509Certificate[],
   requirements: PathRequirements,
@@ -62,9 +66,6 @@ export function validatePath(
   if (!satisfiesPolicies(path)) return fault('policy', leaf);
   return null;
 }
-
-/** notAfter is inclusive, so the whole of its last second counts (RFC 5280 §4.1.2.5). */
-const WHOLE_SECOND_MS = 1_000;
 
 export function allowsUsage(leaf: X509Certificate, usage: PathUsage): boolean {
   return usage === 'time-stamp' ? allowsTimeStamps(leaf) : allowsMailUsage(leaf, usage);
@@ -98,88 +99,6 @@ function checkIssuer(
     }
   }
   return null;
-}
-
-/** The policy constraints on the remaining certificates, with counters as in RFC 5280 §6.1.2. */
-interface PolicyState {
-  /** The policies that are still valid, mapped to the names that the next certificate must use. Null if none are left. */
-  valid: Set<string> | null;
-  explicitPolicy: number;
-  policyMapping: number;
-  inhibitAny: number;
-}
-
-/** Whether the path satisfies its own policy constraints. The anchor is not included. */
-function satisfiesPolicies(path: readonly X509Certificate[]): boolean {
-  const certificates = path.slice(0, -1).reverse();
-  const pathLength = certificates.length;
-  const initialCount = pathLength + 1;
-  const state: PolicyState = {
-    valid: new Set([OID.anyPolicy]),
-    explicitPolicy: initialCount,
-    policyMapping: initialCount,
-    inhibitAny: initialCount,
-  };
-  for (const [index, certificate] of certificates.entries()) {
-    const isLast = index === pathLength - 1;
-    processPolicies(certificate, state, isLast);
-    if (state.explicitPolicy === 0 && state.valid === null) return false;
-    if (!isLast && !prepareNext(certificate, state)) return false;
-  }
-  const leaf = certificates.at(-1);
-  // §6.1.5 a, b: a requirement that takes effect after the last CA applies to the leaf, which may also impose one
-  // itself.
-  const isRequired = leaf?.extensions.policyConstraints?.requireExplicitPolicy === 0;
-  return !(isRequired || state.explicitPolicy <= 1) || state.valid !== null;
-}
-
-/** §6.1.3 d–f */
-function processPolicies(certificate: X509Certificate, state: PolicyState, isLast: boolean): void {
-  const { policies } = certificate.extensions;
-  if (policies.length === 0) state.valid = null;
-  if (state.valid === null) return;
-  const anyPolicyWasValid = state.valid.has(OID.anyPolicy);
-  const anyPolicyApplies =
-    policies.includes(OID.anyPolicy) && (state.inhibitAny > 0 || (!isLast && certificate.isSelfIssued));
-  const next = new Set(anyPolicyApplies ? state.valid : []);
-  for (const policy of policies) {
-    if (policy !== OID.anyPolicy && (anyPolicyWasValid || state.valid.has(policy))) next.add(policy);
-  }
-  state.valid = next.size > 0 ? next : null;
-}
-
-/** §6.1.4 a, b, h–j. False when a mapping is not allowed at all. */
-function prepareNext(certificate: X509Certificate, state: PolicyState): boolean {
-  const { policyMappings, policyConstraints, inhibitAnyPolicy } = certificate.extensions;
-  if (policyMappings.some(({ from, to }) => from === OID.anyPolicy || to === OID.anyPolicy)) return false;
-  if (state.valid !== null && policyMappings.length > 0) {
-    state.valid = applyPolicyMappings(state.valid, policyMappings, state.policyMapping > 0);
-  }
-  if (!certificate.isSelfIssued) {
-    state.explicitPolicy = Math.max(0, state.explicitPolicy - 1);
-    state.policyMapping = Math.max(0, state.policyMapping - 1);
-    state.inhibitAny = Math.max(0, state.inhibitAny - 1);
-  }
-  const { requireExplicitPolicy, inhibitPolicyMapping } = policyConstraints ?? {};
-  state.explicitPolicy = Math.min(state.explicitPolicy, requireExplicitPolicy ?? state.explicitPolicy);
-  state.policyMapping = Math.min(state.policyMapping, inhibitPolicyMapping ?? state.policyMapping);
-  state.inhibitAny = Math.min(state.inhibitAny, inhibitAnyPolicy ?? state.inhibitAny);
-  return true;
-}
-
-function applyPolicyMappings(
-  valid: ReadonlySet<string>,
-  mappings: readonly { readonly from: string; readonly to: string }[],
-  allowed: boolean,
-): Set<string> | null {
-  const next = new Set(valid);
-  for (const { from } of mappings) next.delete(from);
-  if (allowed) {
-    for (const { from, to } of mappings) {
-      if (valid.has(from) || valid.has(OID.anyPolicy)) next.add(to);
-    }
-  }
-  return next.size > 0 ? next : null;
 }
 
 /** Whether this is a time-stamping certificate, which may have no other purpose (RFC 3161 §2.3). */
