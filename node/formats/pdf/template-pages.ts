@@ -3,36 +3,43 @@ import { Buffer } from 'node:buffer';
 import type { MessageHeaders } from '#domain/partners/pdf/message-content.ts';
 import { isStandardCover, type PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import { fillText, type PdfTemplate, type TextValues } from '#domain/partners/pdf/template.ts';
-import {
-  allSides,
-  type Block,
-  type Cell,
-  type Colour,
-  type Paragraph,
-  PLAIN_BOX,
-  WHITE,
-} from '#node/formats/pdf/text/model.ts';
 import type { PdfDocument } from './document.ts';
 import { readImage } from './image/read-image.ts';
-import { paintLinks } from './layout/block.ts';
 import { contentWidth, type PageFormat } from './layout/page-flow.ts';
+import { paintLinks } from './layout/paint-line.ts';
 import type { Painter } from './layout/painter.ts';
 import { fillLines, type Line, prepareParagraph } from './layout/paragraph.ts';
 import { gapStrip, type LayoutContext, type Strip, totalHeight } from './layout/strip.ts';
 import { BODY_STYLE, GREY, LIGHT_GREY, paragraph, parseTemplateColour, textRun } from './layout/styles.ts';
 import type { PdfButton, PdfRequest } from './port.ts';
 import { linkify, toSafeLinkUrl } from './text/links.ts';
-import { gap, type TextStyle } from './text/model.ts';
+import {
+  allSides,
+  type Block,
+  type Cell,
+  type Colour,
+  gap,
+  type Paragraph,
+  PLAIN_BOX,
+  type TextStyle,
+  WHITE,
+} from './text/model.ts';
 import { StructureNode } from './write/structure.ts';
 
 const LOGO_WIDTH_MAX = 170;
 const LOGO_HEIGHT_MAX = 54;
 const BAR_HEIGHT = 7;
 const BUTTON_HEIGHT = 42;
-const FOOTER: TextStyle = { ...BODY_STYLE, sizePt: 7.5, colour: GREY };
+const BUTTON_RADIUS = 8;
+/** On each side of the label. A long label may reduce it to the minimum. */
+const BUTTON_PADDING = 28;
+const BUTTON_PADDING_MIN = 20;
+const FOOTER_STYLE: TextStyle = { ...BODY_STYLE, sizePt: 7.5, colour: GREY };
 /** These fit into the bottom margin. A longer footer is printed in full on the cover. */
 const FOOTER_LINES_MAX = 3;
 const FOOTER_LINE_HEIGHT = 9;
+const FOOTER_RULE_GAP = 4;
+const FOOTER_RULE_HEIGHT = 0.5;
 const PAGE_NUMBER_WIDTH = 70;
 
 export interface TemplatePages {
@@ -58,14 +65,10 @@ export function drawCoverPage(
   const text = files && isStandardCover(cover) ? labels.linkedFiles.cover : cover;
   const accent = parseTemplateColour(template.accent);
   const node = startTemplatePage(pages, labels.cover, accent);
+  const title = { ...BODY_STYLE, sizePt: 23, bold: true, colour: accent };
   const blocks: Block[] = [
     ...letterhead(template),
-    paragraph(
-      [textRun(fillText(coverTitle, values), { ...BODY_STYLE, sizePt: 23, bold: true, colour: accent })],
-      {
-        tag: 'H1',
-      },
-    ),
+    paragraph([textRun(fillText(coverTitle, values), title)], { tag: 'H1' }),
     gap(14),
     ...toParagraphs(fillText(text, values)),
     gap(18),
@@ -177,7 +180,7 @@ export function drawLastPage(pages: TemplatePages, reply: PdfButton, below: read
 }
 
 const footerParagraph = ({ template, values }: TemplatePages): Paragraph =>
-  paragraph(linkify(fillText(template.texts.footer, values), FOOTER));
+  paragraph(linkify(fillText(template.texts.footer, values), FOOTER_STYLE));
 
 type FooterPages = Pick<TemplatePages, 'document' | 'context' | 'format' | 'labels'>;
 
@@ -193,7 +196,7 @@ export const drawFooters = (pages: TemplatePages): void => drawFooterParagraph(p
 
 /** The same for a document without a template. */
 export const drawTextFooters = (pages: FooterPages, text: string): void =>
-  drawFooterParagraph(pages, paragraph([textRun(text, FOOTER)]));
+  drawFooterParagraph(pages, paragraph([textRun(text, FOOTER_STYLE)]));
 
 function drawFooterParagraph(pages: FooterPages, footer: Paragraph): void {
   const { document, context, format, labels } = pages;
@@ -202,12 +205,15 @@ function drawFooterParagraph(pages: FooterPages, footer: Paragraph): void {
   const lines = footerLines(pages, footer);
   const shown = lines.slice(0, FOOTER_LINES_MAX);
   const ellipsis =
-    lines.length > shown.length ? firstLine(context, '\u00a0…', FOOTER, PAGE_NUMBER_WIDTH) : undefined;
+    lines.length > shown.length ? firstLine(context, '\u00a0…', FOOTER_STYLE, PAGE_NUMBER_WIDTH) : undefined;
   const y = format.height - margin.bottom + (shown.length > 1 ? 8 : 16);
   painters.forEach((painter, i) => {
-    const number = firstLine(context, `${labels.page} ${i + 1} / ${painters.length}`, FOOTER, 200);
+    const number = firstLine(context, `${labels.page} ${i + 1} / ${painters.length}`, FOOTER_STYLE, 200);
     painter.artifact(() => {
-      painter.rectangle(margin.left, y - 4, contentWidth(format), 0.5, LIGHT_GREY);
+      painter.rectangle(
+        { x: margin.left, y: y - FOOTER_RULE_GAP, width: contentWidth(format), height: FOOTER_RULE_HEIGHT },
+        LIGHT_GREY,
+      );
       if (number) drawLine(painter, number, format.width - margin.right - number.width, y);
       for (const [row, line] of shown.entries()) {
         const top = y + row * FOOTER_LINE_HEIGHT;
@@ -225,7 +231,7 @@ function startTemplatePage(
   accent: Colour,
 ): StructureNode {
   const painter = document.flow.startPage();
-  painter.artifact(() => painter.rectangle(0, 0, format.width, BAR_HEIGHT, accent));
+  painter.artifact(() => painter.rectangle({ x: 0, y: 0, width: format.width, height: BAR_HEIGHT }, accent));
   document.bookmarks.push({ title, page: document.flow.painters.length - 1, y: 0, children: [] });
   return document.structure.add('Part');
 }
@@ -283,21 +289,22 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
 function buttonStrip(pages: TemplatePages, node: StructureNode, text: string, url: string): Strip {
   const { context, template, format } = pages;
   const style = { ...BODY_STYLE, sizePt: 14, bold: true, colour: WHITE };
-  const line = firstLine(context, text, style, contentWidth(format) - 40);
-  const width = Math.min(contentWidth(format), (line?.width ?? 0) + 56);
+  const line = firstLine(context, text, style, contentWidth(format) - 2 * BUTTON_PADDING_MIN);
+  const width = Math.min(contentWidth(format), (line?.width ?? 0) + 2 * BUTTON_PADDING);
   const link = node.add('Link');
   link.alt = text;
   return {
     height: BUTTON_HEIGHT,
     paint: (painter, x, y) => {
+      const area = { x, y, width, height: BUTTON_HEIGHT };
       painter.artifact(() =>
-        painter.roundedRectangle(x, y, width, BUTTON_HEIGHT, 8, parseTemplateColour(template.accent)),
+        painter.roundedRectangle(area, BUTTON_RADIUS, parseTemplateColour(template.accent)),
       );
       painter.tagged(link, () => {
         if (line)
           drawLine(painter, line, x + (width - line.width) / 2, y + (BUTTON_HEIGHT - line.height) / 2);
       });
-      painter.link(link, { x, y, width, height: BUTTON_HEIGHT }, toSafeLinkUrl(url) ?? url);
+      painter.link(link, area, toSafeLinkUrl(url) ?? url);
     },
   };
 }

@@ -39,17 +39,33 @@ export interface PrintedPdf {
 }
 
 export async function printPage(devTools: DevTools, request: PrintRequest): Promise<PrintedPdf> {
-  const { targetId } = await devTools.call<{ targetId: string }>('Target.createTarget', {
-    url: 'about:blank',
-  });
-  const attached = await devTools.call<{ sessionId: string }>('Target.attachToTarget', {
-    targetId,
-    flatten: true,
-  });
-  devTools.sessionId = attached.sessionId;
+  devTools.sessionId = await openTab(devTools);
   const width = request.page.width - request.page.margin.left - request.page.margin.right;
   const viewportWidth = Math.round(width * PIXELS_PER_POINT);
   interceptRequests(devTools, request);
+  await configureTab(devTools, viewportWidth);
+  const frameId = await loadPage(devTools);
+  const { cssContentSize } = await devTools.call<{ cssContentSize: { width: number } }>(
+    'Page.getLayoutMetrics',
+  );
+  const scale = Math.min(SCALE_MAX, Math.max(1, cssContentSize.width / viewportWidth));
+  await setPageLayout(devTools, frameId, request, scale);
+  return { pdf: await readPdf(devTools, request, scale), scale };
+}
+
+/** Returns the id of the tab's session. */
+async function openTab(devTools: DevTools): Promise<string> {
+  const { targetId } = await devTools.call<{ targetId: string }>('Target.createTarget', {
+    url: 'about:blank',
+  });
+  const { sessionId } = await devTools.call<{ sessionId: string }>('Target.attachToTarget', {
+    targetId,
+    flatten: true,
+  });
+  return sessionId;
+}
+
+async function configureTab(devTools: DevTools, viewportWidth: number): Promise<void> {
   await devTools.call('Page.enable');
   await devTools.call('DOM.enable');
   await devTools.call('CSS.enable');
@@ -61,15 +77,14 @@ export async function printPage(devTools: DevTools, request: PrintRequest): Prom
   });
   const size = { width: viewportWidth, height: VIEW_HEIGHT, deviceScaleFactor: 1, mobile: false };
   await devTools.call('Emulation.setDeviceMetricsOverride', size);
+}
+
+/** Returns the id of the page's frame. */
+async function loadPage(devTools: DevTools): Promise<string> {
   const loaded = new Promise<void>((resolve) => devTools.on('Page.loadEventFired', () => resolve()));
   const { frameId } = await devTools.call<{ frameId: string }>('Page.navigate', { url: PAGE_URL });
   await loaded;
-  const { cssContentSize } = await devTools.call<{ cssContentSize: { width: number } }>(
-    'Page.getLayoutMetrics',
-  );
-  const scale = Math.min(SCALE_MAX, Math.max(1, cssContentSize.width / viewportWidth));
-  await setPageLayout(devTools, frameId, request, scale);
-  return { pdf: await readPdf(devTools, request, scale), scale };
+  return frameId;
 }
 
 /** The maximum image height, which must also fit below the heading on the first page. */

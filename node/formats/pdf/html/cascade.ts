@@ -6,10 +6,11 @@
 
 import { LINE_HEIGHT } from '#node/formats/pdf/layout/styles.ts';
 import { LINK_COLOUR } from '#node/formats/pdf/text/links.ts';
-import type { Colour, Direction, Edge, Sides, TextStyle } from '#node/formats/pdf/text/model.ts';
+import type { Colour, Direction, TextStyle } from '#node/formats/pdf/text/model.ts';
+import { parseBoxDeclaration } from './box-declarations.ts';
 import { type ComputedStyle, NOT_INHERITED } from './computed-style.ts';
 import type { Declarations } from './css-rules.ts';
-import { parseCssColour, parseCssLength, parseCssWidth } from './css-values.ts';
+import { parseCssColour, parseCssLength, parseCssWidth, splitCssValues } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
 import { detectSymbolFont } from './symbol-fonts.ts';
 
@@ -19,8 +20,17 @@ const SIZE_MIN = 7.5;
 /** Smaller text is meant to be hidden, like the preheader of a newsletter. */
 const SIZE_HIDDEN_MAX = 1.5;
 const SIZE_MAX = 30;
-const HEADINGS = new Map(Object.entries({ h1: 19, h2: 16, h3: 13.5, h4: 12, h5: 11, h6: 10 }));
-const FONT_SIZES = [7.5, 8, 10, 11, 13.5, 17, 22, 28];
+const SMALLER_FACTOR = 0.85;
+const LARGER_FACTOR = 1.2;
+const MONOSPACE_FACTOR = 0.93;
+/** In font sizes. */
+const SUBSCRIPT_RISE = -0.15;
+const SUPERSCRIPT_RISE = 0.35;
+const LINE_HEIGHT_MIN = 1.15;
+const LINE_HEIGHT_MAX = 2;
+const MARK_COLOUR: Colour = [1, 0.95, 0.5];
+const HEADING_SIZES = new Map(Object.entries({ h1: 19, h2: 16, h3: 13.5, h4: 12, h5: 11, h6: 10 }));
+const LEGACY_FONT_SIZES = [7.5, 8, 10, 11, 13.5, 17, 22, 28];
 const KEYWORD_SIZES = new Map(
   Object.entries({
     'xx-small': 7.5,
@@ -60,6 +70,8 @@ export function computeStyle(
   return style.build();
 }
 
+type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+
 class StyleBuilder {
   readonly #style: Mutable<ComputedStyle>;
   #text: Mutable<TextStyle>;
@@ -75,7 +87,7 @@ class StyleBuilder {
 
   applyTag(tag: string): void {
     const text = this.#text;
-    const heading = HEADINGS.get(tag);
+    const heading = HEADING_SIZES.get(tag);
     if (heading !== undefined) {
       text.bold = true;
       text.sizePt = heading;
@@ -86,14 +98,14 @@ class StyleBuilder {
     if (/^(?:s|strike|del)$/.test(tag)) text.strike = true;
     if (/^(?:code|kbd|samp|tt|pre|xmp|listing|plaintext)$/.test(tag)) {
       text.mono = true;
-      text.sizePt *= 0.93;
+      text.sizePt *= MONOSPACE_FACTOR;
     }
     if (/^(?:pre|xmp|listing|plaintext)$/.test(tag)) this.#style.preservesWhitespace = true;
-    if (tag === 'small') text.sizePt *= 0.85;
-    if (tag === 'big') text.sizePt *= 1.2;
-    if (tag === 'sub') text.rise = -0.15;
-    if (tag === 'sup') text.rise = 0.35;
-    if (tag === 'mark') text.background = [1, 0.95, 0.5];
+    if (tag === 'small') text.sizePt *= SMALLER_FACTOR;
+    if (tag === 'big') text.sizePt *= LARGER_FACTOR;
+    if (tag === 'sub') text.rise = SUBSCRIPT_RISE;
+    if (tag === 'sup') text.rise = SUPERSCRIPT_RISE;
+    if (tag === 'mark') text.background = MARK_COLOUR;
     if (tag === 'center' || tag === 'caption') this.#style.align = 'center';
     if (tag === 'center') this.#style.blockAlign = 'center';
     if (tag === 'th') this.#style.align = 'center';
@@ -189,23 +201,22 @@ class StyleBuilder {
         return;
       case 'vertical-align':
         style.verticalAlign = keyword;
-        if (keyword === 'super') text.rise = 0.35;
-        if (keyword === 'sub') text.rise = -0.15;
+        if (keyword === 'super') text.rise = SUPERSCRIPT_RISE;
+        if (keyword === 'sub') text.rise = SUBSCRIPT_RISE;
         return;
       case 'list-style':
       case 'list-style-type':
         style.marker = keyword.split(/\s+/).find((part) => MARKERS.has(part)) ?? style.marker;
         return;
       default:
-        applyBoxDeclaration(style, text, key, value);
+        Object.assign(style, parseBoxDeclaration(style, text, key, value));
     }
   }
 
   #setBackground(value: string): void {
     const colour =
       parseCssColour(value) ??
-      value
-        .split(/\s+(?![^(]*\))/)
+      splitCssValues(value)
         .map(parseCssColour)
         .find((candidate) => candidate !== null) ??
       null;
@@ -231,13 +242,13 @@ class StyleBuilder {
     const number = Number.parseInt(value, 10);
     if (Number.isNaN(number)) return;
     const step = /^[+-]/.test(value) ? 3 + number : number;
-    this.#text.sizePt = FONT_SIZES[Math.min(7, Math.max(1, step))]!;
+    this.#text.sizePt = LEGACY_FONT_SIZES[Math.min(7, Math.max(1, step))]!;
   }
 
   #setFontSize(keyword: string): void {
     const size = KEYWORD_SIZES.get(keyword) ?? parseCssLength(keyword, this.#parentSize, this.#parentSize);
-    if (keyword === 'smaller') this.#text.sizePt = this.#parentSize * 0.85;
-    else if (keyword === 'larger') this.#text.sizePt = this.#parentSize * 1.2;
+    if (keyword === 'smaller') this.#text.sizePt = this.#parentSize * SMALLER_FACTOR;
+    else if (keyword === 'larger') this.#text.sizePt = this.#parentSize * LARGER_FACTOR;
     else if (size !== null && size >= 0) this.#text.sizePt = size;
   }
 
@@ -262,127 +273,6 @@ class StyleBuilder {
     const plain = /^\d*\.?\d+$/.test(keyword) ? Number(keyword) : null;
     const length = plain === null ? parseCssLength(keyword, this.#text.sizePt, this.#text.sizePt) : null;
     const factor = plain ?? (length === null ? LINE_HEIGHT : length / this.#text.sizePt);
-    this.#style.lineHeight = Math.min(2, Math.max(1.15, factor));
+    this.#style.lineHeight = Math.min(LINE_HEIGHT_MAX, Math.max(LINE_HEIGHT_MIN, factor));
   }
-}
-
-/** In points. */
-const BORDER_WIDTH_MAX = 6;
-
-/** `1px solid #ccc`, in any order; null for none. */
-function parseBorder(value: string, text: TextStyle): Edge | null {
-  let width = 2.25; // CSS Backgrounds 3 §3.3: medium.
-  let colour: Colour = text.colour;
-  let hasLineStyle = false;
-  for (const part of value.split(/\s+(?![^(]*\))/)) {
-    const keyword = part.toLowerCase();
-    const length = keyword === 'thin' ? 0.75 : parseCssLength(keyword, text.sizePt, null);
-    if (/^(?:solid|dashed|dotted|double|groove|ridge|inset|outset)$/.test(keyword)) hasLineStyle = true;
-    else if (length !== null) width = length;
-    else colour = parseCssColour(part) ?? colour;
-  }
-  return hasLineStyle && width > 0 ? { width: Math.min(BORDER_WIDTH_MAX, width), colour } : null;
-}
-
-/** Applies `border-style`, `-color` or `-width` to a border that may not exist. */
-function updateBorder(edge: Edge | null, detail: string, value: string, text: TextStyle): Edge | null {
-  const current = edge ?? { width: 0.75, colour: text.colour };
-  if (detail === 'style') return /^(?:none|hidden)$/i.test(value) ? null : current;
-  if (detail === 'color')
-    return edge === null ? null : { ...current, colour: parseCssColour(value) ?? current.colour };
-  const width = parseCssLength(value, text.sizePt, null);
-  if (width === 0) return null;
-  return edge === null ? null : { ...current, width: Math.min(BORDER_WIDTH_MAX, width ?? current.width) };
-}
-
-const SPACE_MAX = 48;
-
-export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
-
-/** Applies box properties (`width`, `margin`, `border`, `display` …) and ignores unknown ones. */
-function applyBoxDeclaration(
-  style: Mutable<ComputedStyle>,
-  text: TextStyle,
-  key: string,
-  value: string,
-): void {
-  const keyword = value.toLowerCase();
-  const em = text.sizePt;
-  switch (key) {
-    case 'display':
-      if (keyword === 'none' || keyword === 'inline') style.display = keyword;
-      else if (/^(?:block|flex|grid|list-item|table$)/.test(keyword)) style.display = 'block';
-      return;
-    case 'visibility':
-      style.isHidden = keyword === 'hidden' || keyword === 'collapse';
-      return;
-    case 'mso-hide':
-    case 'opacity':
-      if (keyword === 'all' || keyword === '0') style.display = 'none';
-      return;
-    case 'max-height':
-      if (/^0(?:px)?$/.test(keyword)) style.display = 'none';
-      return;
-    case 'width':
-      style.width = parseCssWidth(value, em);
-      return;
-    case 'max-width':
-      style.width ??= 'points' in (parseCssWidth(value, em) ?? {}) ? parseCssWidth(value, em) : null;
-      return;
-    case 'border-collapse':
-      style.collapsesBorders = keyword === 'collapse';
-      return;
-    case 'margin':
-      style.isCentred = /^\S+\s+auto/.test(keyword) || keyword === 'auto';
-      style.margin = { ...style.margin, ...parseSides(value, text) };
-      return;
-    case 'padding':
-      style.padding = { ...style.padding, ...parseSides(value, text) };
-      return;
-    default:
-      applySideDeclaration(style, text, key, value);
-  }
-}
-
-/** `margin-top`, `padding-left`, `border-bottom`, `border-right-color`, `border-width` … */
-function applySideDeclaration(
-  style: Mutable<ComputedStyle>,
-  text: TextStyle,
-  key: string,
-  value: string,
-): void {
-  const match = /^(margin|padding|border)(?:-(top|right|bottom|left))?(?:-(width|style|color))?$/.exec(key);
-  if (match === null) return;
-  const [, property, side, detail] = match as unknown as [
-    string,
-    'margin' | 'padding' | 'border',
-    keyof Sides<unknown> | undefined,
-    string | undefined,
-  ];
-  if (property !== 'border') {
-    if (side !== undefined) style[property] = { ...style[property], [side]: parseSpacing(value, text) };
-    return;
-  }
-  const sides = side === undefined ? (['top', 'right', 'bottom', 'left'] as const) : [side];
-  const values = detail === undefined || side !== undefined ? [value] : value.split(/\s+(?![^(]*\))/);
-  const border = { ...style.border };
-  sides.forEach((sideName, i) => {
-    const sideValue = values[i] ?? values[i - 2] ?? values[0]!;
-    border[sideName] =
-      detail === undefined
-        ? parseBorder(sideValue, text)
-        : updateBorder(border[sideName], detail, sideValue, text);
-  });
-  style.border = border;
-}
-
-function parseSides(value: string, text: TextStyle): Sides<number | null> {
-  const parts = value.split(/\s+/).map((part) => parseSpacing(part, text));
-  const [top = null, right = top, bottom = top, left = right] = parts;
-  return { top, right, bottom, left };
-}
-
-function parseSpacing(value: string, text: TextStyle): number | null {
-  const length = parseCssLength(value, text.sizePt, null);
-  return length === null ? null : Math.min(SPACE_MAX, Math.max(0, length));
 }

@@ -143,3 +143,6 @@ export function parseImageDimensions(
   };
   return [side('width'), side('height')];
 }
+
+/** Splits at white space outside parentheses, so that `rgb(0, 0, 0)` stays whole. */
+export const splitCssValues = (value: string): string[] => value.split(/\s+(?![^(]*\))/);

@@ -12,101 +12,12 @@ import {
 import { computeStyle } from './cascade.ts';
 import { type ComputedStyle, ROOT_STYLE, toBoxStyle } from './computed-style.ts';
 import { StyleSheet } from './css-rules.ts';
-import { POINTS_PER_PIXEL, parseCssWidth } from './css-values.ts';
 import { convertHtmlTable } from './html-table.ts';
 import { buildHtmlTree, type HtmlElement } from './html-tree.ts';
+import { imageSize } from './image-size.ts';
 import { InlineCollector } from './inline-collector.ts';
 import { type LinkNotes, resolveDirectUrl } from './link-notes.ts';
-
-const BULLETS = new Map(Object.entries({ disc: '•', circle: '◦', square: '▪' }));
-const ROMAN = [
-  [1000, 'm'],
-  [900, 'cm'],
-  [500, 'd'],
-  [400, 'cd'],
-  [100, 'c'],
-  [90, 'xc'],
-  [50, 'l'],
-  [40, 'xl'],
-  [10, 'x'],
-  [9, 'ix'],
-  [5, 'v'],
-  [4, 'iv'],
-  [1, 'i'],
-] as const;
-
-/** CSS Counter Styles 3 §6. Empty for `none`. */
-function listMarker(kind: string, number: number): string {
-  if (kind === 'none') return '';
-  const bullet = BULLETS.get(kind);
-  if (bullet !== undefined) return bullet;
-  if (/roman$/.test(kind) && number > 0 && number < 4000) return `${applyCase(kind, toRoman(number))}.`;
-  if (/(?:alpha|latin)$/.test(kind) && number > 0) return `${applyCase(kind, toAlphabetic(number))}.`;
-  return `${number}.`;
-}
-
-const applyCase = (kind: string, text: string): string =>
-  kind.startsWith('upper') ? text.toUpperCase() : text;
-
-function toRoman(number: number): string {
-  let rest = number;
-  let text = '';
-  for (const [value, sign] of ROMAN) {
-    text += sign.repeat(Math.floor(rest / value));
-    rest %= value;
-  }
-  return text;
-}
-
-/** a … z, aa, ab … */
-function toAlphabetic(number: number): string {
-  let text = '';
-  for (let rest = number; rest > 0; rest = Math.floor((rest - 1) / 26)) {
-    text = String.fromCharCode(97 + ((rest - 1) % 26)) + text;
-  }
-  return text;
-}
-
-interface Size {
-  readonly width: number;
-  readonly height: number;
-}
-
-/** Smaller images are tracking pixels or spacers. */
-const VISIBLE_SIZE_MIN = 2.5;
-
-/** The specified or natural size in points, scaled to fit the page. Null if the image is too small to see. */
-function imageSize(
-  attributes: Readonly<Record<string, string>>,
-  style: ComputedStyle,
-  image: PdfImage | null,
-  available: Size,
-): Size | null {
-  const em = style.text.sizePt;
-  const declaredWidth =
-    style.width ?? (attributes.width === undefined ? null : parseCssWidth(attributes.width, em));
-  const specifiedWidth =
-    declaredWidth &&
-    ('points' in declaredWidth ? declaredWidth.points : (declaredWidth.percent / 100) * available.width);
-  const declaredHeight = attributes.height === undefined ? null : parseCssWidth(attributes.height, em);
-  const specifiedHeight =
-    declaredHeight !== null && 'points' in declaredHeight ? declaredHeight.points : null;
-  if ([specifiedWidth, specifiedHeight].some((length) => length !== null && length < VISIBLE_SIZE_MIN))
-    return null;
-  if (image === null) return { width: specifiedWidth ?? em, height: specifiedHeight ?? em };
-  const ratio = image.height / image.width;
-  let size: Size;
-  if (specifiedWidth !== null)
-    size = {
-      width: specifiedWidth,
-      height: specifiedHeight !== null && style.width === null ? specifiedHeight : specifiedWidth * ratio,
-    };
-  else if (specifiedHeight !== null) size = { width: specifiedHeight / ratio, height: specifiedHeight };
-  else size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
-  const scale = Math.min(1, available.width / size.width, available.height / size.height);
-  const drawn = { width: size.width * scale, height: size.height * scale };
-  return drawn.width < 0.5 || drawn.height < 0.5 ? null : drawn;
-}
+import { listMarker } from './list-marker.ts';
 
 export interface HtmlPorts {
   /** The image for a `cid:` or `data:` URL, or null if it is not in the message. Never uses the network. */
@@ -133,6 +44,13 @@ const HEADING_GAP = 12;
 const QUOTE_DEPTH_MAX = 6;
 const LIST_INDENT = 20;
 const LIST_GAP = 6;
+const RULE_GAP = 6;
+/** The horizontal padding of a link that is styled as a button. */
+const BUTTON_PADDING = '\u00a0\u00a0';
+const BUTTON_PADDING_MIN = 4;
+/** In font sizes. */
+const LINK_NOTE_RISE = 0.3;
+const LINK_TEXT_CHARACTERS_MAX = 2_000;
 const DEFINITION_BOX: BoxStyle = { ...PLAIN_BOX, margin: { top: 0, right: 0, bottom: 0, left: LIST_INDENT } };
 
 export function htmlToBlocks(html: string, ports: HtmlPorts): { blocks: Block[]; isTruncated: boolean } {
@@ -258,9 +176,12 @@ class HtmlWalker {
   #convertBlock(element: HtmlElement, style: ComputedStyle): Block[] {
     switch (element.tag) {
       case 'hr':
-        return [gap(6), { kind: 'rule', colour: LIGHT_GREY, width: 1 }, gap(6)];
-      case 'table':
-        return withMargins(style, 0, convertHtmlTable(element, style, this));
+        return [gap(RULE_GAP), { kind: 'rule', colour: LIGHT_GREY, width: 1 }, gap(RULE_GAP)];
+      case 'table': {
+        const { blocks, isTruncated } = convertHtmlTable(element, style, this);
+        this.isTruncated ||= isTruncated;
+        return withMargins(style, 0, blocks);
+      }
       case 'ul':
       case 'ol':
         return withMargins(style, element.parent?.tag === 'li' ? 0 : LIST_GAP, [
@@ -313,9 +234,7 @@ class HtmlWalker {
     const { left, right } = boxStyle.border;
     const hasOwnDecoration = left !== null || right !== null || boxStyle.background !== null;
     const defaultStyle = style.direction === 'rtl' ? mirrorBox(QUOTE_BOX) : QUOTE_BOX;
-    const bodyStyle = hasOwnDecoration
-      ? { ...boxStyle, margin: { ...boxStyle.margin, top: 0, bottom: 0 } }
-      : defaultStyle;
+    const bodyStyle = hasOwnDecoration ? withoutVerticalMargins(boxStyle) : defaultStyle;
     return withMargins(style, PARAGRAPH_GAP, [
       { kind: 'box', tag: 'BlockQuote', style: bodyStyle, children },
     ]);
@@ -350,10 +269,6 @@ class HtmlWalker {
   }
 }
 
-/** The horizontal padding of a link that is styled as a button. */
-const BUTTON_PADDING = '\u00a0\u00a0';
-const BUTTON_PADDING_MIN = 4;
-
 const isBlock = ({ tag }: HtmlElement, { display }: ComputedStyle): boolean =>
   display === 'block' || (BLOCK_TAGS.has(tag) && display !== 'inline');
 
@@ -365,7 +280,7 @@ function inlineStyle(style: ComputedStyle): ComputedStyle {
 
 const noteStyle = (style: ComputedStyle): ComputedStyle => ({
   ...style,
-  text: { ...style.text, rise: 0.3, underline: false, bold: false },
+  text: { ...style.text, rise: LINK_NOTE_RISE, underline: false, bold: false },
 });
 
 /** The element's text, long enough to compare with a URL. */
@@ -373,10 +288,15 @@ function textContent(element: HtmlElement): string {
   let text = '';
   for (const child of element.children) {
     text += typeof child === 'string' ? child : textContent(child);
-    if (text.length > 2_000) break;
+    if (text.length > LINK_TEXT_CHARACTERS_MAX) break;
   }
   return text;
 }
+
+const withoutVerticalMargins = (style: BoxStyle): BoxStyle => ({
+  ...style,
+  margin: { ...style.margin, top: 0, bottom: 0 },
+});
 
 function mirrorBox(style: BoxStyle): BoxStyle {
   const { padding, border } = style;
@@ -395,16 +315,15 @@ function withMargins({ margin }: ComputedStyle, defaultMargin: number, blocks: r
 
 /** Only a visible box is created. Without one, the margins of children and neighbours collapse. */
 function wrapInBox(style: ComputedStyle, tag: 'Div' | null, children: Block[]): Block[] {
-  const boxStyle: BoxStyle = toBoxStyle(style);
-  const bodyStyle = { ...boxStyle, margin: { ...boxStyle.margin, top: 0, bottom: 0 } };
-  const { border, padding, margin } = bodyStyle;
+  const boxStyle = withoutVerticalMargins(toBoxStyle(style));
+  const { border, padding, margin } = boxStyle;
   const isVisible =
     boxStyle.background !== null ||
     Object.values(border).some((edge) => edge !== null) ||
     [...Object.values(padding), margin.left, margin.right].some((space) => space > 0) ||
     boxStyle.width !== null;
   if (!isVisible || (children.length === 0 && boxStyle.background === null)) return children;
-  return [{ kind: 'box', tag, style: bodyStyle, children }];
+  return [{ kind: 'box', tag, style: boxStyle, children }];
 }
 
 function toBlock(inlines: readonly Inline[], style: ComputedStyle, tag: Paragraph['tag']): Block | null {

@@ -8,13 +8,15 @@ import type { HtmlElement } from './html-tree.ts';
 export interface TableWalker {
   resolveStyle(element: HtmlElement, parent: ComputedStyle): ComputedStyle;
   convertChildren(element: HtmlElement, style: ComputedStyle): Block[];
-  /** Set if content is left out. */
-  isTruncated: boolean;
 }
 
 /** Further rows are dropped. */
 const ROWS_MAX = 5_000;
+const SPAN_MAX = 1_000;
 const SPACING_MAX = 12;
+/** HTML Standard §15.3.10. */
+const DEFAULT_PADDING = POINTS_PER_PIXEL;
+const DEFAULT_SPACING = 2 * POINTS_PER_PIXEL;
 const GREY_EDGE: Edge = { width: 0.75, colour: [0.6, 0.6, 0.6] };
 
 interface FoundRow {
@@ -22,8 +24,18 @@ interface FoundRow {
   readonly style: ComputedStyle;
 }
 
-/** Returns the table, preceded by any content outside its cells: its caption, and text from broken markup. */
-export function convertHtmlTable(element: HtmlElement, style: ComputedStyle, walker: TableWalker): Block[] {
+interface ConvertedTable {
+  /** The table, preceded by any content outside its cells: its caption, and text from broken markup. */
+  readonly blocks: Block[];
+  /** Some content is left out. */
+  readonly isTruncated: boolean;
+}
+
+export function convertHtmlTable(
+  element: HtmlElement,
+  style: ComputedStyle,
+  walker: TableWalker,
+): ConvertedTable {
   const rows: FoundRow[] = [];
   const before: Block[] = [];
   const collect = (parent: HtmlElement, parentStyle: ComputedStyle): void => {
@@ -51,8 +63,10 @@ export function convertHtmlTable(element: HtmlElement, style: ComputedStyle, wal
     spacing: cellSpacing(element, style),
     direction: style.direction,
   };
-  if (rows.length > ROWS_MAX || hasContentBeyondGrid(table)) walker.isTruncated = true;
-  return table.rows.length === 0 ? before : [...before, table];
+  return {
+    blocks: table.rows.length === 0 ? before : [...before, table],
+    isTruncated: rows.length > ROWS_MAX || hasContentBeyondGrid(table),
+  };
 }
 
 function hasContentBeyondGrid(table: Table): boolean {
@@ -69,8 +83,7 @@ function convertCells(row: FoundRow, table: HtmlElement, walker: TableWalker): C
     const style = walker.resolveStyle(child, { ...row.style, blockAlign: 'left' });
     if (style.display === 'none' || (child.tag !== 'td' && child.tag !== 'th')) continue;
     const boxStyle = toBoxStyle(style);
-    const padding = parsePixels(table.attributes.cellpadding) ?? 0.75;
-    const hasBorder = (parsePixels(table.attributes.border) ?? 0) > 0;
+    const padding = parsePixels(table.attributes.cellpadding) ?? DEFAULT_PADDING;
     cells.push({
       children: walker.convertChildren(child, style),
       style: {
@@ -78,7 +91,7 @@ function convertCells(row: FoundRow, table: HtmlElement, walker: TableWalker): C
         margin: allSides(0),
         padding: withDefaultSides(style.padding, Math.min(SPACING_MAX, padding)),
         border:
-          hasBorder && !Object.values(boxStyle.border).some(Boolean)
+          hasBorder(table) && !Object.values(boxStyle.border).some(Boolean)
             ? allSides<Edge | null>(GREY_EDGE)
             : boxStyle.border,
       },
@@ -91,14 +104,18 @@ function convertCells(row: FoundRow, table: HtmlElement, walker: TableWalker): C
   return cells;
 }
 
+const hasBorder = (table: HtmlElement): boolean => (parsePixels(table.attributes.border) ?? 0) > 0;
+
 function tableStyle(element: HtmlElement, style: ComputedStyle): Table['style'] {
   const boxStyle = toBoxStyle(style);
   const align = element.attributes.align?.toLowerCase();
-  const hasBorder = (parsePixels(element.attributes.border) ?? 0) > 0;
   return {
     ...boxStyle,
     margin: allSides(0),
-    border: hasBorder && cellSpacing(element, style) > 0 ? allSides<Edge | null>(GREY_EDGE) : boxStyle.border,
+    border:
+      hasBorder(element) && cellSpacing(element, style) > 0
+        ? allSides<Edge | null>(GREY_EDGE)
+        : boxStyle.border,
     placement: tablePlacement(style, align),
   };
 }
@@ -112,10 +129,9 @@ function tablePlacement(
   return blockAlign === 'left' && direction === 'rtl' ? 'right' : blockAlign;
 }
 
-/** HTML Standard §15.3.10: the default is two pixels. */
 function cellSpacing(element: HtmlElement, style: ComputedStyle): number {
   if (style.collapsesBorders) return 0;
-  return Math.min(SPACING_MAX, parsePixels(element.attributes.cellspacing) ?? 1.5);
+  return Math.min(SPACING_MAX, parsePixels(element.attributes.cellspacing) ?? DEFAULT_SPACING);
 }
 
 function isDataTable(element: HtmlElement, rows: Table['rows']): boolean {
@@ -140,5 +156,5 @@ function parsePixels(value: string | undefined): number | null {
 
 function parseSpan(value: string | undefined): number {
   const number = Number.parseInt(value ?? '1', 10);
-  return Number.isSafeInteger(number) && number > 0 ? Math.min(number, 1_000) : 1;
+  return Number.isSafeInteger(number) && number > 0 ? Math.min(number, SPAN_MAX) : 1;
 }

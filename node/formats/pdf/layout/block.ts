@@ -8,14 +8,9 @@ import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/tex
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { alignedOffset, decorateStrips, fitBoxStyle, horizontalInsets, resolveWidth } from './box.ts';
+import { paintLine } from './paint-line.ts';
 import type { Painter } from './painter.ts';
-import {
-  fillLines,
-  type Line,
-  PICTURE_WIDTH_MIN,
-  type PreparedParagraph,
-  prepareParagraph,
-} from './paragraph.ts';
+import { fillLines, PICTURE_WIDTH_MIN, type PreparedParagraph, prepareParagraph } from './paragraph.ts';
 import { type Extent, gapStrip, type LayoutContext, type Strip, shiftStrip } from './strip.ts';
 import { measureTable, tableStrips } from './table.ts';
 
@@ -80,7 +75,7 @@ function blockStrips(
       return [pictureStrip(block, width, node, context)];
     case 'rule': {
       const paint = (painter: Painter, x: number, y: number) =>
-        painter.artifact(() => painter.rectangle(x, y, width, block.width, block.colour));
+        painter.artifact(() => painter.rectangle({ x, y, width, height: block.width }, block.colour));
       return [{ height: block.width, paint }];
     }
   }
@@ -129,50 +124,6 @@ const paragraphText = ({ inlines }: Paragraph): string =>
     .join('')
     .trim();
 
-function paintLine(painter: Painter, node: StructureNode, line: Line, x: number, y: number): void {
-  if (line.parts.length === 0) return;
-  const runs = line.parts.flatMap(({ x: dx, part }) => (part.kind === 'glyphs' ? [{ dx, part }] : []));
-  if (runs.some(({ part }) => part.style.background !== null)) {
-    painter.artifact(() => {
-      for (const { dx, part } of runs)
-        if (part.style.background)
-          painter.rectangle(x + dx, y, part.width, line.height, part.style.background);
-    });
-  }
-  if (runs.length > 0) {
-    painter.tagged(node, () => {
-      for (const { dx, part } of runs) painter.glyphs(part, x + dx, y + line.baseline);
-    });
-  }
-  const decoratedRuns = runs.filter(({ part }) => part.style.underline || part.style.strike);
-  if (decoratedRuns.length > 0) {
-    painter.artifact(() => {
-      for (const { dx, part } of decoratedRuns) painter.textDecoration(part, x + dx, y + line.baseline);
-    });
-  }
-  paintLinks(painter, node, line, x, y);
-  for (const { x: dx, part } of line.parts) {
-    if (part.kind !== 'image') continue;
-    const figure = node.add('Figure');
-    figure.alt = part.alt;
-    painter.tagged(figure, () =>
-      painter.image(part.image, x + dx, y + line.baseline - part.height, part.width, part.height),
-    );
-  }
-}
-
-/** Adjacent runs with the same URL become one link. */
-export function paintLinks(painter: Painter, node: StructureNode, line: Line, x: number, y: number): void {
-  const urls = line.parts.map(({ part }) => (part.kind === 'glyphs' ? part.style.link : undefined));
-  let start = 0;
-  for (const [i, { x: dx, part }] of line.parts.entries()) {
-    const url = urls[i];
-    if (url !== urls[i - 1]) start = dx;
-    if (url !== undefined && url !== urls[i + 1])
-      painter.link(node, { x: x + start, y, width: dx + part.width - start, height: line.height }, url);
-  }
-}
-
 function pictureStrip(picture: Picture, width: number, parent: StructureNode, context: Context): Strip {
   const scale = Math.min(1, width / picture.width, context.pageHeight / picture.height);
   const drawnWidth = picture.width * scale;
@@ -183,17 +134,26 @@ function pictureStrip(picture: Picture, width: number, parent: StructureNode, co
   return {
     height,
     paint: (painter, x, y) =>
-      painter.tagged(node, () => painter.image(picture.image, x + dx, y, drawnWidth, height)),
+      painter.tagged(node, () => painter.image(picture.image, { x: x + dx, y, width: drawnWidth, height })),
   };
 }
 
+/** In points. Deeply nested boxes overflow instead of becoming narrower. */
+const BOX_WIDTH_MIN = 20;
+const BOX_CONTENT_WIDTH_MIN = 10;
+
 function boxStrips(box: Box, width: number, parent: StructureNode, context: Context): Strip[] {
   const style = fitBoxStyle(box.style, width);
-  const available = Math.max(20, width - style.margin.left - style.margin.right);
+  const available = Math.max(BOX_WIDTH_MIN, width - style.margin.left - style.margin.right);
   const outer = resolveWidth(style.width, available) ?? available;
   const left = style.margin.left + alignedOffset(style.placement, available - outer);
   const node = box.tag === null ? parent : parent.add(box.tag);
-  const inner = layOutBlocks(box.children, Math.max(10, outer - horizontalInsets(style)), node, context);
+  const inner = layOutBlocks(
+    box.children,
+    Math.max(BOX_CONTENT_WIDTH_MIN, outer - horizontalInsets(style)),
+    node,
+    context,
+  );
   return decorateStrips(inner, style, outer, left);
 }
 
@@ -201,6 +161,8 @@ function boxStrips(box: Box, width: number, parent: StructureNode, context: Cont
 const LIST_WIDTH_MIN = 80;
 /** The space between a list marker and its item, in points. */
 const MARKER_GAP = 5;
+/** The widest marker, in indents. */
+const MARKER_INDENTS_MAX = 4;
 
 function listStrips(list: List, width: number, parent: StructureNode, context: Context): Strip[] {
   const listNode = parent.add('L');
@@ -209,7 +171,11 @@ function listStrips(list: List, width: number, parent: StructureNode, context: C
   return list.items.flatMap(({ marker, children }) => {
     const item = listNode.add('LI');
     const label = item.add('Lbl');
-    const [markerLine] = fillLines(getPreparedParagraph(marker, context), list.indent * 4, context.typefaces);
+    const [markerLine] = fillLines(
+      getPreparedParagraph(marker, context),
+      list.indent * MARKER_INDENTS_MAX,
+      context.typefaces,
+    );
     const strips = layOutBlocks(children, width - indent, item.add('LBody'), context);
     if (strips.length === 0) strips.push(gapStrip(markerLine?.height ?? 0));
     return strips.map((strip, i): Strip => {

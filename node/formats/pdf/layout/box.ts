@@ -65,8 +65,9 @@ export function decorateStrips(
     };
     const paintBackground = (painter: Painter, x: number, y: number, height: number) =>
       painter.artifact(() => {
-        if (background !== null) painter.rectangle(x + left, y, outerWidth, height, background);
-        painter.border(x + left, y, outerWidth, height, edges);
+        const area = { x: x + left, y, width: outerWidth, height };
+        if (background !== null) painter.rectangle(area, background);
+        painter.border(area, edges);
       });
     const keepsWithNext =
       (strip.keepsWithNext ?? false) || (i === 0 && topInset > 0) || i === strips.length - 2;

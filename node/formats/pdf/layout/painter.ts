@@ -32,8 +32,11 @@ interface PageLink {
 const PAGE_LINKS_MAX = 100;
 
 export const SLANT = 0.2;
+/** In font sizes. */
 const UNDERLINE_OFFSET = 0.1;
 const STRIKE_OFFSET = 0.27;
+const DECORATION_THICKNESS = 0.05;
+const DECORATION_POINTS_MIN = 0.5;
 
 /** An image is drawn in the unit square (ISO 32000-2 §8.9.5.1). These matrices rotate or mirror that square in place. */
 const ORIENTATION_MATRICES: Readonly<
@@ -100,9 +103,7 @@ export class Painter {
   /** Scales what `paint` draws at the origin and moves it to `x`, `y`. */
   scaled(factor: number, x: number, y: number, paint: () => void): void {
     const offsetY = this.#heightPt * (1 - factor) - y;
-    this.#out.push(
-      `q ${formatNumber(factor)} 0 0 ${formatNumber(factor)} ${formatNumber(x)} ${formatNumber(offsetY)} cm`,
-    );
+    this.#out.push(`q ${formatNumber(factor)} 0 0 ${formatNumbers(factor, x, offsetY)} cm`);
     const outer = this.#origin;
     this.#origin = {
       factor: outer.factor * factor,
@@ -127,54 +128,50 @@ export class Painter {
     this.links.push({ node: parent.tag === 'Link' ? parent : parent.add('Link'), area, url });
   }
 
-  rectangle(x: number, y: number, width: number, height: number, colour: Colour): void {
+  rectangle({ x, y, width, height }: Area, colour: Colour): void {
     if (width <= 0 || height <= 0) return;
-    this.#out.push(
-      `${rgb(colour)} rg ${formatNumber(x)} ${formatNumber(this.#heightPt - y - height)} ${formatNumber(width)} ${formatNumber(height)} re f`,
-    );
+    this.#out.push(`${rgb(colour)} rg ${formatNumbers(x, this.#heightPt - y - height, width, height)} re f`);
   }
 
-  roundedRectangle(
-    x: number,
-    y: number,
-    width: number,
-    height: number,
-    radius: number,
-    colour: Colour,
-  ): void {
+  roundedRectangle({ x, y, width, height }: Area, radius: number, colour: Colour): void {
     const bottom = this.#heightPt - y - height;
     const top = bottom + height;
     const right = x + width;
     const controlOffset = radius * 0.4477; // 1 − 0.5523: the control point of a quarter of a circle.
-    const curve = (...coordinates: number[]) => `${coordinates.map(formatNumber).join(' ')} c`;
+    const curve = (...coordinates: number[]) => `${formatNumbers(...coordinates)} c`;
     this.#out.push(
-      `${rgb(colour)} rg ${formatNumber(x + radius)} ${formatNumber(bottom)} m ${formatNumber(right - radius)} ${formatNumber(bottom)} l`,
+      `${rgb(colour)} rg ${formatNumbers(x + radius, bottom)} m ${formatNumbers(right - radius, bottom)} l`,
       curve(right - controlOffset, bottom, right, bottom + controlOffset, right, bottom + radius),
-      `${formatNumber(right)} ${formatNumber(top - radius)} l`,
+      `${formatNumbers(right, top - radius)} l`,
       curve(right, top - controlOffset, right - controlOffset, top, right - radius, top),
-      `${formatNumber(x + radius)} ${formatNumber(top)} l`,
+      `${formatNumbers(x + radius, top)} l`,
       curve(x + controlOffset, top, x, top - controlOffset, x, top - radius),
-      `${formatNumber(x)} ${formatNumber(bottom + radius)} l`,
+      `${formatNumbers(x, bottom + radius)} l`,
       curve(x, bottom + controlOffset, x + controlOffset, bottom, x + radius, bottom),
       'f',
     );
   }
 
-  border(x: number, y: number, width: number, height: number, edges: Sides<Edge | null>): void {
+  border(area: Area, edges: Sides<Edge | null>): void {
     const { top, right, bottom, left } = edges;
-    if (top) this.rectangle(x, y, width, top.width, top.colour);
-    if (bottom) this.rectangle(x, y + height - bottom.width, width, bottom.width, bottom.colour);
-    if (left) this.rectangle(x, y, left.width, height, left.colour);
-    if (right) this.rectangle(x + width - right.width, y, right.width, height, right.colour);
+    if (top) this.rectangle({ ...area, height: top.width }, top.colour);
+    if (bottom)
+      this.rectangle(
+        { ...area, y: area.y + area.height - bottom.width, height: bottom.width },
+        bottom.colour,
+      );
+    if (left) this.rectangle({ ...area, width: left.width }, left.colour);
+    if (right)
+      this.rectangle({ ...area, x: area.x + area.width - right.width, width: right.width }, right.colour);
   }
 
-  image(image: PdfImage, x: number, y: number, width: number, height: number): void {
+  image(image: PdfImage, { x, y, width, height }: Area): void {
     const { resource, ref } = this.#resources.getImage(image);
     this.images.set(resource, ref);
     const bottom = this.#heightPt - y - height;
     const [a, b, c, d, e, f] = ORIENTATION_MATRICES[image.orientation];
     const matrix = [a * width, b * height, c * width, d * height, x + e * width, bottom + f * height];
-    this.#out.push(`q ${matrix.map(formatNumber).join(' ')} cm /${resource} Do Q`);
+    this.#out.push(`q ${formatNumbers(...matrix)} cm /${resource} Do Q`);
   }
 
   /** Draws a scaled form aligned with the top left of the page, clipped to `window`. */
@@ -189,7 +186,7 @@ export class Painter {
     const scale = factor.toFixed(6);
     const offsetY = this.#heightPt - formHeight * factor;
     this.#out.push(
-      `q ${formatNumber(x)} ${formatNumber(this.#heightPt - y - height)} ${formatNumber(width)} ${formatNumber(height)} re W n`,
+      `q ${formatNumbers(x, this.#heightPt - y - height, width, height)} re W n`,
       `${scale} 0 0 ${scale} 0 ${formatNumber(offsetY)} cm /${resource} Do Q`,
     );
   }
@@ -209,7 +206,7 @@ export class Painter {
       this.#text = { font, style, end: 0 };
     }
     this.#text.end = this.#out.push(
-      `1 0 ${slant} 1 ${formatNumber(x)} ${formatNumber(baseline)} Tm`,
+      `1 0 ${slant} 1 ${formatNumbers(x, baseline)} Tm`,
       font.encodeRun(run, size),
       'ET',
     );
@@ -217,12 +214,14 @@ export class Painter {
 
   /** Underline and strike through, from `x`. */
   textDecoration({ style, width }: GlyphRun, x: number, y: number): void {
-    const thickness = Math.max(0.5, style.sizePt * 0.05);
+    const height = Math.max(DECORATION_POINTS_MIN, style.sizePt * DECORATION_THICKNESS);
     if (style.underline)
-      this.rectangle(x, y + style.sizePt * UNDERLINE_OFFSET, width, thickness, style.colour);
-    if (style.strike) this.rectangle(x, y - style.sizePt * STRIKE_OFFSET, width, thickness, style.colour);
+      this.rectangle({ x, y: y + style.sizePt * UNDERLINE_OFFSET, width, height }, style.colour);
+    if (style.strike) this.rectangle({ x, y: y - style.sizePt * STRIKE_OFFSET, width, height }, style.colour);
   }
 }
+
+const formatNumbers = (...values: number[]): string => values.map(formatNumber).join(' ');
 
 const formattedColours = new WeakMap<Colour, string>();
 

@@ -1,16 +1,18 @@
 /**
  * Breaks a paragraph into lines. Words are shaped once and can then be filled into any width; each line is put into
  * visual order.
- *
- * bidi-js (UAX #9) runs only if there is a right-to-left character or base direction.
  */
 
-import bidiModule, { type Bidi } from 'bidi-js';
 import { unbreakableRanges } from '#node/formats/pdf/text/break-text.ts';
-import type { Inline, Paragraph, TextStyle } from '#node/formats/pdf/text/model.ts';
-import { LENGTH_TOLERANCE } from '#node/formats/pdf/text/model.ts';
+import {
+  type Inline,
+  LENGTH_TOLERANCE,
+  type Paragraph,
+  type TextStyle,
+} from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, shapeText } from '#node/formats/pdf/text/shape-text.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
+import { type BidiLevels, resolveBidiLevels, visualOrder } from './bidi.ts';
 
 type ImageInline = Extract<Inline, { kind: 'image' }>;
 export type Part = GlyphRun | (ImageInline & { readonly level: number });
@@ -48,22 +50,23 @@ export interface PreparedParagraph {
   readonly style: TextStyle | null;
 }
 
-const RIGHT_TO_LEFT =
-  /[\u0590-\u08ff\u200f\u202b\u202e\u2067\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
 const IMAGE_PLACEHOLDER = '\ufffc';
 export const PICTURE_WIDTH_MIN = 24;
 /** The default ascent, as a fraction of the font size. */
 const ASCENT = 0.8;
-/** The package is CommonJS, but its typings are not. */
-const bidiFactory = bidiModule as unknown as () => Bidi;
-let bidi: Bidi | null = null;
+/** Limits on a typeface's own metrics, in font sizes. */
+const ASCENT_MAX = 1.3;
+const DESCENT_MAX = 0.6;
+/** The part of a typeface's ascent that may reach into the line above. */
+const ASCENT_OVERLAP = 0.2;
 let graphemes: Intl.Segmenter | null = null;
 
 export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache): PreparedParagraph {
   const { inlines } = paragraph;
   const text = inlines.map((inline) => (inline.kind === 'text' ? inline.text : IMAGE_PLACEHOLDER)).join('');
-  const { levels, rightToLeft } = resolveBidiLevels(text, paragraph);
-  const splitRange = createRunSplitter(inlines, text, levels, rightToLeft ? 1 : 0, typefaces);
+  const bidiLevels = resolveBidiLevels(text, paragraph);
+  const { rightToLeft } = bidiLevels;
+  const splitRange = createRunSplitter(inlines, text, bidiLevels, typefaces);
   const words: Word[] = [];
   let minWidth = 0;
   let lineWidth = 0;
@@ -81,37 +84,6 @@ export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache)
   return { words, minWidth, maxWidth, rightToLeft, lineHeight: paragraph.lineHeight, style };
 }
 
-function resolveBidiLevels(
-  text: string,
-  { direction }: Paragraph,
-): { levels: Uint8Array | null; rightToLeft: boolean } {
-  if (direction !== 'rtl' && !RIGHT_TO_LEFT.test(text)) return { levels: null, rightToLeft: false };
-  bidi ??= bidiFactory();
-  const levels = new Uint8Array(text.length);
-  let baseLevel: number | undefined;
-  let start = 0;
-  for (const end of findBidiSectionEnds(text)) {
-    const section = bidi.getEmbeddingLevels(
-      text.slice(start, end),
-      direction === 'auto' ? undefined : direction,
-    );
-    levels.set(section.levels, start);
-    baseLevel ??= section.paragraphs[0]?.level;
-    start = end;
-  }
-  return { levels, rightToLeft: (baseLevel ?? 0) % 2 === 1 };
-}
-
-const NON_LETTERS_MAX = 1_000;
-const NON_LETTERS = new RegExp(`\\P{L}{1,${NON_LETTERS_MAX}}`, 'gu');
-
-/** From each digit, bidi-js searches back to a letter. Long runs without one are split, or they would take quadratic time. */
-function* findBidiSectionEnds(text: string): Generator<number> {
-  for (const { 0: run, index } of text.matchAll(NON_LETTERS))
-    if (run.length >= NON_LETTERS_MAX) yield index + run.length;
-  yield text.length;
-}
-
 /**
  * Returns a function that splits a range of text wherever the inline or the bidirectional level changes. Ranges must be
  * requested in order.
@@ -119,10 +91,10 @@ function* findBidiSectionEnds(text: string): Generator<number> {
 function createRunSplitter(
   inlines: readonly Inline[],
   text: string,
-  levels: Uint8Array | null,
-  base: number,
+  { levels, rightToLeft }: BidiLevels,
   typefaces: TypefaceCache,
 ): (start: number, end: number) => Part[] {
+  const base = rightToLeft ? 1 : 0;
   const starts: number[] = [];
   let offset = 0;
   for (const inline of inlines) {
@@ -256,8 +228,8 @@ function buildLine(parts: readonly Part[], { lineHeight, style, rightToLeft }: P
     }
     const size = part.style.sizePt;
     // Tall scripts such as Thai and Burmese need more room.
-    const ascent = Math.min(part.face.ascent, 1.3) * size - 0.2 * size;
-    grow(size, Math.max(ascent, ASCENT * size), Math.min(part.face.descent, 0.6) * size);
+    const ascent = Math.min(part.face.ascent, ASCENT_MAX) * size - ASCENT_OVERLAP * size;
+    grow(size, Math.max(ascent, ASCENT * size), Math.min(part.face.descent, DESCENT_MAX) * size);
   }
   let x = 0;
   const placed: PlacedPart[] = [];
@@ -266,21 +238,4 @@ function buildLine(parts: readonly Part[], { lineHeight, style, rightToLeft }: P
     x += part.width;
   }
   return { parts: placed, width: x, height: lineAscent + lineDescent, baseline: lineAscent };
-}
-
-/** UAX #9 L1 (spaces at the end are not in the line) and L2. */
-function visualOrder(parts: readonly Part[], base: number): readonly Part[] {
-  const highest = parts.reduce((level, part) => Math.max(level, part.level), base);
-  if (highest === 0) return parts;
-  const order = [...parts];
-  for (let level = highest; level > 0; level -= 1) {
-    for (let i = 0; i < order.length; i += 1) {
-      if (order[i]!.level < level) continue;
-      let end = i;
-      while (end < order.length && order[end]!.level >= level) end += 1;
-      order.splice(i, end - i, ...order.slice(i, end).reverse());
-      i = end;
-    }
-  }
-  return order;
 }

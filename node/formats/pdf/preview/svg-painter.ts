@@ -2,7 +2,7 @@
 
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { PageFormat } from '#node/formats/pdf/layout/page-flow.ts';
-import { Painter, SLANT } from '#node/formats/pdf/layout/painter.ts';
+import { type Area, Painter, SLANT } from '#node/formats/pdf/layout/painter.ts';
 import type { Colour } from '#node/formats/pdf/text/model.ts';
 import { effectiveFontSize, type GlyphRun } from '#node/formats/pdf/text/shape-text.ts';
 
@@ -56,29 +56,20 @@ export class SvgPainter extends Painter {
     this.#elements.push('</g>');
   }
 
-  override rectangle(x: number, y: number, width: number, height: number, colour: Colour): void {
-    this.roundedRectangle(x, y, width, height, 0, colour);
+  override rectangle(area: Area, colour: Colour): void {
+    this.roundedRectangle(area, 0, colour);
   }
 
-  override roundedRectangle(
-    x: number,
-    y: number,
-    width: number,
-    height: number,
-    radius: number,
-    colour: Colour,
-  ): void {
-    if (width <= 0 || height <= 0) return;
-    const size = `width="${formatNumber(width)}" height="${formatNumber(height)}"`;
+  override roundedRectangle(area: Area, radius: number, colour: Colour): void {
+    if (area.width <= 0 || area.height <= 0) return;
     this.#elements.push(
-      `<rect x="${formatNumber(x)}" y="${formatNumber(y)}" ${size} rx="${formatNumber(radius)}" fill="${toHexColour(colour)}"/>`,
+      `<rect ${formatArea(area)} rx="${formatNumber(radius)}" fill="${toHexColour(colour)}"/>`,
     );
   }
 
-  override image(_image: PdfImage, x: number, y: number, width: number, height: number): void {
+  override image(_image: PdfImage, area: Area): void {
     if (this.#logo === null) return;
-    const geometry = `x="${formatNumber(x)}" y="${formatNumber(y)}" width="${formatNumber(width)}" height="${formatNumber(height)}"`;
-    this.#elements.push(`<image ${geometry} href="${this.#logo}"/>`);
+    this.#elements.push(`<image ${formatArea(area)} href="${this.#logo}"/>`);
   }
 
   override glyphs({ face, style, shaped }: GlyphRun, x: number, y: number): void {
@@ -103,6 +94,9 @@ export class SvgPainter extends Painter {
 }
 
 const formatNumber = (value: number): string => String(Math.round(value * 100) / 100);
+
+const formatArea = ({ x, y, width, height }: Area): string =>
+  `x="${formatNumber(x)}" y="${formatNumber(y)}" width="${formatNumber(width)}" height="${formatNumber(height)}"`;
 
 const toHexColour = (colour: Colour): string =>
   `#${colour
