@@ -56,13 +56,12 @@ export class HtmlTables {
     let column = table.nextColumn;
     while ((table.freeFromRow[column] ?? 0) > table.row) column += 1;
     table.nextColumn = column + Math.max(1, Math.min(readSpan('colspan') || 1, SPANNED_COLUMNS_MAX - column));
+    // A row span of 0 reaches to the end of the row group.
     const rows = readSpan('rowspan') === 0 ? Infinity : readSpan('rowspan');
-    for (
-      let spanned = column;
-      rows > 1 && spanned < Math.min(table.nextColumn, SPANNED_COLUMNS_MAX);
-      spanned += 1
-    )
-      table.freeFromRow[spanned] = table.row + rows;
+    if (rows > 1) {
+      const end = Math.min(table.nextColumn, SPANNED_COLUMNS_MAX);
+      for (let spanned = column; spanned < end; spanned += 1) table.freeFromRow[spanned] = table.row + rows;
+    }
     table.edges.push(column);
     table.isInCell = true;
   }

@@ -1,5 +1,4 @@
-/** Decompresses LZMA and LZMA2, the methods of 7z and xz files. Damaged data throws. */
-import type { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
+/** Decompresses LZMA. The sizes of the probability tables are those of the LZMA SDK's specification. Damaged data throws. */
 import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 /** A probability has 11 bits, and starts at one half. */
@@ -16,6 +15,7 @@ class RangeDecoder {
     this.#code = input.readUInt32BE(1);
   }
 
+  /** Adapts the probability at `index` to the bit. */
   decodeBit(model: Uint16Array, index: number): number {
     this.#normalise();
     const probability = model[index]!;
@@ -79,17 +79,21 @@ class LengthModel {
 
 /** The state records the kinds of the last few packets. Below this value, the last one was a literal. */
 const LITERAL_STATES = 7;
+const STATES = 12;
+const POSITION_STATES = 16;
+/** The probabilities for each context of a literal. */
+const LITERAL_CODER_SIZE = 0x300;
 const STATE_AFTER_LITERAL = [0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 4, 5];
 
-class LzmaDecoder {
+export class LzmaDecoder {
   readonly #contextBits: number;
   readonly #literalMask: number;
   readonly #positionMask: number;
   readonly #literals: Uint16Array;
-  readonly #isMatch = createProbabilities(12 * 16);
-  readonly #isRepeat = createProbabilities(12);
-  readonly #isOlder = createProbabilities(12 * 3);
-  readonly #isLong = createProbabilities(12 * 16);
+  readonly #isMatch = createProbabilities(STATES * POSITION_STATES);
+  readonly #isRepeat = createProbabilities(STATES);
+  readonly #isOlder = createProbabilities(STATES * 3);
+  readonly #isLong = createProbabilities(STATES * POSITION_STATES);
   readonly #slots = createProbabilities(4 * 64);
   readonly #nearBits = createProbabilities(128);
   readonly #lowBits = createProbabilities(16);
@@ -99,13 +103,14 @@ class LzmaDecoder {
   readonly #distances = [1, 1, 1, 1];
   #state = 0;
 
+  /** `properties` is `(pb * 5 + lp) * 9 + lc`: the numbers of position, literal position and literal context bits. */
   constructor(properties: number) {
     if (properties >= 9 * 5 * 5) throw new UnreadableError('damaged');
     const literalBits = Math.floor(properties / 9) % 5;
     this.#contextBits = properties % 9;
     this.#literalMask = (1 << literalBits) - 1;
     this.#positionMask = (1 << Math.floor(properties / 45)) - 1;
-    this.#literals = createProbabilities(0x300 << (this.#contextBits + literalBits));
+    this.#literals = createProbabilities(LITERAL_CODER_SIZE << (this.#contextBits + literalBits));
   }
 
   /** Fills `output` from `start` on. The bytes before it are the dictionary. */
@@ -113,7 +118,7 @@ class LzmaDecoder {
     const input = new RangeDecoder(packed);
     for (let position = start; position < output.length; ) {
       const positionState = position & this.#positionMask;
-      if (!input.decodeBit(this.#isMatch, this.#state * 16 + positionState)) {
+      if (!input.decodeBit(this.#isMatch, this.#state * POSITION_STATES + positionState)) {
         output[position] = this.#decodeLiteral(input, output, position);
         position += 1;
         continue;
@@ -131,7 +136,7 @@ class LzmaDecoder {
 
   #decodeLiteral(input: RangeDecoder, output: Buffer, position: number): number {
     const context = (position > 0 ? output[position - 1]! : 0) >> (8 - this.#contextBits);
-    const offset = 0x300 * (((position & this.#literalMask) << this.#contextBits) + context);
+    const offset = LITERAL_CODER_SIZE * (((position & this.#literalMask) << this.#contextBits) + context);
     let node = 1;
     // After a match, the byte that would have continued it predicts the bits, until one differs.
     if (this.#state >= LITERAL_STATES)
@@ -164,7 +169,7 @@ class LzmaDecoder {
     const state = this.#state;
     let index = 0;
     while (index < 3 && input.decodeBit(this.#isOlder, state * 3 + index)) index += 1;
-    if (index === 0 && !input.decodeBit(this.#isLong, state * 16 + positionState)) {
+    if (index === 0 && !input.decodeBit(this.#isLong, state * POSITION_STATES + positionState)) {
       this.#state = state < LITERAL_STATES ? 9 : 11;
       return 1;
     }
@@ -188,62 +193,5 @@ export function decompressLzma(
   context.reserveUnpackedBytes(sizeBytes);
   const output = Buffer.alloc(sizeBytes);
   new LzmaDecoder(properties).decode(packed, output, 0);
-  return output;
-}
-
-/** The first byte of an LZMA2 chunk. From `compressed` on, each range includes the effect of those below it. */
-const CHUNK = {
-  storedReset: 1,
-  stored: 2,
-  compressed: 0x80,
-  newState: 0xa0,
-  newProperties: 0xc0,
-  reset: 0xe0,
-};
-
-interface Chunk {
-  readonly kind: number;
-  readonly properties: number;
-  readonly sizeBytes: number;
-  readonly data: Buffer;
-}
-
-function* readChunks(input: ByteCursor): Generator<Chunk> {
-  let properties = 0;
-  for (let kind = input.u8(); kind !== 0; kind = input.u8()) {
-    const sizeBytes = input.take(2).readUInt16BE() + 1;
-    if (kind <= CHUNK.stored) {
-      yield { kind, properties, sizeBytes, data: input.take(sizeBytes) };
-      continue;
-    }
-    if (kind < CHUNK.compressed) throw new UnreadableError('damaged');
-    const packedBytes = input.take(2).readUInt16BE() + 1;
-    if (kind >= CHUNK.newProperties) properties = input.u8();
-    yield { kind, properties, sizeBytes: ((kind & 0x1f) << 16) + sizeBytes, data: input.take(packedBytes) };
-  }
-}
-
-/** Leaves `input` after the end of the data. */
-export function decompressLzma2(input: ByteCursor, context: ReaderContext): Buffer {
-  const chunks = [...readChunks(input)];
-  const totalBytes = chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  context.reserveUnpackedBytes(totalBytes);
-  const output = Buffer.alloc(totalBytes);
-  let decoder: LzmaDecoder | undefined;
-  let dictionaryStart = 0;
-  let position = 0;
-  for (const { kind, properties, sizeBytes, data } of chunks) {
-    if (kind === CHUNK.storedReset || kind >= CHUNK.reset) dictionaryStart = position;
-    if (kind >= CHUNK.newState) decoder = new LzmaDecoder(properties);
-    if (kind <= CHUNK.stored) data.copy(output, position);
-    else if (decoder)
-      decoder.decode(
-        data,
-        output.subarray(dictionaryStart, position + sizeBytes),
-        position - dictionaryStart,
-      );
-    else throw new UnreadableError('damaged');
-    position += sizeBytes;
-  }
   return output;
 }

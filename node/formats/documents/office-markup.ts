@@ -57,6 +57,9 @@ const TEXT_ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
   table: ['name'],
 };
 const INLINE_ELEMENTS = new Set(['t', 'Data', 'content-control']);
+const VALUE_ATTRIBUTES = ['value', 'string-value', 'date-value'];
+/** A sheet may show a number of this size rounded, so its stored value is searched too. */
+const LONG_NUMBER_MIN = 1e11;
 
 interface Paragraph {
   text: string;
@@ -130,7 +133,7 @@ class OfficeMarkupHandler implements XmlHandler {
     else if (name === 's' && prefix === 'text') this.#addText(' ');
     else if (Object.hasOwn(CHARACTERS, name) && !/^tab(?:s|Lst)$/.test(parent))
       this.#addText(CHARACTERS[name]!);
-    else this.#openTablePart(name, attributes, parent);
+    else this.#openTablePart(name, attributes);
     this.#fields.open(name, attributes, parent);
     if (Object.hasOwn(TEXT_ATTRIBUTES, name))
       for (const key of TEXT_ATTRIBUTES[name]!) this.#addAuxiliaryText(getAttribute(attributes, key) ?? '');
@@ -167,7 +170,7 @@ class OfficeMarkupHandler implements XmlHandler {
     else if (TABLES.has(name)) {
       this.#story.grids.pop();
       writer.setDepth(writer.depth - 1);
-      this.#addAuxiliaryText('');
+      this.#flushAuxiliaryText();
     }
   }
 
@@ -185,6 +188,11 @@ class OfficeMarkupHandler implements XmlHandler {
 
   #addAuxiliaryText(text: string): void {
     if (text.trim() !== '') this.#auxiliaryText += `${text.trim()}\n`;
+    this.#flushAuxiliaryText();
+  }
+
+  /** Does nothing inside a paragraph or a table of the body, which the text would interrupt. */
+  #flushAuxiliaryText(): void {
     const { paragraphs, writer } = this.#outerStories[0] ?? this.#story;
     if (paragraphs.length > 0 || writer.depth > 0) return;
     this.#output.writeAuxiliary(this.#auxiliaryText);
@@ -197,7 +205,7 @@ class OfficeMarkupHandler implements XmlHandler {
     this.#story = createStory((lines) => this.#addNote(lines, outer));
   }
 
-  #openTablePart(name: string, attributes: Attributes, parent: string): void {
+  #openTablePart(name: string, attributes: Attributes): void {
     const { writer, grids, rows, cells } = this.#story;
     const row = rows.at(-1);
     const grid = grids.at(-1) ?? [];
@@ -206,31 +214,33 @@ class OfficeMarkupHandler implements XmlHandler {
       writer.setDepth(writer.depth + 1);
     } else if (name === 'gridCol') grid.push((grid.at(-1) ?? 0) + (readCount(attributes, 'w') || 1));
     else if (ROWS.has(name)) rows.push({ edges: [], nextColumn: 0 });
-    else if (row && CELLS.has(name)) {
-      if (name === 'tc') row.edges.push(grid[row.nextColumn] ?? (grid.at(-1) ?? 0) + row.nextColumn);
-      const skipped = name === 'Cell' ? readCount(attributes, 'Index') - 1 - row.nextColumn : 0;
-      if (skipped > 0) {
-        writer.endCell(skipped);
-        row.nextColumn += skipped;
-      }
-      cells.push({
-        repeats: readCount(attributes, 'number-columns-repeated') || 1,
-        value: ['value', 'string-value', 'date-value']
-          .map((key) => getAttribute(attributes, key))
-          .find(Boolean),
-        span: 1 + readCount(attributes, 'MergeAcross'),
-        hasText: false,
-      });
-    } else if (row && name === 'gridBefore' && row.edges.length === 0)
+    else if (row && CELLS.has(name)) this.#openCell(name, attributes, row);
+    else if (row && name === 'gridBefore' && row.edges.length === 0)
       row.nextColumn = readCount(attributes, 'val');
-    // A tracked change has the earlier width further down.
-    else if (
-      name === 'gridSpan' &&
-      parent === 'tcPr' &&
-      this.#elements.at(-2)?.name === 'tc' &&
-      cells.length > 0
-    )
+    else if (name === 'gridSpan' && cells.length > 0 && this.#isInCellProperties())
       cells.at(-1)!.span = readCount(attributes, 'val') || 1;
+  }
+
+  /** False for a tracked change, which has the cell's earlier properties further down. */
+  #isInCellProperties(): boolean {
+    return this.#elements.at(-1)?.name === 'tcPr' && this.#elements.at(-2)?.name === 'tc';
+  }
+
+  #openCell(name: string, attributes: Attributes, row: Row): void {
+    const { writer, grids, cells } = this.#story;
+    const grid = grids.at(-1) ?? [];
+    if (name === 'tc') row.edges.push(grid[row.nextColumn] ?? (grid.at(-1) ?? 0) + row.nextColumn);
+    const skipped = name === 'Cell' ? readCount(attributes, 'Index') - 1 - row.nextColumn : 0;
+    if (skipped > 0) {
+      writer.endCell(skipped);
+      row.nextColumn += skipped;
+    }
+    cells.push({
+      repeats: readCount(attributes, 'number-columns-repeated') || 1,
+      value: VALUE_ATTRIBUTES.map((key) => getAttribute(attributes, key)).find(Boolean),
+      span: 1 + readCount(attributes, 'MergeAcross'),
+      hasText: false,
+    });
   }
 
   #closeCell(name: string): void {
@@ -256,7 +266,7 @@ class OfficeMarkupHandler implements XmlHandler {
     else if (text !== '' && !(cell?.value && isObscured(text))) {
       story.writer.write(`${text}\n`);
       if (cell) cell.hasText = true;
-      if (cell?.value && Math.abs(Number(cell.value)) >= 1e11)
+      if (cell?.value && Math.abs(Number(cell.value)) >= LONG_NUMBER_MIN)
         this.#addAuxiliaryText(formatPlainNumber(cell.value));
     }
     if (story.paragraphs.length === 0) {

@@ -1,7 +1,8 @@
 /** Reads the names and the content of the files in a 7z archive. They may be stored, or compressed with LZMA or LZMA2. */
 import { crc32 } from 'node:zlib';
 import { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
-import { decompressLzma, decompressLzma2 } from './lzma.ts';
+import { decompressLzma } from './lzma.ts';
+import { decompressLzma2 } from './lzma2.ts';
 import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 
 const START_HEADER_BYTES = 32;

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
-import { decompressLzma2 } from './lzma.ts';
+import { decompressLzma2 } from './lzma2.ts';
 import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 const MAGIC = '\xfd7zXZ\0';

@@ -3,14 +3,7 @@
  * This works for any size, script and colour. Time is linear in the number of pixels.
  */
 import type { GreyPicture } from './grey-picture.ts';
-
-/** In pixels. `right` and `bottom` are exclusive. */
-export interface Box {
-  left: number;
-  top: number;
-  right: number;
-  bottom: number;
-}
+import { type Box, type Chain, HEIGHT_MIN, joinStrokes, markEdges, traceStrokes } from './strokes.ts';
 
 /** A word, or several words on one line. */
 export interface Phrase extends Readonly<Box> {
@@ -27,18 +20,8 @@ export interface Phrase extends Readonly<Box> {
 /** Shorter phrases are mostly artwork. */
 export const PHRASE_LETTERS_MIN = 2.5;
 
-/** The least difference in shade across the side of a stroke. Noise and JPEG artefacts stay below it. */
-const EDGE_CONTRAST_MIN = 28;
-/** Next to strong edges, JPEG ringing reaches this share of their contrast. */
-const RINGING_SHARE = 0.25;
-const TILE = 16;
-const HEIGHT_MIN = 3;
 /** From this height, bold capitals may fill even the first and last row of their box. */
 const DISPLAY_HEIGHT_MIN = 16;
-/** Neighbours in a phrase differ in height by at most this factor. */
-const HEIGHT_RATIO_MAX = 2.6;
-/** The widest gap in a phrase, in heights. */
-const GAP_MAX = 1.2;
 const EDGES_PER_LETTER = 3.4;
 /** In line heights. */
 const LETTER_WIDTH_MIN = 0.5;
@@ -48,6 +31,13 @@ const PAPER_SHARE_MIN = 0.4;
 const LABEL_LETTERS_MIN = 5;
 const LABEL_HEIGHT_MIN = 6;
 const SAMPLES_PER_SIDE = 8;
+/** In stroke heights. */
+const SAMPLED_SQUARE_SIDE = 1.5;
+/** How many times the picture's area may be measured. Nested outlines would otherwise take quadratic time. */
+const MEASURED_AREAS_MAX = 8;
+/** The percentiles that stand for the darkest and the lightest ink, so that stray pixels do not count. */
+const DARKEST_PERCENTILE = 0.02;
+const LIGHTEST_PERCENTILE = 0.98;
 
 export interface Writing {
   readonly phrases: readonly Phrase[];
@@ -77,8 +67,7 @@ export function findWriting(picture: GreyPicture): Writing | null {
 
 function measureChains(picture: GreyPicture, edges: Uint8Array, chains: Chain[]): Map<Chain, Phrase> | null {
   const phrases = new Map<Chain, Phrase>();
-  // Nested outlines would otherwise take quadratic time.
-  let pixelsLeft = 8 * picture.pixels.length;
+  let pixelsLeft = MEASURED_AREAS_MAX * picture.pixels.length;
   for (const chain of chains) {
     pixelsLeft -= (chain.right - chain.left) * (chain.bottom - chain.top);
     if (pixelsLeft < 0) return null;
@@ -91,7 +80,7 @@ function measureChains(picture: GreyPicture, edges: Uint8Array, chains: Chain[])
 /** Whether enough of a square around the stroke has its lightest or its darkest shade. Takes constant time. */
 function isOnPaper({ width, height, pixels }: GreyPicture, { left, top, right, bottom }: Box): boolean {
   if (bottom - top < LABEL_HEIGHT_MIN) return false;
-  const step = (1.5 * (bottom - top)) / (SAMPLES_PER_SIDE - 1);
+  const step = (SAMPLED_SQUARE_SIDE * (bottom - top)) / (SAMPLES_PER_SIDE - 1);
   const locate = (middle: number, index: number, size: number): number =>
     Math.min(size - 1, Math.max(0, Math.floor(middle + (index - (SAMPLES_PER_SIDE - 1) / 2) * step)));
   const shades: number[] = [];
@@ -105,109 +94,6 @@ function isOnPaper({ width, height, pixels }: GreyPicture, { left, top, right, b
   const tolerance = (lightest - darkest) / 6;
   return [darkest, lightest].some(
     (paper) => shades.filter((shade) => Math.abs(shade - paper) <= tolerance).length >= shades.length / 2,
-  );
-}
-
-const RISING = 1;
-const FALLING = 2;
-const TRACED = 4;
-
-/** Marks where the shade changes from left to right. Horizontal rules leave no mark, and vertical ones are removed. */
-function markEdges({ width, height, pixels }: GreyPicture): Uint8Array {
-  const columns = Math.ceil(width / TILE);
-  const peaks = new Uint8Array(columns * Math.ceil(height / TILE));
-  for (let y = 0; y < height; y += 1) {
-    const tileRow = Math.floor(y / TILE) * columns;
-    for (let x = 1, offset = y * width + 1; x < width - 1; x += 1, offset += 1) {
-      const tile = tileRow + Math.floor(x / TILE);
-      peaks[tile] = Math.max(peaks[tile]!, Math.abs(pixels[offset + 1]! - pixels[offset - 1]!));
-    }
-  }
-  const edges = new Uint8Array(pixels.length);
-  for (let y = 0; y < height; y += 1) {
-    const tileRow = Math.floor(y / TILE) * columns;
-    for (let x = 1, offset = y * width + 1; x < width - 1; x += 1, offset += 1) {
-      const change = pixels[offset + 1]! - pixels[offset - 1]!;
-      if (Math.abs(change) < EDGE_CONTRAST_MIN) continue;
-      if (Math.abs(change) >= peaks[tileRow + Math.floor(x / TILE)]! * RINGING_SHARE)
-        edges[offset] = change > 0 ? RISING : FALLING;
-    }
-  }
-  return edges;
-}
-
-/** The boxes of connected edges of one direction. Each is one side of a stroke. */
-function traceStrokes(edges: Uint8Array, width: number): Box[] {
-  const strokes: Box[] = [];
-  const steps = [-width - 1, -width, -width + 1, -1, 1, width - 1, width, width + 1];
-  const stack: number[] = [];
-  for (let start = 0; start < edges.length; start += 1) {
-    const direction = edges[start]!;
-    if (direction === 0 || direction & TRACED) continue;
-    const box = { left: width, top: Math.floor(start / width), right: 0, bottom: 0 };
-    edges[start] = direction | TRACED;
-    for (let offset: number | undefined = start; offset !== undefined; offset = stack.pop()) {
-      const y = Math.floor(offset / width);
-      box.left = Math.min(box.left, offset - y * width);
-      box.right = Math.max(box.right, offset - y * width + 1);
-      box.bottom = Math.max(box.bottom, y + 1);
-      for (const step of steps) {
-        if (edges[offset + step] !== direction) continue;
-        edges[offset + step] = direction | TRACED;
-        stack.push(offset + step);
-      }
-    }
-    if (box.bottom - box.top >= HEIGHT_MIN) strokes.push(box);
-  }
-  return strokes;
-}
-
-interface Chain extends Box {
-  readonly strokes: Box[];
-  /** The rows of the last full-size stroke, so that a chain can follow a slanted line. */
-  lineTop: number;
-  lineBottom: number;
-}
-
-/** Sweeps from left to right. Each row remembers the last chains that crossed it. */
-function joinStrokes(strokes: Box[], pictureHeight: number): Chain[] {
-  const chains: Chain[] = [];
-  const recent = Array.from({ length: pictureHeight }, (): Chain[] => []);
-  for (const stroke of strokes.sort((a, b) => a.left - b.left)) {
-    const { top, bottom } = stroke;
-    let chain = recent[(top + bottom) >> 1]!.findLast((candidate) => continues(candidate, stroke));
-    if (chain === undefined) {
-      chain = { ...stroke, strokes: [], lineTop: top, lineBottom: bottom };
-      chains.push(chain);
-    }
-    chain.strokes.push(stroke);
-    chain.top = Math.min(chain.top, top);
-    chain.bottom = Math.max(chain.bottom, bottom);
-    chain.right = Math.max(chain.right, stroke.right);
-    if (bottom - top >= 0.7 * (chain.lineBottom - chain.lineTop)) {
-      chain.lineTop = top;
-      chain.lineBottom = bottom;
-    }
-    for (let y = top; y < bottom; y += 1) {
-      const row = recent[y]!;
-      if (!row.includes(chain) && row.push(chain) > 3) row.shift();
-    }
-  }
-  return chains.filter((chain) => chain.strokes.length >= 2);
-}
-
-function continues(chain: Chain, stroke: Box): boolean {
-  const lineHeight = chain.lineBottom - chain.lineTop;
-  const height = stroke.bottom - stroke.top;
-  const overlap = Math.min(chain.lineBottom, stroke.bottom) - Math.max(chain.lineTop, stroke.top);
-  // Fragments, such as the end of a bar, belong to the letters around them, but not to a rule.
-  const isFragment =
-    chain.strokes.length > 2 && stroke.left <= chain.right + lineHeight / 2 && height * 8 > lineHeight;
-  return (
-    overlap * 2 >= Math.min(lineHeight, height) &&
-    height <= lineHeight * HEIGHT_RATIO_MAX &&
-    (isFragment || lineHeight <= height * HEIGHT_RATIO_MAX) &&
-    stroke.left - chain.right <= GAP_MAX * Math.max(lineHeight, height)
   );
 }
 
@@ -228,8 +114,8 @@ function measurePhrase(picture: GreyPicture, edges: Uint8Array, box: Box): Phras
   }
   const total = edgeCounts.length * (right - left);
   const paper = findPaper(picture, box);
-  const darkest = findPercentile(shades, total * 0.02) - paper;
-  const lightest = findPercentile(shades, total * 0.98) - paper;
+  const darkest = findPercentile(shades, total * DARKEST_PERCENTILE) - paper;
+  const lightest = findPercentile(shades, total * LIGHTEST_PERCENTILE) - paper;
   const contrast = -darkest >= lightest ? darkest : lightest;
   if (contrast === 0) return null;
   const tolerance = Math.max(6, Math.round(Math.abs(contrast) / 10));

@@ -4,8 +4,9 @@
  */
 
 import { PIXELS_MAX } from './dimensions.ts';
-import type { Box, Phrase } from './find-writing.ts';
+import type { Phrase } from './find-writing.ts';
 import type { GreyPicture } from './grey-picture.ts';
+import type { Box } from './strokes.ts';
 
 /** Where a phrase is on a sheet. */
 export type SheetPhrase = Readonly<Box> & Pick<Phrase, 'letters'>;

@@ -1,6 +1,7 @@
 /** Turns Tesseract's table of words into text, and measures how much of the writing it has missed. */
-import { type Box, PHRASE_LETTERS_MIN } from './find-writing.ts';
+import { PHRASE_LETTERS_MIN } from './find-writing.ts';
 import type { OcrSheet, SheetPhrase } from './ocr-sheet.ts';
+import type { Box } from './strokes.ts';
 
 export interface RecognisedText {
   /** A tab separates cells, and a line feed ends a row. */
