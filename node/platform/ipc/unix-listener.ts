@@ -53,40 +53,73 @@ export async function listenOnUnixSocket(
     throw new SettingsError(
       `The socket path ${path} is longer than ${PATH_BYTES_MAX} bytes. Use a data folder with a shorter path.`,
     );
-  const sockets = new Set<Socket>();
-  let server: Server;
-  let inode: bigint;
+  mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
+  const keeper = new SocketKeeper({ path, hasOwnFolder: path !== requestedPath }, options);
+  await keeper.start();
+  return { close: () => keeper.close() };
+}
 
-  async function open(): Promise<void> {
-    if (await isLive(path)) throw new SocketInUseError(`${path} is served by another process`);
-    const newServer = createServer((socket) => {
-      sockets.add(socket);
-      socket.on('close', () => sockets.delete(socket));
-      options.onConnection(socket);
-    });
-    // Shorter than any socket name, so it is within the limit, too.
-    const temporaryPath = join(dirname(path), `.${randomBytes(2).toString('hex')}`);
-    await new Promise<void>((resolve, reject) => {
-      newServer.once('error', reject);
-      newServer.listen(temporaryPath, resolve);
-    });
-    const { mode = FILE_MODE } = options;
-    // In a folder of its own, anyone who can enter may probe the socket. The token controls access.
-    chmodSync(temporaryPath, path !== requestedPath && options.companionFile ? WORLD_ACCESS_MODE : mode);
-    if (options.companionFile) {
-      writeFileSync(options.companionFile.path, options.companionFile.text, { mode });
-      chmodSync(options.companionFile.path, mode); // Overrides the service's umask.
-    }
-    inode = statSync(temporaryPath, { bigint: true }).ino;
-    renameSync(temporaryPath, path);
-    server = newServer;
+class SocketKeeper {
+  readonly #path: string;
+  readonly #hasOwnFolder: boolean;
+  readonly #options: UnixListenerOptions;
+  readonly #sockets = new Set<Socket>();
+  #server!: Server;
+  #inode: bigint | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #reopening: Promise<void> | null = null;
+  #lastError = '';
+
+  constructor({ path, hasOwnFolder }: { path: string; hasOwnFolder: boolean }, options: UnixListenerOptions) {
+    this.#path = path;
+    this.#hasOwnFolder = hasOwnFolder;
+    this.#options = options;
   }
 
-  function ownsSocketFile(): boolean {
+  async start(): Promise<void> {
+    await this.#open();
+    this.#timer = setInterval(() => this.#reopenIfLost(), POLL_MS).unref();
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#reopening;
+    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    for (const socket of this.#sockets) socket.destroy();
+    if (this.#ownsSocketFile()) rmSync(this.#path, { force: true });
+    await closed;
+  }
+
+  async #open(): Promise<void> {
+    if (await isLive(this.#path)) throw new SocketInUseError(`${this.#path} is served by another process`);
+    const server = createServer((socket) => {
+      this.#sockets.add(socket);
+      socket.on('close', () => this.#sockets.delete(socket));
+      this.#options.onConnection(socket);
+    });
+    // Shorter than any socket name, so it is within the limit, too.
+    const temporaryPath = join(dirname(this.#path), `.${randomBytes(2).toString('hex')}`);
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject);
+      server.listen(temporaryPath, resolve);
+    });
+    const { mode = FILE_MODE, companionFile } = this.#options;
+    // In a folder of its own, anyone who can enter may probe the socket. The token controls access.
+    chmodSync(temporaryPath, this.#hasOwnFolder && companionFile ? WORLD_ACCESS_MODE : mode);
+    if (companionFile) {
+      writeFileSync(companionFile.path, companionFile.text, { mode });
+      chmodSync(companionFile.path, mode); // Overrides the service's umask.
+    }
+    this.#inode = statSync(temporaryPath, { bigint: true }).ino;
+    renameSync(temporaryPath, this.#path);
+    this.#server = server;
+  }
+
+  #ownsSocketFile(): boolean {
     try {
-      const { companionFile } = options;
+      const { companionFile } = this.#options;
       return (
-        statSync(path, { bigint: true }).ino === inode &&
+        statSync(this.#path, { bigint: true }).ino === this.#inode &&
         (companionFile === undefined || readFileSync(companionFile.path, 'utf8') === companionFile.text)
       );
     } catch {
@@ -94,40 +127,25 @@ export async function listenOnUnixSocket(
     }
   }
 
-  mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-  await open();
-  let lastError = '';
-  let reopening: Promise<void> | null = null;
-  const timer = setInterval(() => {
-    if (reopening !== null || ownsSocketFile()) return;
-    const oldServer = server;
-    reopening = open()
+  #reopenIfLost(): void {
+    if (this.#reopening !== null || this.#ownsSocketFile()) return;
+    const oldServer = this.#server;
+    this.#reopening = this.#open()
       .then(
         () => {
           oldServer.close();
-          lastError = '';
-          options.onLoss(new Error(`${path} was lost and has been recreated`));
+          this.#lastError = '';
+          this.#options.onLoss(new Error(`${this.#path} was lost and has been recreated`));
         },
         (error: Error) => {
-          if (lastError !== error.message) options.onLoss(error);
-          lastError = error.message;
+          if (this.#lastError !== error.message) this.#options.onLoss(error);
+          this.#lastError = error.message;
         },
       )
       .finally(() => {
-        reopening = null;
+        this.#reopening = null;
       });
-  }, POLL_MS).unref();
-
-  return {
-    async close() {
-      clearInterval(timer);
-      await reopening;
-      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      for (const socket of sockets) socket.destroy();
-      if (ownsSocketFile()) rmSync(path, { force: true });
-      await closed;
-    },
-  };
+  }
 }
 
 /**
