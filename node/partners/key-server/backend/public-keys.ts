@@ -4,10 +4,8 @@
  * revocation becomes known.
  */
 
-import { setImmediate } from 'node:timers/promises';
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { Lock } from '#domain/kernel/lock.ts';
 import { fingerprintToKeyId, listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import type {
@@ -23,66 +21,24 @@ import { toOwnCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { EnrolledUser } from '#projections/users.ts';
+import { IncrementalIndex } from './incremental-index.ts';
 import { toPublishedKey } from './key-excerpt.ts';
 import { createPublishedCas } from './published-authorities.ts';
 
 const KEY_ID_HEX_DIGITS = 16;
-/** The number of items to index before yielding to the event loop. */
-const BATCH_SIZE = 500; // A few milliseconds.
-
-/**
- * Indexes an append-only collection by computed ids, such as hashes or fingerprints. New items are indexed on demand and
- * in batches, so the process stays responsive: 100,000 keys take about a second.
- *
- * `getIdentity` identifies items that were already indexed; a changed item has a new identity. The returned function takes
- * the event log's position, and scans the collection at most once per position.
- */
-function createIncrementalIndex<T>(
-  listItems: () => Iterable<T>,
-  getIdentity: (item: T) => unknown,
-  getIds: (item: T) => readonly string[],
-): (id: string, position: bigint) => Promise<readonly T[]> {
-  const seen = new Set<unknown>();
-  const index = new Map<string, T[]>();
-  let indexedPosition: bigint | null = null;
-  const updateLock = new Lock();
-
-  async function updateIndex(position: bigint): Promise<void> {
-    if (position === indexedPosition) return;
-    let indexed = 0;
-    for (const item of listItems()) {
-      const identity = getIdentity(item);
-      if (seen.has(identity)) continue;
-      seen.add(identity);
-      for (const id of getIds(item)) {
-        const bucket = index.get(id);
-        if (bucket) bucket.push(item);
-        else index.set(id, [item]);
-      }
-      indexed += 1;
-      if (indexed % BATCH_SIZE === 0) await setImmediate();
-    }
-    indexedPosition = position;
-  }
-
-  return async (id, position) => {
-    // A failure rejects only the call that caused it; the item is not indexed again.
-    await updateLock.run(() => updateIndex(position));
-    return index.get(id) ?? [];
-  };
-}
 
 export function createPublicKeysBackend(models: ReadModels, nowMs: () => number): PublicKeysPort {
-  const usersByWebKeyName = createIncrementalIndex(
-    () => models.users.listEnrolledUsers(),
-    ({ address }) => address,
-    ({ address }) => [webKeyName(address)],
-  );
-  const keysByKeyId = createIncrementalIndex(
-    () => models.ownKeys.all(),
-    ({ facts }) => facts,
-    ({ facts }) => (facts.technology === 'openpgp' ? keyFingerprints(facts).map(fingerprintToKeyId) : []),
-  );
+  const usersByWebKeyName = new IncrementalIndex<EnrolledUser>({
+    listItems: () => models.users.listEnrolledUsers(),
+    getIdentity: ({ address }) => address,
+    getIds: ({ address }) => [webKeyName(address)],
+  });
+  const keysByKeyId = new IncrementalIndex<OwnKey>({
+    listItems: () => models.ownKeys.all(),
+    getIdentity: ({ facts }) => facts,
+    getIds: ({ facts }) =>
+      facts.technology === 'openpgp' ? keyFingerprints(facts).map(fingerprintToKeyId) : [],
+  });
 
   const publishUser = (address: string): PublishedUser | null => {
     const user = findPublishedUser(models, address);
@@ -101,12 +57,12 @@ export function createPublicKeysBackend(models: ReadModels, nowMs: () => number)
       return parsed.ok ? publishUser(parsed.address.text) : null;
     },
     async findByWebKeyName({ domain, name }) {
-      const found = await usersByWebKeyName(`${name}@${canonicalDomain(domain)}`, models.position);
+      const found = await usersByWebKeyName.find(`${name}@${canonicalDomain(domain)}`, models.position);
       return found.map(({ address }) => publishUser(address)).find((user) => user !== null) ?? null;
     },
     async findByKeyId({ id }) {
       const isFingerprint = id.length > KEY_ID_HEX_DIGITS;
-      const found = await keysByKeyId(isFingerprint ? fingerprintToKeyId(id) : id, models.position);
+      const found = await keysByKeyId.find(isFingerprint ? fingerprintToKeyId(id) : id, models.position);
       // Reread each record, since it may have changed after it was indexed.
       const keys = found.flatMap(({ facts }) => models.ownKeys.get(facts.keyId) ?? []);
       for (const key of keys.filter(({ facts }) => !isFingerprint || keyFingerprints(facts).includes(id))) {

@@ -13,6 +13,7 @@ import type { SniCallback } from '#node/pki/tls/listener-certificate.ts';
 import {
   entryMessage,
   type LdapMessage,
+  type LdapRequest,
   noticeOfDisconnection,
   PAGED_RESULTS,
   peekMessageSize,
@@ -136,14 +137,10 @@ class LdapConnection {
     switch (request.kind) {
       case 'refused':
         return sendResult(RESULT.unwillingToPerform, 'this directory is read-only');
-      case 'bind':
-        if (request.version !== 3) return sendResult(RESULT.protocolError, 'only LDAPv3 is supported');
-        if (request.password === null)
-          return sendResult(RESULT.authMethodNotSupported, 'only anonymous binds are supported');
-        if (request.password !== '') return sendResult(RESULT.invalidCredentials, 'invalid credentials');
-        if (request.name !== '')
-          return sendResult(RESULT.unwillingToPerform, 'unauthenticated binds are not allowed'); // RFC 4513 §5.1.2
-        return sendResult(RESULT.success);
+      case 'bind': {
+        const { code, detail } = checkBind(request);
+        return sendResult(code, detail);
+      }
       case 'extended': {
         const canStartTls = !(socket instanceof TLSSocket) && this.#deps.secureContext() !== null;
         if (request.name !== START_TLS || !canStartTls)
@@ -169,4 +166,19 @@ class LdapConnection {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#plain.destroy(), ms);
   }
+}
+
+/** Only an anonymous bind succeeds. */
+function checkBind({ version, name, password }: Extract<LdapRequest, { kind: 'bind' }>): {
+  code: ResultCode;
+  detail: string;
+} {
+  if (version !== 3) return { code: RESULT.protocolError, detail: 'only LDAPv3 is supported' };
+  if (password === null)
+    return { code: RESULT.authMethodNotSupported, detail: 'only anonymous binds are supported' };
+  if (password !== '') return { code: RESULT.invalidCredentials, detail: 'invalid credentials' };
+  // RFC 4513 §5.1.2
+  if (name !== '')
+    return { code: RESULT.unwillingToPerform, detail: 'unauthenticated binds are not allowed' };
+  return { code: RESULT.success, detail: '' };
 }
