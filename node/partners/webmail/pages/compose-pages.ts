@@ -1,4 +1,4 @@
-/** The compose page: recipients, subject, and the form that it shares with the portal. */
+/** The compose page, which shares its form with the portal, and the pages for sent messages, drafts and unsent texts. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { findDisplayName } from '#domain/formats/address/displayed-addresses.ts';
@@ -48,41 +48,25 @@ const EXPANDED_CONTACTS_MAX = 5;
 
 const TITLES = { new: 'newMessage', answer: 'reply', all: 'replyAll', forward: 'forward' } as const;
 
-export function composePage(
-  pageContext: PageContext,
-  { form, contacts, original, draft, error, notice, ...rest }: ComposePage,
-): string {
+export function composePage(pageContext: PageContext, view: ComposePage): string {
+  const { form, contacts, original, draft, error, notice } = view;
   const t = webmailTexts(pageContext.language);
   const title = t(`compose.${TITLES[form.kind]}`);
   const hasNoRecipients = contacts.length === 0 && form.to.length === 0;
-  const nav = accountNav(pageContext, rest.sessionToken);
+  const nav = accountNav(pageContext, view.sessionToken);
   if (hasNoRecipients) return page(pageContext, title, html`<p>${t('compose.noContacts')}</p>${nav}`);
-  const [onlyContact] = contacts;
-  const to = form.to.length === 0 && contacts.length === 1 && onlyContact ? [onlyContact.address] : form.to;
-  const addressLists = original === null ? [] : [original.header.to, original.header.cc];
-  const unselected = contacts.filter(
-    ({ address }) => !to.some((candidate) => isSameAddress(candidate, address)),
-  );
-  const above = html`<input type="hidden" name="kind" value="${form.kind}">
-<input type="hidden" name="about" value="${form.about}">
-<input type="hidden" name="draft" value="${draft.name}">
-<input type="hidden" name="version" value="${draft.version}">
-${recipientPicker({ name: 'to', legend: t('compose.to'), contacts, addressLists, selectedAddresses: to, moreLabel: t('compose.moreRecipients') })}
-${recipientPicker({ name: 'cc', legend: t('compose.cc'), contacts: unselected, addressLists, selectedAddresses: form.cc, moreLabel: t('compose.moreRecipients') })}
-${rest.leftOut === '' ? null : html`<p class="note">${t('compose.leftOut', { people: rest.leftOut })}</p>`}
-<label for="subject">${t('common.subject')}</label>
-<input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
+  const above = headerFields(pageContext, view);
   const below = html`<button type="submit" class="quiet" formaction="./draft">${t('compose.saveDraft')}</button>
 <p class="hint" id="draft-state" role="status">${t('compose.draftNote')}</p>`;
   const props: ComposeFormProps = {
     action: `./write?kind=${form.kind}&about=${form.about}`,
-    formToken: rest.formToken,
-    submission: rest.submission,
+    formToken: view.formToken,
+    submission: view.submission,
     message: form.message,
     sessionEndedText: t('common.signedOutWhileWriting'),
     signInUrl: `./sign-in${form.about === '' ? '' : `?next=letters/${form.about}`}`,
     storageKey: `${form.kind} ${form.about} ${draft.name}`,
-    session: rest.storageId,
+    session: view.storageId,
     above,
     below,
     draft: { url: './draft', savedText: t('compose.draftSaved'), conflictText: t('compose.draftConflict') },
@@ -91,10 +75,33 @@ ${rest.leftOut === '' ? null : html`<p class="note">${t('compose.leftOut', { peo
     pageContext,
     title,
     html`${error === null ? null : alertBox(error)}${notice === null ? null : html`<p class="success" role="status">${notice}</p>`}
-${composeForm(pageContext, rest.limits, props)}
+${composeForm(pageContext, view.limits, props)}
 ${original === null ? null : originalHtml(pageContext, original)}
 ${nav}`,
   );
+}
+
+/** The fields above the text. A user's only contact is preselected. */
+function headerFields(
+  { language }: PageContext,
+  { form, contacts, original, draft, leftOut }: ComposePage,
+): Html {
+  const t = webmailTexts(language);
+  const [onlyContact] = contacts;
+  const to = form.to.length === 0 && contacts.length === 1 && onlyContact ? [onlyContact.address] : form.to;
+  const addressLists = original === null ? [] : [original.header.to, original.header.cc];
+  const unselected = contacts.filter(
+    ({ address }) => !to.some((candidate) => isSameAddress(candidate, address)),
+  );
+  return html`<input type="hidden" name="kind" value="${form.kind}">
+<input type="hidden" name="about" value="${form.about}">
+<input type="hidden" name="draft" value="${draft.name}">
+<input type="hidden" name="version" value="${draft.version}">
+${recipientPicker({ name: 'to', legend: t('compose.to'), contacts, addressLists, selectedAddresses: to, moreLabel: t('compose.moreRecipients') })}
+${recipientPicker({ name: 'cc', legend: t('compose.cc'), contacts: unselected, addressLists, selectedAddresses: form.cc, moreLabel: t('compose.moreRecipients') })}
+${leftOut === '' ? null : html`<p class="note">${t('compose.leftOut', { people: leftOut })}</p>`}
+<label for="subject">${t('common.subject')}</label>
+<input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
 }
 
 /** Mail clients vary the case of an address from one message to the next. */

@@ -57,8 +57,14 @@ ${code === 'app' || code === 'recovery' ? html`<p class="hint">${t('twoFactor.al
   );
 }
 
+interface FormState {
+  readonly formToken: string;
+  /** The password or code that was entered is incorrect. */
+  readonly isWrong: boolean;
+}
+
 /** Asks for the password before the second factors can be changed. */
-export function confirmPasswordPage(pageContext: PageContext, formToken: string, isWrong: boolean): string {
+export function confirmPasswordPage(pageContext: PageContext, { formToken, isWrong }: FormState): string {
   const t = webmailTexts(pageContext.language);
   return page(
     pageContext,
@@ -74,12 +80,17 @@ ${accountNav(pageContext, formToken)}`,
   );
 }
 
+interface PasskeyRegistration {
+  readonly passkeyChallenge: PasskeyChallenge;
+  readonly formToken: string;
+  /** The last attempt to add a passkey has failed. */
+  readonly hasFailed: boolean;
+}
+
 export function secondFactorPage(
   pageContext: PageContext,
   { app, passkeys, recovery }: SecondFactor,
-  passkeyChallenge: PasskeyChallenge,
-  formToken: string,
-  hasFailed: boolean,
+  { passkeyChallenge, formToken, hasFailed }: PasskeyRegistration,
 ): string {
   const t = webmailTexts(pageContext.language);
 
@@ -122,8 +133,7 @@ ${accountNav(pageContext, formToken)}`,
 export function appPage(
   pageContext: PageContext,
   { secret, uri, qrCodeUrl }: { readonly secret: string; readonly uri: string; readonly qrCodeUrl: string },
-  formToken: string,
-  isWrong: boolean,
+  { formToken, isWrong }: FormState,
 ): string {
   const t = webmailTexts(pageContext.language);
   return page(

@@ -17,7 +17,7 @@ export interface MessageRoute {
 }
 
 /** Streams a response body. The message stays open until the stream ends or the browser disconnects. */
-type StreamBody = (bytes: Iterable<Uint8Array> | Readable) => Readable;
+export type StreamBody = (bytes: Iterable<Uint8Array> | Readable) => Readable;
 
 export async function withMessage(
   session: Session,

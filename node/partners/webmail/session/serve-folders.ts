@@ -11,7 +11,8 @@ import { messageListPage } from '#node/partners/webmail/pages/message-list-page.
 import { deletePage } from '#node/partners/webmail/pages/message-pages.ts';
 import { domainForHost } from '#node/partners/webmail/protocol/site-branding.ts';
 import { type MessageRoute, sendNotFound } from './message-request.ts';
-import { serveFiles, serveMessage, servePdf } from './serve-message.ts';
+import { serveFiles, servePdf } from './serve-downloads.ts';
+import { serveMessage } from './serve-message.ts';
 import { listUncollectedNames, readVerifiedForm, type Session, sessionTimeZone } from './session.ts';
 
 async function saveIndex(session: Session): Promise<void> {

@@ -14,13 +14,16 @@ import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { MailboxSession } from './mailbox-session.ts';
-import { serveAccount, serveOwnKey, servePassword } from './serve-account.ts';
+import { serveAccount } from './serve-account.ts';
 import { serveCompose } from './serve-compose.ts';
 import { serveFirstMessage } from './serve-first-message.ts';
 import { serveFolders } from './serve-folders.ts';
 import { serveLockedMessages, withPasswordOnly } from './serve-locked.ts';
+import { serveOwnKey } from './serve-own-key.ts';
+import { servePassword } from './serve-password.ts';
 import { servePdfReplies } from './serve-pdf-replies.ts';
-import { serveSecondFactor, serveTwoFactorPrompt } from './serve-two-factor.ts';
+import { serveTwoFactorPrompt } from './serve-two-factor.ts';
+import { serveTwoFactorSetup } from './serve-two-factor-setup.ts';
 import { KEY_HEADER, readVerifiedForm, type Session, type SignInPort } from './session.ts';
 import { EXIT_UNCHECKED, SESSION_MS_MAX, type SessionConfig, type SessionParent } from './session-calls.ts';
 
@@ -52,7 +55,7 @@ export async function serveSession(config: SessionConfig, parent: SessionParent,
     serveCompose(app, session);
     serveFirstMessage(app, session);
     withPasswordOnly(app, session, (account) => {
-      for (const serve of [serveOwnKey, servePassword, serveSecondFactor, serveAccount])
+      for (const serve of [serveOwnKey, servePassword, serveTwoFactorSetup, serveAccount])
         serve(account, session);
     });
   }

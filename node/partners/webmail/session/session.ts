@@ -94,3 +94,9 @@ export async function listUncollectedNames(parent: SessionParent): Promise<reado
 /** The organisation's time zone, for dates that no script can convert to the reader's. */
 export const sessionTimeZone = ({ config }: Pick<Session, 'config'>): string =>
   config.shared.timeZone ?? 'UTC';
+
+/** The user's address and the organisation's domains. The address is known only after signing in. */
+export const getPartner = ({ config }: Session) => ({
+  address: config.address,
+  domains: config.shared.domains,
+});
