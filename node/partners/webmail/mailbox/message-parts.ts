@@ -1,4 +1,4 @@
-/** Flattens a message into its visible parts, in order: texts, images, invitations and forwarded messages. */
+/** Parses a message, and lists its visible parts (texts, images, invitations and forwarded messages) and its files. */
 
 import { lookup } from 'mrmime';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
@@ -23,39 +23,12 @@ import { buildForwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
 import type { Invitation } from '#node/formats/pdf/invitation.ts';
 import { type SanitisedHtml, sanitiseHtml } from './sanitise-html.ts';
 
-/** Attachments first, in their order, then the inline images. */
-export const listMessageFiles = (
-  { octets, entity, content }: ParsedMessage,
-  { truncatedTexts }: Pick<MessageParts, 'truncatedTexts'>,
-  language: Language,
-): readonly AttachedFile[] =>
-  collectAttachedFiles(
-    { octets, entity, attachOriginal: false },
-    { ...content, inlineImages: new Map(collectImages(content).map((picture, i) => [`${i}`, picture])) },
-    { displayedImages: new Set(), truncatedTexts },
-    PDF_LABELS[language],
-  );
-
-/** The positions in `listMessageFiles` of the inline images that the text shows, such as the logo of a signature. */
-export function findEmbeddedFiles({ content }: ParsedMessage, { parts }: MessageParts): ReadonlySet<number> {
-  const attached = new Set(content.attachments.map(({ entity }) => entity));
-  const shown = new Set(parts.flatMap((part) => (part.kind === 'html' ? [...part.sanitised.images] : [])));
-  const inline = collectImages(content).filter((picture) => !attached.has(picture));
-  return new Set(
-    inline.flatMap((picture, i) => (shown.has(picture) ? [content.attachments.length + i] : [])),
-  );
+/** A parsed message: its visible content and its attachments. */
+export interface ParsedMessage {
+  readonly octets: Octets;
+  readonly entity: MimeEntity;
+  readonly content: MessageContent;
 }
-
-export function replyToAddresses({ entity }: ParsedMessage): string[] {
-  const list = parseAddressList(firstValue(entity.header, 'reply-to') ?? '');
-  return list.ok ? list.mailboxes.map(({ address }) => address.text) : [];
-}
-
-/** Includes the pictures of the forwarded messages that the page shows. */
-const collectImages = ({ inlineImages, displayed }: MessageContent): MimeEntity[] => [
-  ...inlineImages.values(),
-  ...displayed.flatMap((part) => (part.kind === 'message' ? collectImages(part.content) : [])),
-];
 
 type LabelledRows = readonly (readonly [string, string])[];
 
@@ -103,75 +76,89 @@ function isDisplayable(octets: Octets, entity: MimeEntity): boolean {
 
 export async function extractMessageParts(
   { octets, content }: ParsedMessage,
-  { language, timeZone, showsRemoteImages, omitsLinkNotes }: DisplayOptions,
+  options: DisplayOptions,
 ): Promise<MessageParts> {
-  const parts: MessagePart[] = [];
-  const displayedImages = new Set<MimeEntity>();
-  const truncatedTexts: MimeEntity[] = [];
-  let imageBytes = 0;
-
-  const createPictureResolver =
-    (inlineImages: MessageContent['inlineImages']) =>
-    (source: string): MimeEntity | undefined => {
-      const entity = findPartByCid(source, inlineImages);
-      if (!entity || !isDisplayable(octets, entity)) return undefined;
-      imageBytes += entity.end - entity.bodyStart;
-      return imageBytes <= IMAGES_BYTES_MAX ? entity : undefined;
-    };
-
-  function addText(entity: MimeEntity, inlineImages: MessageContent['inlineImages']): void {
-    const { text, isTruncated } = readPartText(octets, entity);
-    const { value, parameters } = entity.contentType;
-    if (value === 'text/html') {
-      const sanitised = sanitiseHtml(text, {
-        resolveImage: createPictureResolver(inlineImages),
-        showsRemoteImages,
-        omitsLinkNotes,
-      });
-      for (const picture of sanitised.images) displayedImages.add(picture);
-      if (isTruncated || sanitised.isTruncated) truncatedTexts.push(entity);
-      parts.push({ kind: 'html', sanitised });
-      return;
-    }
-    if (isTruncated || text.length > PLAIN_CHARS_MAX) truncatedTexts.push(entity);
-    const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
-    const deletesSpace = parameters.get('delsp')?.toLowerCase() === 'yes';
-    parts.push({
-      kind: 'text',
-      lines: parseTextLines(text.slice(0, PLAIN_CHARS_MAX), isFlowed, deletesSpace),
-    });
-  }
-
-  async function addMessage(message: MessageContent): Promise<void> {
-    for (const part of message.displayed) {
-      if (part.kind === 'message') {
-        const rows = buildForwardedRows(part.content, language, PDF_LABELS[language]);
-        parts.push({ kind: 'forwarded', subject: part.content.headers.subject, rows });
-        await addMessage(part.content);
-      } else if (part.kind === 'text') addText(part.entity, message.inlineImages);
-      else if (part.kind === 'picture') {
-        if (isDisplayable(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
-      } else {
-        // Loaded on demand, because the parser is large and rarely needed.
-        const { summariseInvitation } = await import('#node/formats/pdf/invitation.ts');
-        const invitation = summariseInvitation(readPartText(octets, part.entity).text, language, {
-          timeZone,
-        });
-        if (invitation) parts.push({ kind: 'invitation', ...invitation });
-      }
-    }
-  }
-  await addMessage(content);
-  const isEmbeddedInText = (part: MessagePart): boolean =>
-    part.kind === 'picture' && displayedImages.has(part.entity);
-  return { parts: parts.filter((part) => !isEmbeddedInText(part)), truncatedTexts };
+  const collector = new PartCollector(octets, options);
+  await collector.addMessage(content);
+  return collector.finish();
 }
 
-/** A parsed message: its visible content and its attachments. */
-export interface ParsedMessage {
-  readonly octets: Octets;
-  readonly entity: MimeEntity;
-  readonly content: MessageContent;
+class PartCollector {
+  readonly #octets: Octets;
+  readonly #options: DisplayOptions;
+  readonly #parts: MessagePart[] = [];
+  readonly #truncatedTexts: MimeEntity[] = [];
+  /** The images that an HTML part shows. */
+  readonly #embeddedImages = new Set<MimeEntity>();
+  #imageBytes = 0;
+
+  constructor(octets: Octets, options: DisplayOptions) {
+    this.#octets = octets;
+    this.#options = options;
+  }
+
+  async addMessage({ displayed, inlineImages }: MessageContent): Promise<void> {
+    for (const part of displayed) {
+      if (part.kind === 'message') await this.#addForwarded(part.content);
+      else if (part.kind === 'picture') this.#addPicture(part.entity);
+      else if (part.kind !== 'text') await this.#addInvitation(part.entity);
+      else if (part.entity.contentType.value === 'text/html') this.#addHtml(part.entity, inlineImages);
+      else this.#addPlainText(part.entity);
+    }
+  }
+
+  finish(): MessageParts {
+    const parts = this.#parts.filter(
+      (part) => part.kind !== 'picture' || !this.#embeddedImages.has(part.entity),
+    );
+    return { parts, truncatedTexts: this.#truncatedTexts };
+  }
+
+  #addForwarded(content: MessageContent): Promise<void> {
+    const { language } = this.#options;
+    const rows = buildForwardedRows(content, language, PDF_LABELS[language]);
+    this.#parts.push({ kind: 'forwarded', subject: content.headers.subject, rows });
+    return this.addMessage(content);
+  }
+
+  #addPicture(entity: MimeEntity): void {
+    if (isDisplayable(this.#octets, entity)) this.#parts.push({ kind: 'picture', entity });
+  }
+
+  async #addInvitation(entity: MimeEntity): Promise<void> {
+    const { language, timeZone } = this.#options;
+    // Loaded on demand, because the parser is large and rarely needed.
+    const { summariseInvitation } = await import('#node/formats/pdf/invitation.ts');
+    const invitation = summariseInvitation(readPartText(this.#octets, entity).text, language, { timeZone });
+    if (invitation) this.#parts.push({ kind: 'invitation', ...invitation });
+  }
+
+  #addHtml(entity: MimeEntity, inlineImages: MessageContent['inlineImages']): void {
+    const { showsRemoteImages, omitsLinkNotes } = this.#options;
+    const { text, isTruncated } = readPartText(this.#octets, entity);
+    const resolveImage = (source: string) => this.#resolveImage(source, inlineImages);
+    const sanitised = sanitiseHtml(text, { resolveImage, showsRemoteImages, omitsLinkNotes });
+    for (const image of sanitised.images) this.#embeddedImages.add(image);
+    if (isTruncated || sanitised.isTruncated) this.#truncatedTexts.push(entity);
+    this.#parts.push({ kind: 'html', sanitised });
+  }
+
+  #addPlainText(entity: MimeEntity): void {
+    const { text, isTruncated } = readPartText(this.#octets, entity);
+    if (isTruncated || text.length > PLAIN_CHARS_MAX) this.#truncatedTexts.push(entity);
+    const { parameters } = entity.contentType;
+    const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
+    const deletesSpace = parameters.get('delsp')?.toLowerCase() === 'yes';
+    const lines = parseTextLines(text.slice(0, PLAIN_CHARS_MAX), isFlowed, deletesSpace);
+    this.#parts.push({ kind: 'text', lines });
+  }
+
+  #resolveImage(source: string, inlineImages: MessageContent['inlineImages']): MimeEntity | undefined {
+    const entity = findPartByCid(source, inlineImages);
+    if (!entity || !isDisplayable(this.#octets, entity)) return undefined;
+    this.#imageBytes += entity.end - entity.bodyStart;
+    return this.#imageBytes <= IMAGES_BYTES_MAX ? entity : undefined;
+  }
 }
 
 /** Returns null if the message exceeds the parser's limits, in which case it can only be downloaded. */
@@ -193,3 +180,37 @@ function tryParseMime(octets: Octets): MimeEntity | null {
   const parsed = parseMime(octets);
   return parsed.kind === 'failed' ? null : parsed.value;
 }
+
+/** Attachments first, in their order, then the inline images. */
+export const listMessageFiles = (
+  { octets, entity, content }: ParsedMessage,
+  { truncatedTexts }: Pick<MessageParts, 'truncatedTexts'>,
+  language: Language,
+): readonly AttachedFile[] =>
+  collectAttachedFiles(
+    { octets, entity, attachOriginal: false },
+    { ...content, inlineImages: new Map(collectImages(content).map((picture, i) => [`${i}`, picture])) },
+    { displayedImages: new Set(), truncatedTexts },
+    PDF_LABELS[language],
+  );
+
+/** The positions in `listMessageFiles` of the inline images that the text shows, such as the logo of a signature. */
+export function findEmbeddedFiles({ content }: ParsedMessage, { parts }: MessageParts): ReadonlySet<number> {
+  const attached = new Set(content.attachments.map(({ entity }) => entity));
+  const shown = new Set(parts.flatMap((part) => (part.kind === 'html' ? [...part.sanitised.images] : [])));
+  const inline = collectImages(content).filter((picture) => !attached.has(picture));
+  return new Set(
+    inline.flatMap((picture, i) => (shown.has(picture) ? [content.attachments.length + i] : [])),
+  );
+}
+
+export function replyToAddresses({ entity }: ParsedMessage): string[] {
+  const list = parseAddressList(firstValue(entity.header, 'reply-to') ?? '');
+  return list.ok ? list.mailboxes.map(({ address }) => address.text) : [];
+}
+
+/** Includes the pictures of the forwarded messages that the page shows. */
+const collectImages = ({ inlineImages, displayed }: MessageContent): MimeEntity[] => [
+  ...inlineImages.values(),
+  ...displayed.flatMap((part) => (part.kind === 'message' ? collectImages(part.content) : [])),
+];

@@ -7,6 +7,7 @@ import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { Client } from '#node/platform/ipc/port.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { HeaderCache, INDEXED_MIN, type NewIndex } from './header-cache.ts';
 import type { ItemCalls } from './item-calls.ts';
 import type { Keyring } from './keyring.ts';
 
@@ -45,46 +46,23 @@ const BATCH_SIZE = 50;
 const PREFETCH_MS = 2_000;
 
 export function openMailbox(folder: string, keyring: Keyring, parent: Client<ItemCalls>): OpenMailbox {
-  /** Keyed by name and version, since a header never changes. */
-  const headers = new Map<string, MessageHeader>();
-  const open: OpenRow = (row) => openMailboxFile(folder, keyring, row);
-
-  async function getHeader(row: ItemRow): Promise<MessageHeader | null> {
-    const key = headerKey(row);
-    const cached = headers.get(key);
-    if (cached) return cached;
-    const header = await readHeader(row, open);
-    if (header) headers.set(key, header);
-    return header;
-  }
-
-  const index = new HeaderIndex(headers, open);
-  const fetchItems = (): Promise<readonly ItemRow[]> => parent.listItems({});
-  /** Fetched while the browser follows the sign-in redirect, and used once. */
-  let prefetched: Promise<readonly ItemRow[]> | null = fetchItems();
-  prefetched.catch(() => {});
-  setTimeout(() => {
-    prefetched = null;
-  }, PREFETCH_MS).unref();
-  const getItems = (): Promise<readonly ItemRow[]> => {
-    const items = prefetched ?? fetchItems();
-    prefetched = null;
-    return items;
-  };
+  const open = (row: ItemRow) => openMailboxFile(folder, keyring, row);
+  const headers = new HeaderCache(open);
+  const getItems = prefetchItems(parent);
 
   return {
     listRows: async (mailFolder) => filterByPrefix(await getItems(), NAME_PREFIXES[mailFolder]),
     async withHeaders(rows) {
-      if (rows.length >= INDEXED_MIN) await index.load(getItems);
+      if (rows.length >= INDEXED_MIN) await headers.loadIndex(getItems);
       const listed: ListedMessage[] = [];
       for (const [i, row] of rows.entries()) {
-        const header = await getHeader(row);
+        const header = await headers.get(row);
         if (header) listed.push({ row, header });
         if (i % BATCH_SIZE === BATCH_SIZE - 1) await setImmediate();
       }
       return listed;
     },
-    buildIndex: async () => (headers.size < INDEXED_MIN ? null : index.rebuild(await getItems())),
+    buildIndex: async () => (headers.size < INDEXED_MIN ? null : headers.rebuildIndex(await getItems())),
     async openMessage(name) {
       if (!/^[ms]\./.test(name)) return null;
       const rows = filterByPrefix(await getItems(), name.slice(0, 2));
@@ -101,36 +79,25 @@ export function openMailbox(folder: string, keyring: Keyring, parent: Client<Ite
   };
 }
 
+/** Lists the items while the browser follows the sign-in redirect. The returned function uses that list once, if it is recent. */
+function prefetchItems(parent: Client<ItemCalls>): () => Promise<readonly ItemRow[]> {
+  let prefetched: Promise<readonly ItemRow[]> | null = parent.listItems({});
+  prefetched.catch(() => {});
+  setTimeout(() => {
+    prefetched = null;
+  }, PREFETCH_MS).unref();
+  return () => {
+    const items = prefetched ?? parent.listItems({});
+    prefetched = null;
+    return items;
+  };
+}
+
 /** Newest first. */
 const filterByPrefix = (items: readonly ItemRow[], prefix: string): readonly ItemRow[] =>
   items
     .filter(({ name }) => name.startsWith(prefix))
     .sort((a, b) => b.atMs - a.atMs || (a.name < b.name ? 1 : -1));
-
-/** A damaged message gets an empty header, so that it is still listed. */
-async function readHeader(row: ItemRow, open: OpenRow): Promise<MessageHeader | null> {
-  try {
-    const file = await open(row);
-    file.close();
-    return file.header;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    if (!(error instanceof SealedFileError)) throw error;
-    const { atMs, sizeBytes } = row;
-    return {
-      v: 1,
-      from: '',
-      to: '',
-      cc: '',
-      subject: '',
-      atMs,
-      sizeBytes,
-      files: 0,
-      writer: '',
-      messageId: '',
-    };
-  }
-}
 
 /** Rejects with SealedFileError when any part of it is damaged, with ENOENT when it was deleted meanwhile. */
 export function openMailboxFile(
@@ -149,68 +116,4 @@ export function openMailboxFile(
     }
     throw new SealedFileError('cannot decrypt the file key');
   });
-}
-
-/** Fewer messages than this are read directly, and this many new ones justify a new index. */
-const INDEXED_MIN = 200;
-
-const isIndex = ({ name }: ItemRow): boolean => name.startsWith('c.');
-const headerKey = ({ name, version }: ItemRow): string => `${name} ${version}`;
-
-type OpenRow = (row: ItemRow) => Promise<OpenedFile<MessageHeader>>;
-
-interface NewIndex {
-  readonly content: Uint8Array;
-  /** The names of the indexes that it replaces. */
-  readonly replaced: readonly string[];
-}
-
-/**
- * Caches a large mailbox's headers in one sealed file, so that the next session can search without opening every
- * message. Anything missing or damaged is read from the messages instead.
- *
- * `headers` is the session's header cache, keyed by `headerKey`. Loading the index adds to it.
- */
-class HeaderIndex {
-  readonly #headers: Map<string, MessageHeader>;
-  readonly #open: OpenRow;
-  /** The keys in the stored index, or null until it has been loaded. */
-  #storedKeys: ReadonlySet<string> | null = null;
-
-  constructor(headers: Map<string, MessageHeader>, open: OpenRow) {
-    this.#headers = headers;
-    this.#open = open;
-  }
-
-  async load(items: () => Promise<readonly ItemRow[]>): Promise<void> {
-    if (this.#storedKeys !== null) return;
-    this.#storedKeys = new Set();
-    const [newest] = (await items()).filter(isIndex).sort((a, b) => b.atMs - a.atMs);
-    if (!newest) return;
-    try {
-      const { octets, close } = await this.#open(newest);
-      const text = Buffer.from(octets.slice(0, octets.sizeBytes)).toString('utf8');
-      close();
-      const entries = JSON.parse(text) as readonly (readonly [string, MessageHeader])[];
-      for (const [key, header] of entries) this.#headers.set(key, header);
-      this.#storedKeys = new Set(entries.map(([key]) => key));
-    } catch (error) {
-      const isGone = (error as NodeJS.ErrnoException).code === 'ENOENT';
-      if (!isGone && !(error instanceof SealedFileError)) throw error;
-    }
-  }
-
-  /** Returns a new index, or null if the stored one is good enough. An index that lists a deleted message is always replaced. */
-  rebuild(items: readonly ItemRow[]): NewIndex | null {
-    const storedKeys = this.#storedKeys ?? new Set();
-    const entries = items.flatMap((row) => {
-      const header = this.#headers.get(headerKey(row));
-      return header ? [[headerKey(row), header] as const] : [];
-    });
-    const indexedCount = entries.filter(([key]) => storedKeys.has(key)).length;
-    if (indexedCount === storedKeys.size && entries.length - indexedCount < INDEXED_MIN) return null;
-    this.#storedKeys = new Set(entries.map(([key]) => key));
-    const replaced = items.filter(isIndex).map(({ name }) => name);
-    return { content: Buffer.from(JSON.stringify(entries)), replaced };
-  }
 }
