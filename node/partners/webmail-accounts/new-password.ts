@@ -119,29 +119,33 @@ export async function resetPassword(
     currentAccounts[0];
   if (!primary) return { kind: 'refused', refusal: 'unknown' };
   const stream = accountStream(primary);
-  const result = await resetAccountPassword(ports, stream, format, options, metaForAccount(meta, primary));
+  const reset = { ...options, format };
+  const result = await resetAccountPassword(ports, stream, reset, metaForAccount(meta, primary));
   if (result.kind === 'refused') return result;
   const sameAs = { stream, version: result.account.password };
   for (const other of currentAccounts.filter((account) => account !== primary))
     await resetAccountPassword(
       ports,
       accountStream(other),
-      format,
-      options,
+      { ...reset, sameAs },
       metaForAccount(meta, other),
-      sameAs,
     );
   return result;
+}
+
+interface AccountReset extends ResetOptions {
+  readonly format: PasswordFormat;
+  /** The event whose password is used instead of a new one. */
+  readonly sameAs?: { readonly stream: string; readonly version: number };
 }
 
 async function resetAccountPassword(
   { ledger, keys }: AccountPorts,
   stream: string,
-  { form, bits, isShort = false }: PasswordFormat,
-  { reopen, ...rest }: ResetOptions,
+  { format, sameAs, reopen, ...requester }: AccountReset,
   meta: CommandMeta,
-  sameAs?: { readonly stream: string; readonly version: number },
 ): Promise<ResetPasswordResult> {
+  const { form, bits, isShort = false } = format;
   let refusal: 'unknown' | 'already-open' | null = null;
   const account = await appendCommands(
     ledger,
@@ -165,7 +169,7 @@ async function resetAccountPassword(
       });
       return {
         type: reopen ? 'ReopenWebmailAccount' : 'ResetWebmailPassword',
-        ...rest,
+        ...requester,
         lock: created.lock,
         password: toRecordedSecret(created.password),
         at: meta.atMs,

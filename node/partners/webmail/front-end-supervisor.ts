@@ -33,57 +33,74 @@ export interface FrontEnd {
 
 /** Resolves once the front end is listening. `isIdle`: nobody is signed in. */
 export async function superviseFrontEnd(
-  { settings, layout, log }: ProcessContext,
+  context: ProcessContext,
   calls: FrontEndCalls & VisitorCalls,
   isIdle: () => boolean,
 ): Promise<FrontEnd> {
-  const fork = prepareCluster({ settings, layout });
-  const sync = createSyncHandler([visitorFoldersPath(layout)]);
-  let current: Worker | null = null;
-  let startedAtMs = 0;
-  let idleSinceMs = 0;
-  let isUsed = false;
-  let stopping = false;
+  const supervisor = new FrontEndSupervisor(context, calls);
+  await supervisor.start(isIdle);
+  return { restart: () => supervisor.restart(), stop: () => supervisor.stop() };
+}
+
+class FrontEndSupervisor {
+  readonly #context: ProcessContext;
+  readonly #calls: FrontEndCalls & VisitorCalls;
+  readonly #fork: () => Worker;
+  readonly #sync: FrontEndPort['sync'];
+  #timer: NodeJS.Timeout | undefined;
+  #current: Worker | null = null;
+  #startedAtMs = 0;
+  #idleSinceMs = 0;
+  /** The current worker has served a visitor. */
+  #isUsed = false;
+  #isStopping = false;
+
+  constructor(context: ProcessContext, calls: FrontEndCalls & VisitorCalls) {
+    this.#context = context;
+    this.#calls = calls;
+    this.#fork = prepareCluster(context);
+    this.#sync = createSyncHandler([visitorFoldersPath(context.layout)]);
+  }
+
+  start(isIdle: () => boolean): Promise<void> {
+    this.#timer = setInterval(() => {
+      const nowMs = performance.now();
+      if (!isIdle()) this.#idleSinceMs = nowMs;
+      const isDue = nowMs - this.#idleSinceMs > IDLE_MS || nowMs - this.#startedAtMs > AGE_MAX_MS;
+      if (this.#isUsed && isDue) void this.restart();
+    }, POLL_MS);
+    return this.#spawn();
+  }
+
+  restart(): Promise<void> {
+    const opened = this.#spawn();
+    opened.catch((error: Error) =>
+      this.#context.log.error({ error: error.message }, 'cannot restart the front end'),
+    );
+    return opened;
+  }
+
+  stop(): void {
+    this.#isStopping = true;
+    clearInterval(this.#timer);
+    for (const worker of Object.values(cluster.workers ?? {})) worker?.process.kill();
+  }
 
   /** Rejects if the port cannot be opened. */
-  function spawn(): Promise<void> {
+  #spawn(): Promise<void> {
     const opened = Promise.withResolvers<void>();
-    const reportListenError = (details: object): void =>
-      opened.reject(Object.assign(new Error('cannot open the port'), details));
-    const worker = fork();
-    current = worker;
-    startedAtMs = performance.now();
-    isUsed = false;
-    /**
-     * Anonymous requests count too: an invitation link contains an address, and a form from an expired session contains
-     * its text.
-     */
-    const trackUse =
-      <Params, Result>(call: (params: Params) => Result) =>
-      (params: Params): Result => {
-        isUsed = true;
-        idleSinceMs = performance.now();
-        return call(params);
-      };
-    const { beginSession, session, getSharedSettings, branding } = calls;
-    const tracked = {
-      beginSession: trackUse(beginSession),
-      session: trackUse(session),
-      getSharedSettings: trackUse(getSharedSettings),
-      branding: trackUse(branding),
-    };
-    const gateway = settings.webmail?.builtIn ? { name: settings.node, dataFolder: layout.root } : null;
-    const getConfig = () => ({ ...calls.start({}), virtual: getVirtualListeners(settings), gateway });
-    serveChild<FrontEndPort>(
-      worker.process,
-      { ...calls, ...tracked, start: getConfig, reportListenError, sync },
-      (error, method) => log.error({ method, error: error.message }, 'call from the front end failed'),
+    const worker = this.#fork();
+    this.#current = worker;
+    this.#startedAtMs = performance.now();
+    this.#isUsed = false;
+    this.#serveCalls(worker, (details) =>
+      opened.reject(Object.assign(new Error('cannot open the port'), details)),
     );
     worker.once('exit', (code) => {
       opened.reject(new Error('the front end exited during start-up'));
-      if (stopping || worker !== current) return;
-      log.warn({ code }, 'front end exited; restarting');
-      setTimeout(restart, RESTART_DELAY_MS);
+      if (this.#isStopping || worker !== this.#current) return;
+      this.#context.log.warn({ code }, 'front end exited; restarting');
+      setTimeout(() => this.restart(), RESTART_DELAY_MS);
     });
     worker.process.on('message', (message) => {
       if (message !== 'ready') return;
@@ -95,27 +112,32 @@ export async function superviseFrontEnd(
     return opened.promise;
   }
 
-  function restart(): Promise<void> {
-    const opened = spawn();
-    opened.catch((error: Error) => log.error({ error: error.message }, 'cannot restart the front end'));
-    return opened;
+  #serveCalls(worker: Worker, reportListenError: (details: object) => void): void {
+    const { settings, layout, log } = this.#context;
+    const calls = this.#calls;
+    // Anonymous requests count too: an invitation link contains an address, and a form from an expired session contains its text.
+    const tracked = {
+      beginSession: this.#trackUse(calls.beginSession),
+      session: this.#trackUse(calls.session),
+      getSharedSettings: this.#trackUse(calls.getSharedSettings),
+      branding: this.#trackUse(calls.branding),
+    };
+    const gateway = settings.webmail?.builtIn ? { name: settings.node, dataFolder: layout.root } : null;
+    const getConfig = () => ({ ...calls.start({}), virtual: getVirtualListeners(settings), gateway });
+    serveChild<FrontEndPort>(
+      worker.process,
+      { ...calls, ...tracked, start: getConfig, reportListenError, sync: this.#sync },
+      (error, method) => log.error({ method, error: error.message }, 'call from the front end failed'),
+    );
   }
 
-  const timer = setInterval(() => {
-    const now = performance.now();
-    if (!isIdle()) idleSinceMs = now;
-    if (isUsed && (now - idleSinceMs > IDLE_MS || now - startedAtMs > AGE_MAX_MS)) void restart();
-  }, POLL_MS);
-
-  await spawn();
-  return {
-    restart,
-    stop() {
-      stopping = true;
-      clearInterval(timer);
-      for (const worker of Object.values(cluster.workers ?? {})) worker?.process.kill();
-    },
-  };
+  #trackUse<Params, Result>(call: (params: Params) => Result): (params: Params) => Result {
+    return (params) => {
+      this.#isUsed = true;
+      this.#idleSinceMs = performance.now();
+      return call(params);
+    };
+  }
 }
 
 /** Returns a function that starts a worker, with few permissions and an almost empty environment. */

@@ -36,9 +36,10 @@ export function createMailboxCalls(
 }
 
 function createItemCalls(
-  { store, writeNote }: SessionDeps,
+  deps: SessionDeps,
   session: Session,
 ): Pick<SessionCalls, 'listItems' | 'listLocked' | 'setFlag' | 'getRemovalReason' | 'setUnread'> {
+  const { store } = deps;
   const { mailbox } = session;
   return {
     // The session cannot use the metadata sealed to the gateways, which is half of each row.
@@ -55,31 +56,7 @@ function createItemCalls(
         .sort((a, b) => b.atMs - a.atMs)
         .map((row) => ({ name: row.name, signIn: row.signIn ?? DEFAULT_SIGN_IN, token: row.link?.token }));
     },
-    async setFlag({ name, flag }) {
-      const atMs = Date.now();
-      const isPdfMailbox = (await store.getMailbox(mailbox))?.record.ofPdf === true;
-      const existing = await store.getItem(mailbox, name);
-      if (!existing || !isAccessibleWith(existing, session.methods)) return false;
-      let noteError: unknown = null;
-      const item = await store.updateItem(mailbox, name, (current) => {
-        if (current[`${flag}AtMs`] !== undefined || removalReason(current) !== null) return current;
-        const { about } = current;
-        // Only the metadata identifies the owner of a PDF mailbox, and older copies have none.
-        const shouldNotify = flag !== 'gone' && (!isPdfMailbox || about !== undefined);
-        const signIn = flag === 'read' && { signIn: [...session.methods] };
-        try {
-          // Write the note before updating the row. After a crash it is sent twice, which the gateways tolerate.
-          if (shouldNotify)
-            writeNote({ note: flag, mailbox, item: name, atMs, ...(about && { about }), ...signIn });
-        } catch (error) {
-          noteError = error; // Fail only this call; throwing here would break the store.
-          return current;
-        }
-        return { ...current, [`${flag}AtMs`]: atMs };
-      });
-      if (noteError !== null) throw noteError;
-      return item !== null && removalReason(item) === null;
-    },
+    setFlag: (params) => setFlag(deps, session, params),
     async getRemovalReason({ name }) {
       const item = await store.getItem(mailbox, name);
       return item && removalReason(item);
@@ -91,6 +68,37 @@ function createItemCalls(
       await store.mergeItem(mailbox, { ...item, newAgain });
     },
   };
+}
+
+async function setFlag(
+  { store, writeNote }: SessionDeps,
+  session: Session,
+  { name, flag }: Parameters<SessionCalls['setFlag']>[0],
+): Promise<boolean> {
+  const { mailbox } = session;
+  const atMs = Date.now();
+  const isPdfMailbox = (await store.getMailbox(mailbox))?.record.ofPdf === true;
+  const existing = await store.getItem(mailbox, name);
+  if (!existing || !isAccessibleWith(existing, session.methods)) return false;
+  let noteError: unknown = null;
+  const item = await store.updateItem(mailbox, name, (current) => {
+    if (current[`${flag}AtMs`] !== undefined || removalReason(current) !== null) return current;
+    const { about } = current;
+    // Only the metadata identifies the owner of a PDF mailbox, and older copies have none.
+    const shouldNotify = flag !== 'gone' && (!isPdfMailbox || about !== undefined);
+    const signIn = flag === 'read' && { signIn: [...session.methods] };
+    try {
+      // Write the note before updating the row. After a crash it is sent twice, which the gateways tolerate.
+      if (shouldNotify)
+        writeNote({ note: flag, mailbox, item: name, atMs, ...(about && { about }), ...signIn });
+    } catch (error) {
+      noteError = error; // Fail only this call; throwing here would break the store.
+      return current;
+    }
+    return { ...current, [`${flag}AtMs`]: atMs };
+  });
+  if (noteError !== null) throw noteError;
+  return item !== null && removalReason(item) === null;
 }
 
 function createSignInCalls(

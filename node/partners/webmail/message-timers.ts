@@ -1,13 +1,12 @@
 /**
  * Time-based actions on messages: announcing new ones in batches, warning before unread ones expire, and deleting expired
- * ones. Each action writes one note per message, and the gateways send the emails. Messages that were in transit when the
- * owner closed the mailbox are deleted too, because nobody can read them. A note is an event reported to the gateways
- * (protocol/notes.ts). A row records when its announcement and its expiry warning were requested,
- * in `waitingToldAtMs` and `endingToldAtMs` (legacy names).
+ * ones. Messages that were in transit when the owner closed the mailbox are deleted too, because nobody can read them.
  *
- * It follows the store's changes, so a tick costs nothing while nothing is due. Only messages that are due soon are kept
- * in memory; all rows are read once a day to find the next ones. A note is written before its row is updated, so after a crash it is
- * sent twice, which the gateways tolerate.
+ * Each action writes a note, an event for the gateways (protocol/notes.ts), and they send the emails. The note is written
+ * before its row is updated, so after a crash it is sent twice, which the gateways tolerate.
+ *
+ * The timers follow the store's changes, so a tick costs nothing while nothing is due. Only messages that are due soon are
+ * kept in memory; all rows are read once a day to find the next ones.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -46,6 +45,13 @@ interface TrackedMessage {
   readonly dueAtMs: number;
   /** When this server first saw it. */
   readonly arrivedAtMs: number;
+}
+
+/** The actions of one tick on one mailbox. */
+interface MailboxRound {
+  readonly mailbox: string;
+  readonly nowMs: number;
+  readonly notify: WriteNote;
 }
 
 type Store = Pick<MailboxStore, 'listChanges' | 'getMailbox' | 'listItems' | 'getItem' | 'mergeItem'>;
@@ -124,41 +130,55 @@ class MessageSchedule implements MessageTimers {
       if (!mailboxRow?.record.ofPdf || (note.note === 'ended' && note.about !== undefined))
         this.#writeNote(note);
     };
-    const rows = await this.#store.listItems(mailbox);
-    const updateRows = async (targets: readonly ItemRow[], timestamps: Partial<ItemRow>): Promise<void> => {
-      for (const row of targets) await this.#store.mergeItem(mailbox, { ...row, ...timestamps });
-    };
-    const noteFields = ({ name, about }: ItemRow) => ({
-      mailbox,
-      item: name,
-      atMs: nowMs,
-      ...(about && { about }),
-    });
-    const arrivalTime = ({ name }: ItemRow): number =>
-      this.#messages.get(`item/${mailbox}/${name}`)?.arrivedAtMs ?? nowMs;
+    const round = { mailbox, nowMs, notify };
+    const remaining = await this.#deleteExpired(round, await this.#store.listItems(mailbox));
+    const unread = remaining.filter(isUnread);
+    await this.#announce(round, unread);
+    await this.#warnOfExpiry(round, unread);
+  }
+
+  /** Returns the other rows. */
+  async #deleteExpired(round: MailboxRound, rows: readonly ItemRow[]): Promise<ItemRow[]> {
+    const { mailbox, nowMs, notify } = round;
     const expired = rows.filter(
-      (row) => expiryTime(row) <= nowMs || this.#deletionTime(mailbox, arrivalTime(row)) <= nowMs,
+      (row) =>
+        expiryTime(row) <= nowMs || this.#deletionTime(mailbox, this.#arrivalTime(round, row)) <= nowMs,
     );
     for (const row of expired) if (isUnread(row)) notify(expiredUnreadNote(mailbox, row, nowMs));
-    await updateRows(expired, { goneAtMs: nowMs });
-    const unread = rows.filter((row) => isUnread(row) && !expired.includes(row));
+    await this.#updateRows(mailbox, expired, { goneAtMs: nowMs });
+    return rows.filter((row) => !expired.includes(row));
+  }
 
-    const waiting = unread.filter((row) => announceTime(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
-    if (waiting[0]) {
-      notify({ note: 'waiting', ...noteFields(waiting[0]), cameAtMs: Math.max(...waiting.map(arrivalTime)) });
-      await updateRows(waiting, { waitingToldAtMs: nowMs }); // legacy name
-    }
+  /** One note, about the newest message, covers all that are due. */
+  async #announce(round: MailboxRound, unread: readonly ItemRow[]): Promise<void> {
+    const { mailbox, nowMs, notify } = round;
+    const due = unread.filter((row) => announceTime(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
+    const [newest] = due;
+    if (!newest) return;
+    const cameAtMs = Math.max(...due.map((row) => this.#arrivalTime(round, row)));
+    notify({ note: 'waiting', ...toNoteFields(round, newest), cameAtMs });
+    await this.#updateRows(mailbox, due, { waitingToldAtMs: nowMs }); // legacy name
+  }
 
+  async #warnOfExpiry(round: MailboxRound, unread: readonly ItemRow[]): Promise<void> {
+    const { mailbox, nowMs, notify } = round;
     const [first] = unread
       .filter((row) => warningTime(row) <= nowMs)
       .sort((a, b) => expiryTime(a) - expiryTime(b));
-    if (first) {
-      notify({ note: 'ending', ...noteFields(first), endsAtMs: expiryTime(first) });
-      const warned = unread.filter(
-        (row) => row.endingToldAtMs === undefined && warningTime(row) <= nowMs + WARNING_WINDOW_MS, // legacy name
-      );
-      await updateRows(warned, { endingToldAtMs: nowMs }); // legacy name
-    }
+    if (!first) return;
+    notify({ note: 'ending', ...toNoteFields(round, first), endsAtMs: expiryTime(first) });
+    const warned = unread.filter(
+      (row) => row.endingToldAtMs === undefined && warningTime(row) <= nowMs + WARNING_WINDOW_MS, // legacy name
+    );
+    await this.#updateRows(mailbox, warned, { endingToldAtMs: nowMs }); // legacy name
+  }
+
+  #arrivalTime({ mailbox, nowMs }: MailboxRound, { name }: ItemRow): number {
+    return this.#messages.get(`item/${mailbox}/${name}`)?.arrivedAtMs ?? nowMs;
+  }
+
+  async #updateRows(mailbox: string, rows: readonly ItemRow[], timestamps: Partial<ItemRow>): Promise<void> {
+    for (const row of rows) await this.#store.mergeItem(mailbox, { ...row, ...timestamps });
   }
 
   /** Recalled messages are not returned by `listItems`, so they are expired separately. */
@@ -205,6 +225,13 @@ export function startMessageTimers(
     (error) => log.error({ error: error.message }, 'message timers failed'),
   );
 }
+
+const toNoteFields = ({ mailbox, nowMs }: MailboxRound, { name, about }: ItemRow) => ({
+  mailbox,
+  item: name,
+  atMs: nowMs,
+  ...(about && { about }),
+});
 
 const expiryTime = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
 

@@ -12,9 +12,10 @@ import type { CountedRequest, FrontEndCalls, SessionHandle } from './front-end/f
 import { createMailboxCalls } from './mailbox-calls.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
 import type { CodeMessage } from './protocol/sign-in-requests.ts';
+import type { SessionCalls } from './session/session-calls.ts';
 import { type SessionChild, startSessionChild } from './session-child.ts';
 import { findSession, passwordChosenAtMs, type Session, type SessionDeps } from './session-state.ts';
-import { isOpen } from './store/mailbox-rows.ts';
+import { isOpen, type MailboxRow } from './store/mailbox-rows.ts';
 import { getSecondFactor } from './store/owner-row.ts';
 
 /**
@@ -193,36 +194,9 @@ export class SignInAttempts {
       folder: uploadFolder,
       retentionDays: sharedSettings.keepDays,
     });
-    child.once('exit', (exitCode) => {
-      this.#sessions.delete(id);
-      // A session that has rejected its password or code exits with 0.
-      if (session.state === 'checking' && exitCode !== 0) {
-        if (mailboxCounterKey) failedSignIns.withdrawAttempt(mailboxCounterKey, mailboxCounterKey, atMs);
-        attempt.markUnchecked(1);
-      }
-      if (this.#isStopping || session.state !== 'open') return;
-      calls
-        .endSession({ id })
-        .catch((error: Error) => log.error({ error: error.message }, 'cannot record the end of a session'));
-    });
-    const started = begin(
-      {
-        key,
-        mailbox: row && isOpen(row) ? mailbox : '',
-        stored: { mailbox, passwordVersion: storedRow?.record.series ?? 0 },
-        verifiedMethods: this.#listVerifiedCodeMethods(attempt.previousCookieDigest, mailbox),
-        lock: row && isOpen(row) ? (row.chosen?.lock ?? row.record.lock) : null,
-        mustChangePassword: row?.chosen === null && !row.record.ofPdf,
-        isPdfMailbox: row?.record.ofPdf === true,
-        publicKey: row?.record.publicKey ?? '',
-        sealedSecondFactor: row ? getSecondFactor(row.owner, row.record.publicKey) : null,
-        codeMessage: attempt.codeMessage,
-        shared: sharedSettings,
-        clockLagMs: this.#deps.clockLagMs(),
-      },
-      store.folderPath(mailbox),
-      calls,
-    );
+    this.#watchExit(session, attempt, atMs, calls);
+    const config = { key, ...this.#buildSessionConfig(attempt, mailbox, row, storedRow) };
+    const started = begin(config, store.folderPath(mailbox), calls);
     try {
       await started;
     } catch (error) {
@@ -236,6 +210,55 @@ export class SignInAttempts {
       setTimeout(() => this.#unfinished.delete(id), ATTEMPT_MS_MAX).unref();
     }
     return handle;
+  }
+
+  /** `startedAtMs` identifies the failure that was counted in advance, which is withdrawn if nothing was checked. */
+  #watchExit(
+    session: Session,
+    attempt: Attempt,
+    startedAtMs: number,
+    calls: Pick<SessionCalls, 'endSession'>,
+  ): void {
+    const { failedSignIns, context } = this.#deps;
+    const { id, mailboxCounterKey } = session;
+    session.process.once('exit', (exitCode) => {
+      this.#sessions.delete(id);
+      // A session that has rejected its password or code exits with 0.
+      if (session.state === 'checking' && exitCode !== 0) {
+        if (mailboxCounterKey)
+          failedSignIns.withdrawAttempt(mailboxCounterKey, mailboxCounterKey, startedAtMs);
+        attempt.markUnchecked(1);
+      }
+      if (this.#isStopping || session.state !== 'open') return;
+      calls
+        .endSession({ id })
+        .catch((error: Error) =>
+          context.log.error({ error: error.message }, 'cannot record the end of a session'),
+        );
+    });
+  }
+
+  /** `row` is null if no password may open the mailbox, even if this server has a `storedRow` for it. */
+  #buildSessionConfig(
+    attempt: Attempt,
+    mailbox: string,
+    row: MailboxRow | null,
+    storedRow: MailboxRow | null,
+  ) {
+    const openRow = row && isOpen(row) ? row : null;
+    return {
+      mailbox: openRow ? mailbox : '',
+      stored: { mailbox, passwordVersion: storedRow?.record.series ?? 0 },
+      verifiedMethods: this.#listVerifiedCodeMethods(attempt.previousCookieDigest, mailbox),
+      lock: openRow && (openRow.chosen?.lock ?? openRow.record.lock),
+      mustChangePassword: row?.chosen === null && !row.record.ofPdf,
+      isPdfMailbox: row?.record.ofPdf === true,
+      publicKey: row?.record.publicKey ?? '',
+      sealedSecondFactor: row ? getSecondFactor(row.owner, row.record.publicKey) : null,
+      codeMessage: attempt.codeMessage,
+      shared: attempt.sharedSettings,
+      clockLagMs: this.#deps.clockLagMs(),
+    };
   }
 
   /** A prestarted process that died while waiting is replaced. */

@@ -12,9 +12,7 @@ import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { writeDurable } from '#node/platform/files/write-durable.ts';
-import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import type { ProcessContext, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { createSubmissionReceiver } from './compose/submissions.ts';
 import type { FrontEndCalls, FrontEndConfig } from './front-end/front-end-calls.ts';
 import { superviseFrontEnd } from './front-end-supervisor.ts';
@@ -26,9 +24,8 @@ import { hasBuiltInSecret, issuePairingToken, loadOrCreateIdentity, openPairing 
 import { createRequestRelay } from './link/request-relay.ts';
 import { startMessageTimers } from './message-timers.ts';
 import { createNoteWriter, expiredUnreadNote } from './note-writer.ts';
-import { createGatewayTime } from './protocol/gateway-time.ts';
+import { createGatewayTime, type GatewayTime } from './protocol/gateway-time.ts';
 import { POLL_TIMEOUT_MS } from './protocol/poll.ts';
-import { pickBasicSettings, type SharedSettings, sharedSettingsSchema } from './protocol/shared-settings.ts';
 import { selectBranding } from './protocol/site-branding.ts';
 import { createAccessChanger } from './recall.ts';
 import { resolveServerSettings } from './server-settings.ts';
@@ -39,12 +36,15 @@ import { MailboxStore } from './store/mailbox-store.ts';
 import { type Outbox, openOutbox } from './store/outbox.ts';
 import { RowsDamagedError } from './store/row-store.ts';
 import { startSweep } from './store/sweep.ts';
+import { openSharedSettings, type StoredSettings } from './stored-settings.ts';
 import { createVisitorInbox } from './visitors/visitor-inbox.ts';
 
 const GATEWAY_TIMEOUT_MS = POLL_TIMEOUT_MS + 5_000; // An idle gateway makes one request per poll.
 const COLLECT_TIMEOUT_MS = 5_000;
 const COLLECT_POLL_MS = 100;
 const KEEP_DAYS = 90; // The default until the gateways send their settings.
+
+type WebmailSettings = NonNullable<Settings['webmail']>;
 
 export const start: StartProcess = async (processContext) => {
   const webmail = await resolveServerSettings(processContext);
@@ -54,37 +54,27 @@ export const start: StartProcess = async (processContext) => {
     throw new SettingsError(`${settings.file}: the 'webmail' section is missing. See docs/guides/webmail.md`);
   if (!processContext.settings.webmail && !webmail.builtIn)
     console.log(`Demo mode, reachable from this machine only: http://${webmail.address}:${webmail.port}/`);
-  const folder = layout.webmail;
-  const wasBuiltIn = hasBuiltInSecret(folder);
-  discardDemoMailboxes(folder, { isDemo: settings.tryOut, isBuiltIn: webmail.builtIn === true, wasBuiltIn });
+  const wasBuiltIn = hasBuiltInSecret(layout.webmail);
+  discardDemoMailboxes(layout.webmail, {
+    isDemo: settings.tryOut,
+    isBuiltIn: webmail.builtIn === true,
+    wasBuiltIn,
+  });
   if (!webmail.builtIn) withdrawOffer(layout);
-  const store = await openStore(folder, webmail.freeBytesMin);
-  const outbox = openOutbox(join(folder, 'posts'));
-  const identity = await loadOrCreateIdentity(folder, settings.hostname, Date.now());
-  const offer = { fingerprint: identity.fingerprint, port: webmail.port, linkPort: webmail.linkPort };
-  const storedPairing = openPairing(folder, Date.now);
-  const pairing = webmail.builtIn ? offerPairing(layout, storedPairing, offer) : storedPairing;
-  const shared = openSharedSettings(folder);
-  const scratch = join(folder, 'incoming');
-  const writeNote = createNoteWriter(scratch, outbox, shared.get);
-  store.onUnreadable = (mailbox, message) => writeNote(expiredUnreadNote(mailbox, message, Date.now()));
+  const { store, outbox, identity, pairing, shared, scratch, writeNote } = await openState(context, webmail);
   const time = createGatewayTime();
+  const expiryTime = createExpiryClock(layout.webmail, time);
   const retentionMs = (): number => (shared.get()?.keepDays ?? KEEP_DAYS) * DAY_MS;
-  const clock = createRetentionClock(join(folder, 'retention-clock.json'));
-  const expiryTime = (): number | null => {
-    const nowMs = time.now();
-    return nowMs !== null && clock.allowsDeletion(nowMs) ? nowMs : null;
-  };
   const sweep = startSweep({ store, nowMs: expiryTime, retentionMs, log });
   const certificate = await loadListenerCertificate(context, 'webmail');
   let currentCertificate: ServerCertificate | null = certificate.initial;
-  const failedSignIns = openFailedSignIns(join(folder, 'failed-sign-ins.json'));
+  const failedSignIns = openFailedSignIns(join(layout.webmail, 'failed-sign-ins.json'));
   const { polledOutbox, isGatewayConnected } = watchPolls(outbox);
   // Gateways that do not send this setting do not respond to requests either.
   const requests = createRequestRelay(() => isGatewayConnected() && shared.get()?.hasShortPasswords === true);
   const { relay } = requests;
   const awaitedRows = new AwaitedRows();
-  const hosts = openHostStore(folder);
+  const hosts = openHostStore(layout.webmail);
   const link = await startLinkServer({
     hosts,
     getCertificateExpiryMs: () =>
@@ -154,12 +144,7 @@ export const start: StartProcess = async (processContext) => {
 
   // A formerly built-in server stays paired with a demo gateway, but needs a token once it has its own `webmail` settings.
   const needsToken = !pairing.hasOwner || (wasBuiltIn && processContext.settings.webmail !== undefined);
-  if (needsToken && !webmail.builtIn) {
-    const endpoint = { host: webmail.linkHost ?? settings.hostname, port: webmail.linkPort };
-    printPairingToken(
-      issuePairingToken(folder, { ...endpoint, fingerprint: identity.fingerprint }, { nowMs: Date.now() }),
-    );
-  }
+  if (needsToken && !webmail.builtIn) printPairingToken(context, webmail, identity.fingerprint);
   return {
     reload: certificate.reload,
     async stop() {
@@ -177,6 +162,31 @@ export const start: StartProcess = async (processContext) => {
   };
 };
 
+/** Opens what the server keeps in its folder. */
+async function openState({ settings, layout }: ProcessContext, webmail: WebmailSettings) {
+  const folder = layout.webmail;
+  const store = await openStore(folder, webmail.freeBytesMin);
+  const outbox = openOutbox(join(folder, 'posts'));
+  const identity = await loadOrCreateIdentity(folder, settings.hostname, Date.now());
+  const offer = { fingerprint: identity.fingerprint, port: webmail.port, linkPort: webmail.linkPort };
+  const storedPairing = openPairing(folder, Date.now);
+  const pairing = webmail.builtIn ? offerPairing(layout, storedPairing, offer) : storedPairing;
+  const shared = openSharedSettings(folder);
+  const scratch = join(folder, 'incoming');
+  const writeNote = createNoteWriter(scratch, outbox, shared.get);
+  store.onUnreadable = (mailbox, message) => writeNote(expiredUnreadNote(mailbox, message, Date.now()));
+  return { store, outbox, identity, pairing, shared, scratch, writeNote };
+}
+
+/** The returned function gives the gateways' time, or null while that is unknown or too uncertain to delete by. */
+function createExpiryClock(folder: string, time: GatewayTime): () => number | null {
+  const clock = createRetentionClock(join(folder, 'retention-clock.json'));
+  return () => {
+    const nowMs = time.now();
+    return nowMs !== null && clock.allowsDeletion(nowMs) ? nowMs : null;
+  };
+}
+
 async function openStore(folder: string, freeBytesMin: number): Promise<MailboxStore> {
   try {
     return await MailboxStore.open(folder, freeBytesMin);
@@ -187,27 +197,6 @@ async function openStore(folder: string, freeBytesMin: number): Promise<MailboxS
         'their files, and passwords from the other webmail server. If there is no other server, reset the passwords of all accounts.',
     );
   }
-}
-
-interface StoredSettings {
-  /** Null until a gateway has sent them. */
-  readonly get: () => SharedSettings | null;
-  readonly save: (received: SharedSettings) => void;
-}
-
-function openSharedSettings(folder: string): StoredSettings {
-  const sharedPath = join(folder, 'all-settings.json');
-  const basicPath = join(folder, 'settings.json'); // The first releases can read this one after a downgrade.
-  const saved = readTextIfExists(sharedPath) ?? readTextIfExists(basicPath);
-  let shared: SharedSettings | null = saved ? sharedSettingsSchema.parse(JSON.parse(saved)) : null;
-  return {
-    get: () => shared,
-    save(received) {
-      writeDurable(sharedPath, JSON.stringify(received));
-      writeDurable(basicPath, JSON.stringify(pickBasicSettings(received)));
-      shared = received;
-    },
-  };
 }
 
 /** A gateway lists the outbox on every poll, which shows that it is connected. */
@@ -231,7 +220,7 @@ async function waitUntilCollected(outbox: Outbox): Promise<void> {
 }
 
 function toFrontEndConfig(
-  { address, port, behindTls, trustedProxies, proxyProtocol }: NonNullable<Settings['webmail']>,
+  { address, port, behindTls, trustedProxies, proxyProtocol }: WebmailSettings,
   certificate: ServerCertificate | null,
   hosts: FrontEndConfig['hosts'],
 ): FrontEndConfig {
@@ -264,7 +253,13 @@ function createSettingsCalls(
   };
 }
 
-function printPairingToken(token: string): void {
+function printPairingToken(
+  { settings, layout }: ProcessContext,
+  webmail: WebmailSettings,
+  fingerprint: string,
+): void {
+  const server = { host: webmail.linkHost ?? settings.hostname, port: webmail.linkPort, fingerprint };
+  const token = issuePairingToken(layout.webmail, server, { nowMs: Date.now() });
   console.log(
     `This webmail server is not paired with a gateway yet. Its pairing token is valid for one day:\n\n${token}\n`,
   );

@@ -53,98 +53,131 @@ interface SubmittingSession {
   readonly network: string;
 }
 
+type Params<Name extends keyof ComposeCalls> = Parameters<ComposeCalls[Name]>[0];
+
 export function createSubmissionReceiver(ports: Ports): (session: SubmittingSession) => ComposeCalls {
-  const { store, outbox, scratch, freeBytesMin, log } = ports;
-  const limits = (): SendingLimits => ports.limits?.() ?? UNSET_SENDING_LIMITS;
-  const usageByNetwork = createUsageLog();
+  const receiver = new SubmissionReceiver(ports);
+  return (session) => ({
+    hasDiskSpace: ({ sizeBytes }) => receiver.hasDiskSpace(sizeBytes),
+    send: (params) => receiver.send(session, params),
+    isFull: () => receiver.isFull(session.mailbox),
+    sendKey: (params) => receiver.sendKey(session, params),
+    listPending: () => receiver.listPending(session.mailbox),
+    saveDraft: (params) => receiver.saveDraft(session, params),
+  });
+}
+
+/** Implements ComposeCalls for all sessions. */
+class SubmissionReceiver {
+  readonly #ports: Ports;
+  readonly #usageByNetwork = createUsageLog();
   /** Shared by all sessions of a mailbox, since two of them may submit the same form or draft. */
-  const mailboxLock = new KeyedLock();
+  readonly #mailboxLock = new KeyedLock();
 
-  return (session) => {
-    const { mailbox, folder, network } = session;
+  constructor(ports: Ports) {
+    this.#ports = ports;
+  }
 
-    async function isFull(): Promise<boolean> {
-      const ownItems = (await store.listItems(mailbox)).filter(({ name }) => /^[sd]\./.test(name));
-      return isMailboxFull(
-        limits(),
-        ownItems.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-      );
-    }
+  hasDiskSpace(sizeBytes: number): boolean {
+    const { bavail, bsize } = statfsSync(this.#ports.scratch);
+    return bavail * bsize - DISK_SPACE_FACTOR * sizeBytes >= this.#ports.freeBytesMin;
+  }
 
-    /** Usage is counted from the rows of sent messages, which survive deletion and restarts and are replicated. */
-    async function admit(sizeBytes: number): Promise<LimitReached | null> {
-      if (await isFull()) return { limit: 'stored', waitMs: 0 };
-      const fromSender = (await store.listAllItems(mailbox)).filter(({ name }) => name.startsWith('s.'));
-      const next = { atMs: Date.now(), sizeBytes };
-      const exceeded = findReachedLimit(
-        limits(),
-        { fromSender, fromNetwork: usageByNetwork.get(network) },
-        next,
-      );
-      if (exceeded === null) usageByNetwork.add(network, next);
+  async isFull(mailbox: string): Promise<boolean> {
+    const ownItems = (await this.#ports.store.listItems(mailbox)).filter(({ name }) => /^[sd]\./.test(name));
+    const usedBytes = ownItems.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    return isMailboxFull(this.#limits, usedBytes);
+  }
+
+  async send(session: SubmittingSession, params: Params<'send'>): Promise<LimitReached | null> {
+    const { mailbox } = session;
+    const fileName = formatSubmissionName({ kind: 'a', id: params.id, mailbox });
+    if (parseSubmissionName(fileName) === null) throw new Error('invalid message ID');
+    const exceeded = await this.#mailboxLock.run(mailbox, () =>
+      this.#storeMessage(session, params, fileName),
+    );
+    if (!exceeded) await this.#ports.outbox.waitUntilCollected(fileName);
+    return exceeded;
+  }
+
+  async sendKey({ mailbox, folder }: SubmittingSession, { upload }: Params<'sendKey'>): Promise<boolean> {
+    const { outbox, scratch } = this.#ports;
+    const fileName = formatSubmissionName({ kind: 'k', id: upload, mailbox });
+    outbox.put(fileName, claimFile(scratch, sealedUploadPath(folder, 'post', upload)));
+    return outbox.waitUntilCollected(fileName);
+  }
+
+  listPending(mailbox: string): string[] {
+    return this.#ports.outbox.list().flatMap(({ name }) => {
+      const submission = parseSubmissionName(name);
+      return submission?.kind === 'a' && submission.mailbox === mailbox ? [submission.id] : [];
+    });
+  }
+
+  saveDraft(
+    session: SubmittingSession,
+    { name, baseVersion, upload, signIn }: Params<'saveDraft'>,
+  ): Promise<number | null> {
+    const { store, scratch } = this.#ports;
+    const { mailbox, folder } = session;
+    return this.#mailboxLock.run(mailbox, async () => {
+      // The header index (`c.…`) is stored the same way.
+      if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
+      const path = claimFile(scratch, sealedUploadPath(folder, 'own', upload));
+      const existing = await store.getItem(mailbox, name);
+      if (existing === null && name.startsWith('d.') && (await this.isFull(mailbox))) {
+        rmSync(path, { force: true });
+        throw new Error('the mailbox is full');
+      }
+      if (existing?.goneAtMs !== undefined || (existing?.version ?? 0) !== baseVersion) {
+        rmSync(path, { force: true });
+        return null;
+      }
+      await storeItem(store, session, { name, version: baseVersion + 1, signIn }, path);
+      return baseVersion + 1;
+    });
+  }
+
+  get #limits(): SendingLimits {
+    return this.#ports.limits?.() ?? UNSET_SENDING_LIMITS;
+  }
+
+  /** Puts the message into the outbox as `fileName`, and then into the Sent folder. */
+  async #storeMessage(
+    session: SubmittingSession,
+    { id, upload, signIn }: Params<'send'>,
+    fileName: string,
+  ): Promise<LimitReached | null> {
+    const { store, outbox, scratch, log } = this.#ports;
+    const { mailbox, folder } = session;
+    const toGateways = claimFile(scratch, sealedUploadPath(folder, 'post', upload));
+    const toMailbox = claimFile(scratch, sealedUploadPath(folder, 'own', upload));
+    const isDuplicate = (await store.getItem(mailbox, `s.${id}`)) !== null;
+    const exceeded = isDuplicate ? null : await this.#admit(session, lstatSync(toGateways).size);
+    if (isDuplicate || exceeded) {
+      for (const path of [toGateways, toMailbox]) rmSync(path, { force: true });
       return exceeded;
     }
+    outbox.put(fileName, toGateways);
+    await storeItem(store, session, { name: `s.${id}`, version: 1, signIn }, toMailbox).catch(
+      (error: Error) =>
+        log.warn({ error: error.message }, 'message submitted, but could not be saved in the Sent folder'),
+    );
+    return null;
+  }
 
-    return {
-      hasDiskSpace({ sizeBytes }) {
-        const { bavail, bsize } = statfsSync(scratch);
-        return bavail * bsize - DISK_SPACE_FACTOR * sizeBytes >= freeBytesMin;
-      },
-      async send({ id, upload, signIn }) {
-        const fileName = formatSubmissionName({ kind: 'a', id, mailbox });
-        if (parseSubmissionName(fileName) === null) throw new Error('invalid message ID');
-        const exceeded = await mailboxLock.run(mailbox, async () => {
-          const toGateways = claimFile(scratch, sealedUploadPath(folder, 'post', upload));
-          const toMailbox = claimFile(scratch, sealedUploadPath(folder, 'own', upload));
-          const isDuplicate = (await store.getItem(mailbox, `s.${id}`)) !== null;
-          const refusal = isDuplicate ? null : await admit(lstatSync(toGateways).size);
-          if (isDuplicate || refusal) {
-            for (const path of [toGateways, toMailbox]) rmSync(path, { force: true });
-            return refusal;
-          }
-          outbox.put(fileName, toGateways);
-          await storeItem(store, session, { name: `s.${id}`, version: 1, signIn }, toMailbox).catch(
-            (error: Error) =>
-              log.warn(
-                { error: error.message },
-                'message submitted, but could not be saved in the Sent folder',
-              ),
-          );
-          return null;
-        });
-        if (!exceeded) await outbox.waitUntilCollected(fileName);
-        return exceeded;
-      },
-      isFull,
-      async sendKey({ upload }) {
-        const fileName = formatSubmissionName({ kind: 'k', id: upload, mailbox });
-        outbox.put(fileName, claimFile(scratch, sealedUploadPath(folder, 'post', upload)));
-        return outbox.waitUntilCollected(fileName);
-      },
-      listPending: () =>
-        outbox.list().flatMap(({ name }) => {
-          const submission = parseSubmissionName(name);
-          return submission?.kind === 'a' && submission.mailbox === mailbox ? [submission.id] : [];
-        }),
-      saveDraft: ({ name, baseVersion, upload, signIn }) =>
-        mailboxLock.run(mailbox, async () => {
-          // The header index (`c.…`) is stored the same way.
-          if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
-          const path = claimFile(scratch, sealedUploadPath(folder, 'own', upload));
-          const existing = await store.getItem(mailbox, name);
-          if (existing === null && name.startsWith('d.') && (await isFull())) {
-            rmSync(path, { force: true });
-            throw new Error('the mailbox is full');
-          }
-          if (existing?.goneAtMs !== undefined || (existing?.version ?? 0) !== baseVersion) {
-            rmSync(path, { force: true });
-            return null;
-          }
-          await storeItem(store, session, { name, version: baseVersion + 1, signIn }, path);
-          return baseVersion + 1;
-        }),
-    };
-  };
+  /** Usage is counted from the rows of sent messages, which survive deletion and restarts and are replicated. */
+  async #admit({ mailbox, network }: SubmittingSession, sizeBytes: number): Promise<LimitReached | null> {
+    if (await this.isFull(mailbox)) return { limit: 'stored', waitMs: 0 };
+    const fromSender = (await this.#ports.store.listAllItems(mailbox)).filter(({ name }) =>
+      name.startsWith('s.'),
+    );
+    const next = { atMs: Date.now(), sizeBytes };
+    const fromNetwork = this.#usageByNetwork.get(network);
+    const exceeded = findReachedLimit(this.#limits, { fromSender, fromNetwork }, next);
+    if (exceeded === null) this.#usageByNetwork.add(network, next);
+    return exceeded;
+  }
 }
 
 /** Moves a file out of the session's reach, since the session may exit or keep writing. Rejects anything but a regular file. */

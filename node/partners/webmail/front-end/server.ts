@@ -9,16 +9,7 @@ import {
   serveStatic,
   UPLOAD_TIMEOUT_MS,
 } from '#node/partners/page-kit/app.ts';
-import type { PageContext } from '#node/partners/page-kit/frame.ts';
-import {
-  acceptForms,
-  rejectCrossSitePosts,
-  requestPath,
-  sendError,
-  sendPage,
-} from '#node/partners/page-kit/http.ts';
-import { readFields } from '#node/partners/page-kit/upload.ts';
-import { unsentTextPage } from '#node/partners/webmail/pages/compose-pages.ts';
+import { acceptForms, rejectCrossSitePosts, requestPath, sendError } from '#node/partners/page-kit/http.ts';
 import { INVITATION_TOKEN_CHARS_MAX } from '#node/partners/webmail/protocol/invitation-link.ts';
 import { serveVisitors, VISITOR_PATH } from '#node/partners/webmail/visitors/serve-visitors.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
@@ -33,6 +24,7 @@ import { RECALL_PATH, serveRecall } from './serve-recall.ts';
 import { NEXT_PATH, serveAnonymous, serveSignIn, showSignIn } from './serve-sign-in.ts';
 import { proxyRequest } from './session-proxy.ts';
 import { createSite, type Site } from './site.ts';
+import { canReturnText, returnUnsentText } from './unsent-text.ts';
 import { createVisitors } from './visitor.ts';
 
 const FORM_BYTES_MAX = 64 * 1024;
@@ -77,32 +69,35 @@ export async function startFrontEnd(
     serveStatic(app, new URL(`../assets/${name}`, import.meta.url), ASSET_MAX_AGE_SECONDS);
 
   serveVisitors(app, { parent, isTls, loadPageContext: site.buildPageContext });
-  app.register(async (forms) => {
-    acceptForms(forms);
-    forms.addHook('preHandler', async (request, reply) => {
-      if (request.method === 'POST' && !(request.body instanceof URLSearchParams))
-        return sendError(reply, 400);
-    });
-    serveSignIn(forms, site);
-    serveRecall(forms, site);
-    serveLinks(forms, site);
-    servePdfLinks(forms, site);
-    serveCode(forms, site);
-    serveForgot(forms, site);
-    serveLanguageForm(forms, site);
-  });
-
-  app.register(async (proxied) => {
-    proxied.removeAllContentTypeParsers();
-    proxied.addContentTypeParser('*', (_request, payload, done) => done(null, payload));
-    proxied.route({
-      method: ['GET', 'POST'],
-      url: '/*',
-      handler: (request, reply) => forwardToSession(site, request, reply),
-    });
-  });
+  app.register(async (forms) => serveForms(forms, site));
+  app.register(async (proxied) => serveProxy(proxied, site));
 
   await app.listen({ host: config.address, port: config.port });
+}
+
+function serveForms(forms: FastifyInstance, site: Site): void {
+  acceptForms(forms);
+  forms.addHook('preHandler', async (request, reply) => {
+    if (request.method === 'POST' && !(request.body instanceof URLSearchParams)) return sendError(reply, 400);
+  });
+  serveSignIn(forms, site);
+  serveRecall(forms, site);
+  serveLinks(forms, site);
+  servePdfLinks(forms, site);
+  serveCode(forms, site);
+  serveForgot(forms, site);
+  serveLanguageForm(forms, site);
+}
+
+/** Passes all other requests on, with their bodies unparsed. */
+function serveProxy(proxied: FastifyInstance, site: Site): void {
+  proxied.removeAllContentTypeParsers();
+  proxied.addContentTypeParser('*', (_request, payload, done) => done(null, payload));
+  proxied.route({
+    method: ['GET', 'POST'],
+    url: '/*',
+    handler: (request, reply) => forwardToSession(site, request, reply),
+  });
 }
 
 function serveLanguageForm(forms: FastifyInstance, site: Site): void {
@@ -142,34 +137,3 @@ async function forwardToSession(
 
 const parseLinkedItem = (path: string): string | null =>
   NEXT_PATH.test(path) ? (/^letters\/(.+)$/.exec(path)?.[1] ?? null) : null;
-
-/** Limits concurrent reads of anonymous forms, each of which may take a few MB. */
-const CONCURRENT_READS_MAX = 10;
-let activeReads = 0;
-
-/** True for a plain post of the compose form, if it can be read now. The script keeps its own copy of the text. */
-function canReturnText({ method, url, headers }: FastifyRequest): boolean {
-  const isPage = headers.accept?.includes('text/html') === true;
-  const isForm = headers['content-type']?.startsWith('multipart/form-data') === true;
-  return (
-    method === 'POST' &&
-    isPage &&
-    isForm &&
-    /^\/(?:write|draft)(?:\?|$)/.test(url) &&
-    activeReads < CONCURRENT_READS_MAX
-  );
-}
-
-async function returnUnsentText(
-  request: FastifyRequest,
-  reply: FastifyReply,
-  pageContext: PageContext,
-): Promise<FastifyReply> {
-  activeReads += 1;
-  try {
-    const fields = await readFields(request.raw, request.headers);
-    return sendPage(reply, 401, unsentTextPage(pageContext, fields));
-  } finally {
-    activeReads -= 1;
-  }
-}

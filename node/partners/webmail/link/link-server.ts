@@ -41,6 +41,7 @@ import { type SubmissionsDeps, serveSubmissions } from './serve-submissions.ts';
 
 const JSON_BYTES_MAX = 16 * 1024 * 1024; // Enough for four logos.
 const PAIR_BYTES_MAX = 4096; // This route is unauthenticated.
+const CONNECTIONS_MAX = 1000;
 const SEALED_CONTENT_TYPE = 'application/octet-stream';
 
 const PAIRING_RESPONSES: Readonly<Record<PairingResult, readonly [number, string]>> = {
@@ -92,7 +93,7 @@ function createLinkApp({ identity, pairing, time, log }: LinkDeps): FastifyInsta
     forceCloseConnections: true,
     schemaController: NO_ROUTE_SCHEMAS,
   }) as unknown as FastifyInstance;
-  const connections = new OpenConnections({ total: 1000, perNetwork: Number.POSITIVE_INFINITY });
+  const connections = new OpenConnections({ total: CONNECTIONS_MAX, perNetwork: Number.POSITIVE_INFINITY });
   connections.attachTo(app.server);
   app.addHook('preClose', async () => connections.closeAll());
   app.addContentTypeParser(

@@ -12,6 +12,7 @@ import { ClassicLevel } from 'classic-level';
 const NUMBER_DIGITS = 16;
 const CHANGES_PER_MS = 1000; // Change numbers per millisecond; 16 digits last until the year 2255.
 const BATCH_SIZE_MAX = 500;
+const KEYS_PER_READ = 10_000;
 
 export class RowsDamagedError extends Error {}
 
@@ -52,7 +53,6 @@ export interface MergeResult<Row> {
 }
 
 type Level = ClassicLevel<string, unknown>;
-type Batch = Map<string, unknown>;
 
 const changeKey = (changeNumber: number): string =>
   `change/${String(changeNumber).padStart(NUMBER_DIGITS, '0')}`;
@@ -167,6 +167,7 @@ export class RowStore {
 
   /** Removes deleted and replaced rows from the files. Reads and writes can continue meanwhile. */
   async compact(): Promise<void> {
+    // Every key lies between these two.
     const first = '!';
     const last = '~';
     await this.#level.compactRange(first, last);
@@ -207,49 +208,71 @@ export class RowStore {
     const keys = [...new Set(pendingWrites.map(({ key }) => key))];
     const storedRows = (await this.#level.getMany(keys)) as (StoredRow | undefined)[];
     const rows = new Map(keys.map((key, i) => [key, storedRows[i]]));
-    const batch: Batch = new Map();
-    const tallies = { ...this.#tallies };
-    let changeNumber = this.#lastChangeNumber;
+    const batch = new RowBatch(this.#options.derive, this.#tallies, this.#lastChangeNumber);
     const results = pendingWrites.map(({ key, update }) => {
       const existing = rows.get(key);
       const after = update(existing?.row);
-      if (after !== existing?.row && !(after === null && existing === undefined)) {
-        changeNumber = Math.max(changeNumber + 1, Date.now() * CHANGES_PER_MS);
-        const stored = after === null ? undefined : { row: after, number: changeNumber };
-        this.#stageChange(batch, tallies, key, existing, stored);
-        rows.set(key, stored);
-      }
+      const isUnchanged = after === existing?.row || (after === null && existing === undefined);
+      if (!isUnchanged) rows.set(key, batch.replace(key, existing, after));
       return { before: existing?.row, after };
     });
-    if (batch.size > 0) {
-      batch.set('tallies', tallies);
-      const writes = [...batch].map(([key, value]) =>
-        value === undefined ? { type: 'del' as const, key } : { type: 'put' as const, key, value },
-      );
-      await this.#level.batch<string, unknown>(writes, { sync: true });
-      this.#tallies = tallies;
-      this.#lastChangeNumber = changeNumber;
+    if (!batch.isEmpty) {
+      await this.#level.batch<string, unknown>(batch.toOperations(), { sync: true });
+      this.#tallies = batch.tallies;
+      this.#lastChangeNumber = batch.lastChangeNumber;
     }
     for (const [i, { resolve }] of pendingWrites.entries()) resolve(results[i] as MergeResult<unknown>);
   }
+}
 
-  #stageChange(
-    batch: Batch,
-    tallies: Record<string, number>,
-    key: string,
-    existing?: StoredRow,
-    stored?: StoredRow,
-  ): void {
-    const before = existing ? this.#options.derive(key, existing.row) : EMPTY_DERIVED;
-    const after = stored ? this.#options.derive(key, stored.row) : EMPTY_DERIVED;
-    for (const [name, size] of Object.entries(before.tallies)) tallies[name] = (tallies[name] ?? 0) - size;
-    for (const [name, size] of Object.entries(after.tallies)) tallies[name] = (tallies[name] ?? 0) + size;
-    tallies.rows = (tallies.rows ?? 0) + (stored ? 1 : 0) - (existing ? 1 : 0);
-    for (const indexKey of before.indexKeys) batch.set(indexKey, undefined);
-    for (const indexKey of after.indexKeys) batch.set(indexKey, 1);
-    if (existing) batch.set(changeKey(existing.number), undefined);
-    if (stored) batch.set(changeKey(stored.number), key);
-    batch.set(key, stored);
+/** Collects the writes for one sync: rows, their index keys and change entries, and the tallies. */
+class RowBatch {
+  readonly tallies: Record<string, number>;
+  lastChangeNumber: number;
+  readonly #derive: RowStoreOptions['derive'];
+  /** An undefined value deletes its key. */
+  readonly #values = new Map<string, unknown>();
+
+  constructor(
+    derive: RowStoreOptions['derive'],
+    tallies: Readonly<Record<string, number>>,
+    lastChangeNumber: number,
+  ) {
+    this.#derive = derive;
+    this.tallies = { ...tallies };
+    this.lastChangeNumber = lastChangeNumber;
+  }
+
+  get isEmpty(): boolean {
+    return this.#values.size === 0;
+  }
+
+  /** Returns what will be stored under `key`. A null `row` deletes it. */
+  replace(key: string, existing: StoredRow | undefined, row: unknown): StoredRow | undefined {
+    this.lastChangeNumber = Math.max(this.lastChangeNumber + 1, Date.now() * CHANGES_PER_MS);
+    const stored = row === null ? undefined : { row, number: this.lastChangeNumber };
+    const before = existing ? this.#derive(key, existing.row) : EMPTY_DERIVED;
+    const after = stored ? this.#derive(key, stored.row) : EMPTY_DERIVED;
+    for (const [name, size] of Object.entries(before.tallies)) this.#addToTally(name, -size);
+    for (const [name, size] of Object.entries(after.tallies)) this.#addToTally(name, size);
+    this.#addToTally('rows', (stored ? 1 : 0) - (existing ? 1 : 0));
+    for (const indexKey of before.indexKeys) this.#values.set(indexKey, undefined);
+    for (const indexKey of after.indexKeys) this.#values.set(indexKey, 1);
+    if (existing) this.#values.set(changeKey(existing.number), undefined);
+    if (stored) this.#values.set(changeKey(stored.number), key);
+    this.#values.set(key, stored);
+    return stored;
+  }
+
+  toOperations() {
+    const operations = [...this.#values].map(([key, value]) =>
+      value === undefined ? { type: 'del' as const, key } : { type: 'put' as const, key, value },
+    );
+    return [...operations, { type: 'put' as const, key: 'tallies', value: this.tallies }];
+  }
+
+  #addToTally(name: string, amount: number): void {
+    this.tallies[name] = (this.tallies[name] ?? 0) + amount;
   }
 }
 
@@ -259,7 +282,7 @@ async function countChanges(level: Level): Promise<{ changes: number; lastChange
   let lastChangeNumber = 0;
   const keys = level.keys(prefixRange('change/'));
   for (;;) {
-    const page = await keys.nextv(10_000);
+    const page = await keys.nextv(KEYS_PER_READ);
     if (page.length === 0) break;
     changes += page.length;
     lastChangeNumber = Number(page.at(-1)?.slice('change/'.length));

@@ -10,6 +10,7 @@ import type { ComposeLimits } from '#node/partners/page-kit/compose-form.ts';
 import {
   createUploadFile,
   type UploadFile,
+  type UploadOptions,
   type UploadResult,
 } from '#node/partners/page-kit/message-upload.ts';
 import { receiveUpload } from '#node/partners/page-kit/upload.ts';
@@ -50,102 +51,142 @@ interface SpoolFolder {
   readonly spool: SpoolWriter;
 }
 
-/** The returned function resolves to null, without reading the request, if the disk has no room for it. */
-export function createMessageReceiver(
-  site: VisitorSite,
-): (request: FastifyRequest, formContext: VisitorFormContext) => Promise<ReceiveResult | null> {
-  const { parent } = site;
-  let gatewayKey = '';
-  let folderPromise: Promise<SpoolFolder> | null = null;
-  const reset = (): void => {
-    folderPromise = null; // Start over after a failed sync or a full disk.
-  };
+export class MessageReceiver {
+  readonly #site: VisitorSite;
+  /** The gateways' public key, from the latest request. */
+  #spoolKey = '';
+  /** Reset after a failed sync or a full disk, so that the next message starts over. */
+  #folder: Promise<SpoolFolder> | null = null;
 
-  async function openFolder(): Promise<SpoolFolder> {
-    const path = await parent.createVisitorFolder({});
-    const spool = await openSealedFolder(path, 'post', () => Buffer.from(gatewayKey, 'base64url'), reset);
-    process.once('exit', () => rmSync(path, { recursive: true, force: true }));
-    return { path, spool };
+  constructor(site: VisitorSite) {
+    this.#site = site;
   }
 
-  async function acquireFolder(request: FastifyRequest): Promise<SpoolFolder | null> {
+  /** Returns null, without reading the request, if the disk has no room for it. */
+  async receive(request: FastifyRequest, formContext: VisitorFormContext): Promise<ReceiveResult | null> {
+    this.#spoolKey = formContext.spoolKey;
+    const folder = await this.#acquireFolder(request);
+    if (folder === null) return null;
+    return new VisitorUpload(this.#site, request, formContext).receive(folder);
+  }
+
+  async #acquireFolder(request: FastifyRequest): Promise<SpoolFolder | null> {
     try {
-      folderPromise ??= openFolder();
-      const folder = await folderPromise;
+      this.#folder ??= this.#openFolder();
+      const folder = await this.#folder;
       const sizeBytes = Number(request.headers['content-length'] ?? 0);
-      return (await parent.hasRoomForVisitor({ sizeBytes })) ? folder : null;
+      return (await this.#site.parent.hasRoomForVisitor({ sizeBytes })) ? folder : null;
     } catch {
-      reset();
+      this.#folder = null;
       return null;
     }
   }
 
-  return async (request, { pass, validatedPass, language, limits, formToken, defaultSubject, spoolKey }) => {
-    gatewayKey = spoolKey;
-    const folder = await acquireFolder(request);
-    if (folder === null) return null;
-    const uploadId = newUploadId();
-    let form = { submission: '', subject: '', fromName: '' };
-    let id = '';
-    let permit = '';
-    let admission: Admission | null = null;
+  async #openFolder(): Promise<SpoolFolder> {
+    const path = await this.#site.parent.createVisitorFolder({});
+    const getKey = (): Buffer => Buffer.from(this.#spoolKey, 'base64url');
+    const spool = await openSealedFolder(path, 'post', getKey, () => {
+      this.#folder = null;
+    });
+    process.once('exit', () => rmSync(path, { recursive: true, force: true }));
+    return { path, spool };
+  }
+}
+
+/** One posted form. Its fields arrive first, then its files, and the gateway is asked at the end. */
+class VisitorUpload {
+  readonly #site: VisitorSite;
+  readonly #request: FastifyRequest;
+  readonly #formContext: VisitorFormContext;
+  #form = { submission: '', subject: '', fromName: '' };
+  /** Derived from the whole message, so that a repeated post gets the same one. */
+  #id = '';
+  #admission: Admission | null = null;
+  #permit = '';
+
+  constructor(site: VisitorSite, request: FastifyRequest, formContext: VisitorFormContext) {
+    this.#site = site;
+    this.#request = request;
+    this.#formContext = formContext;
+  }
+
+  async receive(folder: SpoolFolder): Promise<ReceiveResult> {
+    const { limits, formToken } = this.#formContext;
+    const upload = newUploadId();
+    const uploaded = await receiveUpload(this.#request.raw, this.#request.headers, {
+      file: this.#createFile(folder.spool, upload),
+      limits,
+      formToken,
+      fieldsFirst: true,
+      buildHeader: (fields) => this.#buildHeader(fields),
+    });
+    const admission = this.#admission;
+    if (uploaded.kind === 'refused') return { ...uploaded, admission };
+    try {
+      const isCollected = await this.#site.parent.sendForVisitor({
+        folder: folder.path,
+        upload,
+        id: this.#id,
+      });
+      return { ...uploaded, admission, isCollected };
+    } catch {
+      return { ...uploaded, kind: 'refused', problem: 'unavailableText', admission };
+    }
+  }
+
+  #buildHeader(fields: URLSearchParams): ReturnType<UploadOptions['buildHeader']> {
+    const { validatedPass, defaultSubject } = this.#formContext;
+    const readField = (name: string, charsMax: number): string =>
+      (fields.get(name) ?? '').slice(0, charsMax).toWellFormed().trim();
+    const submission = fields.get('submission');
+    if (submission === null) return 'cutOff';
+    const subject = readField('subject', SUBJECT_CHARS_MAX) || defaultSubject;
+    const fromName = readField('name', NAME_CHARS_MAX);
+    this.#form = { submission, subject, fromName };
+    return {
+      from: validatedPass.from,
+      fromName,
+      to: [validatedPass.to],
+      cc: [],
+      subject,
+      inReplyTo: '',
+      references: '',
+      quoted: '',
+      atMs: Date.now(),
+    };
+  }
+
+  /** A sealed file that can be committed only if a gateway admits the message. */
+  #createFile(spool: SpoolWriter, upload: string): UploadFile {
     const sealed = createUploadFile(
-      folder.spool,
-      uploadId,
-      (): VisitorSubmissionHeader => ({ v: 1, permit }),
+      spool,
+      upload,
+      (): VisitorSubmissionHeader => ({ v: 1, permit: this.#permit }),
     );
-    const file: UploadFile = {
+    return {
       get sizeBytes() {
         return sealed.sizeBytes;
       },
       push: sealed.push,
       abort: sealed.abort,
-      async commit(files, content) {
-        id = deriveId(form.submission, JSON.stringify([validatedPass.from, validatedPass.to, form, content]));
-        const params = { pass, id, sizeBytes: sealed.sizeBytes, peer: request.ip, language };
-        admission = await site.call(request, ADMIT_MESSAGE, params).catch(() => null);
-        if (admission?.kind !== 'admitted') {
-          sealed.abort();
-          throw new SpoolError('spool-fault', 'no gateway has admitted the message');
-        }
-        permit = admission.permit;
-        await sealed.commit(files);
-      },
+      commit: (files, content) => this.#commit(sealed, files, content),
     };
-    const uploaded = await receiveUpload(request.raw, request.headers, {
-      file,
-      limits,
-      formToken,
-      fieldsFirst: true,
-      buildHeader(fields) {
-        const readField = (name: string, charsMax: number): string =>
-          (fields.get(name) ?? '').slice(0, charsMax).toWellFormed().trim();
-        const submission = fields.get('submission');
-        if (submission === null) return 'cutOff';
-        form = {
-          submission,
-          subject: readField('subject', SUBJECT_CHARS_MAX) || defaultSubject,
-          fromName: readField('name', NAME_CHARS_MAX),
-        };
-        return {
-          from: validatedPass.from,
-          fromName: form.fromName,
-          to: [validatedPass.to],
-          cc: [],
-          subject: form.subject,
-          inReplyTo: '',
-          references: '',
-          quoted: '',
-          atMs: Date.now(),
-        };
-      },
-    });
-    if (uploaded.kind === 'refused') return { ...uploaded, admission };
-    try {
-      const isCollected = await parent.sendForVisitor({ folder: folder.path, upload: uploadId, id });
-      return { ...uploaded, admission, isCollected };
-    } catch {
-      return { ...uploaded, kind: 'refused', problem: 'unavailableText', admission };
+  }
+
+  async #commit(sealed: UploadFile, files: number, content: string | undefined): Promise<void> {
+    const { pass, validatedPass, language } = this.#formContext;
+    const form = this.#form;
+    this.#id = deriveId(
+      form.submission,
+      JSON.stringify([validatedPass.from, validatedPass.to, form, content]),
+    );
+    const params = { pass, id: this.#id, sizeBytes: sealed.sizeBytes, peer: this.#request.ip, language };
+    this.#admission = await this.#site.call(this.#request, ADMIT_MESSAGE, params).catch(() => null);
+    if (this.#admission?.kind !== 'admitted') {
+      sealed.abort();
+      throw new SpoolError('spool-fault', 'no gateway has admitted the message');
     }
-  };
+    this.#permit = this.#admission.permit;
+    await sealed.commit(files);
+  }
 }

@@ -30,14 +30,15 @@ interface ContactRequest {
   readonly labels: readonly string[];
 }
 
+const ADDRESS_CHARS_MAX = 320;
+const LABEL_CHARS_MAX = 80;
+const CODE_CHARS_MAX = 40;
+
 const readField = ({ body }: FastifyRequest, name: string, charsMax: number): string =>
   body instanceof URLSearchParams ? (body.get(name) ?? '').trim().slice(0, charsMax) : '';
 
 export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm: ServeForm): void {
   const cookies = createContactCookies(site.isTls);
-  const listPages = async () => (await site.settings())?.contact?.pages ?? [];
-  const sendNotFound = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
-    sendPage(reply, 404, problemPage(await site.loadPageContext(request, null), 'noPage'));
 
   function route(
     method: 'GET' | 'POST',
@@ -48,10 +49,10 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
       method,
       url: `/contact/:domain${step}`,
       async handler(request, reply) {
-        const contactPage = (await listPages()).find(
+        const contactPage = (await listPages(site)).find(
           ({ domain }) => domain === request.params.domain.toLowerCase(),
         );
-        if (!contactPage) return sendNotFound(request, reply);
+        if (!contactPage) return sendNotFound(site, request, reply);
         const path = `contact/${contactPage.domain}`;
         const context = await site.loadPageContext(request, `${path}${step}`, contactPage.domain);
         return serve({ site, cookies, request, reply, context, path, ...contactPage });
@@ -59,19 +60,7 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
     });
   }
 
-  /** The short URL, for a host name that serves only one contact page. */
-  for (const [url, root] of [
-    ['/contact', './'],
-    ['/contact/', '../'],
-  ] as const)
-    app.get(url, async (request, reply) => {
-      const [match, otherMatch] = (await listPages()).filter(
-        ({ host }) => host === request.hostname.toLowerCase(),
-      );
-      return match && !otherMatch
-        ? reply.redirect(`${root}contact/${match.domain}`, 303)
-        : sendNotFound(request, reply);
-    });
+  serveShortUrl(app, site);
   route('GET', '', ({ reply, context, path, labels }) =>
     sendPage(reply, 200, startPage(context, { path, labels, label: '', address: '' }, null)),
   );
@@ -104,11 +93,38 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
   });
 }
 
+const listPages = async (site: VisitorSite) => (await site.settings())?.contact?.pages ?? [];
+
+async function sendNotFound(
+  site: VisitorSite,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  return sendPage(reply, 404, problemPage(await site.loadPageContext(request, null), 'noPage'));
+}
+
+/** `/contact` works on a host name that serves only one contact page. */
+function serveShortUrl(app: FastifyInstance, site: VisitorSite): void {
+  const redirectFrom = (root: string) => async (request: FastifyRequest, reply: FastifyReply) => {
+    const [match, otherMatch] = (await listPages(site)).filter(
+      ({ host }) => host === request.hostname.toLowerCase(),
+    );
+    return match && !otherMatch
+      ? reply.redirect(`${root}contact/${match.domain}`, 303)
+      : sendNotFound(site, request, reply);
+  };
+  app.get('/contact', redirectFrom('./'));
+  app.get('/contact/', redirectFrom('../'));
+}
+
 async function sendCode(contactRequest: ContactRequest): Promise<FastifyReply> {
   const { site, cookies, request, reply, context, domain, path, labels } = contactRequest;
   const { language } = context;
   const t = visitorTexts(language);
-  const entered = { address: readField(request, 'address', 320), label: readField(request, 'mailbox', 80) };
+  const entered = {
+    address: readField(request, 'address', ADDRESS_CHARS_MAX),
+    label: readField(request, 'mailbox', LABEL_CHARS_MAX),
+  };
   const result = await site.call(request, SEND_CONTACT_CODE, {
     ...entered,
     domain,
@@ -138,7 +154,7 @@ async function serveCode(contactRequest: ContactRequest): Promise<FastifyReply> 
     sendPage(reply, status, codePage(context, { path, ...pending }, error));
   if (request.method !== 'POST') return show(200, null);
   const t = visitorTexts(context.language);
-  const params = { ...pending, domain, code: readField(request, 'code', 40) };
+  const params = { ...pending, domain, code: readField(request, 'code', CODE_CHARS_MAX) };
   const result = await site.call(request, CHECK_CONTACT_CODE, params);
   if (result === null) return show(503, t('problems.unavailable.text'));
   if (result.kind !== 'correct') return show(403, t(`contact.${result.kind}`));

@@ -11,7 +11,7 @@ import {
   type VisitorCredential,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import { toNetworkKey } from '#node/platform/auth/lockout.ts';
-import { createMessageReceiver } from './receive-message.ts';
+import { MessageReceiver } from './receive-message.ts';
 import { visitorTexts } from './texts.ts';
 import { problemPage, writePage } from './visitor-pages.ts';
 import type { VisitorSettings, VisitorSite } from './visitor-site.ts';
@@ -43,7 +43,7 @@ export type ServeForm = (
 
 interface FormRequest {
   readonly site: VisitorSite;
-  readonly receive: ReturnType<typeof createMessageReceiver>;
+  readonly receiver: MessageReceiver;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
   readonly target: FormTarget;
@@ -52,13 +52,16 @@ interface FormRequest {
 const readFormFields = async ({ method, raw, headers }: FastifyRequest): Promise<URLSearchParams> =>
   method === 'POST' ? readFields(raw, headers) : new URLSearchParams();
 
+const readMessageText = async (request: FastifyRequest): Promise<string> =>
+  (await readFormFields(request)).get('message') ?? '';
+
 export function createFormHandler(site: VisitorSite): ServeForm {
-  const receive = createMessageReceiver(site);
+  const receiver = new MessageReceiver(site);
   /** The network of each post in progress. */
   const activePostNetworks: string[] = [];
 
   return async (request, reply, target) => {
-    const formRequest = { site, receive, request, reply, target };
+    const formRequest = { site, receiver, request, reply, target };
     if (request.method !== 'POST') return serve(formRequest);
     const network = toNetworkKey(request.ip);
     const networkPostCount = activePostNetworks.filter((postNetwork) => postNetwork === network).length;
@@ -67,9 +70,8 @@ export function createFormHandler(site: VisitorSite): ServeForm {
     if (load >= 2) return sendUnavailable(formRequest, '');
     activePostNetworks.push(network);
     try {
-      return await (load < 1
-        ? serve(formRequest)
-        : sendUnavailable(formRequest, (await readFormFields(request)).get('message') ?? ''));
+      if (load < 1) return await serve(formRequest);
+      return await sendUnavailable(formRequest, await readMessageText(request));
     } finally {
       activePostNetworks.splice(activePostNetworks.indexOf(network), 1);
     }
@@ -86,7 +88,7 @@ async function serve(formRequest: FormRequest): Promise<FastifyReply> {
     : ({ kind: 'closed' } as const);
   if (validatedPass?.kind === 'open' && pass && settings)
     return serveOpen(formRequest, pass, validatedPass, settings);
-  const message = (await readFormFields(request)).get('message') ?? '';
+  const message = await readMessageText(request);
   if (validatedPass?.kind !== 'closed') return sendUnavailable(formRequest, message);
   return sendClosed(formRequest, 'domain' in validatedPass ? validatedPass.domain : undefined, message);
 }
@@ -97,7 +99,7 @@ async function serveOpen(
   validatedPass: OpenPass,
   { nameKey, spoolKey, filesMax, attachmentsBytesMax }: VisitorSettings,
 ): Promise<FastifyReply> {
-  const { site, receive, request, reply, target } = formRequest;
+  const { site, receiver, request, reply, target } = formRequest;
   const context = await site.loadPageContext(request, target.path, validatedPass.to);
   const { language } = context;
   const limits = { filesMax, bytesMax: attachmentsBytesMax, messageBytesMax: MESSAGE_BYTES_MAX };
@@ -112,7 +114,7 @@ async function serveOpen(
   if (request.method !== 'POST') return show(200, new URLSearchParams(), null);
   const defaultSubject = visitorTexts(language)('link' in pass ? 'upload.subject' : 'contact.subject');
   const formContext = { pass, validatedPass, language, limits, formToken, defaultSubject, spoolKey };
-  const received = await receive(request, formContext);
+  const received = await receiver.receive(request, formContext);
   if (received === null)
     return show(503, await readFormFields(request), problemText(language, 'unavailableText', limits));
   if (received.kind === 'stored')
