@@ -1,6 +1,6 @@
 /** What all sessions of the receiving process share. */
 
-import type { LogHead } from '#domain/formats/smtp/envelope.ts';
+import type { LogHead, SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import type { SpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -44,3 +44,6 @@ export interface ReceiveContext {
   /** True while a second copy is required and no other gateway can take it. */
   lacksReplicaTarget(): boolean;
 }
+
+/** What is known about a session before a message arrives. */
+export type SessionFacts = Omit<SessionInfo, 'receivedAtMs'>;

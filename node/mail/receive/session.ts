@@ -21,7 +21,7 @@ import { isPathCommand, parseHeloName, withoutTrailingSpace, withStandardPath } 
 import type { PublishedPolicy } from './connection-policy/policy-file.ts';
 import { SessionLog } from './connection-policy/session-log.ts';
 import { parseXclient, XCLIENT_ATTRIBUTES, type XclientAttributes } from './connection-policy/xclient.ts';
-import type { ReceiveContext } from './context.ts';
+import type { ReceiveContext, SessionFacts } from './context.ts';
 import { type DeviceAuthentication, DeviceSession } from './device-session.ts';
 import { readClientCertificate } from './devices/client-certificate.ts';
 import { createSaslExchange, type Exchange, MECHANISMS, type Mechanism } from './devices/sasl.ts';
@@ -36,14 +36,14 @@ import {
   traceConnection,
 } from './policy-checks.ts';
 import { REPLIES, type Reply } from './replies.ts';
-import { Transaction, traceRejection } from './transaction.ts';
+import { traceRejection } from './trace-records.ts';
+import { Transaction } from './transaction.ts';
 
 const ERRORS_MAX = 20; // Since the last accepted message, as in Postfix. Only a dictionary attack causes more.
 const HELO_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 const PROXY_RULE = 'proxyProtocol of this listener'; // Traced in place of a connection rule's name.
 
 type Done = () => void;
-type SessionFacts = Omit<SessionInfo, 'receivedAtMs'>;
 
 /** The listener's view of a connection. */
 export interface Admission {
@@ -243,11 +243,13 @@ export class ReceiveSession extends SMTPConnection {
     const rule = this._upgrading || this._nextHandler ? null : this.#currentRule();
     if (rule === null) return false;
     const verb = /^[a-z]+/i.exec(command.toString('latin1', 0, 20))?.[0].toUpperCase() ?? '';
-    if (verb === 'XCLIENT' && this.#isProxy(rule)) this.#applyXclient(command, rule);
-    else if (rule.disabledFeatures.has(verb)) {
-      this.#reject(POLICY_REJECTIONS.command, command, rule);
-      if (verb === 'BDAT') this.close(); // What follows is message content, not commands.
-    } else return false;
+    if (verb === 'XCLIENT' && this.#isProxy(rule)) {
+      this.#applyXclient(command, rule);
+      return true;
+    }
+    if (!rule.disabledFeatures.has(verb)) return false;
+    this.#reject(POLICY_REJECTIONS.command, command, rule);
+    if (verb === 'BDAT') this.close(); // What follows is message content, not commands.
     return true;
   }
 
@@ -369,32 +371,45 @@ export class ReceiveSession extends SMTPConnection {
     const deviceAuth = this.#identifyDevice(this.#connectionFacts());
     const rejection = this.#device.checkMail(command, deviceAuth?.device ?? null);
     if (rejection !== null) {
-      traceRejection(this.#context, this.#sessionFacts(), rejection, command, null);
+      traceRejection(this.#context, this.#sessionFacts(), { reply: rejection, command, sender: null });
       this.#reply(rejection);
     } else if (this.#isLastTransaction) this.#reply(REPLIES.oneMessageOnly);
     else if (!this.#context.acceptsMail()) this.#reply(REPLIES.notAccepting);
     else {
-      const requireTls = this.secure && this.#ehloExtensions().includes('REQUIRETLS');
-      const started = Transaction.begin(command, { requireTls }, this.#sessionFacts(), this.#context);
-      const resumed = started.ok ? this.#transfer.resume(started.transaction) : null;
-      if (started.ok) this.#transaction = resumed?.transaction ?? started.transaction;
-      // RFC 1845 §5: the offset comes first, so there is no enhanced code.
-      if (resumed) this.send(355, `${resumed.offset} is the transaction offset`, false);
-      else this.#reply(started.reply);
+      this.#beginTransaction(command);
       if (deviceAuth) this.#transaction?.addHeaderCheck(this.#device.headerCheck(deviceAuth));
     }
   }
 
+  /** Begins a transaction or resumes an interrupted one, and replies to MAIL. */
+  #beginTransaction(command: Buffer): void {
+    const requireTls = this.secure && this.#ehloExtensions().includes('REQUIRETLS');
+    const started = Transaction.begin(command, { requireTls }, this.#sessionFacts(), this.#context);
+    if (!started.ok) {
+      this.#reply(started.reply);
+      return;
+    }
+    const resumed = this.#transfer.resume(started.transaction);
+    this.#transaction = resumed?.transaction ?? started.transaction;
+    // RFC 1845 §5: the offset comes first, so there is no enhanced code.
+    if (resumed) this.send(355, `${resumed.offset} is the transaction offset`, false);
+    else this.#reply(started.reply);
+  }
+
   override handler_RCPT(command: Buffer, callback: Done): void {
-    this.#checkPolicy(this.#transaction && this.#policyInput(), checkRcptTo, command, callback, () => {
-      if (!this.#transaction) this.#reply(REPLIES.mailFirst);
-      else if (this.#transfer.isOpen) {
-        this.#reply(
-          this.#transaction.hasRecipient(command) ? REPLIES.recipientOk : REPLIES.transferInProgress,
-        );
-      } else return void this.#addRecipient(this.#transaction, command).then(callback);
-      callback();
-    });
+    const input = this.#transaction ? this.#policyInput() : null;
+    this.#checkPolicy(input, checkRcptTo, command, callback, () => this.#rcptTo(command, callback));
+  }
+
+  #rcptTo(command: Buffer, callback: Done): void {
+    const transaction = this.#transaction;
+    if (transaction && !this.#transfer.isOpen) {
+      void this.#addRecipient(transaction, command).then(callback);
+      return;
+    }
+    if (!transaction) this.#reply(REPLIES.mailFirst);
+    else this.#reply(transaction.hasRecipient(command) ? REPLIES.recipientOk : REPLIES.transferInProgress);
+    callback();
   }
 
   async #addRecipient(transaction: Transaction, command: Buffer): Promise<void> {
@@ -406,7 +421,7 @@ export class ReceiveSession extends SMTPConnection {
 
   override handler_DATA(command: Buffer, callback: Done): void {
     const rejection =
-      this.#checkSequence({ syntaxOk: command.length === 'DATA'.length }) ??
+      (command.length === 'DATA'.length ? this.#checkSequence() : REPLIES.syntax) ??
       (this.#transaction?.isBinary ? REPLIES.binaryRequiresBdat : null);
     if (rejection !== null) this.#reply(rejection);
     else if (this.#transfer.isChunked) this.#reply(REPLIES.transferInProgress);
@@ -421,10 +436,7 @@ export class ReceiveSession extends SMTPConnection {
 
   /** RFC 3030 §2. smtp-server finds handlers by name. */
   handler_BDAT(command: Buffer, callback: Done): void {
-    const rejection =
-      this.hostNameAppearsAs && this.#helo !== ''
-        ? this.#checkSequence({ syntaxOk: true })
-        : REPLIES.heloFirst;
+    const rejection = this.hostNameAppearsAs && this.#helo !== '' ? this.#checkSequence() : REPLIES.heloFirst;
     this.#transfer.receiveChunk(command, this.#transaction, rejection, callback);
   }
 
@@ -438,8 +450,8 @@ export class ReceiveSession extends SMTPConnection {
     void pendingReply.then((reply) => this.#reply(reply)).then(callback);
   }
 
-  #checkSequence({ syntaxOk }: { syntaxOk: boolean }): Reply | null {
-    if (!syntaxOk) return REPLIES.syntax;
+  /** Returns the rejection if the message cannot be sent now. */
+  #checkSequence(): Reply | null {
     if (!this.#transaction) return REPLIES.mailFirst;
     // The client may have connected while the gateway was still ready.
     const { acceptsMail, replicator, lacksReplicaTarget } = this.#context;
@@ -496,7 +508,7 @@ export class ReceiveSession extends SMTPConnection {
   override handler_AUTH(command: Buffer, callback: Done): void {
     const [, requested = '', initial, ...extra] = command.toString('latin1').split(/ +/);
     const mechanism = MECHANISMS.find((candidate) => candidate === requested.toUpperCase());
-    const rejection = this.#checkAuth(mechanism, extra.length > 0);
+    const rejection = this.#checkAuth(mechanism) ?? (extra.length > 0 ? REPLIES.syntax : null);
     if (rejection !== null || mechanism === undefined) {
       this.#reply(rejection ?? REPLIES.unknownMechanism);
       callback();
@@ -506,12 +518,11 @@ export class ReceiveSession extends SMTPConnection {
     void this.#authStep(exchange, initial === undefined ? null : Buffer.from(initial), callback);
   }
 
-  #checkAuth(mechanism: Mechanism | undefined, isTooLong: boolean): Reply | null {
+  #checkAuth(mechanism: Mechanism | undefined): Reply | null {
     if (!this.secure) return REPLIES.tlsFirst;
     if (this.#isBalancer) return REPLIES.authTemporaryFailure;
     if (this.#device.isAuthenticated || this.#transaction) return REPLIES.alreadyAuthenticated;
-    if (mechanism === undefined) return REPLIES.unknownMechanism;
-    return isTooLong ? REPLIES.syntax : null;
+    return mechanism === undefined ? REPLIES.unknownMechanism : null;
   }
 
   /** `response` is still in base64, where `=` means an empty response. */
@@ -582,9 +593,13 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   #reject(rejection: Rejection, command: Buffer, rule: CompiledRule | null): void {
-    const extra = rule ? { rule: rule.rule.name } : {};
     const sender = this.#transaction?.sender ?? null;
-    traceRejection(this.#context, this.#sessionFacts(), rejection, command, sender, extra);
+    traceRejection(this.#context, this.#sessionFacts(), {
+      reply: rejection,
+      command,
+      sender,
+      rule: rule?.rule.name,
+    });
     this.#reply(rejection);
   }
 
@@ -615,18 +630,19 @@ export class ReceiveSession extends SMTPConnection {
     this.remoteAddress = this.#connection.peer;
     this.remotePort = client.port ?? this.remotePort;
     this.localPort = this.#connection.localPort;
-    this.#proxiedFacts = this.#toProxiedFacts(client, rule.xclient === 'login');
+    this.#proxiedFacts = this.#toProxiedFacts(client, rule);
     this.hostNameAppearsAs = false; // The client must send EHLO again.
     this.openingCommand = false;
     this._resetSession();
-    this.#greetAgain(attributes.address !== undefined);
+    if (attributes.address === undefined) this._sendGreeting();
+    else this.#greetNewAddress();
   }
 
   #toProxiedFacts(
     { address, name, login, helo, isExtended }: XclientAttributes,
-    trustsLogin: boolean,
+    { xclient }: CompiledRule['rule'],
   ): Partial<SessionInfo> {
-    const isAuthenticated = trustsLogin && typeof login === 'string';
+    const isAuthenticated = xclient === 'login' && typeof login === 'string';
     const isListedPeer = address === undefined || (address !== null && this.#admission.isListedPeer(address));
     return {
       zone: isAuthenticated || (this.#listener.zone === 'inside' && isListedPeer) ? 'inside' : 'outside',
@@ -637,13 +653,14 @@ export class ReceiveSession extends SMTPConnection {
     };
   }
 
-  #greetAgain(addressChanged: boolean): void {
-    const rejection = addressChanged ? checkConnection(this.#context, this.#connection) : null;
-    const isOverLimit = addressChanged && !rejection && !this.#admission.countAs(this.#connection.peer);
-    const reply = rejection ?? (isOverLimit ? REPLIES.tooManyConnections : null);
-    if (reply === null) this._sendGreeting();
+  /** A new client address must pass the same checks as a new connection. */
+  #greetNewAddress(): void {
+    const rejection =
+      checkConnection(this.#context, this.#connection) ??
+      (this.#admission.countAs(this.#connection.peer) ? null : REPLIES.tooManyConnections);
+    if (rejection === null) this._sendGreeting();
     else {
-      this.#reply(reply);
+      this.#reply(rejection);
       this.close();
     }
   }

@@ -36,7 +36,7 @@ import { createEtrnHandler } from './etrn.ts';
 import { startHealthServer } from './health-server.ts';
 import { notReadyReason } from './readiness.ts';
 import { openRecipientPolicy } from './recipient-policy.ts';
-import { createRecipientVerifier } from './recipient-verification.ts';
+import { RecipientVerifier } from './recipient-verification.ts';
 import { type ListenerSettings, PeerCounts, ReceiveServer } from './server.ts';
 
 const REPLICA_WAIT_MS = 10_000; // After this, the listeners open anyway and greet with 421.
@@ -75,7 +75,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   shutdown.add(deviceAccess.activity);
   const policy = openPolicyFile(layout, settings, log);
   const cloudPeers = openCloudPeers(layout.receiveCloud, log);
-  const verifier = shutdown.add(createRecipientVerifier(settings, cloudPeers, log));
+  const verifier = shutdown.add(new RecipientVerifier(settings, cloudPeers, log));
   const context: ReceiveContext = {
     get settings() {
       return policy.current().settings;
@@ -115,12 +115,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       log.error({ error: error.message }, 'cannot check the other gateways'),
     ),
   );
-  for (const [i, server] of servers.entries()) {
-    const { name, address, port } = listeners[i]!;
-    server.listen(port, address);
-    await once(server.server, 'listening');
-    log.info({ listener: name, address: server.server.address() }, 'listening');
-  }
+  await listenAll(servers, listeners, log);
   const health = resolveHealthEndpoint(settings);
   if (health) shutdown.add(await startHealthServer(health, () => notReadyReason(context)));
   writeState('ready');
@@ -149,6 +144,20 @@ function createServers(
     for (const server of servers) server.useCertificate(next);
   });
   return servers;
+}
+
+/** `servers` and `listeners` are in the same order. */
+async function listenAll(
+  servers: readonly ReceiveServer[],
+  listeners: readonly ListenerSettings[],
+  log: Log,
+): Promise<void> {
+  for (const [i, server] of servers.entries()) {
+    const { name, address, port } = listeners[i]!;
+    server.listen(port, address);
+    await once(server.server, 'listening');
+    log.info({ listener: name, address: server.server.address() }, 'listening');
+  }
 }
 
 /** Stops listening, gives the messages in transfer time to complete, and closes all sessions. */

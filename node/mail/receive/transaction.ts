@@ -2,27 +2,25 @@
 
 import { isUtf8 } from 'node:buffer';
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { EnvelopeRecipient, SessionInfo } from '#domain/formats/smtp/envelope.ts';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
 import { type CloudConnection, recogniseCloud } from './cloud/identify-tenant.ts';
-import type { ReceiveContext } from './context.ts';
+import type { ReceiveContext, SessionFacts } from './context.ts';
 import type { ClosedTransaction, HeaderCheck, IncomingMessage } from './incoming-message.ts';
 import { parseMail, parseRecipient, type Sender, type ServerCapabilities } from './mail-command.ts';
 import { REPLIES, type Reply } from './replies.ts';
-
-type SessionDetails = Omit<SessionInfo, 'receivedAtMs'>;
+import { buildTraceRecordFields, traceRejection } from './trace-records.ts';
 
 type BeginResult =
   | { readonly ok: true; readonly reply: Reply; readonly transaction: Transaction }
   | { readonly ok: false; readonly reply: Reply };
 
-const TRACED_CHARS_MAX = 300; // For a rejected command. An address has at most 254 characters.
-const COMMAND_CHARS = 4;
+const COMMAND_CHARS = 4; // `MAIL` or `RCPT`
 
 export class Transaction {
   readonly #headerChecks: HeaderCheck[] = [];
   readonly #sender: Sender;
-  readonly #session: SessionDetails;
+  readonly #session: SessionFacts;
   readonly #context: ReceiveContext;
   readonly #recipients = new Map<string, EnvelopeRecipient>();
   readonly #cloud: CloudConnection | null;
@@ -32,7 +30,7 @@ export class Transaction {
   readonly #nameLookup: Promise<string | null> | null;
   #peerName: string | null = null;
 
-  private constructor(sender: Sender, session: SessionDetails, context: ReceiveContext) {
+  private constructor(sender: Sender, session: SessionFacts, context: ReceiveContext) {
     this.#sender = sender;
     this.#session = session;
     this.#context = context;
@@ -44,12 +42,12 @@ export class Transaction {
   static begin(
     command: Buffer,
     offer: Pick<ServerCapabilities, 'requireTls'>,
-    session: SessionDetails,
+    session: SessionFacts,
     context: ReceiveContext,
   ): BeginResult {
     const text = decodeArguments(command);
     const reject = (reply: Reply): BeginResult => {
-      traceRejection(context, session, reply, command, null);
+      traceRejection(context, session, { reply, command, sender: null });
       return { ok: false, reply };
     };
     if (text === null) return reject(REPLIES.senderSyntax);
@@ -119,7 +117,7 @@ export class Transaction {
   async addRecipient(command: Buffer): Promise<Reply> {
     const reply = await this.#checkRecipient(command);
     if (reply.code >= 400) {
-      traceRejection(this.#context, this.#session, reply, command, this.#sender.sender ?? '');
+      traceRejection(this.#context, this.#session, { reply, command, sender: this.sender });
     }
     return reply;
   }
@@ -216,7 +214,7 @@ export class Transaction {
 }
 
 function detectCloudConnection(
-  session: SessionDetails,
+  session: SessionFacts,
   { cloudPeers, reportUnverified }: ReceiveContext,
 ): CloudConnection | null {
   const recognition = recogniseCloud(cloudPeers(), session);
@@ -242,42 +240,6 @@ function checkStorage(declaredBytes: number, context: ReceiveContext): Reply | n
   const state = context.spool.getState(declaredBytes);
   if (state === 'full') return REPLIES.storageFull;
   return state === 'broken' ? REPLIES.localError : null;
-}
-
-/** Traces a rejected command with its text, so that an operator can see whose message it was. `extra` adds fields to the record. */
-export function traceRejection(
-  context: ReceiveContext,
-  session: SessionDetails,
-  reply: Reply,
-  command: Buffer,
-  sender: string | null,
-  extra: object = {},
-): void {
-  const text = command.toString('utf8').slice(0, TRACED_CHARS_MAX);
-  context.journal.write({
-    ...buildTraceRecordFields(session, reply, 'refused'),
-    spoolId: null,
-    sender: sender ?? text,
-    recipients: sender === null ? [] : [text],
-    sizeBytes: 0,
-    ...extra,
-  });
-}
-
-function buildTraceRecordFields(session: SessionDetails, reply: Reply, event: 'received' | 'refused') {
-  return {
-    atMs: Date.now(),
-    event,
-    sessionId: session.sessionId,
-    listener: session.listener,
-    zone: session.zone,
-    peer: session.peerAddress,
-    helo: session.helo,
-    tls: session.tls ? `${session.tls.protocol} ${session.tls.cipher}` : null,
-    ...(session.provenBy && { device: session.authenticatedAs, provenBy: session.provenBy }),
-    ...(session.cloud && { cloud: session.cloud.server }),
-    reply: `${reply.code} ${reply.status} ${reply.text}`,
-  };
 }
 
 /** Returns null for invalid UTF-8, the only encoding allowed beyond ASCII (RFC 6531 §3.1). */

@@ -24,58 +24,66 @@ const NOT_AVAILABLE = /^\[(?:UNAVAILABLE|TEMPUNAVAIL)\]$/i;
 /** `line` is the whole command. Returns null if any part is invalid, so that it is never applied partially. */
 export function parseXclient(line: string): XclientAttributes | null {
   const tokens = line.split(' ').filter((token) => token !== '');
-  const client: MutableClient = {};
+  let attributes: XclientAttributes = {};
   const seen = new Set<string>();
   for (const token of tokens.slice(1)) {
     const separator = token.indexOf('=');
     const name = token.slice(0, separator).toUpperCase();
     const value = separator === -1 ? undefined : decodeXtext(token.slice(separator + 1));
-    if (value === undefined || seen.has(name) || !setAttribute(client, name, value)) return null;
+    const attribute = value === undefined || seen.has(name) ? null : parseAttribute(name, value);
+    if (attribute === null) return null;
+    attributes = { ...attributes, ...attribute };
     seen.add(name);
   }
-  return seen.size === 0 ? null : client;
+  return seen.size === 0 ? null : attributes;
 }
 
-type MutableClient = { -readonly [K in keyof XclientAttributes]: XclientAttributes[K] };
-
-function setAttribute(client: MutableClient, name: string, value: string | null): boolean {
+/** Returns null if the name is unknown or the value is invalid. */
+function parseAttribute(name: string, value: string | null): XclientAttributes | null {
   switch (name) {
     case 'NAME':
-      client.name = value !== null && isHostName(value) ? value : null;
-      return true;
-    case 'ADDR':
-      client.address = value === null ? null : parseAddress(value);
-      return client.address !== undefined;
-    case 'DESTADDR':
-      client.localAddress = value === null ? null : parseAddress(value);
-      return client.localAddress !== undefined;
-    case 'PORT':
-      client.port = value === null ? null : Number(value);
-      return isPort(value);
-    case 'DESTPORT':
-      client.localPort = value === null ? null : Number(value);
-      return isPort(value);
+      return { name: value !== null && isHostName(value) ? value : null };
+    case 'ADDR': {
+      const address = parseAddress(value);
+      return address === undefined ? null : { address };
+    }
+    case 'DESTADDR': {
+      const localAddress = parseAddress(value);
+      return localAddress === undefined ? null : { localAddress };
+    }
+    case 'PORT': {
+      const port = parsePort(value);
+      return port === undefined ? null : { port };
+    }
+    case 'DESTPORT': {
+      const localPort = parsePort(value);
+      return localPort === undefined ? null : { localPort };
+    }
     case 'PROTO':
-      client.isExtended = value?.toUpperCase() === 'ESMTP';
-      return value === null || /^E?SMTP$/i.test(value);
+      return value === null || /^E?SMTP$/i.test(value)
+        ? { isExtended: value?.toUpperCase() === 'ESMTP' }
+        : null;
     case 'HELO':
-      client.helo = value;
-      return true;
+      return { helo: value };
     case 'LOGIN':
-      client.login = value === '' ? null : value;
-      return true;
+      return { login: value === '' ? null : value };
     default:
-      return false;
+      return null;
   }
 }
 
-function parseAddress(value: string): string | undefined {
+/** Returns undefined for an invalid address. */
+function parseAddress(value: string | null): string | null | undefined {
+  if (value === null) return null;
   const address = value.replace(/^IPV6:/i, '').replace(/^::ffff:(?=\d+\.)/i, '');
   return isIP(address) === 0 ? undefined : address;
 }
 
-const isPort = (value: string | null): boolean =>
-  value === null || (/^\d{1,5}$/.test(value) && Number(value) <= 65_535);
+/** Returns undefined for an invalid port. */
+function parsePort(value: string | null): number | null | undefined {
+  if (value === null) return null;
+  return /^\d{1,5}$/.test(value) && Number(value) <= 65_535 ? Number(value) : undefined;
+}
 
 /** Decodes `xtext` (RFC 3461 §4). Returns null for an unavailable value and undefined for an invalid one. */
 function decodeXtext(encoded: string): string | null | undefined {

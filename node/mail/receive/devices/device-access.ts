@@ -6,7 +6,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type DeviceActivityLog, openDeviceActivity } from './device-activity.ts';
 import { type DeviceRegistry, openDeviceRegistry } from './device-registry.ts';
-import { createPasswordCheck, type PasswordCheck } from './password-check.ts';
+import { PasswordCheck } from './password-check.ts';
 
 /** Counts each device's messages in a sliding hour: the current hour plus a weighted share of the previous one. */
 class HourlyCounter {
@@ -45,7 +45,7 @@ export const deviceActivityPath = ({ trace }: Pick<Layout, 'trace'>): string =>
 export function openDeviceAccess(layout: Layout, log: Log): DeviceAccess {
   const devices = openDeviceRegistry(layout.receiveDevices, log);
   const activity = openDeviceActivity(deviceActivityPath(layout), log);
-  const passwords = createPasswordCheck(devices, activity.lastPeer);
+  const passwords = new PasswordCheck(devices, activity.lastPeer);
   return { devices, activity, passwords, messageCounts: new HourlyCounter() };
 }
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { openDeviceRegistry } from '#node/mail/receive/devices/device-registry.ts';
-import { createPasswordCheck } from '#node/mail/receive/devices/password-check.ts';
+import { PasswordCheck } from '#node/mail/receive/devices/password-check.ts';
 import { createVerifier } from '#node/platform/auth/scram.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -19,7 +19,7 @@ it('authentication fails temporarily until the devices are loaded, and those att
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const path = join(folder, 'devices.json');
   const registry = openDeviceRegistry(path, createProcessLog('test'));
-  const check = createPasswordCheck(registry, () => null);
+  const check = new PasswordCheck(registry, () => null);
   for (let attempt = 0; attempt < 10; attempt++) {
     assert.equal(await check.verifyPassword('scanner', PASSWORD, PEER), 'throttled');
     assert.equal(

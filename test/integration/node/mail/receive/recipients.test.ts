@@ -11,7 +11,8 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { pino } from 'pino';
-import { classifyProbeReply, createRecipientVerifier } from '#node/mail/receive/recipient-verification.ts';
+import { classifyProbeReply } from '#node/mail/receive/probe-recipient.ts';
+import { RecipientVerifier } from '#node/mail/receive/recipient-verification.ts';
 import { adoptLiveSettings } from '#node/platform/config/live-settings.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { serveValue } from '#node/platform/ipc/value-socket.ts';
@@ -39,7 +40,7 @@ for (const [what, reply] of Object.entries({
       data: '/unused',
       send,
     });
-    const verifier = createRecipientVerifier(settings, () => [], pino({ enabled: false }));
+    const verifier = new RecipientVerifier(settings, () => [], pino({ enabled: false }));
     t.after(() => {
       verifier.close();
       return hop.close();
@@ -56,7 +57,7 @@ it('asks the server of the current route, and forgets what the previous one said
   const routedTo = ({ port }: NextHop) =>
     settingsSchema.parse({ send: { routes: [{ domain: '*', host: '127.0.0.1', port, tls: 'none' }] } });
   const settings = routedTo(previous);
-  const verifier = createRecipientVerifier(settings, () => [], pino({ enabled: false }));
+  const verifier = new RecipientVerifier(settings, () => [], pino({ enabled: false }));
   t.after(() => {
     verifier.close();
     return Promise.all([previous.close(), next.close()]);
