@@ -4,19 +4,18 @@
  * The fence stops this gateway from delivering messages that another cluster member has taken over.
  */
 
-import { Readable } from 'node:stream';
 import { isAttributionError } from '#domain/mail/cloud/attribution-errors.ts';
 import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { isHandshakeFailure } from '#node/storage/queue/queue-answer.ts';
-import type { QueuedForWebmail } from '#node/storage/queue/queue-header.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type Attempt, isCancelledOrHeld, recipientAt } from './attempts/attempt.ts';
 import { type Settle, transmitMessage } from './attempts/transmit.ts';
 import type { Job, Slot } from './destinations/destination.ts';
+import { toWebmailPayload, withPrefix } from './message-prefix.ts';
 import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
 import type { Settlement } from './settlement/settlement.ts';
@@ -171,12 +170,11 @@ class DeliveryJob implements Job {
   /** Records a result that no connection has produced. */
   #recordForUnanswered(result: DeliveryResult): Promise<void> {
     const indices = [...this.#unanswered];
-    return this.#ports.settlement.applyResults(
-      this.#attempt,
+    return this.#ports.settlement.applyResults(this.#attempt, {
       indices,
-      indices.map(() => result),
-      null,
-    );
+      results: indices.map(() => result),
+      connection: null,
+    });
   }
 
   async #deliver(slot: Slot): Promise<JobResult> {
@@ -238,13 +236,12 @@ class DeliveryJob implements Job {
         this.#deferred.size > 0 &&
         !isCancelledOrHeld(attempt) &&
         shouldTryNextServer([...this.#deferred.values()]);
-      const journaled = this.#ports.settlement.applyResults(
-        attempt,
-        answered,
+      const journaled = this.#ports.settlement.applyResults(attempt, {
+        indices: answered,
         results,
         connection,
-        hasMore || triesNextServer,
-      );
+        hasMore: hasMore || triesNextServer,
+      });
       if (hasMore || triesNextServer) await journaled;
       else lastWrite = journaled;
     };
@@ -259,39 +256,4 @@ class DeliveryJob implements Job {
     if (status === 'done') this.#end(lastWrite);
     return status;
   }
-}
-
-/** The form that a webmail server takes: length and JSON of the delivery, then the sealed message. The queued header fields stay here. */
-function toWebmailPayload(
-  message: QueuedMessage,
-  { delivery, headerBytes }: QueuedForWebmail,
-): QueuedMessage {
-  const json = Buffer.from(JSON.stringify(delivery));
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(json.length);
-  return withPrefix(message, Buffer.concat([length, json]), headerBytes);
-}
-
-/** The message with `prefix` in place of its first `skipBytes`. */
-function withPrefix(message: QueuedMessage, prefix: Buffer, skipBytes = 0): QueuedMessage {
-  const growth = prefix.length - skipBytes;
-  async function* pieces(content: Readable): AsyncGenerator<Uint8Array> {
-    yield prefix;
-    let toSkip = skipBytes;
-    for await (const piece of content as AsyncIterable<Uint8Array>) {
-      const rest = piece.subarray(Math.min(toSkip, piece.length));
-      toSkip -= piece.length - rest.length;
-      if (rest.length > 0) yield rest;
-    }
-  }
-  return {
-    ...message,
-    contentInfo: { ...message.contentInfo, sizeBytes: message.contentInfo.sizeBytes + growth },
-    contentSize: (form) => message.contentSize(form) + growth,
-    content(form) {
-      const content = message.content(form);
-      if (Buffer.isBuffer(content)) return Buffer.concat([prefix, content.subarray(skipBytes)]);
-      return Readable.from(pieces(content));
-    },
-  };
 }

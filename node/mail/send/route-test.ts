@@ -21,7 +21,7 @@ import {
 } from '#node/storage/queue/route-test-request.ts';
 import { serveRequests } from '#node/storage/queue/send-request.ts';
 import type { AccessTokenSource } from './connections/access-tokens.ts';
-import { type ConnectorPorts, createConnector } from './connections/connector.ts';
+import { Connector, type ConnectorPorts } from './connections/connector.ts';
 
 const CONNECT_TIMEOUT_MS = 8000; // Leaves time for a route's other hosts.
 const CONNECTIONS_MAX = 20;
@@ -59,7 +59,7 @@ const failed = (cause: string): TestResult => ({ outcome: 'failed', cause });
 async function tryConnect(spec: DestinationSpec, ports: RouteTestPorts): Promise<TestResult> {
   const { connectionSettings } = ports;
   const connectTimeoutMs = Math.min(connectionSettings.connectTimeoutMs, CONNECT_TIMEOUT_MS);
-  const connector = createConnector(spec, {
+  const connector = new Connector(spec, {
     ...ports,
     connectionSettings: {
       ...connectionSettings,

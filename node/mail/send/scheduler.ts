@@ -30,6 +30,7 @@ import {
   SUSPEND_MS_MAX,
 } from './destinations/destination-set.ts';
 import { createDueIndex, type DueMessages } from './due-messages.ts';
+import { IdQueue } from './id-queue.ts';
 import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
 import { type DeferredMessage, parseQueuedState, type StateJournal } from './queue/state-journal.ts';
@@ -230,10 +231,10 @@ export class Scheduler {
     attempt.openJobs = Math.max(1, groups.length);
     if (groups.length === 0) this.#endJob(attempt, Promise.resolve());
     // A single destination reuses the open content. With several, each reads it when its turn comes.
-    const cachedMessage = groups.length === 1 && this.#jobs.canCache(message.memoryBytes) ? message : null;
-    const inMemory = cachedMessage && cachedMessage.memoryBytes > 0 ? cachedMessage : null;
-    if (inMemory === null) message.close();
-    this.#addJobs(attempt, groups, message.contentInfo.sizeBytes, inMemory);
+    const isCached =
+      groups.length === 1 && message.memoryBytes > 0 && this.#jobs.canCache(message.memoryBytes);
+    if (!isCached) message.close();
+    this.#addJobs(attempt, groups, message.contentInfo.sizeBytes, isCached ? message : null);
   }
 
   #addJobs(
@@ -393,28 +394,5 @@ export class Scheduler {
       if (capacity <= 0) break;
       if (!this.#inFlight.has(queueId) && this.#tryStart(queueId, this.#due)) capacity -= 1;
     }
-  }
-}
-
-/** A FIFO queue of ids with constant-time removal. */
-class IdQueue {
-  #ids: string[] = [];
-  #head = 0;
-
-  get length(): number {
-    return this.#ids.length - this.#head;
-  }
-
-  push(id: string): void {
-    this.#ids.push(id);
-  }
-
-  next(): string | undefined {
-    const id = this.#ids[this.#head++];
-    if (this.#head >= this.#ids.length) {
-      this.#ids = [];
-      this.#head = 0;
-    }
-    return id;
   }
 }

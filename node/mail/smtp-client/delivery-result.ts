@@ -59,3 +59,6 @@ export function parseReplyResult(reply: string, isRcptReply: boolean): DeliveryR
   const detail = enhanced !== null && enhanced[1] === digit ? enhanced[2] : '0.0';
   return { outcome, status: `${digit}.${detail}`, text, remote: true };
 }
+
+/** The first digit decides (RFC 5321 §4.3.2), except for the codes of HELP, the greeting, QUIT and AUTH. */
+export const COMPLETION_REPLY = /^(?!21[14]|22[01]|235)[245]/;

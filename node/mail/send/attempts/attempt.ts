@@ -44,6 +44,12 @@ export interface Attempt {
   readonly withdrawals: (() => void)[];
 }
 
+/** Some recipients of an attempt, by their index in the envelope, and the result for each. */
+export interface RecipientResults {
+  readonly indices: readonly number[];
+  readonly results: readonly DeliveryResult[];
+}
+
 export function newAttempt(header: QueueHeader, previous: QueuedState | null, lifetimeMs: number): Attempt {
   return {
     queueId: header.queueId,

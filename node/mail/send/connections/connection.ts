@@ -5,7 +5,6 @@
  */
 import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
-import type { TLSSocket } from 'node:tls';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import {
   type DeliveryResult,
@@ -32,12 +31,12 @@ import {
   type TlsOptionsProvider,
   type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { DANE_EE, formatTlsa, matchesTlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
 import { type TransactionResult, transact } from '#node/mail/smtp-client/transaction.ts';
 import type { NextHopCapabilities, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import type { DaneChecks } from '../tls/dane-check.ts';
 import type { AccessTokenSource } from './access-tokens.ts';
 import { authenticate } from './authenticate.ts';
+import { describeCertificate } from './certificate-evidence.ts';
 
 const CLOSE_WAIT_MS = 1000;
 
@@ -134,7 +133,7 @@ export async function openConnection(
     const isFallback =
       spec.tls !== 'none' && describeTls(session) === null && session.getExtension('STARTTLS') !== null;
     const authenticatedBy = getPeerAuthentication(dialled.requirement, level);
-    const connection = wrapSession(session, dialled, spec, authenticatedBy, timeouts, isFallback);
+    const connection = wrapSession(session, dialled, spec, { authenticatedBy, timeouts, isFallback });
     return spec.requiredTlsLevel
       ? Object.assign(connection, { evidence: describeCertificate(session, dialled.requirement) })
       : connection;
@@ -148,26 +147,6 @@ export async function openConnection(
     };
     throw new ConnectionError(result, fault?.kind === 'tls', fault?.code ?? '');
   }
-}
-
-const EVIDENCE_RECORDS_MAX = 3;
-const EVIDENCE_CHARS_MAX = 200; // Per name or record. Both come from the other side.
-
-function describeCertificate({ socket }: SmtpSession, requirement: TlsRequirement): string {
-  const certificate = (socket as TLSSocket).getPeerX509Certificate();
-  if (!certificate) throw new SessionError('tls', 'the server has no certificate');
-  const truncate = (text = ''): string => text.replace(/\p{Cc}+/gu, ', ').slice(0, EVIDENCE_CHARS_MAX);
-  const { subject, issuer, fingerprint256 } = certificate;
-  const digest = fingerprint256.replaceAll(':', '').toLowerCase();
-  const usable = requirement.kind === 'dane' ? requirement.usable : [];
-  const pinned = usable.find((record) => record.usage === DANE_EE && matchesTlsa(record, certificate));
-  const records = pinned
-    ? [pinned]
-    : usable.filter(({ usage }) => usage !== DANE_EE).slice(0, EVIDENCE_RECORDS_MAX);
-  return [
-    `certificate ${truncate(subject)}, issued by ${truncate(issuer)}, SHA-256 ${digest}`,
-    ...records.map((record) => `TLSA ${truncate(formatTlsa(record))}`),
-  ].join('; ');
 }
 
 type CertificateRules = Pick<SessionOptions, 'tlsOptions' | 'verifyPeer'> & { hostname?: string };
@@ -221,14 +200,18 @@ function deferIfTlsRequired(result: DeliveryResult): DeliveryResult {
   return wantsTls ? { ...result, outcome: 'deferred', status: '4.7.5' } : result;
 }
 
-/** `isFallback`: the server offers STARTTLS, but rejected the command or failed the handshake. */
+interface SessionTraits {
+  readonly authenticatedBy: PeerAuthentication | null;
+  readonly timeouts: CommandTimeouts;
+  /** The server offers STARTTLS, but rejected the command or failed the handshake. */
+  readonly isFallback: boolean;
+}
+
 function wrapSession(
   session: SmtpSession,
   dialled: DialedConnection,
   { target, fallbackHops }: DestinationSpec,
-  authenticatedBy: PeerAuthentication | null,
-  limits: CommandTimeouts,
-  isFallback: boolean,
+  { authenticatedBy, timeouts, isFallback }: SessionTraits,
 ): Connection {
   const { socket, replies } = session;
   let sent = 0;
@@ -264,7 +247,9 @@ function wrapSession(
     async deliver(transmission, content, sizeBytes) {
       sent += 1;
       replies.onActivity = null;
-      const delivered = await transact(session, transmission, content, sizeBytes, limits, sent > 1);
+      const delivered = await transact(session, transmission, content, sizeBytes, timeouts, {
+        isReused: sent > 1,
+      });
       watchForShutdown();
       return isFallback ? { ...delivered, results: delivered.results.map(deferIfTlsRequired) } : delivered;
     },

@@ -7,6 +7,7 @@
 import { Agent, type IncomingMessage, request } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import type { TLSSocket } from 'node:tls';
 import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
 import {
   type DeliveryResult,
@@ -14,6 +15,8 @@ import {
   parseReplyResult,
 } from '#node/mail/smtp-client/delivery-result.ts';
 import type { DialedConnection } from '#node/mail/smtp-client/dial-host.ts';
+import type { TransactionResult } from '#node/mail/smtp-client/transaction.ts';
+import type { NextHopCapabilities, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import { DELIVERY_BYTES_MAX, DELIVERY_PATH } from '#node/partners/webmail/protocol/delivery.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { OUTDATED_SERVER } from '#node/storage/queue/queue-answer.ts';
@@ -33,6 +36,15 @@ const REPLIES: Readonly<Record<number, string>> = {
   507: '452 4.3.1 the disk of the webmail server is full',
 };
 
+const CAPABILITIES: NextHopCapabilities = {
+  dsn: true, // This is final delivery, so no `relayed` report is needed.
+  eightBitMime: true,
+  binaryMime: true,
+  smtpUtf8: true,
+  requireTls: true,
+  sizeBytesMax: DELIVERY_BYTES_MAX - PREFIX_BYTES_MAX,
+};
+
 /** The content could not be read to its end. */
 class UnreadableContentError extends Error {}
 
@@ -50,83 +62,102 @@ export async function openWebmailConnection(
       );
     },
   );
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  agent.createConnection = () => httpClientStream(socket);
-  socket.on('error', () => {}); // The close that follows fails any request in progress.
-  let sent = 0;
+  return new WebmailConnection(socket, dialled);
+}
 
-  /** `isFullySent` reports whether the entire message was sent. */
-  function post(
-    content: Buffer | Readable,
-    sizeBytes: number,
-  ): Promise<{ response: IncomingMessage; isFullySent: () => boolean }> {
-    return new Promise((resolve, reject) => {
-      const headers = { 'content-type': 'application/octet-stream', 'content-length': sizeBytes };
-      const httpRequest = request({
-        agent,
-        method: 'POST',
-        path: DELIVERY_PATH,
-        headers,
-        timeout: RESPONSE_TIMEOUT_MS,
-      });
-      httpRequest.once('response', (response) =>
-        resolve({ response, isFullySent: () => httpRequest.writableFinished }),
-      );
-      httpRequest.once('error', reject);
-      httpRequest.once('timeout', () => httpRequest.destroy(new Error('no answer in time')));
-      if (Buffer.isBuffer(content)) httpRequest.end(content);
-      else
-        content
-          .once('error', ({ message }) => httpRequest.destroy(new UnreadableContentError(message)))
-          .pipe(httpRequest);
-    });
+class WebmailConnection implements Connection {
+  readonly server: Connection['server'];
+  readonly nextHop: string;
+  readonly tls: string;
+  readonly proof = null;
+  readonly certificateError = null;
+  readonly capabilities = CAPABILITIES;
+  readonly openedAtMs = performance.now();
+  readonly #socket: TLSSocket;
+  readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  #sentCount = 0;
+
+  constructor(socket: TLSSocket, { hostname, address, port }: DialedConnection) {
+    this.#socket = socket;
+    this.#agent.createConnection = () => httpClientStream(socket);
+    socket.on('error', () => {}); // The close that follows fails any request in progress.
+    this.server = { name: hostname, address, mxDomain: null };
+    this.nextHop = `webmail ${hostname}[${address}]:${port}`;
+    this.tls = `${socket.getProtocol()} ${socket.getCipher().name}`;
   }
 
-  return {
-    server: { name: dialled.hostname, address: dialled.address, mxDomain: null },
-    nextHop: `webmail ${dialled.hostname}[${dialled.address}]:${dialled.port}`,
-    tls: `${socket.getProtocol()} ${socket.getCipher().name}`,
-    proof: null,
-    certificateError: null,
-    capabilities: {
-      dsn: true, // This is final delivery, so no `relayed` report is needed.
-      eightBitMime: true,
-      binaryMime: true,
-      smtpUtf8: true,
-      requireTls: true,
-      sizeBytesMax: DELIVERY_BYTES_MAX - PREFIX_BYTES_MAX,
-    },
-    get usable() {
-      return !socket.destroyed && socket.writable;
-    },
-    get sentCount() {
-      return sent;
-    },
-    openedAtMs: performance.now(),
-    async deliver({ addresses }, content, sizeBytes) {
-      const isFirst = sent === 0;
-      sent += 1;
-      const forAllRecipients = (result: DeliveryResult): DeliveryResult[] => addresses.map(() => result);
-      try {
-        const { response, isFullySent } = await post(content, sizeBytes);
-        const { statusCode = 0 } = response;
-        const responseText = (await text(response)).slice(0, RESPONSE_CHARS_MAX);
-        if (!isFullySent()) socket.destroy(); // Rejected before the end: the remaining data would not be a valid request.
-        const reply =
-          REPLIES[statusCode] ?? `451 4.3.0 the webmail server returned ${statusCode}: ${responseText}`;
-        return { results: forAllRecipients(parseReplyResult(reply, false)), termination: 'replied' };
-      } catch (error) {
-        socket.destroy();
-        const result = localResult('deferred', '4.4.2', `lost connection: ${(error as Error).message}`);
-        if (error instanceof UnreadableContentError)
-          return { results: forAllRecipients(result), termination: 'unreadable' };
-        return { results: forAllRecipients(result), termination: isFirst ? 'lost' : 'lost-before-data' };
-      } finally {
-        if (!Buffer.isBuffer(content)) content.destroy(); // Releases the underlying file in all cases.
-      }
-    },
-    onEnd: (listener) => void socket.once('close', listener),
-    quit: () => void socket.end(),
-    drop: () => void socket.destroy(),
-  };
+  get usable(): boolean {
+    return !this.#socket.destroyed && this.#socket.writable;
+  }
+
+  get sentCount(): number {
+    return this.#sentCount;
+  }
+
+  async deliver(
+    { addresses }: Transmission,
+    content: Buffer | Readable,
+    sizeBytes: number,
+  ): Promise<TransactionResult> {
+    const isFirst = this.#sentCount === 0;
+    this.#sentCount += 1;
+    const forAllRecipients = (result: DeliveryResult): DeliveryResult[] => addresses.map(() => result);
+    try {
+      const { response, isFullySent } = await post(this.#agent, content, sizeBytes);
+      const { statusCode = 0 } = response;
+      const responseText = (await text(response)).slice(0, RESPONSE_CHARS_MAX);
+      if (!isFullySent()) this.#socket.destroy(); // Rejected before the end: the remaining data would not be a valid request.
+      const reply =
+        REPLIES[statusCode] ?? `451 4.3.0 the webmail server returned ${statusCode}: ${responseText}`;
+      return { results: forAllRecipients(parseReplyResult(reply, false)), termination: 'replied' };
+    } catch (error) {
+      this.#socket.destroy();
+      const result = localResult('deferred', '4.4.2', `lost connection: ${(error as Error).message}`);
+      if (error instanceof UnreadableContentError)
+        return { results: forAllRecipients(result), termination: 'unreadable' };
+      return { results: forAllRecipients(result), termination: isFirst ? 'lost' : 'lost-before-data' };
+    } finally {
+      if (!Buffer.isBuffer(content)) content.destroy(); // Releases the underlying file in all cases.
+    }
+  }
+
+  onEnd(listener: () => void): void {
+    this.#socket.once('close', listener);
+  }
+
+  quit(): void {
+    this.#socket.end();
+  }
+
+  drop(): void {
+    this.#socket.destroy();
+  }
+}
+
+/** `isFullySent` reports whether the entire message was sent. */
+function post(
+  agent: Agent,
+  content: Buffer | Readable,
+  sizeBytes: number,
+): Promise<{ response: IncomingMessage; isFullySent: () => boolean }> {
+  return new Promise((resolve, reject) => {
+    const headers = { 'content-type': 'application/octet-stream', 'content-length': sizeBytes };
+    const httpRequest = request({
+      agent,
+      method: 'POST',
+      path: DELIVERY_PATH,
+      headers,
+      timeout: RESPONSE_TIMEOUT_MS,
+    });
+    httpRequest.once('response', (response) =>
+      resolve({ response, isFullySent: () => httpRequest.writableFinished }),
+    );
+    httpRequest.once('error', reject);
+    httpRequest.once('timeout', () => httpRequest.destroy(new Error('no answer in time')));
+    if (Buffer.isBuffer(content)) httpRequest.end(content);
+    else
+      content
+        .once('error', ({ message }) => httpRequest.destroy(new UnreadableContentError(message)))
+        .pipe(httpRequest);
+  });
 }

@@ -12,12 +12,7 @@ import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError } from '#node/mail/smtp-client/dial-host.ts';
 import type { Connection } from '../connections/connection.ts';
-import {
-  type ConnectedServer,
-  type Connector,
-  type ConnectorPorts,
-  createConnector,
-} from '../connections/connector.ts';
+import { type ConnectedServer, Connector, type ConnectorPorts } from '../connections/connector.ts';
 import {
   createDestinationLimits,
   type DestinationLimits,
@@ -80,7 +75,7 @@ export class Destination {
   readonly #limits: DestinationLimits;
   readonly #connector: Connector;
   readonly #waiting: Job[] = [];
-  readonly #idle: { server: ConnectedServer; timer: NodeJS.Timeout }[] = [];
+  readonly #idle: { connected: ConnectedServer; timer: NodeJS.Timeout }[] = [];
   readonly #live = new Set<Connection>();
   readonly #runs = new Set<Promise<unknown>>();
   /** Jobs that wait for a connection to another server. */
@@ -98,7 +93,7 @@ export class Destination {
     this.spec = spec;
     this.#ports = ports;
     this.#limits = createDestinationLimits(spec, ports, () => this.pump());
-    this.#connector = createConnector(spec, ports);
+    this.#connector = new Connector(spec, ports);
   }
 
   add(job: Job): void {
@@ -156,13 +151,8 @@ export class Destination {
       const cached = this.#idle.pop();
       if (cached) {
         clearTimeout(cached.timer);
-        this.#track(this.#transmit(cached.server, { isNewConnection: false, hasRateToken: false }));
-      } else if (
-        this.#dialling < this.#waiting.length &&
-        this.#limits.mayOpen(this.openConnections) &&
-        this.#ports.mayOpen(this.openConnections)
-      )
-        void this.#connectAndSend();
+        this.#track(this.#transmit(cached.connected, { isNewConnection: false, hasRateToken: false }));
+      } else if (this.#mayDial()) void this.#connectAndSend();
       else return;
     }
   }
@@ -196,15 +186,24 @@ export class Destination {
   }
 
   /** `hasRateToken`: the rate limit has already admitted the next message. */
-  #mayStart(hasRateToken = false): boolean {
+  #mayStart({ hasRateToken = false } = {}): boolean {
     if (this.#stopped || this.#waiting.length === 0 || !this.#ports.canSend()) return false;
     return (hasRateToken || this.#limits.canStart()) && this.#firstRunnable() >= 0;
+  }
+
+  #mayDial(): boolean {
+    return (
+      this.#dialling < this.#waiting.length &&
+      this.#limits.mayOpen(this.openConnections) &&
+      this.#ports.mayOpen(this.openConnections)
+    );
   }
 
   /** Usually 0. Returns -1 if no job may run. */
   #firstRunnable(): number {
     const { connectionsMax } = this.#limits;
-    const mayBeLarge = this.#largeRunning < connectionsMax - Math.ceil((connectionsMax - 1) * RESERVED_SHARE);
+    const reservedForSmall = Math.ceil((connectionsMax - 1) * RESERVED_SHARE);
+    const mayBeLarge = this.#largeRunning < connectionsMax - reservedForSmall;
     return this.#waiting.findIndex((job) => (mayBeLarge || job.sizeBytes <= LARGE_BYTES) && job.mayRun());
   }
 
@@ -272,8 +271,7 @@ export class Destination {
     connection.onEnd(() => {
       this.#limits.onClosed();
       this.#live.delete(connection);
-      const index = this.#idle.findIndex((cached) => cached.server === connected);
-      if (index >= 0) clearTimeout(this.#idle.splice(index, 1)[0]?.timer);
+      this.#removeIdle(connected);
     });
     if (this.#stopped) connection.drop();
     return connected;
@@ -304,7 +302,7 @@ export class Destination {
     const { connection } = connected;
     for (let isFirst = true; ; isFirst = false) {
       const needsRateToken = !(isFirst && hasRateToken);
-      const job = this.#mayStart(!needsRateToken) ? this.#nextJob() : undefined;
+      const job = this.#mayStart({ hasRateToken: !needsRateToken }) ? this.#nextJob() : undefined;
       if (job === undefined) break;
       if (needsRateToken) this.#limits.countMessage();
       const result = await this.#runJob(
@@ -400,27 +398,27 @@ export class Destination {
       connected.connection.quit();
       return;
     }
-    if (this.#isRetired) {
-      this.#quit(connected.connection);
-      return;
-    }
     // An idle connection would block the other domains that share a limit with this one.
-    if (this.#waiting.length === 0 && !this.#limits.mayOpen(0)) {
+    if (this.#isRetired || (this.#waiting.length === 0 && !this.#limits.mayOpen(0))) {
       this.#quit(connected.connection);
       return;
     }
     const timer = setTimeout(() => {
-      const index = this.#idle.findIndex((cached) => cached.server === connected);
-      if (index >= 0) this.#idle.splice(index, 1);
+      this.#removeIdle(connected);
       this.#quit(connected.connection);
     }, IDLE_TIMEOUT_MS);
-    this.#idle.push({ server: connected, timer });
+    this.#idle.push({ connected, timer });
+  }
+
+  #removeIdle(connected: ConnectedServer): void {
+    const index = this.#idle.findIndex((cached) => cached.connected === connected);
+    if (index >= 0) clearTimeout(this.#idle.splice(index, 1)[0]?.timer);
   }
 
   #quitIdle(): void {
-    for (const { server, timer } of this.#idle.splice(0)) {
+    for (const { connected, timer } of this.#idle.splice(0)) {
       clearTimeout(timer);
-      server.connection.quit();
+      connected.connection.quit();
     }
   }
 }

@@ -2,7 +2,13 @@
 
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
-import { type Attempt, addressesAt, recordResult, recordResults } from '../attempts/attempt.ts';
+import {
+  type Attempt,
+  addressesAt,
+  type RecipientResults,
+  recordResult,
+  recordResults,
+} from '../attempts/attempt.ts';
 import type { CheckpointAttempt } from '../attempts/attempt-checkpoints.ts';
 import { type FollowUpPorts, queueFollowUps } from '../attempts/follow-up.ts';
 import { type ProofPorts, requestProofs } from '../attempts/request-proofs.ts';
@@ -19,80 +25,70 @@ export interface ResultPorts extends FollowUpPorts, FallbackPorts, ProofPorts, R
   readonly checkpoint: CheckpointAttempt;
 }
 
+export interface DestinationResults extends RecipientResults {
+  /** Null if none was established. */
+  readonly connection: Connection | null;
+  /** More results from this destination will follow, so these must be journaled now. */
+  readonly hasMore?: boolean;
+}
+
 export async function applyResults(
   ports: ResultPorts,
   attempt: Attempt,
-  indices: readonly number[],
-  rawResults: readonly DeliveryResult[],
-  connection: Connection | null,
-  hasMore = false,
+  reported: DestinationResults,
 ): Promise<void> {
+  const { indices, connection, hasMore = false } = reported;
   attempt.hasResult = true;
-  const [failure] = connection ? [] : rawResults;
+  const [failure] = connection ? [] : reported.results;
   if (failure && attempt.header.tls && (await fallBack(ports, attempt, indices, failure))) {
-    traceResults(ports, attempt, 'fallback', indices, rawResults);
+    traceResults(ports, attempt, 'fallback', { indices, results: reported.results });
     recordFallback(attempt, indices, failure);
     if (attempt.openJobs > 1) await ports.checkpoint(attempt);
     return;
   }
   const results = connection
-    ? rawResults.map((result) => ({ ...result, nextHop: connection.nextHop }))
-    : rawResults;
-  if (!(await queueFollowUps(ports, attempt, results))) {
-    const deferrals = indices.map(() => FOLLOW_UP_FAILED);
-    return applyResults(ports, attempt, indices, deferrals, connection, hasMore);
+    ? reported.results.map((result) => ({ ...result, nextHop: connection.nextHop }))
+    : reported.results;
+  if (!(await queueFollowUps(ports, attempt, results)))
+    return applyResults(ports, attempt, { ...reported, results: indices.map(() => FOLLOW_UP_FAILED) });
+  const accepted = withOutcome({ indices, results }, 'accepted');
+  const failed = withOutcome({ indices, results }, 'refused');
+  const deferred = withOutcome({ indices, results }, 'deferred');
+
+  const recipients = addressesAt(attempt, accepted.indices);
+  trace(ports, attempt, 'delivered', { recipients, reply: accepted.results[0]?.text, via: connection });
+  if (connection && !connection.capabilities.dsn) {
+    const serial = `r${reportSerial(attempt, accepted.indices)}`;
+    await queueReport(ports, attempt, { ...accepted, kind: 'relayed', serial });
   }
-  const [accepted, acceptedResults] = withOutcome(indices, results, 'accepted');
-  const [failed, failedResults] = withOutcome(indices, results, 'refused');
-  const [deferred, deferredResults] = withOutcome(indices, results, 'deferred');
-
-  trace(
-    ports,
-    attempt,
-    'delivered',
-    addressesAt(attempt, accepted),
-    acceptedResults[0]?.text ?? '',
-    connection,
-  );
-  if (connection && !connection.capabilities.dsn)
-    await queueReport(
-      ports,
-      attempt,
-      'relayed',
-      accepted,
-      acceptedResults,
-      `r${reportSerial(attempt, accepted)}`,
-    );
   if (connection && attempt.header.proof)
-    await requestProofs(ports, attempt, accepted, acceptedResults, connection);
-  recordResults(attempt, accepted, acceptedResults);
-  notifyDelivered(ports, attempt, accepted);
+    await requestProofs(ports, attempt, accepted.indices, accepted.results, connection);
+  recordResults(attempt, accepted.indices, accepted.results);
+  notifyDelivered(ports, attempt, accepted.indices);
 
-  recordResults(attempt, deferred, deferredResults);
+  recordResults(attempt, deferred.indices, deferred.results);
 
-  if (attempt.header.unverifiedSender && failedResults.some(isFilterRejection)) attempt.isFiltered = true;
-  if (!mayBounce(attempt)) retainRejected(attempt, failed, failedResults);
-  else if (
-    failed.length > 0 &&
-    (await queueReport(ports, attempt, 'failed', failed, failedResults, `f${reportSerial(attempt, failed)}`))
-  ) {
-    traceResults(ports, attempt, 'bounced', failed, failedResults, { connection });
-    recordResults(attempt, failed, failedResults);
+  if (attempt.header.unverifiedSender && failed.results.some(isFilterRejection)) attempt.isFiltered = true;
+  if (!mayBounce(attempt)) retainRejected(attempt, failed);
+  else if (failed.indices.length > 0) {
+    const serial = `f${reportSerial(attempt, failed.indices)}`;
+    if (await queueReport(ports, attempt, { ...failed, kind: 'failed', serial })) {
+      traceResults(ports, attempt, 'bounced', { ...failed, connection });
+      recordResults(attempt, failed.indices, failed.results);
+    }
   }
 
   // While other recipients are still in progress, these results must be journaled now.
-  if ((attempt.openJobs > 1 || hasMore) && accepted.length + failed.length > 0)
-    await ports.checkpoint(attempt);
+  const hasFinalResults = accepted.indices.length + failed.indices.length > 0;
+  if ((attempt.openJobs > 1 || hasMore) && hasFinalResults) await ports.checkpoint(attempt);
 }
 
-/** The indices and results with this outcome. */
 function withOutcome(
-  indices: readonly number[],
-  results: readonly DeliveryResult[],
+  { indices, results }: RecipientResults,
   outcome: DeliveryResult['outcome'],
-): [number[], DeliveryResult[]] {
-  const picked = results.flatMap((result, i) => (result.outcome === outcome ? [i] : []));
-  return [picked.map((i) => indices[i] as number), picked.map((i) => results[i] as DeliveryResult)];
+): RecipientResults {
+  const hasOutcome = (_: unknown, i: number): boolean => results[i]?.outcome === outcome;
+  return { indices: indices.filter(hasOutcome), results: results.filter(hasOutcome) };
 }
 
 /** Unique, because a recipient has one final result per attempt. */
@@ -114,11 +110,7 @@ function notifyDelivered({ progress }: ResultPorts, attempt: Attempt, accepted: 
 }
 
 /** Keeps rejected recipients queued, in case an operator releases the message. */
-function retainRejected(
-  attempt: Attempt,
-  indices: readonly number[],
-  results: readonly DeliveryResult[],
-): void {
+function retainRejected(attempt: Attempt, { indices, results }: RecipientResults): void {
   for (const [i, index] of indices.entries()) {
     recordResult(attempt, index, { ...(results[i] as DeliveryResult), outcome: 'deferred' });
     attempt.unbounceable.add(index);

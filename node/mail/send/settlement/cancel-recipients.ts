@@ -33,12 +33,23 @@ export async function cancelRecipients(
   });
   const operator = { ...(by ? { by } : {}), ...(reason ? { reason } : {}) };
   const affected = addressesAt(attempt, indices);
-  if (act === 'delete') trace(ports, attempt, 'removed', affected, '', null, operator);
-  else if (
-    await queueReport(ports, attempt, 'failed', indices, results, `b${indices[0]}`, { bounced: affected })
-  )
-    traceResults(ports, attempt, 'bounced', indices, markUnreported(attempt, indices, results), { operator });
-  else return false;
+  if (act === 'delete') trace(ports, attempt, 'removed', { recipients: affected, operator });
+  else {
+    const serial = `b${indices[0]}`;
+    const isQueued = await queueReport(ports, attempt, {
+      kind: 'failed',
+      indices,
+      results,
+      serial,
+      bounced: affected,
+    });
+    if (!isQueued) return false;
+    traceResults(ports, attempt, 'bounced', {
+      indices,
+      results: markUnreported(attempt, indices, results),
+      operator,
+    });
+  }
   recordResults(attempt, indices, results);
   return true;
 }

@@ -58,12 +58,8 @@ export async function finishAttempt(ports: FinishPorts, attempt: Attempt): Promi
     return quarantine(ports, attempt, waiting);
   if (step.expired.length > 0 && mayBounce(attempt)) {
     const haveAllExpired = step.expired.length === waiting.length;
-    const isBounced = await giveUp(
-      ports,
-      attempt,
-      step.expired,
-      haveAllExpired ? 'x' : `x${step.expired[0]}`,
-    );
+    const serial = haveAllExpired ? 'x' : `x${step.expired[0]}`;
+    const isBounced = await bounceExpired(ports, attempt, step.expired, serial);
     if (isBounced && haveAllExpired) return removeFromQueue(ports, attempt.queueId);
   }
   await defer(ports, attempt, step);
@@ -84,14 +80,19 @@ async function defer(ports: FinishPorts, attempt: Attempt, step: MessageStep): P
     attempt.delayNotified ||
     (step.notifyDelay &&
       !attempt.isFiltered &&
-      (await queueReport(ports, attempt, 'delayed', remaining, results, DELAY_NOTICE_SERIAL)));
-  if (attempt.hasResult) traceResults(ports, attempt, 'deferred', remaining, results);
+      (await queueReport(ports, attempt, {
+        kind: 'delayed',
+        indices: remaining,
+        results,
+        serial: DELAY_NOTICE_SERIAL,
+      })));
+  if (attempt.hasResult) traceResults(ports, attempt, 'deferred', { indices: remaining, results });
   else attempt.attempts -= 1; // It was only waiting for capacity.
   if (delayNotified && !attempt.delayNotified) {
     const reported = remaining.filter((index) =>
       isReportRequested('delayed', attempt.header, recipientAt(attempt, index)),
     );
-    trace(ports, attempt, 'delayed', addressesAt(attempt, reported), '', null);
+    trace(ports, attempt, 'delayed', { recipients: addressesAt(attempt, reported) });
   }
   await ports.journal.put(toFinalState(attempt, { nextAtMs: step.nextAtMs, held: false, delayNotified }));
 }
@@ -108,7 +109,7 @@ async function holdReport(ports: FinishPorts, attempt: Attempt, waiting: readonl
   // A one-time code is of no use after its own expiry.
   const expiry = isExternal ? { heldUntilMs: Math.min(ports.now() + ports.lifetimeMs, expiresAtMs) } : {};
   ports.log.error({ queueId, answer: attempt.lastReply }, 'undeliverable report put on hold');
-  traceResults(ports, attempt, 'held', waiting, getLastResults(attempt, waiting));
+  traceResults(ports, attempt, 'held', { indices: waiting, results: getLastResults(attempt, waiting) });
   await ports.journal.put(
     toFinalState(attempt, { nextAtMs: ports.now(), held: true, delayNotified, ...expiry }),
   );
@@ -121,24 +122,24 @@ async function quarantine(ports: FinishPorts, attempt: Attempt, waiting: readonl
   const prefix = formatQuarantinePrefix(reason);
   const results = getLastResults(attempt, waiting);
   ports.log.warn({ queueId, why: reason }, 'undeliverable message quarantined');
-  traceResults(ports, attempt, 'held', waiting, results, { prefix });
+  traceResults(ports, attempt, 'held', { indices: waiting, results, prefix });
   attempt.lastReply = `${prefix}${results[0]?.text}`;
   await ports.journal.put(toFinalState(attempt, { nextAtMs: ports.now(), held: true, delayNotified }));
 }
 
-/** Bounces expired recipients. Returns false when the bounce cannot be queued at the moment. */
-async function giveUp(
+/** Returns false when the bounce cannot be queued at the moment. */
+async function bounceExpired(
   ports: FinishPorts,
   attempt: Attempt,
-  expiredIndices: readonly number[],
+  indices: readonly number[],
   serial: string,
 ): Promise<boolean> {
   // X.4.7, delivery time expired (RFC 3463 §3.5).
-  const expiredResults = expiredIndices.map(
+  const results = indices.map(
     (index): DeliveryResult => ({ ...getLastResult(attempt, index), outcome: 'refused', status: '4.4.7' }),
   );
-  if (!(await queueReport(ports, attempt, 'failed', expiredIndices, expiredResults, serial))) return false;
-  traceResults(ports, attempt, 'bounced', expiredIndices, expiredResults, { prefix: 'lifetime over: ' });
-  recordResults(attempt, expiredIndices, expiredResults);
+  if (!(await queueReport(ports, attempt, { kind: 'failed', indices, results, serial }))) return false;
+  traceResults(ports, attempt, 'bounced', { indices, results, prefix: 'lifetime over: ' });
+  recordResults(attempt, indices, results);
   return true;
 }

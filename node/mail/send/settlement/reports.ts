@@ -94,11 +94,7 @@ export function createReportEnqueuer(
     const queueId = `${header.queueId}.${serial}`;
     const chunks = composeReport(
       { ...report, recipients },
-      queueId,
-      sender,
-      original,
-      hostname,
-      getLetterhead,
+      { queueId, sender, original, hostname, getLetterhead },
     );
     const reportHeader: QueueHeader = {
       v: 1,
@@ -123,23 +119,29 @@ export function createReportEnqueuer(
   };
 }
 
+interface ReportContext {
+  /** Of the report. It makes the Message-ID unique. */
+  readonly queueId: string;
+  /** Of the original message. The report goes to this address. */
+  readonly sender: string;
+  readonly original: Original | null;
+  readonly hostname: string;
+  readonly getLetterhead: LetterheadLookup;
+}
+
 /**
- * Builds the report message, with CRLF line endings. Its `queueId` makes its Message-ID unique.
+ * Builds the report message, with CRLF line endings.
  *
  * An internal sender sees the next hop's reply. An external sender gets a generic text without our server names, and
  * only the id and date of the message, which may have been decrypted here.
  */
 function composeReport(
   report: Report,
-  queueId: string,
-  sender: string,
-  original: Original | null,
-  hostname: string,
-  getLetterhead: LetterheadLookup,
+  { queueId, sender, original, hostname, getLetterhead }: ReportContext,
 ): readonly Uint8Array[] {
   const { header } = report;
   const id = hash('sha256', queueId).slice(0, 32);
-  const isExternalSender = header.zone === 'inside';
+  const isExternalSender = hasExternalSender(header);
   const localAddress = isExternalSender ? (report.recipients[0]?.recipient.address ?? '') : sender;
   return buildDsn({
     letterhead: getLetterhead(localAddress, header.language ?? 'en'),
@@ -159,9 +161,12 @@ function composeReport(
     // The report may be sent without REQUIRETLS if it reveals nothing of the message (RFC 8689 §5).
     wasDecrypted: isExternalSender || header.envelope.requireTls,
     customText: customReportTexts(report),
-    recipients: report.recipients.map((entry) => toDsnRecipient(report, entry, isExternalSender)),
+    recipients: report.recipients.map((entry) => toDsnRecipient(report, entry)),
   });
 }
+
+/** `zone` is where the message goes. */
+const hasExternalSender = ({ zone }: QueueHeader): boolean => zone === 'inside';
 
 const customReportTexts = ({
   kind,
@@ -171,14 +176,10 @@ const customReportTexts = ({
     Object.entries(reports).flatMap(([language, texts]) => (texts[kind] ? [[language, texts[kind]]] : [])),
   );
 
-function toDsnRecipient(
-  report: Report,
-  { recipient, result }: ReportedRecipient,
-  isExternalSender: boolean,
-): DsnRecipient {
+function toDsnRecipient(report: Report, { recipient, result }: ReportedRecipient): DsnRecipient {
   const { nextHop = '' } = result;
   // The next hop's reply could reveal the address that is hidden from the sender.
-  const isGeneric = isExternalSender || recipient.knownAs !== undefined;
+  const isGeneric = hasExternalSender(report.header) || recipient.knownAs !== undefined;
   const host = nextHop.replace(/\[.*$/, '') || nextHop.replace(/:\d+$/, '');
   const text = [CANCELLED_TEXTS, UNPROCESSED_TEXTS].find(({ en }) => en === result.text) ?? result.text;
   return {

@@ -1,7 +1,6 @@
 /** Writes what happened to the recipients of an attempt to the message trace. */
 
-import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
-import { type Attempt, addressesAt } from '../attempts/attempt.ts';
+import { type Attempt, addressesAt, type RecipientResults } from '../attempts/attempt.ts';
 import type { Connection } from '../connections/connection.ts';
 import type { SendTrace, SendTraceRecord } from '../queue/send-trace.ts';
 
@@ -10,20 +9,27 @@ export interface TracePorts {
   readonly now: () => number;
 }
 
-interface TraceDetails {
+type Operator = Pick<SendTraceRecord, 'by' | 'reason'>;
+
+interface TracedRecipients {
+  readonly recipients: readonly string[];
+  readonly reply?: string | undefined;
+  readonly via?: Partial<Pick<Connection, 'nextHop' | 'tls' | 'proof' | 'evidence'>> | null;
+  readonly operator?: Operator;
+}
+
+interface TracedResults extends RecipientResults {
   readonly connection?: Connection | null;
+  /** Put before each reply. */
   readonly prefix?: string;
-  readonly operator?: Pick<SendTraceRecord, 'by' | 'reason'>;
+  readonly operator?: Operator;
 }
 
 export function trace(
   ports: TracePorts,
   attempt: Attempt,
   event: SendTraceRecord['event'],
-  recipients: readonly string[],
-  reply: string,
-  via: Partial<Pick<Connection, 'nextHop' | 'tls' | 'proof' | 'evidence'>> | null,
-  operator: Pick<SendTraceRecord, 'by' | 'reason'> = {},
+  { recipients, reply = '', via, operator = {} }: TracedRecipients,
 ): void {
   if (recipients.length === 0) return;
   ports.trace({
@@ -48,21 +54,16 @@ export function traceResults(
   ports: TracePorts,
   attempt: Attempt,
   event: SendTraceRecord['event'],
-  indices: readonly number[],
-  results: readonly DeliveryResult[],
-  { connection = null, prefix = '', operator = {} }: TraceDetails = {},
+  { indices, results, connection, prefix = '', operator = {} }: TracedResults,
 ): void {
   const groups = Map.groupBy(indices, (_, i) => `${results[i]?.nextHop ?? ''}\n${results[i]?.text}`);
   for (const [key, group] of groups) {
     const [nextHop = '', text] = key.split('\n');
-    trace(
-      ports,
-      attempt,
-      event,
-      addressesAt(attempt, group),
-      prefix + text,
-      connection ?? { nextHop },
+    trace(ports, attempt, event, {
+      recipients: addressesAt(attempt, group),
+      reply: prefix + text,
+      via: connection ?? { nextHop },
       operator,
-    );
+    });
   }
 }

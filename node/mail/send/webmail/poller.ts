@@ -13,11 +13,11 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { AwaitedRowCopier } from './awaited-row-copier.ts';
 import { type FollowedServer, followServer } from './follow-server.ts';
-import { createRequestRelay } from './relay-requests.ts';
+import { createRequestRelay, type RequestRelay } from './relay-requests.ts';
 import { createReplicator, type Replicator } from './replicator.ts';
 import type { DialServer, ServerError } from './server-client.ts';
 import { StatusFile } from './status-file.ts';
-import { openSubmissionsFolder, parseFinishedName } from './submissions-folder.ts';
+import { openSubmissionsFolder, parseFinishedName, type SubmissionsFolder } from './submissions-folder.ts';
 
 export interface PollerPorts {
   readonly layout: Pick<Layout, 'webmailSubmissions' | 'webmailState'>;
@@ -46,110 +46,136 @@ interface Server {
 }
 
 export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPoller> {
-  const { layout, gateway, dial, now, onReachable, log } = ports;
-  const submissions = await openSubmissionsFolder(layout.webmailSubmissions);
-  const requests = createRequestRelay(layout.webmailSubmissions, log);
-  const servers = new Map<string, Server>();
-  const status = new StatusFile(layout.webmailState, now);
-  const replicator: Replicator = createReplicator({
-    gateway,
-    now,
-    onChange: () => status.write(replicator),
-    log,
-  });
-  const stopping = new Set<Promise<void>>();
+  const folder = ports.layout.webmailSubmissions;
+  const submissions = await openSubmissionsFolder(folder);
+  const servers = new PolledServers(ports, submissions);
+  const watcher = await watchFolder(folder, (file) => servers.onFile(file), ports.log);
+  return {
+    update: (file) => servers.update(file),
+    async stop() {
+      watcher.stop();
+      await servers.stop();
+      await submissions.close();
+    },
+  };
+}
 
-  function onResponse(server: Server, response: PollResponse): void {
-    const { client } = server.follower;
-    const { name } = client.route;
-    requests.onPoll(client, response);
-    const hasRecovered = server.listedItems === null;
-    server.listedItems = new Set(response.posts.map((submission) => submission.name));
-    server.respondedAtMs = now();
-    status.recordResponse(name, response, { hasRecovered });
-    const allServers = [...servers.values()];
-    if (allServers.every(({ listedItems }) => listedItems !== null))
-      status.refusedPosts = submissions.prune(
-        (submission) => allServers.some(({ listedItems }) => listedItems?.has(submission)),
-        now(),
-      );
-    // Servers that are known to be down are skipped, so that users do not wait for them.
-    const others = allServers
-      .map(({ follower }) => follower.client)
-      .filter((other) => other !== client && status.findProblem(other.route.name) !== 'away');
-    server.copier.copy(client, others, response.awaitedRows ?? []);
-    replicator.onPoll(client, response);
-    status.write(replicator);
-    if (hasRecovered) onReachable(name);
+class PolledServers {
+  readonly #ports: PollerPorts;
+  readonly #submissions: SubmissionsFolder;
+  readonly #requests: RequestRelay;
+  readonly #status: StatusFile;
+  readonly #replicator: Replicator;
+  readonly #servers = new Map<string, Server>();
+  /** The removed servers that have not stopped yet. */
+  readonly #stopping = new Set<Promise<void>>();
+
+  constructor(ports: PollerPorts, submissions: SubmissionsFolder) {
+    const { layout, gateway, now, log } = ports;
+    this.#ports = ports;
+    this.#submissions = submissions;
+    this.#requests = createRequestRelay(layout.webmailSubmissions, log);
+    this.#status = new StatusFile(layout.webmailState, now);
+    this.#replicator = createReplicator({ gateway, now, onChange: () => this.#writeStatus(), log });
   }
 
-  function onError(server: Server, error: ServerError): void {
-    const { name } = server.follower.client.route;
-    if (status.findProblem(name) !== error.kind)
-      log.warn({ server: name, error: error.message }, 'webmail server');
-    status.recordError(name, error, server.respondedAtMs);
-    server.listedItems = null;
-    replicator.markOffline(name);
-    status.write(replicator);
+  update(file: WebmailFile | null): void {
+    this.#status.needsUpgrade = file?.needsUpgrade ?? false;
+    const routes = new Map((file?.servers ?? []).map((route) => [route.name, route]));
+    for (const [name, { follower }] of this.#servers)
+      if (JSON.stringify(routes.get(name)) !== JSON.stringify(follower.client.route)) this.#remove(name);
+    for (const route of routes.values()) {
+      const existing = this.#servers.get(route.name);
+      if (existing) existing.follower.update(file as WebmailFile);
+      else this.#follow(route, file as WebmailFile);
+    }
+    this.#writeStatus();
   }
 
-  function follow(route: WebmailRoute, file: WebmailFile): void {
+  /** Call for each file that appears in the submissions folder. */
+  onFile(file: string): void {
+    this.#requests.onFile(file);
+    const name = parseFinishedName(file);
+    if (name === null || this.#submissions.getState(name) === 'absent') return;
+    for (const { listedItems, follower } of this.#servers.values())
+      if (listedItems?.has(name)) follower.onItemFinished(name);
+  }
+
+  stop(): Promise<unknown> {
+    return Promise.all([
+      this.#replicator.stop(),
+      ...[...this.#servers.values()].map(({ follower }) => follower.stop()),
+      ...this.#stopping,
+    ]);
+  }
+
+  #follow(route: WebmailRoute, file: WebmailFile): void {
+    const { gateway, dial, log } = this.#ports;
     const server: Server = {
       listedItems: null,
       respondedAtMs: null,
       copier: new AwaitedRowCopier(),
       follower: followServer(route, file, {
         gateway,
-        submissions,
+        submissions: this.#submissions,
         dial,
         log,
-        onResponse: (response) => onResponse(server, response),
-        onError: (error) => onError(server, error),
+        onResponse: (response) => this.#onResponse(server, response),
+        onError: (error) => this.#onError(server, error),
       }),
     };
-    servers.set(route.name, server);
+    this.#servers.set(route.name, server);
   }
 
-  function removeServer(name: string): void {
-    const stopped = servers.get(name)?.follower.stop() ?? Promise.resolve();
-    servers.delete(name);
-    status.remove(name);
-    replicator.markOffline(name);
-    stopping.add(stopped);
-    void stopped.finally(() => stopping.delete(stopped));
+  #remove(name: string): void {
+    const stopped = this.#servers.get(name)?.follower.stop() ?? Promise.resolve();
+    this.#servers.delete(name);
+    this.#status.remove(name);
+    this.#replicator.markOffline(name);
+    this.#stopping.add(stopped);
+    void stopped.finally(() => this.#stopping.delete(stopped));
   }
 
-  function onFile(file: string): void {
-    requests.onFile(file);
-    const name = parseFinishedName(file);
-    if (name === null || submissions.getState(name) === 'absent') return;
-    for (const { listedItems, follower } of servers.values())
-      if (listedItems?.has(name)) follower.onItemFinished(name);
+  #onResponse(server: Server, response: PollResponse): void {
+    const { client } = server.follower;
+    const { name } = client.route;
+    this.#requests.onPoll(client, response);
+    const hasRecovered = server.listedItems === null;
+    server.listedItems = new Set(response.posts.map((submission) => submission.name));
+    server.respondedAtMs = this.#ports.now();
+    this.#status.recordResponse(name, response, { hasRecovered });
+    this.#pruneSubmissions();
+    // Servers that are known to be down are skipped, so that users do not wait for them.
+    const others = [...this.#servers.values()]
+      .map(({ follower }) => follower.client)
+      .filter((other) => other !== client && this.#status.findProblem(other.route.name) !== 'away');
+    server.copier.copy(client, others, response.awaitedRows ?? []);
+    this.#replicator.onPoll(client, response);
+    this.#writeStatus();
+    if (hasRecovered) this.#ports.onReachable(name);
   }
 
-  const watcher = await watchFolder(layout.webmailSubmissions, onFile, log);
+  #onError(server: Server, error: ServerError): void {
+    const { name } = server.follower.client.route;
+    if (this.#status.findProblem(name) !== error.kind)
+      this.#ports.log.warn({ server: name, error: error.message }, 'webmail server');
+    this.#status.recordError(name, error, server.respondedAtMs);
+    server.listedItems = null;
+    this.#replicator.markOffline(name);
+    this.#writeStatus();
+  }
 
-  return {
-    update(file) {
-      status.needsUpgrade = file?.needsUpgrade ?? false;
-      const routes = new Map((file?.servers ?? []).map((route) => [route.name, route]));
-      for (const [name, { follower }] of servers)
-        if (JSON.stringify(routes.get(name)) !== JSON.stringify(follower.client.route)) removeServer(name);
-      for (const route of routes.values()) {
-        const existing = servers.get(route.name);
-        if (existing) existing.follower.update(file as WebmailFile);
-        else follow(route, file as WebmailFile);
-      }
-      status.write(replicator);
-    },
-    async stop() {
-      watcher.stop();
-      await Promise.all([
-        replicator.stop(),
-        ...[...servers.values()].map(({ follower }) => follower.stop()),
-        ...stopping,
-      ]);
-      await submissions.close();
-    },
-  };
+  /** Does nothing while a server is unreachable, because that server may still list any submission. */
+  #pruneSubmissions(): void {
+    const servers = [...this.#servers.values()];
+    if (servers.some(({ listedItems }) => listedItems === null)) return;
+    this.#status.refusedPosts = this.#submissions.prune(
+      (submission) => servers.some(({ listedItems }) => listedItems?.has(submission)),
+      this.#ports.now(),
+    );
+  }
+
+  #writeStatus(): void {
+    this.#status.write(this.#replicator);
+  }
 }

@@ -60,68 +60,36 @@ export interface ServerClient extends Client<LinkPort> {
 }
 
 export function createServerClient(route: WebmailRoute, dial: DialServer): ServerClient {
-  // No socket limit: queued requests would wait forever if a connection failed.
-  const agent = new Agent({ keepAlive: true });
-  let isClosed = false;
-  agent.createConnection = (_options, callback) => {
-    connectPinned(route, dial).then(
-      (socket) => callback?.(null, httpClientStream(socket)),
-      (error: Error) => callback?.(error, undefined as never),
-    );
-    return undefined;
+  const transport = new HttpTransport(route, dial);
+  return {
+    ...portClient<LinkPort>(LINK_ROUTES, (name: keyof LinkPort, linkRequest: LinkRequest | null) =>
+      transport.call(name, linkRequest),
+    ),
+    route,
+    close: () => transport.close(),
   };
+}
 
-  function send(
-    method: string,
-    path: string,
-    content: Buffer | SealedContent | null,
-  ): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
-      const headers = { [TIME_HEADER]: Date.now() };
-      const httpRequest = request({ agent, method, path, headers, timeout: RESPONSE_TIMEOUT_MS });
-      httpRequest.once('response', resolve);
-      httpRequest.on('error', (error: Error) => {
-        const isRetryable =
-          !isClosed && httpRequest.reusedSocket && (content === null || Buffer.isBuffer(content));
-        // The server has just closed the keep-alive connection.
-        if (isRetryable && STALE_SOCKET_CODES.has((error as NodeJS.ErrnoException).code ?? ''))
-          send(method, path, content).then(resolve, reject);
-        else reject(error instanceof ServerError ? error : new ServerError('away', error.message));
-      });
-      httpRequest.once('timeout', () => httpRequest.destroy(new Error('no answer in time')));
-      if (content === null) httpRequest.end();
-      else if (Buffer.isBuffer(content)) {
-        httpRequest.setHeader('content-type', 'application/json');
-        httpRequest.end(content);
-      } else {
-        httpRequest.setHeader('content-type', 'application/octet-stream');
-        httpRequest.setHeader('content-length', content.sizeBytes);
-        pipeline(content.octets, httpRequest).catch((error: Error) => httpRequest.destroy(error));
-      }
-    });
+class HttpTransport {
+  // No socket limit: queued requests would wait forever if a connection failed.
+  readonly #agent = new Agent({ keepAlive: true });
+  #isClosed = false;
+
+  constructor(route: WebmailRoute, dial: DialServer) {
+    this.#agent.createConnection = (_options, callback) => {
+      connectPinned(route, dial).then(
+        (socket) => callback?.(null, httpClientStream(socket)),
+        (error: Error) => callback?.(error, undefined as never),
+      );
+      return undefined;
+    };
   }
 
-  async function sendOrThrow(
-    method: string,
-    path: string,
-    content: Buffer | SealedContent | null,
-  ): Promise<IncomingMessage> {
-    const response = await send(method, path, content);
-    const { statusCode = 0 } = response;
-    if (statusCode === 200 || statusCode === 204) return response;
-    const text = (await readBodyText(response)).trim().slice(0, ERROR_TEXT_CHARS_MAX);
-    throw new ServerError(
-      PROBLEM_BY_STATUS[statusCode] ?? 'other',
-      text || `HTTP status ${statusCode}`,
-      statusCode,
-    );
-  }
-
-  async function call(name: keyof LinkPort, linkRequest: LinkRequest | null): Promise<unknown> {
+  async call(name: keyof LinkPort, linkRequest: LinkRequest | null): Promise<unknown> {
     const { method, path, response } = LINK_ROUTES[name];
     const { body, content = null, ...address } = linkRequest ?? {};
     const payload = body ? Buffer.from(JSON.stringify(body)) : content;
-    const result = await sendOrThrow(method, requestTarget(path, address), payload);
+    const result = await this.#sendOrThrow(method, requestTarget(path, address), payload);
     if (response === 'empty') {
       result.resume();
       return undefined;
@@ -136,14 +104,58 @@ export function createServerClient(route: WebmailRoute, dial: DialServer): Serve
     }
   }
 
-  return {
-    ...portClient<LinkPort>(LINK_ROUTES, call),
-    route,
-    close() {
-      isClosed = true;
-      agent.destroy();
-    },
-  };
+  close(): void {
+    this.#isClosed = true;
+    this.#agent.destroy();
+  }
+
+  async #sendOrThrow(
+    method: string,
+    path: string,
+    content: Buffer | SealedContent | null,
+  ): Promise<IncomingMessage> {
+    const response = await this.#send(method, path, content);
+    const { statusCode = 0 } = response;
+    if (statusCode === 200 || statusCode === 204) return response;
+    const text = (await readBodyText(response)).trim().slice(0, ERROR_TEXT_CHARS_MAX);
+    throw new ServerError(
+      PROBLEM_BY_STATUS[statusCode] ?? 'other',
+      text || `HTTP status ${statusCode}`,
+      statusCode,
+    );
+  }
+
+  #send(method: string, path: string, content: Buffer | SealedContent | null): Promise<IncomingMessage> {
+    return new Promise((resolve, reject) => {
+      const headers = { [TIME_HEADER]: Date.now() };
+      const httpRequest = request({
+        agent: this.#agent,
+        method,
+        path,
+        headers,
+        timeout: RESPONSE_TIMEOUT_MS,
+      });
+      httpRequest.once('response', resolve);
+      httpRequest.on('error', (error: Error) => {
+        const isRetryable =
+          !this.#isClosed && httpRequest.reusedSocket && (content === null || Buffer.isBuffer(content));
+        // The server has just closed the keep-alive connection.
+        if (isRetryable && STALE_SOCKET_CODES.has((error as NodeJS.ErrnoException).code ?? ''))
+          this.#send(method, path, content).then(resolve, reject);
+        else reject(error instanceof ServerError ? error : new ServerError('away', error.message));
+      });
+      httpRequest.once('timeout', () => httpRequest.destroy(new Error('no answer in time')));
+      if (content === null) httpRequest.end();
+      else if (Buffer.isBuffer(content)) {
+        httpRequest.setHeader('content-type', 'application/json');
+        httpRequest.end(content);
+      } else {
+        httpRequest.setHeader('content-type', 'application/octet-stream');
+        httpRequest.setHeader('content-length', content.sizeBytes);
+        pipeline(content.octets, httpRequest).catch((error: Error) => httpRequest.destroy(error));
+      }
+    });
+  }
 }
 
 function requestTarget(pattern: string, { params = {}, query }: LinkRequest): string {
