@@ -9,7 +9,6 @@
 
 import type { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type PendingDirectoryLookup, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import {
@@ -27,6 +26,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ListFilter } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { lookUpUsers } from './ldap-lookup.ts';
+import { createBatcher } from './query-batcher.ts';
 import { mergeFacts, type UserDirectory } from './user-directory.ts';
 
 const LOOKUP_WAIT_MS = 5000; // The longest a message waits for a directory. A late response serves the next attempt.
@@ -199,15 +199,10 @@ class CachedDirectories {
   }
 
   getUserFacts(address: string, isVisible?: ListFilter): UserFacts {
-    return this.listFactsByDirectory(address, isVisible)
-      .map(({ facts }) => facts)
-      .reduce(
-        mergeFacts,
-        this.#ports.models.directory.getUserFacts(
-          this.#ports.models.keyAssignments.listAddressVariants(address),
-          isVisible,
-        ),
-      );
+    const { directory, keyAssignments } = this.#ports.models;
+    const lookedUp = this.listFactsByDirectory(address, isVisible).map(({ facts }) => facts);
+    const imported = directory.getUserFacts(keyAssignments.listAddressVariants(address), isVisible);
+    return lookedUp.reduce(mergeFacts, imported);
   }
 
   async prefetch(addresses: readonly string[]): Promise<void> {
@@ -223,32 +218,4 @@ class CachedDirectories {
     );
     await withTimeout(queries, LOOKUP_WAIT_MS);
   }
-}
-
-/** Runs one query at a time, batching the addresses that were requested during the previous one. */
-function createBatcher(
-  sizeMax: number,
-  query: (batch: readonly string[]) => Promise<void>,
-): (addresses: readonly string[]) => Promise<void> {
-  const lock = new Lock();
-  let next: { readonly pending: Set<string>; readonly done: Promise<void> } | null = null;
-
-  async function runAll(batch: ReadonlySet<string>): Promise<void> {
-    const list = [...batch];
-    for (let offset = 0; offset < list.length; offset += sizeMax)
-      await query(list.slice(offset, offset + sizeMax));
-  }
-
-  return (addresses) => {
-    if (next === null) {
-      const batch = new Set<string>();
-      const done = lock.run(() => {
-        next = null;
-        return runAll(batch);
-      });
-      next = { pending: batch, done };
-    }
-    for (const address of addresses) next.pending.add(address);
-    return next.done;
-  };
 }

@@ -16,7 +16,7 @@ import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { type MailContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
 import type { UnwrapContext } from './layer.ts';
 import { verifyPgpFileSignature } from './openpgp.ts';
-import type { UnwrappedItem } from './part-layout.ts';
+import type { UnwrappedItem } from './part-edits.ts';
 import type { Part } from './part-list.ts';
 import { fileEntity } from './payload.ts';
 

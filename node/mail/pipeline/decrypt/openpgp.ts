@@ -1,21 +1,12 @@
 /** Unwraps the OpenPGP layers of an incoming message: PGP/MIME encryption and signatures, and inline armour in a text body. */
 
-import { multipart } from '#domain/formats/mime/compose.ts';
-import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
-import { isTrace } from '#domain/formats/mime/field-classes.ts';
 import { inspectForTransport } from '#domain/formats/mime/findings.ts';
-import { firstValue } from '#domain/formats/mime/header.ts';
 import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
-import { type Octets, replayableOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
-import { isContentField } from '#domain/formats/mime/split-header.ts';
-import { concatChunks, latin1Text } from '#domain/formats/mime/text.ts';
+import { type Octets, replayableOctets, sliceOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
-import { detectScheme } from '#domain/mail/headers/header-restoration.ts';
 import { hasArmourMark } from '#domain/mail/structure/armour-mark.ts';
-import { detectTextCharset } from '#domain/mail/structure/bare-text.ts';
 import type { LayerReport } from '#domain/mail/structure/verdict.ts';
-import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
 import { type Source, toChunks } from '#node/formats/crypto/openpgp/chunks.ts';
 import { failedReport } from '#node/formats/crypto/openpgp/failed-report.ts';
@@ -28,17 +19,16 @@ import {
 import type { DecryptionRequest, DecryptionResult } from '#node/formats/crypto/openpgp/open.ts';
 import type { FindSigners } from '#node/formats/crypto/openpgp/verify.ts';
 import { ciphertextDigest } from '#node/mail/pipeline/content/ciphertexts.ts';
-import { type MailContent, parseContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
+import { type MailContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
 import { isEncryptedMessageFile } from '#node/mail/pipeline/content/protected-part.ts';
 import { createLayerScratch, getCachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
 import {
-  fileEntity,
-  getPayloadSettings,
-  hasExtension,
-  textEntity,
-  toPayload,
-  unwrapSignedPart,
-} from './payload.ts';
+  buildInlineContent,
+  buildMessageEntity,
+  getDecryptedFileName,
+  PLACEHOLDER_NAME,
+} from './openpgp-content.ts';
+import { fileEntity, getPayloadSettings, toPayload, unwrapSignedPart } from './payload.ts';
 import { bindSignatureToSender, markRevocationUnchecked } from './signature-outcome.ts';
 
 /** Finds the keys of the From and Sender addresses. A signature by anyone else is not the author's. */
@@ -125,16 +115,7 @@ export async function decryptPgpFile(part: MailContent, context: UnwrapContext):
   };
 }
 
-/** OpenPGP.js calls every text `msg.txt`. */
-const PLACEHOLDER_NAME = /^(?:msg|msg\.txt|message|encrypted|noname|)$/i;
-
-/** Returns null if the content is neither text nor the payload of PGP/MIME. */
-function buildMessageEntity(content: Octets): Iterable<Uint8Array> | null {
-  if (isMimePayload(content)) return content.chunks();
-  const charset = detectTextCharset(content.chunks());
-  return charset === null ? null : textEntity(charset, content.chunks());
-}
-
+/** How much of each end of a file is inspected. */
 const EDGE_BYTES = 4096;
 
 /** Whether the file has text before or after its armour, which decrypting it would drop. */
@@ -152,26 +133,6 @@ function hasTextAroundArmour(file: Source): boolean {
     tail.toString().trim().endsWith('-----END PGP MESSAGE-----');
   return !isBinary() && !isOnlyArmour;
 }
-
-/**
- * `offer.pdf.pgp` becomes `offer.pdf`. PGP Partitioned hides the name behind `Attachment1.pgp`: the real one is in the literal
- * data packet, or in a field that Symantec's gateway saves.
- */
-function getDecryptedFileName(part: MailContent, literalName: string, context: UnwrapContext): string {
-  const { fileName: outer = '' } = getPayloadSettings(part, context);
-  const saved = firstValue(part.entity.header, 'x-content-pgp-universal-saved-content-description') ?? '';
-  const inner = [literalName, decodeEncodedWords(saved)].map(baseName).filter((name) => name !== '');
-  const isPlaceholder = /^(?:attachment\d*)?$/i.test(outer);
-  return [outer, ...inner].find(hasExtension) ?? (isPlaceholder ? inner[0] : undefined) ?? outer;
-}
-
-/** Without path and control characters. RFC 4880 §5.9: `_CONSOLE` is a flag, not a name. */
-const baseName = (name: string): string =>
-  stripBidiControls(name)
-    .replace(/^.*[/\\]|\p{Cc}/gsu, '')
-    .trim()
-    .slice(0, 255)
-    .replace(/^(?:_CONSOLE|[-.]*)$/, '');
 
 /** RFC 3156 §5. The part is verified as is, then in canonical form, because some clients use bare LF inside encryption. */
 export async function verifyPgpSigned(
@@ -234,77 +195,16 @@ export async function unwrapInlinePgp(
     .map((layer) => bindToSender(layer, context))
     .map((layer) => (isWhole ? layer : asPartialLayer(layer)));
   if (!segments.some(({ kind }) => kind === 'opened')) return { layers, inner: null, replacesContent: false };
-  return {
-    layers,
-    ...buildInlineContent(segments, isWhole, part.entity.contentType.parameters.get('charset') ?? null),
-  };
+  const declaredCharset = part.entity.contentType.parameters.get('charset') ?? null;
+  return { layers, ...buildInlineContent(segments, { isWhole, declaredCharset }) };
 }
 
 const isDecrypted = (segment: InlineSegment): boolean =>
   segment.kind === 'opened' && segment.layers.some(({ kind }) => kind === 'encrypted');
 
-/** Each segment becomes a separate entity, so that signed content is never joined with the surrounding text. */
-function buildInlineContent(
-  segments: readonly InlineSegment[],
-  isWhole: boolean,
-  declaredCharset: string | null,
-): Omit<LayerResult, 'layers'> {
-  const entities = segments.map((segment) =>
-    segment.kind === 'opened'
-      ? buildInlineEntity(segment, segment.charset ?? declaredCharset)
-      : textEntity(chooseCharset(segment.text, declaredCharset), [segment.text]),
-  );
-  const [firstEntity] = entities;
-  if (isWhole && firstEntity)
-    return { inner: parseContent(toOctets(concatChunks(firstEntity))), replacesContent: true };
-  const combined = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), entities);
-  return { inner: parseContent(toOctets(concatChunks(combined))), replacesContent: true, unprocessed: [] };
-}
-
-/** Armour in a body usually holds text. Scripts also put a file there (`gpg -ea | mail`), and webmail add-ons a MIME entity. */
-function buildInlineEntity(
-  { content, fileName = '', layers }: Extract<InlineSegment, { kind: 'opened' }>,
-  charset: string | null,
-): Iterable<Uint8Array> {
-  if (layers.some(({ kind }) => kind === 'encrypted') && isMimePayload(toOctets(content))) return [content];
-  const isBinary = content.includes(0) && !/^utf-?16/i.test(charset ?? '');
-  if (isBinary || latin1Text(content.subarray(0, 5)) === '%PDF-')
-    return fileEntity(baseName(fileName), [content]);
-  return textEntity(chooseCharset(content, charset), [content]);
-}
-
-/** MIME libraries add these to every top-level entity, such as the one that Mailvelope encrypts. */
-const GENERATED_FIELDS = new Set(['mime-version', 'date', 'message-id', 'user-agent', 'x-mailer']);
-
-/**
- * Whether the content was written to be the payload of PGP/MIME. The pasted source of a message stays text, because its
- * other header fields would be lost.
- */
-function isMimePayload(content: Octets): boolean {
-  const entity = parseContent(content)?.entity;
-  if (entity?.defects.length !== 0 || firstValue(entity.header, 'content-type') === null) return false;
-  const { fields } = entity.header;
-  if (detectScheme(entity) !== null) return !fields.some(({ key }) => isTrace(key));
-  return fields.every((field) => isContentField(field) || GENERATED_FIELDS.has(field.key));
-}
-
 const hasUnknownSigner = ({ layers }: { layers: readonly LayerReport[] }): boolean =>
   layers.length > 0 &&
   layers.every((layer) => layer.kind === 'signed' && layer.problem === 'signer-key-unknown');
-
-/**
- * Armour is ASCII, so the declared charset says little about the text inside. Valid UTF-8 is taken as UTF-8; other
- * 8-bit text is neither ASCII nor UTF-8, whatever is declared.
- */
-function chooseCharset(text: Uint8Array, declared: string | null): string {
-  const detected = detectTextCharset([text]);
-  if (detected === 'utf-8') return detected;
-  const isUninformative = declared === null || /^(?:us-ascii|ascii|utf-?8)$/i.test(declared);
-  if (detected === 'us-ascii') return declared ?? 'utf-8';
-  return isUninformative ? 'windows-1252' : declared;
-}
-
-const NO_FIELDS = new Uint8Array(0);
 
 const bindToSender = (layer: LayerReport, context: UnwrapContext): LayerReport =>
   layer.kind === 'signed' ? bindSignatureToSender(layer, context) : layer;

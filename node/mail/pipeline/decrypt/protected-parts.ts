@@ -27,7 +27,8 @@ import {
 } from './layer.ts';
 import { asPartialLayer, decryptPgpFile, decryptPgpMessage, unwrapInlinePgp } from './openpgp.ts';
 import { collectOutsideText } from './outside-text.ts';
-import { layOutParts, type ProtectedItem, type UnwrappedItem } from './part-layout.ts';
+import type { ProtectedItem, UnwrappedItem } from './part-edits.ts';
+import { layOutParts } from './part-layout.ts';
 import { isContainer, listParts, type Part } from './part-list.ts';
 import { redirectsReplies } from './reply-address.ts';
 

@@ -60,7 +60,7 @@ export async function decryptStoredMessage(
     { ...context.facts, recipients },
     () => policy ?? context.getPolicy(recipient).ruleSet.source,
     { ...ports, callMain: withoutLearning(ports.callMain) },
-    resolveKeys ?? (async () => recipients[0]!),
+    { resolveKeys: resolveKeys ?? (async () => recipients[0]!) },
   );
   const version = mail.versions.get(recipient);
   if (!version) throw new Error('no facts for a recipient');

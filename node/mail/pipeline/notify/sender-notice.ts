@@ -4,7 +4,6 @@
  *
  * It goes from the null sender to the internal author, and to whoever sent the message on the author's behalf. Automatic
  * messages, lists and bounces get no notice (RFC 3834 §2), except to convey a password, which nobody else knows.
- * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -13,39 +12,27 @@ import { removeCommands } from '#domain/formats/mime/subject.ts';
 import { findAssistant } from '#domain/mail/assistant.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
 import { canAutoReply, findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
-import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
+import { type OutgoingNotice, responsibleSender } from '#domain/mail/stages.ts';
 import { hasCalendar } from '#domain/mail/structure/meeting-request.ts';
-import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
 import { formatZonedTime, parseDateFieldMs } from '#domain/partners/notices/date-format.ts';
 import {
   buildSenderNotice,
-  type NoticePassword,
   type RecipientOutcome,
   type SenderNotice,
 } from '#domain/partners/webmail/sender-notice.ts';
 import { PROOF_COMMAND } from '#domain/policy/commands/key-commands.ts';
-import type { RecipientFacts } from '#domain/policy/facts.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
-import { includesReason } from '#domain/policy/reasons.ts';
-import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import { indexRecipientResults, type RecipientResult } from '#node/mail/pipeline/contracts/report.ts';
-import type {
-  MailboxAccess,
-  PdfAccess,
-  RewrittenMail,
-} from '#node/mail/pipeline/contracts/rewritten-mail.ts';
+import { indexRecipientResults } from '#node/mail/pipeline/contracts/report.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { composeNotice } from './compose-notice.ts';
 import { isDueToRepeatedSubject, listExplainedFindings, takeContentNoticeQuota } from './content-notice.ts';
 import { findExpiryProblem, isRecallable, offerRecall } from './offer-recall.ts';
+import { type Access, type MessageWithoutNotices, toRecipientOutcome } from './recipient-outcome.ts';
 
 /** Takes the place of the rule names in the alert quota. The line break keeps it from matching any rule's. */
 const UNSIGNED_QUOTA_KEY = '\nnot signed';
-
-type MessageWithoutNotices = Omit<ProtectedMail, 'notices'>;
-type Access = Pick<RewrittenMail, 'passwords' | 'mailboxes' | 'numberOutcome'>;
 
 export async function buildSenderNotices(
   message: MessageWithoutNotices,
@@ -75,16 +62,10 @@ export async function buildSenderNotices(
   if (!isNeeded && !(await shouldReportMissingSignature(message, sender, ports))) return [];
   // A notice about a copy that is bound to TLS promises another one if the connection fails.
   const isFollowedUp = acknowledges || message.outgoing.some(({ copy }) => copy.protection.encrypt === 'tls');
+  const inputs: NoticeInputs = { access, pausedUntilMs, commandWords, webmailUrl: senderControlUrl ?? null };
   const notices: OutgoingNotice[] = [];
   for (const to of [sender, findAssistant(message)].filter((address) => address !== null)) {
-    const notice = await composeSenderNotice(
-      to,
-      message,
-      { ...access, pausedUntilMs },
-      commandWords,
-      senderControlUrl ?? null,
-      ports,
-    );
+    const notice = await composeSenderNotice(to, message, inputs, ports);
     notices.push(isFollowedUp ? { ...notice, ruleNotices: ['acknowledge'] } : notice);
   }
   return notices;
@@ -147,13 +128,17 @@ function shouldAcknowledge(message: MessageWithoutNotices): boolean {
   return plans.some(({ asks }) => asks?.acknowledge);
 }
 
+interface NoticeInputs extends Pick<SenderNotice, 'pausedUntilMs'> {
+  readonly access: Access;
+  readonly commandWords: ReadonlySet<string>;
+  /** Null if the policy does not offer the recall page. */
+  readonly webmailUrl: string | null;
+}
+
 async function composeSenderNotice(
   sender: string,
   message: MessageWithoutNotices,
-  access: Access & Pick<SenderNotice, 'pausedUntilMs'>,
-  commandWords: ReadonlySet<string>,
-  /** Null if the policy does not offer the recall page. */
-  webmailUrl: string | null,
+  { access, pausedUntilMs, commandWords, webmailUrl }: NoticeInputs,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice> {
   const responses = [...access.passwords.values()].map(({ response }) => response);
@@ -166,7 +151,8 @@ async function composeSenderNotice(
   const fullSubject = removeCommands(message.facts.subject, commandWords);
   const subject = isHidden ? '' : fullSubject;
   const findings = message.facts.author === null ? [] : listExplainedFindings(message);
-  const gateway = `MAILER-DAEMON@${reportDomain(sender, ports.settings.hostname, findOwningOrganisation(sender, message.domainOwners))}`;
+  const organisation = findOwningOrganisation(sender, message.domainOwners);
+  const gateway = `MAILER-DAEMON@${reportDomain(sender, ports.settings.hostname, organisation)}`;
   const messageId = buildNoticeMessageId(message, [key, sender], ports);
   const offer = await offerRecall(
     message,
@@ -192,7 +178,7 @@ async function composeSenderNotice(
     findings,
     repeatsSubject: message.plans.some((plan) => isDueToRepeatedSubject(message.facts, plan)),
     notSignedAs: findUnsignedFrom(message),
-    pausedUntilMs: access.pausedUntilMs,
+    pausedUntilMs,
     expiryProblem: webmailUrl === null ? undefined : findExpiryProblem(message),
     numberOutcome: access.numberOutcome ?? null,
     subjectPasswordProblem:
@@ -240,98 +226,3 @@ function formatNewPasswordIds({ passwords, mailboxes }: Access): string {
   }
   return ids;
 }
-
-/** The outcome for a recipient, from their own copy or else the last redirected one. */
-function toRecipientOutcome(
-  recipient: string,
-  { quarantined, bounced, copies }: RecipientResult,
-  message: MessageWithoutNotices,
-  { passwords, mailboxes }: Access,
-): RecipientOutcome {
-  const mailbox = mailboxes.get(recipient);
-  const pdf = passwords.get(recipient);
-  const deferral = [mailbox, pdf].find((entry) => entry?.response.kind === 'deferred')?.response;
-  if (deferral?.kind === 'deferred') {
-    return deferral.reason === 'registration'
-      ? { kind: 'registration', until: deferral.untilMs }
-      : { kind: 'waiting' };
-  }
-  if (quarantined || bounced) {
-    const pdfPassword = pdf && describePdfPassword(pdf);
-    const mailboxPassword = mailbox && describeMailboxPassword(mailbox);
-    return {
-      kind: quarantined ? 'held' : 'returned',
-      futurePassword: pdfPassword?.kind === 'disclosed' ? pdfPassword : undefined,
-      futureMailboxPassword: mailboxPassword?.kind === 'disclosed' ? mailboxPassword : undefined,
-    };
-  }
-  const outgoingCopy = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
-  if (!outgoingCopy) return { kind: 'deleted' };
-  const linkedFiles = outgoingCopy.copy.linksFiles && mailbox ? describeMailboxPassword(mailbox) : null;
-  const isWithPdf = copies.some(({ copy }) => filesUsePdfPassword(copy)) && pdf?.mailbox !== undefined;
-  const signIn =
-    outgoingCopy.copy.linksFiles || outgoingCopy.copy.protection.encrypt === 'webmail'
-      ? getMailboxSignInMethods(outgoingCopy.copy)
-      : [];
-  const codes = signIn.includes('password') ? signIn.filter((method) => method !== 'password') : [];
-  return {
-    ...toDeliveryOutcome(outgoingCopy, message, pdf, mailbox),
-    codes: mailbox ? codes : undefined,
-    files: linkedFiles ?? (isWithPdf ? { kind: 'pdf' } : undefined),
-    hasUntrustedKey: hasUntrustedKey(outgoingCopy.copy, message.recipientFacts.get(recipient)),
-  };
-}
-
-/** Explains why a reply to a signed or encrypted message has become a PDF or a webmail message. */
-function hasUntrustedKey({ protection }: Copy, recipient: RecipientFacts | undefined): boolean {
-  const { encrypt, preferred = [] } = protection;
-  if (!recipient || (encrypt !== 'pdf' && encrypt !== 'webmail')) return false;
-  return preferred.some(
-    (method) =>
-      (method === 'smime' || method === 'openpgp') &&
-      includesReason(recipient.impossibleBecause[method], 'unusable.not-trusted'),
-  );
-}
-
-function toDeliveryOutcome(
-  outgoingCopy: MessageWithoutNotices['outgoing'][number],
-  message: MessageWithoutNotices,
-  pdf: PdfAccess | undefined,
-  mailbox: MailboxAccess | undefined,
-): RecipientOutcome {
-  const { encrypt, sign } = outgoingCopy.copy.protection;
-  if (encrypt === 'pdf' && pdf) return { kind: 'pdf', password: describePdfPassword(pdf) };
-  if (encrypt === 'webmail' && mailbox)
-    return { kind: 'webmail', password: describeMailboxPassword(mailbox) };
-  if (outgoingCopy.zone === 'inside') return { kind: 'inside' };
-  const kind =
-    encrypt === 'smime' || encrypt === 'openpgp' || encrypt === 'tls'
-      ? encrypt
-      : detectSenderEncryption(message);
-  // An S/MIME signature inside OpenPGP is removed if it is opaque, and otherwise not shown.
-  const { isSigned, clientSignature } = message.facts;
-  const keepsClientSignature = isSigned && !(encrypt === 'openpgp' && clientSignature === 'smime');
-  return { kind, isSigned: sign !== null || keepsClientSignature };
-}
-
-function describePdfPassword({ response, password }: PdfAccess): NoticePassword {
-  if (response.kind !== 'ready' || response.origin === 'chosen') return { kind: 'chosen' };
-  const { issuedAtMs } = response;
-  if (password === null || !response.isNew)
-    return issuedAtMs === undefined ? { kind: 'known' } : { kind: 'dated', issuedAtMs };
-  if (response.origin === 'stated') return { kind: 'stated' };
-  if (response.delivery !== 'sender') return { kind: response.delivery };
-  return { kind: 'disclosed', text: password, isRenewed: response.isRenewed };
-}
-
-function describeMailboxPassword({ response, password }: MailboxAccess): NoticePassword {
-  if (response.kind === 'ready' && response.isCodeOnly && !response.isNew) return { kind: 'code' };
-  if (response.kind !== 'ready' || response.hasOwnPassword) return { kind: 'chosen' };
-  if (!response.isNew) return { kind: 'given' };
-  if (password === null) return { kind: response.delivery === 'sms' ? 'sms' : 'messenger' };
-  return { kind: 'disclosed', text: password, isRenewed: response.isRenewed };
-}
-
-/** A message that the author's client encrypted is not encrypted again. */
-const detectSenderEncryption = ({ octets, entity }: MessageWithoutNotices): 'smime' | 'openpgp' | 'clear' =>
-  detectWholeEncryption(octets, entity) ?? 'clear';

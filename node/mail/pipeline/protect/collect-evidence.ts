@@ -9,6 +9,7 @@ import { findAssistant } from '#domain/mail/assistant.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import type { ProofEvidence, ProofRecipient } from '#domain/mail/proof-evidence.ts';
 import type { MessageVersion, OutgoingMail, PlannedMail } from '#domain/mail/stages.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { isRecipientsCopy } from '#domain/policy/planning/plan-proof.ts';
 import {
   digestAllParts,
@@ -29,56 +30,88 @@ interface CommonEvidence extends Pick<ProofEvidence, 'spoolId' | 'sendTo'> {
 }
 
 /** A `group` still has the attachments that a link will replace. */
-export interface EvidenceCollector {
+export class EvidenceCollector {
+  readonly #message: PlannedMail;
+  readonly #commands: ReadonlySet<string>;
+  readonly #ports: PipelinePorts;
+  /** The requested proofs, by recipient. */
+  readonly #requests: ReadonlyMap<string, NonNullable<RecipientPlan['proof']>>;
+  /** Built on first use, because it reads the whole message. */
+  #common: CommonEvidence | undefined;
+
+  /** `commands` are removed from the subject, since they can contain a password. */
+  constructor(message: PlannedMail, commands: ReadonlySet<string>, ports: PipelinePorts) {
+    this.#message = message;
+    this.#commands = commands;
+    this.#ports = ports;
+    this.#requests = new Map(
+      message.plans.flatMap(({ recipient, proof }) => (proof ? [[recipient, proof]] : [])),
+    );
+  }
+
   /** `keyIds` has the key that the copy is encrypted to for each address, such as `smime/<SHA-256>`. */
-  forDelivery(
+  async forDelivery(
     group: CopyGroup,
     hasLinkedFiles: boolean,
     keyIds: ReadonlyMap<string, string | undefined>,
-  ): Promise<Pick<OutgoingMail, 'proof'>>;
-  forOpening(group: CopyGroup, hasLinkedFiles: boolean): Promise<Pick<CopyGroup, 'openingEvidence'>>;
-}
+  ): Promise<Pick<OutgoingMail, 'proof'>> {
+    const recipients = this.#listRecipients(group).map((recipient) => ({
+      ...recipient,
+      keyFingerprints: keyIds.get(recipient.address)?.split('/').slice(1) ?? [],
+    }));
+    if (recipients.length === 0) return {};
+    const { encrypt, sign: signature } = group.copy.protection;
+    const evidence = this.#buildEvidence(group.version, recipients, {
+      method: encrypt ?? 'none',
+      signature,
+      hasLinkedFiles,
+    });
+    return {
+      proof: { evidence: await this.#seal(evidence), recipients: recipients.map(({ address }) => address) },
+    };
+  }
 
-/** `commands` are removed from the subject, since they can contain a password. */
-export function createEvidenceCollector(
-  message: PlannedMail,
-  commands: ReadonlySet<string>,
-  { pdfKeys, settings }: PipelinePorts,
-): EvidenceCollector {
-  const requests = new Map(
-    message.plans.flatMap(({ recipient, proof }) => (proof ? [[recipient, proof]] : [])),
-  );
-  let common: CommonEvidence | undefined;
+  async forOpening(group: CopyGroup, hasLinkedFiles: boolean): Promise<Pick<CopyGroup, 'openingEvidence'>> {
+    const { encrypt } = group.copy.protection;
+    const recipients =
+      encrypt === 'webmail' || encrypt === 'pdf' || hasLinkedFiles ? this.#listRecipients(group) : [];
+    if (recipients.length === 0) return {};
+    const evidence = this.#buildEvidence(group.version, recipients, {
+      method: encrypt === 'pdf' && !hasLinkedFiles ? 'pdf' : 'webmail',
+      signature: null,
+      hasLinkedFiles,
+    });
+    return {
+      openingEvidence: await Promise.all([evidence, withoutParts(evidence)].map((form) => this.#seal(form))),
+    };
+  }
 
-  function listRecipients({
-    copy,
-    recipients,
-    originalRecipients,
-    isExtraCopy,
-  }: CopyGroup): ProofRecipient[] {
-    if (requests.size === 0 || isExtraCopy || !isRecipientsCopy(copy, originalRecipients[0] ?? '')) return [];
+  #listRecipients({ copy, recipients, originalRecipients, isExtraCopy }: CopyGroup): ProofRecipient[] {
+    if (this.#requests.size === 0 || isExtraCopy || !isRecipientsCopy(copy, originalRecipients[0] ?? ''))
+      return [];
     return recipients.flatMap(({ address, notify }) => {
-      const request = requests.get(address);
+      const request = this.#requests.get(address);
       // A mail server adds its archive in this way, as Postfix does for `always_bcc`.
       const isUnknownToSender =
-        notify?.includes('NEVER') && !message.visibleRecipients.has(addressKey(address));
+        notify?.includes('NEVER') && !this.#message.visibleRecipients.has(addressKey(address));
       return request && !isUnknownToSender ? [{ address, keyFingerprints: [], ...request }] : [];
     });
   }
 
-  function buildEvidence(
+  #buildEvidence(
     version: MessageVersion,
     recipients: readonly ProofRecipient[],
     protection: Omit<ProofEvidence['protection'], 'isEncryptedBySender'>,
   ): ProofEvidence {
-    common ??= describeMessage(message, commands);
+    this.#common ??= describeMessage(this.#message, this.#commands);
+    const common = this.#common;
     const isDisplayedByGateway = protection.method === 'pdf' || protection.method === 'webmail';
     // The sender has the files inside `smime.p7m` and `winmail.dat`, and never sees these containers.
     const content = unpackForPdf(
-      isDisplayedByGateway ? version : unwrapOpaqueSignature(version, settings.layout.scratch),
+      isDisplayedByGateway ? version : unwrapOpaqueSignature(version, this.#ports.settings.layout.scratch),
     );
     const parts = isDisplayedByGateway ? digestDisplayedParts(content) : digestAllParts(content);
-    const { isEncrypted } = message.facts;
+    const { isEncrypted } = this.#message.facts;
     // The proof is not encrypted, and a file's name can reveal as much as a subject.
     const hidesNames = common.message.subject === null || (isEncrypted && version.isUnwrapped);
     const attachments = parts.attachments.map((file) => (hidesNames ? { ...file, name: null } : file));
@@ -90,40 +123,10 @@ export function createEvidenceCollector(
     };
   }
 
-  const seal = (evidence: ProofEvidence): Promise<string> =>
-    sealEvidence(pdfKeys, evidence, readFileSync(settings.layout.spoolPublicKey));
-
-  return {
-    async forDelivery(group, hasLinkedFiles, keyIds) {
-      const recipients = listRecipients(group).map((recipient) => ({
-        ...recipient,
-        keyFingerprints: keyIds.get(recipient.address)?.split('/').slice(1) ?? [],
-      }));
-      if (recipients.length === 0) return {};
-      const { encrypt, sign: signature } = group.copy.protection;
-      const evidence = buildEvidence(group.version, recipients, {
-        method: encrypt ?? 'none',
-        signature,
-        hasLinkedFiles,
-      });
-      return {
-        proof: { evidence: await seal(evidence), recipients: recipients.map(({ address }) => address) },
-      };
-    },
-
-    async forOpening(group, hasLinkedFiles) {
-      const { encrypt } = group.copy.protection;
-      const recipients =
-        encrypt === 'webmail' || encrypt === 'pdf' || hasLinkedFiles ? listRecipients(group) : [];
-      if (recipients.length === 0) return {};
-      const evidence = buildEvidence(group.version, recipients, {
-        method: encrypt === 'pdf' && !hasLinkedFiles ? 'pdf' : 'webmail',
-        signature: null,
-        hasLinkedFiles,
-      });
-      return { openingEvidence: await Promise.all([evidence, withoutParts(evidence)].map(seal)) };
-    },
-  };
+  #seal(evidence: ProofEvidence): Promise<string> {
+    const { pdfKeys, settings } = this.#ports;
+    return sealEvidence(pdfKeys, evidence, readFileSync(settings.layout.spoolPublicKey));
+  }
 }
 
 function describeMessage(message: PlannedMail, commands: ReadonlySet<string>): CommonEvidence {

@@ -52,11 +52,7 @@ export function createPdfProtector(
     const content = unpackForPdf(version);
     const built = await buildCarrier(
       { message, pdfPolicy, ports },
-      version,
-      content,
-      group,
-      response,
-      access.password,
+      { version, content, group, response, password: access.password },
     );
     if ('failure' in built) return built;
     const { sign } = group.copy.protection;
@@ -82,16 +78,22 @@ interface CarrierContext extends Pick<FactsResponse, 'pdfPolicy'> {
   readonly ports: PipelinePorts;
 }
 
+interface PdfCopy {
+  readonly version: MessageVersion;
+  /** The version with `winmail.dat` unpacked. */
+  readonly content: MailContent;
+  readonly group: CopyGroup;
+  readonly response: ReadyResponse;
+  readonly password: string;
+}
+
 /** The PDF is generated while the carrier's chunks are read. */
 async function buildCarrier(
   { message, pdfPolicy, ports }: CarrierContext,
-  version: MessageVersion,
-  content: MailContent,
-  group: CopyGroup,
-  response: ReadyResponse,
-  password: string,
+  { version, content, group, response, password }: PdfCopy,
 ): Promise<ProtectionResult> {
   const sender = responsibleSender(message) ?? ''; // The plan never chooses PDF for a message without a sender.
+  const [recipient = ''] = group.encryptTo;
   const language = response.partnerLanguage;
   const result = await makePdfWithFallback(ports.makePdf, {
     ...content,
@@ -100,7 +102,7 @@ async function buildCarrier(
     password,
     timeZone: resolveTimeZone(ports.settings),
     algorithm: pdfPolicy.encryption,
-    recipient: group.encryptTo[0] ?? '',
+    recipient,
     reply: response.reply,
     files: group.filesLink
       ? { url: group.filesLink, hasSamePassword: filesUsePdfPassword(group.copy) }
@@ -111,7 +113,6 @@ async function buildCarrier(
   });
   if ('refused' in result) return { failure: 'recipient-key-missing', detail: `password ${result.refused}` };
   const { header } = version.entity;
-  const [recipient = ''] = group.encryptTo;
   const carrier = buildCarrierMessage({
     header,
     addedFields: group.copy.headerEdits.flatMap((edit) =>

@@ -7,62 +7,40 @@
  * The copies pass the last check (check/) before any notice is written, so that no notice reports a copy that does not leave.
  */
 
-import { findByAddress } from '#domain/formats/address/address.ts';
-import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import { type CloudRouting, findCloudDestination } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import {
-  type AddressedMail,
   type BouncedRecipient,
   type EarlierNotice,
-  type MessageVersion,
   type OutgoingMail,
-  type PdfWait,
   type PlannedMail,
   type QuarantinedRecipient,
   responsibleSender,
 } from '#domain/mail/stages.ts';
-import type { Method } from '#domain/policy/facts.ts';
-import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
-import { INVITATION_PENDING, parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
-import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { checkCopies } from '#node/mail/pipeline/check/check-copies.ts';
 import { withoutBackscatter } from '#node/mail/pipeline/contracts/bounce-policy.ts';
 import type { CheckedCopy, CheckedMail } from '#node/mail/pipeline/contracts/checked-mail.ts';
-import {
-  type FactsResponse,
-  keysByAddress,
-  type RecipientKeys,
-} from '#node/mail/pipeline/contracts/facts.ts';
+import { type FactsResponse, keysByAddress } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type {
-  ProtectionFailure,
-  ProtectionResult,
-  Protector,
-  RewrittenMail,
-} from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import { bounceExplanation } from '#node/mail/pipeline/notify/content-notice.ts';
+import type { RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { buildKeyMessages } from '#node/mail/pipeline/notify/key-messages.ts';
 import { buildPdfInvitations } from '#node/mail/pipeline/notify/pdf-invitations.ts';
 import { buildRuleAlerts } from '#node/mail/pipeline/notify/rule-alerts.ts';
 import { buildSenderNotices } from '#node/mail/pipeline/notify/sender-notice.ts';
-import { createEvidenceCollector, type EvidenceCollector } from './collect-evidence.ts';
-import { linkFiles } from './link-files.ts';
+import { withCloudSizeLimit } from './cloud-size-limit.ts';
+import { EvidenceCollector } from './collect-evidence.ts';
 import { withoutOpaqueSignature } from './opaque-signature.ts';
 import { createOpenPgpProtector } from './openpgp.ts';
 import { createPdfProtector } from './pdf.ts';
-import { buildOnlineCopies } from './pdf-online.ts';
+import { type ProtectionContext, protectGroup } from './protect-group.ts';
 import { createSmimeProtector } from './smime.ts';
+import {
+  findEnvelopeRecipient,
+  listPasswordWaits,
+  listPlannedBounces,
+  listPlannedQuarantines,
+} from './stopped-recipients.ts';
 import { createWebmailProtector } from './webmail.ts';
-
-const CLOUD_SIZE_BYTES_MAX = 112 * 1024 * 1024; // Exchange Online's limit for external mail. Other providers allow less.
-const BASE64_EXPANSION = 1.37; // Base64 including line endings (RFC 2045 §6.8).
-
-const WAIT_TEXTS = {
-  registration: INVITATION_PENDING,
-  quorum: 'no password can be generated while the event log is read-only',
-  messenger: 'the password delivery service (messenger) has not accepted the password yet',
-} as const;
 
 export async function protectMessage(
   rewritten: RewrittenMail,
@@ -90,7 +68,7 @@ export async function protectMessage(
     pdf: withCloudSizeLimit(createPdfProtector(message, facts, ports, signers), facts.cloud),
     webmail: createWebmailProtector(message, ports),
   };
-  const evidence = createEvidenceCollector(message, commands, ports);
+  const evidence = new EvidenceCollector(message, commands, ports);
   const { outgoing, bounced, quarantined } = await protectCopies({
     message,
     protectors,
@@ -123,46 +101,6 @@ export async function protectMessage(
   return { ...result, notices };
 }
 
-/** The recipients whose PDF password or mailbox is not ready yet. */
-function listPasswordWaits(message: RewrittenMail): QuarantinedRecipient[] {
-  const waits: QuarantinedRecipient[] = [];
-  for (const [recipient, { response }] of message.passwords)
-    if (response.kind === 'deferred')
-      waits.push(quarantineForPassword(message, recipient, 'PDF', response.reason));
-  for (const [recipient, { response }] of message.mailboxes)
-    if (response.kind === 'deferred')
-      waits.push(quarantineForPassword(message, recipient, 'mailbox', response.reason));
-  return waits;
-}
-
-function listPlannedQuarantines(message: RewrittenMail, plans: PlannedMail['plans']): QuarantinedRecipient[] {
-  return plans.flatMap((plan) => {
-    if (plan.end.kind !== 'hold') return [];
-    const { reason, waitsFor = [], byRule, override } = plan.end;
-    const rule = override ?? (byRule ? plan.rule : null);
-    return [
-      {
-        recipient: findEnvelopeRecipient(message, plan.recipient),
-        reason,
-        waitsFor,
-        rule: rule ?? undefined,
-      },
-    ];
-  });
-}
-
-function listPlannedBounces(
-  message: RewrittenMail & AddressedMail,
-  plans: PlannedMail['plans'],
-): BouncedRecipient[] {
-  return plans.flatMap((plan) => {
-    if (plan.end.kind !== 'back-to-sender') return [];
-    const { failure, text } = plan.end;
-    const recipient = findEnvelopeRecipient(message, plan.recipient);
-    return [{ recipient, failure, text, explanation: bounceExplanation(message, plan) }];
-  });
-}
-
 function collectEarlierNotices({ passwords, mailboxes }: RewrittenMail): Map<string, EarlierNotice[]> {
   const byRecipient = new Map<string, EarlierNotice[]>();
   for (const [recipient, { response }] of [...passwords, ...mailboxes]) {
@@ -176,15 +114,6 @@ interface Copies {
   readonly outgoing: readonly CheckedCopy[];
   readonly bounced: BouncedRecipient[];
   readonly quarantined: QuarantinedRecipient[];
-}
-
-/** What the groups of one message share. */
-interface ProtectionContext {
-  readonly message: RewrittenMail & AddressedMail;
-  readonly protectors: Readonly<Record<Exclude<Method, 'tls'>, Protector>>;
-  readonly recipientKeys: ReadonlyMap<string, RecipientKeys>;
-  readonly evidence: EvidenceCollector;
-  readonly ports: PipelinePorts;
 }
 
 /** `blocked` holds the quarantine reason of each recipient to whom nothing may be sent. */
@@ -223,96 +152,9 @@ async function protectCopies(
       else quarantined.push({ recipient, reason: `${result.failure}: ${result.detail}`, waitsFor: [] });
     }
   }
-  const result = checkCopies(message, outgoing, ports);
-  if ('shortfalls' in result) return startOverWithout(result.shortfalls);
-  return { outgoing: result.checked, bounced, quarantined };
-}
-
-/** Returns the group's message, followed by the mailbox copies for reading it online and for its linked files. */
-async function protectGroup(
-  fullGroup: CopyGroup,
-  { message, protectors, recipientKeys, evidence, ports }: ProtectionContext,
-): Promise<OutgoingMail[] | ProtectionFailure> {
-  const files = linkFiles(message, fullGroup, ports);
-  const opening = await evidence.forOpening(fullGroup, files !== null);
-  const group = { ...(files?.withoutFiles ?? fullGroup), ...opening };
-  const recipients = group.encryptTo
-    .map((address) => recipientKeys.get(address))
-    .filter((keys) => keys !== undefined);
-  const { sign, encrypt, toClient } = group.copy.protection;
-  const method = contentEncryption(encrypt) ?? sign;
-  const result: ProtectionResult = method
-    ? await protectors[method](
-        group.version,
-        withoutTls(group),
-        toClient ? recipients.map(withClientKeys) : recipients,
-      )
-    : { chunks: group.version.octets.chunks(), sevenBit: false };
-  if (!('chunks' in result)) return result;
-
-  const zone = recipients.every((recipient) => recipient.isInternal) ? 'inside' : 'outside';
-  const note = buildNote(group.version, method === null, result.note);
-  const holdsFiles = files?.mailboxCopy === null;
-  const online = await buildOnlineCopies(
-    message,
-    holdsFiles ? { ...fullGroup, ...opening } : group,
-    holdsFiles,
-    ports,
-  );
-  const linked = holdsFiles ? online[0] : files?.mailboxCopy;
-  const keyIds = new Map(recipients.map(({ address }, i) => [address, result.encryptedTo?.[i]]));
-  const proof = await evidence.forDelivery(fullGroup, files !== null, keyIds);
-  const outgoing: OutgoingMail[] = [
-    { ...toOutgoing(group), zone, ...result, note, mailboxCopyIndex: linked?.index, ...proof },
-  ];
-  // The sender must learn if the only copy of the files cannot be delivered.
-  for (const onlineCopy of online)
-    outgoing.push({
-      ...toOutgoing(group),
-      ...onlineCopy,
-      copy: asMailboxCopy(group.copy),
-      zone,
-      isExtraCopy: onlineCopy !== linked || group.isExtraCopy,
-    });
-  if (files?.mailboxCopy)
-    outgoing.push(await buildLinkedFilesCopy({ ...files.mailboxCopy, ...opening }, protectors.webmail));
-  return outgoing;
-}
-
-/** A copy that is bound to TLS is at most signed here. */
-const withoutTls = (group: CopyGroup): CopyGroup =>
-  group.copy.protection.encrypt === 'tls'
-    ? { ...group, copy: { ...group.copy, protection: { ...group.copy.protection, encrypt: null } } }
-    : group;
-
-const toOutgoing = ({
-  index,
-  pass,
-  version,
-  recipients,
-  originalRecipients,
-  isExtraCopy,
-  copy,
-}: CopyGroup) => ({
-  index,
-  pass,
-  version,
-  recipients,
-  originalRecipients,
-  copy,
-  isExtraCopy,
-});
-
-const asMailboxCopy = (copy: Copy): Copy => ({
-  ...copy,
-  protection: { sign: null, signForm: 'clear', encrypt: 'webmail', headers: 'copied' },
-});
-
-/** The mailbox copy for linked files. It needs no notification, because the message itself has the link. */
-async function buildLinkedFilesCopy(webmailCopy: CopyGroup, protect: Protector): Promise<OutgoingMail> {
-  const result = await protect(webmailCopy.version, webmailCopy, []);
-  if (!('mailbox' in result) || !result.mailbox) throw new Error('no mailbox for the webmail copy');
-  return { ...toOutgoing(webmailCopy), copy: asMailboxCopy(webmailCopy.copy), zone: 'outside', ...result };
+  const check = checkCopies(message, outgoing, ports);
+  if ('shortfalls' in check) return startOverWithout(check.shortfalls);
+  return { outgoing: check.checked, bounced, quarantined };
 }
 
 /** Removes recipients whose rule has ended, or returns null if none remain. A shared destination is kept for the others. */
@@ -330,86 +172,9 @@ function withoutFailedRecipients(group: CopyGroup, failedRecipients: ReadonlySet
   return { ...group, originalRecipients, recipients, encryptTo };
 }
 
-function buildNote(
-  version: MessageVersion,
-  isUnprotected: boolean,
-  protectionNote: Reason = '',
-): Reason | undefined {
-  const { removedKeyFiles, notes = [], disarmed, signatureRemoved } = version;
-  const converted = [
-    ...(disarmed === true ? ['HTML disarmed: the message may have been altered in transit'] : []),
-    ...(disarmed && disarmed !== true ? ['HTML disarmed around the encrypted text'] : []),
-    ...(signatureRemoved === true ? ['signed content converted: the original is attached'] : []),
-    ...(signatureRemoved === 'unwrapped' ? ['signature removed: the original is attached'] : []),
-  ];
-  const removedKeyNotes =
-    removedKeyFiles && isUnprotected
-      ? [`imported and removed from the message: ${removedKeyFiles.join(', ')}`]
-      : [];
-  const allNotes = [
-    ...removedKeyNotes,
-    ...notes,
-    ...converted,
-    ...(protectionNote === '' ? [] : [protectionNote]),
-  ];
-  return allNotes.length === 0 ? undefined : joinReasons(allNotes);
-}
-
 /** A delegate's copy may fail silently if the absent user also receives the message. */
 const isExtraDelegateCopy = ({ plans }: PlannedMail, { copy: { deputyFor } }: CopyGroup): boolean =>
   deputyFor !== undefined &&
   plans.some(
     ({ recipient, copies }) => recipient === deputyFor && copies.some((copy) => copy.deliverTo === recipient),
   );
-
-/** Substitutes the keys of the recipient's own mail client for those held by the gateway. */
-const withClientKeys = (recipient: RecipientKeys): RecipientKeys => ({
-  ...recipient,
-  certificate: recipient.client?.certificate ?? null,
-  openPgpKey: recipient.client?.openPgpKey ?? null,
-});
-
-/** The reason names the recipient, so that each is quarantined and released separately. */
-function quarantineForPassword(
-  message: PlannedMail,
-  recipient: string,
-  target: 'PDF' | 'mailbox',
-  waitReason: PdfWait['why'],
-): QuarantinedRecipient {
-  const plan = message.plans.find((candidate) => candidate.recipient === recipient);
-  return {
-    recipient: findEnvelopeRecipient(message, recipient),
-    reason: `${target} for ${recipient} waits: ${WAIT_TEXTS[waitReason]}`,
-    waitsFor: [...new Set(plan?.copies.flatMap((copy) => copy.protection.preferred ?? []))],
-    pdfWait: {
-      why: waitReason,
-      sender: responsibleSender(message) ?? '',
-      recipient,
-      isMailbox: target === 'mailbox' || undefined,
-    },
-  };
-}
-
-function findEnvelopeRecipient(message: PlannedMail, address: string): EnvelopeRecipient {
-  return findByAddress(message.header.envelope.recipients, address) ?? { address };
-}
-
-/**
- * Encryption adds a third to the size. A message that the cloud provider would then reject is bounced beforehand, so
- * that its sender finds out immediately.
- */
-export function withCloudSizeLimit(protector: Protector, routing: CloudRouting | undefined): Protector {
-  if (!routing) return protector;
-  return async (version, group, recipients) => {
-    const passesCloud =
-      group.copy.route === undefined &&
-      group.recipients.some(({ address }) => findCloudDestination(address, routing) !== null);
-    const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? BASE64_EXPANSION : 1);
-    if (passesCloud && sizeBytes > CLOUD_SIZE_BYTES_MAX)
-      return {
-        failure: 'message-too-large',
-        detail: 'exceeds the size limit of the cloud provider once encrypted',
-      };
-    return protector(version, group, recipients);
-  };
-}

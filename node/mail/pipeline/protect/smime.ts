@@ -5,7 +5,7 @@ import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/
 import { totalByteLength } from '#domain/formats/mime/text.ts';
 import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import type { Protection, TimeStampRequirement } from '#domain/policy/planning/plan.ts';
-import { joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
+import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import {
   allSupportPostQuantum,
@@ -33,14 +33,7 @@ import type {
   Protector,
 } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
-
-/** Defers the message (node/mail/workers/fault.ts). */
-class TimeStampPendingError extends Error {
-  readonly code = 'no-time-stamp-yet';
-}
-
-/** A required time stamp was not obtained within the waiting period, so the message bounces. */
-class NoTimeStampError extends Error {}
+import { createSignatureStamper, NoTimeStampError, type SignatureStamper } from './signature-stamper.ts';
 
 const NO_FIELDS = new Uint8Array(0);
 /** Stands for the signed content, so that everything around it is built and measured once. */
@@ -126,12 +119,13 @@ class MessageSigner {
   #signOnce(
     version: MessageVersion,
     inner: InnerEntity,
-    opaque: boolean,
+    protection: Protection,
     request: SignRequest,
-    variant: string,
   ): Promise<Content> {
     if (!this.#versions.includes(version)) this.#versions.push(version);
+    const opaque = protection.signForm === 'opaque';
     const signerId = `${request.certificate.sha256}|${request.encryptionCertificate?.sha256}|${request.scheme.scheme}`;
+    const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
     const key = `${this.#versions.indexOf(version)}|${opaque}|${signerId}|${variant}`;
     const result =
       this.#signatures.get(key) ??
@@ -173,15 +167,8 @@ class MessageSigner {
       signingTimeMs: dated.signedAtMs,
       requestTimeStamp: stamper?.stamp,
     };
-    const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
     try {
-      const signedContent = await this.#signOnce(
-        version,
-        inner,
-        protection.signForm === 'opaque',
-        request,
-        variant,
-      );
+      const signedContent = await this.#signOnce(version, inner, protection, request);
       const notes = [dated.note, stamper?.note()].filter((item) => item != null);
       return { inner, signedContent, note: notes.length > 0 ? joinReasons(notes) : undefined };
     } catch (error) {
@@ -251,32 +238,4 @@ async function buildOpaqueSigned(inner: InnerEntity, request: SignRequest): Prom
 function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Iterable<Uint8Array> {
   yield fields;
   yield* entity;
-}
-
-interface SignatureStamper {
-  readonly stamp: NonNullable<SignRequest['requestTimeStamp']>;
-  /** For the trace, after signing: why there is no time stamp. */
-  readonly note: () => Reason | null;
-}
-
-function createSignatureStamper(
-  message: PlannedMail,
-  requirement: TimeStampRequirement,
-  ports: Pick<PipelinePorts, 'callMain'>,
-): SignatureStamper {
-  let missingReason: string | null = null;
-  return {
-    async stamp(signature) {
-      const { receivedAtMs } = message.header.session;
-      const response = await ports.callMain('timeStamp', { signature, receivedAtMs });
-      if (response.token !== null) return response.token;
-      if (requirement === 'required') {
-        const detail = `no time stamp yet: ${response.reason}`;
-        throw response.isLate ? new NoTimeStampError(detail) : new TimeStampPendingError(detail);
-      }
-      missingReason = response.reason;
-      return null;
-    },
-    note: () => (missingReason === null ? null : reason('step.timestampMissing', { cause: missingReason })),
-  };
 }

@@ -15,7 +15,7 @@ import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import type { Request, Result } from '#node/platform/ipc/port.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { listOwnerAddresses } from './recipient-facts.ts';
+import { listOwnerAddresses } from './owner-addresses.ts';
 
 /** The user's current and former addresses. A former address stands only for itself, because a successor may read its mail. */
 export function listUserAddresses(models: ReadModels, address: string): string[] {

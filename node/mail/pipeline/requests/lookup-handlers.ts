@@ -31,7 +31,7 @@ import {
 import { findEntitledKeys } from './entitled-keys.ts';
 import { type FactPorts, gatherFacts } from './message-facts.ts';
 import type { PastStateLoader } from './past-state.ts';
-import { findPartnerKeys } from './recipient-facts.ts';
+import { findPartnerKeys } from './recipient-key-lookup.ts';
 
 export interface LookupPorts extends FactPorts, ConversationPorts {
   readonly provision: ProvisionKeys;

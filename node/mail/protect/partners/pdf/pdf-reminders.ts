@@ -35,7 +35,9 @@ import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { NoticeTracePorts } from '#node/storage/trace/notice-trace.ts';
 import type { OpenInvitation } from '#projections/pdf.ts';
-import { buildInvitationUrl, type PdfPasswordPorts, resolvePdfLanguages } from './pdf-passwords.ts';
+import type { PdfPasswordPorts } from './password-ports.ts';
+import { resolvePdfLanguages } from './pdf-languages.ts';
+import { buildInvitationUrl } from './pdf-links.ts';
 
 export interface MailingPorts
   extends PdfPasswordPorts,

@@ -26,7 +26,7 @@ import {
   releaseQuarantineEntry,
 } from '#node/storage/spool/quarantine-folder.ts';
 import { getCurrentAccountForSender, listAccountsForSender } from '#projections/webmail-owners.ts';
-import { sendToMessenger } from './pdf-passwords.ts';
+import { sendToMessenger } from './hand-over-password.ts';
 import { createPdfReminderSender, type MailingPorts } from './pdf-reminders.ts';
 
 const POLL_MS = 1000; // Short, so that the message arrives right after registration.

@@ -7,7 +7,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { execute, isLogUnavailable, nodeMeta } from '#node/storage/ledger/execute.ts';
 import { catchUp } from '#node/storage/ledger/models-feed.ts';
-import type { PdfPasswordPorts } from './pdf-passwords.ts';
+import type { PdfPasswordPorts } from './password-ports.ts';
 
 const REASON = 'its first message was not sent';
 

@@ -1,7 +1,7 @@
 /** Lets a partner choose a PDF password in the portal: from an invitation, or while signed in. */
 
 import { currentPassword } from '#domain/partners/pdf/pdf-pair.ts';
-import { isPasswordProblem } from '#node/mail/protect/partners/pdf/pdf-passwords.ts';
+import { isPasswordProblem } from '#node/mail/protect/partners/pdf/password-commands.ts';
 import type { OpenedLink } from '#node/partners/pdf-passwords/link-token.ts';
 import {
   isInvitationUsed,

@@ -15,10 +15,7 @@ import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/
 import { buildProofMessageId } from '#node/mail/pipeline/content/proof-message-id.ts';
 import { openEvidence, sealEvidence } from '#node/mail/pipeline/content/sealed-evidence.ts';
 import type { RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import {
-  createEvidenceCollector,
-  type EvidenceCollector,
-} from '#node/mail/pipeline/protect/collect-evidence.ts';
+import { EvidenceCollector } from '#node/mail/pipeline/protect/collect-evidence.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
@@ -245,7 +242,7 @@ describe('the parts in the evidence', () => {
     (await stage.send(message, [bob])).mail as unknown as RewrittenMail;
 
   const createCollector = (mail: RewrittenMail): EvidenceCollector =>
-    createEvidenceCollector(mail, new Set(), stage.ports);
+    new EvidenceCollector(mail, new Set(), stage.ports);
 
   it('are marked if the mail client chooses between them', async () => {
     await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });

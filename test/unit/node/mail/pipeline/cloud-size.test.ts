@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import type { MessageVersion } from '#domain/mail/stages.ts';
 import type { Protector } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import { withCloudSizeLimit } from '#node/mail/pipeline/protect/protect.ts';
+import { withCloudSizeLimit } from '#node/mail/pipeline/protect/cloud-size-limit.ts';
 
 const MEGABYTE = 1024 * 1024;
 const protectedCopy = { chunks: [], sevenBit: true };

@@ -15,10 +15,8 @@ import { LogError, type LogStatus } from '#consensus/event-log.ts';
 import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
 import type { PdfPasswordRequest } from '#node/mail/pipeline/contracts/passwords.ts';
-import {
-  createPdfPasswordHandler,
-  type PdfPasswordPorts,
-} from '#node/mail/protect/partners/pdf/pdf-passwords.ts';
+import type { PdfPasswordPorts } from '#node/mail/protect/partners/pdf/password-ports.ts';
+import { createPdfPasswordHandler } from '#node/mail/protect/partners/pdf/pdf-passwords.ts';
 import { createPdfReminderSender } from '#node/mail/protect/partners/pdf/pdf-reminders.ts';
 import type { PdfWaitPorts } from '#node/mail/protect/partners/pdf/pending-passwords.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
