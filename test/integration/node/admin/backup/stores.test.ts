@@ -17,7 +17,8 @@ import { after, before, describe, it } from 'node:test';
 import { formatBackupName } from '#node/admin/backup/format/backup-name.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { createS3Store, isAllowedStoreAddress, parseS3Url } from '#node/admin/backup/stores/s3-store.ts';
+import { isAllowedStoreAddress } from '#node/admin/backup/stores/s3-client.ts';
+import { createS3Store, parseS3Url } from '#node/admin/backup/stores/s3-store.ts';
 import { NO_S3_SERVER, type S3Server, s3Server } from '#test/support/node/admin/backup/s3-server.ts';
 
 const MEGABYTE = 1024 * 1024;
