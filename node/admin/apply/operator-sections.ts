@@ -107,6 +107,22 @@ async function setOperator(
   return null;
 }
 
+/** Warns where the result differs from what the file may seem to say. */
+function mergeOperator(
+  context: PlanContext,
+  path: Path,
+  current: Operator | undefined,
+  desired: z.infer<typeof operatorSchema>,
+): Operator {
+  const name = current?.name ?? desired.name ?? '';
+  if (desired.name !== undefined && desired.name !== name)
+    context.warn([...path, 'name'], `stays '${name}': a name cannot be changed`);
+  const after: Operator = { organisation: null, enabled: true, ...current, ...desired, name };
+  if (!after.enabled && desired.enabled === undefined)
+    context.warn(path, 'stays disabled; write `enabled: true` to change that');
+  return after;
+}
+
 function checkOperator(context: PlanContext, path: Path, after: Operator): void {
   if (after.organisation !== null)
     checkOrganisationExists(context, after.organisation, [...path, 'organisation']);
@@ -129,12 +145,7 @@ export const operatorsSection: Section = {
     for (const [id, { path, desired }] of entries) {
       if (!desired) continue;
       const current = existing.get(id);
-      const name = current?.name ?? desired.name ?? '';
-      if (name !== (desired.name ?? name))
-        context.warn([...path, 'name'], `stays '${name}': a name cannot be changed`);
-      const after: Operator = { organisation: null, enabled: true, ...current, ...desired, name };
-      if (!after.enabled && desired.enabled === undefined)
-        context.warn(path, 'stays disabled; write `enabled: true` to change that');
+      const after = mergeOperator(context, path, current, desired);
       checkOperator(context, path, after);
       plannedOperators.set(id, after);
       plannedState.operators.set(id, { organisation: after.organisation, ownRoles: getCustomRoles(after) });

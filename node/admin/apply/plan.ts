@@ -10,19 +10,17 @@ import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { connectionLimitsSection, connectionRulesSection } from './connection-sections.ts';
 import { isMapping, type Mapping } from './diff.ts';
 import { directoriesSection } from './directories-section.ts';
 import { domainsSection, organisationsSection } from './domain-sections.ts';
+import { keyServersSection } from './key-servers-section.ts';
 import { fetchRoles, operatorsSection, rolesSection } from './operator-sections.ts';
-import {
-  connectionLimitsSection,
-  connectionRulesSection,
-  organisationRuleSetsSection,
-  ruleSetSection,
-} from './rule-sections.ts';
+import { organisationRuleSetsSection, ruleSetSection } from './rule-sections.ts';
 import type { Path, PlanContext, Section, Step } from './section.ts';
-import { keyServersSection, smsSection, timeStampServersSection } from './server-sections.ts';
 import { SETTING_SECTIONS } from './setting-sections.ts';
+import { smsSection } from './sms-section.ts';
+import { timeStampServersSection } from './time-stamp-section.ts';
 
 /** A section precedes those that refer to it, and its removals follow theirs. Rules come last, because they can refer to everything. */
 const SECTIONS: readonly Section[] = [
@@ -54,7 +52,7 @@ export interface Plan {
   readonly steps: readonly (Step & { readonly location: string })[];
 }
 
-export async function planFile(api: Api, file: string, prune: boolean): Promise<Plan> {
+export async function planFile(api: Api, file: string, { prune }: { prune: boolean }): Promise<Plan> {
   const failedPlan = (...problems: string[]): Plan => ({ problems, warnings: [], steps: [] });
   const { text, findEncodingLoss } = readConfigText(file);
   const yaml = readYaml(text);
@@ -77,7 +75,7 @@ export async function planFile(api: Api, file: string, prune: boolean): Promise<
     api,
     prune,
     folder: dirname(file),
-    plannedState: await fetchCurrentNames(api),
+    plannedState: await fetchInitialState(api),
     reportProblem: (path, message) => void problems.push(locate(path, message)),
     warn: (path, message) => void warnings.push(locate(path, message)),
   };
@@ -108,23 +106,32 @@ async function planSections(input: Mapping, context: PlanContext): Promise<Step[
 }
 
 function rejectIfInUse([section, name]: Path, context: PlanContext): void {
-  const { domains, operators } = context.plannedState;
-  const dependents = [
-    ...[...domains].filter(([, organisation]) => section === 'organisations' && organisation === name),
-    ...[...operators].filter(([, { organisation, ownRoles }]) =>
-      section === 'organisations'
-        ? organisation === name
-        : section === 'roles' && ownRoles?.includes(String(name)),
-    ),
-  ];
+  const dependents = listDependents(String(section), String(name), context.plannedState);
   if (dependents.length > 0)
     context.reportProblem(
       [String(section)],
-      `${name} cannot be removed while it is used by ${dependents.map(([dependent]) => dependent).join(', ')}`,
+      `${name} cannot be removed while it is used by ${dependents.join(', ')}`,
     );
 }
 
-async function fetchCurrentNames(api: Api): Promise<PlanContext['plannedState']> {
+/** The domains and operators that will still refer to this organisation or role. */
+function listDependents(
+  section: string,
+  name: string,
+  { domains, operators }: PlanContext['plannedState'],
+): string[] {
+  if (section === 'roles') return keysWhere(operators, ({ ownRoles }) => ownRoles?.includes(name) === true);
+  if (section !== 'organisations') return [];
+  return [
+    ...keysWhere(domains, (organisation) => organisation === name),
+    ...keysWhere(operators, ({ organisation }) => organisation === name),
+  ];
+}
+
+const keysWhere = <Value>(map: ReadonlyMap<string, Value>, matches: (value: Value) => boolean): string[] =>
+  [...map].filter(([, value]) => matches(value)).map(([key]) => key);
+
+async function fetchInitialState(api: Api): Promise<PlanContext['plannedState']> {
   const organisations = await api.organisations.list.query();
   const operators = await api.operators.list.query();
   return {

@@ -10,6 +10,9 @@ import { isMapping } from './diff.ts';
 
 export type Path = readonly (string | number)[];
 
+/** `dotted` is a path below `path`, such as `rules.0.when`. */
+export const subPath = (path: Path, dotted: string): Path => [...path, ...dotted.split('.').filter(Boolean)];
+
 export interface Step {
   readonly sign: '+' | '~' | '-';
   readonly path: Path;

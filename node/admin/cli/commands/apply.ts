@@ -27,7 +27,7 @@ export const commands: Commands = {
       if (!file || (input.file !== undefined && input.path !== undefined))
         throw new UsageError('exactly one file is required');
       const { planFile } = await loadPlanner();
-      const { problems, warnings, steps } = await planFile(api, file, input.prune);
+      const { problems, warnings, steps } = await planFile(api, file, { prune: input.prune });
       // In the JSON output, `doubts` holds the warnings and `told` the notes returned by the steps (legacy name).
       if (problems.length > 0) {
         print({ problems, doubts: warnings, changes: [], applied: 0 }, problems, 'Nothing was changed.');
