@@ -141,59 +141,85 @@ export function createAdminClient(
   options: AdminClientOptions = {},
 ): AdminClient {
   const { confirmNewFormat, onUnconfirmed } = options;
-  const clientHeaders = buildClientHeaders(operator, options);
-  const call = <T>(
-    method: 'GET' | 'POST',
-    path: string,
-    input: unknown,
-    { keepsFormat = false } = {},
-  ): Promise<T> =>
-    new Promise((resolve, reject) => {
-      const body = method === 'POST' ? JSON.stringify(input) : null;
-      // The gateway would close the connection mid-request, which looks as if it were not running.
-      if (Buffer.byteLength(body ?? '') > BODY_BYTES_MAX) return reject(new CommandFailed(REQUEST_TOO_LARGE));
-      const headers = {
-        ...clientHeaders,
-        ...(keepsFormat ? { [KEEP_FORMAT_HEADER]: '1' } : {}),
-        ...(body === null ? {} : { 'content-type': 'application/json' }),
-      };
-      const onError = ({ syscall }: NodeJS.ErrnoException): void =>
-        reject(method === 'POST' && syscall !== 'connect' ? outcomeUnknownError() : noGatewayError(layout));
-      const outgoing = request({ socketPath: layout.webSocket, method, path, headers }, (response) => {
-        const gateways = response.headers[UNCONFIRMED_HEADER]?.toString().split(', ');
-        if (gateways) onUnconfirmed?.({ gateways, stopsMessages: MAY_DELIVER_HEADER in response.headers });
-        const chunks: Buffer[] = [];
-        response.on('data', (chunk: Buffer) => chunks.push(chunk));
-        response.on('error', onError);
-        response.on('end', () => {
-          try {
-            if (response.statusCode === 401 && operator !== null) throw new CommandFailed(BAD_CREDENTIALS);
-            resolve(unwrapResponse<T>(JSON.parse(Buffer.concat(chunks).toString('utf8')), input));
-          } catch (error) {
-            const invalid = `Invalid response on ${layout.webSocket}. Check that this program and the gateway are the same version.`;
-            reject(error instanceof CommandFailed ? error : new CommandFailed(invalid));
-          }
-        });
-      });
-      outgoing.on('error', onError);
-      outgoing.end(body ?? undefined);
-    });
+  const connection: Connection = {
+    layout,
+    headers: buildClientHeaders(operator, options),
+    hasOperator: operator !== null,
+    onUnconfirmed,
+  };
   return {
     query: (procedure, input) => {
       const search = input === undefined ? '' : `?input=${encodeURIComponent(JSON.stringify(input))}`;
-      return call('GET', `/trpc/${procedure}${search}`, input);
+      return call(connection, { method: 'GET', path: `/trpc/${procedure}${search}`, input });
     },
     async mutate<T>(procedure: string, input: unknown): Promise<T> {
-      const path = `/trpc/${procedure}`;
+      const mutation: Call = { method: 'POST', path: `/trpc/${procedure}`, input };
       try {
-        return await call<T>('POST', path, input, { keepsFormat: confirmNewFormat !== undefined });
+        return await call<T>(connection, { ...mutation, keepsFormat: confirmNewFormat !== undefined });
       } catch (error) {
         if (!(error instanceof CommandFailed) || error.refusal !== 'ends-downgrade') throw error;
         await confirmNewFormat?.(error.message);
-        return call<T>('POST', path, input);
+        return call<T>(connection, mutation);
       }
     },
   };
+}
+
+interface Connection {
+  readonly layout: Layout;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly hasOperator: boolean;
+  readonly onUnconfirmed: AdminClientOptions['onUnconfirmed'];
+}
+
+interface Call {
+  readonly method: 'GET' | 'POST';
+  readonly path: string;
+  readonly input: unknown;
+  /** Makes the gateway refuse a change that would rule out a downgrade. */
+  readonly keepsFormat?: boolean;
+}
+
+async function call<T>(connection: Connection, details: Call): Promise<T> {
+  const { status, body } = await exchange(connection, details);
+  if (status === 401 && connection.hasOperator) throw new CommandFailed(BAD_CREDENTIALS);
+  try {
+    return unwrapResponse<T>(JSON.parse(body.toString('utf8')), details.input);
+  } catch (error) {
+    if (error instanceof CommandFailed) throw error;
+    throw new CommandFailed(
+      `Invalid response on ${connection.layout.webSocket}. Check that this program and the gateway are the same version.`,
+    );
+  }
+}
+
+/** Sends one request, and reads the whole response. */
+function exchange(
+  { layout, headers: clientHeaders, onUnconfirmed }: Connection,
+  { method, path, input, keepsFormat }: Call,
+): Promise<{ status: number | undefined; body: Buffer }> {
+  return new Promise((resolve, reject) => {
+    const body = method === 'POST' ? JSON.stringify(input) : null;
+    // The gateway would close the connection mid-request, which looks as if it were not running.
+    if (Buffer.byteLength(body ?? '') > BODY_BYTES_MAX) return reject(new CommandFailed(REQUEST_TOO_LARGE));
+    const headers = {
+      ...clientHeaders,
+      ...(keepsFormat ? { [KEEP_FORMAT_HEADER]: '1' } : {}),
+      ...(body === null ? {} : { 'content-type': 'application/json' }),
+    };
+    const onError = ({ syscall }: NodeJS.ErrnoException): void =>
+      reject(method === 'POST' && syscall !== 'connect' ? outcomeUnknownError() : noGatewayError(layout));
+    const outgoing = request({ socketPath: layout.webSocket, method, path, headers }, (response) => {
+      const gateways = response.headers[UNCONFIRMED_HEADER]?.toString().split(', ');
+      if (gateways) onUnconfirmed?.({ gateways, stopsMessages: MAY_DELIVER_HEADER in response.headers });
+      const chunks: Buffer[] = [];
+      response.on('data', (chunk: Buffer) => chunks.push(chunk));
+      response.on('error', onError);
+      response.on('end', () => resolve({ status: response.statusCode, body: Buffer.concat(chunks) }));
+    });
+    outgoing.on('error', onError);
+    outgoing.end(body ?? undefined);
+  });
 }
 
 interface ApiResponse {
