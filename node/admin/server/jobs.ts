@@ -31,7 +31,7 @@ import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import type { ServerDeps } from './services.ts';
+import type { ServerDeps } from './server-deps.ts';
 
 /** For cheap jobs that an operator may be waiting for. Work interrupted by shutdown resumes after the next start. */
 const FREQUENT_JOB = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true };

@@ -44,11 +44,12 @@ export function hasHiddenValues(value: unknown, name = ''): boolean {
   );
 }
 
+const isRecord = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
 /** Events and inputs may order the same fields differently. */
 const withSortedFields = (value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
-    : value;
+  isRecord(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
 
 const escapeChar = (char: string): string =>
   char === '\n' ? '\\n' : `\\u{${char.codePointAt(0)?.toString(16)}}`;
@@ -74,9 +75,6 @@ function toLabel(name: string): string {
   const label = words.map((word) => LABEL_WORDS.get(word) ?? word).join(' ');
   return label.charAt(0).toUpperCase() + label.slice(1);
 }
-
-const isRecord = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 function formatScalar(path: string, value: unknown): string {
   if (typeof value === 'boolean') return value ? 'yes' : 'no';
@@ -111,14 +109,16 @@ interface Entry {
 }
 
 /** In a comparison, an empty list is the same as none. */
-function flattenEntries(value: unknown, isCompared: boolean, names: readonly string[] = []): Entry[] {
+function flattenEntries(
+  value: unknown,
+  purpose: 'comparison' | 'display',
+  names: readonly string[] = [],
+): Entry[] {
   if (value === undefined || value === '') return [];
   if (isRecord(value))
-    return Object.entries(value).flatMap(([name, item]) =>
-      flattenEntries(item, isCompared, [...names, name]),
-    );
+    return Object.entries(value).flatMap(([name, item]) => flattenEntries(item, purpose, [...names, name]));
   const path = names.join('.');
-  const items = Array.isArray(value) && (isCompared || value.length > 0) ? value : [value];
+  const items = Array.isArray(value) && (purpose === 'comparison' || value.length > 0) ? value : [value];
   return items.map((item) => ({
     path,
     comparisonKey: JSON.stringify([path, item], (_, part) => withSortedFields(part)),
@@ -130,8 +130,8 @@ function diffFields(before: object, after: object) {
   const fields = Object.entries(after);
   const compared = Object.fromEntries(fields.filter(([name]) => name in before));
   const context = Object.fromEntries(fields.filter(([name]) => !(name in before)));
-  const previous = flattenEntries(before, true);
-  const current = flattenEntries(compared, true);
+  const previous = flattenEntries(before, 'comparison');
+  const current = flattenEntries(compared, 'comparison');
   const lines = new Map([...previous, ...current].map((line) => [line.comparisonKey, line]));
   // The order of list items matters, but the order of fields does not.
   const toSortedText = (side: readonly Entry[]): string =>
@@ -141,7 +141,7 @@ function diffFields(before: object, after: object) {
       .join('\n');
   const changes = diffTextLines(toSortedText(previous), toSortedText(current));
   return {
-    context: flattenEntries(context, false),
+    context: flattenEntries(context, 'display'),
     changes: changes.map(({ kind, text }) => ({ kind, ...lines.get(text)! })),
   };
 }

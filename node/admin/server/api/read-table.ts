@@ -63,48 +63,67 @@ export function createSpreadsheetDecoder(codePage: string | null): (block: Uint8
 /** Skips empty lines. */
 export const parseCsvRows = (text: string): TableRow[] => createCsvReader()(text, true);
 
-/**
- * Returns a function that parses the consecutive blocks of one file, each ending at a line end. With `skipLeadingSpaces`, a
- * quoted cell may follow spaces, as in `a, "Doe, Jo"`. That does not suit passwords, which may begin with a space.
- */
+/** Returns a function that parses the consecutive blocks of one file, each ending at a line end. */
 export function createCsvReader({
   skipLeadingSpaces = false,
 } = {}): (block: string, isLast: boolean) => TableRow[] {
-  let separator: string | undefined;
-  let line = 1;
-  let pending = '';
-  let retryLength = 0;
-  return (block, isLast) => {
+  const reader = new CsvReader({ skipLeadingSpaces });
+  return (block, isLast) => reader.read(block, isLast);
+}
+
+interface CsvOptions {
+  /** Lets a quoted cell follow spaces, as in `a, "Doe, Jo"`. That does not suit passwords, which may begin with a space. */
+  readonly skipLeadingSpaces: boolean;
+}
+
+class CsvReader {
+  readonly #options: CsvOptions;
+  #separator: string | undefined;
+  /** The text that has not been parsed yet, and the line on which it starts. */
+  #pending = '';
+  #line = 1;
+  #retryLength = 0;
+
+  constructor(options: CsvOptions) {
+    this.#options = options;
+  }
+
+  read(block: string, isLast: boolean): TableRow[] {
     // Line ends are mixed in concatenated files.
-    pending += block.replace(/\r\n?/g, '\n');
-    if (pending.length < retryLength && !isLast) return [];
-    if (separator === undefined) {
-      const [declaration = '', declared] = /^"?sep=(.)"?[,;\t]*(?=\n)/i.exec(pending) ?? [];
-      pending = pending.slice(declaration.length);
-      separator = declared ?? detectSeparator(pending);
-    }
-    const lines = pending.split('\n');
-    const { records, isComplete } = parseRecords(pending, separator, skipLeadingSpaces);
+    this.#pending += block.replace(/\r\n?/g, '\n');
+    if (this.#pending.length < this.#retryLength && !isLast) return [];
+    this.#separator ??= this.#takeSeparator();
+    const lines = this.#pending.split('\n');
+    const { records, isComplete } = parseRecords(this.#pending, this.#separator, this.#options);
     const rows: TableRow[] = [];
     let lineOffset = 0;
     for (const cells of records) {
-      const span = cells.reduce(
-        (sum, cell) => sum + (cell.includes('\n') ? cell.split('\n').length - 1 : 0),
-        1,
-      );
-      if (hasStrayQuote(cells, lines.slice(lineOffset, lineOffset + span), separator))
-        throw unclosedQuoteError(line + lineOffset);
-      if (cells.length > 1 || cells[0] !== '') rows.push({ line: line + lineOffset, cells });
+      const line = this.#line + lineOffset;
+      const span = countLines(cells);
+      if (hasStrayQuote(cells, lines.slice(lineOffset, lineOffset + span), this.#separator))
+        throw unclosedQuoteError(line);
+      if (cells.length > 1 || cells[0] !== '') rows.push({ line, cells });
       lineOffset += span;
     }
-    line += lineOffset;
-    if (!isComplete && isLast) throw unclosedQuoteError(line);
+    this.#line += lineOffset;
+    if (!isComplete && isLast) throw unclosedQuoteError(this.#line);
     // A quoted cell continues in the next block. Waiting until the text has doubled keeps the cost linear.
-    pending = isComplete ? '' : lines.slice(lineOffset).join('\n');
-    retryLength = 2 * pending.length;
+    this.#pending = isComplete ? '' : lines.slice(lineOffset).join('\n');
+    this.#retryLength = 2 * this.#pending.length;
     return rows;
-  };
+  }
+
+  /** Consumes Excel's `sep=;` line if there is one, and detects the separator otherwise. */
+  #takeSeparator(): string {
+    const [declaration = '', declared] = /^"?sep=(.)"?[,;\t]*(?=\n)/i.exec(this.#pending) ?? [];
+    this.#pending = this.#pending.slice(declaration.length);
+    return declared ?? detectSeparator(this.#pending);
+  }
 }
+
+/** The number of lines that a record spans. */
+const countLines = (cells: readonly string[]): number =>
+  cells.reduce((sum, cell) => sum + (cell.includes('\n') ? cell.split('\n').length - 1 : 0), 1);
 
 const unclosedQuoteError = (line: number): AdminRefusal =>
   new AdminRefusal('malformed', 'tables.unclosedQuote', { line });
@@ -113,7 +132,7 @@ const unclosedQuoteError = (line: number): AdminRefusal =>
 function parseRecords(
   text: string,
   delimiter: string,
-  ltrim: boolean,
+  { skipLeadingSpaces }: CsvOptions,
 ): { records: string[][]; isComplete: boolean } {
   const records: string[][] = [];
   try {
@@ -123,7 +142,7 @@ function parseRecords(
     };
     parse(text, {
       delimiter,
-      ltrim,
+      ltrim: skipLeadingSpaces,
       record_delimiter: '\n',
       relax_column_count: true,
       relax_quotes: true,

@@ -18,13 +18,13 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { Problem, toProblemBody } from './problem.ts';
+import { ResponseCache } from './response-cache.ts';
 
 const IN_PROGRESS_MS = 15 * MINUTE_MS; // No procedure takes this long, so the gateway that started it is gone.
 const STORED_CHARS_MAX = 32 * 1024; // Limits a response that is stored in the event log, where it stays for good.
-const CACHE_TTL_MS = 15 * MINUTE_MS; // A client that lost a response retries within minutes.
-const CACHE_CHARS_MAX = 8 * 1024 * 1024; // For all cached responses together.
 const SCAN_BATCH_EVENTS = 500;
 const SCAN_EVENTS_MAX = 20_000n; // About 200 ms.
+const STREAM_ID_CHARS = 32; // 128 bits, in hex.
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 
@@ -45,10 +45,12 @@ export function createIdempotentRunner(
   deps: Deps,
 ): (request: KeyedRequest, run: () => Promise<string>) => Promise<{ json: string; isReplay: boolean }> {
   const { ledger, log, nowMs } = deps;
-  const cache = createResponseCache();
+  const cache = new ResponseCache();
   return async (request, run) => {
     const { actor, procedure } = request;
-    const stream = apiRequestStream(deriveSecret(request, 'stream').toString('hex').slice(0, 32));
+    const stream = apiRequestStream(
+      deriveSecret(request, 'stream').toString('hex').slice(0, STREAM_ID_CHARS),
+    );
     const digest = deriveSecret(request, `input ${procedure} ${sortedJson(request.input)}`).toString('hex');
     const executeCommand = (command: ApiRequestCommand) =>
       execute(ledger, apiRequestDecider, stream, command, {
@@ -147,26 +149,4 @@ function decryptResponse(request: KeyedRequest, response: string): string {
   return Buffer.concat([cipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString(
     'utf8',
   );
-}
-
-/** Caches recent encrypted responses, including those that must not be stored in the event log. */
-function createResponseCache() {
-  const responses = new Map<string, string>();
-  let chars = 0;
-  const evict = (stream: string): void => {
-    chars -= responses.get(stream)?.length ?? 0;
-    responses.delete(stream);
-  };
-  return {
-    get: (stream: string) => responses.get(stream),
-    set(stream: string, response: string): void {
-      responses.set(stream, response);
-      chars += response.length;
-      setTimeout(evict, CACHE_TTL_MS, stream).unref();
-      for (const oldest of responses.keys()) {
-        if (chars <= CACHE_CHARS_MAX) break;
-        evict(oldest);
-      }
-    },
-  };
 }
