@@ -118,12 +118,10 @@ export const approvalsRouter = router({
   })
     .input(z.strictObject({ id: singleLineString(ID_CHARS_MAX), asApprover: z.boolean().default(false) }))
     .mutation(async ({ ctx, input }): Promise<{ procedure: string; note: string }> => {
-      const call = await ctx.services.guard.getApprovedCall(
-        input.id,
-        actorFromContext(ctx, '').actor,
-        input.asApprover,
-      );
-      const context = input.asApprover ? await requesterContext(ctx, call.requester) : ctx;
+      const { id, asApprover } = input;
+      const { actor } = actorFromContext(ctx, '');
+      const call = await ctx.services.guard.getApprovedCall(id, actor, { asApprover });
+      const context = asApprover ? await requesterContext(ctx, call.requester) : ctx;
       const procedure = ctx.access.procedures.find(({ name }) => name === call.procedure);
       if (!procedure) throw new AdminRefusal('unknown', 'approvals.fromNewerVersion');
       // A change of settings reports its failure in the response.

@@ -74,6 +74,11 @@ export interface Viewer {
   readonly organisation?: string;
 }
 
+interface DecisionRequest extends Pick<Viewer, 'permittedActions' | 'organisation'> {
+  readonly id: string;
+  readonly decision: 'approve' | 'decline';
+}
+
 const CLOSED_ROWS_MAX = 50; // Recent decisions only; the audit log has all of them.
 
 export type ApprovalsService = ReturnType<typeof createApprovalsService>;
@@ -103,15 +108,7 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
         };
       });
     },
-    async decide(
-      {
-        id,
-        decision,
-        permittedActions,
-        organisation,
-      }: { id: string; decision: 'approve' | 'decline' } & Pick<Viewer, 'permittedActions' | 'organisation'>,
-      actor: Actor,
-    ) {
+    async decide({ id, decision, permittedActions, organisation }: DecisionRequest, actor: Actor) {
       const candidates = approvals
         .listOpen(actor.atMs)
         .filter((item) => (organisation ?? item.organisation) === item.organisation)

@@ -59,7 +59,7 @@ export function createGuardService(deps: ServiceDeps) {
       for (const change of changes) await notifyUser(deps, change, actor);
     },
     /** The call that `actor` has requested, or with `asApprover` has approved, and that may now be made. */
-    async getApprovedCall(id: string, actor: string, asApprover = false): Promise<ApprovedCall> {
+    async getApprovedCall(id: string, actor: string, { asApprover = false } = {}): Promise<ApprovedCall> {
       await awaitReadModels(deps).catch(throwRefusal);
       const callerRequests = approvals
         .listOpen(deps.nowMs())
@@ -67,18 +67,13 @@ export function createGuardService(deps: ServiceDeps) {
       const candidates = callerRequests.map((approval) => ({
         id: approval.details.approvalId,
         recipients: [],
+        approval,
       }));
-      const resolved = resolveShortId(id, candidates, 'approvals.noOwnRequest');
-      const { status, details, reason } = callerRequests.find(
-        (item) => item.details.approvalId === resolved.id,
-      )!;
+      const { status, details, reason } = resolveShortId(id, candidates, 'approvals.noOwnRequest').approval;
       if (status !== 'approved') throw new AdminRefusal('needs-consent', 'approvals.notApprovedYet');
       if (!details.call) throw new AdminRefusal('not-allowed', 'approvals.repeatAction');
-      if (
-        asApprover &&
-        GATEWAY_LOCAL_ACTIONS.includes(details.act) &&
-        deps.models.gateways.members.length > 0
-      )
+      const isInCluster = deps.models.gateways.members.length > 0;
+      if (asApprover && isInCluster && GATEWAY_LOCAL_ACTIONS.includes(details.act))
         throw new AdminRefusal('not-allowed', 'approvals.requesterMustApply');
       const input = JSON.parse(details.call.input) as object;
       return {

@@ -44,13 +44,8 @@ export async function bindIdentity(
   if (linkedId !== null && linkedId !== id) {
     throw new AdminRefusal('already-known', 'operators.identityLinked', { operator: linkedId });
   }
-  await executeOrThrow(
-    deps,
-    credentialsDecider,
-    credentialsStream(id),
-    { type: 'Bind', identity, at: actor.atMs },
-    actor,
-  );
+  const command = { type: 'Bind', identity, at: actor.atMs } as const;
+  await executeOrThrow(deps, credentialsDecider, credentialsStream(id), command, actor);
 }
 
 /** If roles come from a claim, updates them and creates an operator for any user who has one. Rejects with AdminRefusal. */
@@ -67,12 +62,15 @@ export async function resolveOperator(
     if (typeof assignedRoles === 'string') return { kind: assignedRoles };
     id = deriveOperatorId(claims);
     if (id === '' || (await operators.findAccount(id)) !== null) return { kind: 'not-bound', subject };
-    const name = (claimValues(claims, 'name')[0] ?? '').replace(/\p{Cc}/gu, ' ').slice(0, NAME_CHARS_MAX);
     const passwordHash = await hashPassword(randomBytes(32).toString('hex')); // Never disclosed.
-    await operators.create(
-      { id, name, ...assignedRoles, passwordHash, mustChange: false },
-      claimActor(deps, provider),
-    );
+    const operator = {
+      id,
+      name: deriveDisplayName(claims),
+      ...assignedRoles,
+      passwordHash,
+      mustChange: false,
+    };
+    await operators.create(operator, claimActor(deps, provider));
     await bindIdentity(deps, id, identity, claimActor(deps, provider));
   } else if (provider.rolesClaim !== '' && id !== null) {
     const problem = await applyRoleClaim(deps, operators, provider, id, claims);
@@ -121,4 +119,9 @@ function deriveOperatorId(claims: Claims): string {
     .replace(/[^a-z0-9._-]+/g, '-')
     .replace(/^[._-]+/, '')
     .slice(0, ID_CHARS_MAX);
+}
+
+function deriveDisplayName(claims: Claims): string {
+  const [name = ''] = claimValues(claims, 'name');
+  return name.replace(/\p{Cc}/gu, ' ').slice(0, NAME_CHARS_MAX);
 }

@@ -66,41 +66,27 @@ async function recordNewGatewayDefaults(
   ledger: Ledger,
   { isDemo, atMs }: { isDemo: boolean; atMs: number },
 ): Promise<void> {
+  const format = maxReadableFormat();
   // A new installation has no earlier version to return to.
-  const raiseFormat = { type: 'RaiseLogFormat', format: maxReadableFormat(), at: atMs } as const;
+  const raiseFormat = { type: 'RaiseLogFormat', format, at: atMs } as const;
   await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raiseFormat, createMeta(atMs));
-  const policy =
-    maxReadableFormat() >= NEW_DEFAULTS_FORMAT
-      ? { ...NEW_GATEWAY_POLICY, secondFactor: !isDemo, secondFactorAfterDemo: isDemo }
-      : { secondFactor: !isDemo, confirmDangerous: true };
-  if (maxReadableFormat() >= SIGN_IN_FORMAT)
-    await execute(
-      ledger,
-      signInDecider,
-      SIGN_IN_STREAM,
-      { type: 'SetPolicy', policy, at: atMs },
-      createMeta(atMs),
-    );
-  await enablePublicRoots(ledger, atMs);
-  if (maxReadableFormat() >= NEW_DEFAULTS_FORMAT) {
-    const setWebmailPolicy = { value: NEW_WEBMAIL_POLICY, at: atMs };
-    await execute(
-      ledger,
-      webmailPolicySetting,
-      webmailPolicySetting.stream,
-      setWebmailPolicy,
-      createMeta(atMs),
-    );
-    const setPdfPolicy = { value: NEW_PDF_POLICY, at: atMs };
-    await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, setPdfPolicy, createMeta(atMs));
-    const setContactSettings = { value: contactSettingsSchema.parse({}), at: atMs };
-    await execute(ledger, contactSetting, contactSetting.stream, setContactSettings, createMeta(atMs));
-    await execute(
-      ledger,
-      roleSplitDecider,
-      ROLE_SPLIT_STREAM,
-      { type: 'ConfirmRoleSplit', at: atMs },
-      createMeta(atMs),
-    );
+  if (format >= SIGN_IN_FORMAT) {
+    const policy =
+      format >= NEW_DEFAULTS_FORMAT
+        ? { ...NEW_GATEWAY_POLICY, secondFactor: !isDemo, secondFactorAfterDemo: isDemo }
+        : { secondFactor: !isDemo, confirmDangerous: true };
+    const setPolicy = { type: 'SetPolicy', policy, at: atMs } as const;
+    await execute(ledger, signInDecider, SIGN_IN_STREAM, setPolicy, createMeta(atMs));
   }
+  await enablePublicRoots(ledger, atMs);
+  if (format < NEW_DEFAULTS_FORMAT) return;
+
+  const setWebmail = { value: NEW_WEBMAIL_POLICY, at: atMs };
+  await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, setWebmail, createMeta(atMs));
+  const setPdf = { value: NEW_PDF_POLICY, at: atMs };
+  await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, setPdf, createMeta(atMs));
+  const setContact = { value: contactSettingsSchema.parse({}), at: atMs };
+  await execute(ledger, contactSetting, contactSetting.stream, setContact, createMeta(atMs));
+  const confirmSplit = { type: 'ConfirmRoleSplit', at: atMs } as const;
+  await execute(ledger, roleSplitDecider, ROLE_SPLIT_STREAM, confirmSplit, createMeta(atMs));
 }

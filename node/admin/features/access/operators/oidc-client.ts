@@ -97,8 +97,7 @@ export function createCachedDiscovery(deps: SignInDeps): (provider: Provider) =>
 export async function createAuthorizationRequest(
   configuration: Configuration,
   { scopes, checkAccounts, acr = [] }: Provider,
-  page: string,
-  reauthenticate: boolean,
+  { page, reauthenticate }: { page: string; reauthenticate: boolean },
 ): Promise<{ url: string; checks: OidcChecks }> {
   const oidc = await import('openid-client');
   const state = oidc.randomState();

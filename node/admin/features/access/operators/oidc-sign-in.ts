@@ -70,12 +70,10 @@ export function createOidcSignIn(deps: SessionDeps, operators: OperatorsService)
       if (!provider?.pages.includes(origin)) return { kind: 'other-page' };
       try {
         const configuration = await getConfiguration(provider);
-        const { url, checks } = await createAuthorizationRequest(
-          configuration,
-          provider,
-          origin,
-          confirmedSessionId !== null,
-        );
+        const { url, checks } = await createAuthorizationRequest(configuration, provider, {
+          page: origin,
+          reauthenticate: confirmedSessionId !== null,
+        });
         const ticket = await sealTicket(deps, 'provider', {
           ...checks,
           issuer: provider.issuer,

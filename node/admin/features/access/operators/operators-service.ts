@@ -42,45 +42,20 @@ interface NewOperator extends Pick<OperatorRow, 'id' | 'name' | 'roles' | 'ownRo
 export type OperatorsService = ReturnType<typeof createOperatorsService>;
 
 export function createOperatorsService(deps: ServiceDeps) {
-  const { operators, customRoles } = deps.models;
-  const passwordExpiry = ({ operatorId, mustChange, createdAtMs, passwordChangedAtMs }: KnownOperator) => {
-    const { signIn } = deps.models;
-    const hours = signIn.settings.policy.initialPasswordHours;
-    if (!mustChange || !hours || signIn.getSubject(operatorId) !== null) return {};
-    return { passwordExpiresAtMs: (passwordChangedAtMs ?? createdAtMs) + hours * HOUR_MS };
-  };
-  const toOperatorRow = (operator: KnownOperator): OperatorRow => {
-    const { operatorId, name, status, mustChange } = operator;
-    const password = { mustChange, ...passwordExpiry(operator) };
-    return {
-      id: operatorId,
-      name,
-      ...getOperatorRights(deps.models, operator),
-      enabled: status === 'enabled',
-      ...password,
-    };
-  };
-  const requireKnownRoles = (names: readonly string[] = []): void => {
-    const unknownRole = names.find((name) => !customRoles.all.has(name));
-    if (unknownRole === undefined) return;
-    throw new AdminRefusal('unknown', 'operators.unknownRole', {
-      role: unknownRole,
-      roles: [...ROLES, ...customRoles.all.keys()],
-    });
-  };
+  const { operators } = deps.models;
   return {
     async list(): Promise<readonly OperatorRow[]> {
-      return [...operators.all()].map(toOperatorRow);
+      return [...operators.all()].map((operator) => toOperatorRow(deps, operator));
     },
     /** For sign-in: the row with the password's PHC string, or null if there is no such operator. */
     async findAccount(id: string): Promise<OperatorAccount | null> {
       const operator = operators.get(id);
       if (!operator) return null;
       const { passwordHash, passwordChangedAtMs } = operator;
-      return { ...toOperatorRow(operator), passwordHash, passwordChangedAtMs };
+      return { ...toOperatorRow(deps, operator), passwordHash, passwordChangedAtMs };
     },
     async create({ id, ...fields }: NewOperator, actor: Actor) {
-      requireKnownRoles(fields.ownRoles);
+      requireKnownRoles(deps, fields.ownRoles);
       if (fields.organisation !== undefined) requireKnownOrganisation(deps.models, fields.organisation);
       const command = { type: 'AddOperator', operatorId: id, ...fields } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, actor);
@@ -95,7 +70,7 @@ export function createOperatorsService(deps: ServiceDeps) {
     },
     /** If `ownRoles` is omitted, the custom roles are unchanged. */
     async setRoles({ id, ...assignedRoles }: Pick<NewOperator, 'id' | 'roles' | 'ownRoles'>, actor: Actor) {
-      requireKnownRoles(assignedRoles.ownRoles);
+      requireKnownRoles(deps, assignedRoles.ownRoles);
       const command = {
         type: 'ChangeRoles',
         ...assignedRoles,
@@ -120,6 +95,38 @@ export function createOperatorsService(deps: ServiceDeps) {
       await perform(deps, operatorDecider, operatorStream(id), command, actor);
     },
   };
+}
+
+function toOperatorRow({ models }: ServiceDeps, operator: KnownOperator): OperatorRow {
+  const { operatorId, name, status, mustChange } = operator;
+  const passwordExpiresAtMs = findPasswordExpiry(models, operator);
+  return {
+    id: operatorId,
+    name,
+    ...getOperatorRights(models, operator),
+    enabled: status === 'enabled',
+    mustChange,
+    ...(passwordExpiresAtMs !== null && { passwordExpiresAtMs }),
+  };
+}
+
+/** Only a generated password that has yet to be changed can expire. */
+function findPasswordExpiry(
+  { signIn }: ServiceDeps['models'],
+  { operatorId, mustChange, createdAtMs, passwordChangedAtMs }: KnownOperator,
+): number | null {
+  const hours = signIn.settings.policy.initialPasswordHours;
+  if (!mustChange || !hours || signIn.getSubject(operatorId) !== null) return null;
+  return (passwordChangedAtMs ?? createdAtMs) + hours * HOUR_MS;
+}
+
+function requireKnownRoles({ models: { customRoles } }: ServiceDeps, names: readonly string[] = []): void {
+  const unknownRole = names.find((name) => !customRoles.all.has(name));
+  if (unknownRole === undefined) return;
+  throw new AdminRefusal('unknown', 'operators.unknownRole', {
+    role: unknownRole,
+    roles: [...ROLES, ...customRoles.all.keys()],
+  });
 }
 
 export const countOtherAdministrators = ({ operators }: ServiceDeps['models'], id: string): number =>

@@ -57,20 +57,21 @@ async function argon2Hash(
 const toUnpaddedBase64 = (bytes: Uint8Array): string =>
   Buffer.from(bytes).toString('base64').replace(/=+$/, '');
 
+const formatPhc = (salt: Uint8Array, tag: Uint8Array): string =>
+  `$argon2id$v=19$m=${MEMORY_KIB},t=${PASSES},p=${LANES}$${toUnpaddedBase64(salt)}$${toUnpaddedBase64(tag)}`;
+
 export async function hashPassword(password: string): Promise<string> {
   const salt = randomBytes(SALT_BYTES);
   const cost = { memory: MEMORY_KIB, passes: PASSES, parallelism: LANES };
   const tag = await argon2Hash(password, salt, TAG_BYTES, cost);
-  return `$argon2id$v=19$m=${MEMORY_KIB},t=${PASSES},p=${LANES}$${toUnpaddedBase64(salt)}$${toUnpaddedBase64(tag)}`;
+  return formatPhc(salt, tag);
 }
 
 const PHC_PATTERN =
   /^\$argon2id\$v=19\$m=(\d{1,7}),t=(\d{1,2}),p=(\d{1,2})\$([A-Za-z0-9+/]{11,86})\$([A-Za-z0-9+/]{22,86})$/;
 
 /** A hash that matches no password, with the usual cost. Unknown accounts are checked against it. */
-export const NO_PASSWORD_HASH = `$argon2id$v=19$m=${MEMORY_KIB},t=${PASSES},p=${LANES}$${toUnpaddedBase64(
-  randomBytes(SALT_BYTES),
-)}$${toUnpaddedBase64(randomBytes(TAG_BYTES))}`;
+export const NO_PASSWORD_HASH = formatPhc(randomBytes(SALT_BYTES), randomBytes(TAG_BYTES));
 
 /** Returns false for a wrong password. Throws for an unsupported PHC string, and with `code: busy` under overload. */
 export async function passwordMatches(password: string, phc: string): Promise<boolean> {

@@ -92,20 +92,20 @@ async function checkAtProvider(
   provider: Provider,
   grant: Grant & { refreshToken: string; tokenAt: number },
 ): Promise<Outcome> {
-  let replacement = {};
+  let replacement: Pick<Outcome, 'refreshToken'> = {};
   try {
     const configuration = await getConfiguration(provider);
-    const current = await openSecret(deps, grant.refreshToken);
-    const { refreshToken = current, loadClaims } = await refreshGrant(
+    const currentToken = await openSecret(deps, grant.refreshToken);
+    const { refreshToken = currentToken, loadClaims } = await refreshGrant(
       configuration,
       provider,
       grant,
-      current,
+      currentToken,
     );
-    const isStillValid =
+    const isOldTokenValid =
       keepsOldRefreshTokens(configuration.serverMetadata()) && deps.nowMs() - grant.tokenAt < DAY_MS;
     // The provider may have invalidated the old token, so the new one is kept even if the rest fails.
-    if (refreshToken !== current && !isStillValid)
+    if (refreshToken !== currentToken && !isOldTokenValid)
       replacement = { refreshToken: await sealSecret(deps, refreshToken) };
     const currentClaims = await loadClaims();
     const problem =

@@ -83,7 +83,8 @@ export const sessionRouter = router({
       const { signIn, address } = ctx;
       const result = await signIn.authenticator.authenticate(input, address);
       if (result.kind !== 'authenticated') return result;
-      await replaceToken(ctx, await signIn.open(result.account, result.method, address, signIn.deps.nowMs()));
+      const start = { method: result.method, address, authenticatedAtMs: signIn.deps.nowMs() };
+      await replaceToken(ctx, await signIn.open(result.account, start));
       return { kind: 'signed-in', name: result.account.id } as const;
     }),
 
@@ -123,10 +124,8 @@ export const sessionRouter = router({
       const isSameSession = caller?.session?.id === confirms && caller.name === account.id;
       // The new session lets the operator set up a first factor.
       if (confirms === null || (isSameSession && needsLocalFactor)) {
-        await replaceToken(
-          ctx,
-          await signIn.open(account, 'provider', address, authenticatedAtMs, needsLocalFactor),
-        );
+        const start = { method: 'provider', address, authenticatedAtMs, needsLocalFactor } as const;
+        await replaceToken(ctx, await signIn.open(account, start));
         return confirms === null ? ({ kind: 'signed-in' } as const) : ({ kind: 'needs-factor' } as const);
       }
       if (!isSameSession || signIn.deps.nowMs() - authenticatedAtMs > RECENT_AUTH_MS)
@@ -194,7 +193,8 @@ export const sessionRouter = router({
       // The password change has ended all of the operator's sessions, so open a new one for this browser.
       if (session === null) return;
       const account = { ...passwordCheck.account, passwordHash };
-      await replaceToken(ctx, await signIn.open(account, session.method, address, session.provenAt));
+      const start = { method: session.method, address, authenticatedAtMs: session.provenAt };
+      await replaceToken(ctx, await signIn.open(account, start));
     }),
 
   ...twoFactorProcedures,

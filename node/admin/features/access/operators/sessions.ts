@@ -74,17 +74,22 @@ export function findSessionByToken(
   token: string,
 ): { id: string; isReplaced: boolean } | null {
   const digest = shortDigest(token);
-  const original = findSession(deps, digest);
-  const [id, session] = original
-    ? [digest, original]
-    : (listKnownSessions(deps).find(
-        ([, candidate]) => candidate.token === digest || candidate.previousToken === digest,
-      ) ?? []);
-  if (id === undefined || session === undefined) return null;
+  const found = findSessionByDigest(deps, digest);
+  if (!found) return null;
+  const [id, session] = found;
   if (digest === (session.token ?? id)) return { id, isReplaced: false };
   const isInOverlap =
     digest === (session.previousToken ?? id) && deps.nowMs() - session.provenAt <= TOKEN_OVERLAP_MS;
   return isInOverlap ? { id, isReplaced: true } : null;
+}
+
+/** A session's ID is the digest of its first token. */
+function findSessionByDigest(deps: SessionDeps, digest: string): [string, Session] | undefined {
+  const original = findSession(deps, digest);
+  if (original) return [digest, original];
+  return listKnownSessions(deps).find(
+    ([, { token, previousToken }]) => token === digest || previousToken === digest,
+  );
 }
 
 /** The password hash has a random salt, so this digest cannot be used to guess the password. */

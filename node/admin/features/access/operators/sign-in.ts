@@ -55,6 +55,13 @@ const toCaller = (operator: OperatorRow, access: AccessRules): Caller => ({
   mustChangePassword: operator.mustChange,
 });
 
+interface SessionStart {
+  readonly method: OperatorSignInMethod;
+  readonly address: string;
+  readonly authenticatedAtMs: number;
+  readonly needsLocalFactor?: boolean;
+}
+
 /** A 2FA code from the command line. `run` is a random value shared by all requests of one command. */
 interface CommandCode {
   readonly code: string;
@@ -105,10 +112,7 @@ export class SignIn {
   /** Returns the token for the session cookie. */
   async open(
     account: Account,
-    method: OperatorSignInMethod,
-    address: string,
-    authenticatedAtMs: number,
-    needsLocalFactor = false,
+    { method, address, authenticatedAtMs, needsLocalFactor = false }: SessionStart,
   ): Promise<string> {
     const { deps } = this;
     const token = newToken();
@@ -209,15 +213,10 @@ export class SignIn {
     const factors = this.deps.models.signIn.getCredentials(name);
     if (hasFactor(factors)) {
       if (commandCode === null) return null;
-      const nowMs = this.deps.nowMs();
-      for (const [staleKey, { usedMs }] of this.#commandRuns)
-        if (nowMs - usedMs > SESSION_IDLE_MS) this.#commandRuns.delete(staleKey);
       const key = shortDigest(JSON.stringify([name, factors.generation, commandCode]));
-      const isVerified =
-        this.#commandRuns.get(key)?.isVerified ??
+      const verify = () =>
         this.authenticator.verifySecondFactor(firstFactor, commandCode, address).then(isAccepted);
-      this.#commandRuns.set(key, { isVerified, usedMs: nowMs });
-      if (!(await isVerified)) return null;
+      if (!(await this.#verifyOncePerCommand(key, verify))) return null;
     }
     return this.#buildCaller(firstFactor.account, 'password');
   }
@@ -236,6 +235,15 @@ export class SignIn {
     const account = await this.operators.findAccount(id);
     if (!account?.enabled || id === signIn.settings.breakGlass) return null;
     return this.#buildCaller(account, signIn.getSubject(id) === null ? 'password' : 'provider');
+  }
+
+  #verifyOncePerCommand(key: string, verify: () => Promise<boolean>): Promise<boolean> {
+    const nowMs = this.deps.nowMs();
+    for (const [staleKey, { usedMs }] of this.#commandRuns)
+      if (nowMs - usedMs > SESSION_IDLE_MS) this.#commandRuns.delete(staleKey);
+    const isVerified = this.#commandRuns.get(key)?.isVerified ?? verify();
+    this.#commandRuns.set(key, { isVerified, usedMs: nowMs });
+    return isVerified;
   }
 
   #buildCaller(account: Account, method: OperatorSignInMethod): Caller {

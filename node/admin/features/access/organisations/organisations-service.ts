@@ -33,76 +33,38 @@ export interface OrganisationRow {
 }
 
 export function createOrganisationsService(deps: ServiceDeps) {
-  const { organisations, users, policy, operators, listOrganisations } = deps.models;
-  const belongsToOtherOrganisation = (address: string, name: string): boolean =>
-    ![null, name].includes(users.findOrganisation(address));
-  const toOrganisationRow = (name: string): OrganisationRow => {
-    const ownRules = policy.get(name).published !== null;
-    const sharedRuleSet = ownRules ? undefined : policy.published?.book;
-    return {
-      name,
-      domains: [...users.domains()].filter((item) => item.organisation === name).map(({ domain }) => domain),
-      ownRules,
-      readElsewhere: sharedRuleSet
-        ? copyRecipients(sharedRuleSet).filter((address) => belongsToOtherOrganisation(address, name))
-        : [],
-      operators: [...operators.all()]
-        .filter((item) => item.organisation === name)
-        .map((item) => item.operatorId),
-      lists: [...listOrganisations.byId].flatMap(([list, owner]) =>
-        owner === name || owner === ALL_ORGANISATIONS ? [list] : [],
-      ),
-      needsIsolation: name !== FIRST_ORGANISATION && !organisations.isIsolated(name),
-    };
-  };
-  /** Publishes the default rule set of a new gateway. */
-  async function publishDefaultRules(name: string, actor: Actor): Promise<void> {
-    const stream = ruleSetStream(name);
-    // Each step needs its own request ID: the event log treats a repeated ID as a retry.
-    const stepActor = (step: string): Actor => ({ ...actor, requestId: `${actor.requestId} ${step}` });
-    const save = { type: 'SaveRuleSetDraft' as const, book: DEFAULT_RULE_SET, at: actor.atMs };
-    await perform(deps, ruleSetDecider, stream, save, stepActor('draft'));
-    const publish = { type: 'PublishRuleSetDraft' as const, at: actor.atMs };
-    await perform(deps, ruleSetDecider, stream, publish, stepActor('publish'));
-  }
+  const { organisations, policy } = deps.models;
   return {
     /** The organisation named `first` is listed first. */
     async list(): Promise<readonly OrganisationRow[]> {
-      return organisations.names().map(toOrganisationRow);
+      return organisations.names().map((name) => toOrganisationRow(deps, name));
     },
     async add({ name }: { name: string }, actor: Actor) {
       const command = { type: 'AddOrganisation', name } as const;
       await perform(deps, organisationDecider, organisationStream(name), command, actor);
       // The shared rules may send copies to another company's archive or users.
-      if (policy.get(name).published === null) await publishDefaultRules(name, actor);
+      if (policy.get(name).published === null) await publishDefaultRules(deps, name, actor);
     },
     /** Fails while the organisation has mail domains or operators. */
     async remove({ name }: { name: string }, actor: Actor) {
-      const { domains, operators: members } = toOrganisationRow(requireKnownOrganisation(deps.models, name));
+      const { domains, operators: members } = toOrganisationRow(
+        deps,
+        requireKnownOrganisation(deps.models, name),
+      );
       const remaining = [...domains, ...members];
       if (remaining.length > 0)
         throw new AdminRefusal('not-allowed', 'organisations.notEmpty', { remaining });
-      await perform(
-        deps,
-        organisationDecider,
-        organisationStream(name),
-        { type: 'RemoveOrganisation' },
-        actor,
-      );
+      const command = { type: 'RemoveOrganisation' } as const;
+      await perform(deps, organisationDecider, organisationStream(name), command, actor);
     },
     /** The names visible to its rules, so that a group known only to other organisations causes a warning. */
     directoryNames: async (name: string) =>
-      scopedDirectoryNames(deps.models, createOrganisationScope(deps.models, name), false),
+      scopedDirectoryNames(deps.models, createOrganisationScope(deps.models, name), { isStrict: false }),
     async isolate({ name }: { name: string }, actor: Actor) {
       if (requireKnownOrganisation(deps.models, name) === FIRST_ORGANISATION)
         throw new AdminRefusal('not-allowed', 'organisations.isolateOthers');
-      await perform(
-        deps,
-        organisationDecider,
-        organisationStream(name),
-        { type: 'IsolateOrganisation' },
-        actor,
-      );
+      const command = { type: 'IsolateOrganisation' } as const;
+      await perform(deps, organisationDecider, organisationStream(name), command, actor);
     },
     /** The list need not exist yet; the response reports whether it does. */
     async assignList(
@@ -122,4 +84,36 @@ export function createOrganisationsService(deps: ServiceDeps) {
       await perform(deps, mailDomainDecider, mailDomainStream(parseDomainInput(domain)), command, actor);
     },
   };
+}
+
+function toOrganisationRow({ models }: ServiceDeps, name: string): OrganisationRow {
+  const { organisations, users, policy, operators, listOrganisations } = models;
+  const belongsToOtherOrganisation = (address: string): boolean =>
+    ![null, name].includes(users.findOrganisation(address));
+  const ownRules = policy.get(name).published !== null;
+  const sharedRuleSet = ownRules ? undefined : policy.published?.book;
+  return {
+    name,
+    domains: [...users.domains()].filter((item) => item.organisation === name).map(({ domain }) => domain),
+    ownRules,
+    readElsewhere: sharedRuleSet ? copyRecipients(sharedRuleSet).filter(belongsToOtherOrganisation) : [],
+    operators: [...operators.all()]
+      .filter((item) => item.organisation === name)
+      .map((item) => item.operatorId),
+    lists: [...listOrganisations.byId].flatMap(([list, owner]) =>
+      owner === name || owner === ALL_ORGANISATIONS ? [list] : [],
+    ),
+    needsIsolation: name !== FIRST_ORGANISATION && !organisations.isIsolated(name),
+  };
+}
+
+/** Publishes the default rule set of a new gateway. */
+async function publishDefaultRules(deps: ServiceDeps, name: string, actor: Actor): Promise<void> {
+  const stream = ruleSetStream(name);
+  // Each step needs its own request ID: the event log treats a repeated ID as a retry.
+  const stepActor = (step: string): Actor => ({ ...actor, requestId: `${actor.requestId} ${step}` });
+  const save = { type: 'SaveRuleSetDraft' as const, book: DEFAULT_RULE_SET, at: actor.atMs };
+  await perform(deps, ruleSetDecider, stream, save, stepActor('draft'));
+  const publish = { type: 'PublishRuleSetDraft' as const, at: actor.atMs };
+  await perform(deps, ruleSetDecider, stream, publish, stepActor('publish'));
 }

@@ -10,16 +10,20 @@ import type { Scope } from './scope.ts';
 const cache = new WeakMap<DirectoryNames, Map<string, DirectoryNames>>();
 
 /** `isStrict`: for the organisation's own operators, who see nothing of the others even if their rules do. */
-export function scopedDirectoryNames(models: ReadModels, scope: Scope, isStrict: boolean): DirectoryNames {
+export function scopedDirectoryNames(
+  models: ReadModels,
+  scope: Scope,
+  { isStrict }: { isStrict: boolean },
+): DirectoryNames {
   const { directory, organisations, listOrganisations, users } = models;
   const namesByKey = cache.get(directory.names()) ?? new Map<string, DirectoryNames>();
   cache.set(directory.names(), namesByKey);
   const versions = [organisations.version, listOrganisations.version];
   const key = JSON.stringify([scope.organisation, isStrict, versions, scope.domains(), users.domainOwners()]);
-  return memoised(namesByKey, key, () => collectNames(models, scope, isStrict));
+  return memoised(namesByKey, key, () => collectNames(models, scope, { isStrict }));
 }
 
-function collectNames(models: ReadModels, scope: Scope, isStrict: boolean): DirectoryNames {
+function collectNames(models: ReadModels, scope: Scope, { isStrict }: { isStrict: boolean }): DirectoryNames {
   const { directory, users } = models;
   const groups = new Set<string>();
   const attributes = new Map<string, Set<string>>();

@@ -3,23 +3,20 @@
  * listed here are unavailable to them; they may call only procedures declared with `scope: 'organisation'`.
  */
 
-import type { StoredEvent } from '#consensus/event-log.ts';
 import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
 import { withoutGateways } from '#node/admin/features/monitoring/configuration/ocr-check.ts';
-import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { RuleSetOwner } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { paginate } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterTraces, QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
-import type { ReadModels } from '#projections/read-models.ts';
 import { createOrganisationScope, notFound, type Scope } from './scope.ts';
+import { concernsOrganisation } from './scoped-audit.ts';
+import { scopedCertificates } from './scoped-certificates.ts';
 import { scopedTraces } from './scoped-mail.ts';
 import { scopedDirectoryNames } from './scoped-names.ts';
 import { scopedQueue } from './scoped-queue.ts';
-import { scopedDelegates, scopedImport, scopedPdf, scopedUsers, unpaged } from './scoped-users.ts';
+import { scopedDelegates, scopedImport, scopedPdf, scopedUsers } from './scoped-users.ts';
 
 export interface ServiceView {
   readonly services: AdminServices;
@@ -60,7 +57,7 @@ export function scopedServices(
       },
       directory: {
         ...scopedImport(services.directory, scope),
-        names: async () => scopedDirectoryNames(models, scope, true),
+        names: async () => scopedDirectoryNames(models, scope, { isStrict: true }),
       },
       users: scopedUsers(services.users, scope),
       delegates: scopedDelegates(services.delegates, scope),
@@ -89,51 +86,6 @@ export function scopedServices(
   };
 }
 
-/** Whether the event concerns the organisation, judging by its stream name. */
-function concernsOrganisation(
-  { stream }: Pick<StoredEvent, 'stream'>,
-  scope: Scope,
-  models: ReadModels,
-): boolean {
-  const [kind = '', id = '', ...rest] = stream.split('/');
-  switch (kind) {
-    case 'organisation':
-      return id === scope.organisation;
-    case 'policy':
-      return id === 'rule-book' && rest[0] === scope.organisation;
-    case 'person':
-    case 'deputy':
-    case 'pdf-pair':
-      return scope.has(id);
-    case 'mail-domain':
-    case 'pdf-template':
-      return scope.ownsDomain(id);
-    case 'key': {
-      const owner = models.ownKeys.get(id)?.facts.owner;
-      return owner?.kind === 'person' && scope.has(owner.address);
-    }
-    case 'certificate': {
-      const facts = models.certificates.get(id)?.facts;
-      return (
-        facts != null &&
-        facts.keyId !== null &&
-        facts.addresses.length > 0 &&
-        facts.addresses.every(scope.has)
-      );
-    }
-    case 'api-token':
-      return [...models.apiTokens.all()].some(
-        ({ details }) => details.tokenId === id && details.organisation === scope.organisation,
-      );
-    case 'approval':
-      return models.approvals.get(id)?.organisation === scope.organisation;
-    case 'operator':
-      return models.operators.get(id)?.organisation === scope.organisation;
-    default:
-      return false;
-  }
-}
-
 /** Pins a request to the organisation. */
 function pinToOrganisation<R extends RuleSetOwner>({ organisation }: Scope, request: R) {
   if (request.organisation !== undefined && request.organisation !== organisation)
@@ -157,50 +109,5 @@ function scopedPolicy(policy: PolicyService, scope: Scope): PolicyService {
     undo: async (request, actor) => policy.undo(scoped(request), actor),
     findPictures: policy.findPictures,
     explain: async (request) => policy.explain({ ...scoped(request), isScoped: true }),
-  };
-}
-
-type ScopedCertificates = Pick<
-  CertificatesService,
-  'list' | 'listByOwner' | 'get' | 'export' | 'revoke' | 'renewKey' | 'createKeys'
->;
-
-/**
- * Certificates and keys of one organisation's users. External certificates are shared and reveal who corresponds with
- * whom, so only gateway-wide operators see them.
- */
-function scopedCertificates(certificates: CertificatesService, scope: Scope): ScopedCertificates {
-  const isInScope = ({ kind, addresses }: CertificateRow): boolean =>
-    kind === 'own' && addresses.length > 0 && addresses.every(scope.has);
-  const get: CertificatesService['get'] = async (id) => {
-    const certificate = await certificates.get(id);
-    return certificate && isInScope(certificate) ? certificate : null;
-  };
-  const requireInScope = async (id: string): Promise<void> => {
-    if ((await get(id)) === null) throw notFound('certificates.notFound');
-  };
-  return {
-    get,
-    async list(request) {
-      const { rows } = await certificates.list(unpaged(request));
-      return paginate(rows.filter(isInScope), { ...request, order: undefined }); // Already sorted.
-    },
-    listByOwner: async (request) => (await certificates.listByOwner(request)).filter(isInScope),
-    async export(request) {
-      await requireInScope(request.id);
-      return certificates.export(request);
-    },
-    async revoke(request, actor) {
-      await requireInScope(request.id);
-      return certificates.revoke(request, actor);
-    },
-    async renewKey(request, actor) {
-      await requireInScope(request.id);
-      await certificates.renewKey(request, actor);
-    },
-    async createKeys(request, actor) {
-      if (!scope.hasRawAddress(request.address)) throw notFound('users.notFound');
-      return certificates.createKeys(request, actor);
-    },
   };
 }

@@ -239,7 +239,8 @@ it('lets only the requester apply an approved change that may be specific to one
     await approveNewest();
     return (await listRequests())[0]!.id;
   }
-  const asApprover = (id: string) => services.guard.getApprovedCall(id, 'operator/otto', true);
+  const asApprover = (id: string) =>
+    services.guard.getApprovedCall(id, 'operator/otto', { asApprover: true });
   await assert.rejects(call('anna', 'people.addDomain', { domain }), /has to approve/);
   await approveNewest();
   const mailFlow = (await listRequests())[0]!.id;
