@@ -4,7 +4,6 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { parseDecision } from '#domain/policy/planning/decision-record.ts';
 import { MONITOR_EFFECTS, type MonitorEffect } from '#domain/policy/planning/monitor-rules.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isErasedPlaceholder } from '#domain/users/erasure/scrub-record.ts';
@@ -16,13 +15,13 @@ import { type Change, EFFECTS, getLosses, type Loss } from '#node/history/decisi
 import type { RecordReader } from '#node/history/decisions/record-reader.ts';
 import type { ReplayedDecision } from '#node/history/decisions/replay-decision.ts';
 import type { DraftTestResult } from '#node/history/decisions/try-draft.ts';
-import type { MessageTrace } from '#node/history/traces/model/trace-model.ts';
 import type { AccessRecord } from '#node/history/traces/model/trace-records.ts';
 import { normaliseValue } from '#node/history/traces/model/trace-terms.ts';
 import type { ClusterTraces, QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
-import { DECISION_TIMES_MAX, ROWS_MAX } from '#node/history/traces/queries/trace-query.ts';
+import { ROWS_MAX } from '#node/history/traces/queries/trace-query.ts';
 import { offsetDuplicateHits, type RuleHitCount } from '#node/history/traces/search-index/rule-hits.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
+import { assignToLatest, findRecords } from './find-records.ts';
 
 export interface Replay {
   readonly spoolId: string;
@@ -102,6 +101,26 @@ export function mergeDraftResults(
     .slice(0, mailsMax);
   const sinceMs = mails.at(-1)?.[0] ?? null;
   const isInRange = ({ atMs }: { readonly atMs: number }): boolean => sinceMs !== null && atMs >= sinceMs;
+  const { groups, changed, lost } = groupChanges(results, isInRange);
+  const unknown = new Map<string, number>();
+  for (const { asked: fact } of results.flatMap((result) => result.unknown).filter(isInRange))
+    unknown.set(fact, (unknown.get(fact) ?? 0) + 1);
+  return {
+    mails: mails.length,
+    recipients: mails.reduce((sum, [, recipients]) => sum + recipients, 0),
+    sinceMs,
+    changed,
+    lost,
+    groups: groups.sort(byImportance).slice(0, GROUPS_MAX),
+    unknown: [...unknown].map(([fact, recipients]) => ({ asked: fact, recipients })),
+  };
+}
+
+/** Groups the changed recipients by what changes for them, and counts them. */
+function groupChanges(
+  results: readonly DraftTestResult[],
+  isInRange: (entry: { readonly atMs: number }) => boolean,
+) {
   const groups = new Map<string, ComparedGroup>();
   let changed = 0;
   const lost = { encryption: 0, signature: 0, scan: 0 };
@@ -123,18 +142,7 @@ export function mergeDraftResults(
       changed += 1;
     }
   }
-  const unknown = new Map<string, number>();
-  for (const { asked: fact } of results.flatMap((result) => result.unknown).filter(isInRange))
-    unknown.set(fact, (unknown.get(fact) ?? 0) + 1);
-  return {
-    mails: mails.length,
-    recipients: mails.reduce((sum, [, recipients]) => sum + recipients, 0),
-    sinceMs,
-    changed,
-    lost,
-    groups: [...groups.values()].sort(byImportance).slice(0, GROUPS_MAX),
-    unknown: [...unknown].map(([fact, recipients]) => ({ asked: fact, recipients })),
-  };
+  return { groups: [...groups.values()], changed, lost };
 }
 
 /** A message that was handed over has records on several gateways. The one with the first decision keeps it. */
@@ -166,7 +174,7 @@ const importanceRank = ({ effect, loses = [] }: ComparedGroup): number =>
 const byImportance = (a: ComparedGroup, b: ComparedGroup): number =>
   importanceRank(a) - importanceRank(b) || b.recipients - a.recipients;
 
-const FIND_TIMEOUT_MS = 10_000; // Only a few files are opened.
+const HITS_TIMEOUT_MS = 10_000;
 const COMPARE_TIMEOUT_MS = 60_000;
 
 export const unreadableRecordsError = (detail: string): AdminRefusal =>
@@ -198,18 +206,7 @@ export function decisionsService(deps: DecisionsDeps) {
       const rules = (policy.get(owner).published ?? policy.published)?.book.rules ?? [];
       return {
         sinceMs,
-        rules: rules.map(({ name }) => {
-          const ruleHits = byRule.get(normaliseValue(name)) ?? [];
-          const countHits = (effect?: MonitorEffect): MessageCount => {
-            const matching = ruleHits.filter((hit) => hit.effect === effect);
-            const messages = matching.reduce((sum, hit) => sum + hit.messages, 0);
-            return { messages, isCapped: matching.some(({ isCapped }) => isCapped) };
-          };
-          const monitored = MONITOR_EFFECTS.map((effect) => ({ effect, ...countHits(effect) })).filter(
-            ({ messages }) => messages > 0,
-          );
-          return { rule: name, ...countHits(), ...(monitored.length > 0 && { monitored }) };
-        }),
+        rules: rules.map(({ name }) => summariseRuleHits(name, byRule.get(normaliseValue(name)) ?? [])),
         silent,
       };
     },
@@ -239,11 +236,8 @@ async function replayDecisions(deps: DecisionsDeps, spoolId: string, actor: Acto
   const { mail } = await deps.traces.get(spoolId);
   if (!mail) throw new AdminRefusal('unknown', 'policy.noMessage');
   if (!mail.decision) throw new AdminRefusal('not-allowed', 'policy.notDecided');
-  if (
-    [mail.sender ?? '', ...mail.decision.recipients.map(({ recipient }) => recipient)].some(
-      isErasedPlaceholder,
-    )
-  )
+  const allRecipients = mail.decision.recipients.map(({ recipient }) => recipient);
+  if ([mail.sender ?? '', ...allRecipients].some(isErasedPlaceholder))
     throw new AdminRefusal('not-allowed', 'policy.recordErased');
   const { records, silent } = await findRecords(mail, deps.queryGateways);
   const access = { event: 'replayed', atMs: actor.atMs, spoolId, by: actor.actor } satisfies AccessRecord;
@@ -266,9 +260,9 @@ async function replayDecisions(deps: DecisionsDeps, spoolId: string, actor: Acto
       ...decision,
       gateway: gateways.get(decision.recipient) ?? '',
     })),
-    missing: mail.decision.recipients
-      .map(({ recipient }) => recipient)
-      .filter((recipient) => !replayed.some((decision) => decision.recipient === recipient)),
+    missing: allRecipients.filter(
+      (recipient) => !replayed.some((decision) => decision.recipient === recipient),
+    ),
     silent,
   };
 }
@@ -278,7 +272,7 @@ export async function loadClusterHits(
   queryGateways: QueryGateways,
   sinceMs: number,
 ): Promise<{ hits: RuleHitCount[]; silent: string[] }> {
-  const responses = await queryGateways({ ask: 'rule-hits', sinceMs }, FIND_TIMEOUT_MS);
+  const responses = await queryGateways({ ask: 'rule-hits', sinceMs }, HITS_TIMEOUT_MS);
   const hits = responses.flatMap(({ sources }) => sources?.[0]?.hits ?? []);
   const silent = responses.filter(({ sources }) => !sources?.[0]?.hits).map(({ name }) => name);
   const counted = responses.filter(({ sources }) => sources?.[0]?.hits);
@@ -287,7 +281,7 @@ export async function loadClusterHits(
   while (adopted.length > 0) {
     const partResponses = await queryGateways(
       { ask: 'parts', spoolIds: adopted.splice(0, ROWS_MAX) },
-      FIND_TIMEOUT_MS,
+      HITS_TIMEOUT_MS,
     );
     const sources = partResponses.flatMap(({ node, sources: responseSources }) =>
       (responseSources ?? []).map(({ of, mails }) => ({ owner: of ?? node, mails })),
@@ -303,50 +297,14 @@ export async function loadClusterHits(
   return { hits, silent };
 }
 
-interface FoundRecord {
-  readonly record: string;
-  readonly atMs: number;
-  /** Event log positions of its rule sets. */
-  readonly positions: readonly string[];
-  readonly gateway: string;
-  readonly recipients: readonly string[];
-}
-
-async function findRecords(
-  { spoolId, atMs, decision }: MessageTrace,
-  queryGateways: QueryGateways,
-): Promise<{ records: FoundRecord[]; silent: string[] }> {
-  // A quarantined message is decided again on release.
-  const actionTimes =
-    decision?.recipients.flatMap((recipient) => recipient.acts.map((action) => action.atMs)) ?? [];
-  const aroundMs = [...new Set([atMs, decision?.atMs ?? atMs, ...actionTimes])].slice(0, DECISION_TIMES_MAX);
-  const responses = await queryGateways({ ask: 'decisions', spoolId, aroundMs }, FIND_TIMEOUT_MS);
-  const isStandalone = responses.length === 1;
-  const decisionRecords = responses.flatMap(({ name, sources }) =>
-    (sources ?? []).flatMap(({ records = [] }) =>
-      records.map((record): FoundRecord => {
-        const { atMs: decidedMs, ruleBooks, view } = parseDecision(record);
-        const recipients = view.recipients.map(({ address }) => address);
-        const gateway = isStandalone ? '' : name;
-        const positions = [...new Set(ruleBooks.map(({ position }) => position))];
-        return { record, atMs: decidedMs, positions, gateway, recipients };
-      }),
-    ),
-  );
-  return {
-    records: decisionRecords,
-    silent: responses.filter(({ sources }) => sources === null).map(({ name }) => name),
+function summariseRuleHits(rule: string, hits: readonly RuleHitCount[]): RuleHits['rules'][number] {
+  const countHits = (effect?: MonitorEffect): MessageCount => {
+    const matching = hits.filter((hit) => hit.effect === effect);
+    const messages = matching.reduce((sum, hit) => sum + hit.messages, 0);
+    return { messages, isCapped: matching.some(({ isCapped }) => isCapped) };
   };
-}
-
-/** Assigns each recipient to their newest decision, as the trace does. */
-function assignToLatest(records: readonly FoundRecord[]): FoundRecord[] {
-  const assigned = new Set<string>();
-  return records
-    .toSorted((a, b) => b.atMs - a.atMs)
-    .map((found) => {
-      const recipients = found.recipients.filter((recipient) => !assigned.has(recipient));
-      for (const recipient of recipients) assigned.add(recipient);
-      return { ...found, recipients };
-    });
+  const monitored = MONITOR_EFFECTS.map((effect) => ({ effect, ...countHits(effect) })).filter(
+    ({ messages }) => messages > 0,
+  );
+  return { rule, ...countHits(), ...(monitored.length > 0 && { monitored }) };
 }

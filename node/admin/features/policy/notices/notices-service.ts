@@ -1,8 +1,6 @@
 /** Reads notice templates from the read models, changes them through their decider, and sends tests. */
 
-import { randomBytes } from 'node:crypto';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
-import { renderNotice } from '#domain/partners/notices/notice-body.ts';
 import {
   ALL_DOMAINS,
   findNoticeProblems,
@@ -18,17 +16,15 @@ import { parseAddressInput } from '#node/admin/features/users/users/parse-addres
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { buildNoticeMessage } from '#node/mail/notices/send-notice.ts';
-import { buildSystemMailCopy, createSystemMailSigner } from '#node/mail/notices/system-mail.ts';
 import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
-import { createQueueWriter } from '#node/storage/queue/queue-writer.ts';
 import {
   buildSampleNotice,
   type NoticePreview,
   type NoticePreviewRequest,
   renderNoticePreview,
 } from './notice-preview.ts';
+import { buildTestMessage, queueTestMessage } from './test-notice.ts';
 
 function requireValid(template: NoticeTemplate): void {
   const [first] = findNoticeProblems(template);
@@ -37,9 +33,8 @@ function requireValid(template: NoticeTemplate): void {
   if (first.problem === 'missing')
     throw new AdminRefusal('malformed', 'notices.placeholderMissing', { language, kind, word: placeholder });
   const [required, ...optional] = NOTICE_PLACEHOLDERS[kind].map((name) => `{${name}}`);
-  const allowed =
-    [...(field === 'text' ? [required] : []), ...optional].join(', ') ||
-    refusalText('notices.noPlaceholders');
+  const placeholders = field === 'text' ? [required, ...optional] : optional;
+  const allowed = placeholders.join(', ') || refusalText('notices.noPlaceholders');
   throw new AdminRefusal('malformed', 'notices.placeholderUnknown', {
     language,
     kind,
@@ -50,7 +45,7 @@ function requireValid(template: NoticeTemplate): void {
 }
 
 export function noticesService(deps: ServiceDeps) {
-  const { models, settings, layout } = deps;
+  const { models, settings } = deps;
   const { notices, users } = models;
   const defaultUrls = () => ({
     webmailUrl: models.webmail.policy.url,
@@ -113,14 +108,7 @@ export function noticesService(deps: ServiceDeps) {
         defaultUrls(),
       );
       const mail = buildTestMessage(deps, sample, { kind, language, to, domain });
-      const ports = { ...deps, hostname: settings.hostname };
-      const signSystemMail = createSystemMailSigner(models, { ...ports, scratch: layout.scratch });
-      const copy = await buildSystemMailCopy(
-        { ...mail, zone: users.findDomain(to) ? 'inside' : 'outside' },
-        { ...ports, signSystemMail },
-      );
-      const queue = createQueueWriter(layout);
-      await queue.write([copy]).finally(() => queue.close());
+      await queueTestMessage(deps, mail, to);
       deps.log.info({ by: actor.actor, kind, spoolId: mail.spoolId }, 'test notification queued');
     },
     async setTemplate(
@@ -137,29 +125,4 @@ export function noticesService(deps: ServiceDeps) {
       await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, actor);
     },
   };
-}
-
-function buildTestMessage(
-  deps: ServiceDeps,
-  sample: ReturnType<typeof buildSampleNotice>,
-  { kind, language, to, domain }: Pick<NoticePreviewRequest, 'kind' | 'language' | 'domain'> & { to: string },
-) {
-  const { settings } = deps;
-  const subject = `[Test] ${renderNotice(sample.notice, sample.letterhead, 'cid').subject}`;
-  const { texts } = sample.letterhead;
-  const id = `test-${randomBytes(8).toString('hex')}`;
-  const ports = { ...deps, hostname: settings.hostname };
-  return buildNoticeMessage(ports, {
-    ...sample.notice,
-    id,
-    spoolId: `${settings.node}.0.${id}`,
-    language,
-    to,
-    from: `postmaster@${domain}`,
-    content: { ...sample.notice.content, subject },
-    letterhead: {
-      ...sample.letterhead,
-      texts: texts && { ...texts, [kind]: { text: texts[kind]?.text ?? '', subject: '' } },
-    },
-  });
 }

@@ -117,11 +117,9 @@ function ruleLines(before: readonly Rule[], after: readonly Rule[]): string[] {
   return [...new Set([...names(after), ...names(before)])].flatMap((name) => {
     const previous = oldFields.get(name);
     const current = newFields.get(name);
-    if (
-      unmoved.has(name) &&
-      canonicalText({ ...previous, position: 0 }) === canonicalText({ ...current, position: 0 })
-    )
-      return [];
+    const hasSameFields =
+      canonicalText({ ...previous, position: 0 }) === canonicalText({ ...current, position: 0 });
+    if (unmoved.has(name) && hasSameFields) return [];
     const existingKind = current ? 'Rule' : 'Deleted rule';
     const kind = previous ? existingKind : 'New rule';
     const label = `${kind} '${name.replaceAll(':', ' –')}'`; // A label cannot contain a colon.

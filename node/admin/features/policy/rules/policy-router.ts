@@ -6,25 +6,11 @@
 import { z } from 'zod';
 import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
-import { findWeakenedRules } from '#domain/policy/analysis/weakened-rules.ts';
-import { CONDITION_KINDS } from '#domain/policy/conditions/condition.ts';
-import type { ConditionDefinition } from '#domain/policy/conditions/condition-kind.ts';
-import type { DirectoryNames } from '#domain/policy/facts.ts';
-import { type CoverageGap, coverageGaps } from '#domain/policy/rules/coverage.ts';
-import { parseRuleSet, type RuleSet, ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
-import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
+import { ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
 import { CONTENT_INDICATORS } from '#domain/policy/templates/content-indicators.ts';
 import { withContentTemplate } from '#domain/policy/templates/content-templates.ts';
-import {
-  CONVERSATION_RULE_NAME,
-  lacksConversationRule,
-  withConversationRule,
-} from '#domain/policy/templates/conversation-rule.ts';
+import { CONVERSATION_RULE_NAME, withConversationRule } from '#domain/policy/templates/conversation-rule.ts';
 import { CONTENT_TEMPLATES } from '#domain/policy/templates/template-names.ts';
-import { findTemplateUpdates, type TemplateUpdate } from '#domain/policy/templates/template-updates.ts';
-import de from '#locales/de/conditions.json' with { type: 'json' };
-import en from '#locales/en/conditions.json' with { type: 'json' };
-import nl from '#locales/nl/conditions.json' with { type: 'json' };
 import type { RuleSetFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
@@ -40,7 +26,9 @@ import {
   singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
+import { analyseRuleSet } from './analyse-rule-set.ts';
 import { formatRuleSource, readRuleSource } from './rule-source.ts';
+import { UI_CONDITION_KINDS } from './ui-condition-kinds.ts';
 import { requireValidRuleSet } from './valid-rule-set.ts';
 
 const SOURCE_CHARS_MAX = 2 * 1024 * 1024; // 5,000 rules of 400 characters.
@@ -93,55 +81,6 @@ const plannedSettings = z.strictObject({
   domains: z.array(singleLineString(253)).max(DOMAINS_MAX).optional(),
 });
 
-interface RuleSetAnalysis {
-  readonly source: string;
-  /** Rules that can never match as written. */
-  readonly problems: readonly RuleSetProblem[];
-  readonly gaps: readonly CoverageGap[];
-  /** A reply to a protected message can leave unencrypted. The template `conversation` prevents that. */
-  readonly lacksConversationRule: boolean;
-  /** The ready-made content rules of which a newer version is available, or is being tried in monitor mode. */
-  readonly templateUpdates: readonly TemplateUpdate[];
-}
-/** Caches the analysis, which is slow for a large rule set, as long as the directory is unchanged. */
-const analysisCache = new WeakMap<
-  RuleSet,
-  { readonly names: DirectoryNames; readonly analysis: RuleSetAnalysis }
->();
-
-function analyse(ruleSet: RuleSet, names: DirectoryNames): RuleSetAnalysis {
-  const cached = analysisCache.get(ruleSet);
-  if (cached?.names === names) return cached.analysis;
-  const parsed = parseRuleSet(ruleSet, names);
-  const problems =
-    'problems' in parsed ? parsed.problems : [...parsed.warnings, ...findWeakenedRules(ruleSet)];
-  const analysis = {
-    source: formatRuleSource(ruleSet),
-    problems,
-    gaps: coverageGaps(ruleSet),
-    lacksConversationRule: lacksConversationRule(ruleSet),
-    templateUpdates: findTemplateUpdates(ruleSet),
-  };
-  analysisCache.set(ruleSet, { names, analysis });
-  return analysis;
-}
-
-type ConditionKind = keyof typeof CONDITION_KINDS;
-
-interface UiConditionKind extends Pick<ConditionDefinition<unknown>, 'field' | 'begin'> {
-  readonly texts: Readonly<
-    Record<'en' | 'de' | 'nl', { readonly name: string; readonly [other: string]: unknown }>
-  >;
-}
-
-/** What the admin UI needs to show and edit conditions. */
-const UI_CONDITION_KINDS = Object.fromEntries(
-  (Object.keys(CONDITION_KINDS) as ConditionKind[]).map((kind): [ConditionKind, UiConditionKind] => {
-    const { field, begin } = CONDITION_KINDS[kind];
-    return [kind, { field, begin, texts: { en: en[kind], de: de[kind], nl: nl[kind] } }];
-  }),
-) as Readonly<Record<ConditionKind, UiConditionKind>>;
-
 export const policyRouter = router({
   conditions: queryProcedure({
     access: 'rules',
@@ -165,8 +104,8 @@ export const policyRouter = router({
           : await ctx.services.directory.names();
       return {
         ...state,
-        published: state.published && { ...state.published, ...analyse(state.published.book, names) },
-        draft: state.draft && { ...state.draft, ...analyse(state.draft.book, names) },
+        published: state.published && { ...state.published, ...analyseRuleSet(state.published.book, names) },
+        draft: state.draft && { ...state.draft, ...analyseRuleSet(state.draft.book, names) },
       };
     }),
 
@@ -311,7 +250,7 @@ export const policyRouter = router({
     .input(z.strictObject({ organisation }))
     .query(async ({ ctx, input }) => {
       const ruleSet = await ctx.services.policy.before(input);
-      return ruleSet && { book: ruleSet, ...analyse(ruleSet, await ctx.services.directory.names()) };
+      return ruleSet && { book: ruleSet, ...analyseRuleSet(ruleSet, await ctx.services.directory.names()) };
     }),
 
   undo: mutationProcedure({
