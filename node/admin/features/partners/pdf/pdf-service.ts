@@ -1,10 +1,9 @@
 /**
  * PDF encryption for the admin server. Reads from the read models, changes through deciders, and gets passwords only
- * from `keys`. A pair is one sender and one recipient, who share a PDF password. The messenger is an external service,
- * such as an SMS gateway, that delivers passwords.
+ * from `keys`. A pair is one sender and one recipient, who share a PDF password.
  */
 
-import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import {
@@ -15,13 +14,6 @@ import {
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
-import { type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
-import {
-  DEFAULT_TEMPLATE,
-  type TemplateRecord,
-  templateDecider,
-  templateStream,
-} from '#domain/partners/pdf/template-record.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import {
   type Actor,
@@ -47,11 +39,10 @@ import {
   paginate,
   perform,
   refusal,
-  type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import type { PreviewRequest, TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 import { eventId } from '#node/storage/ledger/execute.ts';
+import { createSettingsOperations } from './pdf-settings.ts';
 
 /** `none`: reset, so the next PDF creates a new password. `invited`: a message is waiting for the recipient to choose one. */
 export type PdfPasswordState = 'in-force' | 'expired' | 'none' | 'invited';
@@ -111,38 +102,13 @@ interface PairsView extends Pick<AccountModels, 'pdf'> {
 export type PdfService = ReturnType<typeof pdfService>;
 
 export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
-  const { pdf } = deps.models;
-  const normalisePair = ({ sender, recipient }: PairAddresses): PairAddresses => ({
-    sender: isAnySender(sender) ? sender : addressKey(parseAddressInput(sender)),
-    recipient: addressKey(parseAddressInput(recipient)),
-  });
-  /** `isKnown` tells whether the pair has what the caller needs. */
-  async function requirePair(
-    addresses: PairAddresses,
-    isKnown = (pair: PdfPair): boolean => pair.version > 0,
-  ): Promise<PairAddresses> {
-    const { sender, recipient } = normalisePair(addresses);
-    if (isKnown(pdf.getPair(sender, recipient))) return { sender, recipient };
-    const view = await loadView();
-    const pair = view.pdf.getPair(sender, recipient);
-    if (!isKnown(pair)) {
-      if (pair.version === 0) rejectMissingSender(view, { sender, recipient });
-      await requireCompleteView(deps, { confirmAbsence: true });
-      throw pair.version > 0 ? refusal('no-password') : new AdminRefusal('unknown', 'pdf.noPairPassword');
-    }
-    if (!(await lacksMajority(deps))) throw new AdminRefusal('not-writable', 'offline.notMerged');
-    return { sender, recipient };
-  }
-  const loadView = async (): Promise<PairsView> => ({
-    pdf: (await withOfflineChanges(deps)).pdf,
-    nowMs: deps.nowMs(),
-  });
   return {
+    ...createSettingsOperations(deps),
     /** With `address`, only the pairs in which it is the sender or the recipient. */
     async pairs(request: PageRequest & { address?: string | undefined }): Promise<Page<PdfPairRow>> {
       const addressFilter =
         request.address === undefined ? null : addressKey(parseAddressInput(request.address));
-      const matchingRows = listRows(await loadView())
+      const matchingRows = listRows(await loadView(deps))
         .filter(
           ({ sender, recipient }) =>
             addressFilter === null || sender === addressFilter || recipient === addressFilter,
@@ -153,7 +119,7 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
     },
     async pair(request: PairAddresses & AbsenceCheck): Promise<PdfPairDetail | null> {
       const { sender, recipient } = normalisePair(request);
-      const view = await loadView();
+      const view = await loadView(deps);
       const pair = listPairs(view).find(
         (candidate) => candidate.sender === sender && candidate.recipient === recipient,
       );
@@ -169,7 +135,7 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
       { number, ...addresses }: PairAddresses & { number: number },
       actor: Actor,
     ): Promise<{ readonly password: string }> {
-      const { sender, recipient } = await requirePair(addresses, ({ passwords }) =>
+      const { sender, recipient } = await requirePair(deps, addresses, ({ passwords }) =>
         passwords.some(({ version }) => version === number),
       );
       const stream = pdfPairStream(sender, recipient);
@@ -185,13 +151,13 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
     async reset(addresses: PairAddresses, actor: Actor) {
       // The log lacks a password that was made offline, and would deny that it exists.
       await requireMajority(deps, 'offline.pdfReset');
-      const { sender, recipient } = await requirePair(addresses);
+      const { sender, recipient } = await requirePair(deps, addresses);
       const command = { type: 'VoidPdfPassword', by: 'operator' } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, actor);
     },
     /** Sends the password to the sender again. */
     async resendNotice(addresses: PairAddresses, actor: Actor) {
-      const { sender, recipient } = await requirePair(addresses);
+      const { sender, recipient } = await requirePair(deps, addresses);
       await performOrJournal(
         deps,
         pdfPairDecider,
@@ -201,52 +167,44 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
       );
     },
     async unlock(addresses: PairAddresses, actor: Actor) {
-      const { sender, recipient } = await requirePair(addresses);
+      const { sender, recipient } = await requirePair(deps, addresses);
       const command = { type: 'UnlockPdfAccount' } as const;
       await performOrJournal(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, actor);
     },
     async statistics() {
-      const view = await loadView();
+      const view = await loadView(deps);
       return computeStatistics(listRows(view), listPairs(view), view.nowMs);
     },
-    /** Includes the public key that verifies orders to the messenger (raw Ed25519, base64url). */
-    async policy(): Promise<{ readonly policy: PdfPolicy; readonly messengerKey: string }> {
-      if (deps.pastView) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the event log.
-      const { publicKey } = await deps.keys
-        .signMessengerRequest({ data: new Uint8Array(0) })
-        .catch(throwRefusal);
-      return { policy: pdf.policy, messengerKey: Buffer.from(publicKey).toString('base64url') };
-    },
-    /** A client that does not know `singleSignIn` leaves it unchanged. */
-    async setPolicy(input: { policy: PdfPolicy }, actor: Actor) {
-      const policy = { singleSignIn: pdf.policy.singleSignIn, ...input.policy };
-      const hasWebmail = deps.models.webmail.policy.url !== null;
-      const command = { value: policy, hasWebmail };
-      await perform(deps, pdfPolicySetting, pdfPolicySetting.stream, command, actor);
-    },
-    /** By mail domain; `*` is the default. */
-    templates: async (): Promise<readonly { readonly domain: string; readonly template: TemplateRecord }[]> =>
-      [...pdf.templates()].map(([domain, template]) => ({ domain, template })),
-    /** A client that does not know the contact details and URLs leaves them unchanged. */
-    async setTemplate(input: { domain: string; template: TemplateRecord }, actor: Actor) {
-      const domain = parseTemplateDomain(deps, input.domain);
-      const { contact, webmailUrl, portalUrl } = new Map(pdf.templates()).get(domain) ?? {};
-      const template = { contact, webmailUrl, portalUrl, ...input.template };
-      if (domain === DEFAULT_TEMPLATE && (template.webmailUrl || template.portalUrl))
-        throw new AdminRefusal('malformed', 'pdf.urlsInPolicies');
-      const command = { type: 'SetPdfTemplate', domain, template } as const;
-      await perform(deps, templateDecider, templateStream(domain), command, actor);
-    },
-    /** Renders a template, which need not be saved. */
-    async preview(request: PreviewRequest): Promise<TemplatePreview> {
-      // Load fonts and layout on demand, not at every start of `web`.
-      const { renderTemplatePreview } = await import('#node/formats/pdf/preview/template-preview.ts');
-      return renderTemplatePreview(request, deps.nowMs());
-    },
-    async removeTemplate({ domain }: { domain: string }, actor: Actor) {
-      await perform(deps, templateDecider, templateStream(domain), { type: 'RemovePdfTemplate' }, actor);
-    },
   };
+}
+
+const normalisePair = ({ sender, recipient }: PairAddresses): PairAddresses => ({
+  sender: isAnySender(sender) ? sender : addressKey(parseAddressInput(sender)),
+  recipient: addressKey(parseAddressInput(recipient)),
+});
+
+const loadView = async (deps: OfflineViewDeps): Promise<PairsView> => ({
+  pdf: (await withOfflineChanges(deps)).pdf,
+  nowMs: deps.nowMs(),
+});
+
+/** `isKnown` tells whether the pair has what the caller needs. */
+async function requirePair(
+  deps: OfflineActionDeps & OfflineViewDeps,
+  addresses: PairAddresses,
+  isKnown = (pair: PdfPair): boolean => pair.version > 0,
+): Promise<PairAddresses> {
+  const { sender, recipient } = normalisePair(addresses);
+  if (isKnown(deps.models.pdf.getPair(sender, recipient))) return { sender, recipient };
+  const view = await loadView(deps);
+  const pair = view.pdf.getPair(sender, recipient);
+  if (!isKnown(pair)) {
+    if (pair.version === 0) rejectMissingSender(view, { sender, recipient });
+    await requireCompleteView(deps, { confirmAbsence: true });
+    throw pair.version > 0 ? refusal('no-password') : new AdminRefusal('unknown', 'pdf.noPairPassword');
+  }
+  if (!(await lacksMajority(deps))) throw new AdminRefusal('not-writable', 'offline.notMerged');
+  return { sender, recipient };
 }
 
 /** For a pair that was not found. Throws if the sender is `*` although the recipient has passwords for specific senders. */
@@ -256,13 +214,6 @@ function rejectMissingSender(view: PairsView, { sender, recipient }: PairAddress
     listPairs(view).some((pair) => pair.recipient === recipient && !isAnySender(pair.sender))
   )
     throw new AdminRefusal('unknown', 'pdf.senderNeeded');
-}
-
-function parseTemplateDomain({ models }: ServiceDeps, text: string): string {
-  if (text === DEFAULT_TEMPLATE) return text;
-  const domain = canonicalDomain(text);
-  if (domain !== null && models.users.findDomain(`x@${domain}`)) return domain;
-  throw new AdminRefusal('unknown', 'domains.unknown', { domain: text });
 }
 
 /** Includes pairs that have only an invitation so far. */
@@ -329,22 +280,27 @@ function computeStatistics(
     byState[state] += 1;
     if (origin) byOrigin[origin] += 1;
   }
-  const today = Math.floor(nowMs / DAY_MS);
-  const perDay = Array.from({ length: STATISTICS_DAYS }, (_, i) => {
-    return { dayMs: (today - STATISTICS_DAYS + 1 + i) * DAY_MS, passwords: 0 };
-  });
-  for (const { passwords } of pairs) {
-    for (const { since } of passwords) {
-      const day = perDay[Math.floor(since / DAY_MS) - today + STATISTICS_DAYS - 1];
-      if (day) day.passwords += 1;
-    }
-  }
   return {
     pairs: rows.length,
     byState,
     byOrigin,
     lockedAccounts: rows.filter((row) => row.lockedUntilMs !== null).length,
     openInvitations: rows.filter((row) => row.invitedUntilMs !== null).length,
-    perDay,
+    perDay: countPasswordsPerDay(pairs, nowMs),
   };
+}
+
+function countPasswordsPerDay(pairs: readonly PdfPair[], nowMs: number): PdfStatistics['perDay'] {
+  const firstDay = Math.floor(nowMs / DAY_MS) - STATISTICS_DAYS + 1;
+  const perDay = Array.from({ length: STATISTICS_DAYS }, (_, i) => ({
+    dayMs: (firstDay + i) * DAY_MS,
+    passwords: 0,
+  }));
+  for (const { passwords } of pairs) {
+    for (const { since } of passwords) {
+      const day = perDay[Math.floor(since / DAY_MS) - firstDay];
+      if (day) day.passwords += 1;
+    }
+  }
+  return perDay;
 }

@@ -138,29 +138,38 @@ async function importNumbers(
   { dryRun }: { dryRun: boolean },
   actor: Actor,
 ): Promise<NumberImport> {
-  const rejected: { line: number; why: string }[] = [];
-  const entries = parseNumberTable(file).flatMap(({ line, ...entry }) => {
-    try {
-      return [{ line, ...validateEntry(deps, entry) }];
-    } catch (error) {
-      if (!(error instanceof AdminRefusal)) throw error;
-      rejected.push({ line, why: error.message });
-      return [];
-    }
-  });
+  const { entries, rejected } = validateRows(deps, file);
   const counts = { imported: 0, known: 0 };
   for (const [address, rows] of Map.groupBy(entries, (entry) => entry.address)) {
     const entry = rows[0]!;
-    const reject = (reason: string): number =>
-      rejected.push(...rows.map(({ line }) => ({ line, why: reason })));
+    const rejectRows = (reason: string): void => {
+      for (const { line } of rows) rejected.push({ line, why: reason });
+    };
     const record = deps.models.phoneNumbers.getState(address);
-    if (rows.some(({ number }) => number !== entry.number))
-      reject('The table has different numbers for this address.');
-    else if (!record) {
+    if (rows.some(({ number }) => number !== entry.number)) {
+      rejectRows('The table has different numbers for this address.');
+    } else if (!record) {
       if (!dryRun) await storeNumber(deps, entry, metaForStep(actor, address));
       counts.imported += 1;
-    } else if ((await toRow(deps, address, record)).number === entry.number) counts.known += 1;
-    else reject('A different number is already stored for this address.');
+    } else if ((await toRow(deps, address, record)).number === entry.number) {
+      counts.known += 1;
+    } else {
+      rejectRows('A different number is already stored for this address.');
+    }
   }
   return { ...counts, rejected: rejected.sort((a, b) => a.line - b.line) };
+}
+
+function validateRows(deps: Deps, file: Uint8Array) {
+  const entries: (PhoneNumberEntry & { readonly line: number })[] = [];
+  const rejected: { line: number; why: string }[] = [];
+  for (const { line, ...entry } of parseNumberTable(file)) {
+    try {
+      entries.push({ line, ...validateEntry(deps, entry) });
+    } catch (error) {
+      if (!(error instanceof AdminRefusal)) throw error;
+      rejected.push({ line, why: error.message });
+    }
+  }
+  return { entries, rejected };
 }

@@ -18,6 +18,12 @@ import { parseNumberTable } from './number-table.ts';
 const address = singleLineString(320).min(3);
 const number = singleLineString(60).min(1);
 
+const SHOWN_DIGITS = 4;
+
+/** An approval request is stored unencrypted, so it shows only the last digits. */
+const maskNumber = (text: string | undefined): string =>
+  text ? `…${text.replace(/\D/g, '').slice(-SHOWN_DIGITS)}` : '(none)';
+
 /** Whoever controls a number or the provider receives sign-in codes. */
 const numberChangeProcedure = mutationProcedure({
   access: 'partners',
@@ -28,13 +34,10 @@ const numberChangeProcedure = mutationProcedure({
     'access-external-account',
     {
       when: ({ dryRun }) => !dryRun,
-      // The approval request is stored unencrypted, so it shows only the last four digits.
-      describe: ({ base64, ...entry }) => ({
-        numbers: (base64 === undefined ? [entry] : parseNumberTable(Buffer.from(base64, 'base64'))).map(
-          ({ address, number }) =>
-            `${address} ${number ? `…${number.replace(/\D/g, '').slice(-4)}` : '(none)'}`,
-        ),
-      }),
+      describe({ base64, ...entry }) {
+        const entries = base64 === undefined ? [entry] : parseNumberTable(Buffer.from(base64, 'base64'));
+        return { numbers: entries.map(({ address, number }) => `${address} ${maskNumber(number)}`) };
+      },
       requiresResubmit: true,
       getAffectedUsers: ({ address }) => (address ? [{ to: address, kind: 'numberChanged' }] : []),
     },

@@ -86,8 +86,8 @@ export function createBuiltInWebmailJob(deps: Deps): Job {
     if (isEnabled)
       await registerIfAllowed(deps, { name, peerAddress: member?.peerAddress, isMember, offer }, registered);
     else if (registered) await removeServer(deps, name, 'built-in webmail is off on this gateway');
-    const current = new Set([name, ...members.map((gateway) => builtInServerName(gateway.name))]);
-    await removeObsoleteServers(deps, name, current);
+    const currentServers = new Set([name, ...members.map((gateway) => builtInServerName(gateway.name))]);
+    await removeObsoleteServers(deps, name, currentServers);
   }
 
   return { name: 'register built-in webmail', intervalMs: SECOND_MS, runAtStart: true, detached: true, run };
@@ -158,25 +158,29 @@ function hasLostPairing({ layout, nowMs }: Deps, { name, since }: NamedWebmailSe
 async function removeObsoleteServers(
   deps: Deps,
   ownName: string,
-  current: ReadonlySet<string>,
+  currentServers: ReadonlySet<string>,
 ): Promise<void> {
   const { webmail } = deps.models;
   const ownServer = webmail.servers().find(({ name }) => name === ownName);
   for (const { name, fingerprint, isBuiltIn } of webmail.servers()) {
-    if (current.has(name) || webmail.servers().length === 1) continue;
+    if (currentServers.has(name) || webmail.servers().length === 1) continue;
     if (fingerprint === ownServer?.fingerprint)
       await removeServer(deps, name, `it is now the server ${ownName}`);
-    else if (isBuiltIn && canRemoveServer(deps, name, current))
+    else if (isBuiltIn && canRemoveServer(deps, name, currentServers))
       await removeServer(deps, name, 'its gateway is no longer a member');
   }
 }
 
 /** A former gateway's server stays until the others have its mailboxes, for as long as it runs. */
-function canRemoveServer({ layout, models }: Deps, name: string, current: ReadonlySet<string>): boolean {
+function canRemoveServer(
+  { layout, models }: Deps,
+  name: string,
+  currentServers: ReadonlySet<string>,
+): boolean {
   const states = readWebmailState(layout).servers;
   const remaining = models.webmail
     .servers()
-    .filter((server) => current.has(server.name) || !server.isBuiltIn)
+    .filter((server) => currentServers.has(server.name) || !server.isBuiltIn)
     .map((server) => server.name);
   const state = states.find((server) => server.name === name);
   if (state === undefined) return false;
@@ -205,9 +209,10 @@ async function setDemoUrl(deps: Deps, offer: BuiltInOffer): Promise<void> {
   const { settings, layout, models } = deps;
   const url = loopbackUrl(settings.webmail?.port ?? offer.port);
   const { demoUrl } = readSavedState(deps);
-  const current = models.webmail.policy.url;
+  const currentUrl = models.webmail.policy.url;
   if (settings.webmail && usesTls(settings, layout, 'webmail')) return;
-  if (current === null || (current === demoUrl && current !== url)) await setUrl(deps, url, 'demo mode');
+  if (currentUrl === null || (currentUrl === demoUrl && currentUrl !== url))
+    await setUrl(deps, url, 'demo mode');
   if (models.webmail.policy.url === url && demoUrl !== url) saveState(deps, { demoUrl: url });
 }
 
