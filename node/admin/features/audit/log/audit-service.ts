@@ -13,54 +13,13 @@ import { findCertificate } from '#node/admin/features/pki/certificates/known-cer
 import { eventId } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { toAuditRow } from './audit-row.ts';
 import type { AuditRow, Entity, HistoryRow } from './audit-types.ts';
 import { loadEntityHistory } from './entity-history.ts';
 
 const CHUNK_EVENTS = 500n;
 const SCAN_EVENTS_MAX = 10_000n; // About 100 ms of reading.
 const REQUEST_EVENTS_MAX = 200; // The largest page size.
-const VALUE_CHARS_MAX = 160; // A base64 certificate has about 2,000; the start is enough to recognise it.
-const PAYLOAD_CHARS_MAX = 100_000;
-
-/**
- * Long strings in a payload are binary data and are shown as prefix and length. Values that allow offline password
- * guessing (hashes and password-locked keys) are hidden.
- */
-function abbreviateValue(key: string, value: unknown): unknown {
-  if (['passwordHash', 'lock', 'digests', 'refreshToken'].includes(key)) return '…';
-  if (typeof value !== 'string' || value.length <= VALUE_CHARS_MAX) return value;
-  return `${value.slice(0, VALUE_CHARS_MAX / 2)}… (${value.length} characters)`;
-}
-
-/** Their long values are text, such as a list of routes. */
-const UNABBREVIATED_KINDS = ['SettingsChanged', 'SharedSettingsChanged'];
-
-function formatPayload({ kind, payload }: StoredEvent): string {
-  const reviver = UNABBREVIATED_KINDS.includes(kind) ? undefined : abbreviateValue;
-  const text = Buffer.from(payload).toString('utf8');
-  try {
-    return JSON.stringify(JSON.parse(text, reviver), null, 2).slice(0, PAYLOAD_CHARS_MAX);
-  } catch {
-    return String(abbreviateValue('', text)); // Possibly written by a newer version; show it anyway.
-  }
-}
-
-export function toAuditRow(event: StoredEvent, name: string): AuditRow {
-  return {
-    position: String(event.position),
-    stream: event.stream,
-    name,
-    version: event.version,
-    kind: event.kind,
-    atMs: event.atMs,
-    actor: event.actor,
-    reason: event.reason,
-    node: event.node,
-    hash: Buffer.from(event.hash).toString('hex'),
-    redactedBy: event.redacted?.toString() ?? null,
-    payload: formatPayload(event),
-  };
-}
 
 const TRACE_SEARCH_STREAM_PREFIX = disclosureStream('mails.'); // The procedures for message tracking are named `mails.*`.
 

@@ -129,10 +129,16 @@ function keyStreams(models: ReadModels, id: string): string[] {
   ];
 }
 
+interface RuleVersion {
+  readonly text: string;
+  /** Starts at 1. If the rule set has no such rule, it is 0 and `text` is empty. */
+  readonly position: number;
+}
+
 /** The publications that added, changed, moved or removed the named rule. */
 function findRuleChanges(events: readonly StoredEvent[], name: string): HistoryEntry[] {
   const changes: HistoryEntry[] = [];
-  let previous = { text: '', position: 0 }; // Positions start at 1; 0 means that the rule set has no such rule.
+  let previous: RuleVersion = { text: '', position: 0 };
   for (const event of events) {
     if (event.kind !== 'RuleBookPublished') continue;
     const published = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
@@ -140,12 +146,17 @@ function findRuleChanges(events: readonly StoredEvent[], name: string): HistoryE
     const rulePosition = rules.findIndex((rule) => rule.name === name) + 1;
     const text =
       rulePosition === 0 ? '' : stringify(rules[rulePosition - 1], { aliasDuplicateObjects: false });
-    if (text === previous.text && rulePosition === previous.position) continue;
-    let kind: RuleChange['kind'] = text === previous.text ? 'moved' : 'changed';
-    if (previous.position === 0) kind = 'added';
-    else if (rulePosition === 0) kind = 'removed';
+    const current = { text, position: rulePosition };
+    const kind = classifyChange(previous, current);
+    if (kind === null) continue;
     changes.push({ event, rule: { kind, place: rulePosition, before: previous.text, after: text } });
-    previous = { text, position: rulePosition };
+    previous = current;
   }
   return changes;
+}
+
+function classifyChange(previous: RuleVersion, current: RuleVersion): RuleChange['kind'] | null {
+  if (previous.text === current.text) return previous.position === current.position ? null : 'moved';
+  if (previous.position === 0) return 'added';
+  return current.position === 0 ? 'removed' : 'changed';
 }

@@ -115,13 +115,15 @@ const isAutomatic = (events: readonly ChangeRow[]): boolean =>
 const rowDisplayName = (row: StateRow | undefined): string =>
   String(row?.addresses ?? '') || String(row?.owner ?? row?.subject ?? row?.act ?? '');
 
+const isTimeField = (name: string): boolean =>
+  name.endsWith('AtMs') || /^(since|from|until|notBefore|notAfter)Ms$/.test(name);
+
 function formatRow(row: StateRow | undefined): string {
   if (!row) return '';
-  const fields = Object.entries(row).map(([name, value]) =>
-    name.endsWith('AtMs') || /^(since|from|until|notBefore|notAfter)Ms$/.test(name)
-      ? [name.slice(0, -2), typeof value === 'number' ? new Date(value).toISOString() : value]
-      : [name, value],
-  );
+  const fields = Object.entries(row).map(([name, value]) => {
+    if (!isTimeField(name)) return [name, value];
+    return [name.slice(0, -'Ms'.length), typeof value === 'number' ? new Date(value).toISOString() : value];
+  });
   return stringify(Object.fromEntries(fields), { aliasDuplicateObjects: false });
 }
 

@@ -2,10 +2,8 @@
 
 import type { AddInAccessProblem } from '#domain/admin/configuration-check/configuration-check.ts';
 import { ignoresSecureCommand } from '#domain/admin/configuration-check/rule-needs.ts';
-import {
-  checkAddIn,
-  domainsUsingRuleSet,
-} from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
+import { domainsUsingRuleSet } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
+import { checkAddIn } from '#node/admin/features/monitoring/configuration/server-problems.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { OUTLOOK_MANIFEST, THUNDERBIRD_EXTENSION } from '#node/partners/add-in/add-in-url.ts';
 import { listListeningPorts } from '#node/platform/config/listening-ports.ts';

@@ -58,49 +58,26 @@ type SharedSecrets = Readonly<Record<TokenUse, string>>;
 
 const EMPTY_SECRETS: SharedSecrets = { proof: '', outgoing: '', incoming: '' };
 
+interface TestMessageQuery {
+  readonly name: string;
+  readonly test: TestDirection;
+  readonly address: string;
+  readonly sinceMs: number;
+}
+
 interface GuideDeps extends Pick<ServiceDeps, 'models'>, GatewaysDeps {
   readonly traces: ClusterTraces;
   readonly cloud: Pick<CloudService, 'getSecrets'>;
 }
 
 export function createCloudGuideService(deps: GuideDeps) {
-  const { models, settings, traces, cloud } = deps;
-  async function listGatewayHosts({ settings: { setup } }: KnownCloudServer): Promise<string[]> {
-    if (setup.gatewayHost !== null) return [setup.gatewayHost];
-    const hosts = uniqueHostnames(await listKnownGateways(deps));
-    return hosts.length > 0 ? hosts : [settings.hostname];
-  }
-  const findCertificateName = (server: KnownCloudServer): string | null =>
-    server.certificate?.names.find((item) => !item.startsWith('*')) ?? null;
-
-  async function buildExchangeSetup(name: string, secrets: SharedSecrets): Promise<ExchangeSetup> {
-    const server = requireCloudServer(models, name);
-    const { kind, tenantId, domains, setup } = server.settings;
-    if (kind !== 'exchange-online' || tenantId === null)
-      throw new AdminRefusal('not-allowed', 'cloud.notExchangeOnline');
-    const certificateName = findCertificateName(server);
-    if (certificateName === null) throw new AdminRefusal('not-allowed', 'cloud.certificateFirst');
-    const gatewayHosts = await listGatewayHosts(server);
-    return {
-      name,
-      tenantId,
-      domains,
-      gatewayHosts,
-      tlsName: sharedTlsName(gatewayHosts, settings.service.name),
-      certificateName,
-      arcDomains: arcSealDomains(models, domains),
-      tokens: secrets,
-      mx: setup.mx,
-      choices: setup,
-    };
-  }
-
+  const { models, settings, cloud } = deps;
   return {
     async get({ name }: { name: string }): Promise<CloudGuide> {
       const server = requireCloudServer(models, name);
       const certificateName = findCertificateName(server);
       const isReady = server.settings.kind === 'exchange-online' && certificateName !== null;
-      const gatewayHosts = await listGatewayHosts(server);
+      const gatewayHosts = await listGatewayHosts(deps, server);
       const isShared = server.settings.kind === 'exchange-online' && gatewayHosts.length > 1;
       return {
         kind: server.settings.kind,
@@ -109,7 +86,9 @@ export function createCloudGuideService(deps: GuideDeps) {
         sharedTlsName: isShared ? sharedTlsName(gatewayHosts, settings.service.name) : null,
         certificateName,
         testWord: testKeyword({ name }),
-        supportRequest: isReady ? formatSupportRequest(await buildExchangeSetup(name, EMPTY_SECRETS)) : null,
+        supportRequest: isReady
+          ? formatSupportRequest(await buildExchangeSetup(deps, name, EMPTY_SECRETS))
+          : null,
       };
     },
     /** The hosts at which a cloud service normally accepts mail for this domain. */
@@ -124,7 +103,7 @@ export function createCloudGuideService(deps: GuideDeps) {
     },
     /** For Exchange Online. Contains the shared secrets. */
     async buildScript({ name, what: scriptKind }: { name: string; what: ScriptKind }): Promise<CloudScript> {
-      const setup = await buildExchangeSetup(name, await cloud.getSecrets({ name }));
+      const setup = await buildExchangeSetup(deps, name, await cloud.getSecrets({ name }));
       const text = scriptKind === 'connect' ? exchangeScript(setup) : exchangeUndoScript(setup);
       return { fileName: `sealgate-${name}-${scriptKind}.ps1`, text };
     },
@@ -134,7 +113,7 @@ export function createCloudGuideService(deps: GuideDeps) {
       const { kind, setup, wayOut: outboundRoute } = server.settings;
       if (kind !== 'google-workspace') throw new AdminRefusal('not-allowed', 'cloud.notGoogleWorkspace');
       const { mx, onlyFromGateway } = setup;
-      const gatewayHosts = await listGatewayHosts(server);
+      const gatewayHosts = await listGatewayHosts(deps, server);
       const secrets = await cloud.getSecrets({ name });
       return googleSteps({
         name,
@@ -146,25 +125,64 @@ export function createCloudGuideService(deps: GuideDeps) {
       });
     },
     /** `address` is the sender for `out` and the recipient for `in`. */
-    async findTestMessage(request: {
-      name: string;
-      test: TestDirection;
-      address: string;
-      sinceMs: number;
-    }): Promise<TestMessageResult> {
-      const { name, test, sinceMs } = request;
-      requireCloudServer(models, name);
-      const address = parseAddressInput(request.address);
-      const filter = test === 'out' ? { from: address } : { to: address };
-      const query = { search: '', state: null, before: null, limit: TEST_MESSAGES_MAX, sinceMs };
-      const { rows } = await traces.search({ ...query, ...filter });
-      const results = await Promise.all(rows.map(({ spoolId }) => traces.get(spoolId)));
-      const messages = results.flatMap(({ mail }) => mail ?? []);
-      // A message from another internal server says nothing about this route, nor does one that the gateway wrote.
-      const isOnThisRoute = ({ session }: MessageTrace): boolean =>
-        test === 'in' ? Boolean(session) : session?.zone !== 'inside' || session.cloud === name;
-      return evaluateTestMessage(test, messages.filter(isOnThisRoute));
-    },
+    findTestMessage: (request: TestMessageQuery) => findTestMessage(deps, request),
+  };
+}
+
+async function findTestMessage(
+  { models, traces }: GuideDeps,
+  request: TestMessageQuery,
+): Promise<TestMessageResult> {
+  const { name, test, sinceMs } = request;
+  requireCloudServer(models, name);
+  const address = parseAddressInput(request.address);
+  const filter = test === 'out' ? { from: address } : { to: address };
+  const query = { search: '', state: null, before: null, limit: TEST_MESSAGES_MAX, sinceMs };
+  const { rows } = await traces.search({ ...query, ...filter });
+  const results = await Promise.all(rows.map(({ spoolId }) => traces.get(spoolId)));
+  const messages = results.flatMap(({ mail }) => mail ?? []);
+  // A message from another internal server says nothing about this route, nor does one that the gateway wrote.
+  const isOnThisRoute = ({ session }: MessageTrace): boolean =>
+    test === 'in' ? Boolean(session) : session?.zone !== 'inside' || session.cloud === name;
+  return evaluateTestMessage(test, messages.filter(isOnThisRoute));
+}
+
+async function listGatewayHosts(
+  deps: GuideDeps,
+  { settings: { setup } }: KnownCloudServer,
+): Promise<string[]> {
+  if (setup.gatewayHost !== null) return [setup.gatewayHost];
+  const hosts = uniqueHostnames(await listKnownGateways(deps));
+  return hosts.length > 0 ? hosts : [deps.settings.hostname];
+}
+
+const findCertificateName = (server: KnownCloudServer): string | null =>
+  server.certificate?.names.find((item) => !item.startsWith('*')) ?? null;
+
+async function buildExchangeSetup(
+  deps: GuideDeps,
+  name: string,
+  secrets: SharedSecrets,
+): Promise<ExchangeSetup> {
+  const { models, settings } = deps;
+  const server = requireCloudServer(models, name);
+  const { kind, tenantId, domains, setup } = server.settings;
+  if (kind !== 'exchange-online' || tenantId === null)
+    throw new AdminRefusal('not-allowed', 'cloud.notExchangeOnline');
+  const certificateName = findCertificateName(server);
+  if (certificateName === null) throw new AdminRefusal('not-allowed', 'cloud.certificateFirst');
+  const gatewayHosts = await listGatewayHosts(deps, server);
+  return {
+    name,
+    tenantId,
+    domains,
+    gatewayHosts,
+    tlsName: sharedTlsName(gatewayHosts, settings.service.name),
+    certificateName,
+    arcDomains: arcSealDomains(models, domains),
+    tokens: secrets,
+    mx: setup.mx,
+    choices: setup,
   };
 }
 

@@ -4,7 +4,7 @@
  * the API call them "words".
  */
 
-import { createHash, createPrivateKey, randomInt, X509Certificate } from 'node:crypto';
+import { createHash, randomInt } from 'node:crypto';
 import { cloudKey } from '#domain/admin/system/shared-certificates.ts';
 import {
   type CloudServerCommand,
@@ -32,40 +32,7 @@ import type { QueryGateways } from '#node/history/traces/queries/cluster-traces.
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import { createCertificateOrders } from './certificate-orders.ts';
 import { createCloudTests, requireCloudServer } from './cloud-tests.ts';
-
-const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
-
-export interface TlsIdentityFile {
-  /** PEM chain, starting with the gateway's certificate. */
-  readonly certificate: string;
-  readonly key: string;
-  readonly names: readonly string[];
-  readonly notAfterMs: number;
-}
-
-/** Parses a PEM file with the certificate and private key that the gateway uses to authenticate in TLS. */
-function readIdentity(pem: string): TlsIdentityFile {
-  const pemBlocks = pem.match(PEM_CERTIFICATE) ?? [];
-  try {
-    const key = createPrivateKey(pem.replace(PEM_CERTIFICATE, ''));
-    const certificates = pemBlocks.map((item) => new X509Certificate(item));
-    const leaf = certificates.find((item) => item.checkPrivateKey(key));
-    if (!leaf) throw new Error('the certificate and the key do not match');
-    const chain = [leaf, ...certificates.filter((item) => item !== leaf)];
-    return {
-      certificate: chain.map(String).join(''),
-      key: key.export({ format: 'pem', type: 'pkcs8' }).toString(),
-      names: dnsNames(leaf),
-      notAfterMs: leaf.validToDate.getTime(),
-    };
-  } catch {
-    throw new AdminRefusal('malformed', 'input.certificateAndKey');
-  }
-}
-
-/** DNS names from subjectAltName, the only place where current certificates carry them (RFC 9525 §2). */
-const dnsNames = ({ subjectAltName = '' }: X509Certificate): string[] =>
-  [...subjectAltName.matchAll(/(?:^|, )DNS:([^,"]+)/g)].map(([, name]) => (name as string).toLowerCase());
+import { readIdentity } from './read-identity.ts';
 
 export interface CloudServerRow {
   readonly name: string;

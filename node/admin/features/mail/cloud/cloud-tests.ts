@@ -89,9 +89,9 @@ function validateAddress({ models }: ServiceDeps, { name, test, address: input }
 }
 
 /** Waits until `send` has picked up recent changes to the route. */
-async function waitForRoute({ layout }: ServiceDeps, routeHash: string): Promise<void> {
+async function waitForRoute({ layout }: ServiceDeps, digest: string): Promise<void> {
   const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
-  const isRoutePublished = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(routeHash) ?? false;
+  const isRoutePublished = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(digest) ?? false;
   while (!isRoutePublished() && performance.now() < deadlineMs) await sleep(POLL_MS);
   await sleep(SEND_RELOAD_DELAY_MS);
 }
@@ -99,29 +99,12 @@ async function waitForRoute({ layout }: ServiceDeps, routeHash: string): Promise
 async function enqueueTest(deps: ServiceDeps, serverName: string, to: string): Promise<QueueHeader> {
   const { models, layout, settings } = deps;
   const { settings: serverSettings, certificate } = requireCloudServer(models, serverName);
-  const routeHash = routeDigest(serverSettings, certificate?.certificate);
-  await waitForRoute(deps, routeHash);
+  const digest = routeDigest(serverSettings, certificate?.certificate);
+  await waitForRoute(deps, digest);
   const nowMs = Date.now();
   const id = randomBytes(8).toString('hex');
   const spoolId = `${settings.node}.0.cloud-test-${id}`;
-  const header: QueueHeader = {
-    v: 1,
-    queueId: buildQueueId(spoolId, 0, [to]),
-    spoolId,
-    envelope: {
-      sender: null,
-      recipients: [{ address: to, notify: ['NEVER'] }],
-      body: '7BIT',
-      smtpUtf8: false,
-      requireTls: false,
-      dsn: {},
-    },
-    createdAtMs: nowMs,
-    zone: 'inside',
-    kind: 'notice',
-    traceId: spoolId,
-    cloud: { out: null, marks: {}, test: { server: serverName, way: routeHash } },
-  };
+  const header = buildTestHeader(spoolId, to, { server: serverName, way: digest }, nowMs);
   const from = `MAILER-DAEMON@${requireCloudServer(models, serverName).settings.domains[0]}`;
   const notice = { kind: 'adminReport', language: 'en', from, to } as const;
   const message = buildNotice({
@@ -141,6 +124,33 @@ async function enqueueTest(deps: ServiceDeps, serverName: string, to: string): P
     await queue.close();
   }
   return header;
+}
+
+/** `way` is the digest of the route that is tested. */
+function buildTestHeader(
+  spoolId: string,
+  to: string,
+  test: { server: string; way: string },
+  nowMs: number,
+): QueueHeader {
+  return {
+    v: 1,
+    queueId: buildQueueId(spoolId, 0, [to]),
+    spoolId,
+    envelope: {
+      sender: null,
+      recipients: [{ address: to, notify: ['NEVER'] }],
+      body: '7BIT',
+      smtpUtf8: false,
+      requireTls: false,
+      dsn: {},
+    },
+    createdAtMs: nowMs,
+    zone: 'inside',
+    kind: 'notice',
+    traceId: spoolId,
+    cloud: { out: null, marks: {}, test },
+  };
 }
 
 async function waitForReply(

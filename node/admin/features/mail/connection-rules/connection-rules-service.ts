@@ -21,18 +21,8 @@ import { buildDeviceListeners } from '#node/mail/receive/device-listeners.ts';
 import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { buildLimitRows, type LimitName, type LimitRow } from './limit-rows.ts';
 import { type AffectedMessages, findAffectedMessages, readRecentRejections } from './receive-journal.ts';
-
-export type LimitName = keyof ReceiveLimits;
-
-export interface LimitRow {
-  readonly name: LimitName;
-  /** The effective value. */
-  readonly value: number | string | ReceiveLimits['dns'] | null;
-  readonly from: 'log' | 'settings';
-  /** The value from `sealgate.yaml`, or the default if it is not set there. */
-  readonly inSettings: number | string | null;
-}
 
 export interface ConnectionRulesState {
   readonly rules: readonly ConnectionRule[];
@@ -93,7 +83,10 @@ export interface ConnectionVerdict extends ExplainedConnection {
 const LOOKBACK_MS = 7 * DAY_MS; // Long enough to include a server that sends weekly.
 const PROBLEMS_MAX = 50;
 
-const LIMIT_NAMES = Object.keys(receiveLimitsSchema.shape) as readonly LimitName[];
+type Listener = Pick<
+  Settings['receive']['listeners'][number],
+  'name' | 'zone' | 'address' | 'port' | 'peers'
+>;
 
 type ParsedRules =
   { readonly rules: readonly ConnectionRule[] } | { readonly problems: readonly ConnectionRuleProblem[] };
@@ -108,26 +101,6 @@ export function parseRulesYaml(source: string): ParsedRules {
     ...problem,
   }));
   return { problems };
-}
-
-/** The session log and the DNS checks cannot be set in `sealgate.yaml`. */
-function getConfiguredLimit(receive: Settings['receive'], name: LimitName): LimitRow['inSettings'] {
-  if (name === 'sessionLog') return 'none';
-  return name === 'dns' ? null : receive[name];
-}
-
-/** The effective value of each limit and where it comes from. */
-export function buildLimitRows(limits: ReceiveLimits, { receive }: Settings): LimitRow[] {
-  return LIMIT_NAMES.map((name) => {
-    const configured = getConfiguredLimit(receive, name);
-    const override = limits[name];
-    return {
-      name,
-      value: override ?? configured,
-      from: override === undefined ? 'settings' : 'log',
-      inSettings: configured,
-    };
-  });
 }
 
 /** Normalises an address as `receive` does. An invalid one is passed through unchanged. */
@@ -164,14 +137,7 @@ export function createConnectionRulesService(deps: ServiceDeps) {
       const parsed = parseRulesYaml(source);
       if ('problems' in parsed) return { done: false, problems: parsed.problems, missed: [] };
       const { rules } = parsed;
-      const unknownListeners = rules.flatMap((rule) =>
-        (rule.listeners ?? []).flatMap((name) => (listenerEndpoint(name) ? [] : [`${rule.name}: ${name}`])),
-      );
-      const problems = unknownListeners.map((message) => ({
-        line: null,
-        path: 'listeners',
-        message: `${message}: sealgate.yaml has no listener with this name`,
-      }));
+      const problems = findUnknownListeners(rules, listeners);
       if (problems.length > 0) return { done: false, problems, missed: [] };
       const findRule = compileRules(rules, createPeerMatcher);
       const affected = force
@@ -194,39 +160,64 @@ export function createConnectionRulesService(deps: ServiceDeps) {
       await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, actor);
     },
     async explain(query: ConnectionQuery): Promise<readonly ConnectionVerdict[]> {
-      const { peer, listener, source, sender, recipient, isSecure, localAddress, localPort } = query;
-      const parsed = source === undefined ? { rules: models.connectionPolicy.rules } : parseRulesYaml(source);
-      if ('problems' in parsed) {
-        const [first] = parsed.problems;
-        throw new AdminRefusal('malformed', 'listeners.invalidRule', {
-          line: first?.line ?? '?',
-          detail: first?.message ?? '',
-        });
-      }
-      const findRule = compileRules(parsed.rules, createPeerMatcher);
+      const { listener, source } = query;
+      const rules = source === undefined ? models.connectionPolicy.rules : requireValidRules(source);
+      const findRule = compileRules(rules, createPeerMatcher);
       const selected = listeners.filter(({ name }) => listener === undefined || name === listener);
       if (selected.length === 0) throw new AdminRefusal('unknown', 'listeners.notFound');
       const { dns = {} } = models.connectionPolicy.limits;
-      return selected.map(({ name, zone, address, port, peers }) => {
-        const endpoint = { localAddress: localAddress ?? address, localPort: localPort ?? port };
-        const isAccepted = peers.length === 0 || createPeerMatcher(peers)(peer);
-        const match = isAccepted ? findRule({ peer, listener: name, ...endpoint }) : null;
-        const envelopeSender = sender === '' ? null : sender && normalizeAddress(sender);
-        const record = {
-          sender: envelopeSender,
-          recipient: recipient && normalizeAddress(recipient),
-          isSecure,
-        };
-        const defaultDnsChecks =
-          zone === 'outside'
-            ? { ...dns, recipientDomain: 'off' as const }
-            : { recipientDomain: dns.recipientDomain };
-        const rejection = isAccepted ? null : POLICY_REJECTIONS.connection;
-        const explanation = explainConnection(match, record, defaultDnsChecks, rejection);
-        return { listener: name, zone, rule: match?.rule ?? null, ...explanation };
-      });
+      return selected.map((item) => explainForListener(item, query, findRule, dns));
     },
     /** This gateway's rejections, newest first. */
     listRejections: async () => readRecentRejections(layout.trace),
   };
+}
+
+function requireValidRules(source: string): readonly ConnectionRule[] {
+  const parsed = parseRulesYaml(source);
+  if ('rules' in parsed) return parsed.rules;
+  const [first] = parsed.problems;
+  throw new AdminRefusal('malformed', 'listeners.invalidRule', {
+    line: first?.line ?? '?',
+    detail: first?.message ?? '',
+  });
+}
+
+function findUnknownListeners(
+  rules: readonly ConnectionRule[],
+  listeners: readonly Listener[],
+): ConnectionRuleProblem[] {
+  const isKnown = (name: string): boolean => listeners.some((listener) => listener.name === name);
+  return rules.flatMap((rule) =>
+    (rule.listeners ?? [])
+      .filter((name) => !isKnown(name))
+      .map((name) => ({
+        line: null,
+        path: 'listeners',
+        message: `${rule.name}: ${name}: sealgate.yaml has no listener with this name`,
+      })),
+  );
+}
+
+function explainForListener(
+  { name, zone, address, port, peers }: Listener,
+  { peer, sender, recipient, isSecure, localAddress, localPort }: ConnectionQuery,
+  findRule: ReturnType<typeof compileRules>,
+  dns: NonNullable<ReceiveLimits['dns']>,
+): ConnectionVerdict {
+  const endpoint = { localAddress: localAddress ?? address, localPort: localPort ?? port };
+  const isAccepted = peers.length === 0 || createPeerMatcher(peers)(peer);
+  const match = isAccepted ? findRule({ peer, listener: name, ...endpoint }) : null;
+  const transaction = {
+    sender: sender === '' ? null : sender && normalizeAddress(sender),
+    recipient: recipient && normalizeAddress(recipient),
+    isSecure,
+  };
+  const defaultDnsChecks =
+    zone === 'outside'
+      ? { ...dns, recipientDomain: 'off' as const }
+      : { recipientDomain: dns.recipientDomain };
+  const rejection = isAccepted ? null : POLICY_REJECTIONS.connection;
+  const explanation = explainConnection(match, transaction, defaultDnsChecks, rejection);
+  return { listener: name, zone, rule: match?.rule ?? null, ...explanation };
 }

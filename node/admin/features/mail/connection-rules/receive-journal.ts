@@ -45,11 +45,13 @@ const journalRecordSchema = z.object({
   rule: z.string().nullish(),
 });
 
+type JournalRecord = z.infer<typeof journalRecordSchema>;
+
 const TAIL_BYTES = 1024 * 1024;
 const REJECTIONS_MAX = 200;
 
 /** Returns null for a line that a crash has truncated. */
-const parseRecord = (line: string): z.infer<typeof journalRecordSchema> | null =>
+const parseRecord = (line: string): JournalRecord | null =>
   journalRecordSchema.safeParse(parseJsonOrNull(line)).data ?? null;
 
 /** Reads the last megabyte of the journal. Newest first. */
@@ -92,16 +94,11 @@ export async function findAffectedMessages(
     await nextTurn(); // The journal can reach 256 MB, so yield to the event loop.
     for (const line of lines) {
       const record = line.includes('"event":"received"') ? parseRecord(line) : null;
-      const endpoint = record && record.atMs >= sinceMs ? listenerEndpoint(record.listener) : null;
-      const match =
-        record && endpoint && findRule({ peer: record.peer, listener: record.listener, ...endpoint });
+      if (!record || record.atMs < sinceMs) continue;
+      const endpoint = listenerEndpoint(record.listener);
+      const match = endpoint && findRule({ peer: record.peer, listener: record.listener, ...endpoint });
       if (!match) continue;
-      const rejection: Rejection | null =
-        match.connectRejection ??
-        (match.rule.tls === 'required' && !record.tls ? POLICY_REJECTIONS.tlsRequired : null) ??
-        match.checkSender(record.sender) ??
-        record.recipients.map((address) => match.checkRecipient(address)).find((item) => item !== null) ??
-        null;
+      const rejection = findRejection(match, record);
       if (rejection === null) continue;
       const { peer, listener, atMs: lastAtMs } = record;
       const rule = match.rule.name;
@@ -112,4 +109,18 @@ export async function findAffectedMessages(
     }
   }
   return [...affected.values()].sort((a, b) => b.mails - a.mails);
+}
+
+/** The first rejection that the message would have met during its SMTP session. */
+function findRejection(
+  match: NonNullable<ReturnType<FindRule>>,
+  { tls, sender, recipients }: JournalRecord,
+): Rejection | null {
+  if (match.connectRejection) return match.connectRejection;
+  if (match.rule.tls === 'required' && !tls) return POLICY_REJECTIONS.tlsRequired;
+  return (
+    match.checkSender(sender) ??
+    recipients.map((address) => match.checkRecipient(address)).find((item) => item !== null) ??
+    null
+  );
 }

@@ -17,8 +17,9 @@ import type { MailboxPort } from '#node/mail/demo/port.ts';
 import type { PartnerTrustStore } from '#node/mail/demo/read-as-partner.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
+import { findPdfPassword, withKnownPassword } from './pdf-passwords.ts';
 import { SAMPLE_MESSAGES, type SampleKind } from './sample-messages.ts';
-import { type DemoDeps, type Draft, type SentMessage, submitDraft, submitMessage } from './submit-draft.ts';
+import { type DemoDeps, type SentMessage, submitDraft, submitMessage } from './submit-draft.ts';
 
 export interface MailboxRow {
   readonly id: string;
@@ -210,42 +211,4 @@ async function findTrace(
     if (rows[0]) return rows[0].spoolId;
   }
   return null;
-}
-
-/** The PDF passwords that a sender has been given for a recipient, newest first. */
-function listPdfPasswords(
-  sender: string | null,
-  recipient: string | undefined,
-  messages: readonly StoredMessage[],
-) {
-  return messages
-    .filter(({ recipients }) => sender !== null && recipients.includes(sender))
-    .flatMap((notice) =>
-      notice.passwords
-        .filter((shared) => shared.method === 'pdf' && shared.recipient === recipient)
-        .map(({ password }) => ({ password, notice })),
-    );
-}
-
-/** The sender is notified of a password only with the first PDF that uses it, so later PDFs fall back to an earlier notification. */
-function findPdfPassword(
-  message: StoredMessage,
-  messages: readonly StoredMessage[],
-): MailboxMessage['pdfPassword'] {
-  if (message.protection !== 'pdf-encrypted') return null;
-  const [messageId = ''] = message.messageIds;
-  const candidates = listPdfPasswords(message.sender, message.recipients[0], messages);
-  const match =
-    candidates.find(({ notice }) => notice.messageIds.includes(messageId)) ??
-    candidates.find(({ notice }) => notice.atMs <= message.atMs);
-  return match ? { password: match.password, noticeId: match.notice.id } : null;
-}
-
-/** Requests a new PDF password, as a sender would, if the notification with the current one has left the mailbox. */
-function withKnownPassword({ models }: ServiceDeps, draft: Draft, messages: readonly StoredMessage[]): Draft {
-  const sender = draft.from.address;
-  const recipient = draft.to[0]?.address ?? '';
-  const hasPassword = models.pdf.getPair(sender, recipient).passwords.length > 0;
-  if (!hasPassword || listPdfPasswords(sender, recipient, messages).length > 0) return draft;
-  return { ...draft, subject: `${draft.subject} {${models.pdf.policy.commands.reset}}` };
 }

@@ -58,21 +58,44 @@ interface Job extends Omit<ArchiveJob, 'archived'> {
   usedAtMs: number;
 }
 
-export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: ArchiveClient }) {
-  const jobs = new Map<string, Job>();
-  const decryptLock = new Lock();
+/** A job belongs to the operator who began it, and ends after an hour without use. */
+class OpenJobs {
+  readonly #jobs = new Map<string, Job>();
+  readonly #nowMs: () => number;
 
-  function dropIdleJobs(): void {
-    for (const [id, { usedAtMs }] of jobs) if (deps.nowMs() - usedAtMs > IDLE_TIMEOUT_MS) jobs.delete(id);
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
   }
 
-  function requireJob(jobId: string, { actor }: Actor): Job {
-    dropIdleJobs();
-    const job = jobs.get(jobId);
+  /** Returns the job's ID. */
+  add(job: Omit<Job, 'counts' | 'uploaded' | 'usedAtMs'>): string {
+    this.#dropIdle();
+    const jobId = randomUUID();
+    this.#jobs.set(jobId, { ...job, counts: new Map(), uploaded: [], usedAtMs: this.#nowMs() });
+    return jobId;
+  }
+
+  require(jobId: string, { actor }: Actor): Job {
+    this.#dropIdle();
+    const job = this.#jobs.get(jobId);
     if (job?.startedBy.actor !== actor) throw new AdminRefusal('unknown', 'ediscovery.jobEnded');
-    job.usedAtMs = deps.nowMs();
+    job.usedAtMs = this.#nowMs();
     return job;
   }
+
+  delete(jobId: string): void {
+    this.#jobs.delete(jobId);
+  }
+
+  #dropIdle(): void {
+    for (const [id, { usedAtMs }] of this.#jobs)
+      if (this.#nowMs() - usedAtMs > IDLE_TIMEOUT_MS) this.#jobs.delete(id);
+  }
+}
+
+export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: ArchiveClient }) {
+  const jobs = new OpenJobs(() => deps.nowMs());
+  const decryptLock = new Lock();
 
   async function decryptMessage(
     { digests, recipient, keys }: Job,
@@ -95,32 +118,25 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
       actor: Actor,
     ): Promise<{ jobId: string }> {
       const digests = parseDigests(Buffer.from(encodedDigests, 'base64'));
-      const names = resolveCustodians(deps, { custodians, domainKeys });
+      const addresses = resolveCustodians(deps, { custodians, domainKeys });
       const input = inputDigest(digests);
       const about = {
-        custodians: names.join(', '),
-        ...(domainKeys && { domainKeys: [...new Set(names.map(getDomain))].join(', ') }),
+        custodians: addresses.join(', '),
+        ...(domainKeys && { domainKeys: [...new Set(addresses.map(getDomain))].join(', ') }),
         source,
         mails: String(digests.size),
         input,
       };
       return withApproval(deps, { kind: 'decrypt-archive', about }, actor, async () => {
-        const keys = `keys of ${about.custodians}${domainKeys ? ' and of their domains' : ''}`;
-        await recordExport('ediscovery.begin', `input ${input}; messages: ${digests.size}; ${keys}`, actor);
-        dropIdleJobs();
-        const jobId = randomUUID();
-        const [recipient = ''] = names;
-        jobs.set(jobId, {
-          startedBy: actor,
-          inputDigest: input,
-          digests,
-          recipient,
-          keys: findKeys(deps, names, { domainKeys }),
-          counts: new Map(),
-          uploaded: [],
-          usedAtMs: deps.nowMs(),
-        });
-        return { jobId };
+        const keysText = `keys of ${about.custodians}${domainKeys ? ' and of their domains' : ''}`;
+        await recordExport(
+          'ediscovery.begin',
+          `input ${input}; messages: ${digests.size}; ${keysText}`,
+          actor,
+        );
+        const [recipient = ''] = addresses;
+        const keys = findKeys(deps, addresses, { domainKeys });
+        return { jobId: jobs.add({ startedBy: actor, inputDigest: input, digests, recipient, keys }) };
       });
     },
 
@@ -129,7 +145,7 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
       { jobId, messages, continues }: { jobId: string; messages: readonly string[]; continues: boolean },
       actor: Actor,
     ): Promise<ArchivedMessageResult[]> {
-      const job = requireJob(jobId, actor);
+      const job = jobs.require(jobId, actor);
       const results: ArchivedMessageResult[] = [];
       let responseBytes = 0;
       for (const base64 of messages) {
@@ -150,7 +166,7 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
     },
 
     async finish({ jobId }: { jobId: string }, actor: Actor): Promise<void> {
-      const job = requireJob(jobId, actor);
+      const job = jobs.require(jobId, actor);
       jobs.delete(jobId);
       const counts = [...job.counts].map(([outcome, count]) => `${outcome}: ${count}`);
       await recordExport('ediscovery.finish', [`input ${job.inputDigest}`, ...counts].join('; '), {
@@ -163,9 +179,9 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
 
 const findKeys = (
   { models }: ServiceDeps,
-  names: readonly string[],
+  addresses: readonly string[],
   { domainKeys }: Pick<EdiscoveryRequest, 'domainKeys'>,
-) => collectDecryptKeys(models, names, domainKeys ? names : []);
+) => collectDecryptKeys(models, addresses, domainKeys ? addresses : []);
 
 /** Returns all addresses of the custodians, sorted. Throws if a custodian has no decryption key. */
 function resolveCustodians(
@@ -173,9 +189,9 @@ function resolveCustodians(
   { custodians, domainKeys }: Pick<EdiscoveryRequest, 'custodians' | 'domainKeys'>,
 ): string[] {
   const addresses = custodians.map(parseAddressInput).flatMap((custodian) => {
-    const names = listUserAddresses(deps.models, custodian);
-    const { decryptCertificates, decryptOpenPgp } = findKeys(deps, names, { domainKeys });
-    if (decryptCertificates.length + decryptOpenPgp.length > 0) return names;
+    const ownAddresses = listUserAddresses(deps.models, custodian);
+    const { decryptCertificates, decryptOpenPgp } = findKeys(deps, ownAddresses, { domainKeys });
+    if (decryptCertificates.length + decryptOpenPgp.length > 0) return ownAddresses;
     throw new AdminRefusal('unknown', domainKeys ? 'ediscovery.noKey' : 'ediscovery.noPersonalKey', {
       address: custodian,
     });

@@ -130,20 +130,18 @@ export const messagesRouter = router({
   get: queryProcedure({ ...MESSAGES_ACCESS, discloses: traceSearch('spoolId') })
     // Also accepts an ID prefix, an ID derived from the message's, or the queue ID of its invitation or receipt.
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
-    .query(async ({ ctx, input }) => {
-      const requestedId = extractSpoolId(input.spoolId) ?? input.spoolId;
-      const result = await ctx.trace.get(requestedId);
-      if (result.mail !== null) return result;
-      const matches = await ctx.trace.search({
-        search: requestedId,
-        state: null,
-        before: null,
-        limit: ROWS_MAX,
-      });
-      if (isSystemMailId(requestedId) && matches.rows[0]) return ctx.trace.get(matches.rows[0].spoolId);
-      const candidates = matches.rows.filter(({ spoolId }) => spoolId.startsWith(requestedId));
-      if (candidates.length === 0) return result;
-      const shortIdCandidates = candidates.map(({ spoolId: id, recipients }) => ({ id, recipients }));
-      return ctx.trace.get(resolveShortId(requestedId, shortIdCandidates, 'policy.noMessage').id);
-    }),
+    .query(({ ctx, input }) => findMessage(ctx.trace, input.spoolId)),
 });
+
+/** Searches for the message if no trace has exactly this ID. */
+async function findMessage(traces: Pick<ClusterTraces, 'get' | 'search'>, id: string) {
+  const requestedId = extractSpoolId(id) ?? id;
+  const result = await traces.get(requestedId);
+  if (result.mail !== null) return result;
+  const matches = await traces.search({ search: requestedId, state: null, before: null, limit: ROWS_MAX });
+  if (isSystemMailId(requestedId) && matches.rows[0]) return traces.get(matches.rows[0].spoolId);
+  const candidates = matches.rows.filter(({ spoolId }) => spoolId.startsWith(requestedId));
+  if (candidates.length === 0) return result;
+  const shortIdCandidates = candidates.map(({ spoolId, recipients }) => ({ id: spoolId, recipients }));
+  return traces.get(resolveShortId(requestedId, shortIdCandidates, 'policy.noMessage').id);
+}

@@ -20,87 +20,97 @@ import type { QueuedRow } from './queue-types.ts';
 type Merge = Pick<OfflineMerge, 'holdChanges' | 'laterReleases'>;
 type Message = Pick<QueuedRow, 'queueId' | 'spoolId' | 'waiting' | 'queuedAtMs'>;
 
+type HoldQueue = Pick<LocalQueue, 'list' | 'applyHolds'>;
+
 /** Follows up one merge. */
-export interface MergedHolds {
-  /** Resolves to false if a message is not on hold yet, for example because `protect` or `send` is down. */
-  apply(merge: Merge, actor: Actor): Promise<boolean>;
-  /** Forgets the messages that are no longer on hold. */
-  recount(merge: Merge): Promise<void>;
-  /** The queue IDs of those that are on hold. */
-  listIds(): readonly string[];
-}
-
-export function createMergedHolds(queue: Pick<LocalQueue, 'list' | 'applyHolds'>): MergedHolds {
+export class MergedHolds {
+  readonly #queue: HoldQueue;
   /** The parts for which `send` has been given a hold command. Such a command is durable, so it is given only once. */
-  const commandedIds = new Set<string>();
+  readonly #commandedIds = new Set<string>();
   /** The messages that have been on hold as a whole. A later part comes from an operator's release or bounce. */
-  const finishedIds = new Set<string>();
+  readonly #finishedIds = new Set<string>();
   /** The parts that have been seen on hold. Each is put on hold only once, because the record of its release may be late or missing. */
-  const confirmedIds = new Set<string>();
-  let onHoldIds: string[] = [];
+  readonly #confirmedIds = new Set<string>();
+  #onHoldIds: string[] = [];
 
-  /** Returns the parts that have yet to be put on hold. */
-  async function listPending(merge: Merge): Promise<QueuedRow[]> {
-    const messages = await queue.list();
-    const rows = messages.filter(createSelector(merge));
-    for (const { queueId } of rows.filter(isOnHold)) confirmedIds.add(queueId);
-    // Not only those in `rows`, which lacks the other parts of a message that was resumed.
-    onHoldIds = messages
-      .filter((message) => isOnHold(message) && confirmedIds.has(message.queueId))
-      .map(({ queueId }) => queueId);
-    const pending = rows.filter(
-      ({ queueId }) => !confirmedIds.has(queueId) && !finishedIds.has(toSpoolId(queueId)),
-    );
-    const unfinishedIds = new Set(pending.map(({ queueId }) => toSpoolId(queueId)));
-    for (const id of onHoldIds.map(toSpoolId)) if (!unfinishedIds.has(id)) finishedIds.add(id);
-    return pending;
+  constructor(queue: HoldQueue) {
+    this.#queue = queue;
   }
 
-  return {
-    async apply(merge, actor) {
-      if (merge.holdChanges.length === 0) return true;
-      const pending = await listPending(merge);
-      const due = pending.filter(({ queueId }) => !commandedIds.has(queueId));
-      if (due.length === 0) return pending.length === 0;
-      await queue.applyHolds(new Set(due.map(({ queueId }) => queueId)), actor);
-      for (const { queueId, isUnprocessed } of due) if (!isUnprocessed) commandedIds.add(queueId);
-      return (await listPending(merge)).length === 0;
-    },
-    async recount(merge) {
-      if (onHoldIds.length > 0) await listPending(merge);
-    },
-    listIds: () => onHoldIds,
-  };
+  /** Resolves to false if a message is not on hold yet, for example because `protect` or `send` is down. */
+  async apply(merge: Merge, actor: Actor): Promise<boolean> {
+    if (merge.holdChanges.length === 0) return true;
+    const pending = await this.#listPending(merge);
+    const due = pending.filter(({ queueId }) => !this.#commandedIds.has(queueId));
+    if (due.length === 0) return pending.length === 0;
+    await this.#queue.applyHolds(new Set(due.map(({ queueId }) => queueId)), actor);
+    for (const { queueId, isUnprocessed } of due) if (!isUnprocessed) this.#commandedIds.add(queueId);
+    return (await this.#listPending(merge)).length === 0;
+  }
+
+  /** Forgets the messages that are no longer on hold. */
+  async recount(merge: Merge): Promise<void> {
+    if (this.#onHoldIds.length > 0) await this.#listPending(merge);
+  }
+
+  /** The queue IDs of those that are on hold. */
+  listIds(): readonly string[] {
+    return this.#onHoldIds;
+  }
+
+  /** Returns the parts that have yet to be put on hold. */
+  async #listPending(merge: Merge): Promise<QueuedRow[]> {
+    const messages = await this.#queue.list();
+    const rows = messages.filter(createSelector(merge));
+    for (const { queueId } of rows.filter(isOnHold)) this.#confirmedIds.add(queueId);
+    // Not only those in `rows`, which lacks the other parts of a message that was resumed.
+    this.#onHoldIds = messages
+      .filter((message) => isOnHold(message) && this.#confirmedIds.has(message.queueId))
+      .map(({ queueId }) => queueId);
+    const pending = rows.filter(
+      ({ queueId }) => !this.#confirmedIds.has(queueId) && !this.#finishedIds.has(toSpoolId(queueId)),
+    );
+    const unfinishedIds = new Set(pending.map(({ queueId }) => toSpoolId(queueId)));
+    for (const id of this.#onHoldIds.map(toSpoolId)) if (!unfinishedIds.has(id)) this.#finishedIds.add(id);
+    return pending;
+  }
 }
 
 /**
- * Returns a function that lists the messages that this gateway has delivered although the merge would have put them on
- * hold. It follows the journal of `send`, because an action on a domain names no messages to look up.
+ * Finds the messages that this gateway has delivered although one merge would have put them on hold. It follows the
+ * journal of `send`, because an action on a domain names no messages to look up.
  */
-export function watchMissedHolds({ trace }: Pick<Layout, 'trace'>): (merge: Merge) => Promise<string[]> {
-  const spoolIds = new Set<string>();
+export class MissedHolds {
+  readonly #traceFolder: string;
+  readonly #spoolIds = new Set<string>();
   /** By queue id, for the messages that an operator has put on hold here. */
-  const localHolds = new Map<string, 'held' | 'released'>();
-  let from: TailCheckpoint | null = null;
+  readonly #localHolds = new Map<string, 'held' | 'released'>();
+  #checkpoint: TailCheckpoint | null = null;
 
-  /** Returns whether the record is a delivery, other than one that follows a local release. */
-  function followRecord({ event, queueId, by }: SendRecord): boolean {
-    if (by === 'cluster') return false;
-    if (event === 'held' || (event === 'released' && localHolds.has(queueId))) localHolds.set(queueId, event);
-    return event === 'delivered' && localHolds.get(queueId) !== 'released';
+  constructor({ trace }: Pick<Layout, 'trace'>) {
+    this.#traceFolder = trace;
   }
 
-  return async (merge) => {
+  /** Returns their spool IDs, including those found by earlier calls. */
+  async list(merge: Merge): Promise<string[]> {
     if (merge.holdChanges.length === 0) return [];
     const missesHold = createMissedHoldTest(merge);
-    for (const { lines, checkpoint } of readNewLines(trace, 'send', from)) {
+    for (const { lines, checkpoint } of readNewLines(this.#traceFolder, 'send', this.#checkpoint)) {
       for (const record of parseSendRecords(lines))
-        if (followRecord(record) && missesHold(record)) spoolIds.add(record.traceId);
-      from = checkpoint;
+        if (this.#followRecord(record) && missesHold(record)) this.#spoolIds.add(record.traceId);
+      this.#checkpoint = checkpoint;
       await nextTurn();
     }
-    return [...spoolIds];
-  };
+    return [...this.#spoolIds];
+  }
+
+  /** Returns whether the record is a delivery, other than one that follows a local release. */
+  #followRecord({ event, queueId, by }: SendRecord): boolean {
+    if (by === 'cluster') return false;
+    if (event === 'held' || (event === 'released' && this.#localHolds.has(queueId)))
+      this.#localHolds.set(queueId, event);
+    return event === 'delivered' && this.#localHolds.get(queueId) !== 'released';
+  }
 }
 
 /** Returns a predicate: whether the merge would have prevented a delivery. */

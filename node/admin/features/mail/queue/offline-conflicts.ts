@@ -16,7 +16,8 @@ import { ROWS_MAX } from '#node/history/traces/queries/trace-query.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { OfflineMerge } from '#projections/offline-merges.ts';
 import type { LocalQueue } from './local-queue.ts';
-import { createMergedHolds, type MergedHolds, watchMissedHolds } from './merged-holds.ts';
+import type { Removals } from './merged-actions.ts';
+import { MergedHolds, MissedHolds } from './merged-holds.ts';
 
 const POLL_MS = 2 * SECOND_MS;
 const FOLLOW_UP_MS = 5 * MINUTE_MS; // Outlasts a delivery or a handover that was in progress at the merge.
@@ -28,39 +29,15 @@ interface ConflictDeps extends Pick<ServiceDeps, 'layout' | 'ledger' | 'models' 
   readonly traces: Pick<LocalTraces, 'handleQuery'>;
 }
 
-interface FollowUp {
-  /** Postponed while a message has yet to be put on hold. */
-  untilMs: number;
-  ranAtMs: number;
-  /** By spool id. */
-  readonly removals: ReadonlyMap<string, OperatorActions>;
-  deliveredIds: readonly string[];
-  readonly holds: MergedHolds;
-  readonly listMissedHolds: ReturnType<typeof watchMissedHolds>;
-}
-
 export interface OfflineConflicts {
   readonly job: Job;
   alerts(): Alert[];
 }
 
 export function watchOfflineConflicts(deps: ConflictDeps): OfflineConflicts {
-  const { ledger, models, settings, queue, traces, nowMs } = deps;
+  const { models, settings, nowMs } = deps;
   /** By the position of the merge. */
   const followUps = new Map<bigint, FollowUp>();
-
-  async function beginFollowUp({ removedIds }: OfflineMerge): Promise<FollowUp> {
-    const removals = new Map<string, OperatorActions>();
-    for (const id of removedIds) removals.set(id, await loadOperatorActions(ledger, id));
-    return {
-      untilMs: nowMs() + FOLLOW_UP_MS,
-      ranAtMs: 0,
-      removals,
-      deliveredIds: [],
-      holds: createMergedHolds(queue),
-      listMissedHolds: watchMissedHolds(deps.layout),
-    };
-  }
 
   async function run(): Promise<void> {
     const merges = models.offlineMerges.listRecent(nowMs());
@@ -69,55 +46,93 @@ export function watchOfflineConflicts(deps: ConflictDeps): OfflineConflicts {
     for (const merge of merges) {
       if (merge.gateway === settings.node || merge.removedIds.length + merge.holdChanges.length === 0)
         continue;
-      const followUp = followUps.get(merge.position) ?? (await beginFollowUp(merge));
+      const followUp = followUps.get(merge.position) ?? new FollowUp(deps, await loadRemovals(deps, merge));
       followUps.set(merge.position, followUp);
-      // A message that could not be removed can still be delivered hours later.
-      const isLate = nowMs() > followUp.untilMs;
-      if (isLate && nowMs() - followUp.ranAtMs < LATE_POLL_MS) continue;
-      followUp.ranAtMs = nowMs();
-      const actor = { actor: 'system', reason: merge.origin, requestId: randomUUID(), atMs: nowMs() };
-      await queue.applyRemovals(followUp.removals, actor);
-      if (isLate) await followUp.holds.recount(merge);
-      else if (!(await followUp.holds.apply(merge, actor))) followUp.untilMs = nowMs() + FOLLOW_UP_MS;
-      const delivered = await findDelivered(traces, followUp.removals);
-      followUp.deliveredIds = [...new Set([...delivered, ...(await followUp.listMissedHolds(merge))])];
+      await followUp.runIfDue(merge);
     }
-  }
-
-  function listAlerts({ gateway, position, conflicts }: OfflineMerge): Alert[] {
-    const alerts = [...Map.groupBy(conflicts, ({ kind }) => kind)].map(([kind, group]) =>
-      createAlert('amber', 'offline-conflict', {
-        name: `${kind} ${position}`,
-        context: kind,
-        gateway,
-        number: group.length,
-        events: formatList(group.map((conflict) => conflict.position)),
-      }),
-    );
-    const raise = (code: 'removed-but-delivered' | 'held-after-merge', ids: readonly string[] = []): void => {
-      const facts = { name: String(position), gateway, count: ids.length, ids: formatList(ids) };
-      if (ids.length > 0) alerts.push(createAlert('amber', code, facts));
-    };
-    const followUp = followUps.get(position);
-    raise('removed-but-delivered', followUp?.deliveredIds);
-    raise('held-after-merge', followUp?.holds.listIds());
-    return alerts;
   }
 
   return {
     job: { name: 'follow up offline changes', intervalMs: POLL_MS, runAtStart: true, detached: true, run },
-    alerts: () => models.offlineMerges.listRecent(nowMs()).flatMap(listAlerts),
+    alerts: () =>
+      models.offlineMerges
+        .listRecent(nowMs())
+        .flatMap((merge) => listAlerts(merge, followUps.get(merge.position))),
   };
+}
+
+async function loadRemovals({ ledger }: ConflictDeps, { removedIds }: OfflineMerge): Promise<Removals> {
+  const removals = new Map<string, OperatorActions>();
+  for (const id of removedIds) removals.set(id, await loadOperatorActions(ledger, id));
+  return removals;
+}
+
+/** Applies the removals and holds of one merge to this gateway's messages. */
+class FollowUp {
+  readonly #deps: ConflictDeps;
+  readonly #removals: Removals;
+  readonly #holds: MergedHolds;
+  readonly #missedHolds: MissedHolds;
+  /** Postponed while a message has yet to be put on hold. */
+  #untilMs: number;
+  #ranAtMs = 0;
+  #deliveredIds: readonly string[] = [];
+
+  constructor(deps: ConflictDeps, removals: Removals) {
+    this.#deps = deps;
+    this.#removals = removals;
+    this.#holds = new MergedHolds(deps.queue);
+    this.#missedHolds = new MissedHolds(deps.layout);
+    this.#untilMs = deps.nowMs() + FOLLOW_UP_MS;
+  }
+
+  get deliveredIds(): readonly string[] {
+    return this.#deliveredIds;
+  }
+
+  get onHoldIds(): readonly string[] {
+    return this.#holds.listIds();
+  }
+
+  async runIfDue(merge: OfflineMerge): Promise<void> {
+    const { queue, traces, nowMs } = this.#deps;
+    // A message that could not be removed can still be delivered hours later.
+    const isLate = nowMs() > this.#untilMs;
+    if (isLate && nowMs() - this.#ranAtMs < LATE_POLL_MS) return;
+    this.#ranAtMs = nowMs();
+    const actor = { actor: 'system', reason: merge.origin, requestId: randomUUID(), atMs: nowMs() };
+    await queue.applyRemovals(this.#removals, actor);
+    if (isLate) await this.#holds.recount(merge);
+    else if (!(await this.#holds.apply(merge, actor))) this.#untilMs = nowMs() + FOLLOW_UP_MS;
+    const delivered = await findDelivered(traces, this.#removals);
+    this.#deliveredIds = [...new Set([...delivered, ...(await this.#missedHolds.list(merge))])];
+  }
+}
+
+function listAlerts({ gateway, position, conflicts }: OfflineMerge, followUp: FollowUp | undefined): Alert[] {
+  const alerts = [...Map.groupBy(conflicts, ({ kind }) => kind)].map(([kind, group]) =>
+    createAlert('amber', 'offline-conflict', {
+      name: `${kind} ${position}`,
+      context: kind,
+      gateway,
+      number: group.length,
+      events: formatList(group.map((conflict) => conflict.position)),
+    }),
+  );
+  const raise = (code: 'removed-but-delivered' | 'held-after-merge', ids: readonly string[] = []): void => {
+    const facts = { name: String(position), gateway, count: ids.length, ids: formatList(ids) };
+    if (ids.length > 0) alerts.push(createAlert('amber', code, facts));
+  };
+  raise('removed-but-delivered', followUp?.deliveredIds);
+  raise('held-after-merge', followUp?.onHoldIds);
+  return alerts;
 }
 
 const formatList = (items: readonly string[]): string =>
   [...items.slice(0, LISTED_MAX), ...(items.length > LISTED_MAX ? ['…'] : [])].join(', ');
 
 /** The messages that this gateway has delivered to a recipient for whom they were removed. */
-async function findDelivered(
-  traces: ConflictDeps['traces'],
-  removals: FollowUp['removals'],
-): Promise<string[]> {
+async function findDelivered(traces: ConflictDeps['traces'], removals: Removals): Promise<string[]> {
   const ids = [...removals.keys()];
   const delivered: string[] = [];
   for (let offset = 0; offset < ids.length; offset += ROWS_MAX) {

@@ -109,21 +109,26 @@ function formatDigestLines(quarantine: ClusterQuarantineList, language: Language
   for (const { kind, mails: count } of quarantine.kinds) {
     const rows = quarantine.rows.filter((row) => row.kind === kind).slice(0, ROWS_PER_REASON_MAX);
     lines.push(t(`quarantineDigest.kinds.${kind}`));
-    for (const { heldAtMs, sender, recipients, rule, gateway } of rows) {
-      const { day, time } = toWallTime(heldAtMs, zone);
-      const [first = '', ...others] = recipients;
-      const to = others.length > 0 ? `${first} +${others.length}` : first;
-      const finding = getOverrideKind(rule);
-      const cause = finding ? t(`quarantineDigest.findings.${finding}`) : (rule ?? '');
-      const ruleAndGateway = [cause, gateway].filter((text) => text !== '').join(', ');
-      lines.push(
-        `  ${day} ${time}  ${sender || '<>'} → ${to}${ruleAndGateway === '' ? '' : ` (${ruleAndGateway})`}`,
-      );
-    }
+    for (const row of rows) lines.push(`  ${formatRow(row, language, zone)}`);
     if (count > rows.length) lines.push(`  ${t('quarantineDigest.more', { count: count - rows.length })}`);
     lines.push('');
   }
   if (quarantine.silent.length > 0)
     lines.push(t('quarantineDigest.unreachable'), `  ${quarantine.silent.join(', ')}`, '');
   return [...lines, t('quarantineDigest.action')];
+}
+
+function formatRow(
+  { heldAtMs, sender, recipients, rule, gateway }: ClusterQuarantineList['rows'][number],
+  language: Language,
+  zone: string,
+): string {
+  const { day, time } = toWallTime(heldAtMs, zone);
+  const [first = '', ...others] = recipients;
+  const to = others.length > 0 ? `${first} +${others.length}` : first;
+  const finding = getOverrideKind(rule);
+  const cause = finding ? noticeTexts(language)(`quarantineDigest.findings.${finding}`) : (rule ?? '');
+  const causeAndGateway = [cause, gateway].filter((text) => text !== '').join(', ');
+  const suffix = causeAndGateway === '' ? '' : ` (${causeAndGateway})`;
+  return `${day} ${time}  ${sender || '<>'} → ${to}${suffix}`;
 }

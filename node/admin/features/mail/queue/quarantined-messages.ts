@@ -36,14 +36,17 @@ export function undeliverableRows(layout: Layout): QuarantineRow[] {
       spoolId: state.spoolId,
       sender: state.sender ?? '',
       recipients: pendingRecipients(state),
-      sizeBytes:
-        statSync(join(layout.queueReady, `${state.queueId}${QUEUE_FILE_SUFFIX}`), { throwIfNoEntry: false })
-          ?.size ?? 0,
+      sizeBytes: readQueueFileSize(layout, state.queueId),
       reason: state.lastAnswer,
       heldAtMs: state.queuedAtMs,
       rule: null,
       kind: 'decision',
     }));
+}
+
+function readQueueFileSize(layout: Layout, queueId: string): number {
+  const path = join(layout.queueReady, `${queueId}${QUEUE_FILE_SUFFIX}`);
+  return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
 /** Looks a message up by its full ID. */
@@ -73,30 +76,10 @@ export function filterQuarantineRows(
   allRows: readonly QuarantineRow[],
   query: QuarantineQuery,
 ): QuarantineList {
-  const { search, kind, rule, sender, recipient, beforeMs, organisation } = query;
+  const { organisation } = query;
   const rows =
     organisation === undefined ? allRows : allRows.filter((row) => row.organisation === organisation);
-  const matching = rows.filter(
-    (row) =>
-      (kind === null || row.kind === kind) &&
-      (beforeMs === null || row.heldAtMs <= beforeMs) &&
-      (rule === '' || matchesSearch(rule, row.rule ?? '')) &&
-      matchesSearch(sender, row.sender) &&
-      matchesSearch(recipient, ...row.recipients) &&
-      search
-        .split(/\s+/)
-        .every((word) =>
-          matchesSearch(
-            word,
-            row.holdId,
-            row.sender,
-            ...row.recipients,
-            row.rule ?? '',
-            row.reason,
-            row.finding ?? '',
-          ),
-        ),
-  );
+  const matching = rows.filter((row) => matchesQuery(row, query));
   const kinds = QUARANTINE_KINDS.flatMap((groupKind) => {
     const group = rows.filter((row) => row.kind === groupKind);
     return group.length === 0
@@ -104,6 +87,28 @@ export function filterQuarantineRows(
       : [{ kind: groupKind, mails: group.length, oldestMs: group[0]?.heldAtMs ?? 0 }];
   });
   return { ...pageAfterCursor(matching, quarantineCursor, query), total: matching.length, kinds };
+}
+
+function matchesQuery(
+  row: QuarantineRow,
+  { search, kind, rule, sender, recipient, beforeMs }: QuarantineQuery,
+): boolean {
+  const searchedTexts = [
+    row.holdId,
+    row.sender,
+    ...row.recipients,
+    row.rule ?? '',
+    row.reason,
+    row.finding ?? '',
+  ];
+  return (
+    (kind === null || row.kind === kind) &&
+    (beforeMs === null || row.heldAtMs <= beforeMs) &&
+    (rule === '' || matchesSearch(rule, row.rule ?? '')) &&
+    matchesSearch(sender, row.sender) &&
+    matchesSearch(recipient, ...row.recipients) &&
+    search.split(/\s+/).every((word) => matchesSearch(word, ...searchedTexts))
+  );
 }
 
 /** Merges the lists of several gateways. */

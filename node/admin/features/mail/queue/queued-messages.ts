@@ -103,30 +103,22 @@ export function buildQueuedList(
   query: QueuedQuery,
   spooled: readonly ListedMessage[] = [],
 ): QueuedList {
-  const { search, domain, sender, state: stateFilter } = query;
+  const { domain } = query;
   const isSelected = domain === '' ? () => true : createDomainMatcher(domain);
-  const words = search.split(/\s+/).filter(Boolean);
+  const matchesFilters = createMessageFilter(query);
   const domains = new Map<string, DomainQueue>();
   const rows: QueuedRow[] = [];
   const nowMs = Date.now();
   for (const state of withSpooled(journaled, spooled)) {
-    if (stateFilter !== null && state.held !== (stateFilter === 'stopped')) continue;
-    const waiting = pendingRecipients(state);
-    const selectedDomains = waiting.map(getDomain).filter(isSelected);
+    if (!matchesFilters(state)) continue;
+    const selectedDomains = pendingRecipients(state).map(getDomain).filter(isSelected);
     if (domain !== '' && selectedDomains.length === 0) continue;
-    if (!matchesSearch(sender, state.sender ?? '')) continue;
-    const { queueId, lastAnswer, encryptedTo = [] } = state;
-    const matchesWord = (word: string): boolean =>
-      encryptedTo.includes(word) || matchesSearch(word, queueId, state.sender ?? '', lastAnswer, ...waiting);
-    if (!words.every(matchesWord)) continue;
     rows.push(toQueuedRow(state));
-    const { queuedAtMs: oldestMs, held } = state;
-    const age = AGE_LIMITS_HOURS.findIndex((hours) => nowMs - oldestMs < hours * HOUR_MS);
-    const ages = AGE_LIMITS_HOURS.map((_, index) => Number(index === age));
     for (const recipientDomain of new Set(selectedDomains)) {
-      const entry = { domain: recipientDomain, mails: 1, stopped: Number(held), oldestMs, ages, lastAnswer };
+      const entry = toDomainQueue(recipientDomain, state, nowMs);
       const existing = domains.get(recipientDomain);
-      domains.set(recipientDomain, existing ? mergeDomains(entry, existing) : entry); // Messages are sorted oldest first.
+      // Messages are sorted oldest first, so the newest reply wins.
+      domains.set(recipientDomain, existing ? mergeDomains(entry, existing) : entry);
     }
   }
   return {
@@ -135,6 +127,36 @@ export function buildQueuedList(
     ...topDomains([...domains.values()]),
     fresh: unjournaledIds.length,
   };
+}
+
+/** Applies every filter except `domain`. */
+function createMessageFilter({
+  search,
+  sender,
+  state: stateFilter,
+}: QueuedQuery): (state: ListedMessage) => boolean {
+  const words = search.split(/\s+/).filter(Boolean);
+  return (state) => {
+    if (stateFilter !== null && state.held !== (stateFilter === 'stopped')) return false;
+    if (!matchesSearch(sender, state.sender ?? '')) return false;
+    const { queueId, lastAnswer, encryptedTo = [] } = state;
+    return words.every(
+      (word) =>
+        encryptedTo.includes(word) ||
+        matchesSearch(word, queueId, state.sender ?? '', lastAnswer, ...pendingRecipients(state)),
+    );
+  };
+}
+
+/** The counts for a single message. */
+function toDomainQueue(
+  domain: string,
+  { queuedAtMs, held, lastAnswer }: ListedMessage,
+  nowMs: number,
+): DomainQueue {
+  const ageGroup = AGE_LIMITS_HOURS.findIndex((hours) => nowMs - queuedAtMs < hours * HOUR_MS);
+  const ages = AGE_LIMITS_HOURS.map((_, index) => Number(index === ageGroup));
+  return { domain, mails: 1, stopped: Number(held), oldestMs: queuedAtMs, ages, lastAnswer };
 }
 
 const topDomains = (domains: DomainQueue[]): Pick<QueuedList, 'domains' | 'hasMoreDomains'> => ({

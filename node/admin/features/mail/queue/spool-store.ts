@@ -15,7 +15,7 @@ import type { QuarantinedMessage, QuarantineStore } from './quarantine-store.ts'
 import type { DomainActionRequest } from './queue-types.ts';
 import { createAddressMatcher, toWaitingMessage } from './queued-messages.ts';
 import { awaitReleaseOutcome } from './release-outcome.ts';
-import { createSpoolView, type SpooledEntry } from './spooled-messages.ts';
+import { type SpooledEntry, SpoolView } from './spooled-messages.ts';
 
 const WORKER_WAIT_MS = 4000; // Wait for a running attempt.
 const RESPONSE_TIMEOUT_MS = 8000; // Shorter than another gateway's timeout for this request.
@@ -53,12 +53,12 @@ const orFailed = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
 export class SpoolStore implements MessageStore<SpooledMessage, QueueAction> {
   readonly #ports: SpoolStorePorts;
   readonly #quarantine: QuarantineStore;
-  readonly #view: ReturnType<typeof createSpoolView>;
+  readonly #view: SpoolView;
 
   constructor(ports: SpoolStorePorts, quarantine: QuarantineStore) {
     this.#ports = ports;
     this.#quarantine = quarantine;
-    this.#view = createSpoolView(ports);
+    this.#view = new SpoolView(ports);
   }
 
   /** Has only the envelopes that `load` or `withEnvelope` has read. */

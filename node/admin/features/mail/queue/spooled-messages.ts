@@ -57,79 +57,105 @@ const listSpoolIds = (layout: Layout): string[] =>
     ? readdirSync(layout.spoolReady).flatMap((name) => parseSpoolFileName(name) ?? [])
     : [];
 
-export function createSpoolView(ports: SpoolPorts) {
-  const { layout, protect } = ports;
-  const cache = new Map<string, CachedEnvelope>();
+export class SpoolView {
+  readonly #ports: SpoolPorts;
+  readonly #cache = new Map<string, CachedEnvelope>();
 
-  async function loadEnvelopes(ids: readonly string[], isProtectUp: boolean): Promise<void> {
+  constructor(ports: SpoolPorts) {
+    this.#ports = ports;
+  }
+
+  /** Returns immediately; envelopes that have not been read yet are empty. */
+  listCached(): SpooledEntry[] {
+    return this.#buildEntries(listSpoolIds(this.#ports.layout), () => '');
+  }
+
+  /** With a large backlog, each call reads some more envelopes, oldest first. */
+  async list(): Promise<SpooledEntry[]> {
+    const { layout, protect } = this.#ports;
+    const state =
+      listSpoolIds(layout).length > 0
+        ? await orNull(protect.listDeferred({}))
+        : { isPaused: false, waits: [] };
+    const waitReasons = new Map(
+      state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
+    );
+    const listedIds =
+      state?.isPaused === false ? await listIdsAfterSettling(layout, waitReasons) : listSpoolIds(layout);
+    const mtimes = readMtimes(layout, listedIds);
+    for (const [id, { mtimeMs }] of this.#cache) if (mtimes.get(id) !== mtimeMs) this.#cache.delete(id);
+    const ids = [...mtimes.keys()].sort();
+    await this.#loadMissingEnvelopes(ids, { isProtectUp: state !== null });
+    const defaultReason = state?.isPaused ? 'mail processing is paused' : 'being processed';
+    return this.#buildEntries(ids, (id) =>
+      state === null ? 'the protect process does not respond' : (waitReasons.get(id) ?? defaultReason),
+    );
+  }
+
+  /** Adds the envelope, if it can be read. */
+  async withEnvelope(message: SpooledEntry): Promise<SpooledEntry> {
+    if (message.held) return message;
+    this.#cache.delete(message.spoolId);
+    await this.#loadEnvelopes([message.spoolId], { isProtectUp: true });
+    return toSpooledEntry(message.spoolId, this.#getEnvelope(message.spoolId), '');
+  }
+
+  #getEnvelope(id: string): SpooledEnvelope {
+    return this.#cache.get(id)?.envelope ?? UNKNOWN_ENVELOPE;
+  }
+
+  /** Stops when the time for a listing is up. Envelopes from the trace are read again once `protect` responds. */
+  async #loadMissingEnvelopes(
+    ids: readonly string[],
+    { isProtectUp }: { isProtectUp: boolean },
+  ): Promise<void> {
+    const fromTraceOnly = isProtectUp ? ids.filter((id) => this.#cache.get(id)?.isFromTrace) : [];
+    const unread = [...ids.filter((id) => !this.#cache.has(id)), ...fromTraceOnly];
+    const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+    for (let offset = 0; offset < unread.length && performance.now() < deadlineMs; offset += BATCH_SIZE)
+      await this.#loadEnvelopes(unread.slice(offset, offset + BATCH_SIZE), { isProtectUp });
+  }
+
+  async #loadEnvelopes(ids: readonly string[], { isProtectUp }: { isProtectUp: boolean }): Promise<void> {
+    const { layout, protect } = this.#ports;
     const mtimes = ids.map((id) => readMtime(layout, id));
     const decrypted = isProtectUp ? await orNull(protect.envelopes({ spoolIds: ids })) : null;
     const undecryptedIds = ids.filter((_, i) => !decrypted?.[i]);
-    const fromTrace = await envelopesFromTrace(ports, undecryptedIds);
+    const fromTrace = await envelopesFromTrace(this.#ports, undecryptedIds);
     for (const [i, id] of ids.entries()) {
       const mtimeMs = mtimes[i];
       const envelope = decrypted?.[i] ?? fromTrace.get(id);
       if (mtimeMs !== undefined && envelope)
-        cache.set(id, { mtimeMs, envelope, isFromTrace: !decrypted?.[i] });
+        this.#cache.set(id, { mtimeMs, envelope, isFromTrace: !decrypted?.[i] });
     }
   }
 
-  function buildEntries(ids: readonly string[], getReason: (id: string) => string): SpooledEntry[] {
-    const listedIds = new Set(ids);
-    const stopped = listQuarantineEntries(layout).flatMap(
-      ({ holdId, spoolId, metadata, cause }): SpooledEntry[] => {
-        if (!metadata || cause !== 'stopped') return [];
-        const queueId = listedIds.has(spoolId) ? holdId : unprocessedQueueId(spoolId);
-        listedIds.add(spoolId);
-        const envelope = { ...metadata, mayBounce: metadata.sender !== null };
-        return [{ ...toSpooledEntry(spoolId, envelope, STOPPED), queueId, held: true, holdId }];
-      },
-    );
-    return [
-      ...ids.map((id) => toSpooledEntry(id, cache.get(id)?.envelope ?? UNKNOWN_ENVELOPE, getReason(id))),
-      ...stopped,
-    ];
+  #buildEntries(ids: readonly string[], getReason: (id: string) => string): SpooledEntry[] {
+    const stopped = listStoppedEntries(this.#ports.layout, ids);
+    return [...ids.map((id) => toSpooledEntry(id, this.#getEnvelope(id), getReason(id))), ...stopped];
   }
+}
 
-  return {
-    /** Returns immediately; envelopes that have not been read yet are empty. */
-    listCached: (): SpooledEntry[] => buildEntries(listSpoolIds(layout), () => ''),
-    /** With a large backlog, each call reads some more envelopes, oldest first. */
-    async list(): Promise<SpooledEntry[]> {
-      const state =
-        listSpoolIds(layout).length > 0
-          ? await orNull(protect.listDeferred({}))
-          : { isPaused: false, waits: [] };
-      const waitReasons = new Map(
-        state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
-      );
-      const mtimes = new Map<string, number>();
-      const listedIds =
-        state?.isPaused === false ? await listIdsAfterSettling(layout, waitReasons) : listSpoolIds(layout);
-      for (const id of listedIds) {
-        const mtimeMs = readMtime(layout, id);
-        if (mtimeMs !== undefined) mtimes.set(id, mtimeMs);
-      }
-      for (const [id, { mtimeMs }] of cache) if (mtimes.get(id) !== mtimeMs) cache.delete(id);
-      const ids = [...mtimes.keys()].sort();
-      const fromTraceOnly = state === null ? [] : ids.filter((id) => cache.get(id)?.isFromTrace);
-      const unread = [...ids.filter((id) => !cache.has(id)), ...fromTraceOnly];
-      const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
-      for (let offset = 0; offset < unread.length && performance.now() < deadlineMs; offset += BATCH_SIZE)
-        await loadEnvelopes(unread.slice(offset, offset + BATCH_SIZE), state !== null);
-      const defaultReason = state?.isPaused ? 'mail processing is paused' : 'being processed';
-      return buildEntries(ids, (id) =>
-        state === null ? 'the protect process does not respond' : (waitReasons.get(id) ?? defaultReason),
-      );
-    },
-    /** Adds the envelope, if it can be read. */
-    async withEnvelope(message: SpooledEntry): Promise<SpooledEntry> {
-      if (message.held) return message;
-      cache.delete(message.spoolId);
-      await loadEnvelopes([message.spoolId], true);
-      return toSpooledEntry(message.spoolId, cache.get(message.spoolId)?.envelope ?? UNKNOWN_ENVELOPE, '');
-    },
-  };
+/** Omits the files that no longer exist. */
+function readMtimes(layout: Layout, ids: readonly string[]): Map<string, number> {
+  const mtimes = new Map<string, number>();
+  for (const id of ids) {
+    const mtimeMs = readMtime(layout, id);
+    if (mtimeMs !== undefined) mtimes.set(id, mtimeMs);
+  }
+  return mtimes;
+}
+
+/** A part goes by its hold ID if another entry already has its message's queue ID. */
+function listStoppedEntries(layout: Layout, spooledIds: readonly string[]): SpooledEntry[] {
+  const listedIds = new Set(spooledIds);
+  return listQuarantineEntries(layout).flatMap(({ holdId, spoolId, metadata, cause }): SpooledEntry[] => {
+    if (!metadata || cause !== 'stopped') return [];
+    const queueId = listedIds.has(spoolId) ? holdId : unprocessedQueueId(spoolId);
+    listedIds.add(spoolId);
+    const envelope = { ...metadata, mayBounce: metadata.sender !== null };
+    return [{ ...toSpooledEntry(spoolId, envelope, STOPPED), queueId, held: true, holdId }];
+  });
 }
 
 /** Omits recipients that are quarantined or have a final decision, since they are no longer in the spool. */

@@ -93,17 +93,22 @@ export function createTestMessage(channel: string, settings: Settings, nowMs: nu
 }
 
 function severityLabel({ event, severity }: AlertMessage): string {
-  if (event === 'test' || event === 'ended') return event === 'test' ? 'Test' : 'Resolved';
-  const label = severity === 'red' ? 'Critical' : 'Warning';
+  if (event === 'test') return 'Test';
+  if (event === 'ended') return 'Resolved';
   if (event === 'incident') return severity === 'red' ? 'Critical incident' : 'Incident';
+  const label = severity === 'red' ? 'Critical' : 'Warning';
   return event === 'reminder' ? `${label} (still active)` : label;
+}
+
+/** Critical alerts come first, then warnings, then resolved alerts. */
+function urgencyRank({ event, severity }: AlertMessage): number {
+  if (event === 'ended') return 2;
+  return severity === 'amber' ? 1 : 0;
 }
 
 /** The email subject, which names the most severe alert. */
 export function formatSubject(messages: readonly AlertMessage[]): string {
-  const rank = ({ event, severity }: AlertMessage): number =>
-    event === 'ended' ? 2 : Number(severity === 'amber');
-  const [first, ...others] = messages.toSorted((a, b) => rank(a) - rank(b));
+  const [first, ...others] = messages.toSorted((a, b) => urgencyRank(a) - urgencyRank(b));
   if (first === undefined) return '';
   const more = others.length > 0 ? ` (and ${others.length} more)` : '';
   return `[Sealgate ${first.gateway}] ${severityLabel(first)}: ${first.summary}${more}`;

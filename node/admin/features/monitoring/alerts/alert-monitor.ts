@@ -7,50 +7,37 @@
 
 import { join } from 'node:path';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
-import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { Incident } from '#node/admin/features/monitoring/incidents/incident-history.ts';
 import type { IncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { collectAlerts } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
-import { type AlertMessage, createTestMessage, toAlertMessage, toIncidentMessage } from './alert-messages.ts';
-import { channelProblem, createAlertSenders, type SenderDeps } from './alert-senders.ts';
+import { createTestMessage } from './alert-messages.ts';
+import { createNotifier, type NotifierDeps } from './alert-notifier.ts';
 import {
   type AlertNotice,
   type AlertRecord,
+  type AlertState,
   alertKey,
   createAlertState,
   expireHistory,
   forgetRemovedChannels,
   listDueNotices,
   listSentAlerts,
-  markNotified,
   markPending,
   recordsSchema,
   updateAlertState,
 } from './alert-state.ts';
 
-const BATCH_SIZE = 12; // Fits the size limit of `fetch` even with the longest texts. The rest follows on the next poll.
-const RETRY_MS_MAX = 15 * MINUTE_MS; // The retry delay equals the time since the first failure, so it doubles up to this limit.
-
-export interface MonitorDeps extends SenderDeps {
-  readonly log: Log;
+export interface MonitorDeps extends NotifierDeps {
   readonly incidents: Pick<IncidentTracker, 'noteSentAlerts' | 'listDue' | 'markSent' | 'history'>;
   isLeader(): Promise<boolean>;
-}
-
-/** A channel's delivery state on this gateway since `web` started. */
-export interface ChannelHealth {
-  readonly sentAtMs: number | null;
-  readonly failure: { readonly sinceMs: number; readonly lastMs: number; readonly problem: string } | null;
 }
 
 export type AlertMonitor = ReturnType<typeof createAlertMonitor>;
@@ -88,12 +75,12 @@ export function createAlertMonitor(deps: MonitorDeps) {
         const alert = scrub(JSON.stringify(record.alarm), record.sinceMs);
         return alert === null ? record : { ...record, alarm: JSON.parse(alert) as AlertRecord['alarm'] };
       });
-      file.write(state.records, true);
+      file.write(state.records, { force: true });
     },
     expire({ nowMs: atMs, beforeMs }: TraceExpiry): void {
       const count = state.records.length;
       expireHistory(state, atMs, beforeMs);
-      if (state.records.length < count) file.write(state.records, true);
+      if (state.records.length < count) file.write(state.records, { force: true });
     },
     /** This gateway's alerts and the cluster's incidents, oldest first. */
     history: (): readonly (AlertRecord | Incident)[] =>
@@ -102,11 +89,7 @@ export function createAlertMonitor(deps: MonitorDeps) {
 }
 
 /** Returns the notices that this gateway must send to each channel now. */
-async function selectBatches(
-  deps: MonitorDeps,
-  state: ReturnType<typeof createAlertState>,
-  channels: readonly AlertChannel[],
-) {
+async function selectBatches(deps: MonitorDeps, state: AlertState, channels: readonly AlertChannel[]) {
   const { settings, nowMs } = deps;
   const due = channels.map((channel) => listDueNotices(state, channel, nowMs(), settings.alarms));
   const isClusterWide = ({ event, record }: AlertNotice): boolean =>
@@ -121,99 +104,12 @@ async function selectBatches(
   }));
 }
 
-/** Sends notices and incidents to the channels, and backs off while a channel fails. */
-function createNotifier(deps: MonitorDeps) {
-  const { settings, nowMs, incidents } = deps;
-  const senders = createAlertSenders(deps);
-  const { health, recordAttempt } = createHealthTracker(deps);
-  /** Channels whose last failure concerned an incident. Their next alert is sent without waiting for the retry delay. */
-  const failedOnIncident = new WeakSet<AlertChannel>();
-
-  async function attempt(channel: AlertChannel, messages: readonly AlertMessage[]): Promise<string | null> {
-    const configProblem = channelProblem(deps, channel);
-    if (configProblem !== null) return configProblem;
-    const problem = await senders.send(channel, messages).then(() => null, errorText);
-    recordAttempt(channel, problem);
-    return problem;
-  }
-
-  function isRetryDue(channel: AlertChannel): boolean {
-    const { failure } = health(channel);
-    // Queueing an email puts no load on another server, so it is retried on every poll.
-    if (failure === null || channel.kind === 'mail') return true;
-    return nowMs() >= failure.lastMs + Math.min(failure.lastMs - failure.sinceMs, RETRY_MS_MAX);
-  }
-
-  /** Incidents are sent separately, so that a receiver that rejects their event still gets every alert at once. */
-  async function notify(channel: AlertChannel, due: readonly AlertNotice[]): Promise<void> {
-    if (due.length > 0) {
-      if (!isRetryDue(channel) && !failedOnIncident.has(channel)) return;
-      failedOnIncident.delete(channel);
-      const notices = due.slice(0, BATCH_SIZE);
-      const messages = notices.map(({ event, record }) => toAlertMessage(event, record, settings));
-      if ((await attempt(channel, messages)) !== null) return;
-      markNotified(notices, channel.name, nowMs());
-    }
-    const dueIncidents = incidents.listDue(channel.name).slice(0, BATCH_SIZE);
-    if (dueIncidents.length === 0 || !isRetryDue(channel)) return;
-    const messages = dueIncidents.map((incident) => toIncidentMessage(incident, settings));
-    if ((await attempt(channel, messages)) === null) await incidents.markSent(dueIncidents, channel.name);
-    else failedOnIncident.add(channel);
-  }
-
-  return {
-    notify,
-    attempt,
-    health,
-    prepare: (channels: readonly AlertChannel[]) => senders.prepare(channels),
-  };
-}
-
-/** Keyed by the read model's channel object, so editing a channel resets its state. */
-function createHealthTracker(deps: MonitorDeps) {
-  const { log, nowMs } = deps;
-  const lastResults = new WeakMap<AlertChannel, ChannelHealth>();
-  const blockedSince = new WeakMap<AlertChannel, number>();
-  const lastResult = (channel: AlertChannel): ChannelHealth =>
-    lastResults.get(channel) ?? { sentAtMs: null, failure: null };
-  return {
-    /** A configuration problem counts from when it is first seen, not from the first alert that it blocks. */
-    health(channel: AlertChannel): ChannelHealth {
-      const problem = channelProblem(deps, channel);
-      if (problem === null) {
-        blockedSince.delete(channel);
-        return lastResult(channel);
-      }
-      const sinceMs = blockedSince.get(channel) ?? nowMs();
-      blockedSince.set(channel, sinceMs);
-      return { ...lastResult(channel), failure: { sinceMs, lastMs: sinceMs, problem } };
-    },
-    /** Records the result of a delivery attempt. */
-    recordAttempt(channel: AlertChannel, problem: string | null): void {
-      const { sentAtMs, failure } = lastResult(channel);
-      const lastMs = nowMs();
-      if (problem === null) {
-        lastResults.set(channel, { sentAtMs: lastMs, failure: null });
-        return;
-      }
-      lastResults.set(channel, {
-        sentAtMs,
-        failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem },
-      });
-      if (problem !== failure?.problem) log.warn({ channel: channel.name, problem }, 'cannot send alerts');
-    },
-  };
-}
-
-const errorText = (error: Error & { code?: string }): string =>
-  error.message || (error.code ?? 'no connection');
-
 function openHistoryFile({ layout, log }: Pick<MonitorDeps, 'layout' | 'log'>) {
   const path = join(layout.web, 'alarms.json');
   let lastWritten = '[]';
   return {
     read: (): AlertRecord[] => readJsonFile(path, recordsSchema) ?? [],
-    write(records: readonly AlertRecord[], force = false): void {
+    write(records: readonly AlertRecord[], { force = false } = {}): void {
       // An active alert's parameters, such as free space, change on every poll. They are saved with its next state change.
       const states = JSON.stringify(
         records.map(({ alarm: alert, ...state }) => [alertKey(alert), alert.severity, state]),

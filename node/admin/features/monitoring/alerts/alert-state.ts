@@ -84,39 +84,75 @@ export function updateAlertState(
   nowMs: number,
   timing: Timing,
 ): AlertRecord[] {
-  const { seenSince, absentSince } = state;
-  const active = new Map<string, Alert>();
-  for (const alert of alerts) if (!active.has(alertKey(alert))) active.set(alertKey(alert), alert); // The most severe comes first.
+  const active = indexByKey(alerts);
+  for (const key of state.seenSince.keys()) if (!active.has(key)) state.seenSince.delete(key);
+
+  const open = state.records.filter(({ endedAtMs }) => endedAtMs === null);
   const isMasked = alerts.some(({ code }) => MASKING_CODES.includes(code));
-  const changed: AlertRecord[] = [];
-  for (const key of seenSince.keys()) if (!active.has(key)) seenSince.delete(key);
-  for (const record of state.records.filter(({ endedAtMs }) => endedAtMs === null)) {
+  const resolved: AlertRecord[] = [];
+  for (const record of open) {
     const key = alertKey(record.alarm);
     const current = active.get(key);
     active.delete(key);
     record.alarm = current ?? record.alarm;
-    const absentSinceMs = absentSince.get(key) ?? nowMs;
-    if (current || isMasked || isHidden(record.alarm, alerts)) absentSince.delete(key);
-    else if (nowMs - absentSinceMs < timing.endAfterMs) absentSince.set(key, absentSinceMs);
-    else {
-      absentSince.delete(key);
-      record.endedAtMs = absentSinceMs;
-      changed.push(record);
+    if (current || isMasked || isHidden(record.alarm, alerts)) {
+      state.absentSince.delete(key);
+      continue;
     }
+    record.endedAtMs = noteAbsence(state, key, nowMs, timing);
+    if (record.endedAtMs !== null) resolved.push(record);
   }
-  for (const [key, alert] of active) {
+
+  const raised = raiseDueAlerts(state, active, nowMs, timing);
+  state.records = withoutOldestResolved([...state.records, ...raised]);
+  return [...resolved, ...raised];
+}
+
+/** Of several alerts with one key, keeps the first, which is the most severe. */
+function indexByKey(alerts: readonly Alert[]): Map<string, Alert> {
+  const byKey = new Map<string, Alert>();
+  for (const alert of alerts) if (!byKey.has(alertKey(alert))) byKey.set(alertKey(alert), alert);
+  return byKey;
+}
+
+/** Returns when the alert ended, or null if it has not been absent for long enough. */
+function noteAbsence(
+  { absentSince }: AlertState,
+  key: string,
+  nowMs: number,
+  { endAfterMs }: Timing,
+): number | null {
+  const sinceMs = absentSince.get(key) ?? nowMs;
+  if (nowMs - sinceMs < endAfterMs) {
+    absentSince.set(key, sinceMs);
+    return null;
+  }
+  absentSince.delete(key);
+  return sinceMs;
+}
+
+/** Returns new records for the alerts that are urgent or have been active for long enough. */
+function raiseDueAlerts(
+  { seenSince }: AlertState,
+  unraised: ReadonlyMap<string, Alert>,
+  nowMs: number,
+  { raiseAfterMs }: Timing,
+): AlertRecord[] {
+  const raised: AlertRecord[] = [];
+  for (const [key, alert] of unraised) {
     const sinceMs = seenSince.get(key) ?? nowMs;
     seenSince.set(key, sinceMs);
-    if (!alert.isUrgent && nowMs - sinceMs < timing.raiseAfterMs) continue;
+    if (!alert.isUrgent && nowMs - sinceMs < raiseAfterMs) continue;
     seenSince.delete(key);
-    const record = { alarm: alert, sinceMs, endedAtMs: null, told: {} }; // legacy name
-    state.records.push(record);
-    changed.push(record);
+    raised.push({ alarm: alert, sinceMs, endedAtMs: null, told: {} }); // legacy name
   }
-  const resolved = state.records.filter(({ endedAtMs }) => endedAtMs !== null);
+  return raised;
+}
+
+function withoutOldestResolved(records: readonly AlertRecord[]): AlertRecord[] {
+  const resolved = records.filter(({ endedAtMs }) => endedAtMs !== null);
   const retained = new Set(resolved.slice(-RESOLVED_RECORDS_MAX));
-  state.records = state.records.filter((record) => record.endedAtMs === null || retained.has(record));
-  return changed;
+  return records.filter((record) => record.endedAtMs === null || retained.has(record));
 }
 
 /** Alert texts contain addresses, so resolved alerts also expire with the message traces, at `beforeMs`. */

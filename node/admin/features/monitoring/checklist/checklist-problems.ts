@@ -84,36 +84,13 @@ function listExampleNames({ models }: ChecklistFacts): string[] {
 export function checklistProblems(
   checklistFacts: ChecklistFacts,
 ): Record<ChecklistItem, ChecklistProblem | null> {
-  const { models, settings, nowMs, gateways, drill } = checklistFacts;
-  const names = gateways.map(({ name }) => name);
-  const unreachable = gateways.filter(({ facts }) => facts === null).map(({ name }) => name);
-  const reportedProblem = (fact: keyof GatewayFacts, code: string): ChecklistProblem | null =>
-    problemWith(
-      gateways.flatMap(({ facts }) => facts?.[fact] ?? []),
-      code,
-    ) ?? problemWith(unreachable, 'unreachable');
+  const { models, settings, gateways } = checklistFacts;
+  const reportedProblem = (fact: keyof GatewayFacts, code: string): ChecklistProblem | null => {
+    const names = gateways.flatMap(({ facts }) => facts?.[fact] ?? []);
+    return problemWith(names, code) ?? unreachableProblem(checklistFacts);
+  };
   const domains = [...models.users.domains()].map(({ domain }) => domain);
   const unsigned = domains.filter((domain) => !models.dkim.getSigningKeys(domain));
-  const filterGatewaysByBackup = (
-    matches: (status: ReturnType<typeof getBackupStatus>) => boolean,
-  ): string[] =>
-    names.filter((node) => matches(getBackupStatus({ models, settings: { ...settings, node } }, nowMs)));
-  const failed = filterGatewaysByBackup((status) => status.failed !== null);
-  // A backup to an earlier target says nothing about the current one.
-  const destinationChangedAt = models.backups.planState?.destinationChangedAt ?? 0;
-  const notBackedUp = filterGatewaysByBackup(
-    ({ lastTested, isOld: isStale }) => !lastTested || lastTested.begunAt < destinationChangedAt || isStale,
-  );
-  const notDrilled = names.filter((name) => !drill?.gateways.includes(name));
-  const failedRoutes = gateways.flatMap(({ name, facts }) =>
-    (facts?.failedRoutes ?? []).map((route) => `${name}: ${route}`),
-  );
-  const withUntestedRoutes = gateways
-    .filter(({ facts }) => facts?.failedRoutes === null)
-    .map(({ name }) => name);
-  const administrators = listGatewayApprovers(models).filter(
-    (operator) => operator.roles.includes('administrator') && hasOwnCredentials(models, operator),
-  );
   const hasDeadLinks = checklistFacts.findings.some(({ code }) => DEAD_LINK_CODES.includes(code));
   return {
     'ca-name': problemWith(listExampleNames(checklistFacts), 'exampleCa'),
@@ -124,10 +101,7 @@ export function checklistProblems(
     'trust-store': problemIf(!trustsExternalCas(checklistFacts), 'noRoots'),
     dkim: problemIf(domains.length === 0, 'noDomains') ?? problemWith(unsigned, 'unsigned'),
     'inbound-checks': reportedProblem('uncheckedListeners', 'unchecked'),
-    backup:
-      problemIf(!models.backups.planState?.plan.everyHours, 'noBackupSchedule') ??
-      problemWith(failed, 'backupFailed') ??
-      problemWith(notBackedUp, 'noRecentBackup'),
+    backup: backupProblem(checklistFacts),
     alerts:
       problemIf(models.alertChannels.all().length === 0, 'noChannels') ??
       reportedProblem('failingChannels', 'channelFailing'),
@@ -135,26 +109,72 @@ export function checklistProblems(
       !effectiveSignInPolicy(models.signIn.settings.policy, settings.tryOut).secondFactor,
       'factorOptional',
     ),
-    'content-protection':
-      problemIf(!models.approvals.protectsContent, 'contentUnprotected') ??
-      problemIf(administrators.length < 2, 'oneAdministrator'),
+    'content-protection': contentProtectionProblem(checklistFacts),
     https: reportedProblem('withoutHttps', 'noHttps'),
     roles: problemIf(!models.roleSplit.isConfirmed, 'rolesNotReviewed'),
-    isolation: problemWith(
-      models.organisations
-        .names()
-        .slice(1)
-        .filter((name) => !models.organisations.isIsolated(name)),
-      'notIsolated',
-    ),
-    failover:
-      problemIf(names.length < 2, 'singleGateway') ??
-      problemWith(failedRoutes, 'routesFailed') ??
-      problemIf(drill?.state === 'failed', 'drillFailed') ??
-      problemWith(drill?.state === 'passed' ? notDrilled : names, 'notDrilled') ??
-      problemWith(unreachable, 'unreachable') ??
-      problemWith(withUntestedRoutes, 'routesUntested'),
+    isolation: isolationProblem(checklistFacts),
+    failover: failoverProblem(checklistFacts),
   };
+}
+
+function unreachableProblem({ gateways }: ChecklistFacts): ChecklistProblem | null {
+  const names = gateways.filter(({ facts }) => facts === null).map(({ name }) => name);
+  return problemWith(names, 'unreachable');
+}
+
+function backupProblem({ models, settings, nowMs, gateways }: ChecklistFacts): ChecklistProblem | null {
+  const names = gateways.map(({ name }) => name);
+  const filterGatewaysByBackup = (
+    matches: (status: ReturnType<typeof getBackupStatus>) => boolean,
+  ): string[] =>
+    names.filter((node) => matches(getBackupStatus({ models, settings: { ...settings, node } }, nowMs)));
+  const failed = filterGatewaysByBackup((status) => status.failed !== null);
+  // A backup to an earlier target says nothing about the current one.
+  const destinationChangedAt = models.backups.planState?.destinationChangedAt ?? 0;
+  const notBackedUp = filterGatewaysByBackup(
+    ({ lastTested, isOld: isStale }) => !lastTested || lastTested.begunAt < destinationChangedAt || isStale,
+  );
+  return (
+    problemIf(!models.backups.planState?.plan.everyHours, 'noBackupSchedule') ??
+    problemWith(failed, 'backupFailed') ??
+    problemWith(notBackedUp, 'noRecentBackup')
+  );
+}
+
+function contentProtectionProblem({ models }: ChecklistFacts): ChecklistProblem | null {
+  const administrators = listGatewayApprovers(models).filter(
+    (operator) => operator.roles.includes('administrator') && hasOwnCredentials(models, operator),
+  );
+  return (
+    problemIf(!models.approvals.protectsContent, 'contentUnprotected') ??
+    problemIf(administrators.length < 2, 'oneAdministrator')
+  );
+}
+
+function isolationProblem({ models: { organisations } }: ChecklistFacts): ChecklistProblem | null {
+  const addedOrganisations = organisations.names().slice(1);
+  const notIsolated = addedOrganisations.filter((name) => !organisations.isIsolated(name));
+  return problemWith(notIsolated, 'notIsolated');
+}
+
+function failoverProblem(checklistFacts: ChecklistFacts): ChecklistProblem | null {
+  const { gateways, drill } = checklistFacts;
+  const names = gateways.map(({ name }) => name);
+  const notDrilled = names.filter((name) => !drill?.gateways.includes(name));
+  const failedRoutes = gateways.flatMap(({ name, facts }) =>
+    (facts?.failedRoutes ?? []).map((route) => `${name}: ${route}`),
+  );
+  const withUntestedRoutes = gateways
+    .filter(({ facts }) => facts?.failedRoutes === null)
+    .map(({ name }) => name);
+  return (
+    problemIf(names.length < 2, 'singleGateway') ??
+    problemWith(failedRoutes, 'routesFailed') ??
+    problemIf(drill?.state === 'failed', 'drillFailed') ??
+    problemWith(drill?.state === 'passed' ? notDrilled : names, 'notDrilled') ??
+    unreachableProblem(checklistFacts) ??
+    problemWith(withUntestedRoutes, 'routesUntested')
+  );
 }
 
 /** Links, signatures and sample data are not checked in demo mode, so no item is done yet. */

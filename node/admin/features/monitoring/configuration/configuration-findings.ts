@@ -1,19 +1,12 @@
 /** Runs the configuration check for the published rules or for a planned state, and reports its findings as alerts. */
 
-import { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
 import {
-  type AddInAccessProblem,
   type ConfigurationFacts,
   checkConfiguration,
   FINDING_ITEMS,
   type Finding,
   type SenderDomain,
-  type ServerProblem,
-  type Site,
 } from '#domain/admin/configuration-check/configuration-check.ts';
-import { findLinkProblem } from '#domain/admin/configuration-check/link-host.ts';
-import { hostKey } from '#domain/admin/system/shared-certificates.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import { findIssuerForAddress } from '#domain/pki/certificates/external-issuers.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
@@ -21,18 +14,13 @@ import { type Alert, type AlertSource, createAlert } from '#node/admin/server/ap
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { createRowFinder } from '#node/mail/routing/mailer-table.ts';
-import { getAddInUrl, isAddInSupported } from '#node/partners/add-in/add-in-url.ts';
 import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
 import { listPublicSigners, PUBLIC_PROTOCOLS } from '#node/pki/keyring/public-signers.ts';
-import { isLoopback } from '#node/platform/config/address-syntax.ts';
-import { addressesOverlap, listOpenPorts } from '#node/platform/config/listening-ports.ts';
-import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { hasPublicRoot } from '#node/platform/fetch/public-cas.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { checkAddIn, findServerProblems } from './server-problems.ts';
 
 type Deps = Pick<ServiceDeps, 'models' | 'settings' | 'nowMs'>;
-type ServerDeps = Pick<Deps, 'models' | 'settings'>;
 
 export interface ConfigurationFinding extends Alert {
   /** The item of the go-live checklist that lists it. */
@@ -68,7 +56,6 @@ const REMEDIES: Readonly<Record<NonNullable<Finding['source']>, { page: string; 
   certificate: { page: '/system/certificates', command: 'system certificates' },
 };
 
-const HTTPS_PORT = 443;
 const BUILT_IN_LISTENER = { page: '/system/settings', command: 'webmail enable --address 0.0.0.0' };
 
 /** Amber, because mail keeps flowing: a red alert would also block failover drills. */
@@ -195,103 +182,4 @@ function listSampleRecipients({ certificates, partnerKeys, keyAssignments }: Rea
         status !== 'distrusted' && isSample(importedBy, `openpgp/${fingerprint}`),
     );
   return [...(hasCertificate ? [DEMO_PARTNER] : []), ...(hasKey ? [DEMO_PARTNER_PGP] : [])];
-}
-
-/**
- * Checks whether the gateway's own portal or webmail server can answer a recipient's browser. Empty if it can, or if
- * the site may be served by another machine or through a proxy.
- */
-function findServerProblems(
-  deps: ServerDeps,
-  site: Site,
-  url: string | null,
-  webmailUrl: string | null,
-): ServerProblem[] {
-  const { models, settings } = deps;
-  const listener = settings[site];
-  // In a cluster, another gateway may run the portal.
-  if (!listener) return site === 'portal' && models.gateways.members.length < 2 ? ['off'] : [];
-  if (site === 'webmail' && (settings.webmail?.builtIn === false || hasSeparateWebmailServer(deps)))
-    return [];
-  const { address, port, behindTls, trustedProxies, proxyProtocol = [], tlsCertificate } = listener;
-  if (behindTls || trustedProxies.length > 0) return [];
-  const isDirect = proxyProtocol.length === 0;
-  const link = URL.parse(url ?? '');
-  const linkPort = link?.protocol === 'https:' ? Number(link.port || HTTPS_PORT) : port;
-  // A load balancer that passes TLS through sees only the host and the port too.
-  const isWebmailUrl =
-    site === 'portal' && link !== null && link.origin === URL.parse(webmailUrl ?? '')?.origin;
-  const leadsToOtherServer = (): boolean =>
-    linkPort !== port &&
-    listOpenPorts(settings).some(
-      (other) => other.port === linkPort && addressesOverlap(other.address, address),
-    );
-  const certificateProblem = findCertificateProblem(models, site, link?.hostname ?? null, tlsCertificate);
-  const problems: ServerProblem[] = [];
-  if (isDirect && isLoopback(address)) problems.push('loopback');
-  if (isWebmailUrl) problems.push('webmailUrl');
-  if (certificateProblem && certificateProblem !== 'untrusted') problems.push(certificateProblem);
-  if (isDirect && !isWebmailUrl && leadsToOtherServer()) problems.push('otherPort');
-  if (certificateProblem === 'untrusted') problems.push(certificateProblem);
-  return problems;
-}
-
-/** `host` is null while the site has no URL. */
-function findCertificateProblem(
-  models: ReadModels,
-  site: Site,
-  host: string | null,
-  tlsCertificate: string | undefined,
-): ServerProblem | null {
-  const sharedChain = (server: string) => models.sharedCertificates.get(server).certificate?.chain;
-  const shared = sharedChain(site);
-  if (tlsCertificate === undefined && shared === undefined) return 'noCertificate';
-  if (host === null) return null;
-  let presented: string | undefined;
-  try {
-    presented = [sharedChain(hostKey(site, host)), tlsCertificate && readPemFile(tlsCertificate), shared]
-      .filter((pem) => pem !== undefined)
-      .find((pem) => coversHost(new X509Certificate(pem), host));
-  } catch {
-    return null; // An invalid file raises the alert `setting-ignored`.
-  }
-  if (presented === undefined) return 'mismatch';
-  return hasPublicRoot(presented) ? null : 'untrusted';
-}
-
-/** Whether mail clients can reach the add-in, and at which URL. */
-export function checkAddIn(deps: ServerDeps): NonNullable<ConfigurationFacts['addIn']> {
-  const url = getAddInUrl(deps.models, deps.settings);
-  return { url, problems: findAddInProblems(deps, url) };
-}
-
-function findAddInProblems(deps: ServerDeps, url: string | null): AddInAccessProblem[] {
-  const { models, settings } = deps;
-  const isLocal = url !== null && findLinkProblem(url) === 'loopback';
-  const serverProblems = findServerProblems(deps, 'portal', isLocal ? null : url, models.webmail.policy.url);
-  const isOff = serverProblems.includes('off');
-  const problems: AddInAccessProblem[] = isOff ? ['off'] : [];
-  if (settings.tryOut) {
-    // The mail client runs on the same machine, where the portal needs neither a URL nor a certificate.
-    if (url === null && !isOff) problems.push('noUrl');
-  } else {
-    if (url === null) problems.push('noUrl');
-    if (isLocal) problems.push('loopbackUrl');
-    if (!isOff) problems.push(...serverProblems);
-    else if (!models.sharedCertificates.get('portal').certificate) problems.push('noCertificate');
-  }
-  return isAddInSupported(models) ? problems : [...problems, 'logFormat'];
-}
-
-function hasSeparateWebmailServer({ models, settings }: ServerDeps): boolean {
-  const ownHost = settings.webmail?.linkHost ?? settings.hostname;
-  return models.webmail.servers().some(({ isBuiltIn, host }) => !isBuiltIn && host !== ownHost);
-}
-
-function coversHost(certificate: X509Certificate, host: string): boolean {
-  const address = host.replace(/^\[|\]$/g, '');
-  const match = isIP(address)
-    ? certificate.checkIP(address)
-    : certificate.checkHost(host, { subject: 'never' });
-  return match !== undefined;
 }

@@ -105,10 +105,16 @@ function describeEffects(causes: readonly Observation[], { observations }: Surve
   };
 }
 
+interface FindingDetails {
+  readonly severity: Alert['severity'];
+  readonly code: AlertCode;
+  readonly facts: Alert['facts'];
+  readonly isSilent?: boolean;
+}
+
 function toFinding(
   group: readonly Observation[],
-  [severity, code, facts]: readonly [Alert['severity'], AlertCode, Alert['facts']],
-  isSilent: boolean,
+  { severity, code, facts, isSilent = false }: FindingDetails,
 ): Finding {
   return {
     alert: createAlert(facts.withoutMajority ? 'red' : severity, code, facts),
@@ -133,7 +139,7 @@ function decideOnce(
 
 /** Every crash is named by exactly one incident, even if it overlaps another that has been reported without it. */
 function decideCrash(own: Observation, survey: Survey): Decision | null {
-  const { observations, gateways, silent, isCrashReported } = survey;
+  const { observations, isCrashReported } = survey;
   if (isCrashReported(own.id)) return { group: [own], finding: null };
   const isSimultaneous = (other: Observation): boolean =>
     other.kind === 'crash' &&
@@ -148,6 +154,11 @@ function decideCrash(own: Observation, survey: Survey): Decision | null {
   const isFirstOfGateway = (crash: Observation): boolean =>
     crash === simultaneous.find(({ gateway }) => gateway === crash.gateway);
   const group = [own, ...simultaneous.filter(isFirstOfGateway)];
+  return decideOnce(own, group, () => toCrashFinding(group, survey));
+}
+
+function toCrashFinding(group: readonly Observation[], survey: Survey): Finding {
+  const { observations, gateways, silent } = survey;
   const lastMs = Math.max(...group.map(({ sinceMs }) => sinceMs));
   const downtimes = observations.filter(
     (item) => isGatewayDown(item) && item.sinceMs <= lastMs && lastMs <= endTime(item),
@@ -161,17 +172,20 @@ function decideCrash(own: Observation, survey: Survey): Decision | null {
         item.isNotified &&
         isDuring(item.sinceMs, crash),
     );
-  return decideOnce(own, group, () => {
-    const names = listNames(group.map(({ gateway }) => gateway));
-    const isSilent = group.every(wasNotified);
-    if (gateways.length > 1 && gateways.every(wasDown)) {
-      const outage = toFinding(group, ['red', 'cluster-outage', { names }], isSilent);
-      // It lasts from the last failure until the first gateway is back, which need not be one that crashed.
-      return { ...outage, sinceMs: lastMs, endedAtMs: Math.min(outage.endedAtMs, ...downtimes.map(endTime)) };
-    }
-    const hasSurvivor = gateways.some((name) => !silent.includes(name) && !wasDown(name));
-    const facts = { names, ...describeEffects(group, survey) };
-    return toFinding(group, [hasSurvivor ? 'amber' : 'red', 'gateway-crashed', facts], isSilent);
+  const names = listNames(group.map(({ gateway }) => gateway));
+  const isSilent = group.every(wasNotified);
+  if (gateways.length > 1 && gateways.every(wasDown)) {
+    const outage = toFinding(group, { severity: 'red', code: 'cluster-outage', facts: { names }, isSilent });
+    // It lasts from the last failure until the first gateway is back, which need not be one that crashed.
+    return { ...outage, sinceMs: lastMs, endedAtMs: Math.min(outage.endedAtMs, ...downtimes.map(endTime)) };
+  }
+  const hasSurvivor = gateways.some((name) => !silent.includes(name) && !wasDown(name));
+  const facts = { names, ...describeEffects(group, survey) };
+  return toFinding(group, {
+    severity: hasSurvivor ? 'amber' : 'red',
+    code: 'gateway-crashed',
+    facts,
+    isSilent,
   });
 }
 
@@ -207,7 +221,7 @@ function decideProcessCrash(own: Observation, survey: Survey): Decision {
   };
   return {
     group,
-    finding: toFinding(unreported, [stopsMail ? 'red' : 'amber', 'process-crashed', facts], false),
+    finding: toFinding(unreported, { severity: stopsMail ? 'red' : 'amber', code: 'process-crashed', facts }),
   };
 }
 
@@ -233,12 +247,12 @@ function decideLostContact(own: Observation, survey: Survey): Decision | null {
     const effects = describeEffects(group, survey);
     if (own.kind === 'no-majority') {
       const names = listNames(group.map(({ gateway }) => gateway));
-      return toFinding(group, ['red', 'majority-lost', { names, ...effects }], false);
+      return toFinding(group, { severity: 'red', code: 'majority-lost', facts: { names, ...effects } });
     }
     const names = listNames(group.flatMap(({ gateway, subject }) => [gateway, subject]));
     const facts: Alert['facts'] =
       own.kind === 'unreachable' ? { names } : { names: own.subject, context: 'witness' };
-    return toFinding(group, ['amber', 'contact-lost', { ...facts, ...effects }], false);
+    return toFinding(group, { severity: 'amber', code: 'contact-lost', facts: { ...facts, ...effects } });
   });
 }
 
@@ -255,8 +269,18 @@ function decideEffect(own: Observation, survey: Survey): Decision {
   const isSilent = [...causes, ...survey.observations.filter(followsStart)].some(isPlanned);
   const finding =
     own.kind === 'takeover'
-      ? toFinding([own], ['amber', 'takeover', { names: own.gateway, count: own.messages }], isSilent)
-      : toFinding([own], ['amber', 'address-moved', { names: own.gateway }], isSilent);
+      ? toFinding([own], {
+          severity: 'amber',
+          code: 'takeover',
+          facts: { names: own.gateway, count: own.messages },
+          isSilent,
+        })
+      : toFinding([own], {
+          severity: 'amber',
+          code: 'address-moved',
+          facts: { names: own.gateway },
+          isSilent,
+        });
   return { group: [own], finding };
 }
 
@@ -264,7 +288,7 @@ function decideRecovery(own: Observation, { observations }: Survey): Decision | 
   const group = observations.filter(({ kind, subject }) => kind === 'recovery' && subject === own.subject);
   const facts = { generation: Number.parseInt(own.subject, 10) };
   return decideOnce(own, group, () => ({
-    ...toFinding([own], ['red', 'cluster-recovered', facts], false),
+    ...toFinding([own], { severity: 'red', code: 'cluster-recovered', facts }),
     key: `cluster-recovered ${own.subject}`,
   }));
 }

@@ -1,6 +1,6 @@
 /**
  * The cluster's incidents. Every gateway has a copy of each, and the one that found it notifies the channels. Pure,
- * except that it mutates the list it is given.
+ * except that it mutates the incidents it is given.
  */
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
@@ -38,9 +38,10 @@ export type Incident = z.infer<typeof incidentSchema>;
 
 export function addIncident(
   incidents: Incident[],
-  { alert, key, sinceMs, endedAtMs, crashIds, isSilent }: Finding,
+  finding: Finding,
   { sender, channels, nowMs }: { sender: string; channels: readonly AlertChannel[]; nowMs: number },
 ): void {
+  const { alert, key, sinceMs, endedAtMs, crashIds, isSilent } = finding;
   const earlier = incidents.filter((item) => item.key === key);
   // A gateway that rejoins much later notices the recovery again.
   if (alert.code === 'cluster-recovered' && earlier.length > 0) return;
@@ -49,18 +50,9 @@ export function addIncident(
     .map(({ name }) => name);
   const delayed = earlier.find((item) => item.sender === sender && (item.dueAtMs ?? 0) > nowMs);
   if (delayed && !isSilent) {
-    const repeats = Number(delayed.alarm.facts.repeats ?? 1) + Number(alert.facts.repeats ?? 1);
-    const severity = delayed.alarm.severity === 'red' ? 'red' : alert.severity;
-    delayed.alarm = createAlert(severity, alert.code as AlertCode, { ...alert.facts, repeats });
-    delayed.endedAtMs = endedAtMs;
-    delayed.crashIds = [...delayed.crashIds, ...crashIds].slice(-CRASH_IDS_MAX);
-    delayed.pending = [...new Set([...delayed.pending, ...pending])];
-    delayed.revision += 1;
+    addRepetition(delayed, finding, pending);
     return;
   }
-  const sentTimes = earlier.flatMap(({ dueAtMs }) => dueAtMs ?? []).filter((atMs) => atMs > nowMs - DAY_MS);
-  const isFlood = sentTimes.length >= (alert.code === 'process-crashed' ? PROCESS_BURST_MAX : BURST_MAX);
-  const dueAtMs = isFlood ? Math.min(Math.max(...sentTimes), nowMs) + HOUR_MS : 0;
   incidents.push({
     id: randomUUID(),
     key,
@@ -69,10 +61,33 @@ export function addIncident(
     endedAtMs,
     crashIds: [...crashIds],
     sender,
-    dueAtMs: isSilent ? null : Math.max(dueAtMs, nowMs),
+    dueAtMs: isSilent ? null : chooseDueTime(earlier, finding, nowMs),
     pending,
     revision: 0,
   });
+}
+
+function addRepetition(
+  delayed: Incident,
+  { alert, endedAtMs, crashIds }: Finding,
+  pending: readonly string[],
+): void {
+  const repeats = Number(delayed.alarm.facts.repeats ?? 1) + Number(alert.facts.repeats ?? 1);
+  const severity = delayed.alarm.severity === 'red' ? 'red' : alert.severity;
+  delayed.alarm = createAlert(severity, alert.code as AlertCode, { ...alert.facts, repeats });
+  delayed.endedAtMs = endedAtMs;
+  delayed.crashIds = [...delayed.crashIds, ...crashIds].slice(-CRASH_IDS_MAX);
+  delayed.pending = [...new Set([...delayed.pending, ...pending])];
+  delayed.revision += 1;
+}
+
+/** Now or, after too many repetitions within a day, an hour after the last one. */
+function chooseDueTime(earlier: readonly Incident[], { alert }: Finding, nowMs: number): number {
+  const sentTimes = earlier.flatMap(({ dueAtMs }) => dueAtMs ?? []).filter((atMs) => atMs > nowMs - DAY_MS);
+  const burstMax = alert.code === 'process-crashed' ? PROCESS_BURST_MAX : BURST_MAX;
+  if (sentTimes.length < burstMax) return nowMs;
+  const lastSentMs = Math.min(Math.max(...sentTimes), nowMs);
+  return Math.max(lastSentMs + HOUR_MS, nowMs);
 }
 
 export function mergeIncidents(incidents: Incident[], copies: readonly Incident[]): void {

@@ -56,8 +56,10 @@ export interface CountedMessage {
 
 export const EMPTY_COUNTED_MESSAGE: CountedMessage = { incoming: {}, outgoing: {}, departures: {} };
 
+const DIGEST_CHARS = 11; // 66 bits, which is enough to tell the recipients of one message apart.
+
 const digestKey = (...names: string[]): string =>
-  hash('sha256', names.join(' ').toLowerCase(), 'base64url').slice(0, 11);
+  hash('sha256', names.join(' ').toLowerCase(), 'base64url').slice(0, DIGEST_CHARS);
 
 /** Later records win. The result has no prototype, which keeps V8 from creating a hidden class for every new digest. */
 const mergeRecords = <T>(...records: Readonly<Record<string, T>>[]): Record<string, T> =>
@@ -87,7 +89,7 @@ export function applyTraceRecord(
     incoming: isFromOutside
       ? mergeRecords(collectIncoming(decided, isInternal, timeZone), message.incoming)
       : message.incoming,
-    outgoing: mergeRecords(collectOutgoing(decided, isInternal, isFromOutside), message.outgoing),
+    outgoing: mergeRecords(collectOutgoing(decided, isInternal, { isFromOutside }), message.outgoing),
   };
 }
 
@@ -157,7 +159,7 @@ const toReportMethod = (kind: string): ReportMethod =>
 function collectOutgoing(
   { atMs, sender, recipients, isDemo }: DecisionRecord,
   isInternal: IsInternalAddress,
-  isFromOutside: boolean,
+  { isFromOutside }: { readonly isFromOutside: boolean },
 ) {
   const copies = mergeRecords<OutgoingCopy>();
   for (const result of recipients) {

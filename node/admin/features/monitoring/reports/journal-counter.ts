@@ -61,6 +61,9 @@ export interface CountingOptions {
 const messageKey = (spoolId: string): string =>
   `message!${toSortableKey(parseSpoolIdTime(spoolId) ?? 0)}!${spoolId}`;
 
+const timeOfKey = (key: string): number => Number(key.split('!')[1]);
+const spoolIdOfKey = (key: string): string => key.slice(key.lastIndexOf('!') + 1);
+
 const parseChunks = (
   chunks: readonly { journal: CountedJournal; lines: readonly string[] }[],
 ): TraceRecord[] =>
@@ -128,26 +131,24 @@ export class JournalCounter {
   /** Deletes the rows of settled messages, and the hours that no chart shows. */
   async prune(store: Store, { nowMs, beforeMs, pendingSpoolIds }: TraceExpiry): Promise<void> {
     const prunedUntilMs = Math.max(beforeMs, nowMs - MESSAGE_DAYS_MAX * DAY_MS);
-    let gt = 'message!';
+    let afterKey = 'message!';
     while (!this.#isStopped) {
       const rows = await store
-        .iterator({ gt, lt: `message!${toSortableKey(prunedUntilMs)}`, limit: READ_BATCH_SIZE })
+        .iterator({ gt: afterKey, lt: `message!${toSortableKey(prunedUntilMs)}`, limit: READ_BATCH_SIZE })
         .all();
       if (rows.length === 0) break;
-      const settled = rows.filter(([key, message]) => {
-        const isWaiting = pendingSpoolIds.has(key.slice(key.lastIndexOf('!') + 1));
-        return (
-          !isWaiting &&
-          !isAwaitingDelivery({ ...EMPTY_COUNTED_MESSAGE, ...(message as CountedMessage) }, beforeMs)
-        );
-      });
+      const settled = rows.filter(
+        ([key, message]) =>
+          !pendingSpoolIds.has(spoolIdOfKey(key)) &&
+          !isAwaitingDelivery({ ...EMPTY_COUNTED_MESSAGE, ...(message as CountedMessage) }, beforeMs),
+      );
       if (settled[0]) {
         await store.put('progress', { ...(await readProgress(store)), prunedUntilMs });
         const [oldestKey] = settled[0];
-        await recordDeletion(store, Number(oldestKey.split('!')[1]));
+        await recordDeletion(store, timeOfKey(oldestKey));
       }
       await store.batch(settled.map(([key]) => ({ type: 'del', key })));
-      gt = rows.at(-1)![0];
+      afterKey = rows.at(-1)![0];
     }
     await pruneHours(store, nowMs);
   }

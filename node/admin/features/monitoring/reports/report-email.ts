@@ -55,7 +55,7 @@ export function createMonthlyReportJob(
   deps: EmailDeps,
   isLeader: () => Promise<boolean>,
 ): () => Promise<void> {
-  const { layout, ledger, settings, nowMs } = deps;
+  const { layout, ledger, nowMs } = deps;
   const queued = new Set<string>();
   return async () => {
     // On first start, `send` may still be generating the queue key.
@@ -75,19 +75,16 @@ export function createMonthlyReportJob(
       if (!queued.has(key)) await queueReport(deps, delivery);
       queued.add(key);
     }
-    const atMs = nowMs();
-    await perform(
-      deps,
-      monthlyReportDecider,
-      MONTHLY_REPORT_STREAM,
-      { type: 'RecordReportSent', month, to: deliveries.map((delivery) => delivery.to), isScheduled: true },
-      {
-        requestId: `report|${settings.node}|${atMs}`,
-        actor: `node/${settings.node}`,
-        reason: 'monthly',
-        atMs,
-      },
-    );
+    await recordSent(deps, month, deliveries);
     queued.clear();
   };
+}
+
+async function recordSent(deps: EmailDeps, month: string, deliveries: readonly Delivery[]): Promise<void> {
+  const { node } = deps.settings;
+  const atMs = deps.nowMs();
+  const to = deliveries.map((delivery) => delivery.to);
+  const command = { type: 'RecordReportSent', month, to, isScheduled: true } as const;
+  const actor = { requestId: `report|${node}|${atMs}`, actor: `node/${node}`, reason: 'monthly', atMs };
+  await perform(deps, monthlyReportDecider, MONTHLY_REPORT_STREAM, command, actor);
 }

@@ -12,9 +12,9 @@ const DRIFT_CRITICAL_MS = 5 * MINUTE_MS; // With more drift, CRLs and OCSP respo
 const OFFLINE_CRITICAL_MS = 6 * HOUR_MS; // Time to repair or recover before mail begins to wait.
 
 /** Cluster conditions that are also alert codes; `changes-stopped` is reported as `log-not-writable`. */
-type ClusterAlert = Exclude<ClusterCondition, 'well' | 'alone' | 'changes-stopped'>;
+type AlertingCondition = Exclude<ClusterCondition, 'well' | 'alone' | 'changes-stopped'>;
 
-const SEVERITY: Readonly<Record<ClusterAlert, Alert['severity']>> = {
+const SEVERITY: Readonly<Record<AlertingCondition, Alert['severity']>> = {
   'gateway-gone': 'amber',
   'witness-gone': 'amber',
   'one-copy': 'amber',
@@ -27,7 +27,7 @@ const SEVERITY: Readonly<Record<ClusterAlert, Alert['severity']>> = {
 
 const NO_MAJORITY_CONDITIONS: readonly ClusterCondition[] = ['pair-apart', 'no-majority', 'cut-off'];
 
-const isAlert = (condition: ClusterCondition): condition is ClusterAlert =>
+const isAlerting = (condition: ClusterCondition): condition is AlertingCondition =>
   Object.hasOwn(SEVERITY, condition);
 
 const joinNames = (members: readonly { readonly name: string }[], separator = ', '): string =>
@@ -35,7 +35,7 @@ const joinNames = (members: readonly { readonly name: string }[], separator = ',
 
 /** Null if the condition needs no alert of its own. `reason`: why no changes can be made. */
 export function conditionAlert({ condition, members }: ClusterSummary, reason: string): Alert | null {
-  if (!isAlert(condition)) return null;
+  if (!isAlerting(condition)) return null;
   const down = members.filter(({ alive }) => alive === false);
   const lacksMajority = NO_MAJORITY_CONDITIONS.includes(condition);
   // Name the member that the operator should start first; gateways come before witnesses.

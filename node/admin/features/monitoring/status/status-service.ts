@@ -1,47 +1,34 @@
 /** Collects the gateway's health: which processes respond, the state of the event log, and what is waiting on disk. */
 
-import { existsSync, readdirSync, readFileSync, type StatsFs, statfsSync } from 'node:fs';
-import { join } from 'node:path';
-import type { PdfWait } from '#domain/mail/stages.ts';
-import { buildLimitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import { statfsSync } from 'node:fs';
+import { buildLimitRows } from '#node/admin/features/mail/connection-rules/limit-rows.ts';
 import { createRiskReader } from '#node/admin/features/pki/key-availability/risk-reader.ts';
-import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
+import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-summary.ts';
 import { findDirectoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type AlertSources, collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
-import { isStarting, readDowntimes } from '#node/host/supervisor/downtime-log.ts';
-import { isLocked } from '#node/host/supervisor/process-lock.ts';
-import {
-  isProcessEnabled,
-  isUp,
-  PROCESS_NAMES,
-  type ProcessName,
-} from '#node/host/supervisor/process-table.ts';
+import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import { type PipelineState, readPipelineState } from '#node/mail/protect/port/pipeline-state.ts';
+import { readPipelineState } from '#node/mail/protect/port/pipeline-state.ts';
 import { readLastUnverified } from '#node/mail/receive/cloud/unverified-connections.ts';
 import { listExpiries, summarizeExpiring } from '#node/pki/ca/expiries.ts';
 import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
 import { findInvalidCertificateFiles } from '#node/pki/tls/configured-certificate.ts';
 import { listIgnoredSettings } from '#node/platform/config/ignored-entries.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { listQueue, type QueueListing } from '#node/storage/queue/queue-listing.ts';
-import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { isDamaged, listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
+import { listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import { listCaWarnings } from '#projections/authorities.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { GatewayStatus, ProcessStatus, StatusService } from './status-types.ts';
+import { listProcesses } from './process-status.ts';
+import type { GatewayStatus, StatusService } from './status-types.ts';
+import { summarizeQueue, summarizeSpool, withPdfWaits } from './waiting-messages.ts';
 import { readWebmailHealth } from './webmail-health.ts';
-
-const SUPERVISOR_TIMEOUT_MS = 2000;
-const LISTENING_PROCESSES: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webmail'];
 
 export function statusService(
   deps: ServiceDeps & {
@@ -52,7 +39,7 @@ export function statusService(
 ): StatusService {
   const { settings, layout } = deps;
   const hsm = createHsmConsoleClient(layout);
-  const summary = createClusterSummary(deps, deps.cluster, deps.peerProxy);
+  const loadClusterSummary = createClusterSummary(deps, deps.cluster, deps.peerProxy);
   const readKeyRisks = createRiskReader(deps);
   const expiries = cached(settings, () => listExpiries(deps, Date.now(), 0));
   const invalidFiles = cached(settings, () => findInvalidCertificateFiles(settings));
@@ -75,7 +62,9 @@ export function statusService(
 
   return {
     async status(options): Promise<GatewayStatus> {
-      const processes = await listProcesses(deps, supervisor, options?.skipPortProbes ?? false);
+      const processes = await listProcesses(deps, supervisor, {
+        skipPortProbes: options?.skipPortProbes ?? false,
+      });
       // Ledger clients wait for a restarting ledger, but the status must report it as down without waiting.
       const hasLedger = processes.some(({ name, state }) => name === 'ledger' && state === 'ready');
       const disk = statfsSync(layout.root);
@@ -92,11 +81,7 @@ export function statusService(
         hsm: settings.hsm ? await readHsmState(processes) : null,
         log: hasLedger ? await readLogStatus(deps) : null,
         spool: summarizeSpool(deps, disk, queue, quarantineEntries),
-        queue: {
-          waiting: queue.fresh.length + queue.deferred.length,
-          deferred: queue.deferred.length,
-          oldestMs: queue.deferred.find((state) => !isQuarantined(state))?.queuedAtMs ?? null,
-        },
+        queue: summarizeQueue(queue),
         line: withPdfWaits(readPipelineState(layout), quarantineEntries),
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
         hsmKeys: hasLedger ? await readKeyRisks().catch(() => null) : null,
@@ -123,54 +108,11 @@ export function statusService(
           port,
           zone,
         })),
-        cluster: hasLedger ? await summary().catch(() => null) : null, // The process list shows the failure.
+        cluster: hasLedger ? await loadClusterSummary().catch(() => null) : null, // The process list shows the failure.
         topicAlarms: await collectAlerts(sources, Date.now()),
       };
     },
   };
-}
-
-type Supervisor = ReturnType<typeof createSupervisorClient>;
-
-function listProcesses(
-  deps: ServiceDeps,
-  supervisor: Supervisor,
-  skipPortProbes: boolean,
-): Promise<ProcessStatus[]> {
-  const { settings, layout } = deps;
-  const names = PROCESS_NAMES.filter((name) => isProcessEnabled(name, settings, layout));
-  return Promise.all(
-    names.map(async (name): Promise<ProcessStatus> => {
-      const detail = await findProcessFault(deps, name, skipPortProbes);
-      if (detail === '') return { name, state: 'ready', sinceMs: null, detail };
-      const state = (await isExpectedToBeDown(layout, supervisor, name)) ? 'starting' : 'down';
-      return { name, state, sinceMs: null, detail };
-    }),
-  );
-}
-
-/** Empty if the process works. */
-async function findProcessFault(
-  { settings, layout }: ServiceDeps,
-  name: ProcessName,
-  skipPortProbes: boolean,
-): Promise<string> {
-  const isRunning =
-    skipPortProbes && LISTENING_PROCESSES.includes(name)
-      ? isLocked(layout.root, name)
-      : await isUp(name, settings, layout);
-  if (!isRunning) return 'does not answer';
-  return name === 'receive' && isSpoolBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
-}
-
-async function isExpectedToBeDown(
-  layout: Layout,
-  supervisor: Supervisor,
-  name: ProcessName,
-): Promise<boolean> {
-  if (isStarting(readDowntimes(layout) ?? [], name, Date.now())) return true;
-  const progress = await withTimeout(supervisor.progress(), SUPERVISOR_TIMEOUT_MS);
-  return progress?.starting.some((process) => process.name === name) ?? false;
 }
 
 async function readLogStatus({ ledger }: ServiceDeps): Promise<GatewayStatus['log']> {
@@ -190,26 +132,6 @@ async function readLogStatus({ ledger }: ServiceDeps): Promise<GatewayStatus['lo
   }
 }
 
-function summarizeSpool(
-  { settings, layout }: ServiceDeps,
-  disk: StatsFs,
-  queue: QueueListing,
-  quarantineEntries: ReturnType<typeof listQuarantineEntries>,
-): GatewayStatus['spool'] {
-  const quarantinedInQueue = queue.deferred.filter(isQuarantined).length;
-  return {
-    waiting: countFiles(layout.spoolReady, '.sgf'),
-    held: quarantineEntries.length + quarantinedInQueue,
-    damaged: quarantineEntries.filter(({ holdId }) => isDamaged(holdId)).length,
-    belowFloor: quarantineEntries.filter(({ cause }) => cause === 'below-floor').length,
-    undecided:
-      quarantineEntries.filter((item) => !isDamaged(item.holdId) && !item.metadata?.pdfWait).length +
-      quarantinedInQueue,
-    freeBytes: disk.bavail * disk.bsize,
-    freeBytesMin: settings.receive.freeBytesMin,
-  };
-}
-
 const CACHE_MS = 60_000; // Expiries are days away, and the UI polls every five seconds.
 
 /** A change of the settings file, which may name another certificate, shows at once. */
@@ -222,44 +144,6 @@ function cached<T>(settings: Pick<Settings, 'fileVersion'>, compute: () => T): (
       last = { value: compute(), atMs: performance.now(), fileVersion };
     return last.value;
   };
-}
-
-/** Why a message waits for the password of a PDF or webmail mailbox. The messenger is a service such as an SMS gateway. */
-const PDF_WAIT_REASONS: Readonly<Record<PdfWait['why'], (subject: string) => string>> = {
-  registration: () => '', // Waiting for the recipient; there is nothing to fix.
-  quorum: (subject) => `the password for ${subject} cannot be generated while the event log is read-only`,
-  messenger: (subject) => `the delivery service (messenger) has not accepted the password for ${subject} yet`,
-};
-
-const formatWaitReason = ({ why, isMailbox }: PdfWait): string =>
-  PDF_WAIT_REASONS[why](isMailbox ? 'a webmail mailbox' : 'a PDF');
-
-/** Quarantined messages that wait for the gateway rather than an operator are reported with those in the pipeline. */
-function withPdfWaits(
-  pipeline: PipelineState,
-  quarantineEntries: ReturnType<typeof listQuarantineEntries>,
-): PipelineState {
-  const reasons = quarantineEntries.flatMap(({ metadata }) =>
-    metadata?.pdfWait ? [formatWaitReason(metadata.pdfWait)] : [],
-  );
-  const counts = Object.entries(Object.groupBy(reasons, (reason) => reason));
-  const waits = counts.flatMap(([reason, group = []]) =>
-    reason === '' ? [] : [{ reason, mails: group.length }],
-  );
-  return { ...pipeline, waits: [...pipeline.waits, ...waits] };
-}
-
-/** `receive` reports this through a file, its only channel to this process. */
-function isSpoolBroken(layout: Layout): boolean {
-  try {
-    return JSON.parse(readFileSync(join(layout.trace, 'receive.state.json'), 'utf8')).state === 'broken';
-  } catch {
-    return false; // Not reported yet.
-  }
-}
-
-function countFiles(folder: string, suffix: string): number {
-  return existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(suffix)).length : 0;
 }
 
 /** Nothing can be done about the CRL of a CA whose key an operator has given up. */

@@ -1,7 +1,7 @@
 /** The status of the gateway and its processes. */
 
 import type { Seats } from '#domain/users/seats.ts';
-import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import type { LimitRow } from '#node/admin/features/mail/connection-rules/limit-rows.ts';
 import type { KeyRiskSummary } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import type { ClusterSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { DirectoryProblem } from '#node/admin/features/users/directory-sync/directory-problems.ts';

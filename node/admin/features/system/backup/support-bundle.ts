@@ -25,6 +25,7 @@ const SETTINGS_ALLOWLIST = `node hostname receive.tls receive.listeners[].name r
   web.address web.tls web.trustedProxies[] portal.address publish.address publish.tls webmail.address spool.shadow
   receive.listeners[].proxyProtocol[] receive.submission.proxyProtocol[] web.proxyProtocol[] health.address
   fetch.allowPrivate[] fetch.resolver scan.scanners[].type extensions[].sha256`;
+const BACKUPS_ALLOWLIST = '[].gateway [].end.outcome [].end.key [].end.position';
 
 const README = `Sealgate support bundle
 
@@ -63,24 +64,13 @@ export async function createSupportBundle(
 ): Promise<{ fileName: string; mediaType: string; base64: string }> {
   const madeAt = new Date(nowMs).toISOString();
   const contents = {
-    machine: {
-      madeAt,
-      sealgate: VERSION,
-      node: process.version,
-      openssl: process.versions.openssl,
-      system: `${type()} ${release()} ${arch()}`,
-      processors: availableParallelism(),
-      load: loadavg(),
-      memoryBytes: totalmem(),
-      freeMemoryBytes: freemem(),
-      upSeconds: uptime(),
-    },
+    machine: { madeAt, ...describeMachine() },
     status: redact(status, STATUS_ALLOWLIST),
     alarms: allAlerts(status, nowMs).map(({ code, severity }) => ({ code, severity })),
     settings: redact(deps.settings, SETTINGS_ALLOWLIST),
     // The bundle is needed most when something is broken.
     events: status.log && (await readNewestEvents(deps, BigInt(status.log.head)).catch(() => null)),
-    backups: redact(deps.models.backups.runs, '[].gateway [].end.outcome [].end.key [].end.position'),
+    backups: redact(deps.models.backups.runs, BACKUPS_ALLOWLIST),
   };
   const files = Object.entries(contents).map(([name, content]) => {
     return { name: `${name}.json`, bytes: Buffer.from(`${JSON.stringify(content, null, 2)}\n`) };
@@ -89,6 +79,18 @@ export async function createSupportBundle(
   const fileName = `sealgate-support-${deps.settings.node}-${madeAt.slice(0, 10)}.zip`;
   return { fileName, mediaType: 'application/zip', base64: zip.toString('base64') };
 }
+
+const describeMachine = () => ({
+  sealgate: VERSION,
+  node: process.version,
+  openssl: process.versions.openssl,
+  system: `${type()} ${release()} ${arch()}`,
+  processors: availableParallelism(),
+  load: loadavg(),
+  memoryBytes: totalmem(),
+  freeMemoryBytes: freemem(),
+  upSeconds: uptime(),
+});
 
 async function readNewestEvents({ ledger }: ServiceDeps, head: bigint): Promise<object[]> {
   const summaries: object[] = [];

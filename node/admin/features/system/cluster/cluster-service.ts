@@ -3,25 +3,22 @@
  * `engine` is etcd. A generation is the life of one etcd cluster; recovering from a lost majority starts a new one.
  */
 
-import { hasMultipleSites } from '#domain/cluster/cut-off-site.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { whileGatewayWorks } from '#node/admin/server/api/while-gateway-works.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { FoundingSettings } from '#node/cluster/administration/port.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
-import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
-import { resolveShadowMode } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import { describeHistory, type HistoryStatus } from '#node/history/replication/history-status.ts';
 import type { HistorySurvey } from '#node/history/replication/history-survey.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
-import { buildMemberRows, evaluateClusterCondition } from './cluster-members.ts';
-import type { ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
+import { loadBaseStatus } from './base-status.ts';
+import { mapErrors, toClusterRefusal } from './cluster-refusal.ts';
+import type { ClusterStatus } from './cluster-types.ts';
 import { createDrainService } from './departures.ts';
 import { loopbackWarnings, planInit } from './init-plan.ts';
 import { createReplacementService } from './replacements.ts';
@@ -36,30 +33,6 @@ import {
 /** The event log is reopened when the voters change. A token request at that moment waits instead of failing. */
 const TOKEN_TIMEOUT_MS = 15_000;
 const TRANSIENT_CODES: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable', 'disconnected']);
-
-/** Maps ClusterError codes to the admin server's refusal codes. */
-const REFUSAL_CODES: Readonly<Record<string, RefusalCode>> = {
-  'already-member': 'already-known',
-  'not-member': 'not-allowed',
-  'no-engine': 'not-allowed',
-  'engine-version': 'not-allowed',
-  'engine-failed': 'unavailable',
-  'not-a-voter': 'not-allowed',
-  'no-quorum': 'not-writable',
-  refused: 'not-allowed',
-  'mail-under-way': 'not-allowed',
-  removed: 'not-allowed',
-};
-
-function toClusterRefusal(error: Error & { code?: string }): Error {
-  const code = REFUSAL_CODES[error.code ?? ''];
-  return code ? new AdminRefusal(code, quotedText(error)) : toRefusal(error);
-}
-
-const mapErrors = <T>(operation: Promise<T>): Promise<T> =>
-  operation.catch((error: Error) => {
-    throw toClusterRefusal(error);
-  });
 
 /** A gateway that is only busy must not count as having lost its copies. */
 const HISTORY_TIMEOUT_MS = 8000;
@@ -130,47 +103,6 @@ export function clusterService(deps: ClusterServiceDeps) {
   };
 }
 
-async function loadBaseStatus(
-  { cluster, peerProxy, settings, layout, ledger, models }: ClusterServiceDeps,
-  findDeparture: ReturnType<typeof createDrainService>['findDeparture'],
-  switchoverService: ReturnType<typeof createSwitchoverService>,
-): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> {
-  const [view, details, log] = await mapErrors(
-    Promise.all([cluster.view(), cluster.details(), ledger.status()]),
-  );
-  const facts = { view, log, etcdMembers: details.etcdMembers };
-  const members = buildMemberRows(facts, view.mode === 'single' ? null : await peerProxy.probes());
-  const isCutOffChoiceOpen = settings.spool.shadow === 'auto';
-  return {
-    mode: view.mode,
-    clusterId: view.clusterId,
-    generation: view.generation,
-    self: view.self,
-    condition: evaluateClusterCondition(facts, members, settings, readCounts(layout.shadowCounts)),
-    writable: view.quorum,
-    reason: view.reason,
-    external: details.external,
-    members,
-    warnings: [
-      ...duplicateHostWarnings(members),
-      ...details.warnings,
-      ...(log.notice === '' ? [] : [log.notice]),
-    ],
-    isCutOffChoiceOpen,
-    advice: [
-      ...details.advice,
-      ...(isCutOffChoiceOpen && hasMultipleSites(members) ? [cutOffChoiceAdvice(members)] : []),
-    ],
-    room: details.storage,
-    progress: details.progress,
-    settling: details.settling,
-    departure: await mapErrors(findDeparture(view)),
-    switchover: await mapErrors(switchoverService.findSwitchover(view, details.hasFormerVoter)),
-    divergences: models.gateways.divergences.map((divergence) => ({ ...divergence })),
-    mayCallOff: details.canCancelRecovery,
-  };
-}
-
 async function initCluster(
   { cluster, layout }: ClusterServiceDeps,
   founding: FoundingSettings,
@@ -217,19 +149,3 @@ async function findJoinAddress({ cluster, settings }: ClusterServiceDeps): Promi
   if (voters.length === 0 || voters.some(({ node }) => node === self)) return ownAddress;
   return (voters.find(({ alive }) => alive) ?? voters[0]!).peerAddress;
 }
-
-function cutOffChoiceAdvice(members: readonly ClusterMemberRow[]): string {
-  const currentBehaviour =
-    resolveShadowMode('auto', { members }) === 'require'
-      ? 'defers mail'
-      : 'accepts mail with one copy, but defers it once there are three gateways';
-  return `the gateways are at several sites, and you have not chosen what a cut-off site does. For now, a gateway that reaches no other ${currentBehaviour}. Set spool.shadow to prefer (accept) or require (defer): sealgate config set spool.shadow prefer --cluster --reason TEXT`;
-}
-
-const duplicateHostWarnings = (members: readonly ClusterMemberRow[]): string[] =>
-  members
-    .filter(({ twinHosts }) => twinHosts.length > 0)
-    .map(
-      ({ name, twinHosts }) =>
-        `two machines run as ${name} (${twinHosts.join(', ')}), one with a copied data folder: stop the copy and remove its folder`,
-    );

@@ -77,24 +77,18 @@ export function createDrainService(
       actor: Actor,
     ): Promise<DrainState> {
       const member = await requireMember(nameOrId);
-      const { node, name } = member;
-      if (on)
+      const { node } = member;
+      if (on) {
         await requireDrainState(member); // Throws if the gateway does not respond.
-      else await endReplacement(node, actor);
-      await executeCommand(
-        on
-          ? { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: actor.atMs }
-          : { type: 'CancelDeparture', node, at: actor.atMs },
-        actor,
-      );
-      const deadlineMs = performance.now() + APPLY_TIMEOUT_MS;
-      for (;;) {
-        const state = await peerProxy.getDrainState(node);
-        if (state?.draining === on) return state;
-        if (performance.now() > deadlineMs)
-          return state ?? { ...NO_RESPONSE, waitsFor: `${name} is not responding` };
-        await sleep(POLL_MS);
+        await executeCommand(
+          { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: actor.atMs },
+          actor,
+        );
+      } else {
+        await endReplacement(node, actor);
+        await executeCommand({ type: 'CancelDeparture', node, at: actor.atMs }, actor);
       }
+      return awaitDrainState(peerProxy, member, { draining: on });
     },
     /**
      * Drains the member and removes it once it is empty, without the caller having to wait (`leaves`). A dead member, a
@@ -112,4 +106,20 @@ export function createDrainService(
       return { leaves };
     },
   };
+}
+
+/** Returns the gateway's state once it has acted on the request, or after the timeout. */
+async function awaitDrainState(
+  peerProxy: Pick<PeerProxyClient, 'getDrainState'>,
+  { node, name }: ClusterMember,
+  { draining }: Pick<DrainState, 'draining'>,
+): Promise<DrainState> {
+  const deadlineMs = performance.now() + APPLY_TIMEOUT_MS;
+  for (;;) {
+    const state = await peerProxy.getDrainState(node);
+    if (state?.draining === draining) return state;
+    if (performance.now() > deadlineMs)
+      return state ?? { ...NO_RESPONSE, waitsFor: `${name} is not responding` };
+    await sleep(POLL_MS);
+  }
 }

@@ -9,6 +9,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
+import type { ClusterDetails } from '#node/cluster/administration/port.ts';
 import { findSwitchover } from '#node/cluster/membership/member/switchover-job.ts';
 import { findPair } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -20,7 +21,10 @@ export function createSwitchoverService(
   { ledger }: Pick<ServiceDeps, 'ledger'>,
   cluster: Pick<ClusterClient, 'view' | 'details'>,
 ) {
-  async function loadSwitchover(view: ClusterView, hasFormerVoter: boolean): Promise<SwitchoverRow | null> {
+  async function loadSwitchover(
+    view: ClusterView,
+    { hasFormerVoter }: Pick<ClusterDetails, 'hasFormerVoter'>,
+  ): Promise<SwitchoverRow | null> {
     const { members } = view;
     if (members.length !== 2) return null;
     const stored = await ledger.readStream(CLUSTER_STREAM);
@@ -41,9 +45,9 @@ export function createSwitchoverService(
 
   /** `member` is the node ID or name of the new voter; by default the standby, or the target of a running switchover. */
   async function plan({ member }: { member?: string | undefined }): Promise<SwitchoverPlan> {
-    const [view, { hasFormerVoter }] = await Promise.all([cluster.view(), cluster.details()]);
+    const [view, details] = await Promise.all([cluster.view(), cluster.details()]);
     const { members } = view;
-    const row = await loadSwitchover(view, hasFormerVoter);
+    const row = await loadSwitchover(view, details);
     const running = row?.stage === 'undone' ? null : row;
     const fallback = running?.node ?? findPair(view)?.standby;
     if (fallback === undefined) throw clusterRefusalError('not-a-pair');
@@ -61,7 +65,7 @@ export function createSwitchoverService(
   }
 
   return {
-    findSwitchover: loadSwitchover,
+    loadSwitchover,
     plan,
     async begin(request: { member?: string | undefined }, actor: Actor): Promise<SwitchoverPlan> {
       const switchoverPlan = await plan(request);

@@ -6,7 +6,8 @@ import { Lock } from '#domain/kernel/lock.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { erasureStream } from '#domain/users/erasure/erasure.ts';
 import { derivePseudonym } from '#domain/users/erasure/pseudonym.ts';
-import { streamDisplayName, toAuditRow } from '#node/admin/features/audit/log/audit-service.ts';
+import { toAuditRow } from '#node/admin/features/audit/log/audit-row.ts';
+import { streamDisplayName } from '#node/admin/features/audit/log/audit-service.ts';
 import type { EraseDeps } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import {

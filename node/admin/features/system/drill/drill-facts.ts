@@ -1,21 +1,12 @@
-/** A gateway's own view of whether it is fit for a failover drill, and the listeners that the drill can reach. */
-import type { DrillNote, DrillService } from '#domain/admin/system/drill-report.ts';
+/** A gateway's own view of whether it is fit for a failover drill. */
+import type { DrillNote } from '#domain/admin/system/drill-report.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { AlertCode } from '#node/admin/server/api/alert-source.ts';
-import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import {
-  filterAssignedAddresses,
-  localAddresses,
-  stripCidrPrefix,
-} from '#node/platform/service-address/local-addresses.ts';
-import { addressesServedBy, serviceListeners } from '#node/platform/service-address/service-listeners.ts';
-import type { Endpoint } from './probe.ts';
-
-const SMTP_PORT = 25;
+import { filterAssignedAddresses, localAddresses } from '#node/platform/service-address/local-addresses.ts';
 
 /** Amber alerts after which a failover would not be seamless. Every red alert also prevents a drill. */
 const BLOCKING_ALERTS: readonly string[] = [
@@ -109,46 +100,4 @@ function describeCertificates(settings: Settings, rows: ServerList['rows']): Dri
         return [server, source === 'none' || source === 'own-ca' ? source : String(names)];
       }),
   );
-}
-
-/** Assumes that a load balancer uses the gateways' port numbers, except port 25 for the first outside listener. */
-export function listDrillEndpoints(
-  settings: Settings,
-  skipped: readonly DrillService[],
-): { endpoints: Endpoint[]; untested: DrillNote[] } {
-  const {
-    service: { name, addresses },
-    receive,
-    webmail,
-    portal,
-    publish,
-    web,
-  } = settings;
-  const listeners = [
-    ...receive.listeners.map((listener) => ['smtp', listener] as const),
-    ['webmail', webmail?.builtIn ? webmail : undefined] as const,
-    ['portal', portal] as const,
-    ['key-server', publish] as const,
-    ['admin-ui', web] as const,
-  ];
-  const mx = receive.listeners.find(({ zone }) => zone === 'outside');
-  const isBalanced = addresses.length === 0;
-  const endpoints: Endpoint[] = [];
-  const untested = skipped.map((service) => drillNote('skipped', { service }));
-  for (const [service, listener] of listeners) {
-    if (!listener || skipped.includes(service)) continue;
-    const { address, port } = listener;
-    const balancer = name === undefined || isLoopback(address) ? [] : [name];
-    const hosts = isBalanced
-      ? balancer
-      : addressesServedBy(listener, serviceListeners(settings), addresses, localAddresses()).map(
-          stripCidrPrefix,
-        );
-    if (hosts.length === 0)
-      untested.push(drillNote('other-address', { service, address, port: String(port) }));
-    endpoints.push(
-      ...hosts.map((host) => ({ service, host, port: isBalanced && listener === mx ? SMTP_PORT : port })),
-    );
-  }
-  return { endpoints, untested };
 }

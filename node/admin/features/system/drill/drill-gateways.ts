@@ -25,7 +25,8 @@ import {
   sendRequest,
 } from '#node/cluster/requests/gateway-requests.ts';
 import { ROUTE_TEST_RESPONSE_MS, routeResultsSchema } from '#node/storage/queue/route-test-request.ts';
-import { buildDrillFacts, type DrillFacts, drillNote, listDrillEndpoints } from './drill-facts.ts';
+import { listDrillEndpoints } from './drill-endpoints.ts';
+import { buildDrillFacts, type DrillFacts, drillNote } from './drill-facts.ts';
 import { ROUND_TIMING, runRound } from './drill-round.ts';
 import { testLocalRoutes, toRouteNotes } from './route-check.ts';
 

@@ -1,7 +1,8 @@
 /** Plans a failover drill: which gateways and endpoints it would test, and what prevents it from starting. */
 
 import type { DrillNote, DrillService } from '#domain/admin/system/drill-report.ts';
-import { type DrillFacts, drillNote, listDrillEndpoints } from './drill-facts.ts';
+import { listDrillEndpoints } from './drill-endpoints.ts';
+import { type DrillFacts, drillNote } from './drill-facts.ts';
 import type { DrillDeps, DrillGateways } from './drill-gateways.ts';
 import { formatEndpoint } from './drill-round.ts';
 import { type Endpoint, type KnownGateway, probe } from './probe.ts';

@@ -20,6 +20,11 @@ export interface RoundTiming {
   readonly limitMs: number;
 }
 
+interface RoundTargets {
+  readonly endpoints: readonly Endpoint[];
+  readonly gateways: readonly KnownGateway[];
+}
+
 export const ROUND_TIMING: RoundTiming = { intervalMs: 400, requiredResponses: 8, limitMs: 30_000 };
 const EXPIRY_MARGIN_MS = 5000;
 
@@ -28,10 +33,7 @@ export const formatEndpoint = ({ host, port }: Endpoint): string => `${bracketHo
 /** Returns null if an operator has changed the run level, before or during the round. */
 export async function runRound(
   deps: RecordDeps,
-  {
-    endpoints,
-    gateways,
-  }: { readonly endpoints: readonly Endpoint[]; readonly gateways: readonly KnownGateway[] },
+  { endpoints, gateways }: RoundTargets,
   actor: Actor,
   timing = ROUND_TIMING,
 ): Promise<DrillMeasurement[] | null> {

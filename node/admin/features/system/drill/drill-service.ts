@@ -25,6 +25,10 @@ const POLL_MS = 1000;
 /** keepalived and load balancers need a few checks before they use a gateway again. */
 const SETTLE_MS = 6000;
 
+interface DrillRequest {
+  readonly skip: readonly DrillService[];
+}
+
 export type DrillOperations = ReturnType<typeof createFailoverDrill>['service'];
 
 export function createFailoverDrill(
@@ -32,81 +36,95 @@ export function createFailoverDrill(
   status: StatusService,
   certificates: () => Promise<ServerList>,
 ) {
-  const { settings, log } = deps;
-  /** The latest drill that this process has started. */
-  let latestReport: DrillReport | null = null;
-  const drillGateways = new DrillGateways(deps, status, certificates, () => latestReport);
-
-  const plan = ({ skip }: { readonly skip: readonly DrillService[] }): Promise<DrillPlan> =>
-    planDrill(settings, drillGateways, skip);
-
-  /** Stops at the first failure, and returns the reasons. */
-  async function runRounds(
-    drill: DrillReport,
-    endpoints: readonly Endpoint[],
-    actor: Actor,
-  ): Promise<DrillNote[]> {
-    const members = (await drillGateways.collectFacts()).gateways;
-    const gateways = members.map(({ name, hostname }) => ({ name, hostname }));
-    for (const gateway of drill.gateways) {
-      const member = members.find(({ name }) => name === gateway);
-      const round = { endpoints: [...endpoints], gateways, by: actor };
-      const measurements = member && (await drillGateways.runRoundOn(member, round));
-      if (!measurements) return [drillNote('interrupted', { gateway })];
-      latestReport = { ...drill, rounds: [...(latestReport?.rounds ?? []), { gateway, measurements }] };
-      const problems = measurements
-        .filter(({ failoverMs }) => failoverMs === null)
-        .map(({ service, endpoint }) => drillNote('no-failover', { gateway, service, endpoint }));
-      problems.push(...(await awaitHealth(drillGateways)));
-      if (problems.length > 0) return problems;
-    }
-    return [];
-  }
-
-  async function run(drill: DrillReport, endpoints: readonly Endpoint[], actor: Actor): Promise<void> {
-    const problems = await runRounds(drill, endpoints, actor).catch((error: Error) => [
-      drillNote('error', { error: error.message }),
-    ]);
-    const report: DrillReport = {
-      ...(latestReport ?? drill),
-      state: problems.length === 0 ? 'passed' : 'failed',
-      problems,
-    };
-    await recordAction(deps, { type: 'FailoverDrillFinished', report }, { ...actor, atMs: Date.now() }).catch(
-      (error: Error) => log.error({ error: error.message }, 'cannot record the failover drill'),
-    );
-    latestReport = report;
-  }
-
+  const runner = new DrillRunner(deps, status, certificates);
   const service = {
     /** Tests this gateway's routes without a drill. `routes` is null if `send` does not respond. */
     async testOwnRoutes(): Promise<{ readonly routes: readonly RouteResult[] | null }> {
       const hasSendStarted = readLockHolder(deps.layout.root, 'send') !== null;
       return { routes: hasSendStarted ? await testLocalRoutes(deps) : null };
     },
-    plan,
+    plan: (request: DrillRequest) => runner.plan(request),
     /** The running or most recent drill. */
-    status: (): Promise<DrillReport | null> => drillGateways.findLatestReport(),
+    status: (): Promise<DrillReport | null> => runner.gateways.findLatestReport(),
     /** Returns at once. The drill continues without the caller. */
-    async start(request: { readonly skip: readonly DrillService[] }, actor: Actor): Promise<DrillReport> {
-      checkLogFormatFor(deps, 'FailoverDrillFinished');
-      const { gateways, endpoints, untested, obstacles } = await plan(request);
-      const [obstacle] = latestReport?.state === 'running' ? [drillNote('running')] : obstacles;
-      if (obstacle) throw new AdminRefusal('not-allowed', obstacleText(obstacle));
-      latestReport = {
-        id: randomUUID(),
-        startedAtMs: Date.now(),
-        state: 'running',
-        gateways,
-        rounds: [],
-        problems: [],
-        untested,
-      };
-      void run(latestReport, endpoints, actor);
-      return latestReport;
-    },
+    start: (request: DrillRequest, actor: Actor) => runner.start(request, actor),
   };
-  return { service, peerHandlers: drillGateways.createPeerHandlers() };
+  return { service, peerHandlers: runner.gateways.createPeerHandlers() };
+}
+
+class DrillRunner {
+  readonly gateways: DrillGateways;
+  readonly #deps: DrillDeps;
+  /** The latest drill that this process has started. */
+  #latestReport: DrillReport | null = null;
+
+  constructor(deps: DrillDeps, status: StatusService, certificates: () => Promise<ServerList>) {
+    this.#deps = deps;
+    this.gateways = new DrillGateways(deps, status, certificates, () => this.#latestReport);
+  }
+
+  plan({ skip }: DrillRequest): Promise<DrillPlan> {
+    return planDrill(this.#deps.settings, this.gateways, skip);
+  }
+
+  async start(request: DrillRequest, actor: Actor): Promise<DrillReport> {
+    checkLogFormatFor(this.#deps, 'FailoverDrillFinished');
+    const { gateways, endpoints, untested, obstacles } = await this.plan(request);
+    const [obstacle] = this.#latestReport?.state === 'running' ? [drillNote('running')] : obstacles;
+    if (obstacle) throw new AdminRefusal('not-allowed', obstacleText(obstacle));
+    this.#latestReport = {
+      id: randomUUID(),
+      startedAtMs: Date.now(),
+      state: 'running',
+      gateways,
+      rounds: [],
+      problems: [],
+      untested,
+    };
+    void this.#run(this.#latestReport, endpoints, actor);
+    return this.#latestReport;
+  }
+
+  /** Stops at the first failure, and returns the reasons. */
+  async #runRounds(drill: DrillReport, endpoints: readonly Endpoint[], actor: Actor): Promise<DrillNote[]> {
+    const members = (await this.gateways.collectFacts()).gateways;
+    const gateways = members.map(({ name, hostname }) => ({ name, hostname }));
+    for (const gateway of drill.gateways) {
+      const member = members.find(({ name }) => name === gateway);
+      const round = { endpoints: [...endpoints], gateways, by: actor };
+      const measurements = member && (await this.gateways.runRoundOn(member, round));
+      if (!measurements) return [drillNote('interrupted', { gateway })];
+      this.#latestReport = {
+        ...drill,
+        rounds: [...(this.#latestReport?.rounds ?? []), { gateway, measurements }],
+      };
+      const problems = measurements
+        .filter(({ failoverMs }) => failoverMs === null)
+        .map(({ service, endpoint }) => drillNote('no-failover', { gateway, service, endpoint }));
+      problems.push(...(await awaitHealth(this.gateways)));
+      if (problems.length > 0) return problems;
+    }
+    return [];
+  }
+
+  async #run(drill: DrillReport, endpoints: readonly Endpoint[], actor: Actor): Promise<void> {
+    const problems = await this.#runRounds(drill, endpoints, actor).catch((error: Error) => [
+      drillNote('error', { error: error.message }),
+    ]);
+    const report: DrillReport = {
+      ...(this.#latestReport ?? drill),
+      state: problems.length === 0 ? 'passed' : 'failed',
+      problems,
+    };
+    await recordAction(
+      this.#deps,
+      { type: 'FailoverDrillFinished', report },
+      { ...actor, atMs: Date.now() },
+    ).catch((error: Error) =>
+      this.#deps.log.error({ error: error.message }, 'cannot record the failover drill'),
+    );
+    this.#latestReport = report;
+  }
 }
 
 /** Returns the obstacles that remain after the timeout. */

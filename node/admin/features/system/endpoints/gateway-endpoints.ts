@@ -36,47 +36,63 @@ interface Section {
   readonly proxyProtocol?: readonly string[] | undefined;
 }
 
+interface ListenerPort extends Pick<Endpoint, 'service' | 'name'> {
+  readonly port: number | undefined;
+  readonly isTls?: boolean | undefined;
+}
+
+/** Empty if the section or the port is not configured. */
+function toEndpoints(
+  section: Section | undefined,
+  { service, name, port, isTls = false }: ListenerPort,
+): Endpoint[] {
+  if (!section || !port) return [];
+  const hasProxyProtocol = Boolean(section.proxyProtocol?.length);
+  return [{ service, name, address: section.address, port, isTls, hasProxyProtocol }];
+}
+
 export function describeOwnEndpoints({
   settings,
   layout,
 }: Pick<ProcessContext, 'settings' | 'layout'>): Endpoints {
   const { hostname, receive, web, portal, publish, webmail, health } = settings;
-  const toEndpoints = (
-    service: string,
-    name: string,
-    section: Section | undefined,
-    port: number | undefined,
-    isTls = false,
-  ): Endpoint[] =>
-    section && port
-      ? [
-          {
-            service,
-            name,
-            address: section.address,
-            port,
-            isTls,
-            hasProxyProtocol: Boolean(section.proxyProtocol?.length),
-          },
-        ]
-      : [];
   const hasTls = (server: SharedCertificateServer): boolean => usesTls(settings, layout, server);
   const listeners = [
     ...receive.listeners.flatMap((listener) =>
-      toEndpoints(listener.zone, listener.name, listener, listener.port),
+      toEndpoints(listener, { service: listener.zone, name: listener.name, port: listener.port }),
     ),
     ...buildDeviceListeners(settings).flatMap((listener) =>
-      toEndpoints('submission', listener.name, listener, listener.port, listener.isTls),
+      toEndpoints(listener, {
+        service: 'submission',
+        name: listener.name,
+        port: listener.port,
+        isTls: listener.isTls,
+      }),
     ),
-    ...toEndpoints('web', 'admin', web, web.port, hasTls('web')),
-    ...toEndpoints('crl', 'crl', web.crl, web.crl?.port),
-    ...toEndpoints('portal', 'portal', portal, portal?.port, hasTls('portal')),
-    ...toEndpoints('webmail', 'webmail', webmail, webmail?.port, hasTls('webmail')),
-    ...toEndpoints('publish', 'key-server', publish, publish?.port, hasTls('publish')),
-    ...toEndpoints('publish', 'key-server-http', publish, publish?.httpPort),
-    ...toEndpoints('ldap', 'ldap', publish, publish?.ldapPort),
-    ...toEndpoints('ldap', 'ldaps', publish, publish?.ldapsPort, true),
-    ...toEndpoints('health', 'health', health, health?.port),
+    ...toEndpoints(web, { service: 'web', name: 'admin', port: web.port, isTls: hasTls('web') }),
+    ...toEndpoints(web.crl, { service: 'crl', name: 'crl', port: web.crl?.port }),
+    ...toEndpoints(portal, {
+      service: 'portal',
+      name: 'portal',
+      port: portal?.port,
+      isTls: hasTls('portal'),
+    }),
+    ...toEndpoints(webmail, {
+      service: 'webmail',
+      name: 'webmail',
+      port: webmail?.port,
+      isTls: hasTls('webmail'),
+    }),
+    ...toEndpoints(publish, {
+      service: 'publish',
+      name: 'key-server',
+      port: publish?.port,
+      isTls: hasTls('publish'),
+    }),
+    ...toEndpoints(publish, { service: 'publish', name: 'key-server-http', port: publish?.httpPort }),
+    ...toEndpoints(publish, { service: 'ldap', name: 'ldap', port: publish?.ldapPort }),
+    ...toEndpoints(publish, { service: 'ldap', name: 'ldaps', port: publish?.ldapsPort, isTls: true }),
+    ...toEndpoints(health, { service: 'health', name: 'health', port: health?.port }),
   ];
   return { hostname, listeners };
 }

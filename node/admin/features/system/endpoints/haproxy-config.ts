@@ -35,16 +35,18 @@ const httpOptions = (status: string): string[] => [
 ];
 
 /** By service: its section in the settings, and how it is balanced and checked. */
-const SERVICES: Readonly<Record<string, readonly [section: string, lines: readonly string[]]>> = {
-  outside: ['receive.listeners', SMTP_OPTIONS],
-  inside: ['receive.listeners', SMTP_OPTIONS],
-  submission: ['receive.submission', SMTP_OPTIONS],
-  web: ['web', httpOptions('200')],
-  crl: ['web.crl', httpOptions('404')],
-  portal: ['portal', httpOptions('200')],
-  webmail: ['webmail', httpOptions('200')],
-  publish: ['publish', httpOptions('200')],
-  ldap: ['publish', ['balance roundrobin', CLOSE_WHEN_DOWN, 'option ldap-check']],
+const SERVICES: Readonly<
+  Record<string, { readonly settingsKey: string; readonly lines: readonly string[] }>
+> = {
+  outside: { settingsKey: 'receive.listeners', lines: SMTP_OPTIONS },
+  inside: { settingsKey: 'receive.listeners', lines: SMTP_OPTIONS },
+  submission: { settingsKey: 'receive.submission', lines: SMTP_OPTIONS },
+  web: { settingsKey: 'web', lines: httpOptions('200') },
+  crl: { settingsKey: 'web.crl', lines: httpOptions('404') },
+  portal: { settingsKey: 'portal', lines: httpOptions('200') },
+  webmail: { settingsKey: 'webmail', lines: httpOptions('200') },
+  publish: { settingsKey: 'publish', lines: httpOptions('200') },
+  ldap: { settingsKey: 'publish', lines: ['balance roundrobin', CLOSE_WHEN_DOWN, 'option ldap-check'] },
 };
 
 const PREAMBLE = `global
@@ -139,8 +141,9 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
 
 function checkServer(server: Server, gatewayCount: number): { isUsable: boolean; warning: string | null } {
   const { service, name, address, gateway, hasProxyProtocol } = server;
-  const [section] = SERVICES[service] ?? [];
-  const location = `${gateway.name}: ${section}${section === 'receive.listeners' ? ` (${toIdentifier(name)})` : ''}`;
+  const settingsKey = SERVICES[service]?.settingsKey;
+  const listenerSuffix = settingsKey === 'receive.listeners' ? ` (${toIdentifier(name)})` : '';
+  const location = `${gateway.name}: ${settingsKey}${listenerSuffix}`;
   // With `proxyProtocol`, a loopback listener is meant for a balancer on the same machine.
   const isLocal = isLoopback(address) && !isLoopback(gateway.host) && (gatewayCount > 1 || !hasProxyProtocol);
   const localProblem = isLocal ? `listens only on ${address}` : null;
@@ -160,43 +163,54 @@ function buildSections(
   allServers: readonly Server[],
 ): { sections: Section[]; portWarnings: string[] } {
   const portWarnings: string[] = [];
-  const names = new Set<string>();
-  const ports = new Set<number>();
-  const sections = [...Map.groupBy(usable, ({ service, name }) => `${service} ${name}`).values()].map(
-    (servers): Section => {
-      const [first] = servers as [Server];
-      const { service, name, port } = first;
-      let label = toIdentifier(service === 'inside' || service === 'outside' ? `smtp-${name}` : name);
-      while (names.has(label)) label += '_';
-      // Other mail servers connect to port 25, whatever port the first outside listener has.
-      let frontendPort = service === 'outside' && !ports.has(SMTP_PORT) ? SMTP_PORT : port;
-      if (ports.has(frontendPort)) {
-        frontendPort = FALLBACK_PORT;
-        while (ports.has(frontendPort) || allServers.some((server) => server.port === frontendPort))
-          frontendPort++;
-        portWarnings.push(
-          `${label} is on port ${frontendPort} of the load balancer, because port ${port} is taken.`,
-        );
-      }
-      names.add(label);
-      ports.add(frontendPort);
-      const lines = [
-        ...(SERVICES[service]?.[1] ?? []),
-        ...(service === 'portal' ? readinessCheck(servers) : []),
-        ...servers.map((server) => {
-          const tls = server.isTls ? ' check-ssl verify none' : '';
-          return `server ${toIdentifier(server.gateway.name)} ${bracketHost(serverHost(server))}:${server.port}${tls}`;
-        }),
-      ];
-      return {
-        label,
-        frontendPorts: [frontendPort],
-        lines,
-        servesAcmeChallenges: servesAcmeChallenges(first),
-      };
-    },
-  );
+  const labels = new Set<string>();
+  const takenPorts = new Set<number>();
+  const sections: Section[] = [];
+  for (const servers of Map.groupBy(usable, ({ service, name }) => `${service} ${name}`).values()) {
+    const [first] = servers as [Server];
+    const label = chooseLabel(first, labels);
+    // Other mail servers connect to port 25, whatever port the first outside listener has.
+    let port = first.service === 'outside' && !takenPorts.has(SMTP_PORT) ? SMTP_PORT : first.port;
+    if (takenPorts.has(port)) {
+      port = findFallbackPort(takenPorts, allServers);
+      portWarnings.push(
+        `${label} is on port ${port} of the load balancer, because port ${first.port} is taken.`,
+      );
+    }
+    labels.add(label);
+    takenPorts.add(port);
+    sections.push({
+      label,
+      frontendPorts: [port],
+      lines: buildSectionLines(first.service, servers),
+      servesAcmeChallenges: servesAcmeChallenges(first),
+    });
+  }
   return { sections, portWarnings };
+}
+
+function chooseLabel({ service, name }: Server, takenLabels: ReadonlySet<string>): string {
+  let label = toIdentifier(service === 'inside' || service === 'outside' ? `smtp-${name}` : name);
+  while (takenLabels.has(label)) label += '_';
+  return label;
+}
+
+function findFallbackPort(takenPorts: ReadonlySet<number>, allServers: readonly Server[]): number {
+  let port = FALLBACK_PORT;
+  while (takenPorts.has(port) || allServers.some((server) => server.port === port)) port++;
+  return port;
+}
+
+function buildSectionLines(service: string, servers: readonly Server[]): string[] {
+  const serverLines = servers.map((server) => {
+    const tls = server.isTls ? ' check-ssl verify none' : '';
+    return `server ${toIdentifier(server.gateway.name)} ${bracketHost(serverHost(server))}:${server.port}${tls}`;
+  });
+  return [
+    ...(SERVICES[service]?.lines ?? []),
+    ...(service === 'portal' ? readinessCheck(servers) : []),
+    ...serverLines,
+  ];
 }
 
 function formatConfig(

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { z } from 'zod';
-import { HOST_STATE } from '#node/admin/features/system/host/system-service.ts';
+import { HOST_STATE } from '#node/admin/features/system/host/remote-host.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
@@ -62,15 +62,17 @@ export async function queryEndpoints(deps: GatewaysDeps): Promise<Reports> {
   const queries = (await listMembers(deps))
     .filter(({ isSelf }) => !isSelf)
     .map(async ({ node, alive }) => {
-      const report =
-        (await sendRequest(deps.peerProxy, node, ENDPOINTS, {})) ??
-        previous[node] ??
-        (alive
-          ? machineSchema.safeParse(await sendRequest(deps.peerProxy, node, HOST_STATE, {})).data?.state
-          : undefined);
+      const lastReport = (await sendRequest(deps.peerProxy, node, ENDPOINTS, {})) ?? previous[node];
+      const report = lastReport ?? (alive ? await queryHostname(deps, node) : undefined);
       return report ? [[node, report] as const] : [];
     });
   return Object.fromEntries((await Promise.all(queries)).flat());
+}
+
+/** For a gateway of an older version, which has its host name in its host state. */
+async function queryHostname({ peerProxy }: GatewaysDeps, node: string) {
+  const response = await sendRequest(peerProxy, node, HOST_STATE, {});
+  return machineSchema.safeParse(response).data?.state;
 }
 
 /** The background job. */

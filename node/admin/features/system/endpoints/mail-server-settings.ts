@@ -91,6 +91,23 @@ export function sharedTlsName(hosts: readonly string[], serviceName: string | un
   return otherParents.length === 0 && parent.includes('.') ? `*.${parent}` : (serviceName ?? first);
 }
 
+function exchangeOnlineCommands(hosts: readonly string[], serviceName: string | undefined): string {
+  const tlsName = sharedTlsName(hosts, serviceName);
+  return [
+    `# Each gateway needs a certificate from a public CA for its own host name. That certificate must have a name that matches ${tlsName}.`,
+    `Get-OutboundConnector | Where-Object Name -like 'Sealgate *: to gateway' | ForEach-Object { Set-OutboundConnector -Identity $_.Name -SmartHosts ${powerShellValue(hosts)} -TlsDomain ${powerShellValue(tlsName)} }`,
+    '# The inbound connector identifies the gateways by the certificate that they share, and needs no change.',
+  ].join('\n');
+}
+
+function googleSettings(hosts: readonly string[]): string {
+  return [
+    ...googleHostFields(hosts).map(({ label, value }) => `${label}: ${value}`),
+    `Inbound gateway and SMTP relay service: the public addresses of ${hosts.join(', ')}`,
+    'Each gateway needs a certificate from a public CA that matches its own host name.',
+  ].join('\n');
+}
+
 function dnsRecords(hosts: readonly string[], domains: readonly string[]): string {
   return [
     '; Each host must accept connections from the Internet on port 25.',
@@ -108,24 +125,24 @@ function gatewayWarnings(
   gateways: readonly Gateway[],
 ): string[] {
   const firstWithHostname = gateways.find((other) => other.hostname === hostname);
-  return [
-    ...(isDnsName(hostname)
-      ? []
-      : [`The host name of ${name} is unknown or invalid, so the DNS and cloud settings leave it out.`]),
-    ...(firstWithHostname?.name === name
-      ? []
-      : [
-          `${name} has the same hostname as ${firstWithHostname?.name}. Give each its own, or add both addresses to that name in DNS.`,
-        ]),
-    ...['inside', 'outside'].flatMap((zone) => {
-      const listener = listeners.find(({ service }) => service === zone);
-      if (!listener) return [`${name} has no ${zone} listener.`];
-      const isLocal = isLoopback(listener.address) && !isLoopback(host);
-      return isLocal
-        ? [`The ${zone} listener of ${name} is on ${listener.address}, which other machines cannot reach.`]
-        : [];
-    }),
-  ];
+  const warnings: string[] = [];
+  if (!isDnsName(hostname))
+    warnings.push(
+      `The host name of ${name} is unknown or invalid, so the DNS and cloud settings leave it out.`,
+    );
+  if (firstWithHostname?.name !== name)
+    warnings.push(
+      `${name} has the same hostname as ${firstWithHostname?.name}. Give each its own, or add both addresses to that name in DNS.`,
+    );
+  for (const zone of ['inside', 'outside']) {
+    const listener = listeners.find(({ service }) => service === zone);
+    if (!listener) warnings.push(`${name} has no ${zone} listener.`);
+    else if (isLoopback(listener.address) && !isLoopback(host))
+      warnings.push(
+        `The ${zone} listener of ${name} is on ${listener.address}, which other machines cannot reach.`,
+      );
+  }
+  return warnings;
 }
 
 export function buildMailServerSettings(
@@ -135,24 +152,11 @@ export function buildMailServerSettings(
 ): MailServerSettings {
   const hops = insideHops(gateways);
   const hosts = uniqueHostnames(gateways);
-  const tlsName = sharedTlsName(hosts, serviceName);
   const texts = {
     postfix: hops[0] && postfixCommands(hops),
     exchange: hops[0] && exchangeCommands(hops),
-    'exchange-online':
-      hosts[0] &&
-      [
-        `# Each gateway needs a certificate from a public CA for its own host name. That certificate must have a name that matches ${tlsName}.`,
-        `Get-OutboundConnector | Where-Object Name -like 'Sealgate *: to gateway' | ForEach-Object { Set-OutboundConnector -Identity $_.Name -SmartHosts ${powerShellValue(hosts)} -TlsDomain ${powerShellValue(tlsName)} }`,
-        '# The inbound connector identifies the gateways by the certificate that they share, and needs no change.',
-      ].join('\n'),
-    google:
-      hosts[0] &&
-      [
-        ...googleHostFields(hosts).map(({ label, value }) => `${label}: ${value}`),
-        `Inbound gateway and SMTP relay service: the public addresses of ${hosts.join(', ')}`,
-        'Each gateway needs a certificate from a public CA that matches its own host name.',
-      ].join('\n'),
+    'exchange-online': hosts[0] && exchangeOnlineCommands(hosts, serviceName),
+    google: hosts[0] && googleSettings(hosts),
     dns: hosts[0] && dnsRecords(hosts, domains),
     other: hops[0] && serviceName && `${serviceName}:${hops[0].port}`,
   };

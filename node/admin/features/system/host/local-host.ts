@@ -2,7 +2,6 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
-import { isDeepStrictEqual } from 'node:util';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
@@ -13,18 +12,11 @@ import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import { parseHost } from '#node/platform/config/address-syntax.ts';
-import { passwordTarget } from '#node/platform/config/password-target.ts';
-import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
-import type { RouteOAuth } from '#node/platform/config/send-settings.ts';
-import { mayExist } from '#node/platform/config/stored-secrets.ts';
-import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
-import { CloudFailure } from '#node/platform/oauth/cloud-response.ts';
-import { checkSecret } from '#node/platform/oauth/credentials.ts';
 import { type RecordDeps, readPendingActions, recordAction } from './action-record.ts';
-import type { MachineRequest, MachineState, RoutePassword } from './system-types.ts';
+import { storeRoutePassword } from './store-route-password.ts';
+import type { MachineRequest, MachineState } from './system-types.ts';
 
 const countFiles = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
 
@@ -123,28 +115,3 @@ export const systemAlerts =
     if (count > 0) alerts.push(createAlert('amber', 'acts-unrecorded', { number: count }));
     return alerts;
   };
-
-function requireUsableSecret({ provider }: RouteOAuth, secret: string): void {
-  try {
-    checkSecret(provider, secret);
-  } catch (error) {
-    throw error instanceof CloudFailure ? new AdminRefusal('malformed', quotedText(error)) : error;
-  }
-}
-
-/** Stores the password or OAuth secret of a route on this host. */
-function storeRoutePassword(deps: RecordDeps, request: RoutePassword, actor: Actor): Promise<void> {
-  const { host, otherHosts = [], port, tls, user, oauth, password } = request;
-  const { data, send } = deps.settings;
-  if ([host, ...otherHosts].some((name) => /^\s*mx:/i.test(name) || parseHost(name) === null))
-    throw new AdminRefusal('malformed', 'host.routeNeedsServer');
-  if (oauth) requireUsableSecret(oauth, password);
-  const route = { domain: '*', host, otherHosts, port, tls, user, oauth };
-  const rows = send.credentials?.filter((row) =>
-    isDeepStrictEqual(passwordTarget(row), passwordTarget(route)),
-  );
-  if (rows?.some(({ passwordFile }) => mayExist(passwordFile)))
-    throw new AdminRefusal('not-allowed', 'host.passwordInFile');
-  writeDurable(storedPasswordFile(data, route), password);
-  return recordAction(deps, { type: 'RoutePasswordSet', host, user }, actor);
-}

@@ -67,17 +67,54 @@ function isPortServed({ web, publish }: Settings, port: number, host: string | n
 }
 
 /** This gateway's ports. Orders that run at the same time share them. */
-function createLocalChallenges(settings: Settings) {
-  const orders = new Map<string, { endpoint: string; answers: readonly string[]; timer: NodeJS.Timeout }>();
-  const servers = new Map<string, Promise<Server>>();
+class LocalChallenges {
+  readonly #settings: Settings;
+  readonly #orders = new Map<
+    string,
+    { endpoint: string; answers: readonly string[]; timer: NodeJS.Timeout }
+  >();
+  /** By endpoint. */
+  readonly #servers = new Map<string, Promise<Server>>();
 
-  const findKeyAuthorization = (token: string): string | undefined =>
-    [...orders.values()].flatMap(({ answers }) => answers).find((answer) => answer.split('.')[0] === token);
+  constructor(settings: Settings) {
+    this.#settings = settings;
+  }
 
-  async function listen(port: number, host: string | null): Promise<Server> {
+  /** Returns the problem, or an empty string. */
+  async serve({ id, answers, port, address }: ChallengeRequest): Promise<string> {
+    if (answers === null) return this.#endOrder(id).then(() => '');
+    const host = this.#settings.acme?.address ?? address;
+    const endpoint = `${host} ${port}`;
+    clearTimeout(this.#orders.get(id)?.timer);
+    const timer = setTimeout(() => void this.#endOrder(id), ABANDONED_AFTER_MS).unref();
+    this.#orders.set(id, { endpoint, answers, timer });
+    if (isPortServed(this.#settings, port, host)) return '';
+    if (!this.#servers.has(endpoint)) this.#servers.set(endpoint, this.#listen(port, host));
+    try {
+      await this.#servers.get(endpoint);
+      return '';
+    } catch (error) {
+      await this.#endOrder(id);
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === 'EADDRNOTAVAIL') return `the challenge address ${host} is not on this machine`;
+      return `port ${port} cannot be opened for the challenge (${code}): free it, or forward port 80 to another one`;
+    }
+  }
+
+  findKeyAuthorization(token: string): string | undefined {
+    return [...this.#orders.values()]
+      .flatMap(({ answers }) => answers)
+      .find((answer) => answer.split('.')[0] === token);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([...this.#orders.keys()].map((id) => this.#endOrder(id)));
+  }
+
+  async #listen(port: number, host: string | null): Promise<Server> {
     const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, ({ url }, response) => {
       const keyAuthorization = url?.startsWith(CHALLENGE_PATH)
-        ? findKeyAuthorization(url.slice(CHALLENGE_PATH.length))
+        ? this.findKeyAuthorization(url.slice(CHALLENGE_PATH.length))
         : undefined;
       response
         .writeHead(keyAuthorization ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' })
@@ -88,43 +125,20 @@ function createLocalChallenges(settings: Settings) {
     return server;
   }
 
-  async function endOrder(id: string): Promise<void> {
-    const order = orders.get(id);
+  async #endOrder(id: string): Promise<void> {
+    const order = this.#orders.get(id);
     if (!order) return;
     clearTimeout(order.timer);
-    orders.delete(id);
-    if ([...orders.values()].some(({ endpoint }) => endpoint === order.endpoint)) return;
-    const server = servers.get(order.endpoint);
-    servers.delete(order.endpoint);
+    this.#orders.delete(id);
+    if ([...this.#orders.values()].some(({ endpoint }) => endpoint === order.endpoint)) return;
+    const server = this.#servers.get(order.endpoint);
+    this.#servers.delete(order.endpoint);
     (await server?.catch(() => null))?.close().closeAllConnections();
   }
-
-  /** Returns the problem, or an empty string. */
-  async function serve({ id, answers, ...request }: ChallengeRequest): Promise<string> {
-    if (answers === null) return endOrder(id).then(() => '');
-    const port = request.port;
-    const host = settings.acme?.address ?? request.address;
-    const endpoint = `${host} ${port}`;
-    clearTimeout(orders.get(id)?.timer);
-    orders.set(id, { endpoint, answers, timer: setTimeout(endOrder, ABANDONED_AFTER_MS, id).unref() });
-    if (isPortServed(settings, port, host)) return '';
-    if (!servers.has(endpoint)) servers.set(endpoint, listen(port, host));
-    try {
-      await servers.get(endpoint);
-      return '';
-    } catch (error) {
-      await endOrder(id);
-      const { code } = error as NodeJS.ErrnoException;
-      if (code === 'EADDRNOTAVAIL') return `the challenge address ${host} is not on this machine`;
-      return `port ${port} cannot be opened for the challenge (${code}): free it, or forward port 80 to another one`;
-    }
-  }
-
-  return { serve, findKeyAuthorization, stop: () => Promise.all([...orders.keys()].map(endOrder)) };
 }
 
 export function createChallengeServer({ settings, gateways, peerProxy }: ChallengeDeps) {
-  const local = createLocalChallenges(settings);
+  const local = new LocalChallenges(settings);
 
   /** One entry for each gateway: its problem, or an empty string. */
   async function broadcast(request: ChallengeRequest): Promise<string[]> {
@@ -164,6 +178,6 @@ export function createChallengeServer({ settings, gateways, peerProxy }: Challen
     open,
     peerHandler: peerHandler(ACME_CHALLENGES, async (request) => ({ problem: await local.serve(request) })),
     keyAuthorization: async ({ token }: { token: string }) => local.findKeyAuthorization(token) ?? null,
-    stop: local.stop,
+    stop: () => local.stop(),
   };
 }

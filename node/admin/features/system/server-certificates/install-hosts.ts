@@ -19,7 +19,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
-import type { OpenChallenges } from './challenge-server.ts';
+import type { Challenges } from './challenge-server.ts';
 import type { SharedCertificateState } from './server-certificates-types.ts';
 import type { SharedKeys } from './shared-keys.ts';
 
@@ -27,78 +27,76 @@ const NO_TLS = 'the server has no default certificate, so it does not use TLS';
 const ARRIVAL_TIMEOUT_MS = 30_000;
 const ARRIVAL_POLL_MS = 500;
 
-export type HostInstaller = ReturnType<typeof createHostInstaller>;
+export class HostInstaller {
+  readonly #deps: ServiceDeps;
+  readonly #keys: SharedKeys;
+  /** `version` is the value of `#currentVersion` when the file was written. */
+  readonly #installed = new Map<HostServer, { readonly version: string; readonly digest: string }>();
+  readonly #problems = new Map<HostServer, string>();
 
-export function createHostInstaller(deps: ServiceDeps, keys: SharedKeys) {
-  const { settings, layout, models, ledger, log } = deps;
-  /** `version` is the value of `currentVersion` when the file was written. */
-  const installed = new Map<HostServer, { readonly version: string; readonly digest: string }>();
-  const problems = new Map<HostServer, string>();
-  const listHosts = (server: HostServer) =>
-    models.sharedCertificates.hosts().filter((row) => row.server === server);
-  const currentVersion = (server: HostServer): string =>
-    JSON.stringify(
-      listHosts(server).map(({ host, certificate, order }) => [host, certificate?.sha256, order?.id]),
-    );
-  const isCurrent = (server: HostServer): boolean =>
-    installed.get(server)?.version === currentVersion(server);
-  /** A webmail server on a gateway's machine must leave port 80 to the gateway's own orders. */
-  const servesChallenges = (server: HostServer): boolean => server === 'webmail' && !settings.webmail;
-
-  async function buildEntries(server: HostServer): Promise<HostCertificates> {
-    return Promise.all(
-      listHosts(server).map(async ({ host, certificate, order }) => {
-        const key = certificate && (await keys.open(certificate)).export({ type: 'pkcs8', format: 'pem' });
-        const pem = certificate && `${certificate.chain}${key}`;
-        if (!order || !servesChallenges(server)) return { host, pem };
-        const { thumbprint } = await loadAccountKey(deps, order);
-        return { host, pem, challenge: { port: order.challengePort, thumbprint } };
-      }),
-    );
+  constructor(deps: ServiceDeps, keys: SharedKeys) {
+    this.#deps = deps;
+    this.#keys = keys;
   }
 
-  async function install(server: HostServer): Promise<void> {
-    const version = currentVersion(server);
-    const path = hostCertificatesPath(layout, server);
-    const entries = await buildEntries(server);
-    const existing = readTextIfExists(path);
-    const text = JSON.stringify(entries);
-    if (text !== (existing ?? '[]')) {
-      // A damaged log is served only as far as it is intact, which is no reason to withdraw certificates.
-      if (existing !== null && (await ledger.status()).damagedAt !== null) return;
-      mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-      writeDurable(path, text);
+  async poll(): Promise<void> {
+    const { settings, log } = this.#deps;
+    for (const server of HOST_SERVERS) {
+      if (this.#isCurrent(server) || (server === 'portal' && !settings.portal)) continue;
+      try {
+        await this.#install(server);
+        this.#problems.delete(server);
+      } catch (error) {
+        const { message: problem } = error as Error;
+        if (problem !== this.#problems.get(server))
+          log.error({ server, problem }, 'cannot install the host certificates');
+        this.#problems.set(server, problem);
+      }
     }
-    installed.set(server, { version, digest: hostCertificatesDigest(parseHostCertificates(text)) });
+  }
+
+  /** The state of a host's certificate on this gateway. */
+  getState(server: HostServer, sha256: string | null): { sha256: string | null; problem: string } {
+    const { settings, layout } = this.#deps;
+    const hasNoTls = server === 'portal' && settings.portal && !usesTls(settings, layout, server);
+    return {
+      sha256: this.#isCurrent(server) ? sha256 : null,
+      problem: this.#problems.get(server) ?? (hasNoTls ? NO_TLS : ''),
+    };
   }
 
   /** `needsTls` is false for challenges, which a server answers without a certificate too. */
-  function webmailServerStates(needsTls = true): SharedCertificateState[] {
+  webmailServerStates({ needsTls = true } = {}): SharedCertificateState[] {
+    const { layout, models } = this.#deps;
     const states = readWebmailState(layout).servers;
     return models.webmail.servers().map(({ name }) => {
       const { counts, features, problem: fault } = states.find((state) => state.name === name) ?? {};
       if (!counts || (fault && fault.kind !== 'full' && fault.kind !== 'damaged'))
         return { name, state: 'unknown', problem: '' };
       const problem = [
-        problems.get('webmail'),
+        this.#problems.get('webmail'),
         !features?.includes('host-certificates') && 'the server runs an older release',
         needsTls && counts.pageEndsAtMs === undefined && NO_TLS,
       ].find(Boolean);
       if (problem) return { name, state: 'failed', problem };
-      const isInstalled = isCurrent('webmail') && counts.hostsDigest === installed.get('webmail')?.digest;
+      const isInstalled =
+        this.#isCurrent('webmail') && counts.hostsDigest === this.#installed.get('webmail')?.digest;
       return { name, state: isInstalled ? 'installed' : 'pending', problem: '' };
     });
   }
 
+  /** A webmail server on a gateway's machine must leave port 80 to the gateway's own orders. */
+  servesChallenges(server: HostServer): boolean {
+    return server === 'webmail' && !this.#deps.settings.webmail;
+  }
+
   /** The webmail servers answer every challenge of an account once they know it. */
-  const openChallenges: OpenChallenges = async () => {
+  async openChallenges(): Promise<Challenges> {
+    const listStates = () => this.webmailServerStates({ needsTls: false });
     const deadlineMs = performance.now() + ARRIVAL_TIMEOUT_MS;
-    while (
-      webmailServerStates(false).some(({ state }) => state === 'pending') &&
-      performance.now() < deadlineMs
-    )
+    while (listStates().some(({ state }) => state === 'pending') && performance.now() < deadlineMs)
       await sleep(ARRIVAL_POLL_MS);
-    const servers = webmailServerStates(false);
+    const servers = listStates();
     const missing = servers
       .filter(({ state }) => state !== 'installed')
       .map(({ name, problem }) => `${name}: ${problem || 'no response'}`);
@@ -110,33 +108,48 @@ export function createHostInstaller(deps: ServiceDeps, keys: SharedKeys) {
       problems: () => missing,
       close: async () => {},
     };
-  };
+  }
 
-  return {
-    webmailServerStates,
-    openChallenges,
-    servesChallenges,
-    /** The state of a host's certificate on this gateway. */
-    getState(server: HostServer, sha256: string | null): { sha256: string | null; problem: string } {
-      const hasNoTls = server === 'portal' && settings.portal && !usesTls(settings, layout, server);
-      return {
-        sha256: isCurrent(server) ? sha256 : null,
-        problem: problems.get(server) ?? (hasNoTls ? NO_TLS : ''),
-      };
-    },
-    async poll(): Promise<void> {
-      for (const server of HOST_SERVERS) {
-        if (isCurrent(server) || (server === 'portal' && !settings.portal)) continue;
-        try {
-          await install(server);
-          problems.delete(server);
-        } catch (error) {
-          const { message: problem } = error as Error;
-          if (problem !== problems.get(server))
-            log.error({ server, problem }, 'cannot install the host certificates');
-          problems.set(server, problem);
-        }
-      }
-    },
-  };
+  #listHosts(server: HostServer) {
+    return this.#deps.models.sharedCertificates.hosts().filter((row) => row.server === server);
+  }
+
+  #currentVersion(server: HostServer): string {
+    return JSON.stringify(
+      this.#listHosts(server).map(({ host, certificate, order }) => [host, certificate?.sha256, order?.id]),
+    );
+  }
+
+  #isCurrent(server: HostServer): boolean {
+    return this.#installed.get(server)?.version === this.#currentVersion(server);
+  }
+
+  async #buildEntries(server: HostServer): Promise<HostCertificates> {
+    return Promise.all(
+      this.#listHosts(server).map(async ({ host, certificate, order }) => {
+        const key =
+          certificate && (await this.#keys.open(certificate)).export({ type: 'pkcs8', format: 'pem' });
+        const pem = certificate && `${certificate.chain}${key}`;
+        if (!order || !this.servesChallenges(server)) return { host, pem };
+        const { thumbprint } = await loadAccountKey(this.#deps, order);
+        return { host, pem, challenge: { port: order.challengePort, thumbprint } };
+      }),
+    );
+  }
+
+  async #install(server: HostServer): Promise<void> {
+    const { layout, ledger } = this.#deps;
+    const version = this.#currentVersion(server);
+    const path = hostCertificatesPath(layout, server);
+    const entries = await this.#buildEntries(server);
+    const existing = readTextIfExists(path);
+    const text = JSON.stringify(entries);
+    if (text !== (existing ?? '[]')) {
+      // A damaged log is served only as far as it is intact, which is no reason to withdraw certificates.
+      if (existing !== null && (await ledger.status()).damagedAt !== null) return;
+      mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
+      writeDurable(path, text);
+    }
+    this.#installed.set(server, { version, digest: hostCertificatesDigest(parseHostCertificates(text)) });
+  }
 }

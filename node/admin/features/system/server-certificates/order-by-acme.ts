@@ -59,6 +59,7 @@ export function saveAcmeOrder(layout: Layout, server: ServerName, order: AcmeOrd
 
 const POLL_MS_MIN = 1000;
 const POLL_MS_MAX = 30_000;
+const POLL_BACKOFF_FACTOR = 1.5;
 const ATTEMPT_TIMEOUT_MS = 8 * MINUTE_MS; // Less than the ten minutes that a gateway has for a shared certificate.
 const CLOCK_SKEW_MS = 5 * MINUTE_MS;
 
@@ -109,7 +110,7 @@ async function pollUntilSettled<T extends { status: string }>(
   schema: z.ZodType<T>,
 ): Promise<T> {
   const { nowMs, deadlineMs, signal } = context;
-  for (let backoffMs = POLL_MS_MIN; ; backoffMs = Math.min(backoffMs * 1.5, POLL_MS_MAX)) {
+  for (let backoffMs = POLL_MS_MIN; ; backoffMs = Math.min(backoffMs * POLL_BACKOFF_FACTOR, POLL_MS_MAX)) {
     const response = await post(context, url, null);
     const resource = parseResponse(schema, parseJsonBody(response));
     if (resource.status !== 'pending' && resource.status !== 'processing') return resource;
@@ -171,7 +172,7 @@ export function createAcmeOrderer(
     const session = await openSession(ports, { ...terms, url: terms.directory }, terms);
     const context = { session, signal, nowMs, deadlineMs };
     const order =
-      pendingOrders.get(terms.id) ?? (await finaliseOrder(context, openChallenges, terms, current, role));
+      pendingOrders.get(terms.id) ?? (await finaliseOrder(context, openChallenges, { terms, current, role }));
     pendingOrders.delete(terms.id);
     const { certificate, error } = await pollUntilSettled(context, order.url, orderSchema).catch((thrown) => {
       if (thrown instanceof OrderPendingError) pendingOrders.set(terms.id, order);
@@ -183,7 +184,7 @@ export function createAcmeOrderer(
       );
     const { bytes } = await post(context, certificate, null);
     // The CA's clock may be slightly ahead of ours.
-    const identity = readServerIdentity([bytes], '', [order.privateKey], nowMs() + CLOCK_SKEW_MS, [], role);
+    const identity = readServerIdentity([bytes], '', [order.privateKey], nowMs() + CLOCK_SKEW_MS, { role });
     const missing = terms.names.find((name) => identity.certificate.checkHost(name) === undefined);
     if (missing) throw new Error(`the issued certificate does not cover ${missing}`);
     return identity;
@@ -193,9 +194,7 @@ export function createAcmeOrderer(
 async function finaliseOrder(
   context: OrderContext,
   openChallenges: OpenChallenges,
-  terms: AcmeOrderConfig,
-  current: string | null,
-  role: TlsRole,
+  { terms, current, role }: { terms: AcmeOrderConfig; current: string | null; role: TlsRole },
 ): Promise<FinalisedOrder> {
   const challenges = await openChallenges(terms);
   try {

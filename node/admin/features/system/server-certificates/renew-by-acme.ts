@@ -25,9 +25,8 @@ export interface RenewalDeps extends RecordDeps {
 /** Also null if the operator has since configured other files in `sealgate.yaml`, or removed the server. */
 export function findActiveOrder({ settings, layout }: RecordDeps, server: ServerName): AcmeOrder | null {
   const order = settings[server] ? readAcmeOrder(layout, server) : null;
-  return order?.hasIssued && order.problem === '' && !usesManagedFile(settings, layout, server)
-    ? null
-    : order;
+  const isSuperseded = order?.hasIssued && order.problem === '' && !usesManagedFile(settings, layout, server);
+  return isSuperseded ? null : order;
 }
 
 /** The certificate (PEM) that this order last obtained, if it is in use. */
@@ -55,7 +54,7 @@ async function runOrder(
   const { layout, log, nowMs } = deps;
   // An operator may change the order while the CA is processing it.
   const isCurrent = (): boolean => readAcmeOrder(layout, server)?.id === order.id;
-  let saved = order;
+  let renewed: AcmeOrder | null = null;
   try {
     const identity = await deps.orderCertificate(order, signal, readIssuedCertificate(deps, server, order));
     if (!isCurrent()) return;
@@ -64,17 +63,16 @@ async function runOrder(
     const reason = `ordered from ${order.directory}`;
     const actor = { actor: 'system', reason, requestId: randomUUID(), atMs: nowMs() };
     // Save before installing, which may restart this process.
-    saved = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
-    saveAcmeOrder(layout, server, saved);
+    renewed = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
+    saveAcmeOrder(layout, server, renewed);
     await installCertificate(deps, { server, source: 'acme' }, identity, actor);
   } catch (error) {
-    if (!isCurrent() || (signal.aborted && saved === order)) return;
+    if (!isCurrent() || (signal.aborted && renewed === null)) return;
     const { message: problem } = error as Error;
     log.error({ server, problem }, 'ACME certificate order failed');
     // If the certificate was issued but could not be installed, do not keep reordering it.
-    const dueAtMs =
-      saved === order ? nextRetryTime(order.failures, nowMs(), requestedRetryTime(error)) : saved.dueAtMs;
-    saveAcmeOrder(layout, server, { ...saved, dueAtMs, failures: order.failures + 1, problem });
+    const dueAtMs = renewed?.dueAtMs ?? nextRetryTime(order.failures, nowMs(), requestedRetryTime(error));
+    saveAcmeOrder(layout, server, { ...(renewed ?? order), dueAtMs, failures: order.failures + 1, problem });
   }
 }
 

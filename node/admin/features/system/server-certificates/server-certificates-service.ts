@@ -1,38 +1,22 @@
 /** Replaces the certificates of the TLS servers: this gateway's own, the shared ones, and those for a single host name. */
 
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
-import {
-  hostKey,
-  SHARED_CERTIFICATES_STREAM,
-  sharedCertificatesDecider,
-} from '#domain/admin/system/shared-certificates.ts';
-import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
-import { refusalText } from '#node/admin/server/api/refusal-text.ts';
-import {
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-  type WithOptionalTime,
-} from '#node/admin/server/api/service-deps.ts';
-import { parsePemCertificates } from '#node/pki/tls/certificate-folder.ts';
-import type { SharedCertificateServer } from '#node/pki/tls/shared-certificate-file.ts';
-import { readPemFile } from '#node/platform/config/read-text-file.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { loadState } from '#node/storage/ledger/execute.ts';
 import { buildAcmeTerms } from './acme-terms.ts';
-import { coversName, subjectAltNames } from './describe-certificate.ts';
 import {
-  installCertificate,
-  installInternalCaCertificate,
-  removeOwnCertificate,
-} from './install-certificate.ts';
+  changeShared,
+  getShared,
+  requireHostKey,
+  requireServer,
+  requireSharingServer,
+  shouldShare,
+} from './certificate-target.ts';
+import { installInternalCaCertificate, removeOwnCertificate } from './install-certificate.ts';
 import type { HostInstaller } from './install-hosts.ts';
 import { readAcmeOrder, saveAcmeOrder } from './order-by-acme.ts';
-import { findActiveOrder } from './renew-by-acme.ts';
 import type {
   AcmeRequest,
   InstallResult,
@@ -40,22 +24,10 @@ import type {
   ServerRequest,
   UploadRequest,
 } from './server-certificates-types.ts';
-import {
-  canShare,
-  isInCluster,
-  listServers,
-  supportsOwnCa,
-  toServerRow,
-  toSharedRow,
-} from './server-rows.ts';
+import { listServers, supportsOwnCa } from './server-rows.ts';
 import type { SharedKeys } from './shared-keys.ts';
-import { type GatewayReports, toGatewayStates } from './shared-status.ts';
-import { readServerIdentity } from './uploaded-files.ts';
-
-interface UploadDeps extends ServiceDeps {
-  readonly sharedKeys: SharedKeys;
-  readonly loadReports: () => Promise<GatewayReports>;
-}
+import type { GatewayReports } from './shared-status.ts';
+import { uploadForHost, uploadForServer } from './upload-certificate.ts';
 
 export function serverCertificatesService(
   deps: ServiceDeps,
@@ -90,62 +62,6 @@ export function serverCertificatesService(
         ? removeForServer(deps, request, actor)
         : removeForHost(deps, request, request.host, actor),
   };
-}
-
-async function uploadForServer(
-  deps: UploadDeps,
-  request: UploadRequest,
-  actor: Actor,
-): Promise<InstallResult> {
-  const { server, otherName: allowsOtherName } = request;
-  requireServer(deps.settings, server);
-  const files = decodeFiles(request);
-  const stored = getShared(deps, server).certificate;
-  // Without the stored key, files that include their own key can still be installed.
-  const sharedKey =
-    stored && request.shared !== false ? await deps.sharedKeys.open(stored).catch(() => null) : null;
-  const keysInUse = [readOwnKey(deps, server), sharedKey].filter((key) => key !== null);
-  const chains = [...readOwnChain(deps, server), ...parseChain(stored?.chain ?? '')];
-  const identity = readServerIdentity(files, request.password, keysInUse, deps.nowMs(), chains);
-  if (!allowsOtherName) checkNames(deps, server, identity.certificate);
-  const names = subjectAltNames(identity.certificate);
-  if (!(await shouldShare(deps, request, names))) {
-    checkLogFormatFor(deps, 'ServerCertificateSet');
-    saveAcmeOrder(deps.layout, server, null);
-    const installed = await installCertificate(deps, { server, source: 'uploaded' }, identity, actor);
-    return request.shared === undefined && toServerRow(deps, server).mayShare
-      ? { ...installed, mayShare: true }
-      : installed;
-  }
-  const sharingServer = requireSharingServer(deps, server);
-  const certificate = await deps.sharedKeys.seal(identity, 'uploaded').catch(throwRefusal);
-  // Query the gateways first, so that a failure does not hide that the certificate was recorded.
-  const gateways = toGatewayStates(await deps.loadReports(), sharingServer, { ...certificate, names });
-  await changeShared(deps, { type: 'Upload', server, certificate }, actor);
-  return { restarts: false, gateways };
-}
-
-async function uploadForHost(
-  deps: UploadDeps,
-  request: UploadRequest,
-  host: string,
-  actor: Actor,
-): Promise<InstallResult> {
-  const server = requireHostKey(request, host);
-  const stored = getShared(deps, server).certificate;
-  const storedKey = stored && (await deps.sharedKeys.open(stored).catch(() => null));
-  const files = decodeFiles(request);
-  const chain = parseChain(stored?.chain ?? '');
-  const keysInUse = storedKey ? [storedKey] : [];
-  const identity = readServerIdentity(files, request.password, keysInUse, deps.nowMs(), chain);
-  if (identity.certificate.checkHost(host, { subject: 'never' }) === undefined) {
-    const names =
-      subjectAltNames(identity.certificate).join(', ') || refusalText('serverCertificates.noHostName');
-    throw new AdminRefusal('not-allowed', 'serverCertificates.wrongHost', { names, host });
-  }
-  const certificate = await deps.sharedKeys.seal(identity, 'uploaded').catch(throwRefusal);
-  await changeShared(deps, { type: 'Upload', server, certificate }, actor);
-  return { restarts: false, gateways: [] };
 }
 
 async function useOwnCa(deps: ServiceDeps, server: ServerName, actor: Actor): Promise<InstallResult> {
@@ -200,7 +116,8 @@ async function stopOrderingForServer(
   const hasOwnOrder = readAcmeOrder(deps.layout, server) !== null;
   if (shared === undefined && hasOwnOrder && getShared(deps, server).order)
     throw new AdminRefusal('not-allowed', 'serverCertificates.sharedOrLocal');
-  if (shared ?? !hasOwnOrder) {
+  const stopsSharedOrder = shared ?? !hasOwnOrder;
+  if (stopsSharedOrder) {
     if (getShared(deps, server).order) await changeShared(deps, { type: 'StopOrdering', server }, actor);
   } else if (hasOwnOrder) {
     saveAcmeOrder(deps.layout, server, null);
@@ -247,105 +164,4 @@ async function removeForHost(
   if (!certificate && !order) throw new AdminRefusal('unknown', 'serverCertificates.noneForHost', { host });
   await changeShared(deps, { type: 'Remove', server }, actor);
   return { restarts: false };
-}
-
-const getShared = ({ models }: ServiceDeps, server: string) => models.sharedCertificates.get(server);
-
-const changeShared = (
-  deps: ServiceDeps,
-  command: WithOptionalTime<Parameters<typeof sharedCertificatesDecider.decide>[0]>,
-  actor: Actor,
-) => perform(deps, sharedCertificatesDecider, SHARED_CERTIFICATES_STREAM, command, actor);
-
-const decodeFiles = ({ files }: UploadRequest): Buffer[] =>
-  files.map(({ base64 }) => Buffer.from(base64, 'base64'));
-
-function requireServer(settings: Settings, server: ServerName): void {
-  if (!settings[server]) throw new AdminRefusal('unknown', 'serverCertificates.noServer', { server });
-}
-
-function requireHostKey({ server, shared }: ServerRequest, host: string): string {
-  if (server !== 'portal' && server !== 'webmail')
-    throw new AdminRefusal('not-allowed', 'serverCertificates.noHostCertificates');
-  if (shared === false) throw new AdminRefusal('not-allowed', 'serverCertificates.alwaysShared');
-  return hostKey(server, host);
-}
-
-function requireSharingServer(deps: ServiceDeps, server: ServerName): SharedCertificateServer {
-  if (canShare(deps, server)) return server;
-  throw new AdminRefusal('not-allowed', 'serverCertificates.externalWebmail');
-}
-
-/**
- * Without an explicit choice, a request replaces what the server uses now. In a cluster, a first certificate is
- * shared if it is for the service name. A certificate for names other than this gateway's is also shared,
- * unless sharing it would raise the log format and so prevent a downgrade.
- */
-async function shouldShare(
-  deps: ServiceDeps,
-  { server, shared }: ServerRequest,
-  names: readonly string[],
-): Promise<boolean> {
-  const { settings, ledger } = deps;
-  if (shared !== undefined) return shared;
-  if (!canShare(deps, server) || settings[server]?.tlsCertificate || findActiveOrder(deps, server))
-    return false;
-  const current = toSharedRow(deps, server, []);
-  const sharedNames = [
-    settings.service.name,
-    ...(current?.certificate?.names ?? []),
-    ...(current?.acme?.names ?? []),
-  ];
-  if (names.every((name) => name === settings.hostname && !sharedNames.includes(name))) return false;
-  if (current) return true;
-  if (!isInCluster(deps)) return false;
-  if (names.some((name) => coversName(name, settings.service.name ?? ''))) return true;
-  const format = await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM).catch(throwRefusal);
-  return format >= (findLogFormat({ kind: 'SharedCertificateUploaded', schema: 1 }) ?? Infinity);
-}
-
-/** With HSTS, a browser that knows this server allows no exception for a name mismatch (RFC 6797 §12.1). */
-function checkNames(deps: ServiceDeps, server: ServerName, certificate: X509Certificate): void {
-  const { hostname, service } = deps.settings;
-  const { certificate: ownCertificate, shared } = toServerRow(deps, server);
-  const usesHostname = server === 'web' || server === 'receive';
-  const previousNames = [
-    ...(ownCertificate?.names ?? []),
-    ...(shared?.certificate?.names ?? []),
-    ...(usesHostname ? [hostname] : []),
-  ];
-  const knownNames = [
-    ...new Set([...previousNames, ...(service.name && previousNames.length > 0 ? [service.name] : [])]),
-  ];
-  const names = subjectAltNames(certificate);
-  const matches = (name: string): boolean =>
-    names.includes(name) ||
-    (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name, { subject: 'never' })) !==
-      undefined;
-  if (knownNames.length === 0 || knownNames.some(matches)) return;
-  throw new AdminRefusal('not-allowed', 'serverCertificates.nameMismatch', {
-    names: names.join(', ') || refusalText('serverCertificates.noHostName'),
-    expected: knownNames,
-  });
-}
-
-/** Null if there is none or it cannot be read. */
-function readOwnKey({ settings }: ServiceDeps, server: ServerName): KeyObject | null {
-  try {
-    return createPrivateKey(readPemFile(settings[server]?.tlsKey ?? ''));
-  } catch {
-    return null;
-  }
-}
-
-const parseChain = (pem: string): X509Certificate[] =>
-  parsePemCertificates(Buffer.from(pem)).map((der) => new X509Certificate(der));
-
-/** Empty if there is none or it cannot be read. */
-function readOwnChain({ settings }: ServiceDeps, server: ServerName): X509Certificate[] {
-  try {
-    return parseChain(readPemFile(settings[server]?.tlsCertificate ?? ''));
-  } catch {
-    return [];
-  }
 }

@@ -6,7 +6,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type ChallengeDeps, createChallengeServer } from './challenge-server.ts';
 import { createCloudInstaller } from './install-cloud.ts';
-import { createHostInstaller } from './install-hosts.ts';
+import { HostInstaller } from './install-hosts.ts';
 import { createSharedInstaller } from './install-shared.ts';
 import { createAcmeOrderer } from './order-by-acme.ts';
 import { renewalAlerts, renewDueCertificates } from './renew-by-acme.ts';
@@ -26,7 +26,7 @@ export function createServerCertificates(
   const keys = createSharedKeys(deps);
   const challenges = createChallengeServer(deps);
   const installer = createSharedInstaller(deps, keys);
-  const hosts = createHostInstaller(deps, keys);
+  const hosts = new HostInstaller(deps, keys);
   const cloud = createCloudInstaller(deps, keys);
   const status = createSharedStatus(deps, installer, hosts, cloud);
   const acme = {
@@ -35,7 +35,7 @@ export function createServerCertificates(
   };
   const orderForWebmail = createAcmeOrderer(
     deps,
-    hosts.servesChallenges('webmail') ? hosts.openChallenges : challenges.open,
+    hosts.servesChallenges('webmail') ? () => hosts.openChallenges() : challenges.open,
   );
   const orderForCloud = createAcmeOrderer(deps, challenges.open, 'client');
   const orderCertificate: SharedRenewalDeps['orderCertificate'] = (terms, signal, current, server) => {
@@ -57,7 +57,7 @@ export function createServerCertificates(
       orderCertificate,
     }),
     installShared: installer.poll,
-    installHosts: hosts.poll,
+    installHosts: () => hosts.poll(),
     installCloud: cloud.poll,
     peerHandlers: [challenges.peerHandler, status.peerHandler],
     keyAuthorization: challenges.keyAuthorization,

@@ -51,7 +51,7 @@ export function createSharedStatus(
   hosts: Pick<HostInstaller, 'getState'>,
   cloud: Pick<CloudInstaller, 'getProblem'>,
 ) {
-  const { settings, models, ledger, gateways, peerProxy } = deps;
+  const { settings, models, gateways, peerProxy } = deps;
   const buildOwnReport = (): Report =>
     Object.fromEntries([
       ...SHARED_CERTIFICATE_SERVERS.filter((server) => settings[server]).map((server) => [
@@ -69,33 +69,8 @@ export function createSharedStatus(
       state: hosts.getState(server, certificate?.sha256 ?? null),
     }));
 
-  async function collectAlerts(name: string, problem: string, nowMs: number): Promise<Alert[]> {
-    const { certificate, order } = models.sharedCertificates.get(name);
-    const alerts: Alert[] = [];
-    if (problem !== '')
-      alerts.push(
-        createAlert('amber', 'certificate-not-installed', { name, problem: problem.replace(/\.$/, '') }),
-      );
-    if (isKeyExposed(models, certificate))
-      alerts.push(
-        createAlert('amber', order ? 'certificate-key-renewing' : 'certificate-key-exposed', { name }),
-      );
-    const failure = order ? lastOrderProblem(order, nowMs) : '';
-    if (failure !== '')
-      alerts.push({
-        ...createAlert('amber', 'acme-failed', {
-          name: name.includes('/') ? name : `${name}/shared`,
-          problem: failure,
-        }),
-        of: 'cluster',
-      });
-    if (isRenewalDue(models, name, nowMs) && !(await ledger.status()).writable)
-      alerts.push(createAlert('amber', 'acme-waiting', { name }));
-    return alerts;
-  }
-
   async function collectCloudAlerts(name: string, nowMs: number): Promise<Alert[]> {
-    const alerts = await collectAlerts(cloudKey(name), cloud.getProblem(name), nowMs);
+    const alerts = await collectAlerts(deps, cloudKey(name), cloud.getProblem(name), nowMs);
     return alerts.map(({ severity, code, facts, page, of }) => ({
       ...createAlert(severity, code as AlertCode, { ...facts, context: 'cloud' }),
       page: page === '/system/certificates' ? '/mail-flow/cloud' : page,
@@ -113,15 +88,46 @@ export function createSharedStatus(
       return [{ name: settings.node, report: buildOwnReport() }, ...remote];
     },
     peerHandler: peerHandler(SHARED_CERTIFICATES, buildOwnReport),
-    alerts: async (nowMs: number): Promise<Alert[]> =>
-      (
-        await Promise.all([
-          ...SHARED_CERTIFICATE_SERVERS.map((server) =>
-            collectAlerts(server, installer.getState(server).problem, nowMs),
-          ),
-          ...listHostStates().map(({ key, state }) => collectAlerts(key, state.problem, nowMs)),
-          ...models.cloudServers.all().map(({ name }) => collectCloudAlerts(name, nowMs)),
-        ])
-      ).flat(),
+    async alerts(nowMs: number): Promise<Alert[]> {
+      const alertLists = await Promise.all([
+        ...SHARED_CERTIFICATE_SERVERS.map((server) =>
+          collectAlerts(deps, server, installer.getState(server).problem, nowMs),
+        ),
+        ...listHostStates().map(({ key, state }) => collectAlerts(deps, key, state.problem, nowMs)),
+        ...models.cloudServers.all().map(({ name }) => collectCloudAlerts(name, nowMs)),
+      ]);
+      return alertLists.flat();
+    },
   };
+}
+
+/** `name` is the key of a shared certificate, and `problem` says why this gateway has not installed it. */
+async function collectAlerts(
+  { models, ledger }: ServiceDeps,
+  name: string,
+  problem: string,
+  nowMs: number,
+): Promise<Alert[]> {
+  const { certificate, order } = models.sharedCertificates.get(name);
+  const alerts: Alert[] = [];
+  if (problem !== '')
+    alerts.push(
+      createAlert('amber', 'certificate-not-installed', { name, problem: problem.replace(/\.$/, '') }),
+    );
+  if (isKeyExposed(models, certificate))
+    alerts.push(
+      createAlert('amber', order ? 'certificate-key-renewing' : 'certificate-key-exposed', { name }),
+    );
+  const failure = order ? lastOrderProblem(order, nowMs) : '';
+  if (failure !== '')
+    alerts.push({
+      ...createAlert('amber', 'acme-failed', {
+        name: name.includes('/') ? name : `${name}/shared`,
+        problem: failure,
+      }),
+      of: 'cluster',
+    });
+  if (isRenewalDue(models, name, nowMs) && !(await ledger.status()).writable)
+    alerts.push(createAlert('amber', 'acme-waiting', { name }));
+  return alerts;
 }

@@ -127,6 +127,14 @@ function checkUsable(
     throw new AdminRefusal('malformed', 'serverCertificates.shortKey', { min: RSA_BITS_MIN });
 }
 
+/** The certificate that expires last among those whose private key is available, with that key. */
+function findLongestValidPair(certificates: readonly X509Certificate[], keys: readonly KeyObject[]) {
+  const pairs = certificates.flatMap((certificate) =>
+    keys.filter((key) => certificate.checkPrivateKey(key)).map((key) => ({ certificate, key })),
+  );
+  return pairs.sort((a, b) => b.certificate.validToDate.getTime() - a.certificate.validToDate.getTime())[0];
+}
+
 /**
  * A renewal often contains only the new certificate. `keysInUse` are tried if the files contain no key, and
  * `chainsInUse` if they contain no other certificate.
@@ -136,17 +144,11 @@ export function readServerIdentity(
   password: string,
   keysInUse: readonly KeyObject[],
   nowMs: number,
-  chainsInUse: readonly X509Certificate[] = [],
-  role: TlsRole = 'server',
+  { chainsInUse = [], role = 'server' }: { chainsInUse?: readonly X509Certificate[]; role?: TlsRole } = {},
 ): ServerIdentity {
   const { certificates, keys } = parseFiles(files, password);
   if (certificates.length === 0) throw new AdminRefusal('malformed', 'serverCertificates.noCertificate');
-  const candidates = keys.length === 0 ? keysInUse : keys;
-  const [pair] = certificates
-    .flatMap((certificate) =>
-      candidates.filter((key) => certificate.checkPrivateKey(key)).map((key) => ({ certificate, key })),
-    )
-    .sort((a, b) => b.certificate.validToDate.getTime() - a.certificate.validToDate.getTime());
+  const pair = findLongestValidPair(certificates, keys.length === 0 ? keysInUse : keys);
   if (!pair)
     throw new AdminRefusal(
       'malformed',

@@ -107,17 +107,20 @@ export class AddressMonitor {
     if (this.#deps.gateways.isMember === null) return;
     const rows = await this.pollGateways();
     const entries = rows.slice(1).flatMap(({ node, report }) => {
-      // Use our addresses, because that gateway may not have them yet.
-      const placement =
-        report && placeAddresses({ ...report.service, addresses: this.#service.addresses }, report.local);
-      const source =
-        placement && 'source' in placement ? stripCidrPrefix(placement.source) : this.#peers[node];
+      const source = this.#findSourceAddress(report) ?? this.#peers[node];
       return ipAddressSchema.safeParse(source).success ? [[node, source]] : [];
     });
     this.#peers = Object.fromEntries(entries);
     this.#recentPolls = [rows, ...this.#recentPolls.slice(0, 1)];
     const text = JSON.stringify(this.#peers);
     if (text !== readTextIfExists(this.#peersFile)) writeDurable(this.#peersFile, text);
+  }
+
+  /** The address from which that gateway sends VRRP. Uses our virtual addresses, because it may not have them yet. */
+  #findSourceAddress(report: AddressReport | null): string | null {
+    const placement =
+      report && placeAddresses({ ...report.service, addresses: this.#service.addresses }, report.local);
+    return placement && 'source' in placement ? stripCidrPrefix(placement.source) : null;
   }
 
   plan(): AddressPlan | null {

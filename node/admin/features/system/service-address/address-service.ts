@@ -1,7 +1,11 @@
 /** Shows and changes the service address. In a cluster it is a shared setting, and otherwise part of `sealgate.yaml`. */
 
 import type { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
-import type { RequestedEntry, SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
+import type {
+  RequestedEntry,
+  SettingsOutcome,
+  SettingsState,
+} from '#node/admin/features/system/settings/settings-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -20,30 +24,32 @@ const PER_GATEWAY_KEYS = ['interface', 'priority'];
 const providedEntries = ({ gateway: _, ...values }: AddressRequest): [string, unknown][] =>
   Object.entries(values).filter(([, value]) => value !== undefined);
 
+function parseRequest(request: AddressRequest) {
+  const provided = providedEntries(request);
+  const parsed = serviceSettings.safeParse(
+    Object.fromEntries(provided.filter(([, value]) => value !== null)),
+  );
+  if (!parsed.success) {
+    const problems = parsed.error.issues.map(({ path, message }) => `service.${String(path[0])}: ${message}`);
+    throw new AdminRefusal('malformed', quotedText([...new Set(problems)].join('\n')));
+  }
+  if (request.gateway !== undefined && provided.some(([key]) => !PER_GATEWAY_KEYS.includes(key)))
+    throw new AdminRefusal('not-allowed', 'virtualAddress.notPerGateway');
+  return parsed.data;
+}
+
 export function serviceAddressService(
   { settings, models, addressMonitor: monitor }: ServiceDeps & { readonly addressMonitor: AddressMonitor },
   settingsApi: Pick<ReturnType<typeof settingsService>, 'state' | 'change'>,
 ) {
   /** Rejects a request that cannot work. */
   async function check(request: AddressRequest): Promise<readonly AddressWarning[]> {
-    const provided = providedEntries(request);
-    const parsed = serviceSettings.safeParse(
-      Object.fromEntries(provided.filter(([, value]) => value !== null)),
-    );
-    if (!parsed.success) {
-      const problems = parsed.error.issues.map(
-        ({ path, message }) => `service.${String(path[0])}: ${message}`,
-      );
-      throw new AdminRefusal('malformed', quotedText([...new Set(problems)].join('\n')));
-    }
+    const { name, addresses, interface: device } = parseRequest(request);
     const { gateway } = request;
-    if (gateway !== undefined && provided.some(([key]) => !PER_GATEWAY_KEYS.includes(key)))
-      throw new AdminRefusal('not-allowed', 'virtualAddress.notPerGateway');
     const rows = (await monitor.pollGateways()).filter(
       ({ name }) => gateway === undefined || name === gateway,
     );
     if (rows.length === 0) throw new AdminRefusal('unknown', 'cluster.noGateway', { gateway: gateway ?? '' });
-    const { name, addresses, interface: device } = parsed.data;
     const proposal = {
       ...(request.addresses !== undefined && { addresses }),
       ...(request.interface !== undefined && { interface: device }),
@@ -74,35 +80,43 @@ export function serviceAddressService(
     },
     async set(request: AddressRequest, actor: Actor): Promise<SettingsOutcome> {
       await check(request);
-      const state = await settingsApi.state();
-      const { gateway } = request;
-      const sharedScope = gateway === undefined ? 'cluster' : `gateway:${gateway}`;
-      const scope = state.isMember ? sharedScope : 'file';
-      const changes = providedEntries(request).flatMap(([key, value]): RequestedEntry[] => {
-        const name = `service.${key}`;
-        const appliesLocally =
-          gateway === undefined ? !PER_GATEWAY_KEYS.includes(key) : gateway === settings.node;
-        // An entry from before the cluster was created would override the shared one.
-        const isInFile = state.entries.some((entry) => entry.name === name && entry.source === 'file');
-        return [
-          { name, scope, value: value === null ? null : JSON.stringify(value) },
-          ...(scope !== 'file' && appliesLocally && isInFile ? [{ name, scope: 'file', value: null }] : []),
-        ];
-      });
+      const changes = toSettingsChanges(request, await settingsApi.state(), settings.node);
       return settingsApi.change({ role: 'network', entries: changes }, actor);
     },
     /** Also removes the overrides for sites and gateways. */
     async remove(actor: Actor): Promise<SettingsOutcome> {
-      const changes = (await settingsApi.state()).entries
-        .filter(({ name }) => name.startsWith('service.'))
-        .flatMap(({ name, source, shared }) =>
-          [...shared, ...(source === 'file' ? [{ scope: 'file' }] : [])].map(({ scope }) => ({
-            name,
-            scope,
-            value: null,
-          })),
-        );
+      const changes = toRemovals(await settingsApi.state());
       return settingsApi.change({ role: 'network', entries: changes }, actor);
     },
   };
+}
+
+function toSettingsChanges(
+  request: AddressRequest,
+  state: SettingsState,
+  localGateway: string,
+): RequestedEntry[] {
+  const { gateway } = request;
+  const sharedScope = gateway === undefined ? 'cluster' : `gateway:${gateway}`;
+  const scope = state.isMember ? sharedScope : 'file';
+  return providedEntries(request).flatMap(([key, value]): RequestedEntry[] => {
+    const name = `service.${key}`;
+    const appliesLocally = gateway === undefined ? !PER_GATEWAY_KEYS.includes(key) : gateway === localGateway;
+    // An entry from before the cluster was created would override the shared one.
+    const isInFile = state.entries.some((entry) => entry.name === name && entry.source === 'file');
+    return [
+      { name, scope, value: value === null ? null : JSON.stringify(value) },
+      ...(scope !== 'file' && appliesLocally && isInFile ? [{ name, scope: 'file', value: null }] : []),
+    ];
+  });
+}
+
+function toRemovals({ entries }: SettingsState): RequestedEntry[] {
+  return entries
+    .filter(({ name }) => name.startsWith('service.'))
+    .flatMap(({ name, source, shared }) => {
+      const scopes: string[] = shared.map(({ scope }) => scope);
+      if (source === 'file') scopes.push('file');
+      return scopes.map((scope) => ({ name, scope, value: null }));
+    });
 }

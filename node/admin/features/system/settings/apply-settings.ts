@@ -129,13 +129,8 @@ class SupervisedApplier implements SettingsApplier {
   async #recordRollback(problem: string): Promise<SettingsOutcome> {
     const at = Date.now();
     const meta = { requestId: randomUUID(), actor: 'system', reason: 'the settings change failed', atMs: at };
-    await execute(
-      this.#deps.ledger,
-      settingsDecider,
-      this.#stream,
-      { type: 'RollBackSettings', problem, at },
-      meta,
-    ).catch((error: Error) =>
+    const command = { type: 'RollBackSettings', problem, at } as const;
+    await execute(this.#deps.ledger, settingsDecider, this.#stream, command, meta).catch((error: Error) =>
       this.#deps.log.error({ error: error.message }, 'cannot record the settings rollback'),
     );
     return { kind: 'put-back', problem };
@@ -151,12 +146,9 @@ class SupervisedApplier implements SettingsApplier {
     if (!lastRestart?.undone) return;
     // Other features request restarts too. Ours was rolled back if the file has its previous values again.
     const change = await loadState(this.#deps.ledger, settingsDecider, this.#stream);
-    const currentValues = new Map(
-      listSettingsEntries(
-        loadSettingsText(this.#deps.settings),
-        readSharedFile(this.#deps.settings.data).values,
-      ).map(({ name, value }) => [name, value]),
-    );
+    const { settings } = this.#deps;
+    const entries = listSettingsEntries(loadSettingsText(settings), readSharedFile(settings.data).values);
+    const currentValues = new Map(entries.map(({ name, value }) => [name, value]));
     const isUndone = change?.entries.every(({ name, before }) => currentValues.get(name) === before);
     if (isUndone && change?.problem === null) await this.#recordRollback(formatRestartProblem(lastRestart));
   }

@@ -49,23 +49,48 @@ function differenceAlert(all: readonly GatewayDifference[]): Alert[] {
   return [createAlert('amber', 'settings-differ', { keys, gateways: [...gateways].sort().join(', ') })];
 }
 
+class AbsenceTracker {
+  readonly #absentSinceMs = new Map<string, number>();
+
+  /** Notes whether the gateway is absent now, and returns whether it has been for longer than a restart takes. */
+  isDown(node: string, { isAbsent }: { readonly isAbsent: boolean }): boolean {
+    if (!isAbsent) {
+      this.#absentSinceMs.delete(node);
+      return false;
+    }
+    const sinceMs = this.#absentSinceMs.get(node) ?? performance.now();
+    this.#absentSinceMs.set(node, sinceMs);
+    return performance.now() - sinceMs > RESTART_GRACE_MS;
+  }
+}
+
+/** Reads the event log only once per revision of the shared settings. */
+class UnrecordedDefaultsCache {
+  readonly #ledger: ServiceDeps['ledger'];
+  #cached: { revision: number; defaults: readonly SharedValue[] } | null = null;
+
+  constructor(ledger: ServiceDeps['ledger']) {
+    this.#ledger = ledger;
+  }
+
+  async load(revision: number): Promise<readonly SharedValue[]> {
+    if (this.#cached?.revision !== revision)
+      this.#cached = { revision, defaults: await loadUnrecordedDefaults(this.#ledger) };
+    return this.#cached.defaults;
+  }
+}
+
 export function createClusterSettings(deps: ClusterSettingsDeps, applier: SettingsApplier) {
   const { settings, layout, cluster, peerProxy } = deps;
   let differences: readonly GatewayDifference[] = [];
-  let unrecorded: { revision: number; defaults: readonly SharedValue[] } | null = null;
-  const absentSinceMs = new Map<string, number>();
-
-  function isLongAbsent(node: string, isAbsent: boolean): boolean {
-    if (!isAbsent) absentSinceMs.delete(node);
-    else if (!absentSinceMs.has(node)) absentSinceMs.set(node, performance.now());
-    return performance.now() - (absentSinceMs.get(node) ?? Number.POSITIVE_INFINITY) > RESTART_GRACE_MS;
-  }
+  const absences = new AbsenceTracker();
+  const unrecordedDefaults = new UnrecordedDefaultsCache(deps.ledger);
 
   async function loadOtherReports(): Promise<GatewayReport[]> {
     const view = await cluster.view();
     return Promise.all(
       listOtherGateways(view).map(async ({ node, name, site, alive, maxLogFormat }) => {
-        const isDown = isLongAbsent(node, view.quorum && !alive);
+        const isDown = absences.isDown(node, { isAbsent: view.quorum && !alive });
         const shouldQuery = !isDown && maxLogFormat >= SHARING_FORMAT;
         const report = shouldQuery ? await sendRequest(peerProxy, node, SETTINGS_REPORT, {}) : null;
         return { name, site, isDown, report };
@@ -110,9 +135,7 @@ export function createClusterSettings(deps: ClusterSettingsDeps, applier: Settin
     if (!isMember(settings)) return [];
     try {
       const { revision, values } = await follower.current();
-      if (unrecorded?.revision !== revision)
-        unrecorded = { revision, defaults: await loadUnrecordedDefaults(deps.ledger) };
-      return failoverAlerts(settings, values, unrecorded.defaults);
+      return failoverAlerts(settings, values, await unrecordedDefaults.load(revision));
     } catch (error) {
       if (isLogUnavailable(error)) return [];
       throw error;

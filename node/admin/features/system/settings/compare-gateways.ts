@@ -76,29 +76,36 @@ export function findDifferences(gateways: readonly GatewayReport[], revision: nu
   );
   const names = new Set(settled.flatMap(({ report }) => Object.keys(report.entries)));
   return [...names].flatMap((name) => {
-    const present = settled.flatMap(({ name: gateway, report }) => {
+    const entries = settled.flatMap(({ name: gateway, report }) => {
       const entry = report.entries[name];
-      return entry === undefined || entry.source.includes(':') ? [] : [{ gateway, ...entry }];
+      return entry === undefined || isOverride(entry) ? [] : [{ gateway, ...entry }];
     });
-    const compared = present.filter(({ digest }) => digest !== undefined);
-    const haveEffectiveDigests = compared.every(({ effectiveDigest }) => effectiveDigest !== undefined);
-    const groups = [
-      ...Map.groupBy(compared, (entry) =>
-        haveEffectiveDigests ? entry.effectiveDigest : entry.digest,
-      ).values(),
-    ];
-    const lacking = present.filter(({ lacks }) => lacks !== undefined);
-    const isLacking = lacking.some(({ lacks }) => lacks === 'required');
-    if (groups.length < 2 && !isLacking) return [];
-    const toNames = (group: typeof present): string[] => group.map(({ gateway }) => gateway).sort();
-    return [
-      {
-        name,
-        groups: groups.map(toNames).sort(),
-        ...(lacking.length > 0 && { missingOn: toNames(lacking) }),
-      },
-    ];
+    return compareEntries(name, entries) ?? [];
   });
+}
+
+/** Its source is `site:NAME` or `gateway:NAME`. */
+const isOverride = ({ source }: ReportEntry): boolean => source.includes(':');
+
+type GatewayEntry = ReportEntry & { readonly gateway: string };
+
+const listGateways = (entries: readonly GatewayEntry[]): string[] =>
+  entries.map(({ gateway }) => gateway).sort();
+
+/** Null if the gateways agree, and none lacks a file that it needs. */
+function compareEntries(name: string, entries: readonly GatewayEntry[]): GatewayDifference | null {
+  const compared = entries.filter(({ digest }) => digest !== undefined);
+  const haveEffectiveDigests = compared.every(({ effectiveDigest }) => effectiveDigest !== undefined);
+  const byDigest = Map.groupBy(compared, (entry) =>
+    haveEffectiveDigests ? entry.effectiveDigest : entry.digest,
+  );
+  const lacking = entries.filter(({ lacks }) => lacks !== undefined);
+  if (byDigest.size < 2 && !lacking.some(({ lacks }) => lacks === 'required')) return null;
+  return {
+    name,
+    groups: [...byDigest.values()].map(listGateways).sort(),
+    ...(lacking.length > 0 && { missingOn: listGateways(lacking) }),
+  };
 }
 
 /** The gateways in a value's scope on which their file or a narrower scope takes precedence. */

@@ -104,17 +104,7 @@ export function detectFileEdits(deps: FileDeps): void {
   if (previous && starts.length === 0) return;
   const file = readSnapshot(deps.settings);
   if (!previous) {
-    // A damaged record may have held edits, so it counts as an unreadable event.
-    openPendingEdits(deps.layout).save();
-    // There is no earlier snapshot to compare with, so no edit is recorded.
-    const initialState = file && {
-      recorded: file,
-      seenStartsMs: {},
-      unknownVersion: null,
-      ownEdit: null,
-      pending: [],
-    };
-    if (initialState) saveFileEdits(deps.layout, withSeen(initialState, starts));
+    startRecord(deps, file, starts);
     return;
   }
   let state = withSeen(previous, starts);
@@ -133,10 +123,19 @@ export function detectFileEdits(deps: FileDeps): void {
   saveFileEdits(deps.layout, state);
 }
 
+/** There is no earlier snapshot to compare with, so no edit is recorded. */
+function startRecord({ layout }: FileDeps, file: FileSnapshot | null, starts: readonly ProcessStart[]): void {
+  // A damaged record may have held edits, so it counts as an unreadable event.
+  openPendingEdits(layout).save();
+  if (!file) return;
+  const initialState = { recorded: file, seenStartsMs: {}, unknownVersion: null, ownEdit: null, pending: [] };
+  saveFileEdits(layout, withSeen(initialState, starts));
+}
+
 /** The gateway is about to write the file and reload it, which also applies any edits that no process has loaded yet. */
 export function detectEditsBeforeReload(deps: FileDeps): void {
   // An earlier change that is still marked as in progress has evidently ended.
-  endOwnEdit(deps, isRestored(deps));
+  endOwnEdit(deps, { isRolledBack: isRestored(deps) });
   detectFileEdits(deps);
   const state = readFileEdits(deps.layout);
   const file = readSnapshot(deps.settings);
@@ -159,10 +158,10 @@ export async function withOwnEdit<Result>(
   foldersInEdit.add(layout.root);
   try {
     const result = await writeAndReload();
-    if (isRestored(deps)) endOwnEdit(deps, true);
+    if (isRestored(deps)) endOwnEdit(deps, { isRolledBack: true });
     return result;
   } catch (error) {
-    endOwnEdit(deps, readSnapshot(deps.settings)?.version !== after.version);
+    endOwnEdit(deps, { isRolledBack: readSnapshot(deps.settings)?.version !== after.version });
     throw error;
   } finally {
     foldersInEdit.delete(layout.root);
@@ -175,7 +174,7 @@ function isRestored({ settings, layout }: FileDeps): boolean {
   return !!ownEdit && readSnapshot(settings)?.version === ownEdit.before.version;
 }
 
-function endOwnEdit(deps: FileDeps, isRolledBack: boolean): void {
+function endOwnEdit(deps: FileDeps, { isRolledBack }: { isRolledBack: boolean }): void {
   const state = readFileEdits(deps.layout);
   if (!state?.ownEdit) return;
   const { before } = state.ownEdit;
@@ -196,7 +195,8 @@ async function settleOwnEdit(
   if (!ownEdit || foldersInEdit.has(deps.layout.root)) return;
   const restart = await supervisor.lastRestart();
   if (restart?.webFollows || readFileEdits(deps.layout)?.ownEdit?.atMs !== ownEdit.atMs) return;
-  endOwnEdit(deps, restart?.undone === true && restart.atMs >= ownEdit.atMs && isRestored(deps));
+  const isRolledBack = restart?.undone === true && restart.atMs >= ownEdit.atMs && isRestored(deps);
+  endOwnEdit(deps, { isRolledBack });
 }
 
 /** Replaces erased addresses in the saved values, and appends the pending edits if it can. Rejects with the event log's errors. */

@@ -127,6 +127,24 @@ export function rejectPortClashes(running: Settings, { settings }: SettingsDraft
 const withDefaultAddress = (row: unknown): unknown =>
   isPlainObject(row) ? { address: '0.0.0.0', ...row } : row;
 
+/** The default settings with this one value. Its errors name the file `value`. */
+function parseSharedValue(running: Settings, name: string, yaml: string): Settings {
+  const value: unknown = parse(yaml) ?? undefined;
+  const valueWithDefaults =
+    name === 'receive.listeners' && Array.isArray(value) ? value.map(withDefaultAddress) : value;
+  const text = toYaml(withEntry({}, name.split('.'), valueWithDefaults));
+  const source = { text, findEncodingLoss: () => null };
+  return parseSettingsText(source, settingsFilePath(running), 'value', running.data, []);
+}
+
+function parseOldSharedValue(running: Settings, name: string, yaml: string): Settings {
+  try {
+    return parseSharedValue(running, name, yaml);
+  } catch {
+    return parseSharedValue(running, name, ''); // An invalid value must remain replaceable.
+  }
+}
+
 /**
  * Validates a shared value (YAML) on its own, because this gateway may override it or be outside its scope.
  * `extraCheck` is called once the value is known to match the schema. Throws AdminRefusal.
@@ -138,29 +156,9 @@ export function guardSharedValue(
   newValue: string,
   extraCheck: () => string | null,
 ): void {
-  const parseValue = (yaml: string): Settings => {
-    const value: unknown = parse(yaml) ?? undefined;
-    const valueWithDefaults =
-      name === 'receive.listeners' && Array.isArray(value) ? value.map(withDefaultAddress) : value;
-    const text = toYaml(withEntry({}, name.split('.'), valueWithDefaults));
-    return parseSettingsText(
-      { text, findEncodingLoss: () => null },
-      settingsFilePath(running),
-      'value',
-      running.data,
-      [],
-    );
-  };
-  const parseOldValue = (): Settings => {
-    try {
-      return parseValue(oldValue);
-    } catch {
-      return parseValue(''); // An invalid value must remain replaceable.
-    }
-  };
   try {
-    const before = parseOldValue();
-    const after = parseValue(newValue);
+    const before = parseOldSharedValue(running, name, oldValue);
+    const after = parseSharedValue(running, name, newValue);
     const problem = extraCheck() ?? findListenerProblem(before, after);
     if (problem !== null) throw new SettingsError(`${problem}.`);
     rejectNewFindings(before, after);

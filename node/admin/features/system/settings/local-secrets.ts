@@ -67,7 +67,7 @@ export class LocalSecrets {
     this.#caFiles = [layout.sendCas, layout.fetchCas];
     const saved = readJsonFile(layout.secretVersions, recordSchema);
     this.#versions = saved?.versions ?? {};
-    if (saved?.clusterId !== clusterId) this.#startRecord(Boolean(saved));
+    if (saved?.clusterId !== clusterId) this.#startRecord({ hasEarlierRecord: Boolean(saved) });
   }
 
   names(): string[] {
@@ -90,21 +90,23 @@ export class LocalSecrets {
   /** Returns null if this gateway has no version. */
   read(name: string): LocalSecret | null {
     const path = this.#toPath(name);
+    const isCaFile = this.#caFiles.includes(path);
     const own = this.#findOwnFile(name);
     const ownContent = own && readUsableSecret(own.kind, own.ownFile);
-    if (own && ownContent) return this.#readVersion(name, own.ownFile, ownContent, true);
+    if (own && ownContent)
+      return this.#readVersion(name, { file: own.ownFile, content: ownContent, isOwn: true });
     const known = this.#versions[name];
     // The withdrawal supersedes the version that this gateway had shared, and no later one.
-    if (!own && known?.isOwn && this.#caFiles.includes(path))
+    if (!own && known?.isOwn && isCaFile)
       this.#store(name, { content: WITHDRAWN, changedAtMs: known.changedAtMs + 1 });
     // A CA file that cannot be read now must still be withdrawn when its setting is removed.
     if (own?.kind === 'cas') return known?.isOwn ? { ...known, content: WITHDRAWN, changedAtMs: 0 } : null;
     // An empty CA file is a withdrawal, but an empty password is damage.
-    const content = (this.#caFiles.includes(path) ? readSecret : readUsableSecret)('password', path);
+    const content = isCaFile ? readSecret('password', path) : readUsableSecret('password', path);
     if (content === null) return null;
     // Only a file that `sealgate.yaml` names can add a CA. Any other change of the stored file is undone.
-    if (this.#caFiles.includes(path) && this.#versions[name]?.digest !== hash('sha256', content)) return null;
-    return this.#readVersion(name, path, content, false);
+    if (isCaFile && this.#versions[name]?.digest !== hash('sha256', content)) return null;
+    return this.#readVersion(name, { file: path, content, isOwn: false });
   }
 
   /** Takes over a version from the vault. A file that `sealgate.yaml` names is never changed. */
@@ -151,12 +153,18 @@ export class LocalSecrets {
     return relative(this.#layout.root, path);
   }
 
-  #createVersion(name: string, content: Buffer, changedAtMs: number, isOwn: boolean): LocalSecret {
+  #createVersion(
+    name: string,
+    { content, changedAtMs, isOwn }: Omit<LocalSecret, 'supersededDigest'>,
+  ): LocalSecret {
     const stored = isOwn ? readSecret('password', this.#toPath(name)) : null;
     return { content, changedAtMs, isOwn, supersededDigest: stored ? hash('sha256', stored) : undefined };
   }
 
-  #readVersion(name: string, file: string, content: Buffer, isOwn: boolean): LocalSecret {
+  #readVersion(
+    name: string,
+    { file, content, isOwn }: { file: string; content: Buffer; isOwn: boolean },
+  ): LocalSecret {
     const digest = hash('sha256', content);
     const known = this.#versions[name]?.isOwn === isOwn ? this.#versions[name] : undefined;
     if (known?.digest === digest) return { ...known, content };
@@ -165,7 +173,7 @@ export class LocalSecrets {
     // The stored password that an own file had superseded is not a change when that file goes missing.
     const isSuperseded = !isOwn && this.#versions[name]?.supersededDigest === digest;
     const changedAtMs = isSuperseded ? 0 : Math.max(modifiedAtMs, known ? known.changedAtMs + 1 : 0);
-    const version = this.#createVersion(name, content, changedAtMs, isOwn);
+    const version = this.#createVersion(name, { content, changedAtMs, isOwn });
     this.#record(name, version);
     return version;
   }
@@ -183,19 +191,20 @@ export class LocalSecrets {
   }
 
   /** Dates a joining gateway's secrets at time 0, so that they only fill gaps: its files may be new although their contents are old. */
-  #startRecord(hasEarlierRecord: boolean): void {
+  #startRecord({ hasEarlierRecord }: { hasEarlierRecord: boolean }): void {
     const initial: Versions = {};
-    const add = (name: string, content: Buffer | null, isOwn: boolean): void => {
-      if (content) initial[name] = toRecordedVersion(this.#createVersion(name, content, 0, isOwn));
+    const add = (name: string, content: Buffer | null, { isOwn }: { isOwn: boolean }): void => {
+      if (content)
+        initial[name] = toRecordedVersion(this.#createVersion(name, { content, changedAtMs: 0, isOwn }));
     };
     // If an earlier record exists, the stored files are from another cluster, whose CAs are not trusted here.
     for (const name of hasEarlierRecord ? this.#listStoredNames() : []) {
       if (this.#caFiles.includes(this.#toPath(name))) writeDurable(this.#toPath(name), WITHDRAWN);
-      add(name, readSecret('password', this.#toPath(name)), false);
+      add(name, readSecret('password', this.#toPath(name)), { isOwn: false });
     }
     for (const name of this.#listOwnFiles().map(({ storedFile }) => this.#toName(storedFile))) {
       const own = this.#findOwnFile(name);
-      if (own) add(name, readSecret(own.kind, own.ownFile), true);
+      if (own) add(name, readSecret(own.kind, own.ownFile), { isOwn: true });
     }
     this.#save(initial);
   }

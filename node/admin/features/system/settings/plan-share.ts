@@ -115,16 +115,16 @@ class SharePlanner {
     const isUnchanged = split.changes.every((change) =>
       isDeepStrictEqual(valueAt(this.#rawSettings, change.path), change.value),
     );
-    const { source } = this.#lookupInherited(name);
+    const { source, value: inherited } = this.#lookupInherited(name);
     // An entry that stays in the file as a whole is shared as a copy.
     const isCopy = split.changes.length === 0;
-    if (isCopy && isDeepStrictEqual(this.#lookupInherited(name).value, split.shared)) return null;
+    if (isCopy && isDeepStrictEqual(inherited, split.shared)) return null;
     // A section that was shared before has only this host's parts left.
     if (!isCopy && isUnchanged && source !== 'default' && isPlainObject(split.shared)) return null;
     // This host's own parts can make the value look equal although the other gateways would lack it.
     const isMissing = isPlainObject(split.shared)
       ? source === 'default'
-      : name === 'web.tls' && this.#lookupInherited(name).value !== split.shared;
+      : name === 'web.tls' && inherited !== split.shared;
     if (!isCopy && !isMissing && this.#tryAdopt(name, split.changes, []))
       return isUnchanged ? null : { ...row, action: 'dropped' };
     const target = source === 'default' && this.#options.isFirstToShare ? 'cluster' : this.#options.differing;
@@ -146,9 +146,8 @@ class SharePlanner {
         clusterValue: formatValue(this.#lookupInherited(name).value),
       };
     const ownScope = `gateway:${this.#current.node}`;
-    const scope = { cluster: 'cluster', site: `site:${this.#current.cluster.site}`, gateway: ownScope }[
-      target
-    ];
+    const scopes = { cluster: 'cluster', site: `site:${this.#current.cluster.site}`, gateway: ownScope };
+    const scope = scopes[target];
     const added = [
       { scope: ownScope, name, value: '' },
       { scope, name, value: toYaml(split.shared) },

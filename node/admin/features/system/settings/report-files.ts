@@ -24,7 +24,7 @@ export type ReportEntry = z.infer<typeof reportEntrySchema>;
 export const hashValue = (value: unknown): string => hash('sha256', JSON.stringify(value));
 
 /** `value` is null if the gateway has no such file. */
-function toEntry(value: unknown, isRequired = false): ReportEntry {
+function toEntry(value: unknown, { isRequired = false } = {}): ReportEntry {
   const lacks = isRequired ? 'required' : 'optional';
   return { source: 'file', digest: hashValue(value), ...(value === null && { lacks }) };
 }
@@ -38,11 +38,9 @@ function readTrustedCas(path: string | undefined): string | null {
 }
 
 function toCaEntry({ ownFile, storedFile }: SecretUse): ReportEntry {
-  const cas =
-    readSecret('cas', ownFile ?? storedFile)
-      ?.toString()
-      .replace(/\s+/g, '') || null;
-  const { digest: effectiveDigest, ...entry } = toEntry(cas, cas === null && ownFile !== undefined);
+  const content = readSecret('cas', ownFile ?? storedFile);
+  const cas = content?.toString().replace(/\s+/g, '') || null;
+  const { digest: effectiveDigest, ...entry } = toEntry(cas, { isRequired: ownFile !== undefined });
   return { ...entry, digest: hashValue(readTrustedCas(ownFile)), effectiveDigest };
 }
 
@@ -50,10 +48,10 @@ function toCaEntry({ ownFile, storedFile }: SecretUse): ReportEntry {
 function toPasswordEntry(uses: readonly SecretUse[]): ReportEntry {
   const files = uses.map(({ ownFile, storedFile }) => choosePasswordFile(ownFile, storedFile));
   const isRequired = uses.some((use) => use.isRequired);
-  if (!files.every(mayExist)) return toEntry(null, isRequired);
+  if (!files.every(mayExist)) return toEntry(null, { isRequired });
   try {
     const passwords = files.map((file) => readPasswordFile(file).replace(/[\r\n]+$/, ''));
-    return passwords.includes('') ? toEntry(null, isRequired) : toEntry([...new Set(passwords)]);
+    return passwords.includes('') ? toEntry(null, { isRequired }) : toEntry([...new Set(passwords)]);
   } catch {
     return { source: 'file' }; // The administrator may have given only `send` access to it.
   }

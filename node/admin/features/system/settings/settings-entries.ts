@@ -40,11 +40,8 @@ function toJson(name: string, value: unknown): string {
     typeof part === 'string' ? withoutPasswords(withoutCredentials(part)) : part;
   const toNumeric = (part: unknown): unknown =>
     (typeof part === 'string' && parseQuantity(key, part)) || part;
-  return (
-    JSON.stringify(Array.isArray(value) ? value.map(toNumeric) : toNumeric(value), (_, part) =>
-      maskPasswords(part),
-    ) ?? ''
-  );
+  const numeric = Array.isArray(value) ? value.map(toNumeric) : toNumeric(value);
+  return JSON.stringify(numeric, (_, part) => maskPasswords(part)) ?? '';
 }
 
 /** Parses a valid settings file. Quantities keep their units. */

@@ -18,14 +18,17 @@ function buildListeners(rows: readonly Row[], { mailServer, inbound, listen }: A
   const peers = mailServer && 'peers' in mailServer ? mailServer.peers : null;
   const desired = {
     // Only the mail server may count as internal. Without one, the listener keeps its address.
-    inside: { ...(listen && { port: listen.insidePort }), ...(peers && { peers }) },
+    inside: {
+      ...(listen && { port: listen.insidePort }),
+      ...(peers && { peers }),
+      ...(listen && peers && { address: listen.address }),
+    },
     outside: {
       ...(listen && { address: listen.address, port: listen.outsidePort }),
       // Otherwise spammers could bypass the filter.
       ...(inbound && { peers: inbound.kind === 'filter' ? inbound.peers : [] }),
     },
   };
-  if (listen && peers) Object.assign(desired.inside, { address: listen.address });
   const result = [...rows];
   for (const zone of ['inside', 'outside'] as const) {
     const index = result.findIndex((row) => row.zone === zone);
@@ -95,17 +98,15 @@ function buildRoutes(
       : [];
   const replacedDomains = [...domainRoutes.map(({ domain }) => String(domain)), ...(nextHop ? ['*'] : [])];
   const keptRoutes = rows.filter((row) => !replacedDomains.some((domain) => matchesDomain(domain)(row)));
+  const smartHostRoutes = nextHop?.kind === 'relay' ? [routeTo('*', nextHop)] : [];
+  if (domainRoutes.length === 0) return [...keptRoutes, ...smartHostRoutes];
   // The first matching route wins, so routes for single addresses stay ahead of their domain's.
   const isAddressRoute = (row: Row): boolean => parseRouteDomain(String(row.domain))?.includes('@') === true;
   return [
-    ...(domainRoutes.length > 0
-      ? [
-          ...keptRoutes.filter(isAddressRoute),
-          ...domainRoutes,
-          ...keptRoutes.filter((row) => !isAddressRoute(row)),
-        ]
-      : keptRoutes),
-    ...(nextHop?.kind === 'relay' ? [routeTo('*', nextHop)] : []),
+    ...keptRoutes.filter(isAddressRoute),
+    ...domainRoutes,
+    ...keptRoutes.filter((row) => !isAddressRoute(row)),
+    ...smartHostRoutes,
   ];
 }
 

@@ -1,17 +1,14 @@
 /** Tests the answers of the initial setup: DNS, ports, the internal mail server and the next hop. */
 
-import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
-import { Lock } from '#domain/kernel/lock.ts';
-import { readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
-import { dataLayout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
-import { SMTP_PORT, WEBMAIL_PORT } from './default-answers.ts';
+import { checkPort } from './check-port.ts';
+import { SMTP_PORT } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 import { formatServerName, type ProbeOptions, probeServer, type Server } from './probe-server.ts';
 
@@ -72,33 +69,6 @@ async function checkDomain(deps: CheckDeps, domain: string, gateways: readonly s
     : createFinding('mx-here', domain, hosts.join(', '));
 }
 
-/** Opens the port briefly. A port that the gateway itself holds counts as free, since it is released when the settings change. */
-function probePort(settings: Settings, host: string, port: number): Promise<Finding> {
-  const name = formatServerName({ host, port });
-  const demoWebmail = settings.hasDemoWebmail ? readPairingOffer(dataLayout(settings.data)) : null;
-  const isOwnPort =
-    [...settings.receive.listeners, settings.web.crl, settings.webmail, demoWebmail].some(
-      (listener) => listener?.port === port,
-    ) ||
-    (settings.tryOut && port === WEBMAIL_PORT);
-  return new Promise((resolve) => {
-    const server = createServer((socket) => socket.destroy());
-    server.once('error', ({ code = '' }: NodeJS.ErrnoException) => {
-      if (code === 'EADDRINUSE') resolve(createFinding(isOwnPort ? 'port-free' : 'port-taken', name));
-      else if (code === 'EACCES') resolve(createFinding('port-denied', name));
-      else resolve(createFinding('address-foreign', host, code));
-    });
-    server.listen(port, host, () => server.close(() => resolve(createFinding('port-free', name))));
-  });
-}
-
-const portCheckLock = new Lock();
-
-/** Checks run one at a time, because two checks of the same port would each find it taken. */
-export function checkPort(settings: Settings, host: string, port: number): Promise<Finding> {
-  return portCheckLock.run(() => probePort(settings, host, port));
-}
-
 /** Where the gateway serves its own CRL; null if the CRL URL names another server. */
 export function crlListener({ authority, listen }: Answers, hostname: string, httpPort: number) {
   if (authority?.kind !== 'own' || !listen) return null;
@@ -146,20 +116,20 @@ export async function checkAnswers(deps: CheckDeps, check: AnswersCheck): Promis
   const hostname = allAnswers.hostname ?? settings.hostname;
   const listen = request.listen ?? (request.inbound ? allAnswers.listen : null);
   const crlEndpoint = request.authority ? crlListener(allAnswers, hostname, httpPort) : null;
-  const findings = await Promise.all([
-    ...(request.hostname ? [checkName(deps, request.hostname)] : []),
-    ...(allAnswers.inbound?.kind === 'filter' ? [] : (request.domains ?? [])).map((domain) =>
-      checkDomain(deps, domain, [hostname.toLowerCase(), ...otherHostnames]),
-    ),
-    ...(listen
-      ? [listen.insidePort, listen.outsidePort].map((port) => checkPort(settings, listen.address, port))
-      : []),
-    ...(request.authority?.kind === 'own'
-      ? [checkName(deps, new URL(request.authority.crlUrl).hostname)]
-      : []),
-    ...(crlEndpoint ? [checkPort(settings, crlEndpoint.address, crlEndpoint.port)] : []),
-    checkServers(deps, check, { hostname, send: settings.send }),
-  ]);
+  const mxDomains = allAnswers.inbound?.kind === 'filter' ? [] : (request.domains ?? []);
+  const gatewayHosts = [hostname.toLowerCase(), ...otherHostnames];
+
+  const checks: Promise<Finding | Finding[]>[] = [];
+  if (request.hostname) checks.push(checkName(deps, request.hostname));
+  for (const domain of mxDomains) checks.push(checkDomain(deps, domain, gatewayHosts));
+  if (listen)
+    for (const port of [listen.insidePort, listen.outsidePort])
+      checks.push(checkPort(settings, listen.address, port));
+  if (request.authority?.kind === 'own')
+    checks.push(checkName(deps, new URL(request.authority.crlUrl).hostname));
+  if (crlEndpoint) checks.push(checkPort(settings, crlEndpoint.address, crlEndpoint.port));
+  checks.push(checkServers(deps, check, { hostname, send: settings.send }));
+  const findings = await Promise.all(checks);
   return [...new Map(findings.flat().map((finding) => [finding.text, finding])).values()];
 }
 
@@ -176,12 +146,10 @@ async function checkServers(
   const internalFindings = internalServer
     ? await probeServer(internalServer, options, { sender: '', recipients: postmasters })
     : [];
-  return [
-    ...internalFindings,
-    ...(nextHop
-      ? await checkNextHop(deps, nextHop, options, { sender: postmasters[0] ?? '', testRecipient })
-      : []),
-  ];
+  const nextHopFindings = nextHop
+    ? await checkNextHop(deps, nextHop, options, { sender: postmasters[0] ?? '', testRecipient })
+    : [];
+  return [...internalFindings, ...nextHopFindings];
 }
 
 async function checkNextHop(

@@ -8,7 +8,9 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { isExampleUrl } from '#node/pki/ca/example-names.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
+import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
+
+export const DEFAULT_SETTINGS = settingsSchema.parse({});
 
 export const SMTP_PORT = 25;
 export const HTTP_PORT = 80;

@@ -3,7 +3,7 @@
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import { findPortClashes } from '#node/platform/config/listening-ports.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { checkPort } from './check-answers.ts';
+import { checkPort } from './check-port.ts';
 import { HTTP_PORT, HTTPS_PORT, type Ports, SMTP_PORT } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 

@@ -106,9 +106,8 @@ async function erasePdfPasswords(
   matchesSender: (sender: string) => boolean,
   actor: Actor,
 ): Promise<void> {
-  for (const { sender, recipient } of [...deps.models.pdf.pairs()].filter((pair) =>
-    matchesSender(pair.sender),
-  )) {
+  const pairs = [...deps.models.pdf.pairs()].filter(({ sender }) => matchesSender(sender));
+  for (const { sender, recipient } of pairs) {
     const stream = pdfPairStream(sender, recipient);
     await perform(deps, pdfPairDecider, stream, { type: 'ErasePdfPasswords' }, metaForStep(actor, stream));
   }
@@ -176,13 +175,13 @@ export async function removeSampleData(
   const { smime, openPgp } = findPartnerSamples(deps.models);
   for (const { facts } of smime) await eraseCertificate(deps, facts.sha256, actor);
   for (const { fingerprint } of openPgp) {
-    const stepActor = metaForStep(actor, fingerprint);
+    const command = { type: 'ErasePartnerKey' } as const;
     await perform(
       deps,
       partnerKeyDecider,
       partnerKeyStream(fingerprint),
-      { type: 'ErasePartnerKey' },
-      stepActor,
+      command,
+      metaForStep(actor, fingerprint),
     );
   }
   await removeFormerCas(deps, actor);

@@ -1,12 +1,10 @@
 /**
  * Upgrades in the admin server, and this gateway's part in them (node/host/upgrade/upgrade-job.ts). Gateways are
- * upgraded one at a time; a "turn" is one gateway's upgrade, and `offers` are the versions that apt can install.
+ * upgraded one at a time.
  */
 
 import { z } from 'zod';
-import { isVoting } from '#domain/cluster/gateway-role.ts';
 import {
-  type DrainMode,
   getUpgradingGateway,
   UPGRADE_STREAM,
   type Upgrade,
@@ -28,12 +26,8 @@ import {
 import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import {
   type ClusterSurvey,
-  checkVersionAvailable,
-  chooseDrainMode,
   describeObstacle,
-  findUpgradeObstacles,
   getUpgradeOrder,
-  listCommonVersions,
   listOutdatedGateways,
   type UpgradeObstacle,
 } from '#node/host/upgrade/gateway-facts.ts';
@@ -49,31 +43,8 @@ import {
   gatewayActor,
   type UpgradeDrainDeps,
 } from './upgrade-drain.ts';
+import { buildPlan, listWitnesses, type PlanRequest } from './upgrade-plan.ts';
 import { createUpgradeSurvey, type SurveyDeps, UPGRADE_FACTS } from './upgrade-survey.ts';
-
-export interface UpgradePlan {
-  /** The requested version, or else the newest available; empty if there is none. */
-  readonly version: string;
-  /** The versions available to all gateways that install automatically, newest last. */
-  readonly offers: readonly string[];
-  /** The gateways that do not run this version yet, in upgrade order. */
-  readonly turns: readonly {
-    readonly name: string;
-    /** Its current version; empty if it does not respond. */
-    readonly runs: string;
-    readonly drain: DrainMode;
-    /** Whether the version must be installed manually on its host when its turn comes. */
-    readonly byHand: boolean;
-    /** Whether it is the cluster's only voter, so that changes may have to wait while it restarts. */
-    readonly pausesChanges: boolean;
-  }[];
-  /** Names of the witnesses, which are upgraded manually afterwards. */
-  readonly witnesses: readonly string[];
-  /** Why the upgrade cannot start now, one sentence each. */
-  readonly obstacles: readonly string[];
-  /** The same obstacles as message codes. An obstacle without a code is given as English text. */
-  readonly obstacleCodes: readonly UpgradeObstacle[];
-}
 
 export interface UpgradeRow {
   readonly version: string;
@@ -190,13 +161,12 @@ function upgradeService(
       return {
         gateways,
         leftOut: last?.state === 'complete' ? listOutdatedGateways(gateways, last.version) : [],
-        witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
+        witnesses: listWitnesses(members),
         upgrade: last && (await toRow(last).catch(throwRefusal)),
       };
     },
     /** Queries every gateway and changes nothing. */
-    plan: async ({ version, withoutDrain }: { version?: string | undefined; withoutDrain: boolean }) =>
-      buildPlan(await survey().catch(throwRefusal), version, withoutDrain),
+    plan: async (request: PlanRequest) => buildPlan(await survey().catch(throwRefusal), request),
     /** Records the request; the gateways perform the steps. Rejects with the plan's obstacles, if any. */
     async begin(
       { version, withoutDrain, minutes }: { version: string; withoutDrain: boolean; minutes: number },
@@ -206,11 +176,12 @@ function upgradeService(
       if (last?.state === 'running' && last.version === version) return;
       if (getUpgradingGateway(last) !== null) throw refusal('another-upgrade');
       const surveyResult = await survey().catch(throwRefusal);
-      const obstacles = buildPlan(surveyResult, version, withoutDrain).obstacleCodes.map(toRefusalText);
+      const obstacles = buildPlan(surveyResult, { version, withoutDrain }).obstacleCodes.map(toRefusalText);
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', 'upgrade.cannotStart', { detail: joinTexts(obstacles) });
       const gateways = getUpgradeOrder(surveyResult, version).map(({ node, name }) => ({ node, name }));
-      const request = { version, gateways, withoutDrain, patienceMs: minutes * MINUTE_MS }; // `patienceMs` is the timeout for each step (legacy name).
+      // `patienceMs` is the timeout for each step (legacy name).
+      const request = { version, gateways, withoutDrain, patienceMs: minutes * MINUTE_MS };
       await executeCommand(deps, { type: 'BeginUpgrade', ...request }, actor);
     },
     /** Resumes after a failure, at the gateway where the upgrade stopped. */
@@ -236,38 +207,6 @@ const toRefusalText = (obstacle: UpgradeObstacle): RefusalText =>
   typeof obstacle === 'string'
     ? quotedText(obstacle)
     : { message: describeObstacle(obstacle), messageCode: obstacle };
-
-function buildPlan(
-  survey: ClusterSurvey,
-  requestedVersion: string | undefined,
-  withoutDrain: boolean,
-): UpgradePlan {
-  const { members } = survey;
-  const offers = listCommonVersions(survey);
-  const version = requestedVersion ?? offers.at(-1) ?? '';
-  const pendingGateways = getUpgradeOrder(survey, version);
-  const missingVersionProblems =
-    version === '' ? [] : pendingGateways.map((member) => checkVersionAvailable(member, version));
-  const obstacles = [
-    ...findUpgradeObstacles(survey),
-    ...missingVersionProblems.filter((problem) => problem !== ''),
-  ];
-  const hasOneVoter = members.length > 1 && members.filter(isVoting).length === 1;
-  return {
-    version,
-    offers,
-    turns: pendingGateways.map((member) => ({
-      name: member.name,
-      runs: member.facts?.version ?? '',
-      drain: chooseDrainMode(member, survey, withoutDrain),
-      byHand: member.facts?.offers === null,
-      pausesChanges: hasOneVoter && isVoting(member),
-    })),
-    witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
-    obstacles: obstacles.map(describeObstacle),
-    obstacleCodes: obstacles,
-  };
-}
 
 /** The alert for an upgrade that has stopped on an error. */
 export const upgradeAlerts =

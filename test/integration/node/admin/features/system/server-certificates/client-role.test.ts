@@ -12,7 +12,7 @@ it('accepts either TLS usage for a client, and only serverAuth for a server', (t
   t.after(ca.remove);
   const read = (use: string, role: TlsRole) => {
     const { cert, key } = ca.issue(['gate.example.org'], { use });
-    return readServerIdentity([Buffer.from(cert + key)], '', [], Date.now(), [], role);
+    return readServerIdentity([Buffer.from(cert + key)], '', [], Date.now(), { role });
   };
   for (const use of ['serverAuth', 'clientAuth'])
     assert.equal(read(use, 'client').certificate.keyUsage?.length, 1);

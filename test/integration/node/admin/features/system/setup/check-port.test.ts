@@ -6,7 +6,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { it } from 'node:test';
-import { checkPort } from '#node/admin/features/system/setup/check-answers.ts';
+import { checkPort } from '#node/admin/features/system/setup/check-port.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 

@@ -7,7 +7,7 @@ import { offlineMergeDecider } from '#domain/cluster/offline-changes.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { messageActionsDecider } from '#domain/mail/message-actions.ts';
-import { createMergedHolds } from '#node/admin/features/mail/queue/merged-holds.ts';
+import { MergedHolds } from '#node/admin/features/mail/queue/merged-holds.ts';
 import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
 import { newSpoolId, unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
 import { OfflineMergesProjection } from '#projections/offline-merges.ts';
@@ -65,7 +65,7 @@ function merge(messages, offlineActions, laterActions = []) {
       for (const message of messages) if (ids.has(message.queueId)) message.nextAttemptMs = null;
     },
   };
-  const holds = createMergedHolds(queue);
+  const holds = new MergedHolds(queue);
   const conflicts = watchOfflineConflicts({
     layout: { trace: '/nonexistent' },
     models: { offlineMerges: projection },
