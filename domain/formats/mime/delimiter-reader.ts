@@ -4,66 +4,10 @@
  */
 
 import { Buffer } from 'node:buffer';
+import { ByteWindow } from './byte-window.ts';
 import { beginsField, HEADER_BYTES_MAX, isMboxSeparator } from './header.ts';
 import type { Octets } from './octets.ts';
-import { asBuffer, latin1Text } from './text.ts';
-
-/** A forward-only sliding window: consumed bytes are dropped and new ones are appended on demand. */
-class ByteWindow {
-  bytes: Buffer = Buffer.alloc(0);
-  /** The source offset of `bytes[0]`. */
-  start = 0;
-  readonly #chunks: Iterator<Uint8Array>;
-
-  constructor(octets: Octets) {
-    this.#chunks = octets.chunks()[Symbol.iterator]();
-  }
-
-  /** The offset after the last byte in the window. */
-  get end(): number {
-    return this.start + this.bytes.length;
-  }
-
-  /** Drops the bytes before `keepFrom` and appends the next chunk. Returns false at the end of the input. */
-  advance(keepFrom: number): boolean {
-    // Copy first, because requesting the next chunk invalidates the current one.
-    const retained = Buffer.from(this.bytes.subarray(Math.max(0, keepFrom - this.start)));
-    this.start = this.end - retained.length;
-    const next = this.#chunks.next();
-    if (next.done === true) this.bytes = retained;
-    else this.bytes = retained.length === 0 ? asBuffer(next.value) : Buffer.concat([retained, next.value]);
-    return next.done !== true;
-  }
-
-  /** Like `advance`, but skips chunks without `octet`, and keeps only their last `keepBytes`. */
-  advanceTo(octet: number, keepBytes: number): boolean {
-    while (true) {
-      const keepFrom = Math.max(this.start, this.end - keepBytes);
-      const retained = Buffer.from(this.bytes.subarray(keepFrom - this.start));
-      const next = this.#chunks.next();
-      this.start = keepFrom;
-      this.bytes = retained;
-      if (next.done === true) return false;
-      const chunk = asBuffer(next.value);
-      if (chunk.length < keepBytes || chunk.includes(octet)) {
-        this.bytes = Buffer.concat([retained, chunk]);
-        return true;
-      }
-      this.start = this.end;
-      this.bytes = chunk;
-    }
-  }
-
-  /** A copy of [from, to), which must be inside the window. */
-  copy(from: number, to: number): Uint8Array {
-    return Uint8Array.from(this.bytes.subarray(from - this.start, to - this.start));
-  }
-
-  /** Releases the source early. */
-  close(): void {
-    this.#chunks.return?.();
-  }
-}
+import { latin1Text } from './text.ts';
 
 /** RFC 2046 §5.1.1 says 70; some programs exceed it. */
 export const BOUNDARY_OCTETS_MAX = 200;
@@ -82,12 +26,19 @@ const LOOKAHEAD_LINES_MAX = 20;
 const fieldNames = (lines: Uint8Array): string[] =>
   Array.from(latin1Text(lines).matchAll(/^([!-9;-~]{1,40})[ \t]*:/gm), (match) => match[1]!.toLowerCase());
 
-const isBlank = (octet: number): boolean => octet === 0x20 || octet === 0x09;
-
+const TAB = 0x09;
+const LF = 0x0a;
+const CR = 0x0d;
+const SPACE = 0x20;
 const DASH = 0x2d;
+
+const isBlank = (octet: number): boolean => octet === SPACE || octet === TAB;
+
 /** Returned by `#lineFeedFrom` in place of an offset. */
 const HEADER_TOO_LONG = -2;
 const LINE_WITH_DASHES = Buffer.from('\n--');
+/** The CRLF and the two dashes with which a delimiter begins. */
+const DELIMITER_START_OCTETS = 4;
 
 export interface Delimiter {
   /** Includes the preceding line ending. */
@@ -143,7 +94,7 @@ export class DelimiterReader {
       const end = lf === -1 ? this.#window.end : lf + 1;
       const length = end - line - (lf === -1 ? 0 : 1);
       const first = this.#octet(line);
-      if (length === 0 || (length === 1 && first === 0x0d && lf !== -1)) {
+      if (length === 0 || (length === 1 && first === CR && lf !== -1)) {
         // An empty line, or the end of the input.
         return { headerEnd: line, bodyStart: end, ended: lf !== -1, textFollows: false, delimiter: null };
       }
@@ -194,7 +145,7 @@ export class DelimiterReader {
   #lineFeedFrom(from: number, start: number): number {
     let searched = from;
     while (true) {
-      const found = this.#window.bytes.indexOf(0x0a, searched - this.#window.start);
+      const found = this.#window.bytes.indexOf(LF, searched - this.#window.start);
       const end = found === -1 ? this.#window.end : this.#window.start + found;
       if (end - start > HEADER_BYTES_MAX) return HEADER_TOO_LONG;
       if (found !== -1) return end;
@@ -217,13 +168,13 @@ export class DelimiterReader {
     while (true) {
       // The window must hold a whole delimiter line and the line ending before it.
       const keepFrom = Math.max(0, line - 2);
-      let lf = this.#window.bytes.indexOf(0x0a, line - this.#window.start);
+      let lf = this.#window.bytes.indexOf(LF, line - this.#window.start);
       while (
         lf === -1 &&
         this.#window.end - line <= DELIMITER_LINE_OCTETS_MAX &&
         this.#window.advance(keepFrom)
       ) {
-        lf = this.#window.bytes.indexOf(0x0a, line - this.#window.start);
+        lf = this.#window.bytes.indexOf(LF, line - this.#window.start);
       }
       const end = lf === -1 ? this.#window.end : this.#window.start + lf;
       if (this.#octet(line) === DASH) {
@@ -246,7 +197,7 @@ export class DelimiterReader {
       const found = dash === -1 ? -1 : bytes.indexOf(LINE_WITH_DASHES, dash - 1);
       if (found !== -1) return start + found + 1;
       from = Math.max(from, end - 2); // The window may end with `\n-`.
-      if (!this.#window.advanceTo(DASH, 4)) return -1;
+      if (!this.#window.advanceTo(DASH, DELIMITER_START_OCTETS)) return -1;
       from = Math.max(from, this.#window.start);
     }
   }
@@ -264,9 +215,9 @@ export class DelimiterReader {
       if (!closes) return null;
     }
     let start = line;
-    if (start > notBefore && this.#octet(start - 1) === 0x0a) start -= 1;
-    if (start < line && start > notBefore && this.#octet(start - 1) === 0x0d) start -= 1;
-    const lineEnd = this.#octet(lf) === 0x0a ? lf + 1 : lf;
+    if (start > notBefore && this.#octet(start - 1) === LF) start -= 1;
+    if (start < line && start > notBefore && this.#octet(start - 1) === CR) start -= 1;
+    const lineEnd = this.#octet(lf) === LF ? lf + 1 : lf;
     const closeEnd = text.endsWith('\r') ? lf - 1 : lf;
     return {
       start,
