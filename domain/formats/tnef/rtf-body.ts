@@ -5,7 +5,8 @@
 import type { Buffer } from 'node:buffer';
 import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import { TnefError } from './byte-cursor.ts';
-import { RtfReader, type RtfStyle, type RtfWriter } from './rtf-reader.ts';
+import type { RtfStyle } from './rtf-control-words.ts';
+import { RtfReader, type RtfWriter } from './rtf-reader.ts';
 
 export interface RtfBody {
   readonly kind: 'html' | 'text';
@@ -97,36 +98,57 @@ class HtmlWriter implements RtfWriter {
   #rows: TableRow[] = [];
   #isInLink = false;
 
-  text(text: string, format: RtfStyle): void {
-    const { bold, italic, underline, strikethrough, size, colour } = format;
+  text(text: string, style: RtfStyle): void {
+    const { bold, italic, underline, strikethrough, size, colour } = style;
     const rgb = this.colours[colour];
-    const style = [size > 0 ? `font-size:${size / 2}pt` : '', colour > 0 && rgb ? `color:${rgb}` : ''].filter(
-      (declaration) => declaration !== '',
-    );
+    const declarations = [
+      size > 0 ? `font-size:${size / 2}pt` : '',
+      colour > 0 && rgb ? `color:${rgb}` : '',
+    ].filter((declaration) => declaration !== '');
     let result = escapeHtml(text).replace(/ {2}/g, ' &nbsp;');
     if (strikethrough) result = `<s>${result}</s>`;
     if (underline) result = `<u>${result}</u>`;
     if (italic) result = `<i>${result}</i>`;
     if (bold) result = `<b>${result}</b>`;
-    this.#line += style.length > 0 ? `<span style="${style.join(';')}">${result}</span>` : result;
+    this.#line +=
+      declarations.length > 0 ? `<span style="${declarations.join(';')}">${result}</span>` : result;
   }
 
   mark(word: string, parameter: number | null): void {
-    if (word === 'trowd') this.#edges = [];
-    if (word === 'cellx') this.#edges.push(parameter ?? 0);
-    else if (word === 'trowd' || word === 'intbl') this.#isInTable = true;
-    else if (word === 'pard') this.#isInTable = false;
-    else if (word === 'line' || word === 'nestrow' || word === 'column') this.#line += '<br>';
-    else if (word === 'tab' || word === 'nestcell') this.#line += '&emsp;';
-    else if (word === 'cell') {
-      this.#row.push(this.#line);
-      this.#line = '';
-    } else if (word === 'row') {
-      this.#rows.push({ cells: this.#row, edges: this.#edges.slice(0, this.#row.length) });
-      this.#row = [];
-    } else if (word === 'par' || word === 'sect' || word === 'page') {
-      if (this.#isInTable) this.#line += '<br>';
-      else this.#endLine();
+    switch (word) {
+      case 'trowd':
+        this.#edges = [];
+        this.#isInTable = true;
+        break;
+      case 'cellx':
+        this.#edges.push(parameter ?? 0);
+        break;
+      case 'intbl':
+      case 'pard':
+        this.#isInTable = word === 'intbl';
+        break;
+      case 'line':
+      case 'nestrow':
+      case 'column':
+        this.#line += '<br>';
+        break;
+      case 'tab':
+      case 'nestcell':
+        this.#line += '&emsp;';
+        break;
+      case 'cell':
+        this.#row.push(this.#line);
+        this.#line = '';
+        break;
+      case 'row':
+        this.#rows.push({ cells: this.#row, edges: this.#edges.slice(0, this.#row.length) });
+        this.#row = [];
+        break;
+      case 'par':
+      case 'sect':
+      case 'page':
+        if (this.#isInTable) this.#line += '<br>';
+        else this.#endLine();
     }
   }
 
@@ -150,13 +172,7 @@ class HtmlWriter implements RtfWriter {
 
   #endTable(): void {
     if (this.#rows.length === 0) return;
-    const grid = [...new Set(this.#rows.flatMap(({ edges }) => edges))].sort((a, b) => a - b);
-    const columnsUpTo = new Map<number, number>();
-    let columns = 0;
-    for (const [index, edge] of grid.entries()) {
-      if (index === 0 || edge - grid[index - 1]! > SAME_EDGE_TWIPS) columns += 1;
-      columnsUpTo.set(edge, columns);
-    }
+    const columnsUpTo = countColumnsByEdge(this.#rows);
     this.#out.add('<table border="1" cellspacing="0" cellpadding="4">\r\n');
     for (const { cells, edges } of this.#rows) {
       const ends = edges.map((edge) => columnsUpTo.get(edge)!);
@@ -175,4 +191,16 @@ class HtmlWriter implements RtfWriter {
     this.#out.add(`<div>${this.#line === '' ? '<br>' : this.#line}</div>\r\n`);
     this.#line = '';
   }
+}
+
+/** For each right edge, the number of the table's columns up to it. */
+function countColumnsByEdge(rows: readonly TableRow[]): Map<number, number> {
+  const grid = [...new Set(rows.flatMap(({ edges }) => edges))].sort((a, b) => a - b);
+  const columnsUpTo = new Map<number, number>();
+  let columns = 0;
+  for (const [index, edge] of grid.entries()) {
+    if (index === 0 || edge - grid[index - 1]! > SAME_EDGE_TWIPS) columns += 1;
+    columnsUpTo.set(edge, columns);
+  }
+  return columnsUpTo;
 }

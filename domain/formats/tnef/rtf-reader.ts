@@ -6,23 +6,22 @@
 import { Buffer } from 'node:buffer';
 import { TnefError } from './byte-cursor.ts';
 import { decodeCodePage, isCharsetGuessed, WESTERN_CODE_PAGE } from './code-page.ts';
+import {
+  CHARACTERS,
+  changeStyle,
+  type Destination,
+  DOCUMENT_CODE_PAGES,
+  FONT_CODE_PAGES,
+  findDestination,
+  NEUTRAL_CHARSETS,
+  OUTSIDE_BODY,
+  PLAIN,
+  type RtfStyle,
+  STRUCTURE_WORDS,
+} from './rtf-control-words.ts';
 import { type RtfToken, tokenizeRtf } from './rtf-tokens.ts';
 
-export interface RtfStyle {
-  readonly bold: boolean;
-  readonly italic: boolean;
-  readonly underline: boolean;
-  readonly strikethrough: boolean;
-  /** In half points; 0 inherits the surrounding size. */
-  readonly size: number;
-  /** An index into the colour table; 0 inherits the surrounding colour. */
-  readonly colour: number;
-}
-
 type Colour = Readonly<Record<'red' | 'green' | 'blue', number>>;
-
-/** Where the text of a group goes. */
-type Destination = 'text' | 'html' | 'fonts' | 'colours' | 'field' | 'pict' | 'objdata' | 'skipped';
 
 interface State {
   destination: Destination;
@@ -50,179 +49,13 @@ export interface RtfWriter {
   endField?(): void;
 }
 
-const PLAIN: RtfStyle = {
-  bold: false,
-  italic: false,
-  underline: false,
-  strikethrough: false,
-  size: 0,
-  colour: 0,
-};
 const BLACK: Colour = { red: 0, green: 0, blue: 0 };
 /** Word nests a few dozen levels. */
 const DEPTH_MAX = 1_000;
-
-/** [MSFT-RTF] "Font table": \fcharset to code page. */
-const FONT_CODE_PAGES: Readonly<Record<number, number>> = {
-  0: 1252,
-  77: 10000,
-  128: 932,
-  129: 949,
-  134: 936,
-  136: 950,
-  161: 1253,
-  162: 1254,
-  163: 1258,
-  177: 1255,
-  178: 1256,
-  186: 1257,
-  204: 1251,
-  222: 874,
-  238: 1250,
-};
-/** The default and symbol charsets, which have no code page of their own. */
-const NEUTRAL_CHARSETS = [1, 2];
 const UNKNOWN_CODE_PAGE = -1;
-/** [MSFT-RTF] "Character set". */
-const DOCUMENT_CODE_PAGES: Readonly<Record<string, number>> = { mac: 10000, pc: 437, pca: 850 };
-
-const CHARACTERS: Readonly<Record<string, string>> = {
-  lquote: '‘',
-  rquote: '’',
-  ldblquote: '“',
-  rdblquote: '”',
-  bullet: '•',
-  endash: '–',
-  emdash: '—',
-  '~': '\u00a0',
-  _: '\u2011',
-  '-': '\u00ad',
-  emspace: '\u2003',
-  enspace: '\u2002',
-  zwj: '\u200d',
-  zwnj: '\u200c',
-  rtlmark: '\u200f',
-  ltrmark: '\u200e',
-  qmspace: '\u2005',
-};
-const STRUCTURE_WORDS = new Set([
-  'par',
-  'line',
-  'tab',
-  'cell',
-  'row',
-  'intbl',
-  'pard',
-  'trowd',
-  'sect',
-  'page',
-  'nestcell',
-  'nestrow',
-  'nesttableprops',
-  'itap',
-  'trleft',
-  'cellx',
-  'column',
-  'ffres',
-  'ffdefres',
-]);
-/** A group that begins with `\*` is skipped only if its control word is unknown. */
-const KNOWN_STARRED = new Set(['pntext', 'cs', 'ds', 'ts', 'nesttableprops']);
-const SKIPPED = new Set([
-  'stylesheet',
-  'info',
-  'pict',
-  'object',
-  'header',
-  'footer',
-  'headerl',
-  'headerr',
-  'headerf',
-  'footerl',
-  'footerr',
-  'footerf',
-  'footnote',
-  'filetbl',
-  'mhtmltag',
-  'private',
-  'xe',
-  'tc',
-  'comment',
-  'nonesttables',
-]);
-const OUTSIDE_BODY = new Set([
-  'header',
-  'headerl',
-  'headerr',
-  'headerf',
-  'footer',
-  'footerl',
-  'footerr',
-  'footerf',
-  'footnote',
-  'annotation',
-  'shptxt',
-  'dptxbxtext',
-  'result',
-  'title',
-  'subject',
-  'keywords',
-  'doccomm',
-  'company',
-  'category',
-  'propname',
-  'staticval',
-  'docvar',
-  'xe',
-  'tc',
-  'moMath',
-  'sn',
-  'sv',
-  'bkmkstart',
-  'formfield',
-  'ffname',
-  'ffstattext',
-  'ffhelptext',
-  'ffl',
-]);
-
-const DESTINATIONS = new Map<string, Destination>([
-  ['htmltag', 'html'],
-  ['fonttbl', 'fonts'],
-  ['colortbl', 'colours'],
-  ['fldinst', 'field'],
-]);
-
-/** The destination that a control word begins, if any. `isStarred` means that `\*` precedes it. */
-function findDestination(word: string, isStarred: boolean): Destination | null {
-  const isSkipped = SKIPPED.has(word) || (isStarred && !KNOWN_STARRED.has(word));
-  return DESTINATIONS.get(word) ?? (isSkipped ? 'skipped' : null);
-}
-
-/** Null if the control word does not set a style. */
-function changeStyle(style: RtfStyle, word: string, parameter: number | null): RtfStyle | null {
-  const isOn = parameter !== 0;
-  switch (word) {
-    case 'plain':
-      return PLAIN;
-    case 'b':
-      return { ...style, bold: isOn };
-    case 'i':
-      return { ...style, italic: isOn };
-    case 'ul':
-      return { ...style, underline: isOn };
-    case 'ulnone':
-      return { ...style, underline: false };
-    case 'strike':
-      return { ...style, strikethrough: isOn };
-    case 'fs':
-      return { ...style, size: parameter ?? 0 };
-    case 'cf':
-      return { ...style, colour: parameter ?? 0 };
-    default:
-      return null;
-  }
-}
+const NO_FONT = -1;
+const SPACE = 0x20;
+const SEMICOLON = 0x3b;
 
 const formatColour = ({ red, green, blue }: Colour): string =>
   `#${[red, green, blue].map((part) => (part & 0xff).toString(16).padStart(2, '0')).join('')}`;
@@ -238,19 +71,21 @@ export class RtfReader {
   readonly #writer: RtfWriter;
   readonly #fonts = new Map<number, number>();
   readonly #groupStack: State[] = [];
-  #state: State = { destination: 'text', font: -1, fallbackLength: 1, forRtfOnly: false, style: PLAIN };
+  #state: State = { destination: 'text', font: NO_FONT, fallbackLength: 1, forRtfOnly: false, style: PLAIN };
   #codePage = WESTERN_CODE_PAGE;
   /** The octets of the current run. They are decoded together, because a character may span several. */
   #octets: Buffer[] = [];
   /** The run's most recent octets, which were escaped individually. */
   #escapedOctets: number[] = [];
+  /** The fallback characters of the last `\uN` that are still to come. */
   #toSkip = 0;
   #isGroupStart = false;
   #isStarred = false;
-  #defaultFont = -1;
+  #defaultFont = NO_FONT;
   /** The colour table entry being read. Null until one of its components has been set. */
   #colour: Colour | null = null;
-  #field = '';
+  #fieldInstruction = '';
+  /** The depth of the group with the open link's text; 0 outside a link. */
   #linkDepth = 0;
   #surrogate = '';
   /** The picture or object that is being read. */
@@ -266,7 +101,11 @@ export class RtfReader {
 
   /** Whether every group has been closed. */
   get isComplete(): boolean {
-    return this.#groupStack.length === 0;
+    return this.#depth === 0;
+  }
+
+  get #depth(): number {
+    return this.#groupStack.length;
   }
 
   /** Throws TnefError. */
@@ -281,7 +120,7 @@ export class RtfReader {
     else if (token.kind === 'open' || token.kind === 'close') this.#handleBrace(token.kind);
     else if (token.kind === 'binary' && isData(this.#state.destination)) this.#data.push(token.octets);
     const isBlank =
-      this.#isGroupStart && token.kind === 'text' && token.octets.every((octet) => octet <= 0x20);
+      this.#isGroupStart && token.kind === 'text' && token.octets.every((octet) => octet <= SPACE);
     this.#isGroupStart = token.kind === 'open' || isBlank;
   }
 
@@ -289,20 +128,25 @@ export class RtfReader {
     this.#flush();
     this.#toSkip = 0;
     this.#isStarred = false;
-    if (kind === 'open') {
-      if (this.#groupStack.length >= DEPTH_MAX) throw new TnefError('its RTF body is nested too deeply');
-      this.#groupStack.push({ ...this.#state });
-      return;
-    }
-    if (this.#linkDepth === this.#groupStack.length && this.#linkDepth > 0) {
+    if (kind === 'open') this.#openGroup();
+    else this.#closeGroup();
+  }
+
+  #openGroup(): void {
+    if (this.#depth >= DEPTH_MAX) throw new TnefError('its RTF body is nested too deeply');
+    this.#groupStack.push({ ...this.#state });
+  }
+
+  #closeGroup(): void {
+    if (this.#linkDepth === this.#depth && this.#linkDepth > 0) {
       this.#linkDepth = 0;
       this.#writer.endLink();
     }
-    if (this.#outsideBodyDepths.at(-1) === this.#groupStack.length) {
+    if (this.#outsideBodyDepths.at(-1) === this.#depth) {
       this.#outsideBodyDepths.pop();
       this.#writer.endGroup?.();
     }
-    if (this.#fieldDepths.at(-1) === this.#groupStack.length) {
+    if (this.#fieldDepths.at(-1) === this.#depth) {
       this.#fieldDepths.pop();
       this.#writer.endField?.();
     }
@@ -359,29 +203,28 @@ export class RtfReader {
     const isOutsideBody = OUTSIDE_BODY.has(word) || (word === 'ud' && destination === 'text');
     if (this.#writer.embedded && (isData(word) || isOutsideBody)) {
       this.#state.destination = isData(word) ? word : 'text';
-      if (!isData(word) && this.#outsideBodyDepths.at(-1) !== this.#groupStack.length) {
-        this.#outsideBodyDepths.push(this.#groupStack.length);
+      if (!isData(word) && this.#outsideBodyDepths.at(-1) !== this.#depth) {
+        this.#outsideBodyDepths.push(this.#depth);
         this.#writer.beginGroup?.(word);
       }
       return true;
     }
     if (destination === 'skipped') return true;
     if (word === 'pict' || word === 'object') this.hasPictures = true;
-    if (word === 'field' && this.#fieldDepths.at(-1) !== this.#groupStack.length)
-      this.#fieldDepths.push(this.#groupStack.length);
+    if (word === 'field' && this.#fieldDepths.at(-1) !== this.#depth) this.#fieldDepths.push(this.#depth);
     if (word === 'fldrslt') this.#beginLink();
     const next = findDestination(word, isStarred);
     if (next === null) return false;
-    if (next === 'field') this.#field = '';
+    if (next === 'field') this.#fieldInstruction = '';
     this.#state.destination = next;
     return true;
   }
 
   #beginLink(): void {
-    const address = /HYPERLINK\s+(?:\\l\s+)?"([^"]+)"/i.exec(this.#field)?.[1];
-    this.#field = '';
+    const address = /HYPERLINK\s+(?:\\l\s+)?"([^"]+)"/i.exec(this.#fieldInstruction)?.[1];
+    this.#fieldInstruction = '';
     if (address === undefined || this.#linkDepth > 0) return;
-    this.#linkDepth = this.#groupStack.length;
+    this.#linkDepth = this.#depth;
     this.#writer.link(address);
   }
 
@@ -404,8 +247,8 @@ export class RtfReader {
     else if (word === 'cpg' && parameter && state.destination === 'fonts')
       this.#fonts.set(state.font, parameter);
     else if (word === 'uc') state.fallbackLength = Math.max(0, parameter ?? 1);
-    else if (word === 'deff') this.#defaultFont = parameter ?? -1;
-    else if (word === 'f') state.font = parameter ?? -1;
+    else if (word === 'deff') this.#defaultFont = parameter ?? NO_FONT;
+    else if (word === 'f') state.font = parameter ?? NO_FONT;
     else if (word === 'fcharset') this.#fonts.set(state.font, this.#fontCodePage(parameter ?? 0));
   }
 
@@ -464,14 +307,14 @@ export class RtfReader {
   }
 
   #write(text: string): void {
-    if (this.#state.destination === 'field') this.#field += text;
+    if (this.#state.destination === 'field') this.#fieldInstruction += text;
     else if (this.#isVisible()) this.#writer.text(text, this.#state.style);
   }
 
   /** Each colour ends with a semicolon; the first one is often empty. */
   #endColours(octets: Buffer): void {
     for (const octet of octets) {
-      if (octet !== 0x3b) continue;
+      if (octet !== SEMICOLON) continue;
       this.colours.push(this.#colour && formatColour(this.#colour));
       this.#colour = null;
     }
