@@ -2,12 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
-import {
-  formatHeaderDate,
-  namedAddressField,
-  structuredField,
-  textField,
-} from '#domain/formats/mime/header.ts';
+import { structuredField } from '#domain/formats/mime/header.ts';
 import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
 import { formatParameter, formatParameterised, parseParameterised } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
@@ -15,7 +10,8 @@ import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { type MailParticipants, toMeeting } from './meeting.ts';
-import type { OutlookFile, OutlookMessage, OutlookRecipient } from './outlook-message.ts';
+import { buildOutlookHeader, findAuthorAddress } from './outlook-header.ts';
+import type { OutlookFile, OutlookMessage } from './outlook-message.ts';
 
 /** Produces a complete entity, with the same octets on every call. */
 export type Part = () => Iterable<Uint8Array>;
@@ -38,6 +34,8 @@ export interface OutlookParts {
 
 const NO_FIELDS = new Uint8Array(0);
 const DER_SEQUENCE = 0x30;
+/** A forwarded message's title becomes its file name. */
+const TITLE_CHARS_MAX = 100;
 
 export function toMimeParts(
   message: OutlookMessage,
@@ -121,13 +119,12 @@ function filePart(
   settings: PartSettings,
   disposition: 'inline' | 'attachment',
 ): Part {
+  const name = sanitizeLine(file.name);
+  if (file.kind === 'message') return messagePart(file.message, name, participants, settings);
   const { contentId } = file;
   const id: [string, string][] = /^[\x21-\x7e]{1,200}$/.test(contentId)
     ? [['Content-ID', `<${contentId}>`]]
     : [];
-  if (file.kind === 'message')
-    return messagePart(file.message, sanitizeLine(file.name), participants, settings);
-  const name = sanitizeLine(file.name);
   const nameParameter = name === '' ? [] : ([['name', name]] as const);
   const type = formatParameterised(chooseMediaType(file.mediaType, name, settings), nameParameter);
   const fileNameParameter = name === '' ? [] : ([['filename', name]] as const);
@@ -154,7 +151,7 @@ function smimePart(files: readonly OutlookFile[]): Part | null {
   const [file, ...others] = files;
   if (file?.kind !== 'file' || others.length > 0) return null;
   const { octets } = file;
-  if (/^content-type:/i.test(octets.toString('latin1', 0, 20))) return () => [octets];
+  if (/^content-type:/i.test(octets.toString('latin1', 0, 'content-type:'.length))) return () => [octets];
   if (octets[0] !== DER_SEQUENCE) return null;
   const smimeType = parseParameterised(file.mediaType).parameters.get('smime-type');
   const type = formatParameterised('application/pkcs7-mime', [
@@ -170,19 +167,6 @@ function smimePart(files: readonly OutlookFile[]): Part | null {
   );
 }
 
-/** [MS-OXPROPS] */
-const PROPERTY = {
-  submitted: 0x0039,
-  received: 0x0e06,
-  messageId: 0x1035,
-  authorName: 0x0042,
-  authorAddress: 0x0065,
-  authorSmtp: 0x5d02,
-  senderName: 0x0c1a,
-  senderAddress: 0x0c1f,
-  senderSmtp: 0x5d01,
-} as const;
-
 /** A forwarded message, with a header rebuilt from its Outlook properties. */
 function messagePart(
   message: OutlookMessage,
@@ -190,16 +174,7 @@ function messagePart(
   outer: MailParticipants,
   settings: PartSettings,
 ): Part {
-  const { properties, recipients } = message;
-  const author = {
-    name: properties.text(PROPERTY.authorName) || properties.text(PROPERTY.senderName),
-    address: [PROPERTY.authorSmtp, PROPERTY.authorAddress, PROPERTY.senderSmtp, PROPERTY.senderAddress]
-      .map((id) => properties.text(id))
-      .find((address) => address.includes('@')),
-  };
-  const sentMs = properties.timeMs(PROPERTY.submitted) ?? properties.timeMs(PROPERTY.received);
-  const messageId = properties.text(PROPERTY.messageId);
-  const inner = { author: author.address ?? outer.author, to: [], cc: [] };
+  const inner = { author: findAuthorAddress(message) ?? outer.author, to: [], cc: [] };
   const parts = toMimeParts(message, inner, settings);
   const body =
     parts.smime ??
@@ -207,16 +182,8 @@ function messagePart(
       [alternativePart([parts.plain, parts.html, parts.calendar], settings), ...parts.files],
       settings,
     );
-  const fields = Buffer.concat([
-    ...mailboxField('From', author.name, author.address ?? ''),
-    ...recipientsField('To', 'to', recipients),
-    ...recipientsField('Cc', 'cc', recipients),
-    textField('Subject', sanitizeLine(message.subject)),
-    ...(sentMs === null ? [] : [structuredField('Date', formatHeaderDate(sentMs))]),
-    ...(/^<[\x21-\x7e]{1,500}>$/.test(messageId) ? [structuredField('Message-ID', messageId)] : []),
-    structuredField('MIME-Version', '1.0'),
-  ]);
-  const title = sanitizeLine(name || message.subject).slice(0, 100);
+  const fields = buildOutlookHeader(message);
+  const title = sanitizeLine(name || message.subject).slice(0, TITLE_CHARS_MAX);
   const outerFields = Buffer.concat([
     structuredField('Content-Type', 'message/rfc822'),
     structuredField(
@@ -228,33 +195,4 @@ function messagePart(
     yield* entityChunks(outerFields, [fields]);
     yield* (body ?? textPart(''))();
   };
-}
-
-function recipientsField(
-  name: string,
-  role: OutlookRecipient['role'],
-  recipients: readonly OutlookRecipient[],
-): Uint8Array[] {
-  const matching = recipients.filter((recipient) => recipient.role === role);
-  return matching.length === 0 ? [] : [addressesField(name, matching)];
-}
-
-function mailboxField(name: string, displayName: string, address: string): Uint8Array[] {
-  return displayName === '' && address === '' ? [] : [addressesField(name, [{ name: displayName, address }])];
-}
-
-/** A name without an Internet address is written as an empty group (RFC 6854). */
-function addressesField(
-  field: string,
-  mailboxes: readonly { readonly name: string; readonly address: string }[],
-): Uint8Array {
-  const formatted = mailboxes.map(({ name, address }) => {
-    const isUsable = /^[\x21-\x7e]{1,64}@[\x21-\x7e]{1,255}$/.test(address) && !/[<>,;"\\]/.test(address);
-    if (name === '' && isUsable) return address;
-    // Writes a dummy field and cuts out its display name, to get the same quoting and encoding as in any other field.
-    const sampleField = Buffer.from(namedAddressField('X', sanitizeLine(name), 'x')).toString('latin1');
-    const phrase = sampleField.replace(/\r\n/g, '').slice('X:'.length, -' <x>'.length).trim();
-    return isUsable ? `${phrase} <${address}>` : `${phrase}:;`;
-  });
-  return structuredField(field, formatted.join(', '));
 }
