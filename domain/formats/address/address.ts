@@ -8,8 +8,6 @@
  */
 import { domainToASCII, domainToUnicode } from 'node:url';
 
-const LINEAR_SEARCH_MAX = 16; // Up to this length, a linear search is cheaper than a map.
-
 export type AddressRefusal =
   | 'empty'
   | 'too-long'
@@ -40,6 +38,7 @@ type AddressResult =
  * not enforced, because bounce addresses exceed it.
  */
 const ADDRESS_OCTETS_MAX = 254;
+const DOMAIN_OCTETS_MAX = 253; // RFC 1035 §2.3.4
 
 const refuse = (reason: AddressRefusal): AddressResult => ({ ok: false, reason });
 
@@ -62,7 +61,7 @@ export function parseMailbox(text: string): AddressResult {
   const domainText = text.slice(at + 1);
   if (domainText.includes('@')) return refuse('several-at');
   const localText = quoted === null ? text.slice(0, at) : quoted.content;
-  const local = canonicalLocal(localText, quoted !== null);
+  const local = canonicalLocal(localText, { wasQuoted: quoted !== null });
   if (typeof local !== 'string') return local;
   const domain = canonicalDomain(domainText);
   if (domain === null) return refuse('domain-syntax');
@@ -92,7 +91,7 @@ export function canonicalDomain(text: string): string | null {
     ascii = domainToASCII(text);
     if (ascii === '' || domainToUnicode(ascii) !== text.toLowerCase()) return null;
   }
-  if (ascii.length > 253) return null; // RFC 1035 §2.3.4
+  if (ascii.length > DOMAIN_OCTETS_MAX) return null;
   const labels = ascii.split('.');
   if (!labels.every((label) => /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(label))) return null;
   // Some programs read `127.1` and `0x7f.1` as IPv4 addresses. No top-level domain is numeric (RFC 3696 §2).
@@ -111,7 +110,7 @@ function canonicalLiteral(text: string): string | null {
   return canonical === '' ? null : `[IPv6:${canonical.slice(1, -1)}]`;
 }
 
-function canonicalLocal(content: string, wasQuoted: boolean): string | AddressResult {
+function canonicalLocal(content: string, { wasQuoted }: { wasQuoted: boolean }): string | AddressResult {
   if (/=\?[^?]*\?[bq]\?/i.test(content)) return refuse('encoded-word');
   if (content.includes('@')) return refuse('several-at');
   if (/[%!]/.test(content)) return refuse('route');
@@ -143,6 +142,7 @@ function hasUnsafeCharacters(text: string): boolean {
   );
 }
 
+/** Counts without encoding. Each half of a surrogate pair stands for two of its four octets. */
 function utf8Length(text: string): number {
   let octets = text.length;
   for (let i = 0; i < text.length; i += 1) {
@@ -156,6 +156,7 @@ interface Addressed {
   readonly address: string;
 }
 
+const LINEAR_SEARCH_MAX = 16; // Up to this length, a linear search is cheaper than a map.
 const indexCache = new WeakMap<readonly Addressed[], ReadonlyMap<string, Addressed>>();
 
 /**
@@ -174,3 +175,6 @@ export function findByAddress<Item extends Addressed>(
   }
   return index.get(address) as Item | undefined;
 }
+
+/** A loose check for deciders, whose callers have already parsed the address. It keeps unparsed input out of the event log. */
+export const looksLikeAddress = (text: string): boolean => /^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(text);

@@ -84,26 +84,29 @@ const LETTER_PAIRS = [
 
 /** Builds a searchable skeleton of a longer text, with the same letters that `joinSkeleton` would produce. */
 export function buildIndexedSkeleton(characters: readonly string[]): IndexedSkeleton {
-  let letters: string[] = [];
-  let offsets: number[] = [];
+  const letters: string[] = [];
+  const offsets: number[] = [];
   for (const [index, character] of characters.entries()) {
     for (const letter of characterSkeleton(character)) {
       letters.push(letter);
       offsets.push(index);
     }
   }
-  for (const { firstLetters, second, joined } of LETTER_PAIRS) {
-    const mergedLetters: string[] = [];
-    const mergedOffsets: number[] = [];
-    for (let position = 0; position < letters.length; position += 1) {
-      const letter = letters[position] as string;
-      const isPair = firstLetters.includes(letter) && letters[position + 1] === second;
-      mergedLetters.push(isPair ? (joined ?? letter) : letter);
-      mergedOffsets.push(offsets[position] as number);
-      if (isPair) position += 1;
-    }
-    letters = mergedLetters;
-    offsets = mergedOffsets;
+  return LETTER_PAIRS.reduce<IndexedSkeleton>(mergePairs, { letters, offsets });
+}
+
+function mergePairs(
+  { letters, offsets }: IndexedSkeleton,
+  { firstLetters, second, joined }: (typeof LETTER_PAIRS)[number],
+): IndexedSkeleton {
+  const mergedLetters: string[] = [];
+  const mergedOffsets: number[] = [];
+  for (let position = 0; position < letters.length; position += 1) {
+    const letter = letters[position] as string;
+    const isPair = firstLetters.includes(letter) && letters[position + 1] === second;
+    mergedLetters.push(isPair ? (joined ?? letter) : letter);
+    mergedOffsets.push(offsets[position] as number);
+    if (isPair) position += 1;
   }
-  return { letters, offsets };
+  return { letters: mergedLetters, offsets: mergedOffsets };
 }

@@ -15,24 +15,28 @@ const SKIPPED_ELEMENTS = new Set(
   ).split(' '),
 );
 
+/** A tag with its name, or the start of a comment, declaration or processing instruction. */
+const MARKUP_START = /^<(\/?)([a-z][a-z0-9:-]{0,40})|^<[!?]/i;
+const MARKUP_START_CHARS_MAX = 45;
+
 export function* tokenizeHtml(html: string): Generator<HtmlToken> {
   let offset = 0;
   let textStart = 0;
   const findEnd = createMarkupEndFinder(html);
   for (let open = html.indexOf('<'); open !== -1; open = html.indexOf('<', offset)) {
-    const start = /^<(\/?)([a-z][a-z0-9:-]{0,40})|^<[!?]/i.exec(html.slice(open, open + 45));
-    const end = start === null ? -1 : findEnd(open);
+    const markup = MARKUP_START.exec(html.slice(open, open + MARKUP_START_CHARS_MAX));
+    const end = markup === null ? -1 : findEnd(open);
     offset = Math.max(open, end) + 1;
-    if (start === null || end === -1) continue; // This `<` is text.
+    if (markup === null || end === -1) continue; // This `<` is text.
     if (open > textStart) yield { kind: 'text', text: html.slice(textStart, open), start: textStart };
-    const name = start[2]?.toLowerCase();
+    const name = markup[2]?.toLowerCase();
     if (name !== undefined) {
-      const kind = start[1] === '/' ? 'close' : 'open';
+      const kind = markup[1] === '/' ? 'close' : 'open';
       if (kind === 'open' && SKIPPED_ELEMENTS.has(name) && html[end - 1] !== '/') {
         const [contentEnd, elementEnd] = endOfElement(html, offset, name);
         if (name === 'style') yield { kind: 'stylesheet', text: html.slice(offset, contentEnd) };
         offset = elementEnd;
-      } else yield { kind, name, attributes: html.slice(open + start[0].length, end) };
+      } else yield { kind, name, attributes: html.slice(open + markup[0].length, end) };
     }
     textStart = offset;
   }
@@ -78,12 +82,13 @@ function endOfElement(html: string, from: number, name: string): [number, number
   return [found, end === -1 ? html.length : end + 1];
 }
 
+/** A name, and optionally a value in double quotes, in single quotes or without any. */
+const ATTRIBUTE = /([^\s/=]+)(?:\s*=\s*(?:"([^"]*)"?|'([^']*)'?|(\S*)))?/g;
+
 /** Decoded values by lower-case name. As in browsers, the first of duplicate attributes wins. */
 export function parseHtmlAttributes(source: string): Map<string, string> {
   const attributes = new Map<string, string>();
-  for (const [, rawName, ...values] of source.matchAll(
-    /([^\s/=]+)(?:\s*=\s*(?:"([^"]*)"?|'([^']*)'?|(\S*)))?/g,
-  )) {
+  for (const [, rawName, ...values] of source.matchAll(ATTRIBUTE)) {
     const name = rawName!.toLowerCase();
     if (!attributes.has(name)) attributes.set(name, decodeReferences(values.join('')));
   }

@@ -30,14 +30,17 @@ export function listAttachments(root: MimeEntity): Attachment[] {
       entity.children.forEach((child, i) => {
         collect(child, inRelated || (type === 'multipart/related' && i > 0));
       });
-    } else if (isAttachment(entity, entity === root, inRelated))
+    } else if (isAttachment(entity, { isRoot: entity === root, inRelated }))
       attachments.push({ name: getFileName(entity), type, entity });
   };
   collect(root, false);
   return attachments;
 }
 
-function isAttachment(entity: MimeEntity, isRoot: boolean, inRelated: boolean): boolean {
+function isAttachment(
+  entity: MimeEntity,
+  { isRoot, inRelated }: { isRoot: boolean; inRelated: boolean },
+): boolean {
   const type = entity.contentType.value;
   if (PROTOCOL_TYPES.has(type)) return false;
   const disposition = getDisposition(entity);

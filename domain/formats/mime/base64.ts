@@ -6,7 +6,12 @@
 import { Buffer } from 'node:buffer';
 import { asBuffer } from './text.ts';
 
-/** RFC 2045 §6.8: 76 characters per line. */
+const CR = 0x0d;
+const LF = 0x0a;
+const EQUALS_SIGN = 0x3d;
+
+/** RFC 2045 §6.8: the length of a line, and the octets that it encodes. */
+const LINE_CHARACTERS = 76;
 const LINE_OCTETS = 57;
 /** Encodes just over 64 KiB of whole lines at a time, so that a large chunk does not become one huge string. */
 const RUN_OCTETS = LINE_OCTETS * 1150;
@@ -45,15 +50,16 @@ function encodeLines(bytes: Buffer): Buffer {
   const view = new DataView(out.buffer, out.byteOffset, sizeBytes);
   let to = 0;
   let from = lineEndBytes;
-  for (; from + 76 < sizeBytes; from += 76, to += 78) moveLine(view, from, to);
+  for (; from + LINE_CHARACTERS < sizeBytes; from += LINE_CHARACTERS, to += LINE_CHARACTERS + 2)
+    moveLine(view, from, to);
   out.copyWithin(to, from);
-  view.setUint16(sizeBytes - 2, 0x0d0a);
+  view.setUint16(sizeBytes - 2, 0x0d0a); // CRLF
   return out;
 }
 
 /**
- * One call of `copyWithin` costs as much as moving several lines this way. A float keeps its bits unless it is NaN, which
- * eight base64 characters never are.
+ * Moves one line as nine floats and an integer, and appends CRLF. One call of `copyWithin` costs as much as moving
+ * several lines this way. A float keeps its bits unless it is NaN, which eight base64 characters never are.
  */
 function moveLine(view: DataView, from: number, to: number): void {
   for (let offset = 0; offset < 72; offset += 24) {
@@ -62,7 +68,7 @@ function moveLine(view: DataView, from: number, to: number): void {
     view.setFloat64(to + offset + 16, view.getFloat64(from + offset + 16, true), true);
   }
   view.setInt32(to + 72, view.getInt32(from + 72, true), true);
-  view.setUint16(to + 76, 0x0a0d, true);
+  view.setUint16(to + 76, 0x0a0d, true); // CRLF
 }
 
 /** Skips characters outside the alphabet (RFC 2045 §6.8). Padding ends a group, so concatenated encodings decode correctly. */
@@ -88,7 +94,7 @@ export function* decodeBase64(chunks: Iterable<Uint8Array>): Generator<Uint8Arra
         offset += run!.sizeBytes;
         continue;
       }
-      const lf = buffer.indexOf(0x0a, offset);
+      const lf = buffer.indexOf(LF, offset);
       // Hold back a line that may continue in the next chunk, so that the fast path stays available.
       if (lf === -1 && buffer.length - offset < PARTIAL_LINE_BYTES_MAX) break;
       // Decode the whole failed run here. Retrying it from each of its lines would take quadratic time.
@@ -118,15 +124,15 @@ interface Run {
  * stops before a line with padding, which would send the whole run down the slow path.
  */
 function findUniformLines(buffer: Buffer, offset: number): Run | null {
-  const lf = buffer.indexOf(0x0a, offset);
-  const crBytes = buffer[lf - 1] === 0x0d ? 1 : 0;
+  const lf = buffer.indexOf(LF, offset);
+  const crBytes = buffer[lf - 1] === CR ? 1 : 0;
   const characters = lf - crBytes - offset;
   if (lf === -1 || characters < 4 || characters % 4 !== 0) return null;
   const stride = lf + 1 - offset;
   const { length } = buffer;
   let lines = 0;
-  for (let end = lf; end < length && buffer[end] === 0x0a; end += stride) {
-    if ((crBytes === 1 && buffer[end - 1] !== 0x0d) || buffer[end - 1 - crBytes] === 0x3d) break;
+  for (let end = lf; end < length && buffer[end] === LF; end += stride) {
+    if ((crBytes === 1 && buffer[end - 1] !== CR) || buffer[end - 1 - crBytes] === EQUALS_SIGN) break;
     lines += 1;
   }
   return lines === 0 ? null : { lines, characters, sizeBytes: lines * stride };
@@ -146,9 +152,9 @@ const VALUES = ((): Uint8Array => {
   const values = new Uint8Array(256).fill(SKIPPED);
   const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
   for (let i = 0; i < 64; i += 1) values[alphabet.charCodeAt(i)] = i;
-  values[0x2d] = 62;
-  values[0x5f] = 63;
-  values[0x3d] = PADDING;
+  values['-'.charCodeAt(0)] = 62;
+  values['_'.charCodeAt(0)] = 63;
+  values[EQUALS_SIGN] = PADDING;
   return values;
 })();
 

@@ -132,17 +132,10 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
     type.startsWith('text/') &&
     isIdentity(oldEncoding) &&
     (findings.hasFromLine || (purpose === 'openpgp' && findings.hasTrailingSpace));
-  // DATA adds a line end to a message that lacks one.
-  const lacksFinalCrlf =
-    entity.end === octets.sizeBytes &&
-    /^(?:8bit|binary)$/.test(oldEncoding) &&
-    findings.sizeBytes > 0 &&
-    isFile(entity) &&
-    !endsWithCrlf(octets, entity.end);
-  if (sevenBit && !isAtRisk && !lacksFinalCrlf) {
-    const encoding = oldEncoding === '8bit' || oldEncoding === 'binary' ? '7bit' : null;
-    return { steps: null, encoding, sevenBit };
-  }
+  const isEightBit = oldEncoding === '8bit' || oldEncoding === 'binary';
+  const lacksFinalCrlf = isEightBit && findings.sizeBytes > 0 && isUnterminatedFile(octets, entity);
+  if (sevenBit && !isAtRisk && !lacksFinalCrlf)
+    return { steps: null, encoding: isEightBit ? '7bit' : null, sevenBit };
   const isKnownEncoding =
     isIdentity(oldEncoding) || oldEncoding === 'base64' || oldEncoding === 'quoted-printable';
   // RFC 2046 §5.2: only message/rfc822 and message/global may be other than 7-bit, and no message type may be encoded.
@@ -151,6 +144,10 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
   }
   return planEncoding(octets, entity, { oldEncoding, findings, lacksFinalCrlf });
 }
+
+/** Whether a file ends the message without a line end. DATA would add one, and so change the file. */
+const isUnterminatedFile = (octets: Octets, entity: MimeEntity): boolean =>
+  entity.end === octets.sizeBytes && isFile(entity) && !endsWithCrlf(octets, entity.end);
 
 interface LeafFacts {
   /** The declared transfer encoding, unless the body is evidently mislabelled. */
@@ -182,13 +179,17 @@ function planEncoding(
   return { steps: [step], encoding, charset, sevenBit: true };
 }
 
+/** A long line of base64, or a short one with padding. */
+const BASE64_START = /^\s*(?:[A-Za-z0-9+/]{60}|[A-Za-z0-9+/]{2,}==?\r?\n)/;
+const BASE64_START_OCTETS = 100;
+const ASCII_MAX = 0x7f;
+const QUESTION_MARK = 0x3f;
+
 const startsAsBase64 = (octets: Octets, { bodyStart, end }: MimeEntity): boolean =>
-  /^\s*(?:[A-Za-z0-9+/]{60}|[A-Za-z0-9+/]{2,}==?\r?\n)/.test(
-    latin1Text(octets.slice(bodyStart, Math.min(bodyStart + 100, end))),
-  );
+  BASE64_START.test(latin1Text(octets.slice(bodyStart, Math.min(bodyStart + BASE64_START_OCTETS, end))));
 
 function* replaceNonAscii(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
-  for (const chunk of chunks) yield chunk.map((octet) => (octet > 0x7f ? 0x3f : octet));
+  for (const chunk of chunks) yield chunk.map((octet) => (octet > ASCII_MAX ? QUESTION_MARK : octet));
 }
 
 const isIdentity = (encoding: string): boolean => /^(?:7bit|8bit|binary)$/.test(encoding);

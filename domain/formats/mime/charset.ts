@@ -7,13 +7,10 @@ import { asBuffer, latin1Text } from './text.ts';
 function decodeUtf7(bytes: Uint8Array): string {
   const text = asBuffer(bytes).toString(isUtf8(bytes) ? 'utf8' : 'latin1');
   return text.replace(/\+([A-Za-z0-9+/]*)-?/g, (_, base64: string) => {
+    if (base64 === '') return '+';
     const utf16 = Buffer.from(base64, 'base64');
-    return base64 === ''
-      ? '+'
-      : utf16
-          .subarray(0, utf16.length & ~1)
-          .swap16()
-          .toString('utf16le');
+    const wholeUnits = utf16.subarray(0, utf16.length & ~1);
+    return wholeUnits.swap16().toString('utf16le');
   });
 }
 

@@ -17,6 +17,8 @@ export interface TransportFindings {
 
 const CR = 0x0d;
 const LF = 0x0a;
+const TAB = 0x09;
+const SPACE = 0x20;
 const FROM = [0x46, 0x72, 0x6f, 0x6d, 0x20];
 
 /** One pass that skips plain text in bulk (plain-lines.ts) and examines the rest octet by octet. */
@@ -54,7 +56,7 @@ export function inspectForTransport(chunks: Iterable<Uint8Array>): TransportFind
       if (octet === LF) {
         if (last !== CR) hasBareLineEnd = true;
         const before = last === CR ? beforeCr : last;
-        if (before === 0x20 || before === 0x09) hasTrailingSpace = true;
+        if (before === SPACE || before === TAB) hasTrailingSpace = true;
         column = 0;
         fromMatched = 0;
       } else {
@@ -75,7 +77,7 @@ export function inspectForTransport(chunks: Iterable<Uint8Array>): TransportFind
     }
   }
   if (last === CR) hasBareLineEnd = true;
-  if (last === 0x20 || last === 0x09) hasTrailingSpace = true;
+  if (last === SPACE || last === TAB) hasTrailingSpace = true;
   return { sizeBytes, highOctets, hasNul, hasBareLineEnd, hasLongLine, hasFromLine, hasTrailingSpace };
 }
 

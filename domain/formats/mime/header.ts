@@ -13,6 +13,15 @@ export const HEADER_BYTES_MAX = 262_144;
 /** The longest real headers (lists, many hops, ARC sets) have about 200 fields. */
 export const HEADER_FIELDS_MAX = 1_000;
 
+const TAB = 0x09;
+const LF = 0x0a;
+const SPACE = 0x20;
+const SLASH = 0x2f;
+const COLON = 0x3a;
+const GREATER_THAN = 0x3e;
+const CAPITAL_F = 0x46;
+const DEL = 0x7f;
+
 /** One field. `start` and `end` are offsets in the message; `end` includes the final line ending. */
 export class HeaderField {
   readonly start: number;
@@ -103,33 +112,35 @@ export function firstValue(header: Header, key: string): string | null {
 }
 
 function endOfLine(buffer: Uint8Array, from: number): number {
-  const lf = buffer.indexOf(0x0a, from);
+  const lf = buffer.indexOf(LF, from);
   return lf === -1 ? buffer.length : lf + 1;
 }
 
-const isBlank = (octet: number): boolean => octet === 0x20 || octet === 0x09;
+const isBlank = (octet: number): boolean => octet === SPACE || octet === TAB;
 
 /** The separator line of an mbox file: `From user Fri Dec 18 10:00:00 2026`. */
 const MBOX_SEPARATOR = /^>*From \S+ .*\d\d:\d\d/;
+const MBOX_SEPARATOR_OCTETS_MAX = 200;
 
 export function isMboxSeparator(line: Uint8Array): boolean {
-  return (line[0] === 0x46 || line[0] === 0x3e) && MBOX_SEPARATOR.test(latin1Text(line.subarray(0, 200)));
+  if (line[0] !== CAPITAL_F && line[0] !== GREATER_THAN) return false;
+  return MBOX_SEPARATOR.test(latin1Text(line.subarray(0, MBOX_SEPARATOR_OCTETS_MAX)));
 }
 
 /** Whether a line starts a field. A URL does not count. */
 export function beginsField(line: Uint8Array): boolean {
   const colon = findColon(line, 0, line.length);
-  return colon !== -1 && !(line[colon + 1] === 0x2f && line[colon + 2] === 0x2f);
+  return colon !== -1 && !(line[colon + 1] === SLASH && line[colon + 2] === SLASH);
 }
 
 /** The position of the colon if a field name (RFC 5322 §3.6.8 `ftext`) precedes it, otherwise -1. */
 function findColon(buffer: Uint8Array, start: number, end: number): number {
   let offset = start;
-  while (offset < end && buffer[offset]! > 0x20 && buffer[offset]! < 0x7f && buffer[offset] !== 0x3a)
+  while (offset < end && buffer[offset]! > SPACE && buffer[offset]! < DEL && buffer[offset] !== COLON)
     offset += 1;
   if (offset === start) return -1;
   while (offset < end && isBlank(buffer[offset]!)) offset += 1; // RFC 5322 §4.5
-  return offset < end && buffer[offset] === 0x3a ? offset : -1;
+  return offset < end && buffer[offset] === COLON ? offset : -1;
 }
 
 /** Thrown when a field cannot be written safely. Callers that pass untrusted text must handle it. */

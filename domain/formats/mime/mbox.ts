@@ -12,10 +12,15 @@ import { beginsField } from './header.ts';
 export type MboxQuoting = 'mboxrd' | 'mboxo';
 
 const LF = 0x0a;
+const CR = 0x0d;
+const GREATER_THAN = 0x3e;
+const CAPITAL_F = 0x46;
 /** A longer line is passed on in pieces, so that a file without line breaks is not held in memory. */
 const LINE_BYTES_MAX = 64 * 1024;
 /** Lines are joined in groups, because an object for each short line needs fifty times the size of the message. */
 const GROUP_LINES = 1000;
+const SEPARATOR_CHARS_MAX = 500;
+const TIME_AND_YEAR = /\s\d\d?:\d\d(?::\d\d)?\s.*\d{4}/;
 const QUOTED = { mboxrd: /^>+From /, mboxo: /^>From / };
 
 /**
@@ -31,7 +36,7 @@ export function isMbox(start: Buffer): boolean {
 }
 
 const isEmpty = (line: Buffer | null): boolean =>
-  line !== null && line.at(-1) === LF && (line.length === 1 || (line.length === 2 && line[0] === 0x0d));
+  line !== null && line.at(-1) === LF && (line.length === 1 || (line.length === 2 && line[0] === CR));
 
 /** Yields the messages of an mbox file without separators and quoting, or null for one above `bytesMax`. */
 export function* readMboxMessages(
@@ -44,8 +49,8 @@ export function* readMboxMessages(
   let previous: Buffer | null = null;
   for (const [line, next] of withNext(splitLines(chunks))) {
     // Only a line that begins with `F` or `>` can be a separator or quoted, so the others are not decoded.
-    const text =
-      previous?.at(-1) === LF && (line[0] === 0x46 || line[0] === 0x3e) ? line.toString('latin1') : '';
+    const mayMatter = previous?.at(-1) === LF && (line[0] === CAPITAL_F || line[0] === GREATER_THAN);
+    const text = mayMatter ? line.toString('latin1') : '';
     if (message === null) message = beginFirstMessage(line, bytesMax);
     else if (text.startsWith('From ') && isSeparator(previous, text, next)) {
       yield message.build();
@@ -93,12 +98,11 @@ class MessageBuilder {
   }
 }
 
-const isSeparator = (previous: Buffer | null, line: string, next: Buffer | null): boolean =>
-  [
-    isEmpty(previous),
-    /\s\d\d?:\d\d(?::\d\d)?\s.*\d{4}/.test(line.slice(0, 500)),
-    next !== null && beginsField(next),
-  ].filter(Boolean).length >= 2;
+function isSeparator(previous: Buffer | null, line: string, next: Buffer | null): boolean {
+  const hasTime = TIME_AND_YEAR.test(line.slice(0, SEPARATOR_CHARS_MAX));
+  const precedesField = next !== null && beginsField(next);
+  return [isEmpty(previous), hasTime, precedesField].filter(Boolean).length >= 2;
+}
 
 function* splitLines(chunks: Iterable<Buffer>): Generator<Buffer> {
   let rest: Buffer = Buffer.alloc(0);

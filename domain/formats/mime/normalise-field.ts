@@ -14,6 +14,19 @@ import { isAscii, latin1Text } from './text.ts';
 
 /** RFC 5322 §2.1.1 allows 998, but there must be room for an `HP-Outer: ` prefix. */
 const LINE_OCTETS_MAX = 980;
+const NAME_CHARACTERS_MAX = 100;
+const BLANKS_MAX = 50;
+const WORD_LENGTH_MAX = 900;
+
+const CR = 0x0d;
+const LF = 0x0a;
+const SPACE = 0x20;
+const TILDE = 0x7e;
+
+const PARAMETERISED = /^content-(?:type|disposition)$/;
+const ADDRESS_FIELDS =
+  /^(?:resent-)?(?:from|sender|reply-to|to|cc|bcc)$|^(?:disposition-notification|return-receipt|errors|mail-followup|mail-reply)-to$/;
+const ID_FIELDS = /^(?:resent-)?message-id$|^(?:in-reply-to|references|content-id)$/;
 
 /** Lines longer than `octetsMax` are refolded without changing the unfolded value. */
 export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX): Uint8Array {
@@ -24,14 +37,7 @@ export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX):
   const value = field.value
     .replace(/[\u0000-\u0008\u000a-\u001f\u007f\u0085\u2028\u2029]/g, ' ')
     .replace(/[ \t]+/g, (blanks) => blanks.slice(0, BLANKS_MAX)); // A longer run might not fit on a line.
-  if (PARAMETERISED.test(field.key)) {
-    const parsed = parseParameterised(value);
-    // Clients do not look for encoded words inside an RFC 2231 value.
-    const parameters = [...parsed.parameters].map(
-      ([name, parameter]) => [name, isAscii(parameter) ? parameter : decodeEncodedWords(parameter)] as const,
-    );
-    return structuredField(field.name, formatParameterised(parsed.value, parameters));
-  }
+  if (PARAMETERISED.test(field.key)) return structuredField(field.name, toAsciiParameters(value));
   if (ADDRESS_FIELDS.test(field.key)) return utf8Field(field.name, makeFoldable(toAsciiAddresses(value)));
   if (ID_FIELDS.test(field.key))
     return structuredField(field.name, makeFoldable(value.replace(/[^\0-\x7f]+/gu, percentEncode)));
@@ -42,18 +48,21 @@ export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX):
 /** The common case: a single ASCII line that ends with CRLF. */
 function isShortLine(raw: Uint8Array, octetsMax: number): boolean {
   const end = raw.length - 2;
-  if (raw.length > octetsMax || raw[end] !== 0x0d || raw[end + 1] !== 0x0a) return false;
+  if (raw.length > octetsMax || raw[end] !== CR || raw[end + 1] !== LF) return false;
   for (let offset = 0; offset < end; offset += 1)
-    if (raw[offset]! < 0x20 || raw[offset]! > 0x7e) return false;
+    if (raw[offset]! < SPACE || raw[offset]! > TILDE) return false;
   return true;
 }
 
-const NAME_CHARACTERS_MAX = 100;
-const BLANKS_MAX = 50;
-const PARAMETERISED = /^content-(?:type|disposition)$/;
-const ADDRESS_FIELDS =
-  /^(?:resent-)?(?:from|sender|reply-to|to|cc|bcc)$|^(?:disposition-notification|return-receipt|errors|mail-followup|mail-reply)-to$/;
-const ID_FIELDS = /^(?:resent-)?message-id$|^(?:in-reply-to|references|content-id)$/;
+function toAsciiParameters(value: string): string {
+  const parsed = parseParameterised(value);
+  // Clients do not look for encoded words inside an RFC 2231 value.
+  const parameters = [...parsed.parameters].map(
+    ([name, parameter]) => [name, isAscii(parameter) ? parameter : decodeEncodedWords(parameter)] as const,
+  );
+  return formatParameterised(parsed.value, parameters);
+}
+
 /** Fields whose syntax encoded words would break. */
 const isStructured = (key: string): boolean =>
   /^(?:received|return-path|date|mime-version|autocrypt|openpgp|authentication-results)$|^(?:arc|dkim|list|content|x-ms|x-sealgate)-|-signature$/.test(
@@ -101,7 +110,6 @@ const toAsciiDomain = (text: string): string =>
     return ascii === '' ? match : `@${ascii}`;
   });
 
-const WORD_LENGTH_MAX = 900;
 const hasOverlongWord = (value: string): boolean =>
   (value.match(/\S+/gu) ?? []).some((word) => word.length >= WORD_LENGTH_MAX);
 

@@ -16,6 +16,16 @@ export interface Parameterised {
   readonly malformed: boolean;
 }
 
+/** One piece of an RFC 2231 value. An `extended` one is percent-encoded. */
+interface Section {
+  readonly text: string;
+  readonly extended: boolean;
+}
+
+/** RFC 2231 §3 and §4: `name*`, `name*0`, `name*0*`. */
+const SECTION_NAME = /^([^*\s]+)\*(?:(\d{1,3})(\*)?)?$/;
+const PERCENT = 0x25;
+
 /** Real fields have at most about ten parameters, or thirty sections of one long file name. */
 const PARAMETERS_MAX = 100;
 
@@ -23,7 +33,7 @@ export function parseParameterised(text: string): Parameterised {
   const parts = splitParts(text);
   let malformed = parts.malformed || parts.list.length > PARAMETERS_MAX + 1;
   const plain = new Map<string, string>();
-  const sections = new Map<string, Map<number, { text: string; extended: boolean }>>();
+  const sections = new Map<string, Map<number, Section>>();
   for (const part of parts.list.slice(1, PARAMETERS_MAX + 1)) {
     const equals = part.indexOf('=');
     if (equals === -1) {
@@ -33,19 +43,18 @@ export function parseParameterised(text: string): Parameterised {
     const name = part.slice(0, equals).trim().toLowerCase();
     const rawValue = part.slice(equals + 1).trim();
     const value = /^(?:file)?name$/.test(name) ? unquoteFileName(rawValue) : unquote(rawValue);
-    // RFC 2231 §3 and §4: `name*`, `name*0`, `name*0*`
-    const match = /^([^*\s]+)\*(?:(\d{1,3})(\*)?)?$/.exec(name);
+    const match = SECTION_NAME.exec(name);
     if (match === null) {
       if (plain.has(name)) malformed = true;
       else plain.set(name, value);
       continue;
     }
-    const base = match[1]!;
-    const index = match[2] === undefined ? 0 : Number(match[2]);
-    const list = sections.get(base) ?? new Map<number, { text: string; extended: boolean }>();
+    const [, base = '', number, star] = match;
+    const index = Number(number ?? 0);
+    const list = sections.get(base) ?? new Map<number, Section>();
     sections.set(base, list);
     if (list.has(index)) malformed = true;
-    else list.set(index, { text: value, extended: match[2] === undefined || match[3] !== undefined });
+    else list.set(index, { text: value, extended: number === undefined || star !== undefined });
   }
   const parameters = new Map(plain);
   for (const [name, list] of sections) {
@@ -57,7 +66,7 @@ export function parseParameterised(text: string): Parameterised {
 }
 
 /** RFC 2231 §4.1: the first section names the charset, and all sections are decoded together. */
-function joinSections(list: ReadonlyMap<number, { text: string; extended: boolean }>): string | null {
+function joinSections(list: ReadonlyMap<number, Section>): string | null {
   const first = list.get(0);
   if (first === undefined) return null;
   let charset = 'utf-8';
@@ -84,7 +93,7 @@ export function percentDecode(text: string): Buffer {
   const out = Buffer.alloc(source.length);
   let n = 0;
   for (let i = 0; i < source.length; i += 1) {
-    const hex = source[i] === 0x25 ? source.toString('latin1', i + 1, i + 3) : '';
+    const hex = source[i] === PERCENT ? source.toString('latin1', i + 1, i + 3) : '';
     if (/^[0-9a-f]{2}$/i.test(hex)) {
       out[n++] = Number.parseInt(hex, 16);
       i += 2;
@@ -176,6 +185,13 @@ function unquote(text: string): string {
   return text.slice(1, end).replace(/\\(.)/g, '$1');
 }
 
+/** Real media type names have up to 80 characters. */
+const TOKEN_CHARACTERS_MAX = 100;
+/** A line can hold 998 characters, and each may need a backslash. File names have at most 255. */
+const VALUE_CHARACTERS_MAX = 400;
+/** A longer encoded value is split into sections. */
+const UNSPLIT_CHARACTERS_MAX = 60;
+
 /** Formats `name=value`, quoted where necessary and RFC 2231-encoded if not ASCII. The field writers reject CR and LF. */
 export function formatParameter(name: string, value: string): string {
   if (/^[\w!#$%&'*+.^`{|}~-]+$/.test(value)) return `${name}=${value}`;
@@ -185,7 +201,7 @@ export function formatParameter(name: string, value: string): string {
     const c = String.fromCharCode(octet);
     encoded += /[\w.-]/.test(c) ? c : `%${octet.toString(16).toUpperCase().padStart(2, '0')}`;
   }
-  if (encoded.length <= 60) return `${name}*=UTF-8''${encoded}`;
+  if (encoded.length <= UNSPLIT_CHARACTERS_MAX) return `${name}*=UTF-8''${encoded}`;
   // RFC 2231 §4.1: split into sections to keep lines short, but never inside `%XX`.
   const sections = encoded.match(/(?:%[0-9A-F]{2}|[^%]){1,20}/g)!;
   return sections.map((section, i) => `${name}*${i}*=${i === 0 ? "UTF-8''" : ''}${section}`).join('; ');
@@ -201,8 +217,3 @@ export function formatParameterised(value: string, parameters: Iterable<readonly
   const list = named.map(([name, text]) => formatParameter(toToken(name), toPlainText(text)));
   return [toToken(value), ...list].join('; ');
 }
-
-/** Real media type names have up to 80 characters. */
-const TOKEN_CHARACTERS_MAX = 100;
-/** A line can hold 998 characters, and each may need a backslash. File names have at most 255. */
-const VALUE_CHARACTERS_MAX = 400;

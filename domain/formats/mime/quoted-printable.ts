@@ -13,7 +13,16 @@ const LINE_CHARACTERS = 75;
 const CR = 0x0d;
 const LF = 0x0a;
 const EQUALS = 0x3d;
-const isSpace = (octet: number): boolean => octet === 0x20 || octet === 0x09;
+const SPACE = 0x20;
+const TAB = 0x09;
+const TILDE = 0x7e;
+const CAPITAL_F = 0x46;
+const DOT = 0x2e;
+const DASH = 0x2d;
+const isSpace = (octet: number): boolean => octet === SPACE || octet === TAB;
+
+/** Room for the output that a pending space or CR adds. */
+const PENDING_OUTPUT_OCTETS = 32;
 
 const HEX_DIGITS = Buffer.from('0123456789ABCDEF');
 
@@ -36,14 +45,14 @@ class Encoder {
 
   encode(chunk: Uint8Array): Buffer {
     // Worst case: three characters per octet, a three-character soft break per 25 octets, and any pending output.
-    this.#out = Buffer.allocUnsafe(chunk.length * 3 + Math.ceil(chunk.length / 8) + 32);
+    this.#out = Buffer.allocUnsafe(chunk.length * 3 + Math.ceil(chunk.length / 8) + PENDING_OUTPUT_OCTETS);
     this.#length = 0;
     for (let i = 0; i < chunk.length; i += 1) this.#consume(chunk[i]!);
     return this.#out.subarray(0, this.#length);
   }
 
   finish(): Buffer {
-    this.#out = Buffer.allocUnsafe(32);
+    this.#out = Buffer.allocUnsafe(PENDING_OUTPUT_OCTETS);
     this.#length = 0;
     this.#flushSpace(this.#hasPendingCr ? 'literal' : 'encoded');
     if (this.#hasPendingCr) this.#writeEncoded(CR);
@@ -70,7 +79,7 @@ class Encoder {
     }
     this.#flushSpace('literal');
     if (isSpace(octet)) this.#pendingSpace = octet;
-    else if (octet < 0x21 || octet > 0x7e || octet === EQUALS) this.#writeEncoded(octet);
+    else if (octet <= SPACE || octet > TILDE || octet === EQUALS) this.#writeEncoded(octet);
     else this.#writeLiteral(octet);
   }
 
@@ -84,8 +93,8 @@ class Encoder {
 
   #writeLiteral(octet: number): void {
     if (this.#column >= LINE_CHARACTERS) this.#writeSoftBreak();
-    // Encode `F`, `.` and `-` at the start of a line; see the comment at the top of this file.
-    if (this.#column === 0 && (octet === 0x46 || octet === 0x2e || octet === 0x2d)) {
+    // No line may start with `From `, `.` or `--`.
+    if (this.#column === 0 && (octet === CAPITAL_F || octet === DOT || octet === DASH)) {
       this.#writeEncoded(octet);
       return;
     }
@@ -124,6 +133,8 @@ export function* decodeQuotedPrintable(chunks: Iterable<Uint8Array>): Generator<
 
 /** Trailing white space is deleted (RFC 2045 §6.7 (3)), but a run longer than this is treated as content. */
 const PENDING_SPACES_MAX = 1_000;
+/** Room for an unfinished escape that turns out to be text. */
+const PENDING_ESCAPE_OCTETS = 4;
 
 class Decoder {
   #out = Buffer.alloc(0);
@@ -134,7 +145,7 @@ class Decoder {
   #digit = 0;
 
   decode(chunk: Uint8Array): Buffer {
-    this.#out = Buffer.allocUnsafe(chunk.length + this.#spaces.length + 4);
+    this.#out = Buffer.allocUnsafe(chunk.length + this.#spaces.length + PENDING_ESCAPE_OCTETS);
     this.#length = 0;
     for (let i = 0; i < chunk.length; i += 1) {
       if (this.#state === 'text' && this.#spaces.length === 0) {
@@ -149,7 +160,7 @@ class Decoder {
   }
 
   finish(): Buffer {
-    this.#out = Buffer.allocUnsafe(4);
+    this.#out = Buffer.allocUnsafe(PENDING_ESCAPE_OCTETS);
     this.#length = 0;
     if (this.#state === 'digit') {
       this.#put(EQUALS);
@@ -224,8 +235,15 @@ class Decoder {
   }
 }
 
+const DIGIT_0 = 0x30;
+const DIGIT_9 = 0x39;
+const SMALL_A = 0x61;
+const SMALL_F = 0x66;
+const LOWER_CASE_BIT = 0x20;
+
+/** -1 if the octet is not a hexadecimal digit. */
 function hexValue(octet: number): number {
-  if (octet >= 0x30 && octet <= 0x39) return octet - 0x30;
-  const lower = octet | 0x20;
-  return lower >= 0x61 && lower <= 0x66 ? lower - 0x57 : -1;
+  if (octet >= DIGIT_0 && octet <= DIGIT_9) return octet - DIGIT_0;
+  const lower = octet | LOWER_CASE_BIT;
+  return lower >= SMALL_A && lower <= SMALL_F ? lower - SMALL_A + 10 : -1;
 }

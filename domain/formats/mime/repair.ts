@@ -115,7 +115,7 @@ function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => st
   } else if (bodyStart === headerEnd && end > bodyStart) writer.write(asciiBytes('\r\n'));
   else writer.copy(headerEnd, bodyStart);
   if (isProtected) writer.copy(bodyStart, end);
-  else writeBody(writer, entity, bodyStart, end, newBoundary);
+  else writeBody(writer, entity, { start: bodyStart, end }, newBoundary);
 }
 
 /** Returns whether it wrote the entity. Any other fault is left for the next pass. */
@@ -152,13 +152,12 @@ function tryWriteDecodedMultipart(writer: Writer, entity: MimeEntity): boolean {
 
 function writeHeader(writer: Writer, entity: MimeEntity, fieldsEnd: number): void {
   const lines = [...entity.header.fields, ...entity.header.malformed].sort((a, b) => a.start - b.start);
-  const guessed = guessContentType(writer.octets, entity);
-  let needsGuess = guessed !== null;
+  let pendingGuess = guessContentType(writer.octets, entity);
   for (const line of lines) {
     if (line.start >= fieldsEnd) return;
-    if (needsGuess && line instanceof HeaderField && line.key === 'content-type') {
-      writer.write(guessed!);
-      needsGuess = false;
+    if (pendingGuess !== null && line instanceof HeaderField && line.key === 'content-type') {
+      writer.write(pendingGuess);
+      pendingGuess = null;
       continue;
     }
     const normalised = line instanceof HeaderField ? normaliseField(line) : line.raw;
@@ -190,8 +189,7 @@ function guessContentType(octets: Octets, entity: MimeEntity): Uint8Array | null
 function writeBody(
   writer: Writer,
   { children, contentType }: MimeEntity,
-  start: number,
-  end: number,
+  { start, end }: { readonly start: number; readonly end: number },
   newBoundary: (() => string) | null,
 ): void {
   let offset = start;
@@ -223,8 +221,9 @@ function wrapWithStrayTexts(
   const delimiter = asciiBytes(`\r\n--${boundary}\r\n`);
   for (const text of stray.before) writer.write(Buffer.concat([delimiter, textEntity(text)]));
   writer.write(Buffer.concat([delimiter, contentFields(entity, null), asciiBytes('\r\n')]));
-  const from = stray.includesPreamble ? entity.preambleEnd : entity.bodyStart;
-  writeBody(writer, entity, from, stray.includesEpilogue ? entity.epilogueStart : entity.end, newBoundary);
+  const start = stray.includesPreamble ? entity.preambleEnd : entity.bodyStart;
+  const end = stray.includesEpilogue ? entity.epilogueStart : entity.end;
+  writeBody(writer, entity, { start, end }, newBoundary);
   for (const part of stray.after) writer.write(Buffer.concat([delimiter, part]));
   writer.write(asciiBytes(`\r\n--${boundary}--\r\n`));
 }

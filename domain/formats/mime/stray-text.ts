@@ -56,7 +56,7 @@ const CONTENT_FIELD = /^content-(?:type|disposition|transfer-encoding):/i;
 /** Some scripts write the close delimiter after every part, or between parts. Lenient clients show the parts that follow. */
 export function hasPartInEpilogue(octets: Octets, { contentType, epilogueStart, end }: MimeEntity): boolean {
   const delimiter = `--${contentType.parameters.get('boundary') ?? ''}`;
-  if (end - epilogueStart <= 2) return false;
+  if (end - epilogueStart <= '\r\n'.length) return false;
   let isFirst = true;
   let isOpen = false;
   for (const line of readBodyLines(octets.chunks(epilogueStart, end))) {
@@ -92,6 +92,9 @@ function readEpilogueParts(
     });
 }
 
+const PARAMETER = /^(?:(?:file)?name[*\d]*|boundary|charset)=/i;
+const PARAMETER_NAME_OCTETS_MAX = 20;
+
 /** Offsets of the lines that continue a Content-Type or Content-Disposition field, but lack the leading white space. */
 export function findUnindentedParameters(octets: Octets, { header, end, defects }: MimeEntity): number[] {
   if (!defects.includes('header-malformed')) return [];
@@ -100,11 +103,10 @@ export function findUnindentedParameters(octets: Octets, { header, end, defects 
     .map((field) => field.end)
     .filter(
       (offset) =>
-        offset < end && PARAMETER.test(latin1Text(octets.slice(offset, Math.min(offset + 20, end)))),
+        offset < end &&
+        PARAMETER.test(latin1Text(octets.slice(offset, Math.min(offset + PARAMETER_NAME_OCTETS_MAX, end)))),
     );
 }
-
-const PARAMETER = /^(?:(?:file)?name[*\d]*|boundary|charset)=/i;
 
 function readStrayText(octets: Octets, start: number, end: number, boundary: string): Buffer | null {
   if (end <= start || end - start > TEXT_OCTETS_MAX) return null;

@@ -50,7 +50,7 @@ function findChangedEntities(octets: Octets, root: MimeEntity): Set<MimeEntity> 
     for (const child of children) visit(child, isSigned || child === signedContent(entity));
     const isChanged =
       children.length === 0
-        ? needsBase64(octets, entity, isSigned)
+        ? needsBase64(octets, entity, { isSigned })
         : children.some((child) => changed.has(child));
     if (isChanged) changed.add(entity);
   };
@@ -74,7 +74,7 @@ const isBinary = (findings: TransportFindings): boolean =>
 const signedContent = ({ contentType, children }: MimeEntity): MimeEntity | undefined =>
   contentType.value === 'multipart/signed' && children.length === 2 ? children[0] : undefined;
 
-function needsBase64(octets: Octets, part: MimeEntity, isSigned: boolean): boolean {
+function needsBase64(octets: Octets, part: MimeEntity, { isSigned }: { isSigned: boolean }): boolean {
   const { encoding, contentType, bodyStart, end } = part;
   // RFC 2045 §6.4: composite types must not be encoded.
   if (!/^(?:7bit|8bit|binary)$/.test(encoding) || /^(?:message|multipart)\//.test(contentType.value))

@@ -108,22 +108,28 @@ class TreeReader {
       const delimiter: Delimiter | null =
         next ?? (this.#activeBoundaries.size > 0 ? this.lines.find(this.#offset) : null);
       if (delimiter === null) break;
-      const multipart = this.#activeBoundaries.get(delimiter.boundary)!.at(-1)!;
-      this.#endInside(multipart, delimiter.start);
-      if (multipart.children.length === 0) {
-        multipart.preambleEnd = Math.max(delimiter.start, multipart.bodyStart);
-      }
-      this.#offset = delimiter.end;
-      multipart.epilogueStart = delimiter.end;
-      const resolvedDefect: MimeDefect = delimiter.closes ? 'not-closed' : 'no-parts';
-      multipart.defects = multipart.defects.filter((defect) => defect !== resolvedDefect);
-      next = null;
-      const isDigest = multipart.contentType.value === 'multipart/digest'; // RFC 2046 §5.1.5
-      if (delimiter.closes) this.#releaseBoundary(multipart);
-      else next = this.#openEntity(isDigest ? 'message/rfc822' : 'text/plain');
+      next = this.#passDelimiter(delimiter);
     }
     this.#endInside(null, this.#sizeBytes);
     return null;
+  }
+
+  /** Ends the current part of the delimiter's multipart, and opens the next one if there is one. */
+  #passDelimiter(delimiter: Delimiter): OpenResult {
+    const multipart = this.#activeBoundaries.get(delimiter.boundary)!.at(-1)!;
+    this.#endInside(multipart, delimiter.start);
+    if (multipart.children.length === 0)
+      multipart.preambleEnd = Math.max(delimiter.start, multipart.bodyStart);
+    this.#offset = delimiter.end;
+    multipart.epilogueStart = delimiter.end;
+    const resolvedDefect: MimeDefect = delimiter.closes ? 'not-closed' : 'no-parts';
+    multipart.defects = multipart.defects.filter((defect) => defect !== resolvedDefect);
+    if (delimiter.closes) {
+      this.#releaseBoundary(multipart);
+      return null;
+    }
+    const isDigest = multipart.contentType.value === 'multipart/digest'; // RFC 2046 §5.1.5
+    return this.#openEntity(isDigest ? 'message/rfc822' : 'text/plain');
   }
 
   /** Reads the header at the current position and opens its entity. */
@@ -241,10 +247,8 @@ function createEntity(header: Header, bodyStart: number, defaultType: string): M
 const ENCODINGS = /^(?:7bit|8bit|binary|base64|quoted-printable|(?:x-)?uue(?:ncode)?)$/;
 
 function parseTransferEncoding(header: Header): string {
-  const declared = parseParameterised(firstValue(header, 'content-transfer-encoding') ?? '').value.replaceAll(
-    '"',
-    '',
-  );
+  const { value } = parseParameterised(firstValue(header, 'content-transfer-encoding') ?? '');
+  const declared = value.replaceAll('"', '');
   if (declared === '') return '7bit';
   return ENCODINGS.test(declared) ? declared : '8bit';
 }

@@ -22,7 +22,7 @@ export const isWholeAddress = (pattern: string): boolean =>
 function compileAddresses(input: string | readonly string[]): Matcher {
   const patterns = parseAddressPatterns(input);
   const [first] = patterns;
-  return first !== undefined && patterns.length === 1 ? compileAddress(first) : compileMany(patterns);
+  return first !== undefined && patterns.length === 1 ? compileAddress(first) : compileAddressList(patterns);
 }
 
 let lowerCaseCache = { original: '', lower: '' };
@@ -47,7 +47,7 @@ function compileAddress(pattern: string): Matcher {
   return (value) => lowerCase(value).endsWith(suffix);
 }
 
-function compileMany(patterns: readonly string[]): Matcher {
+function compileAddressList(patterns: readonly string[]): Matcher {
   const exact = new Set<string>();
   const domains = new Set<string>();
   const parents = new Set<string>();
@@ -151,24 +151,27 @@ function compileWildcard(pattern: string): Matcher {
   return (value) => value.endsWith(tail) && value.startsWith(head) && matchesWildcard(pattern, value);
 }
 
+/** On a mismatch, the last `*` takes one more character of the value, and matching resumes after it. */
 function matchesWildcard(pattern: string, value: string): boolean {
-  let p = 0;
-  let v = 0;
-  let star = -1;
+  let patternIndex = 0;
+  let valueIndex = 0;
+  let lastStar = -1;
   let resumeAt = 0;
-  while (v < value.length) {
-    const code = p < pattern.length ? pattern.charCodeAt(p) : -1;
+  while (valueIndex < value.length) {
+    const code = patternIndex < pattern.length ? pattern.charCodeAt(patternIndex) : -1;
     if (code === STAR) {
-      star = p++;
-      resumeAt = v;
-    } else if (code === QUESTION || code === value.charCodeAt(v)) {
-      p++;
-      v++;
-    } else if (star >= 0) {
-      p = star + 1;
-      v = ++resumeAt;
+      lastStar = patternIndex;
+      patternIndex += 1;
+      resumeAt = valueIndex;
+    } else if (code === QUESTION || code === value.charCodeAt(valueIndex)) {
+      patternIndex += 1;
+      valueIndex += 1;
+    } else if (lastStar >= 0) {
+      patternIndex = lastStar + 1;
+      resumeAt += 1;
+      valueIndex = resumeAt;
     } else return false;
   }
-  while (pattern.charCodeAt(p) === STAR) p++;
-  return p === pattern.length;
+  while (pattern.charCodeAt(patternIndex) === STAR) patternIndex += 1;
+  return patternIndex === pattern.length;
 }

@@ -46,9 +46,10 @@ export class MapiProperties {
   /** Reads one list, keeping the first value of each property. Throws TnefError. */
   read(cursor: ByteCursor): this {
     for (let remaining = cursor.u32(); remaining > 0; remaining -= 1) {
-      const tag = cursor.u32();
+      const tag = cursor.u32(); // The ID in the upper half, and the type in the lower.
       const type = tag & 0xffff & ~MULTI_VALUE_FLAG;
-      const key = tag >>> 16 >= FIRST_NAMED_ID ? readNamedKey(cursor) : `${tag >>> 16}`;
+      const id = tag >>> 16;
+      const key = id >= FIRST_NAMED_ID ? readNamedKey(cursor) : `${id}`;
       const fixedBytes = FIXED_BYTES[type];
       const isVariable = VARIABLE_LENGTH_TYPES.has(type);
       if (!isVariable && fixedBytes === undefined)
@@ -135,6 +136,7 @@ function readNamedKey(cursor: ByteCursor): string {
 function readSizedValue(cursor: ByteCursor): Buffer {
   const sizeBytes = cursor.u32();
   const value = cursor.take(sizeBytes);
-  cursor.take(Math.min(-sizeBytes & 3, cursor.remaining)); // The last value may lack its padding.
+  const paddingBytes = -sizeBytes & 3; // To a multiple of four.
+  cursor.take(Math.min(paddingBytes, cursor.remaining)); // The last value may lack its padding.
   return value;
 }

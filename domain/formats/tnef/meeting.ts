@@ -62,6 +62,11 @@ const PROPERTY = {
   cleanId: namedPropertyKey(MEETING, 0x0023),
 } as const;
 
+/** The full text is in the message body anyway. */
+const DESCRIPTION_CHARS_MAX = 20_000;
+/** RFC 5545 §3.1 allows 75. */
+const LINE_OCTETS_MAX = 73;
+
 export interface Meeting {
   readonly method: string;
   readonly text: string;
@@ -90,18 +95,9 @@ export function toMeeting(
   const id = getMeetingUid({ properties });
   if (!kind || start === null || end === null || id === null || participants.author === '') return null;
   if (properties.isTrue(PROPERTY.isSeries) || properties.isTrue(PROPERTY.isException)) return null;
-  const { method, participationStatus } = kind;
+  const { method } = kind;
   const organizer = method === 'REPLY' ? participants.to[0] : participants.author;
   if (organizer === undefined) return null;
-  const formatAttendee = (address: string, role: string) =>
-    `ATTENDEE;ROLE=${role};PARTSTAT=${participationStatus}${method === 'REQUEST' ? ';RSVP=TRUE' : ''}:mailto:${address}`;
-  const attendees =
-    method === 'REPLY'
-      ? [formatAttendee(participants.author, 'REQ-PARTICIPANT')]
-      : [
-          ...participants.to.map((address) => formatAttendee(address, 'REQ-PARTICIPANT')),
-          ...participants.cc.map((address) => formatAttendee(address, 'OPT-PARTICIPANT')),
-        ];
   const location = properties.text(PROPERTY.location);
   const lines = [
     'BEGIN:VCALENDAR',
@@ -118,7 +114,7 @@ export function toMeeting(
     ...(location === '' ? [] : [`LOCATION:${escapeText(location)}`]),
     ...(text.trim() === '' ? [] : [`DESCRIPTION:${escapeText(text.slice(0, DESCRIPTION_CHARS_MAX))}`]),
     `ORGANIZER:mailto:${organizer}`,
-    ...attendees,
+    ...formatAttendees(kind, participants),
     ...(method === 'CANCEL' ? ['STATUS:CANCELLED'] : []),
     ...(properties.isTrue(PROPERTY.isAllDay) ? ['X-MICROSOFT-CDO-ALLDAYEVENT:TRUE'] : []),
     'END:VEVENT',
@@ -127,8 +123,20 @@ export function toMeeting(
   return { method, text: lines.map((line) => `${foldLine(sanitizeLine(line))}\r\n`).join('') };
 }
 
-/** The full text is in the message body anyway. */
-const DESCRIPTION_CHARS_MAX = 20_000;
+/** A reply names only its author. */
+function formatAttendees(
+  { method, participationStatus }: (typeof KINDS)[number],
+  { author, to, cc }: MailParticipants,
+): string[] {
+  const rsvp = method === 'REQUEST' ? ';RSVP=TRUE' : '';
+  const format = (address: string, role: string): string =>
+    `ATTENDEE;ROLE=${role};PARTSTAT=${participationStatus}${rsvp}:mailto:${address}`;
+  if (method === 'REPLY') return [format(author, 'REQ-PARTICIPANT')];
+  return [
+    ...to.map((address) => format(address, 'REQ-PARTICIPANT')),
+    ...cc.map((address) => format(address, 'OPT-PARTICIPANT')),
+  ];
+}
 
 /** `20261102T090000Z` */
 const formatUtc = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
@@ -136,13 +144,13 @@ const formatUtc = (ms: number): string => new Date(ms).toISOString().replace(/[-
 /** RFC 5545 §3.3.11 */
 const escapeText = (text: string): string => text.replace(/[\\;,]/g, '\\$&').replace(/\r?\n/g, '\\n');
 
-/** RFC 5545 §3.1: lines of at most 75 octets, never cut within a character. */
+/** Never folds within a character. */
 function foldLine(line: string): string {
   let out = '';
   let size = 0;
   for (const character of line) {
     const bytes = Buffer.byteLength(character, 'utf8');
-    if (size + bytes > 73) {
+    if (size + bytes > LINE_OCTETS_MAX) {
       out += '\r\n ';
       size = 1;
     }
@@ -154,12 +162,14 @@ function foldLine(line: string): string {
 
 const FOREIGN_ID = 'vCal-Uid\x01\0\0\0';
 const HEAD_BYTES = 40;
+const INSTANCE_DATE_START = 16;
+const INSTANCE_DATE_END = 20;
 
 /** [MS-OXCICAL] §2.1.3.1.1.20.26: a UID from another program is embedded as text. Otherwise the instance date is zeroed. */
 function parseUid(octets: Buffer | null): string | null {
   if (octets === null || octets.length < HEAD_BYTES) return null;
   const data = octets.toString('latin1', HEAD_BYTES);
   if (data.startsWith(FOREIGN_ID)) return data.slice(FOREIGN_ID.length).replace(/\0.*$/s, '') || null;
-  const bare = Buffer.from(octets).fill(0, 16, 20);
+  const bare = Buffer.from(octets).fill(0, INSTANCE_DATE_START, INSTANCE_DATE_END);
   return bare.toString('hex').toUpperCase();
 }

@@ -14,6 +14,10 @@ import type { OutlookFile, OutlookHtml, OutlookMessage, OutlookRecipient } from 
 import { readRtfBody } from './rtf-body.ts';
 
 const SIGNATURE = 0x223e9f78;
+/** The signature and the legacy key. */
+const HEADER_OCTETS = 6;
+/** An attribute's level, ID, type and length. */
+const ATTRIBUTE_HEADER_OCTETS = 9;
 /** §2.1.3.3. The upper 16 bits, omitted here, are the data type. */
 const ATTRIBUTE = {
   subject: 0x8004,
@@ -69,6 +73,8 @@ const TEXT_ATTRIBUTES: readonly number[] = [
 ];
 /** By PidTagRecipientType. */
 const RECIPIENT_ROLES: Readonly<Record<number, OutlookRecipient['role']>> = { 1: 'to', 2: 'cc', 3: 'bcc' };
+/** The higher bits are flags. */
+const RECIPIENT_TYPE_MASK = 0xf;
 const GUESSED_TEXT = 'text in an unknown code page';
 
 interface RawAttachment {
@@ -77,7 +83,8 @@ interface RawAttachment {
   properties: MapiProperties | null;
 }
 
-export const isTnef = (octets: Buffer): boolean => octets.length >= 6 && octets.readUInt32LE(0) === SIGNATURE;
+export const isTnef = (octets: Buffer): boolean =>
+  octets.length >= HEADER_OCTETS && octets.readUInt32LE(0) === SIGNATURE;
 
 /** The total RTF in one message and those attached to it. A years-long thread has 2 MiB; 4 MiB can take seconds to parse. */
 const RTF_BYTES_MAX = 4 * 1024 * 1024;
@@ -104,7 +111,7 @@ interface ReadContext {
 function readMessage(octets: Buffer, context: ReadContext): OutlookMessage {
   if (!isTnef(octets)) throw new TnefError('it is not in TNEF format');
   if (context.depth > DEPTH_MAX) throw new TnefError('its embedded messages are nested too deeply');
-  const raw = readAttributes(new ByteCursor(octets.subarray(6)));
+  const raw = readAttributes(new ByteCursor(octets.subarray(HEADER_OCTETS)));
   const { properties, recipients } = raw;
   const body = readBody(raw, context);
   const messageClass = properties.text(PROPERTY.messageClass) || decodeAttribute(raw, ATTRIBUTE.messageClass);
@@ -148,11 +155,7 @@ function readAttributes(cursor: ByteCursor): RawMessage {
   let recipients: OutlookRecipient[] = [];
   let hasGuessedText = false;
   while (cursor.remaining > 0 && !isPadding(cursor.rest())) {
-    cursor.u8(); // The level, which the attribute implies.
-    const attribute = cursor.u16();
-    cursor.u16(); // The data type.
-    const data = cursor.take(cursor.u32());
-    cursor.u16(); // The checksum, which some programs get wrong.
+    const { attribute, data } = readAttribute(cursor);
     hasGuessedText ||= TEXT_ATTRIBUTES.includes(attribute) && isCharsetGuessed(codePage, data);
     if (attribute === ATTRIBUTE.codePage && data.length >= 4)
       codePage = data.readUInt32LE(0) || WESTERN_CODE_PAGE;
@@ -169,9 +172,19 @@ function readAttributes(cursor: ByteCursor): RawMessage {
   return { codePage, properties, recipients, files, otherAttributes, hasGuessedText };
 }
 
+function readAttribute(cursor: ByteCursor): { attribute: number; data: Buffer } {
+  cursor.u8(); // The level, which the attribute implies.
+  const attribute = cursor.u16();
+  cursor.u16(); // The data type.
+  const data = cursor.take(cursor.u32());
+  cursor.u16(); // The checksum, which some programs get wrong.
+  return { attribute, data };
+}
+
 /** Some programs end the file with a line end, or with zeros. */
 const isPadding = (rest: Buffer): boolean =>
-  rest.length < 9 && rest.every((octet) => octet === 0 || octet === 0x0d || octet === 0x0a);
+  rest.length < ATTRIBUTE_HEADER_OCTETS &&
+  rest.every((octet) => octet === 0 || octet === 0x0d || octet === 0x0a);
 
 /** Adds an attribute to the attachment that is being collected. Returns false if it is not an attachment's attribute. */
 function applyAttachmentAttribute(
@@ -272,7 +285,7 @@ function readRecipients(data: Buffer, codePage: number): OutlookRecipient[] {
   for (let i = 0; i < count; i += 1) {
     if (i >= RECIPIENTS_MAX) throw new TnefError(`it has more than ${RECIPIENTS_MAX} recipients`);
     const properties = new MapiProperties(codePage).read(cursor);
-    const type = (properties.number(PROPERTY.recipientType) ?? 1) & 0xf;
+    const type = (properties.number(PROPERTY.recipientType) ?? 1) & RECIPIENT_TYPE_MASK;
     const address = properties.text(PROPERTY.smtpAddress) || properties.text(PROPERTY.emailAddress);
     recipients.push({
       name: properties.text(PROPERTY.displayName),

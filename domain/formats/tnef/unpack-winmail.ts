@@ -24,7 +24,14 @@ import { TnefError } from './byte-cursor.ts';
 import { getMeetingUid, type MailParticipants } from './meeting.ts';
 import { getVote, outlookOnlyFeatures, votingOptions } from './outlook-features.ts';
 import type { OutlookMessage } from './outlook-message.ts';
-import { alternativePart, mixedPart, type Part, type PartSettings, toMimeParts } from './outlook-parts.ts';
+import {
+  alternativePart,
+  mixedPart,
+  type OutlookParts,
+  type Part,
+  type PartSettings,
+  toMimeParts,
+} from './outlook-parts.ts';
 import { createTnefBudget, isTnef, readTnef, type TnefBudget } from './read-tnef.ts';
 import { findTextBefore, hasSameText, isBlankText } from './same-text.ts';
 
@@ -233,12 +240,10 @@ function planReplacement(
   const parts = toMimeParts(message, participants, settings);
   const text = findAccompanyingText(octets, tnefPart);
   if (parts.smime !== null) {
-    const others =
-      parent?.children.filter((part) => part !== file && !(part === text?.entity && text.isBlank)) ?? [];
-    const isAlone = parent === null || (parent === enclosingMessage && others.length === 0);
-    const change = isAlone
-      ? replaceContent(enclosingMessage, parts.smime)
-      : replacePart(parent, file, [parts.smime], settings);
+    const change =
+      parent === null || isOnlyContent(tnefPart, text)
+        ? replaceContent(enclosingMessage, parts.smime)
+        : replacePart(parent, file, [parts.smime], settings);
     return { changes: [change], note: 'winmail.dat contained a signed or encrypted message' };
   }
   const isSameText = text !== null && hasSameText(octets, text.entity, message);
@@ -273,11 +278,19 @@ function findAccompanyingText(octets: Octets, { file, parent }: TnefPart): Accom
   return entity && { entity, isBlank: isBlankText(octets, entity) };
 }
 
+/** Whether the file's parent is the message itself, and holds nothing else but a blank text. */
+const isOnlyContent = (
+  { file, parent, enclosingMessage }: TnefPart,
+  text: AccompanyingText | null,
+): boolean =>
+  parent === enclosingMessage &&
+  enclosingMessage.children.every((part) => part === file || (part === text?.entity && text.isBlank));
+
 /** The body in the file either changes the accompanying text or becomes a new part. */
 function planBody(
   octets: Octets,
   { text, isSameText }: { readonly text: AccompanyingText | null; readonly isSameText: boolean },
-  { plain, html, calendar }: ReturnType<typeof toMimeParts>,
+  { plain, html, calendar }: OutlookParts,
   settings: PartSettings,
 ): { changes: Change[]; parts: Part[] } {
   if (isSameText && text?.entity.contentType.value === 'text/plain' && (html ?? calendar) !== null) {
