@@ -32,68 +32,84 @@ interface Options {
 
 const SETS_MAX = 2000; // The cache is then cleared, which bounds memory and keeps time linear.
 const CHARACTERS_MAX = 1000; // Cached transitions per set; most texts have fewer than 100 distinct characters.
+const ASCII_SIZE = 128;
 const LINE_FEED = 0x0a;
 const WORD = /\w/iu;
 
 export function advance(automaton: Automaton, set: StateSet, code: number): StateSet {
-  return (
-    (code >= 0 && code < 128 ? set.afterAscii[code] : set.afterOther.get(code)) ?? automaton.step(set, code)
-  );
+  const cached = code >= 0 && code < ASCII_SIZE ? set.afterAscii[code] : set.afterOther.get(code);
+  return cached ?? automaton.step(set, code);
 }
 
-export function createAutomaton(program: Program, { isAnchored, isMultiline }: Options = {}): Automaton {
-  const cache = new Map<string, StateSet>();
-  let starts: Partial<Record<CharacterClass, StateSet>> = {};
-  const classify = (code: number): CharacterClass => {
-    if (code === END || (isMultiline && code === LINE_FEED)) return 'end';
-    return WORD.test(String.fromCodePoint(code)) ? 'word' : 'other';
-  };
-  const internSet = (states: readonly number[], before: CharacterClass, hasMatch: boolean): StateSet => {
-    const key = `${before} ${hasMatch} ${states.join()}`;
-    const cached = cache.get(key);
-    if (cached) return cached;
-    if (cache.size >= SETS_MAX) {
-      // A scan that still holds an old set must not keep all the others alive.
-      for (const old of cache.values()) {
-        old.afterAscii.length = 0;
-        old.afterOther.clear();
-      }
-      cache.clear();
-      starts = {};
+export const createAutomaton = (program: Program, options: Options = {}): Automaton =>
+  new LazyDfa(program, options);
+
+class LazyDfa implements Automaton {
+  readonly #program: Program;
+  readonly #options: Options;
+  readonly #sets = new Map<string, StateSet>();
+  #starts: Partial<Record<CharacterClass, StateSet>> = {};
+
+  constructor(program: Program, options: Options) {
+    this.#program = program;
+    this.#options = options;
+  }
+
+  start(previous: number): StateSet {
+    const before = this.#classify(previous);
+    const set =
+      this.#starts[before] ??
+      this.#intern({
+        states: this.#options.isAnchored ? [this.#program.start] : [],
+        before,
+        hasMatch: false,
+      });
+    this.#starts[before] = set;
+    return set;
+  }
+
+  step(set: StateSet, code: number): StateSet {
+    const characterClass = this.#classify(code);
+    const from = this.#options.isAnchored ? set.states : [...set.states, this.#program.start];
+    const character = code === END ? null : String.fromCodePoint(code);
+    const reached = new Set<number>();
+    let hasMatch = false;
+    for (const state of epsilonClosure(this.#program, from, set.before, characterClass)) {
+      if (state.kind === 'accept') hasMatch = true;
+      else if (character !== null && state.matches(character)) reached.add(state.next);
     }
+    const states = [...reached].sort((a, b) => a - b);
+    const next = this.#intern({ states, before: characterClass, hasMatch });
+    if (set.afterOther.size >= CHARACTERS_MAX) set.afterOther.clear();
+    if (code >= 0 && code < ASCII_SIZE) set.afterAscii[code] = next;
+    else set.afterOther.set(code, next);
+    return next;
+  }
+
+  #classify(code: number): CharacterClass {
+    if (code === END || (this.#options.isMultiline && code === LINE_FEED)) return 'end';
+    return WORD.test(String.fromCodePoint(code)) ? 'word' : 'other';
+  }
+
+  #intern({ states, before, hasMatch }: Pick<StateSet, 'states' | 'before' | 'hasMatch'>): StateSet {
+    const key = `${before} ${hasMatch} ${states.join()}`;
+    const cached = this.#sets.get(key);
+    if (cached) return cached;
+    if (this.#sets.size >= SETS_MAX) this.#clearCache();
     const created: StateSet = { states, before, hasMatch, afterAscii: [], afterOther: new Map() };
-    cache.set(key, created);
+    this.#sets.set(key, created);
     return created;
-  };
-  return {
-    start(previous) {
-      const characterClass = classify(previous);
-      const set =
-        starts[characterClass] ?? internSet(isAnchored ? [program.start] : [], characterClass, false);
-      starts[characterClass] = set;
-      return set;
-    },
-    step(set, code) {
-      const characterClass = classify(code);
-      const from = isAnchored ? set.states : [...set.states, program.start];
-      const character = code === END ? null : String.fromCodePoint(code);
-      const states = new Set<number>();
-      let hasMatch = false;
-      for (const state of epsilonClosure(program, from, set.before, characterClass)) {
-        if (state.kind === 'accept') hasMatch = true;
-        else if (character !== null && state.matches(character)) states.add(state.next);
-      }
-      const next = internSet(
-        [...states].sort((a, b) => a - b),
-        characterClass,
-        hasMatch,
-      );
-      if (set.afterOther.size >= CHARACTERS_MAX) set.afterOther.clear();
-      if (code >= 0 && code < 128) set.afterAscii[code] = next;
-      else set.afterOther.set(code, next);
-      return next;
-    },
-  };
+  }
+
+  #clearCache(): void {
+    // A scan that still holds an old set must not keep all the others alive.
+    for (const old of this.#sets.values()) {
+      old.afterAscii.length = 0;
+      old.afterOther.clear();
+    }
+    this.#sets.clear();
+    this.#starts = {};
+  }
 }
 
 type ReachedState = Extract<State, { kind: 'character' | 'accept' }>;
