@@ -6,7 +6,6 @@
 
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
-import { type Reason, reason } from './reasons.ts';
 import { routeNameSchema } from './route-name.ts';
 import { EMAIL_EXPECTED } from './schema-problems.ts';
 import { SIGN_IN_METHODS } from './sign-in-methods.ts';
@@ -141,11 +140,13 @@ export const passSchema = z.strictObject({
 export type Action = z.infer<typeof actionSchema>;
 export type Pass = z.infer<typeof passSchema>;
 
+type Cardinality = 'exclusive' | 'once' | 'repeatable' | 'auxiliary';
+
 /**
  * How often an action may appear in a pass. `auxiliary`: once, even next to an `exclusive` action, but
  * never as the only action.
  */
-const CARDINALITY: Readonly<Record<Action['do'], 'exclusive' | 'once' | 'repeatable' | 'auxiliary'>> = {
+export const CARDINALITY: Readonly<Record<Action['do'], Cardinality>> = {
   nothing: 'exclusive',
   sign: 'once',
   encrypt: 'once',
@@ -177,64 +178,6 @@ export const getSignInMethods = (action: Action): z.infer<typeof signInMethodsSc
   'signIn' in action ? action.signIn : undefined;
 
 export const ACTION_NAMES: readonly string[] = Object.keys(CARDINALITY);
-
-/** Finds passes of a rule that contradict each other. Each problem is returned with the index of its pass. */
-export function findPassOrderProblems(passes: readonly Pass[]): [number, Reason][] {
-  const findTerminalAction = ({ actions }: Pass): string | null =>
-    actions.find((action) => TERMINAL_ACTIONS.includes(action.do))?.do ?? null;
-  const isUnencrypted = ({ actions }: Pass): boolean => !actions.some((action) => action.do === 'encrypt');
-  return passes.flatMap((pass, index): [number, Reason][] => {
-    const earlierTerminal = passes
-      .slice(0, index)
-      .map(findTerminalAction)
-      .find((terminalAction) => terminalAction !== null);
-    if (earlierTerminal) return [[index, reason('problem.passUnreached', { action: earlierTerminal })]];
-    if (findTerminalAction(pass) === 'hold' && index > 0)
-      return [
-        [index, "'hold' keeps all copies back, those of the passes before it, too: make a rule of its own"],
-      ];
-    const hasScan = ({ actions }: Pass): boolean => actions.some((action) => action.do === 'scan');
-    if (hasScan(pass) && passes.slice(0, index).some(hasScan))
-      return [[index, reason('problem.actionTwice', { action: 'scan' })]];
-    const hasConflictingCopy = passes
-      .slice(0, index)
-      .filter((other) => other.deliverTo === pass.deliverTo && !isRedirected(other) && !isRedirected(pass))
-      .some((other) => findTerminalAction(pass) === null && isUnencrypted(other) !== isUnencrypted(pass));
-    return hasConflictingCopy ? [[index, reason('problem.bothCopies')]] : [];
-  });
-}
-
-/** Finds mutually exclusive actions, which the schema cannot detect. */
-export function findPassProblems(pass: Pass): Reason[] {
-  const { actions, deliverTo } = pass;
-  const names = actions.map((action) => action.do);
-  const mainActions = names.filter((name) => CARDINALITY[name] !== 'auxiliary' && name !== 'makeKeys');
-  const exclusiveAction = mainActions.find((name) => CARDINALITY[name] === 'exclusive');
-  const duplicates = names.filter(
-    (name, i) =>
-      (CARDINALITY[name] === 'once' || CARDINALITY[name] === 'auxiliary') && names.indexOf(name) !== i,
-  );
-  const terminal = names.find((name) => TERMINAL_ACTIONS.includes(name));
-  return [
-    ...(exclusiveAction && mainActions.length > 1
-      ? [reason('problem.actionAlone', { action: exclusiveAction })]
-      : []),
-    ...[...new Set(duplicates)].map((name) => reason('problem.actionTwice', { action: name })),
-    // Otherwise a rule that was only meant to notify someone would send the message unencrypted, or not at all.
-    ...(mainActions.length === 0 ? [reason('problem.mainActionMissing', { action: String(names[0]) })] : []),
-    // Without `decrypt`, opaque and inline signatures would stay.
-    ...(actions.some((action) => action.do === 'verify' && action.removeSignature) &&
-    !names.includes('decrypt')
-      ? [reason('problem.removalNeedsDecrypt')]
-      : []),
-    ...(terminal && names.includes('forward') ? [`'forward' has no effect together with '${terminal}'`] : []),
-    ...(terminal && names.includes('scan') ? [`'scan' has no effect together with '${terminal}'`] : []),
-    ...(terminal && names.includes('route') ? [reason('problem.routeUnused', { action: terminal })] : []),
-    ...(isRedirected(pass) && deliverTo !== undefined
-      ? ["'deliverTo' and 'forward' with 'instead' exclude each other"]
-      : []),
-  ];
-}
 
 /** A header change that an action makes to a copy. */
 export type HeaderEdit =

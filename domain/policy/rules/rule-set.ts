@@ -7,7 +7,6 @@
 
 import { Buffer } from 'node:buffer';
 import { z } from 'zod';
-import { findPassOrderProblems, findPassProblems } from '../actions.ts';
 import { commandWarnings } from '../commands/key-commands.ts';
 import { conditionProblems, conditionWarnings } from '../conditions/condition.ts';
 import { textSchema } from '../conditions/condition-kind.ts';
@@ -19,6 +18,7 @@ import {
   definitionSchemas,
 } from '../conditions/rule-set-definitions.ts';
 import type { DirectoryNames } from '../facts.ts';
+import { findPassOrderProblems, findPassProblems } from '../pass-problems.ts';
 import { type Reason, reason } from '../reasons.ts';
 import { problemAt, type RuleSetProblem, schemaProblems } from '../schema-problems.ts';
 import { findForwardLoops } from './forward-loops.ts';
@@ -88,24 +88,34 @@ export function parseRuleSet(
   if (!parsed.success) {
     return { problems: parsed.error.issues.flatMap((issue) => schemaProblems(issue, input)) };
   }
-  const firstIndexByName = new Map<string, number>();
-  for (const [i, { name }] of parsed.data.rules.entries())
-    if (!firstIndexByName.has(name)) firstIndexByName.set(name, i);
-  const definitions = compileDefinitions(parsed.data);
-  const problems = [
-    ...definitionProblems(parsed.data),
-    ...conversationProblems(parsed.data, definitions),
-    ...parsed.data.rules.flatMap((rule, i) =>
-      ruleProblems(rule, i, definitions, firstIndexByName.get(rule.name) !== i),
-    ),
-  ];
-  problems.push(...sizeProblems(parsed.data));
-  if (problems.length === 0)
-    problems.push(
-      ...checkRules(parsed.data.rules, isEnforced, (rules) => findForwardLoops(rules, definitions.lists)),
-    );
+  const ruleSet = parsed.data;
+  const definitions = compileDefinitions(ruleSet);
+  const problems = findProblems(ruleSet, definitions);
   if (problems.length > 0) return { problems };
-  const warnings = checkRules(parsed.data.rules, isEnabled, (rules) => [
+  return { ruleSet, warnings: findWarnings(ruleSet, definitions, directoryNames) };
+}
+
+/** Forwarding loops are looked for only in a rule set that is otherwise valid. */
+function findProblems(ruleSet: RuleSet, definitions: Definitions): RuleSetProblem[] {
+  const firstIndexByName = new Map<string, number>();
+  for (const [i, { name }] of ruleSet.rules.entries())
+    if (!firstIndexByName.has(name)) firstIndexByName.set(name, i);
+  const problems = [
+    ...definitionProblems(ruleSet),
+    ...conversationProblems(ruleSet, definitions),
+    ...ruleSet.rules.flatMap((rule, i) => ruleProblems(rule, i, definitions, firstIndexByName)),
+    ...sizeProblems(ruleSet),
+  ];
+  if (problems.length > 0) return problems;
+  return checkRules(ruleSet.rules, isEnforced, (rules) => findForwardLoops(rules, definitions.lists));
+}
+
+function findWarnings(
+  ruleSet: RuleSet,
+  definitions: Definitions,
+  directoryNames: DirectoryNames | null,
+): RuleSetProblem[] {
+  const ofEnabledRules = checkRules(ruleSet.rules, isEnabled, (rules) => [
     ...rules.flatMap(({ when }, i) =>
       conditionWarnings(when, definitions, directoryNames).map((problem) => ({
         ...problem,
@@ -115,13 +125,11 @@ export function parseRuleSet(
     ...findShadowedRules(rules),
     ...scanWarnings(rules),
   ]);
-  warnings.push(
-    ...checkRules(parsed.data.rules, isEnforced, (rules) => [
-      ...unencryptedMeetingWarnings(rules, parsed.data.meetingRequests),
-      ...(parsed.data.commandsMayUnprotect ? [] : findProtectionDowngrades(rules)),
-    ]),
-  );
-  return { ruleSet: parsed.data, warnings: [...commandWarnings(parsed.data.commands), ...warnings] };
+  const ofEnforcedRules = checkRules(ruleSet.rules, isEnforced, (rules) => [
+    ...unencryptedMeetingWarnings(rules, ruleSet.meetingRequests),
+    ...(ruleSet.commandsMayUnprotect ? [] : findProtectionDowngrades(rules)),
+  ]);
+  return [...commandWarnings(ruleSet.commands), ...ofEnabledRules, ...ofEnforcedRules];
 }
 
 /** Runs a check on some of the rules, and translates the paths that it reports back to positions in `all`. */
@@ -160,12 +168,13 @@ function ruleProblems(
   rule: Rule,
   index: number,
   definitions: Definitions,
-  isDuplicateName: boolean,
+  firstIndexByName: ReadonlyMap<string, number>,
 ): RuleSetProblem[] {
   const problems: RuleSetProblem[] = [];
   const report = (path: string, problem: Reason): void =>
     void problems.push(problemAt(`rules.${index}.${path}`, problem));
-  if (isDuplicateName) report('name', reason('problem.nameTwice', { name: rule.name }));
+  if (firstIndexByName.get(rule.name) !== index)
+    report('name', reason('problem.nameTwice', { name: rule.name }));
   for (const { path, message, messageCode } of conditionProblems(rule.when, definitions))
     report(`when${path}`, messageCode ?? message);
   rule.passes.forEach((pass, passIndex) => {
