@@ -2,23 +2,16 @@
  * Finds rules whose protection is lost for messages that an earlier rule also matches. An exception to a general rule is
  * deliberate, and is reported only if it looks like an addition to that rule. Pure.
  */
-import type { Condition } from '../conditions/condition.ts';
-import {
-  compileNamedLists,
-  compileOperand,
-  type NamedLists,
-  splitPatterns,
-} from '../conditions/named-lists.ts';
-import { partialMatch } from '../conditions/partial-match.ts';
-import { conjuncts, excludes, isExceptionTo } from '../conditions/rule-overlap.ts';
+import { compileNamedLists } from '../conditions/named-lists.ts';
+import { conjuncts, isExceptionTo } from '../conditions/rule-overlap.ts';
 import { type Reason, reason } from '../reasons.ts';
-import { DIRECTIONS } from '../rules/coverage.ts';
 import { appliesOnlyOnRequest } from '../rules/protection-requests.ts';
 import { isEnforced, type Rule } from '../rules/rule.ts';
 import { deliversToRecipient, findActions, isTerminalPass, recipientAction } from '../rules/rule-actions.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 import { stricterEncrypt, stricterScan } from '../rules/stricter-actions.ts';
 import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
+import { createOverlapTest } from './overlap-test.ts';
 
 /** Bounds the time for thousands of rules. All pairs of about 450 rules fit. */
 const COMPARISONS_MAX = 200_000;
@@ -80,7 +73,7 @@ export function findWeakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
     const warnings: RuleSetProblem[] = [];
     for (const [laterIndex, later] of rules.slice(position + 1, position + 1 + windowSize)) {
       if (actions[laterIndex] === actions[index] || !mayOverlap(later.when)) continue;
-      const warning = describeWeakening(earlier, later, isRequested);
+      const warning = describeWeakening(earlier, later, { isRequested });
       if (!warning) continue;
       warnings.push(problemAt(`rules.${index}.when`, warning));
       if (warnings.length === WARNINGS_PER_RULE_MAX) break;
@@ -89,7 +82,11 @@ export function findWeakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
   });
 }
 
-function describeWeakening(earlier: Rule, later: Rule, isRequested: boolean): Reason | null {
+function describeWeakening(
+  earlier: Rule,
+  later: Rule,
+  { isRequested }: { isRequested: boolean },
+): Reason | null {
   const names = { weak: earlier.name, strong: later.name };
   const losses = protectionLosses(earlier, later).filter(
     (loss) => !isRequested || !INHERITED_PROTECTIONS.includes(loss),
@@ -135,51 +132,3 @@ export const isWeakeningWarning = ({ messageCode }: Pick<RuleSetProblem, 'messag
 const isOptOutCommand = (rule: Rule): boolean =>
   conjuncts(rule.when).some((part) => 'command' in part) &&
   (recipientAction(rule, 'encrypt')?.otherwise ?? 'clear') === 'clear';
-
-/**
- * If both rules name senders, or recipients, they overlap only if the earlier rule covers one that the later rule names.
- * Otherwise they are unrelated, or the earlier one is an exception, such as one address within a domain.
- */
-function createOverlapTest(earlier: Condition, lists: NamedLists): (later: Condition) => boolean {
-  const directions = DIRECTIONS.filter((direction) => partialMatch(earlier, { direction }) !== 'never');
-  const matchers = addressConditions(earlier).map(({ kind, patterns }) => ({
-    kind,
-    matches: compileOperand(patterns, 'address', lists),
-  }));
-  const coversAny = ({ kind, patterns }: AddressCondition): boolean =>
-    matchers.every(
-      (matcher) =>
-        matcher.kind !== kind ||
-        sampleAddresses(patterns, lists).some((address) => address === null || matcher.matches(address)),
-    );
-  return (later) =>
-    addressConditions(later).every(coversAny) &&
-    directions.some((direction) => partialMatch(later, { direction }) !== 'never') &&
-    !excludes(earlier, later);
-}
-
-interface AddressCondition {
-  readonly kind: 'sender' | 'recipient';
-  readonly patterns: string | readonly string[];
-}
-
-const addressConditions = (when: Condition): AddressCondition[] =>
-  conjuncts(when).flatMap((part): AddressCondition[] => {
-    if ('sender' in part) return [{ kind: 'sender', patterns: part.sender }];
-    return 'recipient' in part ? [{ kind: 'recipient', patterns: part.recipient }] : [];
-  });
-
-const SAMPLES_PER_LIST_MAX = 100;
-
-/** One address that each pattern matches, or null for a regular expression. */
-function sampleAddresses(patterns: string | readonly string[], lists: NamedLists): (string | null)[] {
-  const { names, inline } = splitPatterns(patterns, 'address', lists);
-  const listed = names.flatMap((name) => lists.entries[name]?.slice(0, SAMPLES_PER_LIST_MAX) ?? []);
-  return [...inline, ...listed]
-    .flatMap((text) => text.match(/[^\s,;<>]+/g) ?? [])
-    .map((pattern) => {
-      if (pattern.startsWith('/')) return null;
-      const literal = pattern.replace(/[*?]|^(?=[.@])/g, 'x');
-      return literal.includes('@') ? literal : `x@${literal}`;
-    });
-}
