@@ -16,7 +16,7 @@ import { createTerm, ListCounter, type ListPlan, planLists, type Term } from './
 import { type LabelKind, labelSequences, NumberLabels } from './number-labels.ts';
 import { createPatientIdSearch } from './patient-id-search.ts';
 import { compilePatternSearch } from './pattern-search.ts';
-import { CONTEXT_CHARS, createTextWindows, type Search, type TextWindows } from './text-windows.ts';
+import { CONTEXT_CHARS, type Search, TextWindows } from './text-windows.ts';
 import { WordAutomaton } from './word-automaton.ts';
 import { WordSearch } from './word-search.ts';
 import { spellings } from './word-symbols.ts';
@@ -42,6 +42,7 @@ export interface ContentMatcher {
 type CountValue = (key: CountKey, value: number) => void;
 /** Whether a count has reached `COUNT_MAX`, so that its search can stop. */
 type IsFull = (key: CountKey) => boolean;
+type CreateSearches = (count: CountValue, isFull: IsFull) => Search[];
 type CompiledPattern = ReturnType<typeof compilePatternSearch>;
 
 interface CompiledLists {
@@ -64,7 +65,7 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
   listedPatterns.sort((a, b) => isCounted(b.list) - isCounted(a.list));
 
   const lists = { plan, words, listedPatterns };
-  const createSearches = (count: CountValue, isFull: IsFull): Search[] => {
+  const createSearches: CreateSearches = (count, isFull) => {
     const labels = new NumberLabels();
     return [
       ...createPatternSearches(patterns, count, isFull),
@@ -72,7 +73,7 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
       ...createDetectorSearches(query, checks, labels, count, isFull),
     ];
   };
-  return { scan: (known = {}) => createContentScan(createSearches, known) };
+  return { scan: (known = {}) => new CountingScan(createSearches, known) };
 }
 
 function createPatternSearches(
@@ -135,43 +136,55 @@ function createDetectorSearches(
   return searches;
 }
 
-function createContentScan(
-  createSearches: (count: CountValue, isFull: IsFull) => Search[],
-  known: FoundValues,
-): ContentScan {
-  const values = new Map(Object.entries(known).map(([key, hashes]) => [key, new Set(hashes)]));
-  const counts: Partial<Record<CountKey, number>> = {};
-  const count: CountValue = (key, hash) => {
-    const seen = values.get(key) ?? new Set();
+class CountingScan implements ContentScan {
+  readonly #createSearches: CreateSearches;
+  /** The hashes that have been found or were known, by key. */
+  readonly #values: Map<string, Set<number>>;
+  readonly #counts: Partial<Record<CountKey, number>> = {};
+  /** Null between texts. */
+  #windows: TextWindows | null = null;
+
+  constructor(createSearches: CreateSearches, known: FoundValues) {
+    this.#createSearches = createSearches;
+    this.#values = new Map(Object.entries(known).map(([key, hashes]) => [key, new Set(hashes)]));
+  }
+
+  write(chunk: string): void {
+    this.#windows ??= this.#beginText();
+    this.#windows.write(chunk);
+  }
+
+  end(): void {
+    this.#windows?.end();
+    this.#windows = null;
+  }
+
+  counts(): ContentCounts {
+    this.end();
+    return { ...this.#counts };
+  }
+
+  found(): FoundValues {
+    this.end();
+    return Object.fromEntries([...this.#values].map(([key, seen]) => [key, [...seen]]));
+  }
+
+  #beginText(): TextWindows {
+    const searches = this.#createSearches(
+      (key, hash) => this.#count(key, hash),
+      (key) => this.#values.get(key)?.size === COUNT_MAX,
+    );
+    return new TextWindows((window) => {
+      for (const search of searches) search(window);
+    });
+  }
+
+  #count(key: CountKey, hash: number): void {
+    const seen = this.#values.get(key) ?? new Set();
     if (seen.size >= COUNT_MAX || seen.has(hash)) return;
-    values.set(key, seen.add(hash));
-    counts[key] = (counts[key] ?? 0) + 1;
-  };
-  let windows: TextWindows | null = null;
-  const end = (): void => {
-    windows?.end();
-    windows = null;
-  };
-  return {
-    write(chunk) {
-      if (windows === null) {
-        const searches = createSearches(count, (key) => values.get(key)?.size === COUNT_MAX);
-        windows = createTextWindows((window) => {
-          for (const search of searches) search(window);
-        });
-      }
-      windows.write(chunk);
-    },
-    end,
-    counts() {
-      end();
-      return { ...counts };
-    },
-    found() {
-      end();
-      return Object.fromEntries([...values].map(([key, seen]) => [key, [...seen]]));
-    },
-  };
+    this.#values.set(key, seen.add(hash));
+    this.#counts[key] = (this.#counts[key] ?? 0) + 1;
+  }
 }
 
 /** Words and the labels of numbers share one pass. Entries that differ only in case or accents are one value. */

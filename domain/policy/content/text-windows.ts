@@ -24,40 +24,53 @@ export interface TextWindow {
 /** Searches the windows of one text, in order. */
 export type Search = (window: TextWindow) => void;
 
-export interface TextWindows {
-  write(chunk: string): void;
-  end(): void;
+export class TextWindows {
+  readonly #search: Search;
+  /** Not yet normalised. */
+  #raw = '';
+  #text = '\n';
+  #from = 1;
+  #offset = 0;
+
+  constructor(search: Search) {
+    this.#search = search;
+  }
+
+  write(chunk: string): void {
+    this.#raw += chunk;
+    while (this.#raw.length > BLOCK_CHARS) this.#takeBlock();
+  }
+
+  end(): void {
+    // Unlike `+`, this makes a flat string, which is faster to read.
+    this.#text = [this.#text, normaliseText(this.#raw), '\n'].join('');
+    this.#searchTo(this.#text.length);
+  }
+
+  #takeBlock(): void {
+    const cut = blockEnd(this.#raw);
+    this.#text = [this.#text, normaliseText(this.#raw.slice(0, cut))].join('');
+    this.#raw = this.#raw.slice(cut);
+    if (this.#text.length - this.#from <= LINE_MAX + CONTEXT_CHARS) return;
+    const to = searchEnd(this.#text);
+    this.#searchTo(to);
+    const dropped = Math.max(0, to - CONTEXT_CHARS);
+    this.#text = this.#text.slice(dropped);
+    this.#from = to - dropped;
+    this.#offset += dropped;
+  }
+
+  #searchTo(to: number): void {
+    const text = this.#text;
+    this.#search({ text, codes: toCodeUnits(text), from: this.#from, to, offset: this.#offset });
+  }
 }
 
-export function createTextWindows(search: Search): TextWindows {
-  let raw = '';
-  let text = '\n';
-  let from = 1;
-  let offset = 0;
-  const takeBlock = (): void => {
-    const cut = blockEnd(raw);
-    text = [text, normaliseText(raw.slice(0, cut))].join('');
-    raw = raw.slice(cut);
-    if (text.length - from <= LINE_MAX + CONTEXT_CHARS) return;
-    const limit = text.length - CONTEXT_CHARS;
-    const lineStart = text.lastIndexOf('\n', limit - 1) + 1;
-    const to = lineStart > limit - LINE_MAX ? lineStart : limit;
-    search({ text, codes: toCodeUnits(text), from, to, offset });
-    const dropped = Math.max(0, to - CONTEXT_CHARS);
-    text = text.slice(dropped);
-    from = to - dropped;
-    offset += dropped;
-  };
-  return {
-    write(chunk) {
-      raw += chunk;
-      while (raw.length > BLOCK_CHARS) takeBlock();
-    },
-    end() {
-      text = [text, normaliseText(raw), '\n'].join(''); // Unlike `+`, this makes a flat string, which is faster to read.
-      search({ text, codes: toCodeUnits(text), from, to: text.length, offset });
-    },
-  };
+/** Leaves context after the searched part, and ends that part at a line break unless the line is too long. */
+function searchEnd(text: string): number {
+  const limit = text.length - CONTEXT_CHARS;
+  const lineStart = text.lastIndexOf('\n', limit - 1) + 1;
+  return lineStart > limit - LINE_MAX ? lineStart : limit;
 }
 
 const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
@@ -70,12 +83,15 @@ function toCodeUnits(text: string): Uint16Array {
   return new Uint16Array(scratch.buffer, scratch.byteOffset, text.length);
 }
 
+const isVisibleAscii = (code: number): boolean => code > 0x20 && code < 0x7f;
+/** The whole range from the CJK ideographs to the Hangul syllables. */
+const isIdeographOrHangul = (code: number): boolean => code >= 0x4e00 && code <= 0xd7a3;
+
 /** Cuts before a character that normalisation never combines with the one before it. */
 function blockEnd(raw: string): number {
   for (let index = BLOCK_CHARS; index > BLOCK_CHARS - CONTEXT_CHARS; index -= 1) {
     const code = raw.charCodeAt(index);
-    // Visible ASCII, or the range from the CJK ideographs to the Hangul syllables.
-    if ((code > 32 && code < 127) || (code >= 0x4e00 && code <= 0xd7a3)) return index;
+    if (isVisibleAscii(code) || isIdeographOrHangul(code)) return index;
   }
   return raw.codePointAt(BLOCK_CHARS - 1)! > 0xffff ? BLOCK_CHARS - 1 : BLOCK_CHARS;
 }
