@@ -60,6 +60,47 @@ const SCHEMA_2_ACTIONS: ReadonlySet<string> = new Set([
   'acknowledge',
   'alert',
 ] satisfies Action['do'][]);
+
+interface ActionFeature {
+  readonly since: number;
+  isUsedBy(action: Action): boolean;
+}
+
+/** The actions and action options that later schema versions added. */
+const ACTION_FEATURES: readonly ActionFeature[] = [
+  {
+    since: EXTENSIONS_SCHEMA,
+    isUsedBy: (action) =>
+      SCHEMA_2_ACTIONS.has(action.do) ||
+      (action.do === 'encrypt' && action.to !== undefined) ||
+      (action.do === 'verify' && (action.tagSubject === 'problems' || action.inBody !== undefined)) ||
+      (action.do === 'sign' && (action.timeStamp !== undefined || action.as !== undefined)),
+  },
+  {
+    since: WEBMAIL_SCHEMA,
+    isUsedBy: (action) =>
+      action.do === 'linkFiles' || (action.do === 'encrypt' && action.methods.includes('webmail')),
+  },
+  {
+    since: SIGN_IN_SCHEMA,
+    isUsedBy: (action) => Boolean(getSignInMethods(action)) || 'expiresAfterDays' in action,
+  },
+  {
+    since: CONTENT_POLICY_SCHEMA,
+    isUsedBy: (action) =>
+      action.do === 'scan' ||
+      action.do === 'route' ||
+      (action.do === 'encrypt' && action.methods.includes('tls')),
+  },
+  {
+    since: AUTOMATIC_MESSAGES_SCHEMA,
+    isUsedBy: (action) =>
+      (action.do === 'sign' && action.onlyIfTrusted !== undefined) ||
+      (action.do === 'verify' && action.removeSignature !== undefined),
+  },
+  { since: PROOF_SCHEMA, isUsedBy: (action) => action.do === 'proof' },
+];
+
 /** The newest rule set schema version that this program supports. */
 export const RULE_SET_SCHEMA = Math.max(
   AUTOMATIC_MESSAGES_SCHEMA,
@@ -131,35 +172,8 @@ export function vocabularySchemaVersion(ruleSet: RuleSet): number {
 
 function ruleSchemaVersion({ when, passes }: Rule): number {
   const actions = passes.flatMap((pass) => pass.actions);
-  const usesExtensions = actions.some(
-    (action) =>
-      SCHEMA_2_ACTIONS.has(action.do) ||
-      (action.do === 'encrypt' && action.to !== undefined) ||
-      (action.do === 'verify' && (action.tagSubject === 'problems' || action.inBody !== undefined)) ||
-      (action.do === 'sign' && (action.timeStamp !== undefined || action.as !== undefined)),
-  );
-  const hasWebmail = actions.some(
-    (action) => action.do === 'linkFiles' || (action.do === 'encrypt' && action.methods.includes('webmail')),
-  );
-  const hasSignIn = actions.some((action) => getSignInMethods(action) || 'expiresAfterDays' in action);
-  const hasSignatureOptions = actions.some(
-    (action) =>
-      (action.do === 'sign' && action.onlyIfTrusted !== undefined) ||
-      (action.do === 'verify' && action.removeSignature !== undefined),
-  );
-  return Math.max(
-    conditionSchemaVersion(when),
-    actions.some((action) => action.do === 'scan') ? CONTENT_POLICY_SCHEMA : 1,
-    usesExtensions ? EXTENSIONS_SCHEMA : 1,
-    actions.some((action) => action.do === 'route') ? CONTENT_POLICY_SCHEMA : 1,
-    hasWebmail ? WEBMAIL_SCHEMA : 1,
-    actions.some((action) => action.do === 'encrypt' && action.methods.includes('tls'))
-      ? CONTENT_POLICY_SCHEMA
-      : 1,
-    hasSignIn ? SIGN_IN_SCHEMA : 1,
-    actions.some((action) => action.do === 'proof') ? PROOF_SCHEMA : 1,
-    hasSignatureOptions ? AUTOMATIC_MESSAGES_SCHEMA : 1,
-  );
+  const usedFeatures = ACTION_FEATURES.filter(({ isUsedBy }) => actions.some(isUsedBy));
+  return Math.max(1, conditionSchemaVersion(when), ...usedFeatures.map(({ since }) => since));
 }
 
 export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord, RuleSetRefusal> = {
