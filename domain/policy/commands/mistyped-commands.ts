@@ -1,5 +1,9 @@
 /** Decides whether a word in a subject is a misspelling of a command. Words have the form that `findCommandCandidates` returns. Pure. */
 
+/** How long a command must be before a word that is one or two edits away counts as a typo. */
+const LOOSE_LETTERS_MIN = { oneEdit: 4, twoEdits: 6 };
+const STRICT_LETTERS_MIN = { oneEdit: 5, twoEdits: 7 };
+
 /** `commandWords` are all the words of one command. */
 export function isMisspelling(typed: string, commandWords: readonly string[]): boolean {
   if (typed.includes('=')) return false; // It belongs to a command that takes a value.
@@ -58,10 +62,10 @@ const bareWord = (word: string): string =>
 
 /** Braces have no other use in a subject, so anything similar counts. */
 function isLooseTypo(word: string, command: string): boolean {
-  if (command.length < 4) return word === command;
+  if (command.length < LOOSE_LETTERS_MIN.oneEdit) return word === command;
   // For example {encryption}, {secure!} and {send secure}.
   if (word.split(' ').some((part) => part.startsWith(command) && !part.includes('_'))) return true;
-  return isWithinEditDistance(command.length < 6 ? 1 : 2, word, command);
+  return isWithinEditDistance(command.length < LOOSE_LETTERS_MIN.twoEdits ? 1 : 2, word, command);
 }
 
 /** Words that senders add to a command, as in `[send secure]`. */
@@ -92,9 +96,10 @@ function isStrictTypo(text: string, command: string): boolean {
   const word = text
     .replace(ANY_FILLER, (filler) => (command.split(/[ -]/).includes(filler) ? filler : ''))
     .replace(/^[\p{P} ]+|[\p{P} ]+$/gu, '');
-  if (command.length < 5) return word === command;
+  if (command.length < STRICT_LETTERS_MIN.oneEdit) return word === command;
   if (ORDINARY_WORDS.has(word) || /[-_ #]\d|\d\d/.test(word)) return false;
-  if (isWithinEditDistance(command.length < 7 || NEGATION.test(word) ? 1 : 2, word, command)) return true;
+  const edits = command.length < STRICT_LETTERS_MIN.twoEdits || NEGATION.test(word) ? 1 : 2;
+  if (isWithinEditDistance(edits, word, command)) return true;
   const sorted = (letters: string): string => [...letters].sort().join('');
   if (word[0] === command[0] && sorted(word) === sorted(command)) return true;
   return SUFFIXES.some((suffix) =>

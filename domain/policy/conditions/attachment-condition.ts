@@ -1,10 +1,13 @@
 /** The condition on attachments: their number, names and types. */
 import { z } from 'zod';
 import { isRegExp, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
-import type { MailFacts, RecipientFacts } from '../facts.ts';
+import type { DetectedFile, MailFacts, RecipientFacts } from '../facts.ts';
 import { type ConditionDefinition, type PartialMatch, textSchema } from './condition-kind.ts';
-import { compileOperand, isList, operandProblems, quoteWarnings } from './named-lists.ts';
+import { compileOperand, isList, type NamedLists, operandProblems, quoteWarnings } from './named-lists.ts';
 import type { Definitions } from './rule-set-definitions.ts';
+
+/** The rule set schema version that added `detectedType`. */
+const DETECTED_TYPE_SCHEMA = 7;
 
 /** All specified properties must match. */
 interface AttachmentOperand {
@@ -24,6 +27,13 @@ function nameWarnings(name: string): string[] {
       `'${name}' cannot match a file name: a regular expression must begin and end with a slash, as in '/salary/'`,
     ];
   return /^\.\w+$/.test(name) ? [`'${name}' is not a complete file name: use '*${name}'`] : [];
+}
+
+/** A pattern for a media type needs a slash, or a wildcard that can stand for one. */
+function typeWarnings(pattern: string, lists: NamedLists): string[] {
+  if (pattern === '' || isRegExp(pattern) || isList(pattern, lists)) return [];
+  if (/^[^/]+\/|^[^/]*\*/.test(pattern)) return [];
+  return [`'${pattern}' cannot match a media type such as 'application/pdf' or 'image/*'`];
 }
 
 /** Whether some attachment cannot be fully inspected, so that the result of an attachment condition may be uncertain. */
@@ -72,18 +82,15 @@ function compileDetectedMatch(
   const matchesCount = compileAttachmentMatch({ countOver }, definitions);
   const matchesDeclared = compileFilesTest({ name, type }, definitions);
   const matchesDetected = compileOperand(detectedType, 'text', definitions.lists);
+  const matchesFile = (file: DetectedFile): boolean =>
+    file.detectedType !== '' && matchesDetected(file.detectedType) && matchesDeclared([file]);
   return (mail, recipient) => {
     const received =
       mail.detectedFiles ??
       mail.attachments.map((file) => ({ ...file, detectedType: file.isOpaque ? '' : file.type }));
     const files = [...received, ...(recipient.detectedFiles ?? [])];
     const countMatch = countOver === undefined ? 'always' : matchesCount(mail, recipient);
-    if (
-      files.some(
-        (file) => file.detectedType !== '' && matchesDetected(file.detectedType) && matchesDeclared([file]),
-      )
-    )
-      return countMatch;
+    if (files.some(matchesFile)) return countMatch;
     const isUndecided =
       awaitsDecryptedFiles(mail, recipient) || files.some((file) => file.detectedType === '');
     return countMatch !== 'never' && isUndecided ? 'perhaps' : 'never';
@@ -128,7 +135,7 @@ function listTestedFiles(
 
 export const attachment: ConditionDefinition<AttachmentOperand> = {
   since: 1,
-  requiredSchema: ({ detectedType }) => (detectedType === undefined ? 1 : 7),
+  requiredSchema: ({ detectedType }) => (detectedType === undefined ? 1 : DETECTED_TYPE_SCHEMA),
   schema: z.strictObject({
     any: z.boolean().optional(),
     name: textSchema.optional(),
@@ -160,16 +167,7 @@ export const attachment: ConditionDefinition<AttachmentOperand> = {
     ...regExpProblems([name, type]).map((problem) => `${problem}: it can never match`),
     ...quoteWarnings(name, 'text', lists),
     ...(name === '' || isList(name, lists) ? [] : nameWarnings(name)),
-    ...[type, detectedType]
-      .flat()
-      .filter(
-        (pattern) =>
-          pattern !== '' &&
-          !isRegExp(pattern) &&
-          !isList(pattern, lists) &&
-          !/^[^/]+\/|^[^/]*\*/.test(pattern),
-      )
-      .map((pattern) => `'${pattern}' cannot match a media type such as 'application/pdf' or 'image/*'`),
+    ...[type, detectedType].flat().flatMap((pattern) => typeWarnings(pattern, lists)),
   ],
   field: { type: 'attachment' },
   begin: { any: true },

@@ -39,20 +39,20 @@ export interface NamedLists {
 export function compileNamedLists(definitions: ListDefinitions | undefined): NamedLists {
   const matcherCache = new Map<string, Matcher>();
   const warningCache = new Map<string, readonly string[]>();
+  const entries = definitions ?? {};
   return {
-    entries: definitions ?? {},
+    entries,
     isDefined: definitions !== undefined,
     matcher(name, comparison) {
       const key = `${comparison} ${name}`;
-      const cached =
-        matcherCache.get(key) ?? compileEntries(listEntries(definitions ?? {}, name), comparison);
-      matcherCache.set(key, cached);
-      return cached;
+      const matcher = matcherCache.get(key) ?? compileEntries(listEntries(entries, name), comparison);
+      matcherCache.set(key, matcher);
+      return matcher;
     },
     addressWarnings(name) {
-      const cached = warningCache.get(name) ?? listWarnings(name, listEntries(definitions ?? {}, name));
-      warningCache.set(name, cached);
-      return cached;
+      const warnings = warningCache.get(name) ?? listWarnings(name, listEntries(entries, name));
+      warningCache.set(name, warnings);
+      return warnings;
     },
   };
 }
@@ -81,20 +81,22 @@ export function splitPatterns(
   lists: NamedLists,
 ): SplitPatterns {
   const names: string[] = [];
-  const inline = [operand]
-    .flat()
-    .filter((text) => text !== '')
-    .flatMap((text) => {
-      if (isRegExp(text.trim()) || (comparison !== 'address' && !lists.isDefined)) return [text];
-      const rest = text.replace(
-        comparison === 'address' ? LIST_IN_ADDRESSES : LIST_REFERENCE,
-        (_, name: string) => {
-          names.push(name.toLowerCase());
-          return ',';
-        },
-      );
-      return rest === text || /[^\s,;]/.test(rest) ? [rest] : [];
+  const inline: string[] = [];
+  const reference = comparison === 'address' ? LIST_IN_ADDRESSES : LIST_REFERENCE;
+  const allowsLists = comparison === 'address' || lists.isDefined;
+  for (const text of [operand].flat()) {
+    if (text === '') continue;
+    if (!allowsLists || isRegExp(text.trim())) {
+      inline.push(text);
+      continue;
+    }
+    const rest = text.replace(reference, (_, name: string) => {
+      names.push(name.toLowerCase());
+      return ',';
     });
+    // Nothing but separators may be left where the references were.
+    if (rest === text || /[^\s,;]/.test(rest)) inline.push(rest);
+  }
   return { names, inline };
 }
 

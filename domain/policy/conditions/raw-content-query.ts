@@ -65,12 +65,13 @@ function proximityProblems({ near, within, patterns = [], detectors = [] }: RawC
 function wordListProblems({ name, entries }: WordList): Reason[] {
   if (name !== null && entries.length === 0) return [reason('problem.unknownList', { name })];
   return entries
-    .flatMap(
-      (entry) =>
-        (isRegExp(entry) || PATTERN_SYNTAX.test(entry) ? patternProblem(entry) : wordProblem(entry)) ?? [],
-    )
+    .flatMap((entry) => entryProblem(entry) ?? [])
     .slice(0, PROBLEMS_MAX)
     .map((problem) => (name === null ? problem : `list '${name}': ${problem}`));
+}
+
+function entryProblem(entry: string): string | null {
+  return isRegExp(entry) || PATTERN_SYNTAX.test(entry) ? patternProblem(entry) : wordProblem(entry);
 }
 
 function wordProblem(word: string): string | null {

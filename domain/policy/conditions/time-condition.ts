@@ -54,21 +54,21 @@ function validateTime(
   { zone, hours, days, from, until, weekdays }: TimeOperand,
   definitions: Definitions,
 ): string[] {
-  const dates = [from, until].filter((date) => date !== undefined);
-  return [
-    ...(isTimeZone(zone) ? [] : [`unknown time zone '${zone}': use a name such as Europe/Berlin`]),
-    ...(hours === undefined || parseRange(hours)
-      ? []
-      : [`'${hours}' is not a valid time range: use the form 08:00-18:00`]),
-    ...(days === undefined || Object.hasOwn(definitions.days, days) ? [] : [`unknown date list '${days}'`]),
-    ...dates
-      .filter((date) => !isDate(date))
-      .map((date) => `'${date}' is not a valid date: use the form 2026-12-24`),
-    ...(from !== undefined && until !== undefined && from > until ? ['the range ends before it begins'] : []),
-    ...((weekdays ?? hours ?? days ?? from ?? until) === undefined
-      ? ['weekdays, hours, days, from or until is missing']
-      : []),
-  ];
+  const problems: string[] = [];
+  if (!isTimeZone(zone)) problems.push(`unknown time zone '${zone}': use a name such as Europe/Berlin`);
+  if (hours !== undefined && !parseRange(hours))
+    problems.push(`'${hours}' is not a valid time range: use the form 08:00-18:00`);
+  if (days !== undefined && !Object.hasOwn(definitions.days, days))
+    problems.push(`unknown date list '${days}'`);
+  for (const date of [from, until]) {
+    if (date !== undefined && !isDate(date))
+      problems.push(`'${date}' is not a valid date: use the form 2026-12-24`);
+  }
+  if (from !== undefined && until !== undefined && from > until)
+    problems.push('the range ends before it begins');
+  if ((weekdays ?? hours ?? days ?? from ?? until) === undefined)
+    problems.push('weekdays, hours, days, from or until is missing');
+  return problems;
 }
 
 export const time: ConditionDefinition<TimeOperand> = {

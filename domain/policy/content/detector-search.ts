@@ -19,6 +19,15 @@ interface Candidate {
 
 /** Outside tables, the numbers of a line form this many columns. */
 const LINE_COLUMNS_MAX = 16;
+/** How much text around a number shows whether it is part of something else, such as a URL. */
+const CONTEXT_BEFORE_CHARS = 64;
+const CONTEXT_AFTER_CHARS = 10;
+/** Enough for the longest prefix or group that can touch a number. */
+const ADJACENT_CHARS = 6;
+const CARD_DIGITS = 16;
+const NINO_CHARS_WITHOUT_SUFFIX = 8;
+/** The country code and the check digits. */
+const IBAN_HEAD_CHARS = 4;
 
 export function createDetectorSearch(
   detectors: readonly NumberDetector[],
@@ -183,7 +192,8 @@ class NumberSearch {
     const { start, end, raw, compact, isIrregular } = candidate;
     const { validity, length = 0 } = this.#form;
     const labels = this.#labels.examine(this.detector, start, end, cell);
-    const embedded = isEmbedded(text.slice(Math.max(0, start - 64), start), raw, text.slice(end, end + 10));
+    const before = text.slice(Math.max(0, start - CONTEXT_BEFORE_CHARS), start);
+    const embedded = isEmbedded(before, raw, text.slice(end, end + CONTEXT_AFTER_CHARS));
     const score =
       weigh(validity) +
       weigh(isIrregular ? 'irregularGroups' : this.#findSpelling(raw)) +
@@ -219,7 +229,8 @@ class NumberSearch {
 
   /** Numbers in groups and plain ones are kept apart. Outside a table, the first numbers of all lines form a column. */
   #getColumn(cell: Cell | null, isGrouped: boolean): NumberSeries {
-    const key = 2 * (cell?.column ?? -this.#indexInLine) + Number(isGrouped);
+    const index = cell?.column ?? -this.#indexInLine; // Negative, so as not to collide with a table's columns.
+    const key = 2 * index + Number(isGrouped);
     let column = this.#columns.get(key);
     if (column === undefined) {
       column = new NumberSeries(this.#onFound);
@@ -231,11 +242,15 @@ class NumberSearch {
   #toValidValue(raw: string, compact: string): string | null {
     const value = compact.padStart(this.#form.length ?? 0, '0');
     // Three more digits after a card number are usually its security code.
-    if (this.detector === 'payment-card' && /\D\d{3}$/.test(raw) && this.#isValid(value.slice(0, 16)))
-      return value.slice(0, 16);
+    if (
+      this.detector === 'payment-card' &&
+      /\D\d{3}$/.test(raw) &&
+      this.#isValid(value.slice(0, CARD_DIGITS))
+    )
+      return value.slice(0, CARD_DIGITS);
     if (!this.#isValid(value) && !this.#hasLostCheckDigit(raw)) return null;
     // The last letter of a National Insurance number is optional.
-    return this.detector === 'uk-nino' ? value.slice(0, 8) : value;
+    return this.detector === 'uk-nino' ? value.slice(0, NINO_CHARS_WITHOUT_SUFFIX) : value;
   }
 
   /** A spreadsheet keeps 15 digits of a number, so it replaces the check digit of a card with a zero. */
@@ -262,7 +277,7 @@ function findIbanEnd(text: string, start: number, headEnd: number, checks: Numbe
   if (length === null) return null;
   const rest =
     ibanTailPatterns.get(length) ??
-    new RegExp(String.raw`(?:${GROUP_SEPARATOR}?[A-Za-z\d]){${length - 4}}(?!\d)`, 'y');
+    new RegExp(String.raw`(?:${GROUP_SEPARATOR}?[A-Za-z\d]){${length - IBAN_HEAD_CHARS}}(?!\d)`, 'y');
   ibanTailPatterns.set(length, rest);
   return matchAt(rest, text, headEnd);
 }
@@ -286,7 +301,7 @@ const GROUP_AFTER = /^ \d{4}\b/;
 
 /** Whether a number is part of a URL, a fraction, a telephone number or a longer identifier. */
 function isEmbedded(before: string, raw: string, after: string): boolean {
-  const near = before.slice(-6);
+  const near = before.slice(-ADJACENT_CHARS);
   if (ATTACHED_PREFIX.test(near) || ATTACHED_SUFFIX.test(after)) return true;
   if (URL_SEPARATOR_BEFORE.test(near) && URL_CHARACTER.test(lastWord(before))) return true;
   return SPACED_GROUPS.test(raw) && hasAdjacentGroup(near, raw, after);

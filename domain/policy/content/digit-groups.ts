@@ -15,6 +15,8 @@ export interface DigitGroup {
 const GROUP_DIGITS_MAX = 31;
 /** The longest `GROUP_SEPARATOR`. */
 const SEPARATOR_CHARS_MAX = 9;
+/** A run continues over this many spaces, hyphens, dots or slashes. */
+const RUN_SEPARATORS_MAX = 3;
 
 const NEAR_CHARS = 8;
 const DIGIT = /\d/g;
@@ -24,10 +26,16 @@ const SPACE = 32;
 const COMMA = 44;
 const HYPHEN = 45;
 const SLASH = 47;
+const ZERO = 48;
+const NINE = 57;
+const SMALL_A = 97;
+const SMALL_Z = 122;
+const LOWER_CASE_BIT = 32;
 
 const isBlank = (code: number): boolean => code === SPACE || code === TAB;
-const isDigit = (code: number): boolean => code >= 48 && code <= 57;
-const isLetter = (code: number): boolean => (code | 32) >= 97 && (code | 32) <= 122;
+const isDigit = (code: number): boolean => code >= ZERO && code <= NINE;
+const isLetter = (code: number): boolean =>
+  (code | LOWER_CASE_BIT) >= SMALL_A && (code | LOWER_CASE_BIT) <= SMALL_Z;
 
 /** Visits the groups that may begin a number. */
 export function forEachGroup(
@@ -77,11 +85,10 @@ const mayBeginBoxes = (codes: Uint16Array, start: number): boolean =>
 const mayBeginThousands = (codes: Uint16Array, start: number): boolean =>
   codes[start + 1]! === COMMA && codes[start + 5]! === COMMA;
 
-/** A run continues over up to three spaces, hyphens, dots or slashes. */
 function countDigitsInRun(codes: Uint16Array, from: number): number {
   let digits = 0;
   let separators = 0;
-  for (let index = from; index < codes.length && separators <= 3; index += 1) {
+  for (let index = from; index < codes.length && separators <= RUN_SEPARATORS_MAX; index += 1) {
     const code = codes[index]!;
     if (isDigit(code)) {
       digits += 1;
@@ -108,7 +115,7 @@ export function toCompact(raw: string): string {
   for (let index = 0; index < raw.length; index += 1) {
     const code = raw.charCodeAt(index);
     if (isDigit(code)) codes.push(code);
-    else if (isLetter(code)) codes.push(code & ~32);
+    else if (isLetter(code)) codes.push(code & ~LOWER_CASE_BIT);
   }
   return String.fromCharCode(...codes);
 }

@@ -100,10 +100,11 @@ export const findHealthRecordTags = (xml: string): string[] =>
 
 export function createHealthRecordSearch(onFound: (format: string) => void): Search {
   return ({ text, from }) => {
-    for (const [format, signature] of [
+    const candidates = [
       ...(MAY_HAVE_TEXT.test(text) ? TEXT_SIGNATURES : []),
       ...(text.includes('<') && MAY_HAVE_MARKUP.test(text) ? MARKUP_SIGNATURES : []),
-    ]) {
+    ];
+    for (const [format, signature] of candidates) {
       signature.lastIndex = from - 1; // A signature may begin with the line feed before it.
       if (signature.test(text)) onFound(format);
     }

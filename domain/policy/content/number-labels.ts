@@ -60,6 +60,8 @@ const TRAILING = /^(?: \(|[_^])/;
 /** What ends the reach of a label that follows its number: a line, a sentence or another number. */
 const INTERRUPTION = /\n|[.!?] |(?<![\d.])\d{3,}(?![\d.])/;
 const EXPIRY_DATE = /^[ ,;|\t]{1,3}(?:0[1-9]|1[0-2]) ?\/ ?(?:20)?\d\d(?![\d/])/;
+const EXPIRY_DATE_CHARS_MAX = 14;
+const LONG_NUMBER = /\d(?:[ .-]?\d){6}|\d,\d{3},\d{3},\d/;
 const OTHER_KINDS = ['telephone', 'product', 'other'] as const;
 
 const isDetector = (kind: LabelKind): kind is NumberDetector => kind in DETECTOR_FORMS;
@@ -129,8 +131,10 @@ export class NumberLabels {
     const other = isNamed
       ? null
       : this.#weighOther(detector, (kind) => this.#isLedBy(kind, start, OTHER_LEAD_IN));
-    if (own !== null && other === null)
-      (isUnderLabel ? this.#lastInColumn : this.#lastListed).set(detector, end + this.#window.offset);
+    if (own !== null && other === null) {
+      const lastFound = isUnderLabel ? this.#lastInColumn : this.#lastListed;
+      lastFound.set(detector, end + this.#window.offset);
+    }
     const neighbour = detector === 'payment-card' ? 'cardDetail' : 'neighbour';
     // The heading of an earlier table with other columns must not count against a number.
     const heading = own === null && cell !== null ? this.#headings.get(cell.column) : undefined;
@@ -177,7 +181,8 @@ export class NumberLabels {
     return (
       this.#distance(this.#lastNamed, neighbour, start) <= NEIGHBOUR_CHARS_MAX ||
       this.#textUpToLabel(neighbour, end) !== null ||
-      (neighbour === 'card-detail' && EXPIRY_DATE.test(this.#window.text.slice(end, end + 14)))
+      (neighbour === 'card-detail' &&
+        EXPIRY_DATE.test(this.#window.text.slice(end, end + EXPIRY_DATE_CHARS_MAX)))
     );
   }
 
@@ -226,7 +231,7 @@ export class NumberLabels {
   #readHeadings(line: Line): void {
     const { text, offset } = this.#window;
     const delimiter = DELIMITERS.find((candidate) => line.text.includes(candidate));
-    if (delimiter === undefined || /\d(?:[ .-]?\d){6}|\d,\d{3},\d{3},\d/.test(line.text)) return;
+    if (delimiter === undefined || LONG_NUMBER.test(line.text)) return;
     if (delimiter === ',' && /, \p{Ll}/u.test(line.text)) return; // Prose.
     const previousLine = text.slice(text.lastIndexOf('\n', line.start - 2) + 1, line.start);
     const isFirstRow = !previousLine.includes(delimiter);

@@ -40,15 +40,18 @@ export const secondSymbol = (bits: number): number => bits >> 19;
 
 function classify(code: number): number {
   const character = String.fromCharCode(code);
-  const lower = character.toLowerCase();
-  const hasAccents = /[\p{sc=Latin}\p{sc=Greek}]/u.test(lower);
-  const [first = GAP, second = GAP] = (
-    FOLDED_LETTERS[lower] ?? (hasAccents ? lower.normalize('NFD') : lower)[0]!
-  )
-    .split('')
-    .map((folded) => (/[a-z\d]/.test(folded) ? Number.parseInt(folded, 36) + 1 : folded.charCodeAt(0)));
+  const [first = GAP, second = GAP] = foldLetter(character.toLowerCase()).split('').map(toSymbol);
   CLASSES[code] = detectKind(character) | (first << 3) | (second << 19);
   return CLASSES[code]!;
+}
+
+function foldLetter(lower: string): string {
+  const mayHaveAccents = /[\p{sc=Latin}\p{sc=Greek}]/u.test(lower);
+  return FOLDED_LETTERS[lower] ?? (mayHaveAccents ? lower.normalize('NFD') : lower)[0]!;
+}
+
+function toSymbol(folded: string): number {
+  return /[a-z\d]/.test(folded) ? Number.parseInt(folded, 36) + 1 : folded.charCodeAt(0);
 }
 
 function detectKind(character: string): number {

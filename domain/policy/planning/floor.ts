@@ -149,7 +149,11 @@ function requiredByTlsBinding({ recipient }: PlanContext): Floor {
   const { address, tlsFailure, retriesTls, wasBoundToTls } = recipient;
   if (tlsFailure === undefined && !retriesTls && !wasBoundToTls) return [];
   return [
-    { source: 'tls-binding', minimum: UNREADABLE, appliesTo: isCopyFor([address], !isServed(recipient)) },
+    {
+      source: 'tls-binding',
+      minimum: UNREADABLE,
+      appliesTo: isCopyFor([address], { includesReplacements: !isServed(recipient) }),
+    },
   ];
 }
 
@@ -167,7 +171,7 @@ function requiredByFirstDecision(
   const floor = requiredCopies(firstDecision, firstRule).map(
     ({ deliverTo = address, isMain, minimum }): Requirement => {
       const addresses = isMain ? [deliverTo, address] : [deliverTo];
-      const matches = isCopyFor(addresses, isMain && !served.includes(deliverTo));
+      const matches = isCopyFor(addresses, { includesReplacements: isMain && !served.includes(deliverTo) });
       return {
         source,
         minimum,
@@ -229,7 +233,10 @@ const requireHiddenSubject = (source: FloorSource): Requirement => ({
 
 /** The copies for these addresses or, if a message is delivered without any, all those that take their place. */
 const isCopyFor =
-  (addresses: readonly string[], includesReplacements: boolean): Requirement['appliesTo'] =>
+  (
+    addresses: readonly string[],
+    { includesReplacements }: { includesReplacements: boolean },
+  ): Requirement['appliesTo'] =>
   (copy, { copies, end }) =>
     addresses.includes(copy.deliverTo) ||
     (includesReplacements &&

@@ -179,13 +179,13 @@ function missingKeyDisposition(
   mail: MailFacts,
 ): RecipientPlan['end'] {
   if (smsObstacle) return missingSmsDisposition(smsObstacle, failureAction, waitsFor, mail);
-  const missing = RECIPIENT_KEY_MISSING;
-  const end = bounceOrQuarantine(mail, missing, '');
-  if (failureAction === 'back-to-sender' && end.kind !== 'hold') return end;
-  const quarantineReason = failureAction === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
+  const bounce =
+    failureAction === 'back-to-sender' ? bounceOrQuarantine(mail, RECIPIENT_KEY_MISSING, '') : null;
+  if (bounce && bounce.kind !== 'hold') return bounce;
+  const quarantineReason = bounce?.reason ?? RECIPIENT_KEY_MISSING;
   return {
     kind: 'hold',
-    reason: toClient ? quarantineReason.replace(missing, CLIENT_KEY_MISSING) : quarantineReason,
+    reason: toClient ? quarantineReason.replace(RECIPIENT_KEY_MISSING, CLIENT_KEY_MISSING) : quarantineReason,
     waitsFor,
   };
 }

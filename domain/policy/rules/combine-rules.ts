@@ -39,7 +39,7 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
   }
   // The later rule's demands are binding, unless the requested rule is a deliberate exception to it.
   const isBinding = !isExceptionTo(requested.rule.when, later.rule.when);
-  const passes = withChecks(combinedPasses(requested.rule, later.rule, isBinding), [
+  const passes = withChecks(combinedPasses(requested.rule, later.rule, { isBinding }), [
     requested.rule,
     later.rule,
   ]);
@@ -51,7 +51,7 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
 
 const isDeepEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
-function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[] {
+function combinedPasses(requested: Rule, later: Rule, { isBinding }: { isBinding: boolean }): Pass[] {
   // A command that does not encrypt is ignored altogether if it would remove protection (planning/variants.ts).
   if (!recipientAction(requested, 'encrypt')) return requested.passes;
   const changeRecipientPasses = (change: (actions: Action[]) => Action[]): Pass[] =>
@@ -60,7 +60,7 @@ function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[
     );
   if (deliversToRecipient(later))
     return changeRecipientPasses((actions) => [
-      ...actions.flatMap((action) => tighten(action, later, isBinding)),
+      ...actions.flatMap((action) => tighten(action, later, { isBinding })),
       ...(isBinding ? missingActions(actions, later) : []),
     ]);
   if (!isBinding) return requested.passes;
@@ -76,7 +76,7 @@ function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[
   ]);
 }
 
-function tighten(action: Action, later: Rule, isBinding: boolean): Action[] {
+function tighten(action: Action, later: Rule, { isBinding }: { isBinding: boolean }): Action[] {
   const encrypt = recipientAction(later, 'encrypt');
   if (action.do === 'encrypt' && encrypt) return [stricterEncrypt(action, encrypt, { isBinding })];
   if (action.do === 'sign' && isBinding && action.timeStamp !== 'required')
@@ -84,7 +84,7 @@ function tighten(action: Action, later: Rule, isBinding: boolean): Action[] {
   if (action.do !== 'linkFiles' || !encrypt) return [action];
   // Linking puts the whole message into a webmail mailbox.
   const mailbox = recipientAction(later, 'linkFiles') ?? (usesSignIn(encrypt.methods) ? encrypt : undefined);
-  if (mailbox) return [withStricterSignIn(action, mailbox, isBinding)];
+  if (mailbox) return [withStricterSignIn(action, mailbox, { isBinding })];
   return isBinding && encrypt.otherwise !== 'clear' && !encrypt.methods.includes('tls') ? [] : [action];
 }
 

@@ -50,11 +50,11 @@ function findDowngrade(
   const mayMatch = (known: KnownFacts): boolean => partialMatch(rule.when, known) !== 'never';
   if (isProtective(rule)) {
     const isTurnedOff = !mayMatch(withCommand) && mayMatch(withoutCommand);
-    const weak = isTurnedOff ? findNextRule(rules, index, withCommand, rule, { isProtecting: false }) : null;
+    const weak = isTurnedOff ? findNextRule(rules, index, withCommand, { isProtecting: false }) : null;
     return weak && { strong: rule, weak };
   }
   const isTurnedOn = !mayMatch(withoutCommand) && mayMatch(withCommand);
-  const strong = isTurnedOn ? findNextRule(rules, index, withoutCommand, rule, { isProtecting: true }) : null;
+  const strong = isTurnedOn ? findNextRule(rules, index, withoutCommand, { isProtecting: true }) : null;
   return strong && { strong, weak: rule };
 }
 
@@ -63,9 +63,9 @@ function findNextRule(
   rules: readonly Rule[],
   index: number,
   known: KnownFacts,
-  sourceRule: Rule,
   { isProtecting }: { isProtecting: boolean },
 ): Rule | null {
+  const sourceRule = rules[index]!;
   for (const rule of rules.slice(index + 1)) {
     const match = partialMatch(rule.when, known);
     if (match === 'never' || excludes(sourceRule.when, rule.when)) continue;

@@ -27,7 +27,7 @@ export function stricterEncrypt(
   if (isBinding && later.expiresAfterDays)
     result.expiresAfterDays = Math.min(current.expiresAfterDays ?? Infinity, later.expiresAfterDays);
   if (!usesSignIn(later.methods) || !usesSignIn(result.methods)) return result;
-  if (usesSignIn(current.methods)) return withStricterSignIn(result, later, isBinding);
+  if (usesSignIn(current.methods)) return withStricterSignIn(result, later, { isBinding });
   return { ...result, signIn: later.signIn };
 }
 
@@ -55,7 +55,7 @@ const weakestStrength = ({ methods }: Encrypt): number =>
 export function withStricterSignIn<T extends WithSignIn>(
   current: T,
   later: WithSignIn,
-  isBinding: boolean,
+  { isBinding }: { isBinding: boolean },
 ): T {
   const offered = current.signIn ?? DEFAULT_SIGN_IN;
   const allowed = later.signIn ?? DEFAULT_SIGN_IN;

@@ -45,13 +45,11 @@ export function chooseEncryption(
   recipient: RecipientFacts,
   reasons: Reason[],
 ): EncryptionChoice {
-  const { actions } = pass;
-  const action = actions.find((candidate) => candidate.do === 'encrypt');
+  const action = pass.actions.find((candidate) => candidate.do === 'encrypt');
   if (!action) return { method: null };
   const isInbound = recipient.isOurs && (action.to === 'client' || mail.zone === 'outside');
-  const decrypts = actions.some((candidate) => candidate.do === 'decrypt');
   const isAlreadyEncrypted =
-    isInbound || mail.zone === 'inside' ? isEncryptedOnDelivery(mail, recipient, decrypts) : mail.isEncrypted;
+    isInbound || mail.zone === 'inside' ? isEncryptedOnDelivery(pass, mail, recipient) : mail.isEncrypted;
   if (isAlreadyEncrypted) {
     reasons.push(reason('step.alreadyEncrypted'));
     return { method: null };
@@ -71,7 +69,8 @@ const hasClientKey = ({ methods }: EncryptAction, { client }: RecipientFacts): b
  * Whether the message is still encrypted on delivery. `closed` says whether it is encrypted before (`asItCame`) and after
  * (`opened`) decryption. What the gateway could not decrypt is encrypted to the recipient's own key, or is unreadable anyway.
  */
-function isEncryptedOnDelivery(mail: MailFacts, { closed }: RecipientFacts, decrypts: boolean): boolean {
+function isEncryptedOnDelivery({ actions }: Pass, mail: MailFacts, { closed }: RecipientFacts): boolean {
+  const decrypts = actions.some((action) => action.do === 'decrypt');
   // From inside, only a message that its recipient resent is decrypted.
   if (mail.zone === 'inside') return mail.isEncrypted && !(decrypts && closed?.asItCame && !closed.opened);
   // A dry run decrypts nothing, so assume that the rule's decryption succeeds.
@@ -150,7 +149,7 @@ function chooseMethod(
     reasons.push(reason('step.otherOrganisation'));
     return { method: null };
   }
-  return applyOtherwise(action, recipient, toClient, smsObstacle, reasons);
+  return applyOtherwise(action, recipient, reasons, { toClient, smsObstacle });
 }
 
 /** Adds to `reasons` only if TLS can be used. */
@@ -203,9 +202,8 @@ function listPreferredMethods(
 function applyOtherwise(
   { methods, otherwise }: EncryptAction,
   { exactProfile }: RecipientFacts,
-  toClient: boolean,
-  smsObstacle: SmsUnavailableReason | undefined,
   reasons: Reason[],
+  { toClient, smsObstacle }: Pick<EncryptionFailure, 'toClient' | 'smsObstacle'>,
 ): EncryptionChoice {
   reasons.push(reason(`step.noEncryption.${otherwise}`));
   if (otherwise !== 'clear')

@@ -94,19 +94,7 @@ export function ruleSetFromChoices(choices: RuleChoices, senderNames: SenderName
   const { always, keyword, senders, withoutKey } = choices;
   const encrypt: Action[] = [SIGN, { do: 'encrypt', ...METHODS[withoutKey], headers: 'copied' }];
   const hasSenders = senders.length > 0 && !always;
-  const outgoing: Rule[] = [];
-  if (keyword)
-    outgoing.push(
-      outgoingRule('Bounce a mistyped [secure]', { command: 'mistyped' }, [{ do: 'backToSender' }]),
-    );
-  if (hasSenders)
-    outgoing.push(outgoingRule(senderNames.rule, { sender: `list:${senderNames.list}` }, encrypt));
-  if (keyword && !always)
-    outgoing.push(outgoingRule('Marked with [secure] or {secure}', { command: 'secure' }, encrypt));
-  outgoing.push(outgoingRule('Protected conversation', { protectedConversation: true }, encrypt));
-  if (always) outgoing.push(outgoingRule('Outgoing, always encrypted', null, encrypt));
-  else outgoing.push(...otherMailRules(choices));
-
+  const outgoing = outgoingRules(choices, encrypt, hasSenders ? senderNames : null);
   let ruleSet = toPlainCopy({
     version: 1,
     lists: hasSenders ? { [senderNames.list]: senders } : undefined,
@@ -121,6 +109,22 @@ export function ruleSetFromChoices(choices: RuleChoices, senderNames: SenderName
   for (const template of choices.content)
     ruleSet = withContentTemplate(ruleSet, template, options) ?? ruleSet;
   return toPlainCopy(ruleSet);
+}
+
+/** `senderNames` is null if there is no rule for listed senders. */
+function outgoingRules(choices: RuleChoices, encrypt: Action[], senderNames: SenderNames | null): Rule[] {
+  const { always, keyword } = choices;
+  const rules: Rule[] = [];
+  if (keyword)
+    rules.push(outgoingRule('Bounce a mistyped [secure]', { command: 'mistyped' }, [{ do: 'backToSender' }]));
+  if (senderNames)
+    rules.push(outgoingRule(senderNames.rule, { sender: `list:${senderNames.list}` }, encrypt));
+  if (keyword && !always)
+    rules.push(outgoingRule('Marked with [secure] or {secure}', { command: 'secure' }, encrypt));
+  rules.push(outgoingRule('Protected conversation', { protectedConversation: true }, encrypt));
+  if (always) rules.push(outgoingRule('Outgoing, always encrypted', null, encrypt));
+  else rules.push(...otherMailRules(choices));
+  return rules;
 }
 
 /** Without shared objects, which YAML would print as aliases, and without undefined keys, which would fix the order of keys set later. */

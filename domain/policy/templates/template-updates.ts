@@ -112,19 +112,19 @@ interface UpdateContext extends Pick<UpdateOptions, 'unreadable'> {
 function updateCondition(condition: Condition, context: UpdateContext): Condition {
   const isEarlier = (member: Condition): boolean =>
     'content' in member && usedLists(member.content, EARLIER_LISTS[context.template]).length > 0;
-  const updateMembers = (members: readonly Condition[], isAny: boolean): Condition[] => {
+  const updateMembers = (members: readonly Condition[], group: 'all' | 'any'): Condition[] => {
     const earlier = members.filter(isEarlier);
     return members.flatMap((member) => {
       if (!isEarlier(member)) return [updateCondition(member, context)];
       if (member !== earlier[0]) return [];
       const any = currentAlternatives(earlier.flatMap(contentConditions), context);
-      return isAny ? any : [{ any }];
+      return group === 'any' ? any : [{ any }];
     });
   };
-  if ('all' in condition) return { all: updateMembers(condition.all, false) };
-  if ('any' in condition) return { any: updateMembers(condition.any, true) };
+  if ('all' in condition) return { all: updateMembers(condition.all, 'all') };
+  if ('any' in condition) return { any: updateMembers(condition.any, 'any') };
   if ('not' in condition) return { not: updateCondition(condition.not, context) };
-  return isEarlier(condition) ? { any: updateMembers([condition], true) } : condition;
+  return isEarlier(condition) ? { any: updateMembers([condition], 'any') } : condition;
 }
 
 /** The template's alternatives, for the places that `earlier` searched, followed by what the operator added to `earlier`. */
