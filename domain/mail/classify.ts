@@ -38,7 +38,8 @@ import { type Author, wasForwarded } from './author.ts';
 import { findMismatchedFrom, getHeaderAddresses, isBounce } from './author-claim.ts';
 import { parseEncryptionDemand } from './encrypt-header.ts';
 import { isAutomaticResponse } from './proof-loops.ts';
-import { extractMessageProperties, type MessageProperties, sensitivityLabels } from './properties.ts';
+import { extractMessageProperties, type MessageProperties } from './properties.ts';
+import { sensitivityLabels } from './sensitivity-labels.ts';
 import type { ClassifiedMail, ParsedMail } from './stages.ts';
 import { detectProtection, isWhollyClearSigned } from './structure/protection-kind.ts';
 import { detectWholeEncryption } from './structure/whole-encryption.ts';
@@ -127,9 +128,9 @@ export function classifyMessage(
   const commandWords = acceptsCommands ? properties.commandCandidates : [];
   const visibleRecipients = findVisibleRecipients(mail.entity.header);
   // Without the command `secure`, no rule would notice that the sender expects encryption.
-  const impliesDemand =
+  const isImplied =
     acceptsCommands && !commands[SECURE] && hasRemovedCommand(properties.subject, participants);
-  const demand = findEncryptionDemand(mail, visibleRecipients, acceptsCommands, impliesDemand);
+  const demand = findEncryptionDemand(mail, visibleRecipients, { acceptsCommands, isImplied });
   const hasAbsentRecipient = participants.recipients.some(({ absent }) => absent);
   // Needed only to tell whether a delegate is also a recipient.
   const addressed = new Set(
@@ -157,8 +158,7 @@ export function classifyMessage(
 function findEncryptionDemand(
   { header: { session, envelope }, entity }: ParsedMail,
   visibleRecipients: ReadonlySet<string>,
-  acceptsCommands: boolean,
-  isImplied: boolean,
+  { acceptsCommands, isImplied }: { readonly acceptsCommands: boolean; readonly isImplied: boolean },
 ): EncryptionDemand | undefined {
   const demand = session.zone === 'inside' ? parseEncryptionDemand(entity.header) : undefined;
   if (!demand && !isImplied) return undefined;

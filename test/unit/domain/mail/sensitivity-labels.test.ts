@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { sensitivityLabels } from '#domain/mail/properties.ts';
+import { sensitivityLabels } from '#domain/mail/sensitivity-labels.ts';
 import { conditionHolds } from '../policy/facts.ts';
 
 const GUID = '88914ebd-7e6c-4e12-a031-a9906be2db14';
