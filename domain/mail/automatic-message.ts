@@ -11,10 +11,11 @@ import { concatChunks, decodeFieldText, utf8Bytes } from '#domain/formats/mime/t
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { extractAbsenceNotice } from './absence-notice.ts';
+import { readAttachedHeader } from './attached-header.ts';
 import { getHeaderAddresses, isBounce } from './author-claim.ts';
 import { hasCalendar } from './structure/meeting-request.ts';
 import { decodeTextPart, findOpeningTexts } from './structure/text-parts.ts';
-import { parseMessageIds, readAttachedHeader, readMessageIds, subjectTopicKey } from './thread-keys.ts';
+import { parseMessageIds, readMessageIds, subjectTopicKey } from './thread-keys.ts';
 
 /** RFC 3464 §2.3.3, most important first. */
 export const DELIVERY_ACTIONS = ['failed', 'delayed', 'delivered', 'relayed', 'expanded'] as const;

@@ -7,18 +7,19 @@ import { Buffer } from 'node:buffer';
 import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
-import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodeSubjectLeniently } from '#domain/formats/mime/subject.ts';
-import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { type MimeEntity, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { readMeetingUids } from '#domain/formats/tnef/unpack-winmail.ts';
 import { findRecalledTopic } from '#domain/partners/webmail/outlook-recall.ts';
+import { readAttachedHeader } from './attached-header.ts';
 import { hasEncryptedTag } from './status/subject-tags.ts';
 import { isCalendarPart, parseEventMethod, readCalendarLines } from './structure/calendar-object.ts';
 import { readRequestText } from './structure/request-text.ts';
 import { isDistinctive, splitText, toWords } from './subject-phrases.ts';
 import { hasOutlookPrefix, hasUsualPrefix, stripReplyPrefixes } from './subject-prefixes.ts';
 import { findTicketNumbers, toTicketDigits } from './ticket-number.ts';
+import { readSubject, stripTags, TAGS, TOPIC_CHARS_MAX, untaggedSubject } from './untagged-subject.ts';
 
 const REFERENCE_FIELDS = [
   'in-reply-to',
@@ -32,19 +33,6 @@ const PLACEHOLDER_ID = /^<(?:null|nil|none|undefined|false|0)?>$/i;
 const IDS_MAX = 200;
 /** MS-OXOMSG §2.2.1.3. Each reply or forward appends five bytes. */
 const INDEX_ROOT_BYTES = 22;
-/** Enough for the header of an attached message. */
-const ATTACHED_BYTES_MAX = 256 * 1024;
-const TOPIC_CHARS_MAX = 1000;
-const TAGS = /\[[^\]]*\]|\{[^}]*\}/g;
-/** As in `***SPAM*** Results`. */
-const BANNER = /\*{1,5}[\p{Lu} ]+\*{1,5}(?=\s*[^\s*])/gu;
-/** `[Fwd: …]` and `… (fwd)` (RFC 5256 §2.1). */
-const WRAPPED_FORWARD = /\[fwd?:((?:[^[\]]|\[[^[\]]*\])*)\]/gi;
-/** Mutt's `[sender@example.org: …]`. */
-const MUTT_FORWARD = /^\s*\[[^\s@[\]]+@[^\s:[\]]+: (.*)\]\s*$/;
-const FORWARD_TRAILER = /\(fwd\)/gi;
-/** As in `Re(2):` and `Doorst.:`. */
-const PREFIX_SUFFIX = /(?:\(\d+\)|\.)(?=:)/g;
 /** As in `Fwd: Results - please advise`. */
 const NOTE_START = / [-–—] | \(/g;
 const NOTES_MAX = 5;
@@ -306,36 +294,3 @@ export const identifyMessage = (header: Header, spoolId: string): string =>
 
 /** The key of the message with this decoded subject. */
 export const subjectTopicKey = (subject: string): string => topicKey(stripTags(subject));
-
-const readSubject = (header: Header, field = 'subject'): string =>
-  decodeEncodedWords(firstValue(header, field) ?? '').slice(0, TOPIC_CHARS_MAX);
-
-const untaggedSubject = (header: Header, field = 'subject'): string => stripTags(readSubject(header, field));
-
-function stripTags(text: string): string {
-  const subject = text.slice(0, TOPIC_CHARS_MAX);
-  const withoutTrailer = subject.replace(FORWARD_TRAILER, '');
-  return (withoutTrailer === subject ? subject : `Fwd: ${withoutTrailer}`)
-    .replace(MUTT_FORWARD, 'Fwd: $1')
-    .replace(WRAPPED_FORWARD, 'Fwd: $1')
-    .replace(PREFIX_SUFFIX, '')
-    .replace(TAGS, '')
-    .replace(BANNER, '');
-}
-
-/** Null if the entity is neither an attached message nor the header of one, as a delivery report returns it. */
-export function readAttachedHeader(octets: Octets, entity: MimeEntity): Header | null {
-  const isMessage = /^(?:message\/(?:rfc822|global|global-headers)|text\/rfc822-headers)$/.test(
-    entity.contentType.value,
-  );
-  const [child] = entity.children;
-  if (child) return isMessage ? child.header : null;
-  if (!isMessage && !/\.eml$/i.test(getFileName(entity))) return null;
-  let start = Buffer.alloc(0);
-  for (const chunk of decodedBody(octets, entity)) {
-    start = Buffer.concat([start, chunk]);
-    if (start.length >= ATTACHED_BYTES_MAX) break;
-  }
-  const parsed = parseMime(toOctets(start));
-  return parsed.kind === 'continue' ? parsed.value.header : null;
-}
