@@ -24,11 +24,10 @@ import {
   streamWithReplacements,
 } from '../structure/text-parts.ts';
 import { statusTexts } from './status-texts.ts';
+import { readVisibleHtml, readVisibleText } from './visible-text.ts';
 
 /** Shorter phrases could occur in any text. */
 const LETTERS_MIN = 12;
-/** How much is searched at each end of a text. Nobody mistakes text far from both ends for a notice. */
-const CHARACTERS_MAX = 50_000;
 /** Removing one phrase can form another, which never happens by accident. */
 const ROUNDS_MAX = 10;
 const PLACEHOLDER = '[…]';
@@ -124,64 +123,4 @@ function findPhrases(text: string, isMarkup: boolean, phrases: readonly string[]
     previousEnd = end;
     return true;
   });
-}
-
-/** The characters that a reader sees, each with its range in the source. */
-class VisibleText {
-  readonly characters: string[] = [];
-  readonly starts: number[] = [];
-  readonly ends: number[] = [];
-
-  add(character: string, position: number, length: number): void {
-    this.characters.push(character);
-    this.starts.push(position);
-    this.ends.push(position + length);
-  }
-}
-
-function readVisibleText(text: string): VisibleText {
-  const visible = new VisibleText();
-  let position = 0;
-  for (const character of text) {
-    if (position < CHARACTERS_MAX || position > text.length - CHARACTERS_MAX)
-      visible.add(character, position, character.length);
-    position += character.length;
-  }
-  return visible;
-}
-
-/**
- * Matches a comment (ended as browsers end it), an element with non-text content, a tag, a character reference or any
- * character.
- */
-const TOKEN =
-  /<!--(?:-?>|[\s\S]*?(?:--!?>|$))|<(script|style|title|template)\b[\s\S]*?(?:<\/\1\s*>|$)|<[a-z/!?][^>]*(?:>|$)|&(#x?[0-9a-f]{1,8}|[a-z]{2,10});?|[\s\S]/giu;
-
-/** The visible characters of HTML, with character references decoded. */
-function readVisibleHtml(html: string): VisibleText {
-  const visible = new VisibleText();
-  for (const match of html.matchAll(TOKEN)) {
-    const [token, , reference] = match;
-    const isFar = match.index >= CHARACTERS_MAX && match.index <= html.length - CHARACTERS_MAX;
-    if (isFar || (token.length > 2 && token.startsWith('<'))) continue;
-    visible.add(reference === undefined ? token : decodeReference(reference), match.index, token.length);
-  }
-  return visible;
-}
-
-const GREEK =
-  'alpha beta gamma delta epsilon zeta eta theta iota kappa lambda mu nu xi omicron pi rho sigmaf sigma tau upsilon phi chi psi omega'.split(
-    ' ',
-  );
-
-function decodeReference(name: string): string {
-  if (name.startsWith('#')) {
-    const code = /^#x/i.test(name) ? Number.parseInt(name.slice(2), 16) : Number.parseInt(name.slice(1), 10);
-    return code <= 0x10ffff ? String.fromCodePoint(code) : '';
-  }
-  const greek = GREEK.indexOf(name.toLowerCase());
-  if (greek !== -1) return String.fromCharCode(0x3b1 + greek);
-  if (name === 'szlig') return 'ß';
-  // `eacute` counts as an e, whatever the accent. `nbsp` and symbols are not letters.
-  return /^([a-z])(?:uml|acute|grave|circ|tilde|ring|cedil|slash|caron)$/i.exec(name)?.[1] ?? '';
 }
