@@ -115,17 +115,11 @@ export interface TransportRules {
   readonly last: readonly ExchangeObject[];
 }
 
-export function buildTransportRules(setup: ExchangeSetup): TransportRules {
-  const { tokens, mx, choices } = setup;
-  const rule = (
-    purpose: string,
-    comment: string,
-    settings: Settings,
-    overrides: Partial<ExchangeObject> = {},
-  ): ExchangeObject => ({
-    ...createObject('TransportRule', objectName(setup, purpose), { Comments: comment, ...settings }),
-    ...overrides,
-  });
+/** The conditions for mail from inside, and the conditions and actions that route each direction to the gateway. */
+function buildRoutingSettings(
+  setup: ExchangeSetup,
+): Record<'fromInside' | 'outgoing' | 'incoming', Settings> {
+  const { tokens } = setup;
   const toGateway: Settings = {
     RouteMessageOutboundConnector: objectName(setup, 'to gateway'),
     StopRuleProcessing: true,
@@ -149,6 +143,21 @@ export function buildTransportRules(setup: ExchangeSetup): TransportRules {
     ExceptIfHeaderContainsWords: [tokens.incoming],
     ...toGateway,
   };
+  return { fromInside, outgoing, incoming };
+}
+
+export function buildTransportRules(setup: ExchangeSetup): TransportRules {
+  const { tokens, mx, choices } = setup;
+  const rule = (
+    purpose: string,
+    comment: string,
+    settings: Settings,
+    overrides: Partial<ExchangeObject> = {},
+  ): ExchangeObject => ({
+    ...createObject('TransportRule', objectName(setup, purpose), { Comments: comment, ...settings }),
+    ...overrides,
+  });
+  const { fromInside, outgoing, incoming } = buildRoutingSettings(setup);
   const returnedCondition = (direction: 'outgoing' | 'incoming'): Settings => ({
     HeaderContainsMessageHeader: CLOUD_HEADERS[direction],
     HeaderContainsWords: [tokens[direction]],

@@ -63,13 +63,45 @@ export function googleHostFields([primary = '', ...others]: readonly string[]): 
 }
 
 export function googleSteps(setup: GoogleSetup): GoogleStep[] {
-  const { name, gatewayHosts, mx, tokens, usesRelay, onlyFromGateway } = setup;
-  const host = `Sealgate ${name}`;
-  const rule = (id: 'outgoing' | 'incoming', messages: string, header: string): GoogleStep => ({
+  return [
+    hostStep(setup),
+    complianceStep(setup, 'outgoing'),
+    ...(setup.mx === 'cloud' ? [complianceStep(setup, 'incoming')] : []),
+    gatewayStep(setup),
+    ...(setup.usesRelay ? [relayStep(setup)] : []),
+  ];
+}
+
+const routeName = ({ name }: GoogleSetup): string => `Sealgate ${name}`;
+
+const describeAddresses = ({ gatewayHosts }: GoogleSetup): string =>
+  `the public addresses of ${gatewayHosts.join(', ')}`;
+
+const hostStep = (setup: GoogleSetup): GoogleStep => ({
+  id: 'host',
+  place: `${GMAIL} › Hosts › Add route`,
+  fields: [
+    valueField('Name', routeName(setup)),
+    ...googleHostFields(setup.gatewayHosts),
+    optionField('Require mail to be transmitted via a secure (TLS) connection'),
+    optionField('Require CA signed certificate'),
+    optionField('Validate certificate hostname'),
+  ],
+});
+
+const DIRECTIONS = {
+  outgoing: { messages: 'Outbound', header: CLOUD_HEADERS.fromInside },
+  incoming: { messages: 'Inbound', header: CLOUD_HEADERS.fromOutside },
+} as const;
+
+function complianceStep(setup: GoogleSetup, id: keyof typeof DIRECTIONS): GoogleStep {
+  const { messages, header } = DIRECTIONS[id];
+  const { tokens } = setup;
+  return {
     id,
     place: `${GMAIL} › Compliance › Content compliance`,
     fields: [
-      valueField('Content compliance', `${host} ${id}`),
+      valueField('Content compliance', `${routeName(setup)} ${id}`),
       optionField('Email messages to affect', messages),
       optionField('Expressions', 'If ALL of the following match the message'),
       optionField('Advanced content match', 'Full headers, Not contains text'),
@@ -79,55 +111,34 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
       optionField('If the above expressions match', 'Modify message'),
       valueField('Add custom headers: header', header),
       valueField('Add custom headers: value', tokens.proof),
-      optionField('Change route', host),
+      optionField('Change route', routeName(setup)),
       optionField('Show options: Account types to affect', 'Users, Groups and Unrecognized / Catch-all'),
     ],
-  });
-  const steps: GoogleStep[] = [
-    {
-      id: 'host',
-      place: `${GMAIL} › Hosts › Add route`,
-      fields: [
-        valueField('Name', host),
-        ...googleHostFields(gatewayHosts),
-        optionField('Require mail to be transmitted via a secure (TLS) connection'),
-        optionField('Require CA signed certificate'),
-        optionField('Validate certificate hostname'),
-      ],
-    },
-    rule('outgoing', 'Outbound', CLOUD_HEADERS.fromInside),
-    rule('incoming', 'Inbound', CLOUD_HEADERS.fromOutside),
-    {
-      id: 'gateway',
-      place: `${GMAIL} › Spam, Phishing and Malware › Inbound gateway`,
-      fields: [
-        optionField('Gateway IPs', `the public addresses of ${gatewayHosts.join(', ')}`),
-        optionField('Automatically detect external IP'),
-        optionField(
-          'Reject all mail not from gateway IPs',
-          onlyFromGateway ? 'on, when the tests have passed' : 'off',
-        ),
-        optionField('Require TLS for connections from the email gateways listed above'),
-      ],
-    },
-    {
-      id: 'relay',
-      place: `${GMAIL} › Routing › SMTP relay service`,
-      fields: [
-        // Delivery reports have no sender, and forwarded messages have an external one.
-        optionField('Allowed senders', 'Any addresses'),
-        optionField(
-          'Only accept mail from the specified IP addresses',
-          `the public addresses of ${gatewayHosts.join(', ')}`,
-        ),
-        optionField('Require SMTP Authentication'),
-        optionField('Require TLS encryption'),
-      ],
-    },
-  ];
-  const isNeeded = ({ id }: GoogleStep): boolean => {
-    if (id === 'incoming') return mx === 'cloud';
-    return id !== 'relay' || usesRelay;
   };
-  return steps.filter(isNeeded);
 }
+
+const gatewayStep = (setup: GoogleSetup): GoogleStep => ({
+  id: 'gateway',
+  place: `${GMAIL} › Spam, Phishing and Malware › Inbound gateway`,
+  fields: [
+    optionField('Gateway IPs', describeAddresses(setup)),
+    optionField('Automatically detect external IP'),
+    optionField(
+      'Reject all mail not from gateway IPs',
+      setup.onlyFromGateway ? 'on, when the tests have passed' : 'off',
+    ),
+    optionField('Require TLS for connections from the email gateways listed above'),
+  ],
+});
+
+const relayStep = (setup: GoogleSetup): GoogleStep => ({
+  id: 'relay',
+  place: `${GMAIL} › Routing › SMTP relay service`,
+  fields: [
+    // Delivery reports have no sender, and forwarded messages have an external one.
+    optionField('Allowed senders', 'Any addresses'),
+    optionField('Only accept mail from the specified IP addresses', describeAddresses(setup)),
+    optionField('Require SMTP Authentication'),
+    optionField('Require TLS encryption'),
+  ],
+});

@@ -159,7 +159,7 @@ export const cloudServerDecider: Decider<
     if (event.type === 'CloudServerRemoved') return { status: 'removed' };
     if (event.type === 'CloudServerSet') {
       const settings = cloudSettingsSchema.parse(event.settings);
-      if (state.status !== 'active') return { ...INITIAL_STATE, settings };
+      if (state.status !== 'active') return { ...NEW_SERVER, settings };
       const isSameRoute = routeKey(settings) === routeKey(state.settings);
       return { ...state, settings, passed: isSameRoute ? state.passed : {} };
     }
@@ -176,8 +176,7 @@ export const cloudServerDecider: Decider<
           : state;
       }
       case 'CloudCertificateSet': {
-        const { names } = event.certificate;
-        const isRenewed = state.certificate?.names.every((name) => names.includes(name)) ?? false;
+        const isRenewed = keepsNames(state.certificate, event.certificate.names);
         const { arrival } = state.passed;
         const arrivalOnly: KnownCloudServer['passed'] = arrival === undefined ? {} : { arrival };
         const passed = isRenewed ? state.passed : arrivalOnly;
@@ -242,7 +241,11 @@ function decideCertificate(
 export const mayUseCertificateNames = (
   { returns, certificate }: Pick<KnownCloudServer, 'returns' | 'certificate'>,
   names: readonly string[],
-): boolean => !returns || (certificate?.names.every((name) => names.includes(name)) ?? false);
+): boolean => !returns || keepsNames(certificate, names);
+
+/** Whether `names` has every name of the current certificate. False if there is none. */
+const keepsNames = (current: CloudCertificate | null, names: readonly string[]): boolean =>
+  current?.names.every((name) => names.includes(name)) ?? false;
 
 /** Why mail cannot be returned to the server yet, or null if it can. */
 export function findReturnBlocker({
@@ -258,7 +261,7 @@ export function findReturnBlocker({
 
 const pickTokenFields = ({ digest, sealed }: CloudToken): CloudToken => ({ digest, sealed });
 
-const INITIAL_STATE: Omit<KnownCloudServer, 'settings'> = {
+const NEW_SERVER: Omit<KnownCloudServer, 'settings'> = {
   status: 'active',
   words: {},
   certificate: null,
