@@ -66,16 +66,9 @@ const noAuthor = (missingReason: Reason): Author => ({ address: null, missingRea
 export function resolveAuthor(claim: AuthorClaim, mailFrom: string | null, users: LocalUsers): Author {
   const author = resolveClaimedAuthor(claim, mailFrom, users);
   const { from, sentBy, hasCalendar } = claim;
+  if (!hasCalendar || from === null || sentBy === null) return author;
   // A Sender outside our domains is a calendar service, such as Google's, that sends for the user in From.
-  if (
-    !hasCalendar ||
-    from === null ||
-    sentBy === null ||
-    !users.isInternal(sentBy) ||
-    isSameAddress(sentBy, from)
-  )
-    return author;
-  if (author.address !== from) return author;
+  if (!users.isInternal(sentBy) || isSameAddress(sentBy, from) || author.address !== from) return author;
   const isEnvelopeSender = mailFrom !== null && isSameAddress(sentBy, mailFrom);
   return isEnvelopeSender ? authoredBy(mailFrom) : noAuthor(reason('cause.forwardedMeeting'));
 }

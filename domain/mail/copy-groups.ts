@@ -66,7 +66,7 @@ export function groupCopies(
     const key = JSON.stringify([
       pass,
       versionIds.get(version),
-      groupKey(mail, reader, copy),
+      protectionKey(mail, reader, copy),
       usesSmime(copy) ? traits.algorithms(reader) : '',
       showsStatus(copy, version) ? traits.language(reader) : '',
       traits.organisation(plan.recipient),
@@ -157,7 +157,8 @@ function createUndecryptedMapper(mail: PlannedMail): (version: MessageVersion) =
   };
 }
 
-function groupKey(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
+/** Equal for copies that are protected alike and may share a ciphertext. */
+function protectionKey(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
   const { deliverTo, ...rest } = copy;
   const redirectTarget = deliverTo === recipient && copy.protectFor === undefined ? '' : deliverTo;
   const encrypt = contentEncryption(copy.protection.encrypt);

@@ -88,7 +88,7 @@ export function buildStrippedMessage(
       return buildReport(
         'delivery-status',
         deliveryStatusPart(message, options.reportingMta),
-        ...returnedHeaderPart(message, canQuote),
+        ...returnedHeaderPart(message, stripping),
       );
     case 'receipt':
       return buildReport('disposition-notification', dispositionPart(message));
@@ -207,7 +207,10 @@ function textPart(text: string): Chunks {
 }
 
 /** Both fields name the same address, so that an internal alias or forwarding address stays private. */
-function recipientFields(address: string, isOriginal = false): Uint8Array[] {
+function recipientFields(
+  address: string,
+  { isOriginal }: Pick<ReportedRecipient, 'isOriginal'>,
+): Uint8Array[] {
   const names = isOriginal ? ['Original-Recipient', 'Final-Recipient'] : ['Final-Recipient'];
   return names.map((name) => statusField(name, formatTypedAddress(`rfc822;${address}`)));
 }
@@ -221,17 +224,21 @@ function deliveryStatusPart(
     statusField('Reporting-MTA', `dns; ${reportingMta}`),
     ...recipients.flatMap(({ address, isOriginal, action, status }) => [
       asciiBytes('\r\n'),
-      ...recipientFields(address, isOriginal),
+      ...recipientFields(address, { isOriginal }),
       statusField('Action', action),
       statusField('Status', status),
     ]),
   ]);
 }
 
-function returnedHeaderPart({ originalId, originalSubject }: AutomaticMessage, canQuote: boolean): Chunks[] {
+function returnedHeaderPart(
+  { originalId, originalSubject }: AutomaticMessage,
+  stripping: Stripping,
+): Chunks[] {
+  const quotesSubject = stripping === 'quotes' && originalSubject !== '';
   const fields = [
     ...(originalId === null ? [] : [statusField('Message-ID', originalId)]),
-    ...(canQuote && originalSubject !== '' ? [textField('Subject', truncateSubject(originalSubject))] : []),
+    ...(quotesSubject ? [textField('Subject', truncateSubject(originalSubject))] : []),
   ];
   return fields.length === 0
     ? []
@@ -241,7 +248,7 @@ function returnedHeaderPart({ originalId, originalSubject }: AutomaticMessage, c
 function dispositionPart(receipt: Extract<AutomaticMessage, { kind: 'receipt' }>): Chunks {
   const { recipient, originalId, mode, disposition } = receipt;
   return entityChunks(structuredField('Content-Type', 'message/disposition-notification'), [
-    ...recipientFields(recipient, receipt.isOriginal),
+    ...recipientFields(recipient, receipt),
     ...(originalId === null ? [] : [statusField('Original-Message-ID', originalId)]),
     statusField('Disposition', `${mode}; ${disposition}`),
   ]);

@@ -73,11 +73,8 @@ export const isDistinctive = (letters: number, words: number): boolean =>
 export function listCandidates(subjects: readonly string[]): string[] | null {
   if (subjects.join('').length > SUBJECTS_CHARS_MAX) return null;
   const candidates = new Set<string>();
-  for (const text of new Set(
-    subjects
-      .flatMap((subject) => [subject, spellOutUmlauts(subject), toAscii(subject)])
-      .flatMap(listVariants),
-  )) {
+  const forms = subjects.flatMap((subject) => [subject, spellOutUmlauts(subject), toAscii(subject)]);
+  for (const text of new Set(forms.flatMap(listVariants))) {
     for (const run of listRuns(text)) {
       candidates.add(run);
       if (candidates.size > CANDIDATES_MAX) return null;

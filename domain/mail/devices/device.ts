@@ -83,6 +83,7 @@ export type Device = { readonly status: 'absent' | 'removed' } | KnownDevice;
 /** The name is typed on printer panels and appears in traces. */
 const NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 const VERIFIER = /^SCRAM-SHA-256\$\d{4,7}:[A-Za-z0-9+/]{16,}={0,2}\$[A-Za-z0-9+/]{43}=:[A-Za-z0-9+/]{43}=$/;
+const HOST_NAME = /^[a-z0-9]([a-z0-9._-]{0,251}[a-z0-9])?$/;
 /** Cloud providers present one certificate for all their customers, so trusting it would make all of them internal. */
 const SHARED_NAME =
   /(?:^|\.)(?:outlook\.com|office365\.us|outlook\.cn|google\.com|gmail\.com|googlemail\.com|amazonses\.com)$/;
@@ -207,9 +208,7 @@ function normalizeCertificate(certificate: DeviceCertificate): DeviceCertificate
   const name = certificate.name.toLowerCase();
   const isValidCa =
     certificate.authority === 'public' || certificate.authority.startsWith('-----BEGIN CERTIFICATE-----');
-  return isValidCa && /^[a-z0-9]([a-z0-9._-]{0,251}[a-z0-9])?$/.test(name)
-    ? { by: 'name', name, authority: certificate.authority }
-    : null;
+  return isValidCa && HOST_NAME.test(name) ? { by: 'name', name, authority: certificate.authority } : null;
 }
 
 /** Compares field by field, because stored certificates have a different key order in JSON. */
@@ -221,7 +220,7 @@ const hasCertificate = ({ certificates }: KnownDevice, certificate: DeviceCertif
   certificates.some((other) => isSameCertificate(other, certificate));
 
 /** An address pattern as in rules: `scan@example.org`, `example.org`, `*`. */
-const pattern = z
+const senderSchema = z
   .string()
   .trim()
   .min(1)
@@ -232,14 +231,14 @@ const pattern = z
     FIELD_MESSAGES.addressDomainOrAny,
   );
 
-const range = z.string().regex(/^[0-9a-f.:]{2,45}(\/\d{1,3})?$/i, FIELD_MESSAGES.ipRange);
+const peerSchema = z.string().regex(/^[0-9a-f.:]{2,45}(\/\d{1,3})?$/i, FIELD_MESSAGES.ipRange);
 
 /** A device's settings: which senders it may use, from where, how much it may send and until when. */
 export const deviceSettingsSchema = z.strictObject({
   /** Both MAIL FROM and From must match one of these. */
-  senders: z.array(pattern).min(1).max(SENDERS_MAX),
+  senders: z.array(senderSchema).min(1).max(SENDERS_MAX),
   /** The addresses that it may connect from; empty allows any. */
-  peers: z.array(range).max(PEERS_MAX).default([]),
+  peers: z.array(peerSchema).max(PEERS_MAX).default([]),
   /** The client address alone authenticates the device, on internal-only listeners. */
   byAddress: z.boolean().default(false),
   /** The limit per gateway; null means unlimited. */

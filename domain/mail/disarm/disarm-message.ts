@@ -32,6 +32,7 @@ export const isActiveContent = (type: string): boolean =>
 const ORIGINALS_OCTETS_MAX = 8 * HTML_OCTETS_MAX;
 /** Reserved for the multipart around the originals, and for attachments added by later stages. */
 const PARTS_RESERVED = 10;
+const FILE_NAME_CHARS_MAX = 200;
 
 export interface DisarmedMessage {
   readonly chunks: Iterable<Uint8Array>;
@@ -40,6 +41,17 @@ export interface DisarmedMessage {
   /** The reader sees something other than what the sender wrote. */
   readonly isAltered: boolean;
 }
+
+/** How a rewritten part is declared. `suffix` is appended to its file name. */
+interface PartForm {
+  readonly type: string;
+  readonly charset: string | null;
+  readonly suffix: string;
+}
+
+const AS_DISARMED_HTML: PartForm = { type: 'text/html', charset: 'utf-8', suffix: '' };
+/** With this extension, the file also opens as text when saved. */
+const AS_TEXT_FILE: PartForm = { type: 'application/octet-stream', charset: null, suffix: '.txt' };
 
 type PartRewrite = readonly [part: MimeEntity, chunks: () => Iterable<Uint8Array>];
 
@@ -67,10 +79,10 @@ export function disarmMessage(
       const html = utf8Bytes(disarmHtml(decodePartText(original, part), imageIds));
       if (isDisarmed(part, original, html)) continue;
       originals.add(part, original);
-      rewrites.push([part, () => encodePart(buildPartHeader(part, 'text/html', 'utf-8', ''), [html])]);
+      rewrites.push([part, () => encodePart(buildPartHeader(part, AS_DISARMED_HTML), [html])]);
       isAltered = true;
     } else if (!XML.test(type) || rendersAsPage(octets, part)) {
-      const header = buildPartHeader(part, 'application/octet-stream', null, '.txt'); // With this extension, it also opens as text when saved.
+      const header = buildPartHeader(part, AS_TEXT_FILE);
       rewrites.push([part, () => encodePart(header, decodedBody(octets, part))]);
       isAltered = true;
     } else rewrites.push([part, () => asAttachment(octets, part)]);
@@ -128,8 +140,7 @@ const isEncodedComposite = ({ children, defects }: MimeEntity): boolean =>
 /** An attached message in base64 is a leaf of the tree, but mail clients decode it and show its HTML. */
 function hidesMarkup(octets: Octets, part: MimeEntity): boolean {
   if (!isEncodedComposite(part)) return false;
-  if (!part.contentType.value.startsWith('message/') || part.end - part.bodyStart > ORIGINALS_OCTETS_MAX)
-    return true;
+  if (!part.contentType.value.startsWith('message/') || bodyOctets(part) > ORIGINALS_OCTETS_MAX) return true;
   const inner = parseMime(toOctets(concatChunks(decodedBody(octets, part))));
   return (
     inner.kind === 'failed' ||
@@ -143,17 +154,22 @@ function hidesMarkup(octets: Octets, part: MimeEntity): boolean {
 const XML = /^(?:text|application)\/xml$/;
 
 /** Whether the part is already disarmed, as happens when it was decrypted separately. */
-const isDisarmed = (
+function isDisarmed(
   { contentType, header, encoding }: MimeEntity,
   original: Uint8Array,
   html: Uint8Array,
-): boolean =>
-  contentType.value === 'text/html' &&
-  contentType.parameters.get('charset') === 'utf-8' &&
-  header.fields.filter(({ key }) => key === 'content-type' || key === 'content-transfer-encoding').length ===
-    2 &&
-  encoding === 'base64' &&
-  Buffer.compare(original, html) === 0;
+): boolean {
+  const formatFields = header.fields.filter(
+    ({ key }) => key === 'content-type' || key === 'content-transfer-encoding',
+  );
+  return (
+    contentType.value === 'text/html' &&
+    contentType.parameters.get('charset') === 'utf-8' &&
+    formatFields.length === 2 && // Neither field is repeated.
+    encoding === 'base64' &&
+    Buffer.compare(original, html) === 0
+  );
+}
 
 /** HTML also refers to an image by its Content-Location (RFC 2557), and Outlook ignores the case of a Content-ID. */
 function collectImageIds(entities: readonly MimeEntity[]): Map<string, string> {
@@ -174,7 +190,8 @@ function collectImageIds(entities: readonly MimeEntity[]): Map<string, string> {
 function originalFile(part: MimeEntity, octets: Uint8Array, index: number): SmallFile {
   const extension = part.children.length > 0 ? 'eml' : 'html';
   const name =
-    getFileName(part).slice(0, 200) || `original${index === 0 ? '' : `-${index + 1}`}.${extension}`;
+    getFileName(part).slice(0, FILE_NAME_CHARS_MAX) ||
+    `original${index === 0 ? '' : `-${index + 1}`}.${extension}`;
   const charset = part.contentType.parameters.get('charset');
   return { name: `${name}.txt`, mediaType: 'text/plain', charset, octets };
 }
@@ -203,7 +220,7 @@ function* asAttachment(octets: Octets, part: MimeEntity): Generator<Uint8Array> 
 }
 
 /** Keeps the part's file name and appends `suffix`. HTML that was shown inline stays inline. */
-function buildPartHeader(part: MimeEntity, type: string, charset: string | null, suffix: string): Uint8Array {
+function buildPartHeader(part: MimeEntity, { type, charset, suffix }: PartForm): Uint8Array {
   const replaced = ['content-type', 'content-transfer-encoding', 'content-disposition'];
   const otherFields = part.header.fields
     .filter((field) => !replaced.includes(field.key))
@@ -237,7 +254,7 @@ const attachmentDisposition = (name: string): Uint8Array =>
  * style sheet, or entities that could expand to either.
  */
 function rendersAsPage(octets: Octets, part: MimeEntity): boolean {
-  if (part.end - part.bodyStart > HTML_OCTETS_MAX) return true;
+  if (bodyOctets(part) > HTML_OCTETS_MAX) return true;
   const text = decodePartText(concatChunks(decodedBody(octets, part)), part).replaceAll('\0', ''); // Handles undeclared UTF-16.
   return /xhtml|\/svg|<\?xml-stylesheet|<!(?:doctype|entity)|xmlns[^=>]{0,99}=\s*["'][^"']*&/i.test(text);
 }

@@ -7,7 +7,14 @@
  */
 
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 
 export const dkimStream = (domain: string): string => `dkim/${domain}`;
 
@@ -63,23 +70,9 @@ export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusa
         ? accept({ type: 'DkimSigningStopped', at })
         : accept();
     }
+    if (command.type === 'CreateDkimKeys') return decideCreation(command, keySets);
     const { name } = command;
     const existing = keySets.find((keySet) => keySet.name === name);
-    if (command.type === 'CreateDkimKeys') {
-      const keys = command.keys.map(({ algorithm, selector, keyId, publicKey }) => ({
-        algorithm,
-        selector,
-        keyId,
-        publicKey,
-      }));
-      if (keys.length === 0 || !keys.every(({ selector }) => SELECTOR.test(selector)))
-        return refuse('malformed');
-      // Never reuse a selector, or a signature by the old key would be verified against the new one (RFC 6376 §3.1).
-      const used = new Set(keySets.flatMap((keySet) => keySet.keys.map(({ selector }) => selector)));
-      if (existing || keys.some(({ selector }) => used.has(selector))) return refuse('already-known');
-      if (keySets.some(({ status }) => status === 'new')) return refuse('others-wait');
-      return accept({ type: 'DkimKeysMade', name, keys, at });
-    }
     if (!existing) return refuse('unknown');
     if (command.type === 'RevokeDkimKeys') {
       return existing.status === 'revoked' ? accept() : accept({ type: 'DkimKeysRevoked', name, at });
@@ -108,3 +101,23 @@ export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusa
     }
   },
 };
+
+function decideCreation(
+  command: Extract<DkimCommand, { type: 'CreateDkimKeys' }>,
+  keySets: DomainDkim,
+): Decision<DkimEvent, DkimRefusal> {
+  const { name, at } = command;
+  const keys = command.keys.map(({ algorithm, selector, keyId, publicKey }) => ({
+    algorithm,
+    selector,
+    keyId,
+    publicKey,
+  }));
+  if (keys.length === 0 || !keys.every(({ selector }) => SELECTOR.test(selector))) return refuse('malformed');
+  if (keySets.some((keySet) => keySet.name === name)) return refuse('already-known');
+  // Never reuse a selector, or a signature by the old key would be verified against the new one (RFC 6376 §3.1).
+  const used = new Set(keySets.flatMap((keySet) => keySet.keys.map(({ selector }) => selector)));
+  if (keys.some(({ selector }) => used.has(selector))) return refuse('already-known');
+  if (keySets.some(({ status }) => status === 'new')) return refuse('others-wait');
+  return accept({ type: 'DkimKeysMade', name, keys, at });
+}

@@ -49,23 +49,12 @@ export function restoreHeader(
   const inner = scheme === null ? [] : payload.header.fields.filter(isRestored);
   const fromMismatch = inner.length === 0 ? null : findFromMismatch(outer, inner);
   const isFromTrusted = fromMismatch === null || isSigner(fromMismatch.inner, signerAddresses);
-  const restoredFields = inner.filter(
-    (field) => isFromTrusted || (field.key !== 'from' && field.key !== 'sender'),
-  );
+  const restoredFields = inner.filter((field) => isFromTrusted || !isOrigin(field));
   const replaced = new Set(restoredFields.map((field) => field.key));
   const hasSubject = replaced.has('subject');
   // Exchange derives Thread-Topic from the outer subject, and Outlook would put all hidden subjects into one conversation.
   if (hasSubject && decodeSubject(outer) !== decodeSubject(payload.header)) replaced.add('thread-topic');
-  const retained = outer.fields.filter((field) => {
-    if (isContentField(field) || field.key === 'hp-outer') return false;
-    if (isTrace(field.key) || isStructural(field.key)) return true;
-    if (replaced.has(field.key)) return false;
-    // RFC 9788 §4.2: a field that the sender did not protect was added in transit, and is not shown as the sender's. A
-    // message always needs a From, so the outer one is kept if there is no trusted inner one.
-    const isOrigin = field.key === 'from' || field.key === 'sender';
-    const isComplete = scheme === 'hp' || scheme === 'wrapped';
-    return !isComplete || !isUserFacing(field.key) || (isOrigin && !(isFromTrusted && replaced.has('from')));
-  });
+  const retained = outer.fields.filter((field) => isOuterFieldRetained(field, replaced, scheme));
   const hasVersion = retained.some((field) => field.key === 'mime-version');
   const fields = Buffer.concat([
     ...retained.map(terminatedField),
@@ -75,6 +64,23 @@ export function restoreHeader(
   ]);
   const confidential = findConfidentialFields(outer, inner);
   return { fields, payload, scheme, hasSubject, confidential, fromMismatch };
+}
+
+const isOrigin = ({ key }: HeaderField): boolean => key === 'from' || key === 'sender';
+
+/** `replaced` has the names of the fields that the protected header supplies. */
+function isOuterFieldRetained(
+  field: HeaderField,
+  replaced: ReadonlySet<string>,
+  scheme: RestoredHeader['scheme'],
+): boolean {
+  if (isContentField(field) || field.key === 'hp-outer') return false;
+  if (isTrace(field.key) || isStructural(field.key)) return true;
+  if (replaced.has(field.key)) return false;
+  // RFC 9788 §4.2: a field that the sender did not protect was added in transit, and is not shown as the sender's. A
+  // message always needs a From, so the outer one is kept if there is no trusted inner one.
+  const isComplete = scheme === 'hp' || scheme === 'wrapped';
+  return !isComplete || !isUserFacing(field.key) || (isOrigin(field) && !replaced.has('from'));
 }
 
 /** Autocrypt-Gossip counts only inside encryption, and its keys could exceed a mail server's header limit. */
@@ -137,10 +143,10 @@ function findConfidentialFields(outer: Header, inner: readonly HeaderField[]): s
 export function contentFieldsWithoutHp(payload: MimeEntity): Uint8Array[] {
   const { value, parameters } = payload.contentType;
   const hasHpParameters = parameters.has('hp') || parameters.has('protected-headers');
-  let isFirst = true;
-  return payload.header.fields.filter(isContentField).map((field) => {
-    if (!hasHpParameters || field.key !== 'content-type' || !isFirst) return terminatedField(field);
-    isFirst = false;
+  const fields = payload.header.fields.filter(isContentField);
+  const typeIndex = fields.findIndex(({ key }) => key === 'content-type');
+  return fields.map((field, index) => {
+    if (!hasHpParameters || index !== typeIndex) return terminatedField(field);
     const retained = [...parameters].filter(([name]) => name !== 'hp' && name !== 'protected-headers');
     return structuredField(field.name, formatParameterised(value, retained));
   });

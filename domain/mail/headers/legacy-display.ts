@@ -35,6 +35,8 @@ const HTML_CLASS = 'header-protection-legacy-display';
 const UTF8_BOM = '\xef\xbb\xbf';
 /** The charsets of mail in which ASCII text has other bytes. */
 const NON_ASCII_CHARSET = /utf[-_]?(?:7|16|32)|ucs|^unicode|^hz/i;
+/** Empty, or only `[...]` after any reply prefixes: a client that never showed the subject replies with the placeholder. */
+const PLACEHOLDER_SUBJECT = /^(?:\p{L}{1,6} ?: ?){0,20}(?:\[\.\.\.\])?$/u;
 
 /** The decoded body of a text part. */
 interface RawText {
@@ -47,15 +49,14 @@ interface RawText {
 /** Returns null if there is no subject to show, or no place for it. `boundary` is for a message without an editable text. */
 export function addLegacyDisplay(octets: Octets, root: MimeEntity, boundary: string): Octets | null {
   const subject = decodeSubject(root.header);
-  // Empty, or only `[...]` after any reply prefixes: a client that never showed the subject replies with the placeholder.
-  if (/^(?:\p{L}{1,6} ?: ?){0,20}(?:\[\.\.\.\])?$/u.test(subject) && !subject.endsWith(':')) return null;
+  if (PLACEHOLDER_SUBJECT.test(subject) && !subject.endsWith(':')) return null;
   const line = `Subject: ${subject}`;
   const parts = findOpeningTexts(octets, root);
   const replacements = parts.flatMap((part): Replacement[] => {
     const text = readText(octets, part, { needsUtf8: !isHtml(part) && !isAscii(line) });
     if (text === null) return [];
     const bytes = isHtml(part) ? insertIntoHtml(text.bytes, line) : insertIntoText(text.bytes, line);
-    return [writeText(part, { ...text, bytes }, true)];
+    return [writeText(part, { ...text, bytes }, { hasElement: true })];
   });
   const isComplete = parts.length > 0 && replacements.length === parts.length;
   if (!isComplete && canWrap(octets, root)) return wrapWithElement(octets, root, line, boundary);
@@ -66,16 +67,14 @@ export function addLegacyDisplay(octets: Octets, root: MimeEntity, boundary: str
 export function removeLegacyDisplay(octets: Octets, root: MimeEntity): Octets | null {
   const replacements: Replacement[] = [];
   for (const part of findOpeningTexts(octets, root)) {
-    const text =
-      part.contentType.parameters.get(PARAMETER) === '1'
-        ? readText(octets, part, { needsUtf8: false })
-        : null;
+    if (part.contentType.parameters.get(PARAMETER) !== '1') continue;
+    const text = readText(octets, part, { needsUtf8: false });
     if (text === null) continue;
     const bytes = isHtml(part) ? removeFromHtml(text.bytes) : removeFromText(text.bytes);
     const [first, content, ...others] = root.children;
     const isWrapper = root.contentType.value === 'multipart/mixed' && part === first && others.length === 0;
     if (bytes === '' && isWrapper && content) return unwrapContent(octets, root, content);
-    replacements.push(writeText(part, { ...text, bytes }, false));
+    replacements.push(writeText(part, { ...text, bytes }, { hasElement: false }));
   }
   return replacements.length > 0 ? octetsWithReplacements(octets, root, replacements) : null;
 }
@@ -101,7 +100,11 @@ function readText(octets: Octets, part: MimeEntity, { needsUtf8 }: { needsUtf8: 
   return { bytes: latin1Text(utf8Bytes(text)), charset: 'utf-8' };
 }
 
-function writeText(part: MimeEntity, { bytes, charset }: RawText, hasElement: boolean): Replacement {
+function writeText(
+  part: MimeEntity,
+  { bytes, charset }: RawText,
+  { hasElement }: { hasElement: boolean },
+): Replacement {
   const parameters = new Map(part.contentType.parameters);
   if (charset !== '') parameters.set('charset', charset);
   if (hasElement) parameters.set(PARAMETER, '1');

@@ -89,20 +89,20 @@ function readMarkers(text: string, { allowsLabels }: { allowsLabels: boolean }):
   );
 }
 
+const isWarning = (word: string): boolean => WARNING_WORDS.has(word.toLowerCase());
+const isFiller = (word: string): boolean => FILLER_WORDS.has(word.toLowerCase());
+const isScore = (word: string): boolean => /^\d/.test(word);
+
 /** Keeps the form of a marker that has only known words, because the recipient's filters may match it. */
 function toWarning(candidate: string): string[] {
   const words = candidate.match(WORD) ?? [];
-  if (!words.some((word) => WARNING_WORDS.has(word.toLowerCase()))) return [];
-  const known = words.filter(
-    (word) =>
-      /^\d/.test(word) || WARNING_WORDS.has(word.toLowerCase()) || FILLER_WORDS.has(word.toLowerCase()),
-  );
+  const warnings = new Set(words.filter(isWarning));
+  if (warnings.size === 0) return [];
   const isPlain =
-    known.length === words.length &&
+    words.every((word) => isScore(word) || isWarning(word) || isFiller(word)) &&
     candidate.length <= MARKER_CHARACTERS_MAX &&
-    known.filter((word) => /^\d/.test(word)).length <= 1 &&
+    words.filter(isScore).length <= 1 &&
     /^[[\](){}<>*:=!?, -]*$/.test(candidate.replace(WORD, ''));
   if (isPlain) return [candidate];
-  const warnings = new Set(words.filter((word) => WARNING_WORDS.has(word.toLowerCase())));
   return [`[${[...warnings].slice(0, MARKERS_MAX).join(' ')}]`];
 }

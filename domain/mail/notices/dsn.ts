@@ -76,12 +76,19 @@ interface DsnInput {
   readonly customText?: Partial<Record<Language, NoticeText>> | undefined;
 }
 
+const SUBJECT_CHARACTERS_MAX = 200;
+const REASON_CHARACTERS_MAX = 500;
+/** RFC 5322 §2.1.1. */
+const LINE_OCTETS_MAX = 998;
+/** Leaves room on the line for the field's name. */
+const STATUS_VALUE_CHARACTERS_MAX = 900;
+
 /** Reports are small, so all chunks are built at once. */
 export function buildDsn(input: DsnInput): Uint8Array[] {
   const languages = input.languages ?? reportLanguages(undefined);
   const encoding = input.content && detectTransferEncoding(input.content);
   const from = `MAILER-DAEMON@${input.fromDomain ?? input.reportingMta}`;
-  const { subject, toEntity } = humanReadablePart(input, from, languages, Boolean(encoding));
+  const { subject, toEntity } = humanReadablePart(input, from, { languages, hasContent: Boolean(encoding) });
   const fields: Uint8Array[] = [
     structuredField('Date', formatHeaderDate(input.nowMs)),
     structuredField('From', `Mail Delivery System <${from}>`),
@@ -102,7 +109,9 @@ export function buildDsn(input: DsnInput): Uint8Array[] {
         input.content,
       ]),
     );
-  } else if (input.original !== null) parts.push(originalPart(input.original, input.wasDecrypted === true));
+  } else if (input.original !== null) {
+    parts.push(originalPart(input.original, input.wasDecrypted ? QUOTED_WHEN_DECRYPTED : QUOTED_AS_RECEIVED));
+  }
   const type = 'multipart/report; report-type=delivery-status';
   return [...multipart(Buffer.concat(fields), type, input.boundary, parts)];
 }
@@ -110,11 +119,9 @@ export function buildDsn(input: DsnInput): Uint8Array[] {
 /** Null for binary content, which message/rfc822 cannot carry over every hop (RFC 2046 §5.2.1). */
 function detectTransferEncoding(content: Uint8Array): '7bit' | '8bit' | null {
   const text = latin1Text(content);
-  if (text.split('\r\n').some((line) => line.length > 998 || /[\0\r\n]/.test(line))) return null;
+  if (text.split('\r\n').some((line) => line.length > LINE_OCTETS_MAX || /[\0\r\n]/.test(line))) return null;
   return isAscii(text) ? '7bit' : '8bit';
 }
-
-const SUBJECT_CHARACTERS_MAX = 200;
 
 /** Empty if the report must not disclose the subject. */
 const quotableSubject = ({ original, wasDecrypted }: DsnInput): string =>
@@ -132,8 +139,7 @@ export function referenceFields(original: Header | null): Uint8Array[] {
 function humanReadablePart(
   input: DsnInput,
   from: string,
-  languages: readonly Language[],
-  hasContent: boolean,
+  { languages, hasContent }: { readonly languages: readonly Language[]; readonly hasContent: boolean },
 ): ReturnType<typeof buildNoticeBody> {
   const { kind, sender: to, fromDomain = input.reportingMta } = input;
   const [language = 'en'] = languages;
@@ -176,7 +182,7 @@ export function reportText(input: ReportTextInput): NoticeText {
   const t = reportTexts(language);
   const title = t(`kinds.${kind}.subject`);
   const lines = recipients.map(({ address, text, status }) => {
-    const reason = toSingleLine(typeof text === 'string' ? text : text[language], 500);
+    const reason = toSingleLine(typeof text === 'string' ? text : text[language], REASON_CHARACTERS_MAX);
     // A server's reply usually has the status code already.
     const hasStatus = reason.split(/[ -]/).includes(status);
     return `  ${address}\n    ${hasStatus ? reason : `${reason} (${status})`}`;
@@ -217,7 +223,7 @@ function statusPart(input: DsnInput): Iterable<Uint8Array> {
 
 /** Forces untrusted text (a reply, an ORCPT) into one printable ASCII line, because building a report must never fail. */
 export const statusField = (name: string, value: string): Uint8Array =>
-  structuredField(name, toSingleLine(value, 900).replace(/[^\x20-\x7e]/g, '?'));
+  structuredField(name, toSingleLine(value, STATUS_VALUE_CHARACTERS_MAX).replace(/[^\x20-\x7e]/g, '?'));
 
 function toSingleLine(text: string, charactersMax: number): string {
   return text
@@ -248,8 +254,7 @@ const QUOTED_FIELD_CHARACTERS_MAX = 2_000;
 const QUOTED_LINE_OCTETS = 78;
 
 /** RFC 6522 §4 */
-function originalPart(original: Header, isDecrypted: boolean): Iterable<Uint8Array> {
-  const quoted = isDecrypted ? QUOTED_WHEN_DECRYPTED : QUOTED_AS_RECEIVED;
+function originalPart(original: Header, quoted: readonly string[]): Iterable<Uint8Array> {
   const fields = original.fields.filter((field) => quoted.includes(field.key)).map(quotedField);
   return entityChunks(structuredField('Content-Type', 'text/rfc822-headers'), fields);
 }

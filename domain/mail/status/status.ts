@@ -151,10 +151,12 @@ function formatStatusLine(token: string, verdict: Verdict, spoolId: string): str
 const timeStampToken = (stamp: TimeStampReport): string =>
   stamp.outcome === 'valid' ? new Date(stamp.atMs).toISOString() : stamp.outcome;
 
+const TOKEN_CHARACTERS_MAX = 300;
+
 /** Percent-encodes characters that could end the token or the line. */
 const asToken = (text: string): string =>
   text
-    .slice(0, 300)
+    .slice(0, TOKEN_CHARACTERS_MAX)
     .replace(/[^\w.@+:/-]+/g, (unsafe) =>
       Buffer.from(unsafe).toString('hex').toUpperCase().replace(/../g, '%$&'),
     );
@@ -171,10 +173,9 @@ function buildMacInput(line: string, report: string, { fields }: Header): Uint8A
  * back. `mac` is the same as for `buildStatusEdits`.
  */
 export async function hasGatewayStatus(header: Header, mac: StatusInput['mac']): Promise<boolean> {
-  const [status, report] = ['x-sealgate-status', 'x-sealgate-report'].map((name) =>
-    fieldsNamed(header, name),
-  );
-  if (status?.length !== 1 || report?.length !== 1) return false;
+  const status = fieldsNamed(header, 'x-sealgate-status');
+  const report = fieldsNamed(header, 'x-sealgate-report');
+  if (status.length !== 1 || report.length !== 1) return false;
   const [, line, receivedMac] =
     /^(v=1; .*); mac=([A-Za-z0-9+/]+=*)$/.exec(collapseWhitespace(status[0]!.value)) ?? [];
   if (line === undefined || receivedMac === undefined) return false;

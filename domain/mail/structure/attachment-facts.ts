@@ -87,12 +87,17 @@ function scanEntity(scan: Scan, entity: MimeEntity, context: PartContext): Attac
     return inner ? [file, ...inner.map((innerFile) => ({ ...innerFile, isInside: true }))] : [opaque];
   }
   const embedded = findEmbeddedFiles(scan.octets, entity);
-  if (!isShownAsFile(entity, context)) return embedded;
+  return isShownAsFile(entity, context) ? [file, ...listAliases(entity, file), ...embedded] : embedded;
+}
+
+/** The other names and types under which a mail client might show the file. */
+function listAliases(entity: MimeEntity, file: AttachmentFacts): AttachmentFacts[] {
+  const { type } = file;
   const renamed = alternativeNames(entity, file.name).map((name) => ({ name, type, isInside: true }));
   const retyped = [file, ...renamed]
     .map(({ name }) => ({ name, type: documentType(name) ?? type, isInside: true }))
     .filter((candidate) => candidate.type !== type);
-  return [file, ...renamed, ...retyped, ...embedded];
+  return [...renamed, ...retyped];
 }
 
 /** Fragments (RFC 2046 §5.2.2), multiparts without readable parts, and encodings that hide the name of their file. */

@@ -4,6 +4,9 @@ import { ByteReader, expectContent, tryParse } from './byte-reader.ts';
 
 const TAG = { integer: 0x02, octets: 0x04, oid: 0x06, sequence: 0x30, set: 0x31, context0: 0xa0 } as const;
 const CONSTRUCTED = 0x20;
+/** Added to the number of length bytes that follow. With none, the length is indefinite. */
+const LONG_FORM = 0x80;
+const LENGTH_BYTES_MAX = 6;
 // The object identifiers of the content types, DER-encoded and in hex.
 const SIGNED_DATA = '2a864886f70d010702';
 const ENVELOPED_DATA = '2a864886f70d010703';
@@ -79,13 +82,12 @@ function readElementHeader(reader: ByteReader, expectedTag?: number): Element {
   const tag = reader.readByte();
   expectContent(expectedTag === undefined || tag === expectedTag);
   const first = reader.readByte();
-  if (first === 0x80) {
+  if (first === LONG_FORM) {
     expectContent((tag & CONSTRUCTED) !== 0);
     return { tag, end: null };
   }
-  expectContent(first <= 0x86); // At most six length bytes.
-
-  const length = first < 0x80 ? first : reader.readInteger(first - 0x80);
+  expectContent(first <= LONG_FORM + LENGTH_BYTES_MAX);
+  const length = first < LONG_FORM ? first : reader.readInteger(first - LONG_FORM);
   return { tag, end: reader.position + length };
 }
 

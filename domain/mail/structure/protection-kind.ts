@@ -83,11 +83,12 @@ function pkcs7Kind(smimeType: string): DetectedProtection['kind'] {
 
 /** Enough for the object identifier at the start of a CMS message (RFC 5652 §3), after at most two tags and their lengths. */
 const CMS_HEAD_BYTES = 40;
+/** By the DER encoding of the content type. */
 const CMS_KINDS: readonly (readonly [string, DetectedProtection['kind']])[] = [
-  ['06092a864886f70d010702', 'signed'],
-  ['06092a864886f70d010703', 'encrypted'],
-  ['060b2a864886f70d0109100117', 'encrypted'],
-  ['060b2a864886f70d0109100109', 'compressed'],
+  ['06092a864886f70d010702', 'signed'], // id-signedData
+  ['06092a864886f70d010703', 'encrypted'], // id-envelopedData
+  ['060b2a864886f70d0109100117', 'encrypted'], // id-ct-authEnvelopedData
+  ['060b2a864886f70d0109100109', 'compressed'], // id-ct-compressedData
 ];
 
 /** Inspects the first bytes of the content, because the `smime-type` parameter can be missing or wrong. */

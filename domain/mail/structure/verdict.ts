@@ -161,11 +161,29 @@ export function computeVerdict(
   unprocessed: readonly UnprocessedContent[] = [],
 ): Verdict {
   const signed = layers.filter((layer) => layer.kind === 'signed');
-  const trustedOutcome = (['valid', 'gateway'] as const).find((outcome) =>
-    signed.some((layer) => layer.outcome === outcome && layer.whole),
-  );
   const trusted =
-    trustedOutcome && signed.findLast((layer) => layer.outcome === trustedOutcome && layer.whole);
+    signed.findLast((layer) => layer.outcome === 'valid' && layer.whole) ??
+    signed.findLast((layer) => layer.outcome === 'gateway' && layer.whole);
+  const deciding = findDecidingSignature(signed, trusted);
+  return {
+    layers,
+    ...(unprocessed.length > 0 ? { left: unprocessed } : {}),
+    signature: trusted?.outcome ?? (deciding ? 'not-verified' : 'none'),
+    encryption: summarizeEncryption(layers, unprocessed),
+    signer: deciding?.signer ?? null,
+    problem: trusted ? null : (deciding?.problem ?? (deciding ? 'part-only' : null)),
+    ...(deciding?.unconfirmed && { unconfirmed: deciding.unconfirmed }),
+    ...(deciding?.onBehalf && !trusted ? { onBehalf: true } : {}),
+    ...(deciding?.timeStamp && { timeStamp: deciding.timeStamp }),
+  };
+}
+
+type SignedLayer = Extract<LayerReport, { kind: 'signed' }>;
+
+function findDecidingSignature(
+  signed: readonly SignedLayer[],
+  trusted: SignedLayer | undefined,
+): SignedLayer | undefined {
   // An intact signature around the encryption must not hide a bad one.
   const innerSignatures = signed.filter((layer) => layer.problem !== 'around-encryption');
   const bySender = innerSignatures.findLast(
@@ -181,23 +199,19 @@ export function computeVerdict(
   const broken = innerSignatures.findLast(
     ({ problem }) => problem === 'bytes-altered' || problem === 'revoked',
   );
-  const deciding = closest?.unconfirmed ? (broken ?? closest) : closest;
+  return closest?.unconfirmed ? (broken ?? closest) : closest;
+}
+
+function summarizeEncryption(
+  layers: readonly LayerReport[],
+  unprocessed: readonly UnprocessedContent[],
+): Verdict['encryption'] {
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUndecrypted =
     encrypted.some((layer) => layer.outcome !== 'opened') ||
     unprocessed.some(({ what }) => what === 'encrypted');
-  const encryptionIfDecrypted = encrypted.length === 0 ? 'none' : 'opened';
-  return {
-    layers,
-    ...(unprocessed.length > 0 ? { left: unprocessed } : {}),
-    signature: trustedOutcome ?? (deciding ? 'not-verified' : 'none'),
-    encryption: hasUndecrypted ? 'not-opened' : encryptionIfDecrypted,
-    signer: deciding?.signer ?? null,
-    problem: trusted ? null : (deciding?.problem ?? (deciding ? 'part-only' : null)),
-    ...(deciding?.unconfirmed && { unconfirmed: deciding.unconfirmed }),
-    ...(deciding?.onBehalf && !trusted ? { onBehalf: true } : {}),
-    ...(deciding?.timeStamp && { timeStamp: deciding.timeStamp }),
-  };
+  if (hasUndecrypted) return 'not-opened';
+  return encrypted.length === 0 ? 'none' : 'opened';
 }
 
 /**
