@@ -87,13 +87,8 @@ export function arrangeNotice(
   letterhead: Letterhead,
 ): { readonly subject: string; readonly blocks: readonly NoticeBlock[] } {
   const { kind, content } = notice;
-  const { subject, text, list = [], code, buttons = [], details } = content;
-  const essentials: NoticeBlock[] = [
-    ...(list.length === 0 ? [] : [{ type: 'list', items: list } as const]),
-    ...(code === undefined ? [] : [{ type: 'code', text: code } as const]),
-    ...(buttons.length === 0 ? [] : [{ type: 'buttons', buttons } as const]),
-    ...toParagraphs(details ?? ''),
-  ];
+  const { subject, text, details } = content;
+  const essentials = listEssentials(content);
   const builtIn = [...toParagraphs(text), ...essentials];
   // The other kinds have placeholders of their own, so their content already includes the custom text.
   if (!isSchema2Kind(kind)) return { subject, blocks: builtIn };
@@ -121,6 +116,15 @@ export function arrangeNotice(
     subject: finalSubject,
     blocks: [...toParagraphs(opening), ...builtIn, ...toParagraphs(formatClosing(notice, letterhead))],
   };
+}
+
+/** The blocks that a custom text cannot remove. */
+function listEssentials({ list = [], code, buttons = [], details }: NoticeContent): NoticeBlock[] {
+  const blocks: NoticeBlock[] = [];
+  if (list.length > 0) blocks.push({ type: 'list', items: list });
+  if (code !== undefined) blocks.push({ type: 'code', text: code });
+  if (buttons.length > 0) blocks.push({ type: 'buttons', buttons });
+  return [...blocks, ...toParagraphs(details ?? '')];
 }
 
 const toParagraphs = (text: string): NoticeBlock[] =>

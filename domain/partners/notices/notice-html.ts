@@ -14,6 +14,8 @@ const FONT = "font-family:-apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-s
 const WRAP = 'overflow-wrap:anywhere;word-break:break-word';
 const MUTED = 'color:#525a66;font-size:14px;line-height:21px';
 const TABLE = 'role="presentation" cellpadding="0" cellspacing="0" border="0"';
+const INDENT_SPACES_MAX = 6;
+const PIXELS_PER_SPACE = 4;
 const DARK_MODE =
   '@media (prefers-color-scheme:dark){' +
   '.page{background:#15171a!important}' +
@@ -94,7 +96,7 @@ function blockHtml(block: NoticeBlock, { language, letterhead }: Page): string {
 /** Keeps the indentation, and the spaces within a line, which matter in a password. */
 function lineHtml(line: string): string {
   const text = line.trimStart();
-  const indent = Math.min(line.length - text.length, 6) * 4;
+  const indent = Math.min(line.length - text.length, INDENT_SPACES_MAX) * PIXELS_PER_SPACE;
   const styles = [
     ...(indent > 0 ? [`margin-left:${indent}px`] : []),
     ...(text.includes('  ') ? ['white-space:pre-wrap'] : []),

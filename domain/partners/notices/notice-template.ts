@@ -122,28 +122,28 @@ export interface NoticeProblem {
 export function findNoticeProblems(template: NoticeTemplate): NoticeProblem[] {
   const languages = Object.keys(template) as Language[];
   return languages.flatMap((language) =>
-    NOTICE_KINDS.flatMap((kind) => {
-      const placeholders: readonly string[] = NOTICE_PLACEHOLDERS[kind];
-      const required = NOTICE_PLACEHOLDERS[kind][0];
-      const { subject, text } = template[language][kind] ?? { subject: '', text: '' };
-      const unknown = (['subject', 'text'] as const).flatMap((field) =>
-        findPlaceholders(field === 'subject' ? subject : text)
-          // The required placeholder spans several lines, so it cannot go into a subject.
-          .filter(
-            (placeholder) =>
-              !placeholders.includes(placeholder) || (field === 'subject' && placeholder === required),
-          )
-          .map((placeholder) => ({ language, kind, field, problem: 'unknown' as const, word: placeholder })),
-      );
-      const isMissing = text !== '' && !findPlaceholders(text).includes(required);
-      return isMissing
-        ? [
-            ...unknown,
-            { language, kind, field: 'text' as const, problem: 'missing' as const, word: required },
-          ]
-        : unknown;
-    }),
+    NOTICE_KINDS.flatMap((kind) => findTextProblems(template, language, kind)),
   );
+}
+
+function findTextProblems(template: NoticeTemplate, language: Language, kind: NoticeKind): NoticeProblem[] {
+  const placeholders: readonly string[] = NOTICE_PLACEHOLDERS[kind];
+  const required = NOTICE_PLACEHOLDERS[kind][0];
+  const { subject, text } = template[language][kind] ?? { subject: '', text: '' };
+  const problems: NoticeProblem[] = [];
+  for (const word of findPlaceholders(subject)) {
+    // The required placeholder spans several lines, so it cannot go into a subject.
+    if (!placeholders.includes(word) || word === required)
+      problems.push({ language, kind, field: 'subject', problem: 'unknown', word });
+  }
+  const used = findPlaceholders(text);
+  for (const word of used) {
+    if (!placeholders.includes(word))
+      problems.push({ language, kind, field: 'text', problem: 'unknown', word });
+  }
+  if (text !== '' && !used.includes(required))
+    problems.push({ language, kind, field: 'text', problem: 'missing', word: required });
+  return problems;
 }
 
 /** Uses the custom text where there is one. Values are inserted verbatim. */

@@ -21,7 +21,7 @@ import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDay } from '../notices/date-format.ts';
 import { buildNoticeBody } from '../notices/notice-body.ts';
-import type { Letterhead, NoticeContent } from '../notices/notice-content.ts';
+import type { Letterhead, Notice, NoticeContent } from '../notices/notice-content.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
 /** Trace, address, threading and priority fields. */
@@ -77,32 +77,8 @@ export interface CarrierInput {
 /** Yields the whole message as 7-bit chunks. Iterates over the PDF once. */
 export function buildCarrierMessage(input: CarrierInput): Generator<Uint8Array> {
   const t = noticeTexts(input.language);
-  const visibleFields = new Set([...OUTER_FIELDS, ...input.addedFields]);
-  const replacedFields = input.ownCopyRecipient === null ? [] : ADDRESS_FIELDS;
-  const fields = input.header.fields
-    .filter(
-      (field) => visibleFields.has(field.key) && field.key !== 'subject' && !field.key.startsWith('content-'),
-    )
-    .filter((field) => !replacedFields.includes(field.key))
-    .map(terminatedField);
-  const { language, sender, fromName, toName, ownCopyRecipient } = input;
-  const addresses = { language, from: sender, to: input.recipient };
-  const body = buildNoticeBody(
-    ownCopyRecipient === null
-      ? {
-          ...addresses,
-          fromName,
-          toName,
-          kind: 'pdfCarrier',
-          content: carrierNotice({ ...input, sender: fromName ?? sender }),
-        }
-      : {
-          ...addresses,
-          kind: 'pdfCopy',
-          content: ownCopyNotice(language, formatToAddresses(input.header) || sender),
-        },
-    input.letterhead,
-  );
+  const fields = copyVisibleFields(input);
+  const body = buildNoticeBody(chooseNotice(input), input.letterhead);
   const outer = Buffer.concat([
     ...fields,
     ...(input.ownCopyRecipient === null
@@ -113,6 +89,26 @@ export function buildCarrierMessage(input: CarrierInput): Generator<Uint8Array> 
   ]);
   const parts = [body.toEntity(), pdfPart(t('pdfCarrier.fileName'), input.pdf)];
   return multipart(outer, 'multipart/mixed', input.boundary, parts);
+}
+
+function copyVisibleFields({ header, addedFields, ownCopyRecipient }: CarrierInput): Uint8Array[] {
+  const visibleFields = new Set([...OUTER_FIELDS, ...addedFields]);
+  const replacedFields = ownCopyRecipient === null ? [] : ADDRESS_FIELDS;
+  return header.fields
+    .filter(({ key }) => visibleFields.has(key) && key !== 'subject' && !key.startsWith('content-'))
+    .filter(({ key }) => !replacedFields.includes(key))
+    .map(terminatedField);
+}
+
+function chooseNotice(input: CarrierInput): Notice {
+  const { language, sender, fromName, toName } = input;
+  const addresses = { language, from: sender, to: input.recipient };
+  if (input.ownCopyRecipient !== null) {
+    const content = ownCopyNotice(language, formatToAddresses(input.header) || sender);
+    return { ...addresses, kind: 'pdfCopy', content };
+  }
+  const content = carrierNotice({ ...input, sender: fromName ?? sender });
+  return { ...addresses, fromName, toName, kind: 'pdfCarrier', content };
 }
 
 function formatToAddresses(header: Header): string {
@@ -132,6 +128,8 @@ export function carrierNotice({
   'language' | 'sender' | 'button' | 'links' | 'hasLinkedFiles' | 'isPasswordSentBySms'
 >): NoticeContent {
   const t = noticeTexts(language);
+  const passwordHint = t(isPasswordSentBySms ? 'pdfCarrier.passwordBySms' : 'pdfCarrier.password');
+  const buttonHint = t(`pdfCarrier.button.${button ?? 'none'}`);
   return {
     subject: t('pdfCarrier.subject', { sender }),
     text: t(hasLinkedFiles ? 'pdfCarrier.linkedText' : 'pdfCarrier.text', { sender }),
@@ -139,7 +137,7 @@ export function carrierNotice({
       ...(read ? [{ label: t('pdfCarrier.read'), url: read }] : []),
       ...(forgot ? [{ label: t('pdfCarrier.forgot'), url: forgot, isSecondary: true }] : []),
     ],
-    details: `${t(isPasswordSentBySms ? 'pdfCarrier.passwordBySms' : 'pdfCarrier.password')}\n\n${t(`pdfCarrier.button.${button ?? 'none'}`)}`,
+    details: `${passwordHint}\n\n${buttonHint}`,
   };
 }
 

@@ -225,7 +225,7 @@ function formatAddressField(header: Header, key: string): string {
 /** The part that a `cid:` address names. */
 export function findPartByCid(source: string, byId: ReadonlyMap<string, MimeEntity>): MimeEntity | undefined {
   if (!/^cid:/i.test(source)) return undefined;
-  const id = stripAngleBrackets(source.slice(4));
+  const id = stripAngleBrackets(source.slice('cid:'.length));
   return byId.get(id) ?? byId.get(decodeCid(id));
 }
 

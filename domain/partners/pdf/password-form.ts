@@ -20,10 +20,12 @@ export const passwordBytesMax = (encryption: 'aes-256' | 'aes-128'): number =>
  * language. Using two bytes per digit limits the bias to one part in 10,000.
  */
 const BITS_PER_DIGIT = 3.32;
+const BYTES_PER_DIGIT = 2;
 const SPOKEN_DIGITS = 5;
 
 /** Crockford's alphabet: five bits per character, and no letter that can be mistaken for a digit. */
 const GROUP_LETTERS = '0123456789abcdefghjkmnpqrstvwxyz';
+const BITS_PER_LETTER = 5;
 const GROUP_LENGTH = 4;
 
 /** Proquints (Wilkerson 2009, arXiv:0901.4016): two bytes per pronounceable five-letter word. */
@@ -33,9 +35,10 @@ const WORD_BYTES = 2;
 
 /** The number of random bytes needed for a password of at least `bits` bits. */
 export function randomBytesNeeded(form: PasswordForm, bits: number): number {
-  if (form === 'digits') return 2 * SPOKEN_DIGITS * Math.ceil(bits / BITS_PER_DIGIT / SPOKEN_DIGITS);
+  if (form === 'digits')
+    return BYTES_PER_DIGIT * SPOKEN_DIGITS * Math.ceil(bits / BITS_PER_DIGIT / SPOKEN_DIGITS);
   if (form === 'words') return Math.ceil(bits / 8 / WORD_BYTES) * WORD_BYTES;
-  return Math.ceil(bits / 5 / GROUP_LENGTH) * GROUP_LENGTH; // Five bits of each byte are used.
+  return Math.ceil(bits / BITS_PER_LETTER / GROUP_LENGTH) * GROUP_LENGTH; // One byte per letter.
 }
 
 /**

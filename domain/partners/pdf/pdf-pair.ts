@@ -10,7 +10,7 @@
  * changed the pair's password meanwhile, it is recorded as superseded and counts only for its own messages.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, looksLikeAddress } from '#domain/formats/address/address.ts';
 import {
   accept,
   type Decider,
@@ -188,33 +188,8 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
   evolve(state, event) {
     const pair = { ...state, version: state.version + 1 };
     switch (event.type) {
-      case 'PdfPasswordSet': {
-        const { sender, recipient, origin, expiresAt, spoolId, at } = event;
-        const password = {
-          version: event.number ?? pair.version,
-          origin,
-          since: at,
-          expiresAt,
-          spoolId,
-          until: null,
-          handedOver: false,
-        };
-        if (event.supersededAt !== undefined) {
-          const superseded: PdfPassword = {
-            ...password,
-            until: event.supersededAt,
-            supersededIndex: regularPasswords(pair).length,
-          };
-          return { ...pair, sender, recipient, passwords: [superseded, ...pair.passwords] };
-        }
-        return {
-          ...pair,
-          sender,
-          recipient,
-          passwords: [...retirePasswords(pair.passwords, at), password],
-          pendingNoticeVersion: null,
-        };
-      }
+      case 'PdfPasswordSet':
+        return addPassword(pair, event);
       case 'PdfPasswordsErased':
         return { ...pair, passwords: [], language: null, pendingNoticeVersion: null };
       case 'PdfPasswordVoided':
@@ -245,8 +220,7 @@ function decideNewPassword(
   pair: PdfPair,
 ): PairDecision {
   const { sender, recipient, origin, secret, expiresAt, spoolId, number, at } = command;
-  // Callers have already parsed the address strictly; this check only keeps unparsed input out of the event log.
-  if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(recipient)) return refuse('malformed-address');
+  if (!looksLikeAddress(recipient)) return refuse('malformed-address');
   if (pair.version > 0 && (pair.sender !== sender || pair.recipient !== recipient))
     return refuse('another-pair');
   if (expiresAt !== null && expiresAt <= at) return refuse('expired');
@@ -266,6 +240,29 @@ function decideNoticeRequest(pair: PdfPair, at: Instant): PairDecision {
   // A password shared by all senders has no sender to notify, and one that the recipient chose must not be disclosed.
   if (isAnySender(pair.sender) || pair.passwords.at(-1)?.origin === 'chosen') return refuse('another-pair');
   return pair.pendingNoticeVersion === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();
+}
+
+function addPassword(pair: PdfPair, event: Extract<PdfPairEvent, PdfPasswordDetails>): PdfPair {
+  const { sender, recipient, origin, expiresAt, spoolId, at } = event;
+  const password: PdfPassword = {
+    version: event.number ?? pair.version,
+    origin,
+    since: at,
+    expiresAt,
+    spoolId,
+    until: null,
+    handedOver: false,
+  };
+  if (event.supersededAt !== undefined) {
+    const superseded: PdfPassword = {
+      ...password,
+      until: event.supersededAt,
+      supersededIndex: regularPasswords(pair).length,
+    };
+    return { ...pair, sender, recipient, passwords: [superseded, ...pair.passwords] };
+  }
+  const passwords = [...retirePasswords(pair.passwords, at), password];
+  return { ...pair, sender, recipient, passwords, pendingNoticeVersion: null };
 }
 
 function retirePasswords(passwords: readonly PdfPassword[], at: Instant): PdfPassword[] {

@@ -91,32 +91,19 @@ export interface RecallOffer {
 }
 
 export function buildSenderNotice(notice: SenderNotice): NoticeContent & { readonly fromName: string } {
-  const { language, sentAt: date, recall, expiryProblem } = notice;
+  const { language, sentAt: date, recall } = notice;
   const t = noticeTexts(language);
   const subject = truncate(notice.subject);
-  const { pdfPasswords, mailboxPasswords } = listDisclosedPasswords(notice);
-  const hasPasswords = pdfPasswords.length + mailboxPasswords.length > 0;
   // The value of `{recipients}`. It also holds all notes, so that a custom text cannot omit them.
   const recipients = [
     notice.recipients.map(({ address, outcome }) => recipientText(notice, address, outcome)).join('\n\n'),
     ...contentTexts(notice),
-    ...(notice.notSignedAs ? [t('sender.notSignedAs', { address: notice.notSignedAs })] : []),
-    ...(hasPasswords ? [passwordInstructions(language, pdfPasswords, mailboxPasswords)] : []),
-    ...(notice.hasPasswordConflict ? [t('sender.conflict')] : []),
-    ...(pdfPasswords.some(({ isRenewed }) => isRenewed) ? [t('sender.renewed')] : []),
-    ...(mailboxPasswords.some(({ isRenewed }) => isRenewed) ? [t('sender.renewedMailbox')] : []),
-    ...(notice.numberOutcome ? [numberOutcomeText(language, notice.numberOutcome)] : []),
-    ...(notice.subjectPasswordProblem
-      ? [t(`sender.subjectPasswordRejected.${notice.subjectPasswordProblem}`)]
-      : []),
-    ...(expiryProblem ? [t(`recallOffer.expiryProblems.${expiryProblem}`)] : []),
+    ...remarkTexts(notice),
     ...(recall ? recallTexts(language, recall) : []),
   ].join('\n\n');
   const quotedSubject = subject === '' ? '' : t('quotedSubject', { subject });
   const greeting = t('sender.greeting', { quotedSubject, date });
-  const defaultTitleKey = isAnyEncrypted(notice) ? 'sender.subject' : 'sender.plainSubject';
-  const titleKey = notice.notSignedAs ? 'sender.unsignedSubject' : defaultTitleKey;
-  const title = t(hasPasswords ? 'sender.passwordSubject' : titleKey);
+  const title = t(chooseTitleKey(notice));
   const builtIn = {
     subject: subject === '' ? title : t('subjectLine', { title, subject }),
     // The closing asks the sender not to reply, which would contradict the hint on recalling.
@@ -130,6 +117,31 @@ export function buildSenderNotice(notice: SenderNotice): NoticeContent & { reado
       details: t('recallOffer.details'),
     }),
   };
+}
+
+function chooseTitleKey(notice: SenderNotice) {
+  const { pdfPasswords, mailboxPasswords } = listDisclosedPasswords(notice);
+  if (pdfPasswords.length + mailboxPasswords.length > 0) return 'sender.passwordSubject';
+  if (notice.notSignedAs) return 'sender.unsignedSubject';
+  return isAnyEncrypted(notice) ? 'sender.subject' : 'sender.plainSubject';
+}
+
+/** The remarks on the signature, the passwords and the subject commands. */
+function remarkTexts(notice: SenderNotice): string[] {
+  const { language, notSignedAs, numberOutcome, subjectPasswordProblem, expiryProblem } = notice;
+  const t = noticeTexts(language);
+  const { pdfPasswords, mailboxPasswords } = listDisclosedPasswords(notice);
+  const texts: string[] = [];
+  if (notSignedAs) texts.push(t('sender.notSignedAs', { address: notSignedAs }));
+  if (pdfPasswords.length + mailboxPasswords.length > 0)
+    texts.push(passwordInstructions(language, pdfPasswords, mailboxPasswords));
+  if (notice.hasPasswordConflict) texts.push(t('sender.conflict'));
+  if (pdfPasswords.some(({ isRenewed }) => isRenewed)) texts.push(t('sender.renewed'));
+  if (mailboxPasswords.some(({ isRenewed }) => isRenewed)) texts.push(t('sender.renewedMailbox'));
+  if (numberOutcome) texts.push(numberOutcomeText(language, numberOutcome));
+  if (subjectPasswordProblem) texts.push(t(`sender.subjectPasswordRejected.${subjectPasswordProblem}`));
+  if (expiryProblem) texts.push(t(`recallOffer.expiryProblems.${expiryProblem}`));
+  return texts;
 }
 
 function contentTexts(notice: SenderNotice): string[] {

@@ -9,7 +9,7 @@
  * An account that is opened offline, or beside one that stays open, has the stream `webmail-account/<address>/<suffix>`
  * (address-accounts.ts).
  */
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, looksLikeAddress } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import {
   accept,
@@ -253,51 +253,12 @@ export const webmailAccountDecider: Decider<
     const account = { ...state, version: state.version + 1 };
     const { version } = account;
     switch (event.type) {
-      case 'WebmailAccountOpened': {
-        const { address, name, suffix = '', publicKey, lock, spoolId, sender, invitedUntil, at } = event;
-        const { firstPassword: _, isRecovered: __, ...previous } = account;
-        return {
-          ...previous,
-          ...NEW_PASSWORD_STATE,
-          ...(event.isCodeOnly && { firstPassword: 0 }),
-          status: 'open',
-          address,
-          name,
-          publicKey,
-          lock,
-          spoolId,
-          sender,
-          invitedUntil,
-          opened: version,
-          openedAt: at,
-          password: version,
-          passwordAt: at,
-          suffix,
-          isSelfRegistered: invitedUntil !== null,
-          isSuperseded: false,
-          closed: null,
-          // An invitation needs the mailbox to exist. Otherwise the first message creates it.
-          unpublishedVersion: invitedUntil === null ? null : version,
-          publishedVersion: version,
-        };
-      }
+      case 'WebmailAccountOpened':
+        return afterOpening(account, event);
       case 'WebmailAccountReopened':
         return { ...account, status: 'open', closed: null };
-      case 'WebmailPasswordReset': {
-        const { lock, spoolId, at } = event;
-        const sender = event.sender === '' ? account.sender : event.sender;
-        const password = { lock, spoolId, sender, password: version, passwordAt: at, invitedUntil: null };
-        // An operator who resets a password passes it on personally.
-        return {
-          ...account,
-          ...NEW_PASSWORD_STATE,
-          ...password,
-          ...(!hasPassword(account) && { firstPassword: version }),
-          isSelfRegistered: false,
-          handedOver: event.by === 'operator',
-          unpublishedVersion: version,
-        };
-      }
+      case 'WebmailPasswordReset':
+        return afterPasswordReset(account, event);
       case 'WebmailPasswordChosen':
         return { ...account, chosenAt: event.at, invitedUntil: null };
       case 'WebmailPasswordHandedOver':
@@ -324,23 +285,8 @@ export const webmailAccountDecider: Decider<
         return { ...account, isSuperseded: true, isRecovered: true };
       case 'WebmailAccountDiscarded':
         return { ...account, ...pickNames(event), status: 'closed' };
-      case 'WebmailAccountErased': {
-        const { address, name, suffix } = account; // The webmail servers must be updated.
-        const pending = {
-          publicKey: event.publicKey,
-          twoFactorRemovedVersion: version,
-          unpublishedVersion: version,
-        };
-        return {
-          ...webmailAccountDecider.initialState,
-          ...pending,
-          status: 'closed',
-          address,
-          name,
-          suffix,
-          version,
-        };
-      }
+      case 'WebmailAccountErased':
+        return afterErasure(account, event.publicKey);
       case 'WebmailChangeTold':
         return event.change === account.unpublishedVersion
           ? { ...account, unpublishedVersion: null, publishedVersion: event.change }
@@ -353,7 +299,7 @@ type AccountDecision = Decision<WebmailAccountEvent, WebmailAccountRefusal>;
 
 function decideOpening(command: OpenedAccount & { readonly at: Instant }): AccountDecision {
   const { address, publicKey, key, password, lock, spoolId, sender, invitedUntil, at } = command;
-  if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(address)) return refuse('malformed-address');
+  if (!looksLikeAddress(address)) return refuse('malformed-address');
   const created = {
     password,
     lock,
@@ -425,3 +371,74 @@ function toResetEvent(command: ResetPassword & { readonly at: Instant }): Webmai
 
 /** The state of a newly issued password. */
 const NEW_PASSWORD_STATE = { handedOver: false, chosenAt: null, reminders: 0 };
+
+function afterOpening(
+  account: WebmailAccount,
+  event: OpenedAccount & { readonly at: Instant },
+): WebmailAccount {
+  const { version } = account;
+  const { address, name, suffix = '', publicKey, lock, spoolId, sender, invitedUntil, at } = event;
+  const { firstPassword: _, isRecovered: __, ...previous } = account;
+  return {
+    ...previous,
+    ...NEW_PASSWORD_STATE,
+    ...(event.isCodeOnly && { firstPassword: 0 }),
+    status: 'open',
+    address,
+    name,
+    publicKey,
+    lock,
+    spoolId,
+    sender,
+    invitedUntil,
+    opened: version,
+    openedAt: at,
+    password: version,
+    passwordAt: at,
+    suffix,
+    isSelfRegistered: invitedUntil !== null,
+    isSuperseded: false,
+    closed: null,
+    // An invitation needs the mailbox to exist. Otherwise the first message creates it.
+    unpublishedVersion: invitedUntil === null ? null : version,
+    publishedVersion: version,
+  };
+}
+
+function afterPasswordReset(
+  account: WebmailAccount,
+  event: ResetPassword & { readonly at: Instant },
+): WebmailAccount {
+  const { version } = account;
+  const { lock, spoolId, at } = event;
+  const sender = event.sender === '' ? account.sender : event.sender;
+  const password = { lock, spoolId, sender, password: version, passwordAt: at, invitedUntil: null };
+  return {
+    ...account,
+    ...NEW_PASSWORD_STATE,
+    ...password,
+    ...(!hasPassword(account) && { firstPassword: version }),
+    isSelfRegistered: false,
+    // An operator who resets a password passes it on personally.
+    handedOver: event.by === 'operator',
+    unpublishedVersion: version,
+  };
+}
+
+/** Keeps only what the webmail servers need to apply the erasure. */
+function afterErasure(
+  { address, name, suffix, version }: WebmailAccount,
+  publicKey: Base64Url,
+): WebmailAccount {
+  return {
+    ...webmailAccountDecider.initialState,
+    publicKey,
+    twoFactorRemovedVersion: version,
+    unpublishedVersion: version,
+    status: 'closed',
+    address,
+    name,
+    suffix,
+    version,
+  };
+}
