@@ -80,11 +80,14 @@ function findUnusableReason<C extends Candidate>(
 /** A total order. Explicit trust comes before a valid path, most recently trusted first. Among paths, the key seen first wins. */
 function precedes(a: Candidate, b: Candidate, keyFirstSeen: ReadonlyMap<string, number>): boolean {
   if (a.trust !== b.trust) return a.trust === 'trusted';
-  const trustRecency = a.trust === 'trusted' ? b.trustSince - a.trustSince : 0;
-  const keyOrder = keyFirstSeen.get(a.publicKeyId)! - keyFirstSeen.get(b.publicKeyId)!;
-  const lifetimeDifference = (a.notAfter ?? Number.MAX_VALUE) - (b.notAfter ?? Number.MAX_VALUE); // A renewal lasts longer.
-  const order = a.trust === 'trusted' ? [trustRecency, -lifetimeDifference] : [keyOrder, -lifetimeDifference];
-  const decidingDifference = [...order, b.firstSeen - a.firstSeen].find((difference) => difference !== 0);
+  const standing =
+    a.trust === 'trusted'
+      ? b.trustSince - a.trustSince
+      : keyFirstSeen.get(a.publicKeyId)! - keyFirstSeen.get(b.publicKeyId)!;
+  const lifetime = (b.notAfter ?? Number.MAX_VALUE) - (a.notAfter ?? Number.MAX_VALUE); // A renewal lasts longer.
+  const decidingDifference = [standing, lifetime, b.firstSeen - a.firstSeen].find(
+    (difference) => difference !== 0,
+  );
   return (decidingDifference ?? 0) < 0;
 }
 

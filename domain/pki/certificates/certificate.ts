@@ -174,10 +174,14 @@ export const certificateDecider: Decider<
     if (event.type === 'CertificateImported') {
       // An operator who imports a leaf certificate vouches for it. Making a CA a trust anchor takes a separate command.
       const vouched = event.origin === 'operator' && !event.usages.includes('ca');
-      return createKnownState(event, event.origin, null, vouched ? 'trusted' : 'by-path', event.at);
+      return createKnownState(event, {
+        origin: event.origin,
+        authorityId: null,
+        trust: vouched ? 'trusted' : 'by-path',
+      });
     }
     if (event.type === 'CertificateIssued') {
-      return createKnownState(event, 'own-ca', event.authorityId, 'trusted', event.at);
+      return createKnownState(event, { origin: 'own-ca', authorityId: event.authorityId, trust: 'trusted' });
     }
     if (certificate.status === 'absent') return certificate;
     switch (event.type) {
@@ -213,19 +217,20 @@ function decideImport(
 }
 
 function createKnownState(
-  facts: CertificateDetails,
-  origin: CertificateOrigin,
-  authorityId: string | null,
-  trust: CertificateTrust,
-  at: Instant,
-): Certificate {
-  return {
-    status: 'known',
-    facts: pickCertificateDetails(facts),
+  event: CertificateDetails & { readonly at: Instant },
+  {
     origin,
     authorityId,
     trust,
-    trustSince: at,
+  }: { origin: CertificateOrigin; authorityId: string | null; trust: CertificateTrust },
+): Certificate {
+  return {
+    status: 'known',
+    facts: pickCertificateDetails(event),
+    origin,
+    authorityId,
+    trust,
+    trustSince: event.at,
     revocation: null,
   };
 }

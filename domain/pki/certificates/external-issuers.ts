@@ -130,16 +130,7 @@ export const externalIssuersDecider: Decider<
       if (!existing) return refuse('unknown');
       return accept({ type: 'ExternalIssuerRemoved', domain, ...(group !== undefined && { group }), at });
     }
-    const { url, trust, protocol, account } = command;
-    // Requests carry the password and the user's name, so HTTPS is required. SCEP encrypts them itself.
-    const scheme = /^(https?):\/\/[^\s/?#@]+\/[^\s?#]*$/.exec(url)?.[1];
-    const isValidUrl =
-      url.length <= URL_CHARACTERS_MAX && (scheme === 'https' || (scheme === 'http' && protocol === 'scep'));
-    if (!isValidUrl || (trust?.length ?? 0) > TRUST_CHARACTERS_MAX) return refuse('malformed');
-    // Older gateways know only EST and ACME. These fields put the other protocols into schema 2.
-    if (protocol !== 'est' && protocol !== 'acme' && !(command.product ?? command.fingerprint))
-      return refuse('malformed');
-    if ((protocol === 'acme') !== (account !== undefined)) return refuse('malformed');
+    if (!isValidIssuer(command)) return refuse('malformed');
     const issuer = normalizeIssuer(command);
     if (existing && JSON.stringify(normalizeIssuer(existing)) === JSON.stringify(issuer)) return accept();
     return accept({ type: 'ExternalIssuerSet', ...issuer, at });
@@ -150,6 +141,17 @@ export const externalIssuersDecider: Decider<
     return event.type === 'ExternalIssuerRemoved' ? others : [...others, normalizeIssuer(event)];
   },
 };
+
+function isValidIssuer({ url, trust, protocol, account, product, fingerprint }: ExternalIssuer): boolean {
+  // Requests carry the password and the user's name, so HTTPS is required. SCEP encrypts them itself.
+  const scheme = /^(https?):\/\/[^\s/?#@]+\/[^\s?#]*$/.exec(url)?.[1];
+  const isValidUrl =
+    url.length <= URL_CHARACTERS_MAX && (scheme === 'https' || (scheme === 'http' && protocol === 'scep'));
+  if (!isValidUrl || (trust?.length ?? 0) > TRUST_CHARACTERS_MAX) return false;
+  // Older gateways know only EST and ACME. These fields put the other protocols into schema 2.
+  if (protocol !== 'est' && protocol !== 'acme' && !(product ?? fingerprint)) return false;
+  return protocol === 'acme' ? account !== undefined : account === undefined;
+}
 
 /** Group names are case-insensitive. */
 export const issuerId = ({ domain, group }: IssuerId): string =>
@@ -175,6 +177,7 @@ function normalizeIssuer(issuer: ExternalIssuer): ExternalIssuer {
 /** The issuers that may serve an address, by precedence: those for groups first, and its own domain before `*`. */
 export function listIssuersForAddress(issuers: ExternalIssuers, address: string): ExternalIssuer[] {
   const addressDomain = getDomain(address).toLowerCase();
+  // A text that sorts by precedence, and then by the group's name.
   const rank = ({ domain, group }: ExternalIssuer): string =>
     `${Number(group === undefined)}${Number(domain !== addressDomain)}${entryKey(group ?? '')}`;
   return issuers

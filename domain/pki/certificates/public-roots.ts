@@ -159,34 +159,46 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
         const enabledAt = enabled ? (store.enabledAt ?? at) : null;
         return { ...store, settings: { enabled, additions, url }, enabledAt };
       }
-      case 'PublicRootsUpdated': {
-        const removedIds = new Set(event.removed.map(({ sha256 }) => sha256));
-        const dates = new Map(event.changed.map(({ sha256, distrustAfter }) => [sha256, { distrustAfter }]));
-        const remaining = store.roots.filter(({ sha256 }) => !removedIds.has(sha256));
-        const roots = [...remaining.map((root) => ({ ...root, ...dates.get(root.sha256) })), ...event.added];
-        const { origin } = event;
-        const newestAsOf = Math.max(store.newestAsOf, origin.asOf);
-        const removed = store.roots
-          .filter(({ sha256 }) => removedIds.has(sha256))
-          .map((root) => ({ ...root, removedAt: event.at }));
-        return { ...store, origin, newestAsOf, roots, removed: [...store.removed, ...removed] };
-      }
+      case 'PublicRootsUpdated':
+        return applyUpdate(store, event);
       case 'PublicRootTrusted':
-        return {
-          ...store,
-          roots: store.roots.map((root) =>
-            root.sha256 === event.sha256 ? { ...root, needsApproval: false } : root,
-          ),
-          approved: store.roots.some((root) => root.sha256 === event.sha256 && root.needsApproval)
-            ? [...store.approved, event.sha256]
-            : store.approved,
-          distrustedKeys: store.distrustedKeys.filter((key) => key !== event.publicKeySha256),
-        };
+        return applyTrust(store, event);
       case 'PublicRootDistrusted':
         return { ...store, distrustedKeys: [...store.distrustedKeys, event.publicKeySha256] };
     }
   },
 };
+
+function applyUpdate(
+  store: PublicRoots,
+  event: PublicRootsEvent & { type: 'PublicRootsUpdated' },
+): PublicRoots {
+  const { origin, at } = event;
+  const removedIds = new Set(event.removed.map(({ sha256 }) => sha256));
+  const dates = new Map(event.changed.map(({ sha256, distrustAfter }) => [sha256, { distrustAfter }]));
+  const remaining = store.roots.filter(({ sha256 }) => !removedIds.has(sha256));
+  const removed = store.roots.filter(({ sha256 }) => removedIds.has(sha256));
+  return {
+    ...store,
+    origin,
+    newestAsOf: Math.max(store.newestAsOf, origin.asOf),
+    roots: [...remaining.map((root) => ({ ...root, ...dates.get(root.sha256) })), ...event.added],
+    removed: [...store.removed, ...removed.map((root) => ({ ...root, removedAt: at }))],
+  };
+}
+
+function applyTrust(
+  store: PublicRoots,
+  { sha256, publicKeySha256 }: Pick<PublicRoot, 'sha256' | 'publicKeySha256'>,
+): PublicRoots {
+  const isApproval = store.roots.some((root) => root.sha256 === sha256 && root.needsApproval);
+  return {
+    ...store,
+    roots: store.roots.map((root) => (root.sha256 === sha256 ? { ...root, needsApproval: false } : root)),
+    approved: isApproval ? [...store.approved, sha256] : store.approved,
+    distrustedKeys: store.distrustedKeys.filter((key) => key !== publicKeySha256),
+  };
+}
 
 function decideConfigure(
   command: PublicRootsCommand & { type: 'ConfigurePublicRoots' },

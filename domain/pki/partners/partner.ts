@@ -60,6 +60,13 @@ export interface Announcement {
   readonly signedAt: Instant;
 }
 
+/** The message format that the user's client needs. The rules decide anything that is absent. */
+export interface MessageFormat {
+  readonly signForm?: 'clear' | 'opaque' | undefined;
+  /** The subject is never readable outside the encryption (RFC 9788), whatever the rule says. */
+  readonly headers?: 'hidden' | undefined;
+}
+
 interface FirstKey {
   readonly address: string;
   /** `smime/<sha256>` or `openpgp/<fingerprint>`. */
@@ -161,14 +168,7 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
   decide(command, partner) {
     if (command.type === 'ErasePartner')
       return partner.address === null ? accept() : accept({ type: 'PartnerErased', at: command.at });
-    if (command.type === 'TrustOnFirstUse') {
-      const { type: _, replaces, ...firstKey } = command;
-      const pinned = partner.pinned?.key ?? null;
-      if (pinned === firstKey.key) return accept();
-      return pinned === replaces
-        ? accept({ type: 'KeyTrustedOnFirstUse', ...firstKey })
-        : refuse('already-known');
-    }
+    if (command.type === 'TrustOnFirstUse') return decideFirstUse(command, partner);
     if (command.capabilities.length > CAPABILITIES_MAX) return refuse('malformed');
     switch (command.type) {
       case 'LearnCapabilities':
@@ -201,6 +201,18 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
     }
   },
 };
+
+function decideFirstUse(
+  command: PartnerCommand & { type: 'TrustOnFirstUse' },
+  partner: Partner,
+): Decision<PartnerEvent, PartnerRefusal> {
+  const { type: _, replaces, ...firstKey } = command;
+  const pinned = partner.pinned?.key ?? null;
+  if (pinned === firstKey.key) return accept();
+  return pinned === replaces
+    ? accept({ type: 'KeyTrustedOnFirstUse', ...firstKey })
+    : refuse('already-known');
+}
 
 function decideChooseProfile(
   command: PartnerCommand & { type: 'ChooseProfile' },
@@ -250,11 +262,4 @@ function intersection(
   current: readonly Capability[],
 ): readonly Capability[] {
   return previous.filter((capability) => current.some((other) => isSameCapability(capability, other)));
-}
-
-/** The message format that the user's client needs. The rules decide anything that is absent. */
-export interface MessageFormat {
-  readonly signForm?: 'clear' | 'opaque' | undefined;
-  /** The subject is never readable outside the encryption (RFC 9788), whatever the rule says. */
-  readonly headers?: 'hidden' | undefined;
 }
