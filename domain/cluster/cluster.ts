@@ -81,28 +81,15 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
   },
 
   decide(command, cluster) {
-    if (command.type === 'FormCluster') {
-      if (cluster.status !== 'single') return refuse('already-formed');
-      const { clusterId, founder, authorities, external, at } = command;
-      const externalEvents: ClusterEvent[] = external ? [{ type: 'ExternalEngineChosen', at }] : [];
-      return accept(
-        { type: 'ClusterFormed', clusterId, generation: 1, founder: founder.node, authorities, at },
-        ...externalEvents,
-        { type: 'GatewayAdmitted', ...pickMemberDetails(founder), role: external ? 'gateway' : 'voter', at },
-      );
-    }
+    if (command.type === 'FormCluster')
+      return cluster.status === 'single' ? decideFormation(command) : refuse('already-formed');
     if (cluster.status === 'single') return refuse('not-formed');
     if (isSwitchingOver(cluster.members) && changesMembers(command)) return refuse('switchover-running');
     switch (command.type) {
       case 'AdmitMember':
         return decideAdmission(command, cluster);
-      case 'ChangeAddresses': {
-        const existing = cluster.members.find(({ node }) => node === command.node);
-        if (!existing) return refuse('unknown-member');
-        const addresses = pickAddresses(command);
-        if (hasSameAddresses(existing, addresses)) return accept();
-        return accept({ type: 'MemberAddressesChanged', node: existing.node, ...addresses, at: command.at });
-      }
+      case 'ChangeAddresses':
+        return decideAddressChange(command, cluster);
       case 'RemoveMember':
         return decideRemoval(command, cluster);
       case 'CompleteDeparture': {
@@ -200,6 +187,29 @@ const changesMembers = (command: ClusterCommand): boolean =>
   ['AdmitMember', 'RemoveMember', 'CompleteDeparture'].includes(command.type) ||
   (command.type === 'BeginDeparture' && command.aim === 'out');
 
+function decideFormation(
+  command: Extract<ClusterCommand, { type: 'FormCluster' }>,
+): Decision<ClusterEvent, ClusterRefusal> {
+  const { clusterId, founder, authorities, external, at } = command;
+  const externalEvents: ClusterEvent[] = external ? [{ type: 'ExternalEngineChosen', at }] : [];
+  return accept(
+    { type: 'ClusterFormed', clusterId, generation: 1, founder: founder.node, authorities, at },
+    ...externalEvents,
+    { type: 'GatewayAdmitted', ...pickMemberDetails(founder), role: external ? 'gateway' : 'voter', at },
+  );
+}
+
+function decideAddressChange(
+  command: Extract<ClusterCommand, { type: 'ChangeAddresses' }>,
+  { members }: FormedCluster,
+): Decision<ClusterEvent, ClusterRefusal> {
+  const existing = members.find(({ node }) => node === command.node);
+  if (!existing) return refuse('unknown-member');
+  const addresses = pickAddresses(command);
+  if (hasSameAddresses(existing, addresses)) return accept();
+  return accept({ type: 'MemberAddressesChanged', node: existing.node, ...addresses, at: command.at });
+}
+
 function decideAdmission(
   { member, role, at }: Extract<ClusterCommand, { type: 'AdmitMember' }>,
   { members, removed, external }: FormedCluster,
@@ -228,11 +238,14 @@ function decideRemoval(
   if (!leaving) return refuse('unknown-member');
   const result = rolesAfterRemoval(members, leaving, toPair);
   if (typeof result === 'string') return refuse(result);
-  const type = leaving.role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved';
   const remaining = members.filter((member) => member !== leaving);
   // The removal comes last, because a gateway that removes itself cannot sign any later event. Promotions come first,
   // so that no prefix of the log has too few voters.
-  return accept(...toRoleEvents(result, at), ...advanceRenewal(renewal, remaining, at), { type, node, at });
+  return accept(
+    ...toRoleEvents(result, at),
+    ...advanceRenewal(renewal, remaining, at),
+    toRemovalEvent(leaving, at),
+  );
 }
 
 /**
@@ -256,14 +269,12 @@ function startGeneration(
   return accept(
     { type: 'GenerationStarted', generation: command.generation, from, dead, authorities, at },
     ...toRoleEvents(roles, at),
-    ...dropped.map(
-      ({ node, role }): ClusterEvent => ({
-        type: role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved',
-        node,
-        at,
-      }),
-    ),
+    ...dropped.map((member) => toRemovalEvent(member, at)),
   );
+}
+
+function toRemovalEvent({ node, role }: ClusterMemberState, at: Instant): ClusterEvent {
+  return { type: role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved', node, at };
 }
 
 function toRoleEvents(changes: readonly RoleChange[], at: Instant): ClusterEvent[] {

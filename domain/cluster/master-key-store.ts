@@ -7,7 +7,14 @@
  * (node/pki/keys/process/key-rotator.ts). Starting a move in the opposite direction supersedes it.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 
 export const KEY_STORE_STREAM = 'cluster-key';
 
@@ -72,27 +79,8 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
   decide(command, state) {
     const { at } = command;
     switch (command.type) {
-      case 'PublishToken': {
-        const { node, token, wrappingKey, lacks } = command;
-        const trusts = [...command.trusts].sort();
-        const published = state.tokens.find((entry) => entry.node === node);
-        const isUnchanged =
-          published?.token === token &&
-          published.wrappingKey === wrappingKey &&
-          hasSameNames(published.trusts, trusts) &&
-          published.lacks?.mechanism === lacks?.mechanism;
-        return isUnchanged
-          ? accept()
-          : accept({
-              type: 'GatewayTokenTold',
-              node,
-              token,
-              wrappingKey,
-              trusts,
-              ...(lacks && { lacks }),
-              at,
-            });
-      }
+      case 'PublishToken':
+        return decidePublication(command, state);
       case 'BeginKeyMove': {
         const { to, gateways } = command;
         if (state.move?.to === to) return accept();
@@ -111,22 +99,8 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
 
   evolve(state, event) {
     switch (event.type) {
-      case 'GatewayTokenTold': {
-        const { node, token, wrappingKey, trusts, lacks } = event;
-        const isSameKey = state.tokens.some(
-          (entry) => entry.node === node && entry.wrappingKey === wrappingKey,
-        );
-        const others = state.tokens
-          .filter((entry) => entry.node !== node)
-          // Trust in a gateway's old wrapping key does not carry over to a new one.
-          .map((entry) =>
-            isSameKey ? entry : { ...entry, trusts: entry.trusts.filter((name) => name !== node) },
-          );
-        return {
-          ...state,
-          tokens: [...others, { node, token, wrappingKey, trusts, ...(lacks && { lacks }) }],
-        };
-      }
+      case 'GatewayTokenTold':
+        return { ...state, tokens: replaceToken(state.tokens, event) };
       case 'ClusterKeyMoveBegun': {
         const { number, to, at } = event;
         return { ...state, move: { number, to, at }, moveCount: number };
@@ -136,6 +110,34 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
     }
   },
 };
+
+function decidePublication(
+  command: KeyStoreCommand & { type: 'PublishToken' },
+  { tokens }: KeyStoreState,
+): Decision<KeyStoreEvent, KeyStoreRefusal> {
+  const { node, token, wrappingKey, lacks, at } = command;
+  const trusts = [...command.trusts].sort();
+  const published = tokens.find((entry) => entry.node === node);
+  const isUnchanged =
+    published?.token === token &&
+    published.wrappingKey === wrappingKey &&
+    hasSameNames(published.trusts, trusts) &&
+    published.lacks?.mechanism === lacks?.mechanism;
+  if (isUnchanged) return accept();
+  return accept({ type: 'GatewayTokenTold', node, token, wrappingKey, trusts, ...(lacks && { lacks }), at });
+}
+
+function replaceToken(
+  tokens: readonly GatewayToken[],
+  { node, token, wrappingKey, trusts, lacks }: GatewayToken,
+): GatewayToken[] {
+  const isSameKey = tokens.some((entry) => entry.node === node && entry.wrappingKey === wrappingKey);
+  const others = tokens
+    .filter((entry) => entry.node !== node)
+    // Trust in a gateway's old wrapping key does not carry over to a new one.
+    .map((entry) => (isSameKey ? entry : { ...entry, trusts: entry.trusts.filter((name) => name !== node) }));
+  return [...others, { node, token, wrappingKey, trusts, ...(lacks && { lacks }) }];
+}
 
 /** An unmet prerequisite for storing the key in tokens. */
 export type TokenPrerequisite =

@@ -7,7 +7,14 @@
  *
  * The previous version must be able to read every event that a new one writes here, because both run side by side.
  */
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 
 export const UPGRADE_STREAM = 'upgrade';
 
@@ -114,16 +121,8 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
 
   decide(command, upgrade) {
     const { at } = command;
+    if (command.type === 'BeginUpgrade') return decideBegin(command, upgrade);
     const current = getUpgradingGateway(upgrade);
-    if (command.type === 'BeginUpgrade') {
-      const { version, gateways, patienceMs, withoutDrain } = command; // legacy name
-      if (current !== null)
-        return upgrade?.state === 'running' && upgrade.version === version
-          ? accept()
-          : refuse('another-upgrade');
-      if (gateways.length === 0) return refuse('nothing-to-upgrade');
-      return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at }); // legacy name
-    }
     if (upgrade === null || current === null)
       return command.type === 'ResumeUpgrade' ? refuse('no-upgrade') : accept();
     const { name } = current;
@@ -139,17 +138,8 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
       }
       case 'StopUpgrade':
         return accept({ type: 'UpgradeStopped', name, step: upgrade.step, cause: command.cause, at });
-      case 'ResumeUpgrade': {
-        if (upgrade.state === 'running') return accept();
-        const { members } = command;
-        const gateways = upgrade.gateways.filter(
-          ({ node }, index) => index < upgrade.done || members.includes(node),
-        );
-        const step = members.includes(current.node) ? RESUME_STEP[upgrade.step] : 'wait';
-        const withoutDrain = upgrade.withoutDrain || command.withoutDrain;
-        const resumed = { type: 'UpgradeResumed', gateways, step, withoutDrain, at } as const;
-        return accept(resumed, ...completionEvents(gateways.length - upgrade.done, at));
-      }
+      case 'ResumeUpgrade':
+        return decideResume(command, upgrade, current);
       case 'CancelUpgrade':
         return accept({ type: 'UpgradeEnded', end: 'called-off', at });
     }
@@ -181,6 +171,35 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
     }
   },
 };
+
+function decideBegin(
+  command: UpgradeCommand & { type: 'BeginUpgrade' },
+  upgrade: Upgrade | null,
+): Decision<UpgradeEvent, UpgradeRefusal> {
+  const { version, gateways, patienceMs, withoutDrain, at } = command; // legacy name
+  if (getUpgradingGateway(upgrade) !== null) {
+    const isRepeated = upgrade?.state === 'running' && upgrade.version === version;
+    return isRepeated ? accept() : refuse('another-upgrade');
+  }
+  if (gateways.length === 0) return refuse('nothing-to-upgrade');
+  return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at }); // legacy name
+}
+
+function decideResume(
+  command: UpgradeCommand & { type: 'ResumeUpgrade' },
+  upgrade: Upgrade,
+  current: UpgradedGateway,
+): Decision<UpgradeEvent, UpgradeRefusal> {
+  if (upgrade.state === 'running') return accept();
+  const { members, at } = command;
+  const gateways = upgrade.gateways.filter(
+    ({ node }, index) => index < upgrade.done || members.includes(node),
+  );
+  const step = members.includes(current.node) ? RESUME_STEP[upgrade.step] : 'wait';
+  const withoutDrain = upgrade.withoutDrain || command.withoutDrain;
+  const resumed = { type: 'UpgradeResumed', gateways, step, withoutDrain, at } as const;
+  return accept(resumed, ...completionEvents(gateways.length - upgrade.done, at));
+}
 
 const completionEvents = (remaining: number, at: Instant): UpgradeEvent[] =>
   remaining === 0 ? [{ type: 'UpgradeEnded', end: 'complete', at }] : [];
