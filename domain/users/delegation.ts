@@ -90,7 +90,8 @@ export function resolveDelegates(
   const visited = new Set([addressKey(address)]);
   let withPrivate = true;
   let delegatesOnly = false;
-  for (let absentUser = address; ; ) {
+  let absentUser = address;
+  while (true) {
     const delegation = getDelegation(absentUser);
     if (delegation === null || atMs < delegation.from || atMs >= delegation.until) break;
     if (visited.has(addressKey(delegation.deputy))) break;
@@ -110,7 +111,8 @@ export function formsCycle(
 ): boolean {
   const visited = new Set<string>();
   let { from, until } = delegation;
-  for (let absentUser = delegation.deputy; !visited.has(addressKey(absentUser)); ) {
+  let absentUser = delegation.deputy;
+  while (!visited.has(addressKey(absentUser))) {
     if (addressKey(absentUser) === addressKey(delegation.address)) return true;
     visited.add(addressKey(absentUser));
     const next = getDelegation(absentUser);

@@ -284,13 +284,10 @@ export const directoriesDecider: Decider<
     const key = directoryKey(event.name);
     const existing = before.get(key);
     if (event.type === 'DirectoryRemoved') after.delete(key);
-    else if (existing)
-      after.set(
-        key,
-        event.type === 'DirectoryStarted'
-          ? { ...existing, isStarted: true }
-          : { ...existing, condition: event.condition },
-      );
+    else if (existing) {
+      const change = event.type === 'DirectoryStarted' ? { isStarted: true } : { condition: event.condition };
+      after.set(key, { ...existing, ...change });
+    }
     return after;
   },
 };
@@ -322,9 +319,20 @@ function decideSettings(
 function hasSameScope(before: DirectorySettings, after: DirectorySettings): boolean {
   const scopeKey = (settings: DirectorySettings): string => {
     const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats, cloud } = settings;
+    const { readsCertificates, publishes } = settings;
     const source = cloud && [cloudSource(cloud), cloud.provider === 'entra' && cloud.readsMailboxes];
-    const otherFields = [seats, settings.readsCertificates, settings.publishes, source];
-    return JSON.stringify([base, follow, peopleFilter, groupsFilter, peopleList, groupsList, ...otherFields]);
+    return JSON.stringify([
+      base,
+      follow,
+      peopleFilter,
+      groupsFilter,
+      peopleList,
+      groupsList,
+      seats,
+      readsCertificates,
+      publishes,
+      source,
+    ]);
   };
   return scopeKey(before) === scopeKey(after);
 }

@@ -24,38 +24,51 @@ const jsonSize = (value: unknown): number => Buffer.byteLength(JSON.stringify(va
 /** Packs the entries into chunks of at most `bytesMax` bytes of JSON, give or take one entry. */
 export function packEntries(entries: readonly ListEntry[], bytesMax: number): PackedEntries[] {
   const chunks: PackedEntries[] = [];
-  let indexes = new Map<string, number>();
-  let rows: PackedEntry[] = [];
-  let bytes = 0;
-  const flush = (): void => {
-    if (rows.length > 0) chunks.push({ texts: [...indexes.keys()], entries: rows });
-    indexes = new Map();
-    rows = [];
-    bytes = 0;
-  };
-  const intern = (text: string): number => {
-    const existing = indexes.get(text);
-    if (existing !== undefined) return existing;
-    bytes += jsonSize(text);
-    indexes.set(text, indexes.size);
-    return indexes.size - 1;
-  };
-  for (const { name, also, attributes, groups } of entries) {
+  let chunk = new Chunk();
+  for (const entry of entries) {
+    chunk.add(entry);
+    if (chunk.sizeBytes >= bytesMax) {
+      chunks.push(chunk.toPacked());
+      chunk = new Chunk();
+    }
+  }
+  return chunk.sizeBytes > 0 ? [...chunks, chunk.toPacked()] : chunks;
+}
+
+class Chunk {
+  readonly #indexes = new Map<string, number>();
+  readonly #rows: PackedEntry[] = [];
+  #sizeBytes = 0;
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  add({ name, also, attributes, groups }: ListEntry): void {
     const pairs = Object.entries(attributes).flatMap(([attribute, values]) =>
-      values.flatMap((value) => [intern(attribute), intern(value)]),
+      values.flatMap((value) => [this.#intern(attribute), this.#intern(value)]),
     );
     const row: PackedEntry = {
       name,
       ...(also.length > 0 && { also }),
       ...(pairs.length > 0 && { attributes: pairs }),
-      ...(groups.length > 0 && { groups: groups.map(intern) }),
+      ...(groups.length > 0 && { groups: groups.map((group) => this.#intern(group)) }),
     };
-    rows.push(row);
-    bytes += jsonSize(row);
-    if (bytes >= bytesMax) flush();
+    this.#rows.push(row);
+    this.#sizeBytes += jsonSize(row);
   }
-  flush();
-  return chunks;
+
+  toPacked(): PackedEntries {
+    return { texts: [...this.#indexes.keys()], entries: this.#rows };
+  }
+
+  #intern(text: string): number {
+    const existing = this.#indexes.get(text);
+    if (existing !== undefined) return existing;
+    this.#sizeBytes += jsonSize(text);
+    this.#indexes.set(text, this.#indexes.size);
+    return this.#indexes.size - 1;
+  }
 }
 
 const NONE: readonly never[] = [];
