@@ -96,19 +96,9 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
   decide(command, approval) {
     if (command.type === 'RequestApproval') {
       if (approval.status !== 'absent') return refuse('already-exists');
-      const { approvalId, act, about, digest, by, call, at } = command;
-      const until = at + REQUEST_LIFETIME_MS;
-      return accept({
-        type: 'ApprovalAsked',
-        approvalId,
-        act,
-        about,
-        digest,
-        by,
-        until,
-        ...(call && { call }),
-        at,
-      });
+      const { at } = command;
+      const details = pickRequestDetails({ ...command, until: at + REQUEST_LIFETIME_MS });
+      return accept({ type: 'ApprovalAsked', ...details, at });
     }
     if (command.type === 'WaiveApproval') {
       if (approval.status !== 'absent') return refuse('already-exists');
@@ -127,14 +117,8 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
   },
 
   evolve(approval, event) {
-    if (event.type === 'ApprovalAsked') {
-      const { approvalId, act, about, digest, by, until, call, at } = event;
-      return {
-        status: 'asked',
-        details: { approvalId, act, about, digest, by, until, ...(call && { call }) },
-        askedAt: at,
-      };
-    }
+    if (event.type === 'ApprovalAsked')
+      return { status: 'asked', details: pickRequestDetails(event), askedAt: event.at };
     if (event.type === 'ApprovalWaived') {
       const { approvalId, act, about, by, at } = event;
       return { status: 'used', details: { approvalId, act, about, digest: '', by, until: at }, askedAt: at };
@@ -151,6 +135,18 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
     }
   },
 };
+
+function pickRequestDetails({
+  approvalId,
+  act,
+  about,
+  digest,
+  by,
+  until,
+  call,
+}: RequestDetails): RequestDetails {
+  return { approvalId, act, about, digest, by, until, ...(call && { call }) };
+}
 
 function decideOpenRequest(
   command: Extract<ApprovalCommand, { type: 'Approve' | 'Decline' | 'UseApproval' }>,

@@ -114,7 +114,7 @@ export function isBackupOverdue(
   { plan, scheduledAt }: BackupPlanState,
   testedAt: Instant | null,
   now: Instant,
-) {
+): boolean {
   if (plan.everyHours === 0) return false;
   if (testedAt === null) return now - scheduledAt > OVERDUE_AFTER_MS;
   return now - testedAt > plan.everyHours * HOUR_MS + OVERDUE_AFTER_MS;

@@ -6,7 +6,14 @@
  *
  * Stream `shared-certificates`.
  */
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 
@@ -162,26 +169,11 @@ export const sharedCertificatesDecider: Decider<
         return accept({ type: 'SharedCertificateOrdered', server, terms: command.terms, at });
       case 'StopOrdering':
         return order ? accept({ type: 'SharedCertificateOrderEnded', server, at }) : accept();
+      case 'BeginAttempt':
+      case 'FailAttempt':
+      case 'CompleteAttempt':
+        return decideAttempt(command, order);
     }
-    if (order?.id !== command.expected.id || order.attempts !== command.expected.attempts)
-      return refuse('superseded');
-    if (command.type === 'BeginAttempt') {
-      const dueAtMs = nextRetryTime(order.failures, at);
-      return accept({ type: 'SharedCertificateAttemptBegun', server, gateway: command.gateway, dueAtMs, at });
-    }
-    if (order.attempt?.problem !== null) return refuse('superseded');
-    if (command.type === 'FailAttempt') {
-      const dueAtMs = nextRetryTime(order.failures - 1, at, command.retryAtMs);
-      return accept({
-        type: 'SharedCertificateAttemptFailed',
-        server,
-        problem: command.problem,
-        dueAtMs,
-        at,
-      });
-    }
-    const { dueAtMs } = command;
-    return accept({ type: 'SharedCertificateIssued', server, certificate: command.certificate, dueAtMs, at });
   },
 
   evolve(state, event) {
@@ -194,6 +186,32 @@ export const sharedCertificatesDecider: Decider<
     return { servers, uploadedKeys: { ...state.uploadedKeys, [keyId]: removals } };
   },
 };
+
+function decideAttempt(
+  command: Extract<SharedCommand, { expected: OrderVersion }>,
+  order: SharedOrder | null,
+): Decision<SharedEvent, 'superseded'> {
+  const { server, at } = command;
+  if (order?.id !== command.expected.id || order.attempts !== command.expected.attempts)
+    return refuse('superseded');
+  if (command.type === 'BeginAttempt') {
+    const dueAtMs = nextRetryTime(order.failures, at);
+    return accept({ type: 'SharedCertificateAttemptBegun', server, gateway: command.gateway, dueAtMs, at });
+  }
+  if (order.attempt?.problem !== null) return refuse('superseded');
+  if (command.type === 'FailAttempt') {
+    const dueAtMs = nextRetryTime(order.failures - 1, at, command.retryAtMs);
+    return accept({
+      type: 'SharedCertificateAttemptFailed',
+      server,
+      problem: command.problem,
+      dueAtMs,
+      at,
+    });
+  }
+  const { dueAtMs } = command;
+  return accept({ type: 'SharedCertificateIssued', server, certificate: command.certificate, dueAtMs, at });
+}
 
 function evolveServer({ certificate, order }: SharedServer, event: SharedEvent): SharedServer {
   const cleared = { failures: 0, attempt: null, problem: '' };
