@@ -1,8 +1,4 @@
-/**
- * Embeds attachments in the encrypted PDF (ISO 32000-2 §7.11.4) as associated files with names and types (§14.13).
- * Their content is streamed.
- */
-import { Buffer } from 'node:buffer';
+/** Chooses and names the files that go with a message: its attachments, and whatever its pages cannot show. */
 import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
@@ -15,8 +11,6 @@ import type { MessageContent } from '#domain/partners/pdf/message-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { MessageBody } from './message-body.ts';
 import type { PdfRequest } from './port.ts';
-import type { PdfFile } from './write/pdf-file.ts';
-import { name, type PdfRef } from './write/values.ts';
 
 export interface AttachedFile {
   readonly name: string;
@@ -44,9 +38,7 @@ const EXTENSIONS: Readonly<Record<string, string>> = {
   'text/vcard': '.vcf',
 };
 export const extensionForType = (type: string): string => EXTENSIONS[type] ?? '.bin';
-/** Types that compress well. They are deflated if small enough to buffer. */
-const COMPRESSIBLE_TYPE = /^(?:text\/|message\/|application\/(?:json|xml|rtf|postscript))|[+/]xml$/;
-const DEFLATED_BYTES_MAX = 2_000_000;
+
 /** The characters that encode three bytes in base64, including the share of line breaks. */
 const BASE64_GROUP_CHARS = 4.1;
 
@@ -73,51 +65,6 @@ export function withDistinctNames(files: readonly AttachedFile[]): AttachedFile[
   const names = deduplicateNames(files.map((file) => file.name));
   return files.map((file, i) => ({ ...file, name: names[i]! }));
 }
-
-/** Writes the file and returns a reference to its file specification. */
-export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generator<Uint8Array, PdfRef> {
-  const content = file.reserve();
-  const parameters = file.reserve();
-  // The stream dictionary is not encrypted, so even the type is kept out of it.
-  const Subtype = file.add(name(safeMediaType(attached.type)));
-  const dictionary = { Type: name('EmbeddedFile'), Subtype, Params: parameters };
-  let sizeBytes: number;
-  if (COMPRESSIBLE_TYPE.test(attached.type) && attached.sizeBytes <= DEFLATED_BYTES_MAX) {
-    const data = Buffer.concat([...attached.content()].map((chunk) => Uint8Array.from(chunk)));
-    sizeBytes = data.length;
-    file.stream(content, dictionary, data);
-  } else {
-    sizeBytes = yield* file.longStream(content, dictionary, attached.content());
-  }
-  file.put(parameters, { Size: sizeBytes });
-  yield* file.take();
-  return addFileSpecification(file, content, attached);
-}
-
-/** `content` is the embedded file's stream. */
-export function addFileSpecification(
-  file: PdfFile,
-  content: PdfRef,
-  attached: Pick<AttachedFile, 'name' | 'relationship'>,
-): PdfRef {
-  return file.add({
-    Type: name('Filespec'),
-    F: asciiName(attached.name),
-    UF: attached.name,
-    EF: { F: content, UF: content },
-    AFRelationship: name(attached.relationship),
-  });
-}
-
-const safeMediaType = (type: string): string =>
-  /^[\w.+-]+\/[\w.+-]+$/.test(type) ? type : 'application/octet-stream';
-
-/** For readers that support only the legacy F entry. */
-const asciiName = (text: string): string =>
-  text
-    .normalize('NFKD')
-    .replace(/\p{M}/gu, '')
-    .replace(/[^\x20-\x7e]/g, '_');
 
 /** The heading lists no more names than this. The document's attachment list has them all. */
 const LISTED_NAMES_MAX = 12;

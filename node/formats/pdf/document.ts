@@ -166,10 +166,12 @@ function nameTree(names: readonly string[], specifications: ReadonlyMap<string, 
   return { Names: names.flatMap((key): PdfValue[] => [key, specifications.get(key)!]) };
 }
 
+const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ';
+
 /** ISO 32000-2 §9.9.2: six letters. They differ between documents, so that merging files does not confuse two subsets. */
 function subsetTag(index: number): string {
-  const letters = [...randomBytes(4)].map((octet) => String.fromCharCode(65 + (octet % 26)));
-  return `${letters.join('')}${String.fromCharCode(65 + (Math.floor(index / 26) % 26), 65 + (index % 26))}`;
+  const numbers = [...randomBytes(4), Math.floor(index / ALPHABET.length), index];
+  return numbers.map((number) => ALPHABET[number % ALPHABET.length]).join('');
 }
 
 function requireAsciiUrl(address: string): string {

@@ -39,6 +39,13 @@ interface WrittenTime {
   readonly zone: TimeZone | null;
 }
 
+interface WrittenSpan {
+  readonly start: WrittenTime;
+  readonly end: WrittenTime | null;
+  /** Used if there is no end. */
+  readonly duration: { readonly daysMs: number; readonly timeMs: number };
+}
+
 interface ZonedTime {
   readonly atMs: number;
   readonly zone: TimeZone;
@@ -55,21 +62,38 @@ export function describeEventTime(
 ): EventTime | null {
   const written = readTime(event, 'dtstart');
   if (!written) return null;
-  const labels = PDF_LABELS[language];
-  const writtenEnd = readTime(event, 'dtend');
-  const duration = readDuration(event);
-  const recurrence = event.hasProperty('rrule') || event.hasProperty('rdate') ? labels.repeats : '';
+  const span = { start: written, end: readTime(event, 'dtend'), duration: readDuration(event) };
+  const isSeries = event.hasProperty('rrule') || event.hasProperty('rdate');
+  const recurrence = isSeries ? PDF_LABELS[language].repeats : '';
   // Outlook writes an all-day event as midnight to midnight in the organiser's zone.
   const isOutlookAllDay = /^true$/i.test(String(event.getFirstPropertyValue('x-microsoft-cdo-alldayevent')));
   const isWholeDays = written.isDate || (isOutlookAllDay && written.wallMs % DAY_MS === 0);
-  const { zone, wallMs, zoneId } = written;
-  if (isWholeDays || !zone) {
-    const endMs = writtenEnd?.wallMs ?? wallMs + duration.daysMs + duration.timeMs;
-    const times = formatDateRange(wallMs, endMs, isWholeDays, language);
-    const range = isWholeDays || zoneId === '' ? times : `${times} (${zoneId})`;
+  if (isWholeDays || !written.zone) {
+    const range = formatAsWritten(span, { isWholeDays }, language);
     return { range, original: '', hasOtherOffset: false, recurrence, instants: null };
   }
+  const { range, original, hasOtherOffset, instants } = convertSpan(span, written.zone, language, display);
+  return { range, original, hasOtherOffset, recurrence, instants };
+}
 
+function formatAsWritten(
+  { start: { wallMs, zoneId }, end, duration }: WrittenSpan,
+  { isWholeDays }: { isWholeDays: boolean },
+  language: Language,
+): string {
+  const endMs = end?.wallMs ?? wallMs + duration.daysMs + duration.timeMs;
+  const times = formatDateRange(wallMs, endMs, isWholeDays, language);
+  return isWholeDays || zoneId === '' ? times : `${times} (${zoneId})`;
+}
+
+/** `zone` is that of the start. */
+function convertSpan(
+  { start: { wallMs }, end: writtenEnd, duration }: WrittenSpan,
+  zone: TimeZone,
+  language: Language,
+  display: TimeDisplay,
+): Omit<EventTime, 'recurrence'> {
+  const labels = PDF_LABELS[language];
   const startMs = toInstant(wallMs, zone);
   const endZone = writtenEnd?.zone ?? zone;
   const endMs = Math.max(
@@ -91,7 +115,6 @@ export function describeEventTime(
     original: hasOwnZone ? `${labels.eventZone} ${formatZonedRange(start, end, language)}` : '',
     hasOtherOffset:
       hasOwnZone && originalOffsetsMs.join() !== [startMs, endMs].map(shownZone.offsetAt).join(),
-    recurrence,
     instants: { startMs, endMs, originalOffsetsMs },
   };
 }
@@ -111,7 +134,7 @@ function readTime(event: ICAL.Component, name: 'dtstart' | 'dtend'): WrittenTime
 }
 
 /** Days are calendar days, which are shorter or longer when the clocks change (RFC 5545 §3.3.6). */
-function readDuration(event: ICAL.Component): { daysMs: number; timeMs: number } {
+function readDuration(event: ICAL.Component): WrittenSpan['duration'] {
   const duration = event.getFirstPropertyValue('duration');
   if (!(duration instanceof ICAL.Duration) || duration.isNegative) return { daysMs: 0, timeMs: 0 };
   const daysMs = (duration.weeks * 7 + duration.days) * DAY_MS;

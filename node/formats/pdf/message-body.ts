@@ -6,65 +6,20 @@ import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { parseTextLines, type TextLine } from '#domain/kernel/text/text-lines.ts';
 import { findPartByCid, type MessageContent, readPartText } from '#domain/partners/pdf/message-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
-import type { TextStyle } from '#node/formats/pdf/text/model.ts';
-import { allSides, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import type { TimeDisplay } from './event-time.ts';
 import { buildForwardedRows } from './forwarded-rows.ts';
 import { POINTS_PER_PIXEL } from './html/css-values.ts';
 import { htmlToBlocks } from './html/html-blocks.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { summariseInvitation } from './invitation.ts';
-import { BODY_STYLE, GREY, LIGHT_GREY, paragraph, QUOTE_BOX, textRun } from './layout/styles.ts';
+import { BODY_STYLE, GREY, LIGHT_GREY, paragraph, textRun } from './layout/styles.ts';
 import { imagePlaceholder, MessageImages } from './message-images.ts';
+import { plainTextBlocks } from './plain-text-blocks.ts';
 import { headingTable } from './template-pages.ts';
-import { linkify, linkStyle } from './text/links.ts';
-import { gap } from './text/model.ts';
-
-const TAB_COLUMNS = 8;
-const PARAGRAPH_GAP = 8;
-
-function plainTextBlocks(text: string, isFlowed: boolean, deletesSpace: boolean): Block[] {
-  const joined = parseTextLines(text, isFlowed, deletesSpace);
-  const signature = joined.findLastIndex((line) => line.text === '-- ' || line.text === '--');
-  const [body, rest] =
-    signature === -1 ? [joined, []] : [joined.slice(0, signature), joined.slice(signature)];
-  return [...linesToBlocks(body, 0, BODY_STYLE), ...linesToBlocks(rest, 0, { ...BODY_STYLE, colour: GREY })];
-}
-
-function linesToBlocks(lines: readonly TextLine[], depth: number, style: TextStyle): Block[] {
-  const blocks: Block[] = [];
-  for (let i = 0; i < lines.length; ) {
-    let end = i;
-    if (lines[i]!.depth > depth) {
-      while (end < lines.length && lines[end]!.depth > depth) end += 1;
-      const children = linesToBlocks(lines.slice(i, end), depth + 1, { ...style, colour: GREY });
-      blocks.push(gap(PARAGRAPH_GAP), { kind: 'box', tag: 'BlockQuote', style: QUOTE_BOX, children });
-    } else if (lines[i]!.text.trim() === '') {
-      end = i + 1;
-    } else {
-      while (end < lines.length && lines[end]!.depth === depth && lines[end]!.text.trim() !== '') end += 1;
-      const text = lines
-        .slice(i, end)
-        .map((line) => expandTabs(line.text.trimEnd()))
-        .join('\n');
-      blocks.push(gap(PARAGRAPH_GAP), paragraph(linkify(text, style)));
-    }
-    i = end;
-  }
-  return blocks;
-}
-
-/** Expands tabs, and preserves leading and repeated spaces as no-break spaces. */
-function expandTabs(line: string): string {
-  let out = '';
-  for (const part of line.split(/(\t)/)) {
-    out += part === '\t' ? ' '.repeat(TAB_COLUMNS - (out.length % TAB_COLUMNS)) : part;
-  }
-  return out.replace(/ {2,}|^ /g, (spaces) => '\u00a0'.repeat(spaces.length));
-}
+import { linkStyle } from './text/links.ts';
+import { allSides, type Block, type Colour, gap, PLAIN_BOX } from './text/model.ts';
 
 export interface MessageBody {
   readonly blocks: readonly Block[];
@@ -144,9 +99,10 @@ class BodyWriter {
       return converted.blocks;
     }
     const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
+    const deletesSpace = parameters.get('delsp')?.toLowerCase() === 'yes';
     const truncated = text.slice(0, PLAIN_CHARS_MAX);
     if (isTruncated || truncated.length < text.length) this.truncatedTexts.push(entity);
-    return plainTextBlocks(truncated, isFlowed, parameters.get('delsp')?.toLowerCase() === 'yes');
+    return plainTextBlocks(truncated, { isFlowed, deletesSpace });
   }
 
   #convertPicture(entity: MimeEntity): Block[] {

@@ -8,7 +8,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
-import type { PasswordProblem, PdfAlgorithm } from '#node/formats/crypto/pdf/security.ts';
+import type { PasswordProblem, PdfAlgorithm } from '#node/formats/crypto/pdf/security-handler.ts';
 
 export interface PdfButton {
   readonly url: string;

@@ -6,7 +6,7 @@
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { chownSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { chownSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
@@ -16,37 +16,7 @@ import type { Confinement } from '#node/platform/runtime/confinement.ts';
 import { DevTools } from './devtools.ts';
 import type { PrintRequest, PrintResult } from './port.ts';
 import { printPage } from './print-page.ts';
-
-const PAGE_BYTES = 4096; // The x86 page size. With larger pages, the effective budget is larger too.
-
-/** The resident memory of a process group, in bytes. Shared pages count once per process. */
-function readGroupMemory(group: number): number {
-  let pages = 0;
-  for (const name of readdirSync('/proc')) {
-    if (!/^\d+$/.test(name)) continue;
-    const fields = readProcStat(name);
-    // proc(5): after the parenthesised name, field 3 is the state, 5 the group and 24 the resident pages.
-    if (fields !== null && Number(fields[2]) === group) pages += Number(fields[21]);
-  }
-  return pages * PAGE_BYTES;
-}
-
-function readProcStat(name: string): string[] | null {
-  try {
-    const text = readFileSync(`/proc/${name}/stat`, 'latin1');
-    return text.slice(text.lastIndexOf(')') + 2).split(' ');
-  } catch {
-    return null; // The process has exited.
-  }
-}
-
-function killGroup(group: number): void {
-  try {
-    process.kill(-group, 'SIGKILL');
-  } catch {
-    // The processes have already exited.
-  }
-}
+import { killGroup, readGroupMemory } from './process-group.ts';
 
 export interface ChromiumSettings {
   readonly program: string;
@@ -88,7 +58,7 @@ export async function printOnce(
 ): Promise<PrintResult & { readonly isTimeout?: boolean }> {
   const profile = mkdtempSync(join(tmpdir(), 'sealgate-render-'));
   if (confinement.user !== null) chownSync(profile, confinement.user, confinement.user);
-  const child = launch(settings.program, profile, confinement, sandbox);
+  const child = launch(settings.program, profile, confinement, { sandbox });
   const exited = new Promise<void>((resolve) => child.once('close', () => resolve()));
   const devTools = new DevTools(child.stdio[3] as Writable, child.stdio[4] as Readable);
   child.on('error', (error) => devTools.end(error));
@@ -114,7 +84,12 @@ export async function printOnce(
   }
 }
 
-function launch(program: string, profile: string, { prefix }: Confinement, sandbox: boolean): ChildProcess {
+function launch(
+  program: string,
+  profile: string,
+  { prefix }: Confinement,
+  { sandbox }: { readonly sandbox: boolean },
+): ChildProcess {
   const command = [program, ...ARGUMENTS, `--user-data-dir=${profile}`, ...(sandbox ? [] : ['--no-sandbox'])];
   const [first = '', ...args] = [...prefix, ...command, 'about:blank'];
   return spawn(first, args, {

@@ -1,7 +1,8 @@
 /** Interprets the CSS properties of an element's box: `width`, `margin`, `border`, `display` and the like. */
 import type { Colour, Edge, Sides, TextStyle } from '#node/formats/pdf/text/model.ts';
 import type { ComputedStyle } from './computed-style.ts';
-import { parseCssColour, parseCssLength, parseCssWidth, splitCssValues } from './css-values.ts';
+import { parseCssColour } from './css-colours.ts';
+import { parseCssLength, parseCssWidth, splitCssValues } from './css-values.ts';
 
 /** In points. The named widths are those of CSS Backgrounds 3 §3.3. */
 const THIN_BORDER = 0.75;

@@ -8,6 +8,7 @@ import { LINK_PREFIX } from '#node/formats/pdf/read/imported-pages.ts';
 import { parseImageDimensions } from './css-values.ts';
 import { ELEMENTS_MAX, parseHtml, TEXT_CHARS_MAX } from './html-tree.ts';
 import { type LinkNotes, resolveDirectUrl } from './link-notes.ts';
+import { renderPlaceholderHtml } from './page-sections.ts';
 import { detectSymbolFont, mapSymbolFont, type SymbolFont } from './symbol-fonts.ts';
 
 export interface BrowserPagePorts {
@@ -36,7 +37,8 @@ const UNWRAPPED_TAGS = new Set('html head link base meta source track param form
 const VOID_TAGS = new Set('area br col hr img input wbr'.split(' '));
 const DROPPED_ATTRIBUTE =
   /^(?:on.*|srcset|href|xlink:href|action|formaction|ping|autofocus|nonce|target|is|slot|loading)$/;
-const ATTRIBUTE_NAME = /^[a-z_][a-z0-9_:.-]{0,60}$/;
+/** Of a tag or an attribute. */
+const SAFE_NAME = /^[a-z_][a-z0-9_:.-]{0,60}$/;
 
 export function sanitizeForBrowser(
   html: string,
@@ -46,28 +48,6 @@ export function sanitizeForBrowser(
   parseHtml(html, writer);
   return { html: writer.out.join(''), isTruncated: writer.isTruncated };
 }
-
-/** Renders plain text for the same page. */
-export const renderTextHtml = (text: string): string =>
-  `<div style="white-space:pre-wrap;overflow-wrap:anywhere">${escapeHtml(text)}</div>`;
-
-/** A table of labels and values. Rows with an empty value are omitted. */
-export const renderTableHtml = (rows: readonly (readonly [string, string])[]): string =>
-  `<table style="border-spacing:0 3px">${rows
-    .filter(([, value]) => value !== '')
-    .map(
-      ([label, value]) =>
-        `<tr style="vertical-align:top"><td style="padding-right:1em;color:#616670">${escapeHtml(label)}</td><td style="white-space:pre-line">${escapeHtml(value)}</td></tr>`,
-    )
-    .join('')}</table>`;
-
-export const renderHeadingHtml = (kind: string, title: string): string =>
-  `<div style="color:#616670">${escapeHtml(kind)}</div><h2 style="margin:0 0 4px;font-size:1.2em" dir="auto">${escapeHtml(title)}</h2>`;
-
-export const renderImageHtml = (url: string, alt: string): string =>
-  `<p><img src="${escapeHtml(url)}" alt="${escapeHtml(alt)}"></p>`;
-
-export const renderPlaceholderHtml = (text: string): string => text && `<i>${escapeHtml(text)}</i>`;
 
 class PageWriter {
   readonly out: string[] = [];
@@ -89,8 +69,7 @@ class PageWriter {
   open(tag: string, attributes: Readonly<Record<string, string>>): void {
     this.#fonts.push(resolveSymbolFont(attributes, this.#fonts.at(-1) ?? null));
     if (DROPPED_TAGS.has(tag)) this.#droppedDepth += 1;
-    if (this.isTruncated || this.#droppedDepth > 0 || UNWRAPPED_TAGS.has(tag) || !ATTRIBUTE_NAME.test(tag))
-      return;
+    if (this.isTruncated || this.#droppedDepth > 0 || UNWRAPPED_TAGS.has(tag) || !SAFE_NAME.test(tag)) return;
     this.#elementCount += 1;
     if (this.#elementCount > ELEMENTS_MAX) {
       this.isTruncated = true;
@@ -137,7 +116,7 @@ class PageWriter {
       this.#droppedDepth === 0 &&
       !UNWRAPPED_TAGS.has(tag) &&
       !VOID_TAGS.has(tag) &&
-      ATTRIBUTE_NAME.test(tag)
+      SAFE_NAME.test(tag)
     ) {
       if (tag === 'style') this.#inStyle = false;
       if (tag === 'a') this.#writeLinkNumber();
@@ -159,7 +138,7 @@ class PageWriter {
   }
 
   #renderAttribute(key: string, value: string): string[] {
-    if (!ATTRIBUTE_NAME.test(key)) return [];
+    if (!SAFE_NAME.test(key)) return [];
     if (DROPPED_ATTRIBUTE.test(key)) return [];
     if (key !== 'src' && key !== 'background') return [` ${key}="${escapeHtml(value)}"`];
     const url = this.#imageUrl(value);
@@ -184,8 +163,6 @@ function imageStyle(attributes: Readonly<Record<string, string>>): string {
   if (width === null || height === null) return style;
   const ratio = (width / height).toFixed(4);
   // `--page` is the page height, which is set at layout time (node/formats/render/print-page.ts).
-  return `${style.trimEnd().replace(/;$/, '')};height:auto;aspect-ratio:${ratio};max-width:min(100%,calc(var(--page)*${ratio}))`.replace(
-    /^;/,
-    '',
-  );
+  const sizing = `height:auto;aspect-ratio:${ratio};max-width:min(100%,calc(var(--page)*${ratio}))`;
+  return `${style.trimEnd().replace(/;$/, '')};${sizing}`.replace(/^;/, '');
 }

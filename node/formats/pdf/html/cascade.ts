@@ -9,8 +9,9 @@ import { LINK_COLOUR } from '#node/formats/pdf/text/links.ts';
 import type { Colour, Direction, TextStyle } from '#node/formats/pdf/text/model.ts';
 import { parseBoxDeclaration } from './box-declarations.ts';
 import { type ComputedStyle, NOT_INHERITED } from './computed-style.ts';
+import { parseCssColour } from './css-colours.ts';
 import type { Declarations } from './css-rules.ts';
-import { parseCssColour, parseCssLength, parseCssWidth, splitCssValues } from './css-values.ts';
+import { parseCssLength, parseCssWidth, splitCssValues } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
 import { detectSymbolFont } from './symbol-fonts.ts';
 

@@ -61,13 +61,8 @@ export class StyleSheet {
       this.#count += 1;
       const last = selector.at(-1)!;
       const key = indexKey(last);
-      const specificity = selector.reduce(
-        (sum, { tag, id, classes }) =>
-          sum + (id === null ? 0 : 10_000) + classes.length * 100 + (tag === null ? 0 : 1),
-        0,
-      );
       const rules = this.#byKey.get(key) ?? [];
-      rules.push({ selector, specificity, order: this.#count, declarations });
+      rules.push({ selector, specificity: specificityOf(selector), order: this.#count, declarations });
       this.#byKey.set(key, rules);
     }
   }
@@ -102,6 +97,14 @@ export class StyleSheet {
 
 const classList = (element: HtmlElement): string[] =>
   element.attributes.class?.split(/\s+/).slice(0, CLASSES_MAX) ?? [];
+
+/** As one number: ids outweigh classes, which outweigh tags. */
+const specificityOf = (selector: readonly Compound[]): number =>
+  selector.reduce(
+    (sum, { tag, id, classes }) =>
+      sum + (id === null ? 0 : 10_000) + classes.length * 100 + (tag === null ? 0 : 1),
+    0,
+  );
 
 /** The most specific part of a compound selector. */
 function indexKey({ id, classes, tag }: Compound): string {

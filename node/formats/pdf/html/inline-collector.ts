@@ -4,7 +4,7 @@ import { memoised } from '#domain/kernel/memoised.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { Inline, TextStyle } from '#node/formats/pdf/text/model.ts';
 import type { ComputedStyle } from './computed-style.ts';
-import { ensureContrast } from './css-values.ts';
+import { ensureContrast } from './css-colours.ts';
 import { mapSymbolFont } from './symbol-fonts.ts';
 
 /** `nowrap` is ignored for longer texts, since a page is narrower than the screen that they were written for. */

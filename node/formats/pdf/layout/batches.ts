@@ -59,7 +59,7 @@ function* splitParagraph(paragraph: Paragraph): Generator<Paragraph> {
     while (chars + rest.length > BATCH_CHARS) {
       const remaining = Math.max(1, BATCH_CHARS - chars);
       const lineEnd = rest.lastIndexOf('\n', remaining);
-      const end = Math.max(lineEnd === -1 ? rest.lastIndexOf(' ', remaining) : lineEnd, -1) + 1;
+      const end = (lineEnd === -1 ? rest.lastIndexOf(' ', remaining) : lineEnd) + 1;
       if (end === 0 && chars === 0) break; // A single word of ten pages cannot be split.
       yield { ...paragraph, inlines: [...pending, { ...inline, text: rest.slice(0, end) }] };
       pending = [];
@@ -76,12 +76,19 @@ function* splitParagraph(paragraph: Paragraph): Generator<Paragraph> {
 function* splitBox(box: Box): Generator<Box> {
   const batches = [...splitIntoBatches(box.children)];
   for (const [i, children] of batches.entries()) {
-    yield { ...box, style: continuedBoxStyle(box.style, i > 0, i < batches.length - 1), children };
+    const style = continuedBoxStyle(box.style, {
+      continuesAbove: i > 0,
+      continuesBelow: i < batches.length - 1,
+    });
+    yield { ...box, style, children };
   }
 }
 
 /** Removes the border and padding at the ends where the box continues. */
-function continuedBoxStyle(style: BoxStyle, continuesAbove: boolean, continuesBelow: boolean): BoxStyle {
+function continuedBoxStyle(
+  style: BoxStyle,
+  { continuesAbove, continuesBelow }: { continuesAbove: boolean; continuesBelow: boolean },
+): BoxStyle {
   const { padding, border } = style;
   return {
     ...style,

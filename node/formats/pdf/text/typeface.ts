@@ -31,6 +31,9 @@ export interface ShapedText {
 const SHAPED_CACHE_ENTRIES_MAX = 20_000;
 /** Longer words are not worth caching. */
 const CACHED_CHARS_MAX = 40;
+/** Offsets in the OpenType tables `head` and `hhea`. */
+const HEAD_UNITS_PER_EM = 18;
+const HHEA = { ascender: 4, descender: 6, metricsCount: 34 };
 
 export class Typeface {
   readonly key: string;
@@ -51,9 +54,9 @@ export class Typeface {
     this.isSlanted = style.italic && !italic;
     this.file = unpackWoff(readSlice(slice, style.bold, italic));
     this.tables = new FontTables(this.file);
-    this.unitsPerEm = this.tables.getRequired('head').readUInt16BE(18);
-    this.ascent = this.tables.getRequired('hhea').readInt16BE(4) / this.unitsPerEm;
-    this.descent = -this.tables.getRequired('hhea').readInt16BE(6) / this.unitsPerEm;
+    this.unitsPerEm = this.tables.getRequired('head').readUInt16BE(HEAD_UNITS_PER_EM);
+    this.ascent = this.tables.getRequired('hhea').readInt16BE(HHEA.ascender) / this.unitsPerEm;
+    this.descent = -this.tables.getRequired('hhea').readInt16BE(HHEA.descender) / this.unitsPerEm;
     this.#advances = this.#readAdvances();
     this.#font = new Font(new Face(new Blob(this.file)));
   }
@@ -70,7 +73,7 @@ export class Typeface {
   /** OpenType `hmtx`: glyphs after the last entry share its width. */
   #readAdvances(): Float64Array {
     const metrics = this.tables.getRequired('hmtx');
-    const count = this.tables.getRequired('hhea').readUInt16BE(34);
+    const count = this.tables.getRequired('hhea').readUInt16BE(HHEA.metricsCount);
     return Float64Array.from({ length: count }, (_, i) => metrics.readUInt16BE(i * 4) / this.unitsPerEm);
   }
 
@@ -128,11 +131,11 @@ export class TypefaceCache {
     const combination =
       (style.bold ? 1 : 0) + (style.italic ? 2 : 0) + (style.mono ? 4 : 0) + (asEmoji ? 8 : 0);
     return memoised(this.#faceByCodePoint[combination]!, codePoint, () =>
-      this.#choose(codePoint, style, asEmoji),
+      this.#choose(codePoint, style, { asEmoji }),
     );
   }
 
-  #choose(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
+  #choose(codePoint: number, style: FontStyle, { asEmoji }: { asEmoji: boolean }): Typeface | null {
     for (const slice of findSlices(codePoint, style.mono, asEmoji)) {
       const key = `${slice.family}/${slice.slice}/${style.bold}/${style.italic}`;
       const face = memoised(this.#faces, key, () => new Typeface(slice, style));

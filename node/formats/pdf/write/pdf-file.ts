@@ -8,7 +8,7 @@
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import { deflateSync } from 'node:zlib';
-import type { PdfSecurity } from '#node/formats/crypto/pdf/security.ts';
+import type { PdfSecurity } from '#node/formats/crypto/pdf/security-handler.ts';
 import { name, type PdfDictionary, PdfRef, type PdfValue, serialise } from './values.ts';
 
 /** Readers decode a whole object stream to reach any of its objects. */
@@ -19,6 +19,15 @@ const BINARY_MARKER = '%âãÏÓ\n';
 const OFFSET_BYTES = 5;
 const INDEX_BYTES = 2;
 const FILE_ID_BYTES = 16;
+/** §7.5.8.3 */
+const XREF_TYPE = { uncompressed: 1, compressed: 2 };
+/** §7.5.4: the generation of object 0, which is always free. */
+const FREE_LIST_GENERATION = 0xffff;
+/** §7.6.4.2 and §7.6.6 */
+const SECURITY_HANDLERS = {
+  'aes-256': { version: 5, revision: 6, method: 'AESV3', keyBytes: 32 },
+  'aes-128': { version: 4, revision: 4, method: 'AESV2', keyBytes: 16 },
+};
 
 type XrefEntry = { readonly offset: number } | { readonly stream: number; readonly index: number };
 
@@ -138,19 +147,13 @@ export class PdfFile {
   }
 
   #writeEncryptDictionary(security: PdfSecurity): PdfRef {
-    const isAes256 = security.algorithm === 'aes-256';
+    const { version, revision, method, keyBytes } = SECURITY_HANDLERS[security.algorithm];
     const dictionary: PdfDictionary = {
       Filter: name('Standard'),
-      V: isAes256 ? 5 : 4,
-      R: isAes256 ? 6 : 4,
-      Length: isAes256 ? 256 : 128,
-      CF: {
-        StdCF: {
-          AuthEvent: name('DocOpen'),
-          CFM: name(isAes256 ? 'AESV3' : 'AESV2'),
-          Length: isAes256 ? 32 : 16,
-        },
-      },
+      V: version,
+      R: revision,
+      Length: 8 * keyBytes,
+      CF: { StdCF: { AuthEvent: name('DocOpen'), CFM: name(method), Length: keyBytes } },
       StmF: name('StdCF'),
       StrF: name('StdCF'),
       EncryptMetadata: true,
@@ -169,12 +172,12 @@ export class PdfFile {
       const rowStart = number * rowBytes;
       if (entry === undefined) {
         if (number > 0) throw new Error(`object ${number} was reserved and never written`);
-        table.writeUIntBE(0xffff, rowStart + 1 + OFFSET_BYTES, INDEX_BYTES);
+        table.writeUIntBE(FREE_LIST_GENERATION, rowStart + 1 + OFFSET_BYTES, INDEX_BYTES);
       } else if ('offset' in entry) {
-        table[rowStart] = 1;
+        table[rowStart] = XREF_TYPE.uncompressed;
         table.writeUIntBE(entry.offset, rowStart + 1, OFFSET_BYTES);
       } else {
-        table[rowStart] = 2;
+        table[rowStart] = XREF_TYPE.compressed;
         table.writeUIntBE(entry.stream, rowStart + 1, OFFSET_BYTES);
         table.writeUIntBE(entry.index, rowStart + 1 + OFFSET_BYTES, INDEX_BYTES);
       }

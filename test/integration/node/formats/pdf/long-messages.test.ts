@@ -11,7 +11,7 @@ import { parseMime } from '#domain/formats/mime/tree.ts';
 import { splitIntoBatches } from '#node/formats/pdf/layout/batches.ts';
 import type { PageFlow } from '#node/formats/pdf/layout/page-flow.ts';
 import { BODY_STYLE, paragraph, textRun } from '#node/formats/pdf/layout/styles.ts';
-import { placeBlocks } from '#node/formats/pdf/make-pdf.ts';
+import { placeBlocks } from '#node/formats/pdf/place-message.ts';
 import type { Block } from '#node/formats/pdf/text/model.ts';
 import { allSides, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { StructureNode } from '#node/formats/pdf/write/structure.ts';
