@@ -3,61 +3,12 @@
  * bare base64 of one of these. File names and labels are not trusted; a Windows CA labels its P7B as a certificate.
  */
 
-import { decodeText } from '#domain/kernel/text/decode-text.ts';
 import { decodeArmouredBody } from './armoured-body.ts';
 import { BerCursor } from './asn1/ber-reader.ts';
 import { TAG } from './asn1/tags.ts';
+import { findKeyBlocks, type KeyBlock } from './key-blocks.ts';
 import type { X509Certificate } from './x509/certificate.ts';
 import { parseReadableCertificates } from './x509/certificate-bundle.ts';
-
-/**
- * A block from `-----BEGIN …` to `-----END …` in pasted or saved text.
- *
- * Anything that mail clients, editors and terminals add around the lines is stripped: quote marks, indentation,
- * non-breaking spaces and dash escapes. Text between blocks is ignored.
- */
-export interface KeyBlock {
-  /** `CERTIFICATE`, `PGP PUBLIC KEY BLOCK` … */
-  readonly label: string;
-  /** The whole cleaned block, with LF line endings. */
-  readonly text: string;
-  /** False if the END line is missing. */
-  readonly isComplete: boolean;
-}
-
-/** Leading white space, quote marks and dash escapes, and trailing white space. Zero-width spaces count as white space. */
-const LINE_DECORATION = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|(?<![\s\u200b\ufeff])[\s\u200b\ufeff]+$/g;
-/** Word processors turn two hyphens into a dash, and users miss the first or last one when copying. */
-const BOUNDARY_LINE =
-  /[-\u2010-\u2015]{2,8} ?(BEGIN|END) ([A-Z0-9][A-Z0-9 ,/]{0,60}?) ?[-\u2010-\u2015]{2,8}/g;
-
-function findKeyBlocks(octets: Uint8Array): KeyBlock[] {
-  const text = decodeKeyText(octets)
-    .split(/\r\n?|[\n\u2028\u2029]/)
-    .map((line) => line.replace(LINE_DECORATION, ''))
-    .join('\n');
-  const blocks: KeyBlock[] = [];
-  let currentBlock: { label: string; from: number } | null = null;
-  const add = (label: string, body: string, { isComplete }: Pick<KeyBlock, 'isComplete'>): void => {
-    const lines = [`-----BEGIN ${label}-----`, body.replace(/^\n|\n$/g, ''), `-----END ${label}-----`, ''];
-    blocks.push({ label, text: lines.join('\n'), isComplete });
-  };
-  for (const boundary of text.matchAll(BOUNDARY_LINE)) {
-    const [match, keyword, label = ''] = boundary;
-    const isComplete = keyword === 'END' && label === currentBlock?.label;
-    if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from, boundary.index), { isComplete });
-    currentBlock = keyword === 'BEGIN' ? { label, from: boundary.index + match.length } : null;
-  }
-  if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from), { isComplete: false });
-  return blocks;
-}
-
-/** The blocks are ASCII, so they are readable even in a file with an unknown encoding. */
-function decodeKeyText(octets: Uint8Array): string {
-  const decoded = decodeText(octets);
-  if (decoded.kind === 'text') return decoded.text;
-  return Buffer.from(octets).toString('latin1').replaceAll('\0', '');
-}
 
 /** An unsupported key store, recognised by its magic bytes, and how to export keys from it. */
 interface UnsupportedKeyStore {
@@ -72,9 +23,7 @@ const defineStore = (
   magic: string | Buffer,
   reason: string,
   offset = 0,
-): UnsupportedKeyStore => {
-  return { name, magic: Buffer.from(magic), offset, reason };
-};
+): UnsupportedKeyStore => ({ name, magic: Buffer.from(magic), offset, reason });
 
 const CONVERT_TO_PKCS12_HINT =
   'convert it to PKCS#12: keytool -importkeystore -srckeystore FILE -destkeystore keys.p12 -deststoretype PKCS12';

@@ -1,6 +1,6 @@
 /** Reads the text attributes of a DICOM file (PS3.5, PS3.10) and any document in it. Its pixels remain unread. */
 import { inflateRawSync } from 'node:zlib';
-import { decompressWithinLimit } from './archives.ts';
+import { decompressWithinLimit } from './decompress.ts';
 import { decodePlainText } from './plain-text.ts';
 import type { ReaderContext } from './reader-context.ts';
 

@@ -1,5 +1,6 @@
 /** Reads an Excel 97–2003 workbook ([MS-XLS]). */
 import { readOleStream, type Storage } from './compound-file.ts';
+import { createStringReader } from './excel-strings.ts';
 import { createNumberFormat, formatPlainNumber, type NumberFormat } from './number-format.ts';
 import { readOfficeArt } from './office-art.ts';
 import { type ReaderContext, UnreadableError } from './reader-context.ts';
@@ -32,56 +33,22 @@ const FORMAT = 0x41e;
 const BEGIN = 0x809;
 const CHART_TEXT = 0x10_0d;
 const BIFF_8 = 0x06_00;
-/** The flags of a string (§2.5.293). */
-const HAS_WIDE_CHARACTERS = 1;
-const HAS_PHONETIC_DATA = 4;
-const HAS_FORMATTING_RUNS = 8;
+const RECORD_HEADER_BYTES = 4;
+const VALUE_OFFSET = 6;
+const SHEET_ROWS = 0x1_00_00;
 
 /** Yields the type of each record, with its data and that of the records that continue it. */
 function* readRecords(stream: Buffer): Generator<[number, Buffer[]]> {
-  for (let position = 0; position + 4 <= stream.length; ) {
+  for (let position = 0; position + RECORD_HEADER_BYTES <= stream.length; ) {
     const type = stream.readUInt16LE(position);
     const chunks: Buffer[] = [];
     do {
-      const end = position + 4 + stream.readUInt16LE(position + 2);
-      chunks.push(stream.subarray(position + 4, end));
+      const end = position + RECORD_HEADER_BYTES + stream.readUInt16LE(position + 2);
+      chunks.push(stream.subarray(position + RECORD_HEADER_BYTES, end));
       position = end;
-    } while (position + 4 <= stream.length && stream.readUInt16LE(position) === CONTINUE);
+    } while (position + RECORD_HEADER_BYTES <= stream.length && stream.readUInt16LE(position) === CONTINUE);
     yield [type, chunks];
   }
-}
-
-/** §2.5.293: where a string continues in the next record, a flag byte repeats its character width. */
-function createStringReader(chunks: readonly Buffer[], start: number) {
-  let index = 0;
-  let position = start;
-  function currentChunk(): Buffer {
-    while (index < chunks.length && position >= chunks[index]!.length) position -= chunks[index++]!.length;
-    if (index >= chunks.length) throw new UnreadableError('damaged');
-    return chunks[index]!;
-  }
-  function readUint(sizeBytes: number): number {
-    const value = currentChunk().readUIntLE(position, sizeBytes);
-    position += sizeBytes;
-    return value;
-  }
-  return (length = readUint(2)): string => {
-    let flags = readUint(1);
-    const trailingBytes =
-      (flags & HAS_FORMATTING_RUNS ? 4 * readUint(2) : 0) + (flags & HAS_PHONETIC_DATA ? readUint(4) : 0);
-    let text = '';
-    while (text.length < length) {
-      if (position >= chunks[index]!.length) flags = readUint(1);
-      const octets = chunks[index]!.subarray(
-        position,
-        position + (length - text.length) * (flags & HAS_WIDE_CHARACTERS ? 2 : 1),
-      );
-      text += octets.toString(flags & HAS_WIDE_CHARACTERS ? 'utf16le' : 'latin1');
-      position += octets.length;
-    }
-    position += trailingBytes;
-    return text;
-  };
 }
 
 /** §2.5.217: an integer or the first bits of a double, perhaps multiplied by 100. */
@@ -120,7 +87,10 @@ function readAuxiliaryText(type: number, chunks: readonly Buffer[]): string[] {
   }
 }
 
-/** Writes the text of cells, and keeps the shared strings and number formats that they refer to. */
+/**
+ * Writes the text of cells, and keeps the shared strings and number formats that they refer to. A cell's record begins with its
+ * row, column and format, of two bytes each, and its value follows.
+ */
 class CellReader {
   readonly #writeCell: ReturnType<typeof createCellWriter>;
   readonly #strings: string[] = [];
@@ -160,14 +130,14 @@ class CellReader {
         break;
       }
       case LABEL_SST:
-        this.#addCell(data, this.#strings[data.readUInt32LE(6)] ?? '');
+        this.#addCell(data, this.#strings[data.readUInt32LE(VALUE_OFFSET)] ?? '');
         break;
       case LABEL:
       case RICH_LABEL:
-        this.#addCell(data, createStringReader(chunks, 6)());
+        this.#addCell(data, createStringReader(chunks, VALUE_OFFSET)());
         break;
       case NUMBER:
-        this.#addNumberCell(data, data.readDoubleLE(6));
+        this.#addNumberCell(data, data.readDoubleLE(VALUE_OFFSET));
         break;
       case RK:
       case MUL_RK:
@@ -176,7 +146,7 @@ class CellReader {
         break;
       case FORMULA:
         if (data.readUInt16LE(12) === 0xff_ff) this.#formula = data;
-        else this.#addNumberCell(data, data.readDoubleLE(6));
+        else this.#addNumberCell(data, data.readDoubleLE(VALUE_OFFSET));
         break;
       case STRING:
         this.#addCell(this.#formula, createStringReader(chunks, 0)());
@@ -185,7 +155,11 @@ class CellReader {
   }
 
   #addCell(data: Buffer, text: string, columnOffset = 0): void {
-    this.#writeCell(this.sheet * 0x1_00_00 + data.readUInt16LE(0), data.readUInt16LE(2) + columnOffset, text);
+    this.#writeCell(
+      this.sheet * SHEET_ROWS + data.readUInt16LE(0),
+      data.readUInt16LE(2) + columnOffset,
+      text,
+    );
   }
 
   #addNumberCell(data: Buffer, value: number, columnOffset = 0): void {

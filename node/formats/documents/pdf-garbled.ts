@@ -15,6 +15,8 @@ const PHRASE_CHARACTERS_MIN = 6;
 const PHRASE_ALPHABET_MIN = 3;
 /** An old font may have one or two among its letters, for ligatures and quotation marks. */
 const CONTROL_CHARACTERS_MIN = 3;
+/** Real text has at most one control character in this many. */
+const CHARACTERS_PER_CONTROL = 12;
 
 // With this much of a page, a font is judged even if its text comes in single letters.
 const FONT_CHARACTERS_MIN = 100;
@@ -23,11 +25,15 @@ const FONT_SHARE_MIN = 0.2;
 /** Without Braille and the lines and blocks of text tables. */
 const SYMBOL = /[[\p{So}\p{Co}\p{Cn}\p{Cc}]--[\u2500-\u259f\u2800-\u28ff]]/gv;
 const CONTROL_CHARACTER = /[\0-\x1f\ufffd]/g;
+const PRIVATE_USE = /[\ue000-\uf8ff]/g;
 const ACCENTED_LETTER = /[\u00a1-\u024f]/g;
 /** Where a font that numbers its glyphs from the space onwards has the first letters of the text. */
 const FIRST_PUNCTUATION = [...'!"#$%&\'()*'];
 /** The commonest letters of the languages of Western Europe. */
 const COMMON_LETTERS = [...'etainsro'].map((letter) => letter.charCodeAt(0));
+/** Their share of a text in such a language: each alone, and all together. */
+const COMMON_LETTER_SHARE_MIN = 0.015;
+const COMMON_LETTERS_SHARE_MIN = 0.5;
 const ASCII_SIZE = 128;
 /** The alphabets from Greek to Balinese, most of which have a block of 128 code points each. */
 const ALPHABET_LETTER = /[\u0370-\u1cff]/g;
@@ -53,7 +59,7 @@ function hasGarbledPhrases(runs: readonly TextRun[]): boolean {
     .join('');
   const controls = countCharacters(text, CONTROL_CHARACTER);
   return (
-    (controls >= CONTROL_CHARACTERS_MIN && controls * 12 > text.length) ||
+    (controls >= CONTROL_CHARACTERS_MIN && controls * CHARACTERS_PER_CONTROL > text.length) ||
     isNumberedByFirstUse(text) ||
     (new Set(text).size >= ALPHABET_MIN && isGlyphNumbers(text))
   );
@@ -74,8 +80,8 @@ const countCharacters = (text: string, pattern: RegExp): number =>
 
 const isGlyphNumbers = (text: string): boolean =>
   text.length >= CHARACTERS_MIN &&
-  (countCharacters(text, CONTROL_CHARACTER) * 12 > text.length ||
-    countCharacters(text, /[\ue000-\uf8ff]/g) * 2 > text.length ||
+  (countCharacters(text, CONTROL_CHARACTER) * CHARACTERS_PER_CONTROL > text.length ||
+    countCharacters(text, PRIVATE_USE) * 2 > text.length ||
     isWrittenIn(text, SYMBOL) ||
     isWrittenIn(text, ACCENTED_LETTER) ||
     (text.length >= SAMPLE_MIN && (isPunctuation(text) || isShifted(text) || mixesAlphabets(text))));
@@ -93,12 +99,13 @@ function isWrittenIn(text: string, pattern: RegExp): boolean {
 /** As in `!"#$%&#'`. Formulas and tables use only some of these signs, and source code has words between them. */
 function isPunctuation(text: string): boolean {
   const counts = FIRST_PUNCTUATION.map((sign) => text.length - text.replaceAll(sign, '').length);
-  return (
-    counts.filter((count) => count * 200 > text.length).length >= FIRST_PUNCTUATION.length - 2 &&
-    counts.reduce((sum, count) => sum + count, 0) * 5 > text.length &&
-    countCharacters(text, /[a-z]{3,}/g) * 10 < text.length
-  );
+  const usesNearlyAll =
+    counts.filter((count) => count * 200 > text.length).length >= FIRST_PUNCTUATION.length - 2;
+  const isFrequent = counts.reduce((sum, count) => sum + count, 0) * 5 > text.length;
+  return usesNearlyAll && isFrequent && hasFewWords(text);
 }
+
+const hasFewWords = (text: string): boolean => countCharacters(text, /[a-z]{3,}/g) * 10 < text.length;
 
 /** As in `SDWLHQW` for `patient`: the text has the letter frequencies of a language only when all its codes are moved. */
 function isShifted(text: string): boolean {
@@ -109,7 +116,10 @@ function isShifted(text: string): boolean {
   }
   const isLanguage = (shift: number): boolean => {
     const shares = COMMON_LETTERS.map((code) => (counts[code + shift] ?? 0) / text.length);
-    return shares.every((share) => share > 0.015) && shares.reduce((sum, share) => sum + share, 0) > 0.5;
+    return (
+      shares.every((share) => share > COMMON_LETTER_SHARE_MIN) &&
+      shares.reduce((sum, share) => sum + share, 0) > COMMON_LETTERS_SHARE_MIN
+    );
   };
   const capitalShift = 'A'.charCodeAt(0) - 'a'.charCodeAt(0);
   if (isLanguage(0) || isLanguage(capitalShift)) return false;

@@ -31,6 +31,17 @@ const SAME_REGION_OVERLAP_MIN = 0.9;
 // Where headers, footers and the line of a fax machine are, as shares of the page.
 const MARGIN_SHARE_VERTICAL = 0.1;
 const MARGIN_SHARE_HORIZONTAL = 0.07;
+/** Where stationery has its logo and addresses, as shares of the page. */
+const STATIONERY = { headerEnd: 0.18, footerStart: 0.85, sidebarStart: 0.7 };
+const SHEET_RATIO_MIN = 1.2;
+const SHEET_RATIO_MAX = 1.7;
+/** The sine of twice the angle, so about six degrees from either axis. */
+const SLANT_MAX = 0.2;
+
+interface PlacedRun {
+  readonly run: TextRun;
+  readonly box: Box;
+}
 
 export function findRegions(
   pictures: readonly Box[],
@@ -38,6 +49,14 @@ export function findRegions(
   page: Box,
   pageMatrix: Matrix,
 ): Region[] {
+  const boxes = findRegionBoxes(pictures, page);
+  if (boxes.length === 0) return [];
+  const placed = runs.map((run) => ({ run, box: placeRun(run, pageMatrix) }));
+  return boxes.map((box) => describeRegion(box, placed, page));
+}
+
+/** From the largest to the smallest. */
+function findRegionBoxes(pictures: readonly Box[], page: Box): Box[] {
   const toShare = (box: Box): number => area(box) / area(page);
   const singles = pictures.filter((box) => toShare(box) >= SINGLE_PICTURE_SHARE_MIN);
   const boxes: Box[] = [];
@@ -46,27 +65,29 @@ export function findRegions(
     if (!boxes.some((larger) => area(intersect(larger, box)) >= SAME_REGION_OVERLAP_MIN * area(larger)))
       boxes.push(box);
   }
-  if (boxes.length === 0) return [];
+  return boxes;
+}
+
+function describeRegion(box: Box, placed: readonly PlacedRun[], page: Box): Region {
   const body = findBody(page);
-  const placed = runs.map((run) => ({ run, box: placeRun(run, pageMatrix) }));
-  return boxes.map((box) => {
-    const over = placed.filter((text) => isMostlyIn(text.box, box));
-    const counted = over.filter((text) => text.run.size >= TITLE_SIZE_MIN || isMostlyIn(text.box, body));
-    const texts = counted.map(({ run }) => run.text);
-    const distinct = [...new Set(texts.filter(isPhrase)), ...texts.filter((text) => !isPhrase(text))];
-    // The box around slanted text is mostly empty.
-    const level = over.filter(({ run }) => Math.abs(Math.sin(2 * run.angle)) < 0.2);
-    const ratio = (box.bottom - box.top) / (box.right - box.left);
-    return {
-      box,
-      share: toShare(box),
-      isAtEdge:
-        box.bottom < 0.18 * page.bottom || box.top > 0.85 * page.bottom || box.left > 0.7 * page.right,
-      isSheet: ratio > 1.2 && ratio < 1.7,
-      textShare: level.reduce((sum, text) => sum + area(text.box), 0) / area(box),
-      characters: distinct.join('').replace(/\s+/g, '').length,
-    };
-  });
+  const over = placed.filter((text) => isMostlyIn(text.box, box));
+  const counted = over.filter((text) => text.run.size >= TITLE_SIZE_MIN || isMostlyIn(text.box, body));
+  const texts = counted.map(({ run }) => run.text);
+  const distinct = [...new Set(texts.filter(isPhrase)), ...texts.filter((text) => !isPhrase(text))];
+  // The box around slanted text is mostly empty.
+  const level = over.filter(({ run }) => Math.abs(Math.sin(2 * run.angle)) < SLANT_MAX);
+  const ratio = (box.bottom - box.top) / (box.right - box.left);
+  return {
+    box,
+    share: area(box) / area(page),
+    isAtEdge:
+      box.bottom < STATIONERY.headerEnd * page.bottom ||
+      box.top > STATIONERY.footerStart * page.bottom ||
+      box.left > STATIONERY.sidebarStart * page.right,
+    isSheet: ratio > SHEET_RATIO_MIN && ratio < SHEET_RATIO_MAX,
+    textShare: level.reduce((sum, text) => sum + area(text.box), 0) / area(box),
+    characters: distinct.join('').replace(/\s+/g, '').length,
+  };
 }
 
 /** The page without its margins. */

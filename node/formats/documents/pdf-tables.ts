@@ -14,6 +14,8 @@ const TABLE_ROWS_MIN = 3;
 /** The share of cells that must fit the columns of the previous table for that table to continue. */
 const CONTINUATION_FIT_MIN = 0.9;
 const HEADING_LINES_MAX = 5;
+/** The distance between the lines of a wrapped heading, as a share of that between rows. */
+const WRAP_SHARE_MAX = 0.97;
 
 // Distances between baselines, in multiples of the font size.
 const ROW_DISTANCE_MAX = 4;
@@ -50,25 +52,27 @@ const findOverlapping = <Span extends Column>(cell: Column, spans: readonly Span
 const countSpanning = (cells: readonly Column[], spans: readonly Column[]): number =>
   cells.filter((cell) => findOverlapping(cell, spans).length > 1).length;
 
-/** A block ends at a wide gap, at text that runs across its columns, and at the heading of a table with other columns. */
 function splitBlocks(lines: readonly Line[]): Line[][] {
   const blocks: Line[][] = [];
   let widest: readonly Cell[] = [];
   for (const [index, line] of lines.entries()) {
     const above = lines[index - 1];
     const { cells } = line;
-    const endsBlock =
-      !above ||
-      line.baseline - above.baseline > ROW_DISTANCE_MAX * Math.max(line.size, above.size) ||
-      Math.max(cells.length, above.cells.length) > COLUMNS_MAX ||
-      (isRow(line)
-        ? !hasNumber(line) && countSpanning(cells, widest) + countSpanning(widest, cells) > 1
-        : countSpanning(cells, widest) > 0);
+    const endsBlock = !above || endsBlockBefore(line, above, widest);
     if (endsBlock) blocks.push([]);
     if (endsBlock || cells.length >= widest.length) widest = cells;
     blocks.at(-1)!.push(line);
   }
   return blocks;
+}
+
+/** A block ends at a wide gap, at text that runs across its columns, and at the heading of a table with other columns. */
+function endsBlockBefore(line: Line, above: Line, widest: readonly Cell[]): boolean {
+  const { cells } = line;
+  if (line.baseline - above.baseline > ROW_DISTANCE_MAX * Math.max(line.size, above.size)) return true;
+  if (Math.max(cells.length, above.cells.length) > COLUMNS_MAX) return true;
+  if (!isRow(line)) return countSpanning(cells, widest) > 0;
+  return !hasNumber(line) && countSpanning(cells, widest) + countSpanning(widest, cells) > 1;
 }
 
 /** A heading is taken to be the closely spaced lines without numbers above a row with numbers. */
@@ -94,7 +98,9 @@ function isWrapped(upper: Line, lower: Line, rowDistance: number): boolean {
   if (hasNumber(upper) || hasNumber(lower) || distance > WRAP_DISTANCE_MAX * lower.size) return false;
   if (countSpanning(upper.cells, lower.cells) + countSpanning(lower.cells, upper.cells) > 0) return false;
   // Two full lines at the usual distance are two rows.
-  return upper.cells.length !== lower.cells.length || (isRow(upper) && distance < 0.97 * rowDistance);
+  return (
+    upper.cells.length !== lower.cells.length || (isRow(upper) && distance < WRAP_SHARE_MAX * rowDistance)
+  );
 }
 
 function stackCells(upper: readonly Cell[], lower: readonly Cell[]): Cell[] {

@@ -16,6 +16,8 @@ const LOST_TEXT_WARNING =
 
 /** How many times longer a pixel takes to decode in JPEG 2000 than in JPEG. */
 const JPEG_2000_SLOWDOWN = 12;
+/** In bytes from the end. Without the marker there, the file counts as truncated. */
+const END_MARKER_DISTANCE_MAX = 64 * 1024;
 
 /** Warnings go to the global console, so only one PDF is open at a time. */
 const consoleLock = new Lock();
@@ -46,7 +48,7 @@ export async function readPdf(bytes: Buffer, context: ReaderContext): Promise<vo
       console.warn = warn;
     }
   });
-  if (!bytes.subarray(-64 * 1024).includes('%%EOF')) context.reportUnreadable('damaged');
+  if (!bytes.subarray(-END_MARKER_DISTANCE_MAX).includes('%%EOF')) context.reportUnreadable('damaged');
   for (const file of files) await context.readFile(file);
 }
 
@@ -128,6 +130,12 @@ async function readContent(
     context.writeAuxiliary(spacedLines);
   }
   if (!hasText) context.reportUnreadable('no-text');
+  await readMetadata(pdf, context);
+  await readAttachments(pdf, attachmentIds, context, onFile);
+}
+
+/** The document's properties and bookmarks. */
+async function readMetadata(pdf: PDFDocumentProxy, context: ReaderContext): Promise<void> {
   const info = (await pdf.getMetadata()).info as Readonly<Record<string, unknown>>;
   // XFA data is not read, and may hold values that no page or field shows.
   if (info.IsXFAPresent) context.reportUnreadable('unsupported');
@@ -137,7 +145,6 @@ async function readContent(
     context.writeAuxiliary(joinLines([title]));
     for (const item of items) bookmarks.push(item);
   }
-  await readAttachments(pdf, attachmentIds, context, onFile);
 }
 
 async function readFiles(

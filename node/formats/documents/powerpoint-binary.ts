@@ -1,7 +1,7 @@
 /** Reads a PowerPoint 97–2003 presentation ([MS-PPT]), including the earlier versions that a fast save leaves in it. */
 import { constants, inflateSync, type ZlibOptions } from 'node:zlib';
-import { decompressWithinLimit } from './archives.ts';
 import { readOleStream, type Storage } from './compound-file.ts';
+import { decompressWithinLimit } from './decompress.ts';
 import { readOfficeArt } from './office-art.ts';
 import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 import { readShapeProperties, readShapeText } from './shape-text.ts';

@@ -6,7 +6,7 @@ import { isDecodable } from '#domain/formats/mime/charset.ts';
 import { readMboxMessages } from '#domain/formats/mime/mbox.ts';
 import { asBuffer } from '#domain/formats/mime/text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
-import { readGzip, readTar, readZip } from './archives.ts';
+import { readTar, readZip } from './archives.ts';
 import { readBzip2 } from './bzip2.ts';
 import { detectCompoundType, readCompoundFile } from './compound-document.ts';
 import { unfoldQuotedFields } from './csv-text.ts';
@@ -21,6 +21,7 @@ import {
   isPicture,
   sniffMediaType,
 } from './file-type.ts';
+import { readGzip } from './gzip.ts';
 import { writeHtmlText } from './html-text.ts';
 import { detectPackageType, readOfficePackage } from './office-package.ts';
 import { readPdf } from './pdf-text.ts';

@@ -4,89 +4,22 @@ import { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
 import { decompressLzma } from './lzma.ts';
 import { decompressLzma2 } from './lzma2.ts';
 import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
+import { type Folder, HeaderReader, ID, readFolders } from './seven-zip-header.ts';
 
 const START_HEADER_BYTES = 32;
-const ITEMS_MAX = 20_000;
-const ID = {
-  end: 0,
-  header: 1,
-  streams: 4,
-  files: 5,
-  packInfo: 6,
-  unpackInfo: 7,
-  substreams: 8,
-  sizes: 9,
-  checksums: 10,
-  folders: 11,
-  unpackedSizes: 12,
-  fileCounts: 13,
-  names: 17,
-  packedHeader: 23,
-};
+/** The offsets of its fields. */
+const START_HEADER = { headerOffset: 12, headerSize: 20, headerChecksum: 28 };
 const METHOD = { copy: '00', lzma: '030101', lzma2: '21', aes: '06f10701' };
-
-interface Coder {
-  readonly method: string;
-  readonly properties: Buffer;
-  readonly inputs: number;
-}
-
-/** Files that were compressed together. */
-interface Folder {
-  readonly coders: readonly Coder[];
-  readonly packed: readonly Buffer[];
-  sizeBytes: number;
-  checksum: number | null;
-  /** The last file takes the rest, and has no size here. */
-  files: { readonly sizeBytes: number | null; checksum: number | null }[];
-}
-
-class HeaderReader {
-  readonly input: ByteCursor;
-
-  constructor(bytes: Buffer) {
-    this.input = new ByteCursor(bytes);
-  }
-
-  /** Consumes the next byte if it has this value. */
-  accept(id: number): boolean {
-    const isNext = this.input.rest()[0] === id;
-    if (isNext) this.input.u8();
-    return isNext;
-  }
-
-  expect(id: number): void {
-    if (!this.accept(id)) throw new UnreadableError('unsupported');
-  }
-
-  /** The first byte's leading 1 bits count the bytes that follow. Its other bits are the number's highest. */
-  readNumber(): number {
-    const first = this.input.u8();
-    const length = Math.clz32(~(first << 24));
-    return this.input.take(length).reduceRight((value, byte) => value * 256 + byte, first & (0x7f >> length));
-  }
-
-  readList<T>(length: number, read: (index: number) => T): T[] {
-    if (length > ITEMS_MAX) throw new UnreadableError('too-large');
-    return Array.from({ length }, (_, index) => read(index));
-  }
-
-  /** Reads the checksums, if there are any, and the end of the section. */
-  endSection(items: readonly { checksum: number | null }[]): void {
-    if (this.accept(ID.checksums)) {
-      const present = this.input.u8() === 0 ? this.input.take(Math.ceil(items.length / 8)) : null;
-      for (const [i, item] of items.entries())
-        if (!present || present[i >> 3]! & (0x80 >> (i & 7))) item.checksum = this.input.u32();
-    }
-    this.expect(ID.end);
-  }
-}
 
 export async function readSevenZip(bytes: Buffer, context: ReaderContext): Promise<void> {
   const body = bytes.subarray(START_HEADER_BYTES);
-  const headerOffset = Number(bytes.readBigUInt64LE(12));
-  const headerBytes = new ByteCursor(body.subarray(headerOffset)).take(Number(bytes.readBigUInt64LE(20)));
-  let header = new HeaderReader(verifyChecksum(headerBytes, bytes.readUInt32LE(28), context));
+  const headerOffset = Number(bytes.readBigUInt64LE(START_HEADER.headerOffset));
+  const headerBytes = new ByteCursor(body.subarray(headerOffset)).take(
+    Number(bytes.readBigUInt64LE(START_HEADER.headerSize)),
+  );
+  let header = new HeaderReader(
+    verifyChecksum(headerBytes, bytes.readUInt32LE(START_HEADER.headerChecksum), context),
+  );
   if (body.length === 0) return;
   if (header.accept(ID.packedHeader))
     header = new HeaderReader(
@@ -95,7 +28,7 @@ export async function readSevenZip(bytes: Buffer, context: ReaderContext): Promi
   header.expect(ID.header);
   const folders = header.accept(ID.streams) ? readFolders(header, body) : [];
   header.expect(ID.files);
-  header.readNumber();
+  header.readNumber(); // The number of files.
   for (let id = header.readNumber(); id !== ID.end; id = header.readNumber()) {
     const property = header.input.take(header.readNumber());
     if (id === ID.names) context.write(property.toString('utf16le', 1).replaceAll('\0', '\n'));
@@ -108,58 +41,6 @@ export async function readSevenZip(bytes: Buffer, context: ReaderContext): Promi
           verifyChecksum(content.take(sizeBytes ?? content.remaining), checksum, context),
         );
     });
-}
-
-function readFolders(header: HeaderReader, body: Buffer): Folder[] {
-  header.expect(ID.packInfo);
-  const data = new ByteCursor(body.subarray(header.readNumber()));
-  const streamCount = header.readNumber();
-  header.expect(ID.sizes);
-  const streams = header.readList(streamCount, () => data.take(header.readNumber()));
-  header.endSection(streams.map(() => ({ checksum: null })));
-
-  header.expect(ID.unpackInfo);
-  header.expect(ID.folders);
-  const folderCount = header.readNumber();
-  header.expect(0); // The list is not stored elsewhere.
-  const folders = header.readList(folderCount, () => readFolder(header, streams));
-  header.expect(ID.unpackedSizes);
-  for (const folder of folders) folder.sizeBytes = Math.max(...folder.coders.map(() => header.readNumber()));
-  header.endSection(folders);
-
-  if (header.accept(ID.substreams)) {
-    const hasCounts = header.accept(ID.fileCounts);
-    const counts = folders.map(() => (hasCounts ? header.readNumber() : 1));
-    header.accept(ID.sizes);
-    for (const [i, count] of counts.entries())
-      folders[i]!.files = header.readList(count, (index) => ({
-        sizeBytes: index < count - 1 ? header.readNumber() : null,
-        checksum: null,
-      }));
-    header.endSection(
-      folders.flatMap(({ files, checksum }) => (files.length === 1 && checksum !== null ? [] : files)),
-    );
-  }
-  header.expect(ID.end);
-  return folders;
-}
-
-/** Takes the folder's own streams out of `streams`. */
-function readFolder(header: HeaderReader, streams: Buffer[]): Folder {
-  const coders = header.readList(header.readNumber(), (): Coder => {
-    const flags = header.input.u8();
-    const method = header.input.take(flags & 0x0f).toString('hex');
-    const hasStreamCounts = (flags & 0x10) !== 0;
-    const inputs = hasStreamCounts ? header.readNumber() : 1;
-    if (hasStreamCounts) header.expect(1);
-    return { method, inputs, properties: header.input.take(flags & 0x20 ? header.readNumber() : 0) };
-  });
-  // How several coders are connected is skipped, because such folders are not unpacked.
-  const links = coders.length - 1;
-  const streamCount = coders.reduce((sum, { inputs }) => sum + inputs, 0) - links;
-  header.readList(2 * links + (streamCount > 1 ? streamCount : 0), () => header.readNumber());
-  const files = [{ sizeBytes: null, checksum: null }];
-  return { coders, packed: streams.splice(0, streamCount), sizeBytes: 0, checksum: null, files };
 }
 
 function unpack({ coders, packed: [data], sizeBytes, checksum }: Folder, context: ReaderContext): Buffer {

@@ -94,16 +94,6 @@ async function readEntries(zip: Buffer, context: ZipContext): Promise<ZipEntry[]
   // Other programs list the whole directory, whatever the end record counts.
   const declaredCount = archive.entryCount;
   if (hasNextEntry()) archive.entryCount = ENTRIES_MAX + 1;
-  async function readContent(entry: Entry): Promise<Buffer> {
-    if (entry.isEncrypted()) throw new UnreadableError('encrypted');
-    if (!canUnpack(entry)) throw new UnreadableError('unsupported');
-    context.reserveUnpackedBytes(Math.max(entry.uncompressedSize, entry.compressedSize));
-    const bytes = await archive.openReadStreamPromise(entry, { decodeFileData: false }).then(buffer);
-    const content = await unpackEntry({ ...entry, bytes, crc32: null }, entry);
-    if (content === null) throw new UnreadableError('damaged');
-    if (crc32(content) !== entry.crc32) context.reportUnreadable('damaged');
-    return content;
-  }
   const entries: ZipEntry[] = [];
   try {
     for await (const entry of archive.eachEntry()) {
@@ -115,7 +105,7 @@ async function readEntries(zip: Buffer, context: ZipContext): Promise<ZipEntry[]
           isNameGarbled: isNameGarbled(entry),
           comment: decodePlainText(entry.fileCommentRaw),
           sizeBytes,
-          content: () => readContent(entry),
+          content: () => readContent(archive, entry, context),
         });
       if (!hasNextEntry()) break;
     }
@@ -128,4 +118,15 @@ async function readEntries(zip: Buffer, context: ZipContext): Promise<ZipEntry[]
   if (archive.entriesRead > ENTRIES_MAX) throw new UnreadableError('too-large');
   if (archive.entriesRead !== declaredCount) context.reportUnreadable('damaged');
   return entries;
+}
+
+async function readContent(archive: ZipFile, entry: Entry, context: ZipContext): Promise<Buffer> {
+  if (entry.isEncrypted()) throw new UnreadableError('encrypted');
+  if (!canUnpack(entry)) throw new UnreadableError('unsupported');
+  context.reserveUnpackedBytes(Math.max(entry.uncompressedSize, entry.compressedSize));
+  const bytes = await archive.openReadStreamPromise(entry, { decodeFileData: false }).then(buffer);
+  const content = await unpackEntry({ ...entry, bytes, crc32: null }, entry);
+  if (content === null) throw new UnreadableError('damaged');
+  if (crc32(content) !== entry.crc32) context.reportUnreadable('damaged');
+  return content;
 }

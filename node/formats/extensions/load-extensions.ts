@@ -4,16 +4,16 @@
  * The bytes that were hashed are imported as a `data:` module, so a later change to the file has no effect. Such a
  * module can import only Node built-ins, not packages or other files.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
-import type { ExtensionCipher } from '#node/formats/crypto/cms/extension-registry.ts';
 import { addCipher, addProfile, findExtensionCipher } from '#node/formats/crypto/cms/extension-registry.ts';
 import { findKnownCapability } from '#node/formats/crypto/cms/sending-profiles.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { selfTestCipher } from './cipher-self-test.ts';
 import type { Extension, ExtensionProfile } from './extension.ts';
 import { ExtensionError } from './extension-error.ts';
 
@@ -63,59 +63,6 @@ function readExtension(exported: unknown): Extension {
     if (problem !== null) throw new ExtensionError(`the cipher ${cipher.name} ${problem}`);
   }
   return extension;
-}
-
-const BLOCK_BYTES = 16;
-/** Empty, less than a block, exactly one block, and many blocks. */
-const SIZES = [0, 5, BLOCK_BYTES, 1000];
-
-function selfTestCipher(cipher: ExtensionCipher): string | null {
-  try {
-    return (
-      SIZES.map((size) => checkRoundTrip(cipher, randomBytes(size))).find((problem) => problem !== null) ??
-      null
-    );
-  } catch (error) {
-    return `fails: ${(error as Error).message}`;
-  }
-}
-
-function checkRoundTrip(cipher: ExtensionCipher, content: Buffer): string | null {
-  const { authenticated, keyBytes, nonceBytes } = cipher;
-  const key = randomBytes(keyBytes);
-  const nonce = randomBytes(nonceBytes);
-  const encryptor = cipher.encrypt(key, nonce);
-  const half = content.length >> 1;
-  const chunks = [encryptor.update(content.subarray(0, half)), encryptor.update(content.subarray(half))];
-  const ciphertext = Buffer.concat([...chunks, encryptor.final()]);
-  const sizeBytes = authenticated
-    ? content.length
-    : content.length - (content.length % BLOCK_BYTES) + BLOCK_BYTES;
-  if (ciphertext.length !== sizeBytes)
-    return `turns ${content.length} bytes into ${ciphertext.length} instead of ${sizeBytes}`;
-  if (content.length >= BLOCK_BYTES && ciphertext.includes(content.subarray(0, BLOCK_BYTES)))
-    return 'does not encrypt';
-  const tag = authenticated ? (encryptor as unknown as { getAuthTag(): Buffer }).getAuthTag() : null;
-  if (tag !== null && tag.length !== BLOCK_BYTES)
-    return `has a tag of ${tag.length} bytes, not ${BLOCK_BYTES}`;
-  const decrypt = (authTag: Buffer | null): Buffer => {
-    const decryptor = cipher.decrypt(key, nonce, null);
-    if (authTag !== null) decryptor.setAuthTag(authTag);
-    return Buffer.concat([decryptor.update(ciphertext), decryptor.final()]);
-  };
-  if (!decrypt(tag).equals(content)) return 'does not decrypt what it encrypted';
-  return tag !== null && acceptsWrongTag(decrypt, tag) ? 'accepts an invalid tag' : null;
-}
-
-function acceptsWrongTag(decrypt: (tag: Buffer) => Buffer, tag: Buffer): boolean {
-  const wrongTag = Buffer.from(tag);
-  wrongTag[0] = wrongTag[0]! ^ 1;
-  try {
-    decrypt(wrongTag);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 export type ExtensionSettings = Settings['extensions'];

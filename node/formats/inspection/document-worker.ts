@@ -33,7 +33,10 @@ interface TextSink {
   readonly pictures?: PictureSink;
 }
 
-const matchers = boundedCache<ContentMatcher>(64);
+const RESULT_DESCRIPTOR = 3;
+const CACHED_MATCHERS_MAX = 64;
+
+const matchers = boundedCache<ContentMatcher>(CACHED_MATCHERS_MAX);
 
 async function getMatcher(query: PackedQuery): Promise<ContentMatcher> {
   const key = latin1Text(query.bytes);
@@ -59,17 +62,17 @@ async function respond(request: DocumentRequest): Promise<DocumentResult> {
 
 async function extractText(request: DocumentRequest, task: Task<'text'>): Promise<DocumentResult> {
   let text = '';
-  const write = (chunk: string): void => {
+  const append = (chunk: string): void => {
     text += chunk.slice(0, task.charactersMax + 1 - text.length);
   };
   let isAtLineStart = true;
   const unreadable = await readInto(request, {
     write(chunk) {
-      write(chunk);
+      append(chunk);
       if (chunk !== '') isAtLineStart = chunk.endsWith('\n');
     },
     end() {
-      if (!isAtLineStart && text.length < task.charactersMax) write('\n');
+      if (!isAtLineStart && text.length < task.charactersMax) append('\n');
       isAtLineStart = true;
     },
   });
@@ -159,7 +162,8 @@ async function readInto(
 await import('unpdf/pdfjs');
 
 const parent = process.stdin;
-const reply = (message: DocumentResult | 'ready'): void => writeFileSync(3, encodeFrame(message));
+const reply = (message: DocumentResult | 'ready'): void =>
+  writeFileSync(RESULT_DESCRIPTOR, encodeFrame(message));
 
 /** An exception ends the process, and so does a promise that never settles. The parent reports the document as unreadable. */
 function onRequest(request: unknown): void {

@@ -31,6 +31,7 @@ export function decodeGreyPicture(bytes: Buffer): GreyPicture | null {
   }
 }
 
+/** The luma weights of ITU-R BT.601, in 256ths. */
 const toGrey = (red: number, green: number, blue: number): number =>
   (77 * red + 150 * green + 29 * blue) >> 8;
 
@@ -105,16 +106,23 @@ function decodeGif(bytes: Buffer): GreyPicture | null {
   return image.mask ? flatten(picture, image.mask) : picture;
 }
 
+/** The offsets of the fields in a BMP file's headers. */
+const BMP = { pixelsStart: 10, infoHeader: 14, height: 22, bits: 28, compression: 30 };
+const BMP_COMPRESSION = { none: 0, bitFields: 3 };
+
 /** Uncompressed only. Rows are padded to four bytes, and stored from the bottom unless the height is negative. */
 function decodeBmp(bytes: Buffer, { width, height }: Dimensions): GreyPicture | null {
-  const start = bytes.readUInt32LE(10);
-  const palette = 14 + bytes.readUInt32LE(14);
-  const bits = bytes.readUInt16LE(28);
-  const compression = bytes.readUInt32LE(30);
-  const isSupported = compression === 0 ? [1, 4, 8, 24, 32].includes(bits) : compression === 3 && bits === 32;
+  const start = bytes.readUInt32LE(BMP.pixelsStart);
+  const palette = BMP.infoHeader + bytes.readUInt32LE(BMP.infoHeader);
+  const bits = bytes.readUInt16LE(BMP.bits);
+  const compression = bytes.readUInt32LE(BMP.compression);
+  const isSupported =
+    compression === BMP_COMPRESSION.none
+      ? [1, 4, 8, 24, 32].includes(bits)
+      : compression === BMP_COMPRESSION.bitFields && bits === 32;
   const rowBytes = Math.ceil((width * bits) / 32) * 4;
   if (!isSupported || start + rowBytes * height > bytes.length) return null;
-  const isTopDown = bytes.readInt32LE(22) < 0;
+  const isTopDown = bytes.readInt32LE(BMP.height) < 0;
   const pixels = new Uint8Array(width * height);
   for (let y = 0; y < height; y += 1) {
     const row = start + (isTopDown ? y : height - 1 - y) * rowBytes;

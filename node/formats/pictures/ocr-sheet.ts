@@ -19,21 +19,15 @@ export interface OcrSheet extends GreyPicture {
 const LINE_HEIGHT = 32;
 const SCALE_MAX = 4;
 const MARGIN = 16;
+/** Around a phrase, in multiples of its height. */
+const PADDING = { left: 0.4, top: 0.25, right: 0.7, bottom: 0.15 };
 /** Tesseract rejects more than 32,767 pixels. */
 const SIDE_MAX = 30_000;
 
 /** `phrases` must not be empty. */
 export function drawOcrSheet(picture: GreyPicture, phrases: readonly Phrase[]): OcrSheet {
   const padded = phrases.map((phrase) => pad(phrase, picture));
-  const bounds = padded.reduce<Box>(
-    (a, b) => ({
-      left: Math.min(a.left, b.left),
-      top: Math.min(a.top, b.top),
-      right: Math.max(a.right, b.right),
-      bottom: Math.max(a.bottom, b.bottom),
-    }),
-    padded[0]!,
-  );
+  const bounds = padded.reduce<Box>(enclose, padded[0]!);
   const sourceWidth = bounds.right - bounds.left;
   const sourceHeight = bounds.bottom - bounds.top;
   const scale = Math.min(
@@ -98,6 +92,13 @@ export function drawPhraseList(sheet: GreyPicture, phrases: readonly SheetPhrase
   return { width, height, pixels, phrases: placed };
 }
 
+const enclose = (a: Box, b: Box): Box => ({
+  left: Math.min(a.left, b.left),
+  top: Math.min(a.top, b.top),
+  right: Math.max(a.right, b.right),
+  bottom: Math.max(a.bottom, b.bottom),
+});
+
 const clamp = (value: number, max: number): number => Math.min(max, Math.max(0, value));
 
 /** Makes room for accents, bars and punctuation, which have no upright stroke. */
@@ -105,10 +106,10 @@ function pad<T extends Box>(phrase: T, { width, height }: GreyPicture): T {
   const size = phrase.bottom - phrase.top;
   return {
     ...phrase,
-    left: clamp(phrase.left - Math.ceil(size * 0.4), width),
-    top: clamp(phrase.top - Math.ceil(size * 0.25), height),
-    right: clamp(phrase.right + Math.ceil(size * 0.7), width),
-    bottom: clamp(phrase.bottom + Math.ceil(size * 0.15), height),
+    left: clamp(phrase.left - Math.ceil(size * PADDING.left), width),
+    top: clamp(phrase.top - Math.ceil(size * PADDING.top), height),
+    right: clamp(phrase.right + Math.ceil(size * PADDING.right), width),
+    bottom: clamp(phrase.bottom + Math.ceil(size * PADDING.bottom), height),
   };
 }
 

@@ -3,81 +3,14 @@
  *
  * Problems are reported in this order: cannot be verified, does not match, uses a weak algorithm.
  */
-import { createHash, type KeyObject, verify } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { readSignatureAlgorithm, verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
-import type { HashName, SignatureScheme } from '../key-operations/port.ts';
-import { brokenDigestName, type DigestAlgorithm, digestByName, digestByOid } from './digest-algorithm.ts';
+import { readCmsSignature } from './cms-signature.ts';
+import { brokenDigestName, digestByOid } from './digest-algorithm.ts';
 import { type AlgorithmAssessment, keyStrength } from './key-strength.ts';
 import type { SignedAttributes, SignerInfo } from './signer-info.ts';
-
-/** The signature algorithm of a SignerInfo, with its strength and a verification function. */
-export interface CmsSignature extends AlgorithmAssessment {
-  readonly verify: (key: KeyObject, tbs: Uint8Array, value: Uint8Array) => boolean;
-}
-
-const neverValid = (): boolean => false;
-
-const DSA: Readonly<Record<string, HashName | null>> = {
-  [OID.dsa]: null, // Uses the digest algorithm's hash.
-  [OID.dsaWithSha1]: 'sha1',
-  [OID.dsaWithSha224]: 'sha224',
-  [OID.dsaWithSha256]: 'sha256',
-};
-
-/** RFC 3370 §3, RFC 5754 §3, RFC 4056, RFC 5753 §2.1.1, RFC 8419. DSA is supported for verification only. */
-function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorithm): CmsSignature {
-  const { oid } = algorithm;
-  if (oid === OID.md5WithRsa)
-    return { displayName: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
-  if (oid in DSA) {
-    const hash = DSA[oid] ?? digest.hash;
-    if (hash === 'md5') return { displayName: 'DSA with MD5', strength: 'forbidden', verify: neverValid };
-    return toCmsSignature(`DSA with ${digestByName(hash).displayName}`, hash, verifyDsa(hash));
-  }
-  const scheme = inferSchemeFromDigest(oid, digest) ?? readSignatureAlgorithm(algorithm).scheme;
-  if (scheme === 'forbidden')
-    return { displayName: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
-  if (scheme === null) return { displayName: oid, strength: 'unsupported', verify: neverValid };
-  const displayName = formatScheme(scheme);
-  const isValid = (key: KeyObject, tbs: Uint8Array, value: Uint8Array) =>
-    verifySignature({ scheme }, key, tbs, value);
-  return 'hash' in scheme
-    ? toCmsSignature(displayName, scheme.hash, isValid)
-    : { displayName, strength: 'strong', verify: isValid };
-}
-
-/** For identifiers that name only the key type, the hash comes from the digest algorithm. */
-function inferSchemeFromDigest(oid: string, { hash }: DigestAlgorithm): SignatureScheme | 'forbidden' | null {
-  if (oid !== OID.rsaEncryption && oid !== OID.ecPublicKey) return null;
-  if (hash === 'md5') return 'forbidden';
-  return { scheme: oid === OID.rsaEncryption ? 'rsa-pkcs1' : 'ecdsa', hash };
-}
-
-function formatScheme(scheme: SignatureScheme): string {
-  if (scheme.scheme === 'ed25519') return 'Ed25519';
-  if (scheme.scheme === 'ml-dsa') return `ML-DSA-${scheme.set}`;
-  const name = { 'rsa-pkcs1': 'RSA', 'rsa-pss': 'RSA-PSS', ecdsa: 'ECDSA' }[scheme.scheme];
-  return `${name} with ${digestByName(scheme.hash).displayName}`;
-}
-
-function toCmsSignature(displayName: string, hash: HashName, isValid: CmsSignature['verify']): CmsSignature {
-  return { displayName, strength: digestByName(hash).strength, verify: isValid };
-}
-
-function verifyDsa(hash: HashName): CmsSignature['verify'] {
-  return (key, tbs, value) => {
-    if (key.asymmetricKeyType !== 'dsa') return false;
-    try {
-      return verify(hash, tbs, { key, dsaEncoding: 'der' }, value);
-    } catch {
-      return false; // OpenSSL throws for some malformed values.
-    }
-  };
-}
 
 /** The name and strength of a digest, even an unknown one. */
 function digestStrength(oid: string): AlgorithmAssessment {
@@ -162,16 +95,11 @@ function findProblem(
   const signature = readCmsSignature(signer.signatureAlgorithm, digestAlgorithm);
   if (!signature.verify(key, signer.signedAttributes.tbs, signer.signature)) return 'bytes-altered';
   if (!bindsCertificate(signer.signedAttributes, certificate)) return 'signer-certificate-missing';
-  return HASH_ALGORITHM_INDEXES.some((index) => algorithms[index]?.strength === 'weak')
-    ? 'weak-algorithm'
-    : null;
+  // A weak hash invalidates the signature, whereas a short key is only reported.
+  const isWeak =
+    digestStrength(signer.digestAlgorithm.oid).strength === 'weak' || signature.strength === 'weak';
+  return isWeak ? 'weak-algorithm' : null;
 }
-
-/**
- * The positions of the digest and the signature in `algorithms`. A weak one invalidates the signature, whereas a short key
- * is only reported.
- */
-const HASH_ALGORITHM_INDEXES = [0, 1] as const;
 
 /** RFC 5035 §4: the certificate must be the one whose hash was signed, not another for the same key. */
 function bindsCertificate({ boundCertificate }: SignedAttributes, certificate: X509Certificate): boolean {

@@ -4,7 +4,7 @@
  *
  * Partners can keep using an updated key, whereas they would have to verify a new one.
  */
-import { enums } from 'openpgp';
+import { enums, type Key } from 'openpgp';
 import type { KeyRevocationReason } from '#domain/pki/keys/key-record.ts';
 import { LENIENT_CONFIG } from './algorithms.ts';
 import { computeFingerprint } from './fingerprint.ts';
@@ -49,16 +49,9 @@ export async function withExtendedExpiry(
   const key = await parseKeyCached(signer.publicKey);
   const renewed: KeyPart[] = [];
   for (const part of parts) {
-    let newest: { readonly octets: Uint8Array; readonly createdAtMs: number } | null = null;
-    let isRevoked = false;
-    for (const octets of part.signatures) {
-      const selfSignature = await verifySelfSignature(key, part, octets, validationTime(selfSigner.atMs));
-      if (selfSignature?.isBinding === false) isRevoked = true;
-      if (selfSignature?.isBinding && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
-        newest = { octets, createdAtMs: selfSignature.createdAtMs };
-    }
-    const fields = newest && !isRevoked ? parseSubpackets(packetBody(newest.octets)).hashed : [];
-    if (!newest || !fields.some(({ type }) => type === SUBPACKET.keyExpires)) {
+    const binding = await findCurrentBinding(key, part, validationTime(selfSigner.atMs));
+    const fields = binding ? parseSubpackets(packetBody(binding)).hashed : [];
+    if (!binding || !fields.some(({ type }) => type === SUBPACKET.keyExpires)) {
       renewed.push(part);
       continue;
     }
@@ -68,7 +61,7 @@ export async function withExtendedExpiry(
     const copiedSubpackets = fields
       .filter(({ type }) => !REPLACED_SUBPACKETS.includes(type) && type !== SUBPACKET.keyExpires)
       .map(({ type, content, isCritical }) => subpacket(type, content, { isCritical }));
-    const kind = packetBody(newest.octets)[1] as enums.signature;
+    const kind = packetBody(binding)[1] as enums.signature;
     const { packet } = await makeSignature(selfSigner, kind, signedOctets(primary, part, selfSigner), [
       ...copiedSubpackets,
       subpacket(SUBPACKET.keyExpires, seconds),
@@ -77,6 +70,19 @@ export async function withExtendedExpiry(
     renewed.push({ ...part, signatures: [packet, ...part.signatures] });
   }
   return joinParts(renewed);
+}
+
+/** The part's newest valid binding signature. Null if it has none, or is revoked. */
+async function findCurrentBinding(key: Key, part: KeyPart, date: Date): Promise<Uint8Array | null> {
+  let newest: { readonly octets: Uint8Array; readonly createdAtMs: number } | null = null;
+  let isRevoked = false;
+  for (const octets of part.signatures) {
+    const selfSignature = await verifySelfSignature(key, part, octets, date);
+    if (selfSignature?.isBinding === false) isRevoked = true;
+    if (selfSignature?.isBinding && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
+      newest = { octets, createdAtMs: selfSignature.createdAtMs };
+  }
+  return newest && !isRevoked ? newest.octets : null;
 }
 
 export async function revokeOpenPgpKey(

@@ -70,29 +70,17 @@ interface SignatureResult {
  * and issuer.
  */
 export async function makeSignature(
-  { signer, packet: key, hash, atMs }: SigningContext,
+  context: SigningContext,
   kind: enums.signature,
   data: Source,
   fields: readonly Uint8Array[] = [],
 ): Promise<SignatureResult> {
+  const { signer, packet: key, hash } = context;
   const isEcdsa = key.algorithm === enums.publicKey.ecdsa;
   const isV6 = key.version === 6;
   const salt = isV6 ? randomBytes(HASHES[hash].saltBytes) : Buffer.alloc(0);
-  const fingerprint = Buffer.concat([Buffer.from([key.version]), Buffer.from(key.getFingerprint(), 'hex')]);
-  const hashed = Buffer.concat([
-    Buffer.from([key.version, kind, key.algorithm, HASHES[hash].id]),
-    subpacketArea(
-      key.version,
-      // Critical only where every program knows the subpacket: GnuPG 1 rejects the whole signature otherwise.
-      subpacket(SUBPACKET.created, encodeSeconds(atMs), { isCritical: true }),
-      subpacket(SUBPACKET.issuerFingerprint, fingerprint),
-      ...fields,
-    ),
-  ]);
-  const trailer = Buffer.alloc(6); // RFC 9580 §5.2.4
-  trailer[0] = key.version;
-  trailer[1] = 0xff;
-  trailer.writeUInt32BE(hashed.length, 2);
+  const hashed = encodeHashedFields(context, kind, fields);
+  const trailer = encodeTrailer(key.version, hashed);
   const hasher = createHash(hash).update(salt);
   const unhashedBytesMax = isEcdsa ? ECDSA_BYTES_MAX : PREHASH_THRESHOLD_BYTES;
   // With -1, even empty data is hashed here.
@@ -119,6 +107,34 @@ export async function makeSignature(
   const saltField = isV6 ? Buffer.concat([Buffer.from([salt.length]), salt]) : salt;
   const signature = packet(TAG.signature, hashed, unhashed, digest.subarray(0, 2), saltField, value);
   return { packet: signature, salt, dataBytes };
+}
+
+/** From the version to the end of the hashed subpackets (§5.2.3). */
+function encodeHashedFields(
+  { packet: key, hash, atMs }: SigningContext,
+  kind: enums.signature,
+  fields: readonly Uint8Array[],
+): Buffer {
+  const fingerprint = Buffer.concat([Buffer.from([key.version]), Buffer.from(key.getFingerprint(), 'hex')]);
+  return Buffer.concat([
+    Buffer.from([key.version, kind, key.algorithm, HASHES[hash].id]),
+    subpacketArea(
+      key.version,
+      // Critical only where every program knows the subpacket: GnuPG 1 rejects the whole signature otherwise.
+      subpacket(SUBPACKET.created, encodeSeconds(atMs), { isCritical: true }),
+      subpacket(SUBPACKET.issuerFingerprint, fingerprint),
+      ...fields,
+    ),
+  ]);
+}
+
+/** §5.2.4 */
+function encodeTrailer(version: number, hashed: Buffer): Buffer {
+  const trailer = Buffer.alloc(6);
+  trailer[0] = version;
+  trailer[1] = 0xff;
+  trailer.writeUInt32BE(hashed.length, 2);
+  return trailer;
 }
 
 /** A key packet as it is hashed for a signature (RFC 9580 §5.2.4). `version` is the signature's version. */
