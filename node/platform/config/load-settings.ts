@@ -7,12 +7,10 @@
  */
 
 import { existsSync } from 'node:fs';
-import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import type { ZodError } from 'zod';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
-import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { isShareable } from './declared-settings.ts';
 import { withoutIgnored } from './ignored-entries.ts';
 import { mergeShared, withCredentials } from './merge-shared.ts';
@@ -20,6 +18,7 @@ import { findOpenRelay } from './open-relay-guard.ts';
 import { readConfigText } from './read-config-text.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
+import { findServiceConflict } from './service-conflict.ts';
 import { type SettingFinding, type Settings, settingsSchema } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
 import { listPaths, withAbsolutePaths } from './settings-files.ts';
@@ -63,7 +62,7 @@ function parseSettings(
   text: string,
   name: string,
   resolveDataFolder: (data: string) => string,
-  values?: readonly SharedValue[],
+  sharedValues?: readonly SharedValue[],
 ): Settings {
   const yaml = readYaml(text, { isLenient: true });
   if ('problems' in yaml)
@@ -74,15 +73,8 @@ function parseSettings(
   const data = resolveDataFolder(
     settingsSchema.shape.data.safeParse(valueAt(fileValues, ['data'])).data ?? '',
   );
-  const { merged, names: shared } = mergeShared(fileValues, values ?? readSharedFile(data).values);
-  const formatLocation = (path: readonly PropertyKey[], unknownKey: readonly string[] = []): string => {
-    const entry = path.join('.') || '(top)';
-    const fullPath = [...path, ...unknownKey];
-    const isShared = shared.some((sharedName) => `${fullPath.join('.')}.`.startsWith(`${sharedName}.`));
-    return isShared && valueAt(fileValues, fullPath) === undefined
-      ? `shared setting ${entry}`
-      : `${name}:${yaml.getLine(fullPath)}: ${entry}`;
-  };
+  const { merged, names: shared } = mergeShared(fileValues, sharedValues ?? readSharedFile(data).values);
+  const formatLocation = createLocationFormatter({ name, values: fileValues, getLine: yaml.getLine }, shared);
   // Compiling the schema would take longer than this one use of it.
   const parsed = settingsSchema.safeParse(merged, { jitless: true });
   if (!parsed.success) throw new SettingsError(describeIssues(parsed.error, merged, formatLocation));
@@ -111,6 +103,20 @@ function parseSettings(
 
 /** Names the place of an entry: a line of the file, or a shared setting. */
 type LocationFormatter = (path: readonly PropertyKey[], unknownKey?: readonly string[]) => string;
+
+function createLocationFormatter(
+  file: { readonly name: string; readonly values: unknown; getLine(path: readonly PropertyKey[]): number },
+  sharedNames: readonly string[],
+): LocationFormatter {
+  return (path, unknownKey = []) => {
+    const entry = path.join('.') || '(top)';
+    const fullPath = [...path, ...unknownKey];
+    const isShared = sharedNames.some((name) => `${fullPath.join('.')}.`.startsWith(`${name}.`));
+    return isShared && valueAt(file.values, fullPath) === undefined
+      ? `shared setting ${entry}`
+      : `${file.name}:${file.getLine(fullPath)}: ${entry}`;
+  };
+}
 
 function describeIssues(error: ZodError, merged: unknown, formatLocation: LocationFormatter): string {
   const messages = error.issues.map((issue) => {
@@ -178,47 +184,4 @@ export function readSettingsText(path: string, name: string): ReturnType<typeof 
     if (error instanceof TextFileError) throw new SettingsError(error.message);
     throw error;
   }
-}
-
-type Path = readonly (string | number)[];
-
-const parsePaths = (names: string): Path[] => names.split(/\s+/).map((name) => name.split('.'));
-
-const LISTENER_ADDRESS_PATHS =
-  parsePaths(`receive.submission.address web.address web.crl.address portal.address publish.address
-  validate.ocsp.address webmail.address`);
-const HOST_ADDRESS_PATHS =
-  parsePaths(`health.address webmail.linkAddress send.bindAddress send.bindAddress6 cluster.peer.address
-  cluster.peer.advertise cluster.etcd.address cluster.etcd.advertiseHost`);
-
-/**
- * Finds a setting that uses the service address as if it belonged to this machine. It would work on the gateway that
- * holds the address, and fail on the other one or after a failover.
- */
-function findServiceConflict(settings: Settings): { path: Path; problem: string } | null {
-  const { addresses, name } = settings.service;
-  if (addresses.length === 0) return null;
-  const isVirtual = createPeerMatcher(addresses.map((cidr) => cidr.replace(/\/.*/, '')));
-  const listeners = [
-    ...settings.receive.listeners.map((_, index) => ['receive', 'listeners', index, 'address']),
-    ...LISTENER_ADDRESS_PATHS,
-  ];
-  for (const path of [...listeners, ...HOST_ADDRESS_PATHS]) {
-    const value = String(valueAt(settings, path) ?? '');
-    const host = path.at(-1) === 'advertise' ? value.replace(/^\[|\]?:\d+$/g, '') : value;
-    if (host.toLowerCase() === name)
-      return {
-        path,
-        problem: `${host} is also service.name, which leads to either gateway. Use two different names`,
-      };
-    if (!isVirtual(host)) continue;
-    const advice = HOST_ADDRESS_PATHS.includes(path)
-      ? "Use one of this machine's own addresses"
-      : `Use ${isIP(host) === 6 ? '::' : '0.0.0.0'} or this machine's own address in that subnet; both also answer on ${host}`;
-    return {
-      path,
-      problem: `${host} is in service.addresses, so only one gateway has it at a time. ${advice}`,
-    };
-  }
-  return null;
 }

@@ -2,16 +2,22 @@
  * The LDAP calls of the fetch port. A search returns complete results or fails: pages and ranged attributes are read to
  * the end. Referrals are followed only to servers listed in the request.
  *
- * See RFC 4511, RFC 2696 (paging), MS-ADTS 3.1.1.3.1.3.3 (ranged attributes), and RFC 4516 (LDAP URLs, as used in RFC
- * 5280 §4.2.1.13 and §4.2.2.1).
+ * See RFC 4511 and RFC 2696 (paging).
  */
 import { isUtf8 } from 'node:buffer';
 import type { BlockList } from 'node:net';
-import type { Client, Entry } from 'ldapts';
 import { Attribute, Change } from 'ldapts';
 import { TooLargeError, withDirectory } from './directory-connection.ts';
 import { selectReferrals } from './ldap-referrals.ts';
 import { describeLdapError } from './ldap-result.ts';
+import { parseLdapUrl } from './ldap-url.ts';
+import {
+  addValues,
+  EveryAttribute,
+  type PartialEntry,
+  readRemainingValues,
+  type ValueRange,
+} from './ldap-values.ts';
 import type {
   DirectoryChange,
   DirectoryChangeResult,
@@ -23,13 +29,6 @@ import type {
   GetRequest,
 } from './port.ts';
 import { runWithTimeout } from './run-with-timeout.ts';
-
-/** ldapts decodes values as UTF-8 unless their attribute is in a list. This list contains every attribute. */
-class EveryAttribute extends Array<string> {
-  override includes(): boolean {
-    return true;
-  }
-}
 
 const PAGE_ENTRIES = 500; // Active Directory returns at most 1,000, and OpenLDAP 500 by default.
 
@@ -142,63 +141,6 @@ const decodeUtf8Escapes = (filter: string): string =>
     return isUtf8(text) ? text.toString('utf8') : run;
   });
 
-interface PartialEntry {
-  readonly dn: string;
-  readonly attributes: Record<string, Uint8Array[]>;
-}
-
-/** A ranged attribute such as `member;range=0-1499`. The remaining values need further requests. */
-interface ValueRange {
-  readonly attribute: string;
-  readonly to: number;
-  readonly count: number;
-}
-
-/** A requested attribute that does not exist comes back as an empty list, possibly spelled differently. */
-const isAbsent = (values: Entry[string] | undefined): boolean =>
-  values === undefined || (Array.isArray(values) && values.length === 0);
-
-/** Adds the values of `found`, and returns the attributes that have more. */
-function addValues({ attributes }: PartialEntry, found: Entry): ValueRange[] {
-  const ranges: ValueRange[] = [];
-  for (const description in found) {
-    const rawValues = found[description];
-    if (description === 'dn' || isAbsent(rawValues)) continue;
-    const key = description.replace(/;.*/, '').toLowerCase();
-    const values = (Array.isArray(rawValues) ? rawValues : [rawValues]).map((value) =>
-      Buffer.from(value as string),
-    );
-    if (key === '__proto__') continue; // Not a valid attribute name (RFC 4512 §1.4).
-    attributes[key] = Object.hasOwn(attributes, key) ? attributes[key]!.concat(values) : values;
-    const range = parseValueRange(description);
-    if (range) ranges.push(range);
-  }
-  return ranges;
-}
-
-async function readRemainingValues(client: Client, entry: PartialEntry, first: ValueRange): Promise<void> {
-  const { dn } = entry;
-  for (let range: ValueRange | undefined = first; range; ) {
-    const { searchEntries } = await client.search(dn, {
-      scope: 'base',
-      attributes: [`${range.attribute};range=${range.to + 1}-${range.to + range.count}`],
-      explicitBufferAttributes: new EveryAttribute(),
-    });
-    const [description, moreValues] =
-      Object.entries(searchEntries[0] ?? {}).find(([description]) => /;range=/i.test(description)) ?? [];
-    // The server announced more values, so stopping here would truncate the list.
-    if (description === undefined || moreValues === undefined || isAbsent(moreValues))
-      throw new Error(`it gives only a part of ${range.attribute} of ${dn}`);
-    [range] = addValues(entry, { dn, [description]: moreValues });
-  }
-}
-
-/** Returns null if no more values follow, as after `range=1500-*`. */
-function parseValueRange(description: string): ValueRange | null {
-  const [, attribute = '', from, to] = /^([^;]+)(?:;.*)?;range=(\d+)-(\d+)$/i.exec(description) ?? [];
-  return to === undefined ? null : { attribute, to: Number(to), count: Number(to) - Number(from) + 1 };
-}
-
 export async function getFromDirectory(
   { url, timeoutMs, idleTimeoutMs, bytesMax }: GetRequest,
   allowed: BlockList | null,
@@ -214,31 +156,6 @@ export async function getFromDirectory(
   const bytes = result.entries[0]?.attributes[name]?.[0];
   if (!bytes) return { kind: 'failed', detail: 'the directory has no such entry or value' };
   return { kind: 'ok', bytes, mediaType: '' };
-}
-
-/** Parses `ldap://host:port/dn?attributes?scope?filter` (RFC 4516 §2). Returns null if it is invalid or names no attribute. */
-export function parseLdapUrl(
-  text: string,
-): Pick<DirectorySearch, 'server' | 'base' | 'scope' | 'filter' | 'attributes'> | null {
-  const parts = /^(ldaps?:\/\/[^/?#]+)\/([^?]*)(?:\?([^?]*))?(?:\?([^?]*))?(?:\?([^?]*))?/i.exec(text);
-  if (!parts) return null;
-  try {
-    const [, server = '', base, attributes, scope, filter] = parts.map((part) =>
-      decodeURIComponent(part ?? ''),
-    );
-    const names = (attributes ?? '').split(',').filter((name) => name !== '');
-    const condition = filter || 'objectClass=*';
-    if (names.length === 0) return null;
-    return {
-      server: server.toLowerCase(),
-      base: base ?? '',
-      scope: scope === 'one' || scope === 'sub' ? scope : 'base',
-      filter: condition.startsWith('(') ? condition : `(${condition})`,
-      attributes: names,
-    };
-  } catch {
-    return null; // Invalid percent-encoding.
-  }
 }
 
 /** Adds and removes attribute values in LDAP entries, one entry at a time, leaving other values alone. Requires TLS. */

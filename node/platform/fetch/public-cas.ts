@@ -2,7 +2,7 @@
  * Verifies TLS peers against the public roots. A connection that used Node.js's defaults instead would miss updates
  * and the operators' decisions.
  */
-import { hash, X509Certificate } from 'node:crypto';
+import { hash, type X509Certificate } from 'node:crypto';
 import {
   type ConnectionOptions,
   checkServerIdentity,
@@ -12,14 +12,11 @@ import {
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls';
-import { LRUCache } from 'lru-cache';
 import { publishedTlsRoots, type TlsRoot } from '#node/platform/levels/tls-roots.ts';
+import { type AnchorFinder, createAnchorFinder, followSignatures, parseCas } from './chain-anchors.ts';
 
 /** The trust settings that `openssl x509 -addreject anyExtendedKeyUsage` appends to a certificate. */
 const REJECT_ALL_USES = Buffer.from('3008a0060604551d2500', 'hex');
-
-const CERTIFICATES_MAX = 16; // In a chain, where each may be verified against all others.
-const CHAINS_MAX = 1000; // Remembered per set of trusted CAs, a few hundred bytes each.
 
 /** Read once, because `receive` replaces the defaults. */
 let runtimeCas: readonly string[] | undefined;
@@ -36,6 +33,8 @@ function toPem(label: string, der: Buffer): string {
   return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;
 }
 
+const rootToPem = ({ der }: TlsRoot): string => toPem('CERTIFICATE', Buffer.from(der, 'base64url'));
+
 /**
  * The listed roots and the CAs that were added to Node.js, for example with NODE_EXTRA_CA_CERTS, as PEM. Distrusted
  * roots are included, so check the root of a chain with `isDistrustedFor`.
@@ -47,10 +46,7 @@ export function publicCas(): readonly string[] {
   const compact = (pem: string): string => pem.replace(/\s/g, '');
   const bundled = new Set(getCACertificates('bundled').map(compact));
   const added = runtimeCas.filter((pem) => !bundled.has(compact(pem)));
-  return [
-    ...roots.map(({ der }) => toPem('CERTIFICATE', Buffer.from(der, 'base64url'))),
-    ...new Set([...added, ...getCACertificates('extra')]),
-  ];
+  return [...roots.map(rootToPem), ...new Set([...added, ...getCACertificates('extra')])];
 }
 
 /** Exporting a key costs as much as verifying a signature. */
@@ -69,25 +65,13 @@ export function isDistrustedFor(leaf: Pick<X509Certificate, 'validFromDate'>, ca
   return root.isDistrusted || leaf.validFromDate.getTime() > (root.distrustAfter ?? Infinity);
 }
 
-/** Skips what is not a certificate, as a TLS context does. */
-function parseCas(files: readonly string[]): X509Certificate[] {
-  const blocks = files.join('\n').match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----/g) ?? [];
-  return blocks.flatMap((pem) => {
-    try {
-      return [new X509Certificate(pem)];
-    } catch {
-      return [];
-    }
-  });
-}
-
 let parsedCas: { readonly roots: readonly TlsRoot[] | null; readonly cas: X509Certificate[] } | undefined;
 
 /** Whether a server's chain (PEM, leaf first) leads to a public root, and not merely to a CA that was added to Node.js. */
 export function hasPublicRoot(chain: string): boolean {
   const roots = publishedTlsRoots();
   if (parsedCas?.roots !== roots) {
-    const cas = roots?.map(({ der }) => toPem('CERTIFICATE', Buffer.from(der, 'base64url')));
+    const cas = roots?.map(rootToPem);
     parsedCas = { roots, cas: parseCas(cas ?? getCACertificates('bundled')) };
   }
   const certificates = parseCas([chain]);
@@ -145,84 +129,5 @@ export function publicTlsOptions(
     };
     cachedRoots = roots;
     return options;
-  };
-}
-
-interface ChainLink {
-  readonly raw: Buffer;
-  readonly issuerCertificate?: ChainLink | undefined;
-}
-
-/** Returns DER, leaf first. */
-function listCertificates(first: ChainLink): Buffer[] {
-  const links = new Set([first]);
-  for (const { issuerCertificate } of links) if (issuerCertificate) links.add(issuerCertificate);
-  return [...links].slice(0, CERTIFICATES_MAX).map(({ raw }) => raw);
-}
-
-const isIssuedBy = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
-  certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
-
-/**
- * Finds the trusted CAs behind a TLS server's certificate. Node.js does not reveal the path that OpenSSL verified. A
- * path ends at its first trusted CA, because servers also send cross-certificates that lead to older roots.
- */
-function followSignatures(
-  [leaf, ...others]: readonly X509Certificate[],
-  trusted: readonly X509Certificate[],
-): X509Certificate[] {
-  const issuers = others.filter(({ ca, validToDate }) => ca && validToDate.getTime() >= Date.now());
-  const reached = new Set([leaf!]);
-  const anchors: X509Certificate[] = [];
-  for (const certificate of reached) {
-    const anchor = trusted.find((ca) => isIssuedBy(certificate, ca) || ca.raw.equals(certificate.raw));
-    if (anchor) anchors.push(anchor);
-    else for (const issuer of issuers) if (isIssuedBy(certificate, issuer)) reached.add(issuer);
-  }
-  return anchors;
-}
-
-interface AnchoredChain {
-  /** The leaf's. */
-  readonly validFromDate: Date;
-  readonly anchors: readonly X509Certificate[];
-  /** When the next of its certificates expires, which may break a path. */
-  readonly changesAtMs: number;
-}
-
-type AnchorFinder = (peer: DetailedPeerCertificate, socket: TLSSocket | undefined) => AnchoredChain;
-
-/**
- * Remembers where the signatures of each chain lead, because following them costs about as much as the handshake. It
- * remembers no verdict: OpenSSL verifies every connection, and distrust is looked up each time.
- */
-function createAnchorFinder(trustedCas: readonly string[]): AnchorFinder {
-  const chains = new LRUCache<string, AnchoredChain>({ max: CHAINS_MAX });
-  let trusted: X509Certificate[] | undefined;
-
-  function follow(first: ChainLink): AnchoredChain {
-    const encoded = listCertificates(first);
-    const key = hash('sha256', Buffer.concat(encoded)); // DER is self-delimiting.
-    const nowMs = Date.now();
-    const known = chains.get(key);
-    if (known && nowMs < known.changesAtMs) return known;
-    trusted ??= parseCas(trustedCas);
-    const certificates = encoded.map((der) => new X509Certificate(der));
-    const expiries = certificates.map(({ validToDate }) => validToDate.getTime());
-    const chain = {
-      validFromDate: certificates[0]!.validFromDate,
-      anchors: followSignatures(certificates, trusted),
-      changesAtMs: Math.min(...expiries.filter((expiryMs) => expiryMs >= nowMs)),
-    };
-    chains.set(key, chain);
-    return chain;
-  }
-
-  return (peer, socket) => {
-    const linked = follow(peer);
-    if (linked.anchors.length > 0) return linked;
-    // Node.js links `peer` by name alone, and drops certificates that were sent out of order. The socket has them all.
-    const sent = socket?.getPeerX509Certificate();
-    return sent ? follow(sent) : linked;
   };
 }

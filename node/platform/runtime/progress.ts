@@ -89,42 +89,59 @@ function isWorking(activity: Activity | null, cpuShare: number): boolean {
   return activity.isStopped ? cpuShare > 0 : cpuShare >= WORKING_CPU_SHARE;
 }
 
+/** Accounts for the checks since a process last advanced. */
+class Stall {
+  readonly #intervalMs: number;
+  readonly #cpuMsMax: number;
+  #stalledMs = 0;
+  #idleMs = 0;
+  #chargedMs = 0;
+  #previous: Activity | null = null;
+
+  constructor({ cpuMsMax, intervalMs }: { cpuMsMax: number; intervalMs: number }) {
+    this.#intervalMs = intervalMs;
+    this.#cpuMsMax = cpuMsMax;
+  }
+
+  /** Adds one check. Returns the hang, if the stall has become one. */
+  record(activity: Activity | null): Hang | null {
+    const intervalMs = this.#intervalMs;
+    const previous = this.#previous;
+    // The sum jumps when a process starts or exits.
+    const usedMs =
+      activity && previous ? Math.min(Math.max(activity.cpuMs - previous.cpuMs, 0), intervalMs) : 0;
+    this.#previous = activity;
+    this.#stalledMs += intervalMs;
+    if (isWorking(activity, usedMs / intervalMs)) {
+      // Not reset, because on a busy machine even a process that only polls is often waiting for a CPU.
+      this.#idleMs = Math.max(0, this.#idleMs - intervalMs);
+      this.#chargedMs += Math.max(usedMs, intervalMs * CHARGED_CPU_SHARE_MIN);
+    } else {
+      this.#idleMs += intervalMs;
+    }
+    if (this.#idleMs < IDLE_MS_MAX && this.#chargedMs < this.#cpuMsMax) return null;
+    return { kind: this.#idleMs < IDLE_MS_MAX ? 'busy' : 'idle', stalledMs: this.#stalledMs };
+  }
+}
+
 /**
  * Calls `onHang` once. Checks are counted instead of time, so that pausing the whole machine does not look like a hang.
  * Returns a function that stops watching.
  */
 export function watchProgress(watch: ProgressWatch): () => void {
   const { cpuMsMax = CPU_MS_MAX, intervalMs = CHECK_INTERVAL_MS } = watch;
-  let stalledMs = 0;
-  let idleMs = 0;
-  let chargedMs = 0;
-  let previous: Activity | null = null;
+  let stall = new Stall({ cpuMsMax, intervalMs });
   let isStopped = false;
 
   async function check(): Promise<void> {
     if (await watch.hasAdvanced?.()) {
-      stalledMs = 0;
-      idleMs = 0;
-      chargedMs = 0;
-      previous = null;
+      stall = new Stall({ cpuMsMax, intervalMs });
       return;
     }
-    const activity = watch.getActivity();
-    // The sum jumps when a process starts or exits.
-    const usedMs =
-      activity && previous ? Math.min(Math.max(activity.cpuMs - previous.cpuMs, 0), intervalMs) : 0;
-    previous = activity;
-    stalledMs += intervalMs;
-    if (isWorking(activity, usedMs / intervalMs)) {
-      // Not reset, because on a busy machine even a process that only polls is often waiting for a CPU.
-      idleMs = Math.max(0, idleMs - intervalMs);
-      chargedMs += Math.max(usedMs, intervalMs * CHARGED_CPU_SHARE_MIN);
-    } else {
-      idleMs += intervalMs;
-    }
-    if (isStopped || (idleMs < IDLE_MS_MAX && chargedMs < cpuMsMax)) return;
+    const hang = stall.record(watch.getActivity());
+    if (isStopped || hang === null) return;
     stop();
-    watch.onHang({ kind: idleMs < IDLE_MS_MAX ? 'busy' : 'idle', stalledMs });
+    watch.onHang(hang);
   }
 
   function stop(): void {

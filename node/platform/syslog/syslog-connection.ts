@@ -15,23 +15,18 @@ import { connect, isIP, type Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
-import type { Settings } from '#node/platform/config/settings.ts';
 import type { SyslogAddress } from '#node/platform/config/syslog-address.ts';
+import {
+  APP_NAME,
+  encodeLoggerLine,
+  encodeMessage,
+  type SyslogMessage,
+  type SyslogSettings,
+} from './syslog-message.ts';
 
 const STALL_TIMEOUT_MS = 10_000; // A server that accepts nothing for this long is considered down.
+const KEEP_ALIVE_MS = 60_000;
 const REJECTION_WAIT_MS = 1_000; // How long to wait for a server to object.
-const TEXT_BYTES_MAX = 7_600; // With the header, this fits rsyslog's limit of 8,096 bytes.
-const APP_NAME = 'sealgate';
-
-export interface SyslogMessage {
-  /** 0 to 7 (RFC 5424 §6.2.1). */
-  readonly severity: number;
-  readonly atMs: number;
-  /** MSGID. `alarm` marks an alert. */
-  readonly kind: 'log' | 'alarm';
-  /** One line. */
-  readonly text: string;
-}
 
 export interface SyslogConnection {
   send(messages: readonly SyslogMessage[]): Promise<void>;
@@ -40,40 +35,19 @@ export interface SyslogConnection {
   destroy(): void;
 }
 
-type SyslogSettings = Pick<Settings, 'hostname' | 'logs'>;
-
-function facilityCode({ logs: { facility } }: SyslogSettings): number {
-  if (facility === 'mail') return 2;
-  if (facility === 'daemon') return 3;
-  return 16 + Number(facility.at(-1)); // local0 to local7
-}
-
-const formatPriority = (settings: SyslogSettings, { severity }: SyslogMessage): string =>
-  `<${facilityCode(settings) * 8 + severity}>`;
-
-/** Truncates at a character boundary. */
-function truncate(text: string): string {
-  const { read } = new TextEncoder().encodeInto(
-    text,
-    new Uint8Array(Math.min(TEXT_BYTES_MAX, text.length * 3)),
-  );
-  return text.slice(0, read);
-}
-
-/** Omits the optional byte order mark (RFC 5424 §6.4), which breaks JSON parsers. */
-function encodeMessage(settings: SyslogSettings, message: SyslogMessage): Buffer {
-  const host = settings.hostname.replace(/[^\x21-\x7e]/g, '').slice(0, 255) || '-';
-  const head = `${formatPriority(settings, message)}1 ${new Date(message.atMs).toISOString()} ${host} ${APP_NAME}`;
-  return Buffer.from(`${head} - ${message.kind} - ${truncate(message.text)}`);
-}
-
 export async function openSyslog(
   address: SyslogAddress,
   settings: SyslogSettings,
 ): Promise<SyslogConnection> {
   if (address.transport === 'unix') return openLogger(address.path, settings);
   const { transport, host, port } = address;
-  if (transport === 'udp') return openUdp(host, port, settings);
+  return transport === 'udp' ? openUdp(host, port, settings) : openTcp(address, settings);
+}
+
+async function openTcp(
+  { transport, host, port }: Exclude<SyslogAddress, { transport: 'unix' }>,
+  settings: SyslogSettings,
+): Promise<SyslogConnection> {
   const socket = transport === 'tls' ? await secureSocket(host, port, settings) : connect({ host, port });
   const link = createStreamConnection(socket, (message) => {
     const bytes = encodeMessage(settings, message);
@@ -88,7 +62,7 @@ export async function openSyslog(
   } catch (error) {
     throw explainTlsError(error as Error);
   }
-  socket.setKeepAlive(true, 60_000);
+  socket.setKeepAlive(true, KEEP_ALIVE_MS);
   return {
     ...link,
     send: (messages) => link.send(messages).catch((error) => Promise.reject(explainTlsError(error))),
@@ -197,9 +171,7 @@ async function openLogger(path: string, settings: SyslogSettings): Promise<Syslo
   const child = spawn('logger', [...options, '--tag', APP_NAME, '--socket', path], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
-  const link = createStreamConnection(child.stdin, (message) => [
-    Buffer.from(`${formatPriority(settings, message)}${truncate(message.text)}\n`),
-  ]);
+  const link = createStreamConnection(child.stdin, (message) => [encodeLoggerLine(settings, message)]);
   // `logger` keeps running after an error, so stop it at its first message.
   let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => {

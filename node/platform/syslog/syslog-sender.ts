@@ -5,7 +5,8 @@
 
 import { pause } from '#node/platform/runtime/pause.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import type { SyslogConnection, SyslogMessage } from './syslog-connection.ts';
+import type { SyslogConnection } from './syslog-connection.ts';
+import type { SyslogMessage } from './syslog-message.ts';
 
 const WAITING_CHARS_MAX = 4 * 1024 * 1024; // About 15,000 lines.
 const BATCH_SIZE = 200;

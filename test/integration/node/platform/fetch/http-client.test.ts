@@ -8,7 +8,7 @@ import { after, describe, it } from 'node:test';
 import { queryHkp } from '#node/pki/key-search/sources.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
-import { followRedirect } from '#node/platform/fetch/http-client.ts';
+import { followRedirect } from '#node/platform/fetch/http-redirect.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { createRetryAfterGate, parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
