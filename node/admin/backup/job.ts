@@ -49,7 +49,7 @@ async function run({ request, input, output, notify }: JobChannel): Promise<void
   requireFreeSpace(settings, plainBytes);
   const { unpackedBackup } = dataLayout(data);
   const stored = { source: input, privateKeys: [ephemeralKey.privateKey] };
-  const manifest = await unpackBackup(stored, unpackedBackup, false);
+  const manifest = await unpackBackup(stored, unpackedBackup, { durable: false });
   await notify({ kind: 'tested', result: await verifyBackup(unpackedLayout(unpackedBackup), manifest) });
 }
 

@@ -42,9 +42,9 @@ export interface VerifiedBackup {
 export async function unpackAndVerify(
   request: RestoreRequest,
   folder: string,
-  durable: boolean,
+  options: { durable: boolean },
 ): Promise<VerifiedBackup> {
-  const manifest = await unpackBackup(request, folder, durable);
+  const manifest = await unpackBackup(request, folder, options);
   const signer = signerFingerprint(Buffer.from(manifest.publicKey, 'base64url'));
   if (request.signer !== null && request.signer !== signer) {
     throw new BackupError(
@@ -64,7 +64,7 @@ export async function restoreBackup(
   lockEmptyFolder(layout);
   rmSync(unpackedBackup, { recursive: true, force: true });
   try {
-    const verified = await unpackAndVerify(request, unpackedBackup, true);
+    const verified = await unpackAndVerify(request, unpackedBackup, { durable: true });
     const staged = unpackedLayout(unpackedBackup);
     if (!withMail) removeMailFolders(staged);
     const member = readClusterFile(staged);

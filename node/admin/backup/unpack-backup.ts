@@ -32,7 +32,7 @@ export interface EncryptedBackup {
 export async function unpackBackup(
   backup: EncryptedBackup,
   folder: string,
-  durable: boolean,
+  { durable }: { durable: boolean },
 ): Promise<Manifest> {
   const content = decryptBackup(backup.source, backup.privateKeys);
   const log = await restoreLogFromCopy(unpackedLayout(folder).ledger);

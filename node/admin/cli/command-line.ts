@@ -84,11 +84,10 @@ async function dispatch(args: readonly string[]): Promise<number> {
   const [first = ''] = args;
   const { topic, commands, name, argv, isImplicit } = await resolveCommand(args);
   const { suggestName } = await import('./parse.ts');
-  if (commands.size === 0)
-    return reportUsageError(
-      `sealgate: unknown command '${first}'${findHint(first) ?? suggestName(first, [...TOPICS.keys(), 'help', 'version'])}`,
-      'See: sealgate --help',
-    );
+  if (commands.size === 0) {
+    const hint = findHint(first) ?? suggestName(first, [...TOPICS.keys(), 'help', 'version']);
+    return reportUsageError(`sealgate: unknown command '${first}'${hint}`, 'See: sealgate --help');
+  }
 
   const command = commands.get(name);
   // A word after the topic is either an argument of the default command or a mistyped subcommand.
@@ -96,11 +95,10 @@ async function dispatch(args: readonly string[]): Promise<number> {
   const subcommands = [...commands.keys()].flatMap((key) => key.split(' ').slice(1));
   const formatHint = (): string =>
     word === undefined ? '' : (findHint(`${topic} ${word}`) ?? suggestName(word, subcommands));
-  if (!command || (word !== undefined && !command.args))
-    return reportUsageError(
-      `sealgate ${topic}: ${word === undefined ? 'a command is required' : `unknown command '${word}'${formatHint()}`}`,
-      `See: sealgate ${topic} --help`,
-    );
+  if (!command || (word !== undefined && !command.args)) {
+    const problem = word === undefined ? 'a command is required' : `unknown command '${word}'${formatHint()}`;
+    return reportUsageError(`sealgate ${topic}: ${problem}`, `See: sealgate ${topic} --help`);
+  }
   try {
     const { runCommand } = await import('./run-command.ts');
     return await runCommand(name, command, argv);

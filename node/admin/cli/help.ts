@@ -13,6 +13,15 @@ const joinLines = (...lines: Lines[]): string => flatten(lines).join('\n');
 const withValue = (name: string, { type }: Parameter): string =>
   type ? `${name} ${type.placeholder}` : name;
 
+function formatOption(key: string, parameter: Parameter, formerName: string | undefined): string {
+  const spellings = flatten([
+    parameter.short && `-${parameter.short}`,
+    formerName && `--${formerName}`,
+    `--${optionName(key)}`,
+  ]);
+  return spellings.map((spelling) => withValue(spelling, parameter)).join(' | ');
+}
+
 /** `formerOptions` adds the former spellings as alternatives. */
 export function formatUsage(
   name: string,
@@ -25,19 +34,11 @@ export function formatUsage(
       parameter,
       term: `${parameter.type?.placeholder}${parameter.isVariadic ? '…' : ''}`,
     })),
-    ...Object.entries(options).map(([key, parameter]) => {
-      const former = formerOptions[optionName(key)];
-      const spellings = flatten([
-        parameter.short && `-${parameter.short}`,
-        former && `--${former}`,
-        `--${optionName(key)}`,
-      ]);
-      return {
-        key,
-        parameter,
-        term: spellings.map((spelling) => withValue(spelling, parameter)).join(' | '),
-      };
-    }),
+    ...Object.entries(options).map(([key, parameter]) => ({
+      key,
+      parameter,
+      term: formatOption(key, parameter, formerOptions[optionName(key)]),
+    })),
   ];
   const alternatives = terms.filter(({ key }) => requiresOneOf.includes(key));
   const words = terms.flatMap(({ key, parameter, term }) => {
@@ -75,10 +76,11 @@ function formatSection(title: string, rows: readonly (readonly [string, string])
     0,
     ...rows.map(([term]) => term.length).filter((length) => length <= TERM_WIDTH_MAX),
   );
-  const lines = rows.map(
-    ([term, text]) =>
-      `  ${term.length > width ? `${term}\n  ${' '.repeat(width)}` : term.padEnd(width)}  ${wrap(text, width + 4)}`,
-  );
+  const lines = rows.map(([term, text]) => {
+    const left = term.length > width ? `${term}\n  ${' '.repeat(width)}` : term.padEnd(width);
+    const margin = width + 4; // Two spaces before the term, and two after it.
+    return `  ${left}  ${wrap(text, margin)}`;
+  });
   return rows.length > 0 && ['', `${title}:`, lines];
 }
 

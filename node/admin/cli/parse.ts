@@ -89,16 +89,11 @@ function splitArguments(
     const current = optionName(key);
     const former = FORMER_OPTIONS[name]?.[current];
     for (const long of former ? [current, former] : [current]) {
-      const option = new Option(
-        `${short && long === current ? `-${short}, ` : ''}--${long}${type ? ' <value>' : ''}`,
-      ).hideHelp(long === former);
-      option.negate = false; // `--no-tnef` is an option in its own right.
+      const option = createOption(long, { type, short: long === current ? short : undefined }).hideHelp(
+        long === former,
+      );
       parser.addOption(option).on(`option:${long}`, (value?: string) => {
-        // Otherwise `--reason --dry-run` would make the change, with "--dry-run" as its reason.
-        if (value && /^-./s.test(value) && !argv.includes(`--${long}=${value}`))
-          throw new UsageError(
-            `--${long} requires a value. To pass one that begins with a dash, write --${long}=${value}`,
-          );
+        assertNotAnOption(long, value, argv);
         raw[key] = value ?? true;
       });
     }
@@ -110,6 +105,21 @@ function splitArguments(
     throw error instanceof CommanderError ? new UsageError(error.message.replace(/^error: /, '')) : error;
   }
   return { raw, positionals: [...parser.args] };
+}
+
+function createOption(long: string, { type, short }: Pick<Parameter, 'type' | 'short'>): Option {
+  const spellings = short ? `-${short}, --${long}` : `--${long}`;
+  const option = new Option(type ? `${spellings} <value>` : spellings);
+  option.negate = false; // `--no-tnef` is an option in its own right.
+  return option;
+}
+
+/** Otherwise `--reason --dry-run` would make the change, with "--dry-run" as its reason. */
+function assertNotAnOption(long: string, value: string | undefined, argv: readonly string[]): void {
+  if (value && /^-./s.test(value) && !argv.includes(`--${long}=${value}`))
+    throw new UsageError(
+      `--${long} requires a value. To pass one that begins with a dash, write --${long}=${value}`,
+    );
 }
 
 function assertRequiredGiven(

@@ -47,7 +47,7 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
       summary: 'Go-live checklist',
       default: 'show',
       example: 'checklist dismiss failover --reason "single gateway by design"',
-      load: () => import('./commands/reports.ts'),
+      load: () => import('./commands/checklist.ts'),
     },
     queue: {
       summary: 'Messages awaiting delivery',

@@ -51,16 +51,7 @@ function* readEntries(
     } else if (!stats.isFile()) {
       yield { source, problem: 'not a regular file' };
     } else if (isMboxFile(source)) {
-      let messageNumber = 0;
-      for (const message of readMboxMessages(readChunks(source), quoting, MESSAGE_BYTES_MAX)) {
-        messageNumber += 1;
-        const file = `${String(messageNumber).padStart(6, '0')}.eml`;
-        yield {
-          source,
-          number: messageNumber,
-          ...(message ? { message, name: join(name, file) } : { problem: TOO_LARGE }),
-        };
-      }
+      yield* readMbox(source, name, quoting);
     } else if (stats.size === 0 && !/\.eml$/i.test(source)) {
       yield { source, problem: 'empty', isSkipped: true };
     } else if (isThunderbirdMetadata(source)) {
@@ -73,6 +64,17 @@ function* readEntries(
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     yield { source, problem: failureMessage(error) ?? error.message };
+  }
+}
+
+function* readMbox(source: string, name: string, quoting: MboxQuoting): Generator<ArchiveEntry> {
+  let number = 0;
+  for (const message of readMboxMessages(readChunks(source), quoting, MESSAGE_BYTES_MAX)) {
+    number += 1;
+    const file = `${String(number).padStart(6, '0')}.eml`;
+    yield message
+      ? { source, number, message, name: join(name, file) }
+      : { source, number, problem: TOO_LARGE };
   }
 }
 

@@ -24,6 +24,11 @@ const formatArchiveSubject = ({
 
 type Row = Output<'approvals.list'>[number];
 
+function formatSubject({ act: action, about: { change: _, ...about } }: Row): string {
+  if (action === 'decrypt-archive') return formatArchiveSubject(about);
+  return about.procedure ?? Object.values(about).join(' ');
+}
+
 /** Includes the used requests to which an alert may still refer. */
 const isCurrent = ({ state, untilMs }: Row): boolean =>
   state === 'used' ? Date.now() < untilMs + DAY_MS : state === 'waiting' || state === 'approved';
@@ -48,16 +53,14 @@ export const commands: Commands = {
     async run({ api, print }) {
       const rows = await api.approvals.list.query();
       const { demandedFor, protectsContent } = await api.approvals.policy.query();
+      const mandatory = MANDATORY_APPROVAL_ACTIONS.map((action) => `${action} (always)`);
       print(
         { rows, demandedFor, protectsContent },
         table(rows, {
           id: (r) => r.id.slice(0, SHORT_ID_LENGTH),
           state: (r) => (r.state === 'ended' ? 'expired' : r.state),
           action: (r) => r.act,
-          subject: ({ act, about: { change: _, ...about } }) =>
-            act === 'decrypt-archive'
-              ? formatArchiveSubject(about)
-              : (about.procedure ?? Object.values(about).join(' ')),
+          subject: formatSubject,
           'requested by': (r) => r.askedBy,
           reason: (r) => r.reason,
           expires: (r) => formatTime(r.untilMs),
@@ -65,7 +68,7 @@ export const commands: Commands = {
         rows.filter(isCurrent).map(formatRequest),
         '',
         `Content protection is ${protectsContent ? 'on' : 'off'}.`,
-        `Four-eyes approval is required for: ${[...demandedFor, ...MANDATORY_APPROVAL_ACTIONS.map((act) => `${act} (always)`)].join(', ')}`,
+        `Four-eyes approval is required for: ${[...demandedFor, ...mandatory].join(', ')}`,
       );
     },
   }),

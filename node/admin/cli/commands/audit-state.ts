@@ -71,6 +71,11 @@ const SECTIONS: Readonly<Record<StateSection, readonly [title: string, fields: s
 
 const CELL_LENGTH_MAX = 40;
 
+function titleOf(section: StateSection): string {
+  const [title] = SECTIONS[section];
+  return title;
+}
+
 export async function showState(context: CommandContext, at: PointInTime): Promise<void> {
   const state = await withLedger(context, (ledger) => getStateAt(new LogFold(ledger), at));
   const { ruleBook: ruleSet } = state;
@@ -79,7 +84,7 @@ export async function showState(context: CommandContext, at: PointInTime): Promi
     `state at ${formatPoint(state)}`,
     STATE_SECTIONS.map((section) => [
       '',
-      `${SECTIONS[section][0]}: ${state[section].length}`,
+      `${titleOf(section)}: ${state[section].length}`,
       formatSection(state, section),
     ]),
     '',
@@ -112,7 +117,8 @@ const formatPoint = ({ position, atMs }: PastState): string =>
 function formatSection(state: PastState, section: StateSection): Lines {
   if (section === 'settings')
     return state.settings.map(({ id, ...fields }) => `${id}  ${JSON.stringify(fields)}`);
-  const fields = SECTIONS[section][1].split(' ');
+  const [, fieldNames] = SECTIONS[section];
+  const fields = fieldNames.split(' ');
   const rows = state[section].map((row) => fields.map((field) => formatCell(field, row[field])));
   return rows.length > 0 && align([fields.map((field) => field.replace(/Ms$/, '')), ...rows]);
 }
@@ -134,7 +140,7 @@ const formatChanges = (
   `to   ${formatPoint(to)}`,
   '',
   differences.map(({ section, id, kind, fields, events }) => [
-    `${DIFF_SIGNS[kind]} ${SECTIONS[section][0]}: ${id}`,
+    `${DIFF_SIGNS[kind]} ${titleOf(section)}: ${id}`,
     fields.map(
       ({ name, before, after }) => `    ${name}: ${JSON.stringify(before)} → ${JSON.stringify(after)}`,
     ),

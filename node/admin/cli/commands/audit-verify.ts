@@ -10,9 +10,9 @@ import {
   type Commands,
   command,
   option,
+  optionalVariadicArg,
   UsageError,
   type ValueType,
-  variadicArg,
 } from '../core/command.ts';
 import { withLedger } from '../core/ledger.ts';
 import { formatTime, type Lines, plural } from '../core/output.ts';
@@ -94,7 +94,7 @@ export const verifyCommands: Commands = {
     summary: 'Verify a proof of delivery, and compare files with it',
     details:
       'PROOF is the PDF, or the statement.p7m in it. Each FILE is compared with the digests of the message and its attachments. Needs no gateway or network. Exits with 1 unless the proof is unchanged, was issued under the given CA, and covers every FILE. With --stamp-roots, it must also have a timestamp under those roots.',
-    args: { proof: arg('PROOF'), files: variadicArg('FILE', false) },
+    args: { proof: arg('PROOF'), files: optionalVariadicArg('FILE') },
     options: {
       ca: option('FILE', "Root CA certificate of the sender's organisation"),
       caFingerprint: option(sha256Fingerprint, 'Fingerprint of that certificate, instead of the file'),

@@ -4,8 +4,9 @@ import { writeFileSync } from 'node:fs';
 import type { Output } from '#node/admin/client/api.ts';
 import { arg, type Commands, command, option, optionalReason, reason, required } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
-import { formatDate, formatTime, writePrivate } from '../core/output.ts';
+import { formatDate, formatTime } from '../core/output.ts';
 import { base64File, out, passwordFile, serverValidated } from '../core/values.ts';
+import { writePrivate } from '../core/write-private.ts';
 import { connectionCommands } from './ca-connections.ts';
 
 const keyFileParameters = {

@@ -11,8 +11,9 @@ import {
   required,
   requireOption,
 } from '../core/command.ts';
-import { shortId, writePrivate } from '../core/output.ts';
+import { shortId } from '../core/output.ts';
 import { out, outputFile, passwordFile, serverValidated } from '../core/values.ts';
+import { writePrivate } from '../core/write-private.ts';
 import { resolveId } from './certs-id.ts';
 
 const RECORDED_FORMATS = ['p12', 'openpgp-secret', 'openpgp-revocation'] as const;

@@ -1,23 +1,13 @@
-/** `sealgate certs import` and `lookup`: certificates and keys from files and key servers. */
+/** `sealgate certs import`: certificates and keys from files. */
 
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
-import {
-  arg,
-  type CommandContext,
-  command,
-  dryRun,
-  option,
-  optionalReason,
-  reasonRequired,
-  requireOption,
-  variadicArg,
-} from '../core/command.ts';
+import { command, dryRun, option, optionalReason, variadicArg } from '../core/command.ts';
 import { failureMessage } from '../core/errors.ts';
-import { align, formatDate, indent, type Lines } from '../core/output.ts';
+import { formatDate, indent, type Lines } from '../core/output.ts';
 import { readBase64, valueType } from '../core/values.ts';
 
 type Report = Output<'certificates.import'>;
@@ -109,70 +99,4 @@ function readPasswordCandidates(file: string): string[] {
     );
     return [...new Set(candidates)];
   }
-}
-
-export const lookupCommand = command({
-  summary: 'Search the key servers for an address',
-  args: { address: arg('ADDRESS') },
-  options: {
-    import: option('ID', 'Import this one of the keys found', ''),
-    reason: reasonRequired('with --import'),
-  },
-  async run(context, { address, import: id, reason }) {
-    if (id) requireOption(reason, 'reason');
-    const results = await context.api.keySearch.find.mutate({ address });
-    if (id) return importSearchResult(context, results, id, reason);
-    const rows = results.flatMap(({ source, problem, keys }) => [
-      ...keys.map(({ entry }) => [source, entry.id ?? '-', entry.name, describeValidity(entry), entry.note]),
-      ...(problem !== '' || keys.length === 0
-        ? [[source, problem ? `no result: ${problem}` : 'none found']]
-        : []),
-    ]);
-    context.print(
-      results,
-      rows.length > 0
-        ? align([['source', 'id', 'for', '', ''], ...rows])
-        : 'No key server is configured for this address.',
-    );
-    const entries = results.flatMap(({ keys }) => keys.map(({ entry }) => entry));
-    // One server may still have a copy of the key from before its revocation.
-    const revoked = new Set(entries.filter((entry) => entry.revoked).map((entry) => entry.id));
-    return entries.some((entry) => !isRejected(entry) && !revoked.has(entry.id) && !isExpired(entry));
-  },
-});
-
-const isExpired = ({ about: details }: Entry): boolean => (details?.notAfterMs ?? Infinity) <= Date.now();
-
-function describeValidity(entry: Entry): string {
-  if (entry.revoked) return 'revoked';
-  if (!entry.about) return '';
-  if (entry.about.notAfterMs === null) return 'does not expire';
-  return `${isExpired(entry) ? 'expired' : 'until'} ${formatDate(entry.about.notAfterMs)}`;
-}
-
-async function importSearchResult(
-  { api, print }: CommandContext,
-  results: Output<'keySearch.find'>,
-  prefix: string,
-  reason: string,
-): Promise<boolean> {
-  const matches = results
-    .flatMap(({ source, keys }) => keys.map((key) => ({ source, ...key })))
-    .filter(({ entry }) => entry.id?.startsWith(prefix.toLowerCase()));
-  const [match] = matches;
-  if (!match || matches.some(({ entry }) => entry.id !== match.entry.id))
-    throw new CommandFailed(
-      `${match ? 'More than one' : 'No'} key was found whose ID begins with ${prefix}.`,
-    );
-  const { source, base64 } = match;
-  const report = await api.certificates.import.mutate({
-    fileName: source,
-    base64,
-    reason: `found at ${source}: ${reason}`,
-  });
-  print(
-    report,
-    report.entries.map(({ name, outcome, note }) => `${outcome}: ${name}${note && ` (${note})`}`),
-  );
-  return !report.entries.some(isRejected);
 }

@@ -22,7 +22,8 @@ import { integer, oneOf, orEmpty, serverValidated, yesNo } from '../core/values.
 import { bulkImportCommand } from './bulk-import.ts';
 import { exportCommands } from './certs-export.ts';
 import { changeCertificate, resolveId } from './certs-id.ts';
-import { importCommand, lookupCommand } from './certs-import.ts';
+import { importCommand } from './certs-import.ts';
+import { lookupCommand } from './certs-lookup.ts';
 import {
   describeState,
   EXPIRY_ACTIONS,

@@ -13,9 +13,10 @@ import {
   optionalReason,
   optionName,
   UsageError,
+  type Values,
 } from '../core/command.ts';
 import { type Lines, table } from '../core/output.ts';
-import { digits, list, oneOf, orNull, valueType } from '../core/values.ts';
+import { digits, list, omitUndefined, oneOf, orNull, valueType } from '../core/values.ts';
 import {
   awaitGateways,
   awaitRestart,
@@ -33,6 +34,15 @@ const ELECTION_TIMEOUT_MS = 20_000;
 const translate = createFormatter(catalogue.serviceAddress);
 const stringType = (placeholder: string) => valueType(placeholder, (value) => value);
 
+const addressOptions = {
+  name: option(orNull(stringType('NAME')), 'DNS name that mail servers and browsers use'),
+  addresses: option(orNull(list('ADDRESS')), 'Virtual IP addresses, with prefix lengths'),
+  interface: option(orNull(stringType('NAME'), 'auto'), 'Network interface for the addresses'),
+  routerId: option(orNull(digits, 'auto'), 'VRRP router ID'),
+  priority: option(orNull(digits, 'default'), 'Preference among ready gateways, from 1 to 200'),
+  gateway: option('NAME', 'Set --interface or --priority for this gateway only'),
+};
+
 export const addressCommands: Commands = {
   'cluster address': command({
     summary: 'Show, set or remove the service address',
@@ -40,23 +50,15 @@ export const addressCommands: Commands = {
       '`set` changes only the given options. `keepalived` prints the configuration for your own keepalived on this machine. `show` exits with 1 unless exactly one gateway holds the virtual IP addresses and every gateway can take them over.',
     args: { action: optionalArg(oneOf(['show', 'set', 'remove', 'keepalived'])) },
     options: {
-      name: option(orNull(stringType('NAME')), 'DNS name that mail servers and browsers use'),
-      addresses: option(orNull(list('ADDRESS')), 'Virtual IP addresses, with prefix lengths'),
-      interface: option(orNull(stringType('NAME'), 'auto'), 'Network interface for the addresses'),
-      routerId: option(orNull(digits, 'auto'), 'VRRP router ID'),
-      priority: option(orNull(digits, 'default'), 'Preference among ready gateways, from 1 to 200'),
-      gateway: option('NAME', 'Set --interface or --priority for this gateway only'),
+      ...addressOptions,
       dryRun,
       reason: optionalReason,
     },
     async run(context, { action = 'show', dryRun, reason, ...values }) {
+      if (action === 'set') return setAddress(context, values, { dryRun, reason });
       const { api, print } = context;
-      const providedOptions = Object.entries({ ...values, dryRun: dryRun || undefined }).filter(
-        ([, value]) => value !== undefined,
-      );
-      const [firstOption] = providedOptions.map(([key]) => key);
-      if (action !== 'set' && firstOption !== undefined)
-        throw new UsageError(`--${optionName(firstOption)} requires set`);
+      const [firstOption] = Object.keys(omitUndefined({ ...values, dryRun: dryRun || undefined }));
+      if (firstOption !== undefined) throw new UsageError(`--${optionName(firstOption)} requires set`);
       if (action === 'keepalived') {
         const result = await api.serviceAddress.keepalived.query();
         print(result, result.config.trimEnd());
@@ -64,19 +66,9 @@ export const addressCommands: Commands = {
       }
       if (action === 'remove')
         return reportOutcome(context, await api.serviceAddress.remove.mutate({ reason }), []);
-      if (action === 'show') {
-        const status = await api.serviceAddress.status.query();
-        print(status, formatStatus(status));
-        return isHealthy(status);
-      }
-      if (providedOptions.every(([key]) => key === 'gateway' || key === 'dryRun'))
-        throw new UsageError('--name, --addresses, --interface, --router-id or --priority is required');
-      const request = { ...values, addresses: values.addresses === null ? [] : values.addresses };
-      const warnings = await api.serviceAddress.check.mutate(request);
-      if (!dryRun)
-        return reportOutcome(context, await api.serviceAddress.set.mutate({ ...request, reason }), warnings);
-      print({ warnings }, warnings.length === 0 ? 'no problems found' : formatWarnings(warnings));
-      return true;
+      const status = await api.serviceAddress.status.query();
+      print(status, formatStatus(status));
+      return isHealthy(status);
     },
   }),
 
@@ -89,6 +81,22 @@ export const addressCommands: Commands = {
     },
   }),
 };
+
+async function setAddress(
+  context: CommandContext,
+  values: Values<typeof addressOptions>,
+  { dryRun, reason }: { dryRun: boolean; reason: string },
+): Promise<boolean> {
+  const { api, print } = context;
+  if (Object.keys(omitUndefined(values)).every((key) => key === 'gateway'))
+    throw new UsageError('--name, --addresses, --interface, --router-id or --priority is required');
+  const request = { ...values, addresses: values.addresses === null ? [] : values.addresses };
+  const warnings = await api.serviceAddress.check.mutate(request);
+  if (!dryRun)
+    return reportOutcome(context, await api.serviceAddress.set.mutate({ ...request, reason }), warnings);
+  print({ warnings }, warnings.length === 0 ? 'no problems found' : formatWarnings(warnings));
+  return true;
+}
 
 const formatWarnings = (warnings: Output<'serviceAddress.check'>): Lines =>
   warnings.map(

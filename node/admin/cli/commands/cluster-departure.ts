@@ -5,7 +5,8 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type CommandContext, dryRunOptions, flag } from '../core/command.ts';
-import { createProgressReporter, flatten } from '../core/output.ts';
+import { flatten } from '../core/output.ts';
+import { createProgressReporter } from '../core/progress.ts';
 import { awaitGateway } from './cluster-wait.ts';
 
 type Status = Output<'cluster.status'>;

@@ -6,7 +6,8 @@ import type { Api, Output } from '#node/admin/client/api.ts';
 import { describeNote, drillText } from '#node/admin/features/system/drill/drill-texts.ts';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { command, dryRun, flag, option, UsageError } from '../core/command.ts';
-import { createProgressReporter, formatTime, indent, type Lines, table } from '../core/output.ts';
+import { formatTime, indent, type Lines, table } from '../core/output.ts';
+import { createProgressReporter } from '../core/progress.ts';
 import { oneOf, splitList, valueType } from '../core/values.ts';
 
 const POLL_MS = 1000;

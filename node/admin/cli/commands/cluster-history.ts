@@ -68,11 +68,10 @@ export function historyLossWarnings({ rows }: History, { node, name, isDrained }
       `!  the other gateways run an earlier release: upgrade one first, or the ${HISTORY} on ${name} is lost`,
     ];
   if (isDrained) return [];
+  const isStoredThere = (row: Row): boolean => row.node === node || row.holders.includes(name);
+  const hasOtherHolder = ({ holders }: Row): boolean => holders.some((holder) => holder !== name);
   return rows
-    .filter(
-      (row) =>
-        (row.node === node || row.holders.includes(name)) && row.holders.every((holder) => holder === name),
-    )
+    .filter((row) => isStoredThere(row) && !hasOtherHolder(row))
     .map(
       (row) =>
         `!  no other running gateway has all the history of ${describeOwner(row)}; what is only on ${name} is lost`,

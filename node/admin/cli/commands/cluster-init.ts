@@ -1,4 +1,4 @@
-/** `sealgate cluster init`. */
+/** `sealgate cluster init`: turns this gateway into the first member of a cluster. */
 
 import { isIP } from 'node:net';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
@@ -49,7 +49,7 @@ export const initCommand = command({
   },
   async run(context, { address, external, keepSettings, dryRun, reason, ...service }) {
     const { print, settings } = context;
-    checkExternalFlag(external, settings.cluster.external !== undefined);
+    checkExternalFlag({ hasFlag: external, isExternal: settings.cluster.external !== undefined });
     if (address !== undefined) {
       if (keepSettings) throw new UsageError('--address and --keep-settings exclude each other');
       return initWithAddress(context, { ...service, address, dryRun, reason });
@@ -57,8 +57,8 @@ export const initCommand = command({
     const [strayOption] = Object.entries(service).find(([, value]) => value !== undefined) ?? [];
     if (strayOption !== undefined) throw new UsageError(`--${optionName(strayOption)} requires --address`);
     const shouldShare = !keepSettings && !settings.tryOut;
-    if (dryRun) return showPlan(context, shouldShare);
-    const { result, isMember, problemLines } = await createCluster(context, keepSettings, reason);
+    if (dryRun) return showPlan(context, { shouldShare });
+    const { result, isMember, problemLines } = await createCluster(context, { keepSettings, reason });
     print(
       result,
       `this gateway is ${isMember ? 'already a cluster' : 'a cluster now'}; add members with: sealgate cluster token`,
@@ -73,7 +73,10 @@ export const initCommand = command({
   },
 });
 
-async function createCluster({ api, settings }: CommandContext, keepSettings: boolean, reason: string) {
+async function createCluster(
+  { api, settings }: CommandContext,
+  request: { keepSettings: boolean; reason: string },
+) {
   const { isMember, isRestarting } = await api.settings.state.query();
   if (isRestarting) await awaitSettings(api);
   const plan = isMember ? [] : await api.cluster.plan.query();
@@ -82,7 +85,7 @@ async function createCluster({ api, settings }: CommandContext, keepSettings: bo
       ? 'the cluster already exists; checking its settings'
       : `creating the cluster's certificates${settings.cluster.external ? '' : ' and starting etcd'}`,
   );
-  const shared = await api.cluster.init.mutate({ keepSettings, reason }).catch(adviseRepeating);
+  const shared = await api.cluster.init.mutate(request).catch(adviseRepeating);
   if (!isMember) console.error('the cluster and its failover settings are recorded; applying them');
   const problem = await awaitSettings(api);
   const isFileRestored = shared?.outcome.kind === 'put-back';
@@ -146,7 +149,7 @@ async function initWithAddress(context: CommandContext, input: AddressInput): Pr
     return true;
   }
   await addresses.applyServiceAddress(context, plan);
-  const { result, problemLines } = await createCluster(context, false, reason);
+  const { result, problemLines } = await createCluster(context, { keepSettings: false, reason });
   if (!result.done) {
     print(result, problemLines);
     return false;
@@ -175,7 +178,7 @@ function adviseRepeating(error: unknown): never {
   throw new CommandFailed(`${error.message}\nRepeat the command: it completes whatever is missing.`);
 }
 
-function checkExternalFlag(hasFlag: boolean, isExternal: boolean): void {
+function checkExternalFlag({ hasFlag, isExternal }: { hasFlag: boolean; isExternal: boolean }): void {
   if (isExternal && !hasFlag)
     throw new UsageError(
       'sealgate.yaml names an external etcd (cluster.external): pass --external, or remove the setting',
@@ -186,7 +189,10 @@ function checkExternalFlag(hasFlag: boolean, isExternal: boolean): void {
     );
 }
 
-async function showPlan({ api, print }: CommandContext, shouldShare: boolean): Promise<boolean> {
+async function showPlan(
+  { api, print }: CommandContext,
+  { shouldShare }: { shouldShare: boolean },
+): Promise<boolean> {
   const plan = await api.cluster.plan.query();
   const shared = shouldShare ? await api.settings.sharePlan.query({}) : null;
   const isEdited =

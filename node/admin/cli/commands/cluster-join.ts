@@ -1,4 +1,6 @@
-/** `sealgate cluster join`. */
+/** `sealgate cluster join`: checks this machine, and adds its gateway to an existing cluster. */
+
+import type { PartitionPolicy } from '#domain/cluster/cut-off-site.ts';
 import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import type { PathFinding } from '#node/cluster/membership/join/check-path.ts';
@@ -37,7 +39,7 @@ export const joinCommand = command({
     dryRun: flag('Only run the checks; the token stays unused'),
   },
   async run(context, input) {
-    const { layout, settings, print } = context;
+    const { layout, settings } = context;
     const token = await readJoinToken(input);
     const options = { settings, layout, address: input.address, token, nowMs: Date.now, onWait: showWait };
     const isNew = await (await loadPlanner()).isNewInstallation(options);
@@ -57,31 +59,49 @@ export const joinCommand = command({
       plan ? joinNewInstallation(options, plan, isRunning) : join(options),
     );
     if (isRunning) await runService('startService');
-    const { whenCutOff, hasFailed, lines } = await chooseCutOffAfterJoin(result, input.whenCutOff);
-    const start = isRunning && plan ? await followStart(context, plan) : null;
-    const { node, role, clusterId, members, movedTo, messages } = result;
-    const isChoiceOpen = result.needsPartitionPolicy && whenCutOff === null;
-    print(
-      {
-        node,
-        role,
-        clusterId,
-        members,
-        movedTo,
-        messages,
-        whenCutOff,
-        isChoiceOpen,
-        problems: start?.problems,
-      },
-      formatMembership(result),
-      (plan?.draft.settings ?? settings).tryOut &&
-        'warning: this gateway is in demo mode and delivers no mail: remove tryOut from sealgate.yaml',
-      lines,
-      start?.lines ?? `start it now: ${startCommand(layout.root)}; it catches up with the others first`,
-    );
-    return !hasFailed && !start?.problems.length;
+    return finishJoin(context, result, { plan, isRunning, whenCutOff: input.whenCutOff });
   },
 });
+
+interface JoinCircumstances {
+  /** Null unless this is a new installation. */
+  readonly plan: JoinPlan | null;
+  /** The gateway runs as a service, and has just been started again. */
+  readonly isRunning: boolean;
+  readonly whenCutOff: PartitionPolicy | undefined;
+}
+
+/** Settles what a cut-off site does, waits for a restarted gateway, and prints the result. */
+async function finishJoin(
+  context: CommandContext,
+  result: JoinResult,
+  { plan, isRunning, whenCutOff: presetChoice }: JoinCircumstances,
+): Promise<boolean> {
+  const { layout, settings, print } = context;
+  const { whenCutOff, hasFailed, lines } = await chooseCutOffAfterJoin(result, presetChoice);
+  const start = isRunning && plan ? await followStart(context, plan) : null;
+  const { node, role, clusterId, members, movedTo, messages } = result;
+  const isChoiceOpen = result.needsPartitionPolicy && whenCutOff === null;
+  print(
+    {
+      node,
+      role,
+      clusterId,
+      members,
+      movedTo,
+      messages,
+      whenCutOff,
+      isChoiceOpen,
+      problems: start?.problems,
+    },
+    formatMembership(result),
+    (plan?.draft.settings ?? settings).tryOut &&
+      'warning: this gateway is in demo mode and delivers no mail: remove tryOut from sealgate.yaml',
+    lines,
+    start?.lines ?? `start it now: ${startCommand(layout.root)}; it catches up with the others first`,
+  );
+  return !hasFailed && !start?.problems.length;
+}
 
 const formatMembership = ({ node, role, members, movedTo, messages }: JoinResult): Lines => [
   `${node} is a member as ${role}: ${members.join(', ')}`,

@@ -6,7 +6,8 @@ import type { Api, Output } from '#node/admin/client/api.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type CommandContext, command, requireOption } from '../core/command.ts';
 import { joinCommandLine } from '../core/join-token.ts';
-import { createProgressReporter, flatten } from '../core/output.ts';
+import { flatten } from '../core/output.ts';
+import { createProgressReporter } from '../core/progress.ts';
 import {
   cancelHint,
   departureOptions,

@@ -5,7 +5,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { command, dryRun, option, optionalReason } from '../core/command.ts';
-import { createProgressReporter } from '../core/output.ts';
+import { createProgressReporter } from '../core/progress.ts';
 import { awaitGateway } from './cluster-wait.ts';
 
 type Switchover = NonNullable<Output<'cluster.status'>['switchover']>;

@@ -6,7 +6,8 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { command, dryRun, flag, option, optionalArg, optionName, UsageError } from '../core/command.ts';
-import { createProgressReporter, formatTime, indent, type Lines, table } from '../core/output.ts';
+import { formatTime, indent, type Lines, table } from '../core/output.ts';
+import { createProgressReporter } from '../core/progress.ts';
 import { decimal } from '../core/values.ts';
 
 type Status = Output<'upgrade.status'>;
@@ -118,7 +119,8 @@ function formatPlan({
       const install = isManual
         ? `you install ${version} on its machine when prompted`
         : `installs ${version}`;
-      return `${i + 1}. ${name} (${currentVersion || 'not responding'}) ${DRAIN_DESCRIPTIONS[drain]}; ${install}${pausesChanges ? '; changes may have to wait while it restarts' : ''}`;
+      const pauseNote = pausesChanges ? '; changes may have to wait while it restarts' : '';
+      return `${i + 1}. ${name} (${currentVersion || 'not responding'}) ${DRAIN_DESCRIPTIONS[drain]}; ${install}${pauseNote}`;
     },
   );
   const plan =
@@ -152,7 +154,8 @@ function describeUpgrade({
         detail === ''
           ? `install version ${version} on ${name} now, and start it again`
           : `${name} waits for version ${version}`;
-      return `${done + 1} of ${gateways.length}: ${step === 'install' && isManual ? manualStep : `${name} ${STEP_DESCRIPTIONS[step]}`}${detail && ` (${detail})`}`;
+      const activity = step === 'install' && isManual ? manualStep : `${name} ${STEP_DESCRIPTIONS[step]}`;
+      return `${done + 1} of ${gateways.length}: ${activity}${detail && ` (${detail})`}`;
     }
   }
 }

@@ -38,8 +38,14 @@ function formatMessage({ reading, protection, pdfPassword, spoolId }: Message): 
 }
 
 /** Returns the paths. Never overwrites a file, because the sender chose the names. */
-async function saveFiles(api: Api, message: Message, folder: string, isSource: boolean): Promise<string[]> {
-  const attachments = isSource ? [undefined] : [...message.reading.attachments.keys()];
+async function saveFiles(
+  api: Api,
+  message: Message,
+  folder: string,
+  content: 'source' | 'attachments',
+): Promise<string[]> {
+  // A download without an attachment's index is the raw message.
+  const attachments = content === 'source' ? [undefined] : [...message.reading.attachments.keys()];
   if (attachments.length === 0) throw new CommandFailed('The message has no attachments.');
   const paths: string[] = [];
   for (const attachment of attachments) {
@@ -88,7 +94,7 @@ export const commands: Commands = {
     async run({ api, print }, { id, source, save }) {
       const message = await api.mailbox.get.query({ id });
       if (save !== undefined) {
-        const saved = await saveFiles(api, message, save, source);
+        const saved = await saveFiles(api, message, save, source ? 'source' : 'attachments');
         print({ saved }, singleLines(saved.map((path) => `saved ${path}`)));
       } else if (source) {
         const fullMessage = await withFullSource(api, message);

@@ -9,10 +9,11 @@ import {
   requireOption,
   variadicArg,
 } from '../core/command.ts';
-import { plural, table } from '../core/output.ts';
+import { type Lines, plural, table } from '../core/output.ts';
 import { confirm } from '../core/prompt.ts';
 
 type Row = Output<'residentKeys.plan'>[number];
+type ApplyStep = (keyIds: string[]) => Promise<readonly Row[]>;
 
 const KEY_BATCH_SIZE = 10;
 const SELECTION_HELP = `KEYS is a kind (${HSM_KEY_KINDS.join(', ')}), imported, all, an address, the ID of a CA or the ID of a key. Exits with 1 if a key is skipped, except for a root key that you did not name.`;
@@ -54,26 +55,11 @@ async function confirmAndApply(
   texts: StepTexts,
   plan: readonly Row[],
   { dryRun, reason }: { dryRun: boolean; reason: string },
-  apply: (keyIds: string[]) => Promise<readonly Row[]>,
+  apply: ApplyStep,
 ): Promise<boolean> {
   const readyKeyIds = plan.filter(({ problem }) => problem === null).map(({ keyId }) => keyId);
   const report = (rows: readonly Row[], success: string, notes: readonly string[]): boolean => {
-    const count = rows.filter(({ problem }) => problem === null).length;
-    print(
-      rows,
-      rows.length === 0
-        ? texts.emptyText
-        : [
-            table(rows, {
-              key: (r) => r.keyId,
-              owner: (r) => r.owner,
-              usage: (r) => (r.technology === 'openpgp' ? `${r.usage} (OpenPGP)` : r.usage),
-              result: (r) => (r.problem === null ? success : `${r.isExempt ? 'skipped:' : '!'} ${r.problem}`),
-            }),
-            `${success}: ${count} of ${plural(rows.length, 'key')}`,
-          ],
-      count > 0 && notes,
-    );
+    print(rows, rows.length === 0 ? texts.emptyText : formatRows(rows, success, notes));
     return rows.every(({ problem, isExempt }) => problem === null || isExempt);
   };
   if (dryRun) return report(plan, texts.planned, texts.warning);
@@ -81,9 +67,14 @@ async function confirmAndApply(
   if (readyKeyIds.length === 0) return report(plan, texts.done, []);
   if (process.stdin.isTTY) process.stderr.write(`${texts.warning.join('\n')}\n`);
   if (!(await confirm(`Continue with ${plural(readyKeyIds.length, 'key')}?`))) return false;
+  const results = await applyInBatches(readyKeyIds, apply);
+  return report([...results, ...plan.filter(({ problem }) => problem !== null)], texts.done, texts.followUp);
+}
+
+async function applyInBatches(keyIds: readonly string[], apply: ApplyStep): Promise<Row[]> {
   const results: Row[] = [];
-  for (let start = 0; start < readyKeyIds.length; start += KEY_BATCH_SIZE) {
-    const rows = await apply(readyKeyIds.slice(start, start + KEY_BATCH_SIZE)).catch((error: Error) => {
+  for (let start = 0; start < keyIds.length; start += KEY_BATCH_SIZE) {
+    const rows = await apply(keyIds.slice(start, start + KEY_BATCH_SIZE)).catch((error: Error) => {
       process.stderr.write(
         'Some keys may have been processed. Repeat the command to continue with the others.\n',
       );
@@ -91,7 +82,22 @@ async function confirmAndApply(
     });
     results.push(...rows);
   }
-  return report([...results, ...plan.filter(({ problem }) => problem !== null)], texts.done, texts.followUp);
+  return results;
+}
+
+/** `notes` are shown only if the step applies to at least one key. */
+function formatRows(rows: readonly Row[], success: string, notes: readonly string[]): Lines {
+  const count = rows.filter(({ problem }) => problem === null).length;
+  return [
+    table(rows, {
+      key: (r) => r.keyId,
+      owner: (r) => r.owner,
+      usage: (r) => (r.technology === 'openpgp' ? `${r.usage} (OpenPGP)` : r.usage),
+      result: (r) => (r.problem === null ? success : `${r.isExempt ? 'skipped:' : '!'} ${r.problem}`),
+    }),
+    `${success}: ${count} of ${plural(rows.length, 'key')}`,
+    count > 0 && notes,
+  ];
 }
 
 export const importCommand = command({

@@ -27,11 +27,7 @@ export const newKeysCommand = command({
   },
   async run({ api, print }, { kinds, openpgpAlgorithm, replicate, noReplicate, reason }) {
     if (replicate && noReplicate) throw new UsageError('give either --replicate or --no-replicate');
-    const unknownKind = kinds.find((name) => name !== 'none' && !HSM_KEY_KINDS.some((kind) => kind === name));
-    if (kinds.length === 0 || unknownKind || (kinds.length > 1 && kinds.includes('none')))
-      throw new UsageError(
-        `${unknownKind ? `${unknownKind}: ` : ''}name one or more of ${HSM_KEY_KINDS.join(', ')}, or none alone`,
-      );
+    checkKinds(kinds);
     const hasKind = (kind: (typeof HSM_KEY_KINDS)[number]): boolean => kinds.includes(kind);
     if (openpgpAlgorithm && !hasKind('openpgp'))
       throw new UsageError('--openpgp-algorithm needs the kind openpgp');
@@ -39,6 +35,7 @@ export const newKeysCommand = command({
     const needsAlgorithm = hasKind('openpgp') && !openpgpAlgorithm;
     const overview = await (needsAlgorithm ? fetchHsmKeys(api) : fetchHsmKeys(api).catch(nullIfFailed));
     const current = overview?.residence;
+    const isReplicationChosen = replicate || noReplicate;
     const choice: KeyStoragePolicy = {
       authorities: hasKind('authorities'),
       signing: hasKind('signing'),
@@ -50,10 +47,10 @@ export const newKeysCommand = command({
     await api.residentKeys.choose.mutate({
       ...choice,
       openpgp: choice.openpgp ?? null,
-      replicate: replicate || noReplicate ? replicate : undefined,
+      replicate: isReplicationChosen ? replicate : undefined,
       reason,
     });
-    const isReplicationKnown = replicate || noReplicate || current !== undefined;
+    const isReplicationKnown = isReplicationChosen || current !== undefined;
     print(
       choice,
       formatKeyKinds(choice),
@@ -63,6 +60,13 @@ export const newKeysCommand = command({
     );
   },
 });
+
+function checkKinds(kinds: readonly string[]): void {
+  const usage = `name one or more of ${HSM_KEY_KINDS.join(', ')}, or none alone`;
+  const unknownKind = kinds.find((name) => name !== 'none' && !HSM_KEY_KINDS.some((kind) => kind === name));
+  if (unknownKind) throw new UsageError(`${unknownKind}: ${usage}`);
+  if (kinds.length === 0 || (kinds.length > 1 && kinds.includes('none'))) throw new UsageError(usage);
+}
 
 function advise({ replicate, ...kinds }: KeyStoragePolicy): Lines {
   if (replicate)

@@ -15,22 +15,37 @@ const STATES: Readonly<Record<HsmState, string>> = {
   failing: "its module fails: see the error (CKR_…) in the gateway's log",
 };
 
-export const OPERATIONS: Readonly<Record<HsmCheck['use'], readonly [name: string, ifMissing: string]>> = {
-  seal: ['seal secrets', 'the cluster key cannot be stored in this token'],
-  guard: ['guard the sealing key', 'anyone with the PIN can extract the cluster key from this token'],
-  'move-sealing-key': ['share a sealing key', 'it cannot share the cluster key with other tokens'],
-  'rsa-sign': ['sign with RSA', 'no RSA keys for users or CAs'],
-  'rsa-pss-sign': ['sign with RSA-PSS', 'signatures by RSA keys use PKCS#1 v1.5'],
-  'rsa-decrypt': ['decrypt with RSA', 'mail to RSA keys in this token cannot be decrypted'],
-  'ecdsa-sign': ['sign with ECDSA', 'no signing keys on NIST curves'],
-  ecdh: ['decrypt by ECDH', 'mail to keys on NIST curves in this token cannot be decrypted'],
-  'ed25519-sign': ['sign with Ed25519', 'no Ed25519 keys'],
-  'import-key': ['import a private key', 'existing keys cannot be moved into this token'],
-  'wrap-key': ['replicate a private key', 'its keys cannot be copied to other tokens with --replicate'],
+export const OPERATIONS: Readonly<Record<HsmCheck['use'], { name: string; ifMissing: string }>> = {
+  seal: { name: 'seal secrets', ifMissing: 'the cluster key cannot be stored in this token' },
+  guard: {
+    name: 'guard the sealing key',
+    ifMissing: 'anyone with the PIN can extract the cluster key from this token',
+  },
+  'move-sealing-key': {
+    name: 'share a sealing key',
+    ifMissing: 'it cannot share the cluster key with other tokens',
+  },
+  'rsa-sign': { name: 'sign with RSA', ifMissing: 'no RSA keys for users or CAs' },
+  'rsa-pss-sign': { name: 'sign with RSA-PSS', ifMissing: 'signatures by RSA keys use PKCS#1 v1.5' },
+  'rsa-decrypt': {
+    name: 'decrypt with RSA',
+    ifMissing: 'mail to RSA keys in this token cannot be decrypted',
+  },
+  'ecdsa-sign': { name: 'sign with ECDSA', ifMissing: 'no signing keys on NIST curves' },
+  ecdh: {
+    name: 'decrypt by ECDH',
+    ifMissing: 'mail to keys on NIST curves in this token cannot be decrypted',
+  },
+  'ed25519-sign': { name: 'sign with Ed25519', ifMissing: 'no Ed25519 keys' },
+  'import-key': { name: 'import a private key', ifMissing: 'existing keys cannot be moved into this token' },
+  'wrap-key': {
+    name: 'replicate a private key',
+    ifMissing: 'its keys cannot be copied to other tokens with --replicate',
+  },
 };
 
 export const describeMissingMechanisms = (missing: HsmStatus['lacks']): Lines =>
-  missing.map(({ use, mechanism }) => `!  it lacks ${mechanism}: ${OPERATIONS[use][1]}`);
+  missing.map(({ use, mechanism }) => `!  it lacks ${mechanism}: ${OPERATIONS[use].ifMissing}`);
 
 export const formatWrappingKey = (sha256: string): string => `SHA-256 of its wrapping key: ${sha256}`;
 

@@ -1,7 +1,13 @@
 /** `sealgate hsm replace-keys`: gives successors to the HSM keys that are lost or cannot be wrapped. */
 import { HSM_KEY_KINDS } from '#domain/pki/keys/key-storage-policy.ts';
 import type { Output } from '#node/admin/client/api.ts';
-import { type CommandContext, command, dryRunOptions, requireOption, variadicArg } from '../core/command.ts';
+import {
+  type CommandContext,
+  command,
+  dryRunOptions,
+  optionalVariadicArg,
+  requireOption,
+} from '../core/command.ts';
 import { type Lines, plural, table } from '../core/output.ts';
 import { confirm } from '../core/prompt.ts';
 
@@ -26,7 +32,7 @@ const needsAttention = ({ outcome }: Row): boolean => ['pending', 'skipped', 'fa
 export const replaceKeysCommand = command({
   summary: 'Replace the HSM keys that are lost, or that cannot be copied to another token',
   details: `Old decryption keys are kept for old mail. KEYS narrows the selection: a kind (${HSM_KEY_KINDS.join(', ')}), imported, all, an address, the ID of a CA or the ID of a key. Exits with 1 if a key still needs you; repeat the command afterwards.`,
-  args: { select: variadicArg('KEYS', false) },
+  args: { select: optionalVariadicArg('KEYS') },
   options: dryRunOptions,
   async run(context, { select, dryRun, reason }) {
     const { api, print } = context;

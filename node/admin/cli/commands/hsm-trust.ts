@@ -105,19 +105,7 @@ async function trustMembers(context: CommandContext): Promise<boolean> {
   }));
   const self = members.find(({ isSelf }) => isSelf)?.node ?? '';
   const awaiting = candidates.filter(({ token }) => !token.trusts.includes(self));
-  let wrappingLimit: string | null = null;
-  if (candidates.length > 0) {
-    const comparison = [
-      align([['gateway', 'SHA-256 of its wrapping key'], ...trusted.map(Object.values)]),
-      'Compare each with what `sealgate hsm setup` or `sealgate hsm status` prints on that gateway.',
-      'Enter the PIN only if they match: a trusted token receives your keys.',
-    ];
-    const results = await asSecurityOfficer(settings, comparison, ({ trustKey }, token, pin) =>
-      candidates.map((candidate) => trustKey(token, pin, wrappingKeyOf(candidate))),
-    );
-    wrappingLimit = results.find((result) => result.wrappingLimit !== null)?.wrappingLimit ?? null;
-    await awaitMemberTokens(context, (all) => isTrustPublished(all, candidates));
-  }
+  const wrappingLimit = candidates.length > 0 ? await trustCandidates(context, candidates, trusted) : null;
   print(
     { trusted, problems, wrappingLimit },
     trusted.map(({ gateway }) => `The token trusts that of ${gateway}.`),
@@ -130,6 +118,27 @@ async function trustMembers(context: CommandContext): Promise<boolean> {
       'No other gateway has a token of its own, so no trust is needed.',
   );
   return problems.length === 0;
+}
+
+/** Returns why the token cannot replicate private keys, or null. */
+async function trustCandidates(
+  context: CommandContext,
+  candidates: readonly Candidate[],
+  fingerprints: readonly { gateway: string; sha256: string }[],
+): Promise<string | null> {
+  const comparison = [
+    align([
+      ['gateway', 'SHA-256 of its wrapping key'],
+      ...fingerprints.map(({ gateway, sha256 }) => [gateway, sha256]),
+    ]),
+    'Compare each with what `sealgate hsm setup` or `sealgate hsm status` prints on that gateway.',
+    'Enter the PIN only if they match: a trusted token receives your keys.',
+  ];
+  const results = await asSecurityOfficer(context.settings, comparison, ({ trustKey }, token, pin) =>
+    candidates.map((candidate) => trustKey(token, pin, wrappingKeyOf(candidate))),
+  );
+  await awaitMemberTokens(context, (all) => isTrustPublished(all, candidates));
+  return results.find(({ wrappingLimit }) => wrappingLimit !== null)?.wrappingLimit ?? null;
 }
 
 /** Whether the event log shows the new trust, which the next command, such as `hsm move-in`, relies on. */

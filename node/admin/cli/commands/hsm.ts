@@ -63,14 +63,14 @@ export const commands: Commands = {
       context.print(
         rows,
         table(rows, {
-          operation: (r) => OPERATIONS[r.use][0],
+          operation: (r) => OPERATIONS[r.use].name,
           result: (r) => {
             if (r.notTried) return 'not tried';
             return r.problem === null ? 'works' : 'does not work';
           },
           time: (r) => `${r.tookMs} ms`,
           consequence: (r) =>
-            r.problem === null || r.notTried ? '' : `${OPERATIONS[r.use][1]} (${r.problem})`,
+            r.problem === null || r.notTried ? '' : `${OPERATIONS[r.use].ifMissing} (${r.problem})`,
         }),
       );
       return rows.every(({ use, problem }) => problem === null || use === 'wrap-key'); // Replication is optional.

@@ -14,8 +14,9 @@ import {
   requireOption,
   UsageError,
 } from '../core/command.ts';
-import { formatDate, formatTime, plural, printable, shortId, table, writePrivate } from '../core/output.ts';
+import { formatDate, formatTime, type Lines, plural, printable, shortId, table } from '../core/output.ts';
 import { outputFile, passwordFile, technology } from '../core/values.ts';
+import { writePrivate } from '../core/write-private.ts';
 import { listCertificates } from './certs.ts';
 import { changeCertificate } from './certs-id.ts';
 
@@ -79,19 +80,7 @@ export const commands: Commands = {
     async run({ api, print }, { address, out, keys: prefixes, passwordFile: password = '', reason }) {
       if (out !== undefined) requireOption(reason, 'reason');
       const keys = await api.certificates.recoverable.query({ address });
-      if (out === undefined)
-        return print(
-          keys,
-          table(keys, {
-            id: (k) => shortId(k.id),
-            state: (k) => k.state,
-            from: (k) => formatDate(k.fromMs),
-            until: (k) => formatDate(k.untilMs),
-            'decrypts for': (k) => (k.reach === 'domain' ? 'the whole domain' : k.reach),
-            'also for': (k) => k.alsoFor.join(' '),
-          }),
-          plural(keys.length, 'key'),
-        );
+      if (out === undefined) return print(keys, formatRecoverableKeys(keys));
       const selected =
         prefixes?.split(',').map((prefix) => findKey(keys, prefix)) ??
         keys.filter(({ reach }) => reach !== 'domain');
@@ -109,6 +98,18 @@ export const commands: Commands = {
     },
   }),
 };
+
+const formatRecoverableKeys = (keys: readonly RecoverableKey[]): Lines => [
+  table(keys, {
+    id: (k) => shortId(k.id),
+    state: (k) => k.state,
+    from: (k) => formatDate(k.fromMs),
+    until: (k) => formatDate(k.untilMs),
+    'decrypts for': (k) => (k.reach === 'domain' ? 'the whole domain' : k.reach),
+    'also for': (k) => k.alsoFor.join(' '),
+  }),
+  plural(keys.length, 'key'),
+];
 
 function findKey(keys: readonly RecoverableKey[], prefix: string): RecoverableKey {
   const [match, secondMatch] = keys.filter(({ id }) => id.startsWith(prefix));

@@ -50,6 +50,16 @@ function mergeInterface(
   };
 }
 
+function describeLatestChange({ trial: pendingChange, last }: View): string | null {
+  if (pendingChange) {
+    const seconds = Math.round(pendingChange.leftMs / 1000);
+    return `a change is being tried (${pendingChange.stage}), and is rolled back in ${seconds} s: sealgate network confirm`;
+  }
+  if (!last) return null;
+  const outcome = last.end === 'kept' ? 'confirmed' : `rolled back (${last.problem || last.end})`;
+  return `last change, ${formatTime(last.atMs)}: ${outcome}`;
+}
+
 const endTrialCommand = (procedure: 'keep' | 'undo', summary: string, successMessage: string) =>
   command({
     summary,
@@ -73,7 +83,7 @@ export const commands: Commands = {
     summary: 'Show the host name, addresses, routes, DNS and time servers',
     async run({ api, print }) {
       const view = await api.network.view.query();
-      const { state, readOnly, trial: pendingChange, last } = view;
+      const { state, readOnly } = view;
       print(
         view,
         `host name     ${state.hostname}`,
@@ -84,10 +94,7 @@ export const commands: Commands = {
           indent('    ', [addresses, routes.map(({ to, via }) => `${to} via ${via}`), assignedAddresses]),
         ]),
         readOnly && READ_ONLY_NOTES[readOnly],
-        pendingChange
-          ? `a change is being tried (${pendingChange.stage}), and is rolled back in ${Math.round(pendingChange.leftMs / 1000)} s: sealgate network confirm`
-          : last &&
-              `last change, ${formatTime(last.atMs)}: ${last.end === 'kept' ? 'confirmed' : `rolled back (${last.problem || last.end})`}`,
+        describeLatestChange(view),
       );
     },
   }),

@@ -138,7 +138,7 @@ function formatCondition(node: EvaluatedRule['when']): Lines {
   const { condition, holds: isMatch, saw: actualValue } = node;
   const [kind, expected] = Object.entries(condition)[0] ?? [];
   const text = typeof expected === 'object' ? JSON.stringify(expected) : String(expected);
-  return printable(
-    `${node.isUndecided ? '?' : matchSymbol(isMatch)} ${kind}: ${text}${'always' in condition ? '' : ` (found: ${actualValue || 'nothing'})`}`,
-  );
+  const symbol = node.isUndecided ? '?' : matchSymbol(isMatch);
+  const found = 'always' in condition ? '' : ` (found: ${actualValue || 'nothing'})`;
+  return printable(`${symbol} ${kind}: ${text}${found}`);
 }

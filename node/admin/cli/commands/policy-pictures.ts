@@ -7,7 +7,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
-import { printable, table } from '../core/output.ts';
+import { type Lines, printable, table } from '../core/output.ts';
 import { valueType } from '../core/values.ts';
 import { organisation } from './policy-explain.ts';
 
@@ -66,6 +66,16 @@ function describeStatus(
   return isReadable ? 'readable' : 'unreadable';
 }
 
+const formatChoices = (found: readonly FoundPicture[], knownPictures: readonly KnownPicture[]): Lines => [
+  table(found, {
+    id: shortId,
+    pixels: formatSize,
+    status: (picture) => describeStatus(picture, knownPictures),
+    file: ({ name }) => name || null,
+  }),
+  'This message has several pictures. Choose one that shows nothing confidential with --id.',
+];
+
 export const pictureCommands: Commands = {
   'policy pictures': command({
     summary: 'List the known pictures, which content conditions ignore',
@@ -107,16 +117,7 @@ export const pictureCommands: Commands = {
       const { knownPictures, save } = await openDraft(api, target);
       // Even if only one picture is unreadable, it may be a confidential screenshot and not the logo that is meant.
       if (found.length > 1 && id === undefined) {
-        print(
-          { saved: false, pictures: found },
-          table(found, {
-            id: shortId,
-            pixels: formatSize,
-            status: (picture) => describeStatus(picture, knownPictures),
-            file: ({ name }) => name || null,
-          }),
-          'This message has several pictures. Choose one that shows nothing confidential with --id.',
-        );
+        print({ saved: false, pictures: found }, formatChoices(found, knownPictures));
         return false;
       }
       const selected = selectPicture(found, id ?? '');

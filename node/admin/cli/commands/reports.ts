@@ -1,17 +1,10 @@
-/** `sealgate report` and `checklist`. */
+/** `sealgate report`: how much mail was encrypted, and the monthly email about it. */
 import { writeFileSync } from 'node:fs';
-import { CHECKLIST_ITEMS } from '#domain/admin/setup/checklist.ts';
-import { createFormatter } from '#domain/kernel/text/message.ts';
-import texts from '#locales/en/admin/overview.json' with { type: 'json' };
 import { percentEncrypted } from '#node/admin/features/monitoring/reports/report-methods.ts';
 import { formatGapLines, formatReportCsv } from '#node/admin/features/monitoring/reports/report-text.ts';
-import { formatAlertLines } from '../core/alert-lines.ts';
-import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
-import { mutate } from '../core/handlers.ts';
+import { type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
 import { formatTime, table } from '../core/output.ts';
-import { list, oneOf, outputFile, serverValidated } from '../core/values.ts';
-
-const item = arg(oneOf(CHECKLIST_ITEMS));
+import { list, outputFile, serverValidated } from '../core/values.ts';
 
 export const commands: Commands = {
   'report show': command({
@@ -105,40 +98,5 @@ export const commands: Commands = {
       const result = await api.reports.send.mutate(input);
       print(result, `report for ${result.month} queued for ${result.to.join(', ')}`);
     },
-  }),
-
-  'checklist show': command({
-    summary: 'Show what is left to do before going live',
-    details: 'Exits with 1 if an item is neither done nor dismissed.',
-    async run({ api, print }) {
-      const rows = await api.checklist.list.query();
-      const describe = createFormatter<Record<string, string>>(texts.checklist.problem);
-      print(
-        rows,
-        table(rows, {
-          item: (r) => r.item,
-          state: (r) => r.state,
-          '': ({ problem }) => (problem ? describe(problem.code, { names: problem.names }) : ''),
-        }),
-        formatAlertLines(
-          rows.flatMap(({ state, problem }) => (state === 'open' ? (problem?.findings ?? []) : [])),
-        ),
-      );
-      return rows.every(({ state }) => state !== 'open');
-    },
-  }),
-
-  'checklist dismiss': command({
-    summary: 'Dismiss an item that does not apply, for all operators',
-    args: { item },
-    options: { reason: optionalReason },
-    run: mutate((api) => api.checklist.dismiss, 'dismissed'),
-  }),
-
-  'checklist restore': command({
-    summary: 'Put a dismissed item back on the checklist',
-    args: { item },
-    options: { reason: optionalReason },
-    run: mutate((api) => api.checklist.restore, 'restored'),
   }),
 };

@@ -178,7 +178,7 @@ async function testBackup({ print }: CommandContext, request: RestoreRequest): P
       cleanUp();
       process.exit(1);
     });
-  const result = await unpackAndVerify(request, directory, false).finally(cleanUp);
+  const result = await unpackAndVerify(request, directory, { durable: false }).finally(cleanUp);
   print(result, describeBackup(result, request), 'This was only a test: nothing was restored.');
 }
 

@@ -74,10 +74,16 @@ const describeCounts = (counts: Record<string, number>): string =>
     .map(([state, count]) => `${count} ${state}`)
     .join(', ');
 
-const switchCommand = (enabled: boolean, summary: string, details: string, successMessage: string) =>
+interface SwitchOptions {
+  readonly enabled: boolean;
+  readonly summary: string;
+  readonly details: string;
+  readonly successMessage: string;
+}
+
+const switchCommand = ({ enabled, successMessage, ...help }: SwitchOptions) =>
   command({
-    summary,
-    details,
+    ...help,
     options: { reason },
     async run({ api, print }, { reason }) {
       await api.publicRoots.configure.mutate({ enabled, reason });
@@ -152,18 +158,19 @@ export const commands: Commands = {
     },
   }),
 
-  'roots enable': switchCommand(
-    true,
-    'Trust the public roots for S/MIME',
-    'All gateways of a cluster must be upgraded first. Afterwards, you cannot downgrade to a release without public roots.',
-    'The public roots are now trusted for S/MIME.',
-  ),
-  'roots disable': switchCommand(
-    false,
-    'Stop trusting the public roots for S/MIME',
-    'Certificates that are trusted only through a public root are no longer used for encryption.',
-    'The public roots are no longer trusted for S/MIME.',
-  ),
+  'roots enable': switchCommand({
+    enabled: true,
+    summary: 'Trust the public roots for S/MIME',
+    details:
+      'All gateways of a cluster must be upgraded first. Afterwards, you cannot downgrade to a release without public roots.',
+    successMessage: 'The public roots are now trusted for S/MIME.',
+  }),
+  'roots disable': switchCommand({
+    enabled: false,
+    summary: 'Stop trusting the public roots for S/MIME',
+    details: 'Certificates that are trusted only through a public root are no longer used for encryption.',
+    successMessage: 'The public roots are no longer trusted for S/MIME.',
+  }),
 
   'roots set': command({
     summary: 'Choose how the lists are updated',

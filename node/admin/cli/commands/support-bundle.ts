@@ -1,8 +1,8 @@
 /** `sealgate support-bundle`: diagnostics for a support request. */
 
 import { type Commands, command } from '../core/command.ts';
-import { writePrivate } from '../core/output.ts';
 import { out } from '../core/values.ts';
+import { writePrivate } from '../core/write-private.ts';
 
 export const commands: Commands = {
   'support-bundle': command({

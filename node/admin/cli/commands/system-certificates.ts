@@ -9,8 +9,8 @@ import {
   flag,
   option,
   optionalReason,
+  optionalVariadicArg,
   UsageError,
-  variadicArg,
 } from '../core/command.ts';
 import { formatTime, type Lines, table } from '../core/output.ts';
 import { passwordFile, readBase64, serverValidated } from '../core/values.ts';
@@ -123,7 +123,7 @@ export const certificateCommands: Commands = {
   'system upload-certificate': command({
     summary: 'Install a server certificate',
     details: `The files are PEM or PKCS#12, with the chain and the key in any order. ${SCOPE_DETAILS}`,
-    args: { server, files: variadicArg('FILE', false) },
+    args: { server, files: optionalVariadicArg('FILE') },
     options: {
       passwordFile: option(passwordFile, 'File that contains the password of the key'),
       allowNameMismatch: flag("Accept a certificate that does not cover the server's name"),

@@ -4,8 +4,9 @@ import { CONSEQUENCES, formatErasedLine, formatRemainingLine } from '#domain/use
 import type { Output } from '#node/admin/client/api.ts';
 import { arg, type Commands, command, flag, option, reasonRequired, requireOption } from '../core/command.ts';
 import { listRows } from '../core/handlers.ts';
-import { formatTime, indent, type Lines, writePrivate } from '../core/output.ts';
+import { formatTime, indent, type Lines } from '../core/output.ts';
 import { out } from '../core/values.ts';
+import { writePrivate } from '../core/write-private.ts';
 
 const address = arg('ADDRESS');
 

@@ -26,14 +26,8 @@ import {
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
 import { ldapOptions, toLdapConnection } from '../core/ldap.ts';
-import {
-  createProgressReporter,
-  formatTime,
-  type Lines,
-  plural,
-  singleLines,
-  table,
-} from '../core/output.ts';
+import { formatTime, type Lines, plural, singleLines, table } from '../core/output.ts';
+import { createProgressReporter } from '../core/progress.ts';
 import { list, oneOf, outputFile, splitList, valueType } from '../core/values.ts';
 import { formatCycle, formatImport, formatReferrals, formatSample } from './directory-output.ts';
 

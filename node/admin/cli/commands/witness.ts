@@ -14,7 +14,8 @@ import { type Commands, command, flag } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
 import { assertRootOwnedProgram } from '../core/guard-root.ts';
 import { joinParameters, readJoinToken } from '../core/join-token.ts';
-import { createProgressReporter, formatTime } from '../core/output.ts';
+import { formatTime } from '../core/output.ts';
+import { createProgressReporter } from '../core/progress.ts';
 import { showWait } from './cluster-wait.ts';
 
 const POLL_MS = 2000;

@@ -113,8 +113,14 @@ export const flag = (description: string): Parameter<boolean> => ({
 
 export const arg = <Spec extends TypeSpec>(spec: Spec) => required(spec, '');
 export const optionalArg = <Spec extends TypeSpec>(spec: Spec) => option(spec, '');
-export const variadicArg = (placeholder: string, isRequired = true) =>
-  ({ ...option(placeholder, ''), isRequired, isVariadic: true }) as Parameter<unknown> as Parameter<string[]>;
+export const optionalVariadicArg = (placeholder: string) =>
+  ({ ...option(placeholder, ''), isRequired: false, isVariadic: true }) as Parameter<unknown> as Parameter<
+    string[]
+  >;
+export const variadicArg = (placeholder: string): Parameter<string[]> => ({
+  ...optionalVariadicArg(placeholder),
+  isRequired: true,
+});
 
 /** For an option that is required only in some uses of a command. */
 export function requireOption<Value>(value: Value | undefined, name: string): Value {

@@ -1,5 +1,4 @@
 /** Formats results for the terminal. */
-import { writeFileSync } from 'node:fs';
 
 /** Lines of output. Lists may be nested, and `false`, null and undefined are skipped: `isEmpty && 'No entries.'`. */
 export type Lines = string | false | null | undefined | readonly Lines[];
@@ -70,20 +69,6 @@ export const formatProblem = (
   file: string,
   { line, path, message }: { line: number | null; path: string; message: string },
 ): string => printable([`${file}:${line ?? '?'}`, path, message].filter(Boolean).join(': '));
-
-/** Saves a download so that only its owner can read it. */
-export function writePrivate(path: string, { base64 }: { readonly base64: string }): void {
-  writeFileSync(path, Buffer.from(base64, 'base64'), { mode: 0o600 });
-}
-
-/** Prints progress to standard error, skipping repeats. */
-export function createProgressReporter(): (text: string) => void {
-  let previous = '';
-  return (text) => {
-    if (text !== previous && text !== '') console.error(printable(text));
-    previous = text;
-  };
-}
 
 /** Columns for events of the audit log. */
 export const EVENT_COLUMNS = {
