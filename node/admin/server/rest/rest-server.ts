@@ -39,29 +39,12 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
     deps.access.procedures.map((procedure) => [procedure.name.replaceAll('.', '/'), procedure]),
   );
   const authorized = new WeakMap<FastifyRequest, { auth: TokenCaller; procedure: Procedure }>();
-  const authenticate = async ({ headers }: FastifyRequest): Promise<TokenCaller> => {
-    const auth = await resolveTokenCaller(deps.services, deps.access, headers.authorization);
-    if (auth instanceof Problem) throw auth;
-    return auth;
-  };
   const authorize = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
-    const auth = await authenticate(request);
+    const auth = await authenticate(deps, request);
     const procedure = byPath.get((request.params as { '*': string })['*']);
     if (!procedure) throw new Problem('no-such-procedure', 'There is no procedure at this URL.');
     if (request.method !== 'POST') throw new Problem('wrong-method', 'Procedures are called with POST.');
-    const { actor, procedures } = auth.caller;
-    // Before the body is read, and before an idempotency key is recorded.
-    const waitSeconds = deps.limits(actor, procedure);
-    if (waitSeconds > 0) {
-      reply.header('retry-after', waitSeconds);
-      throw new Problem('rate-limited', 'This token has exceeded the rate limit. Nothing was done.');
-    }
-    if (!procedures.has(procedure.name)) {
-      deps.log.warn({ actor, address: request.ip, procedure: procedure.name }, 'call refused');
-      throw isOpenToTokens(procedure)
-        ? new Problem('out-of-scope', `This token may not call ${procedure.name}.`)
-        : new Problem('for-persons', `No token may call ${procedure.name}.`);
-    }
+    checkPermission(deps, auth.caller, procedure, reply);
     authorized.set(request, { auth, procedure });
   };
   let document: string | null = null;
@@ -81,7 +64,7 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
     });
     api.get(`${API_ROOT}/openapi.json`, async (request, reply) => {
       if (request.headers.authorization !== undefined || !(await deps.isSignedIn(request)))
-        await authenticate(request);
+        await authenticate(deps, request);
       document ??= JSON.stringify(await deps.describe());
       return reply.type('application/json').send(document);
     });
@@ -92,6 +75,32 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
       return reply.type('application/json').send(json);
     });
   });
+}
+
+async function authenticate(deps: RestDeps, { headers }: FastifyRequest): Promise<TokenCaller> {
+  const auth = await resolveTokenCaller(deps.services, deps.access, headers.authorization);
+  if (auth instanceof Problem) throw auth;
+  return auth;
+}
+
+/** Applies the rate limit and the token's scope. Runs before the body is read, and before an idempotency key is recorded. */
+function checkPermission(
+  deps: RestDeps,
+  { actor, procedures }: Caller,
+  procedure: Procedure,
+  reply: FastifyReply,
+): void {
+  const waitSeconds = deps.limits(actor, procedure);
+  if (waitSeconds > 0) {
+    reply.header('retry-after', waitSeconds);
+    throw new Problem('rate-limited', 'This token has exceeded the rate limit. Nothing was done.');
+  }
+  if (!procedures.has(procedure.name)) {
+    deps.log.warn({ actor, address: reply.request.ip, procedure: procedure.name }, 'call refused');
+    throw isOpenToTokens(procedure)
+      ? new Problem('out-of-scope', `This token may not call ${procedure.name}.`)
+      : new Problem('for-persons', `No token may call ${procedure.name}.`);
+  }
 }
 
 async function callProcedure(
