@@ -12,11 +12,11 @@ import { ensureDebianPackage } from '../debian/build-package.ts';
 import { SUITE } from '../debian/debian-release.ts';
 import { toolVersions, writeProvenance } from '../debian/provenance.ts';
 import { ROOT, requireTools, runTool, type Tools } from '../debian/run-tool.ts';
-import { resolveSource, type SourceOptions } from '../debian/source.ts';
+import { resolveSource, type Source, type SourceOptions } from '../debian/source.ts';
 import { writeTreeFile } from '../debian/tree.ts';
 import { buildDebianLayer } from './debian-layer.ts';
 import { buildImageSbom, describeCustomEtcd } from './image-sbom.ts';
-import { writeArchive, writeLayout } from './oci-layout.ts';
+import { type ImageSpec, writeArchive, writeLayout } from './oci-layout.ts';
 import { packTree, populateSealgateTree } from './sealgate-layer.ts';
 
 const IMAGE_SBOM_PATH = 'usr/share/doc/sealgate/image.cdx.json';
@@ -64,26 +64,10 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
     const sbom = buildImageSbom(tree, debianLayer, extraComponents, join(scratch, 'debian'));
     writeTreeFile(tree, IMAGE_SBOM_PATH, sbom);
     packTree(tree, upperLayer, source.epochSeconds);
-    const created = new Date(source.epochSeconds * 1000).toISOString().replace('.000', '');
-    const tag = source.version.replaceAll(/[+~]/g, '-');
+    const spec = describeImage(source, architecture, { debianLayer, upperLayer });
+    const { tag } = spec;
     const layout = join(out, 'layout');
-    const digest = writeLayout(layout, {
-      tag,
-      architecture,
-      created,
-      layers: [
-        { file: debianLayer, createdBy: `mmdebstrap ${SUITE}` },
-        { file: upperLayer, createdBy: `sealgate ${source.version}` },
-      ],
-      labels: {
-        title: 'Sealgate',
-        description: 'An open email encryption gateway',
-        licenses: 'Apache-2.0',
-        version: source.version,
-        revision: source.commit,
-        created,
-      },
-    });
+    const digest = writeLayout(layout, spec);
     const archive = join(out, `sealgate_${source.version}_${architecture}.tar`);
     writeArchive(layout, tag, archive);
     const sbomFile = `${archive}.cdx.json`;
@@ -101,4 +85,29 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
+}
+
+function describeImage(
+  source: Source,
+  architecture: string,
+  { debianLayer, upperLayer }: { debianLayer: string; upperLayer: string },
+): ImageSpec {
+  const created = new Date(source.epochSeconds * 1000).toISOString().replace('.000', '');
+  return {
+    tag: source.version.replaceAll(/[+~]/g, '-'),
+    architecture,
+    created,
+    layers: [
+      { file: debianLayer, createdBy: `mmdebstrap ${SUITE}` },
+      { file: upperLayer, createdBy: `sealgate ${source.version}` },
+    ],
+    labels: {
+      title: 'Sealgate',
+      description: 'An open email encryption gateway',
+      licenses: 'Apache-2.0',
+      version: source.version,
+      revision: source.commit,
+      created,
+    },
+  };
 }

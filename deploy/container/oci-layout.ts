@@ -43,8 +43,8 @@ export interface ImageSpec {
 }
 
 interface Descriptor {
-  digest: string;
-  size: number;
+  readonly digest: string;
+  readonly size: number;
 }
 
 const run = (program: string, ...args: string[]): unknown =>
@@ -53,23 +53,25 @@ const run = (program: string, ...args: string[]): unknown =>
 /** `umoci` has no option for health checks. Returns the manifest's digest. */
 function addHealthCheck(layout: string): string {
   const blobPath = (digest: string): string => join(layout, 'blobs', digest.replace(':', '/'));
-  function rewriteBlob<T>(descriptor: Descriptor, edit: (content: T) => void): void {
-    const content = JSON.parse(readFileSync(blobPath(descriptor.digest), 'utf8')) as T;
-    edit(content);
+  const readBlob = <T>({ digest }: Descriptor): T => JSON.parse(readFileSync(blobPath(digest), 'utf8')) as T;
+  /** Stores a new version of a blob, and returns its descriptor. */
+  function replaceBlob(descriptor: Descriptor, content: object): Descriptor {
     const bytes = Buffer.from(JSON.stringify(content));
-    descriptor.digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
-    descriptor.size = bytes.length;
-    writeFileSync(blobPath(descriptor.digest), bytes);
+    const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+    writeFileSync(blobPath(digest), bytes);
+    return { ...descriptor, digest, size: bytes.length };
   }
   const indexFile = join(layout, 'index.json');
   const index = JSON.parse(readFileSync(indexFile, 'utf8')) as { manifests: [Descriptor] };
-  rewriteBlob<{ config: Descriptor }>(index.manifests[0], (manifest) =>
-    rewriteBlob<{ config: object }>(manifest.config, ({ config }) =>
-      Object.assign(config, { Healthcheck: HEALTH_CHECK }),
-    ),
-  );
-  writeFileSync(indexFile, JSON.stringify(index));
-  return index.manifests[0].digest;
+  const manifest = readBlob<{ config: Descriptor }>(index.manifests[0]);
+  const image = readBlob<{ config: object }>(manifest.config);
+  const config = replaceBlob(manifest.config, {
+    ...image,
+    config: { ...image.config, Healthcheck: HEALTH_CHECK },
+  });
+  const descriptor = replaceBlob(index.manifests[0], { ...manifest, config });
+  writeFileSync(indexFile, JSON.stringify({ ...index, manifests: index.manifests.with(0, descriptor) }));
+  return descriptor.digest;
 }
 
 /** Returns the digest of the image. */

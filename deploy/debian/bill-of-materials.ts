@@ -124,18 +124,9 @@ export function withDebianPackages(
   const sealgate = sbom.metadata.component;
   const packages = status
     .split(/\n\n+/)
-    .map((paragraph) => (name: string) => new RegExp(`^${name}: (.*)$`, 'm').exec(paragraph)?.[1] ?? '')
-    .filter((field) => / installed$/.test(field('Status')) && field('Package') !== 'sealgate')
-    .map((field): Component => {
-      const name = field('Package');
-      const version = field('Version');
-      const purl = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}?arch=${field('Architecture')}`;
-      const licenses = readDebianLicences(image.root, name).map((licence) => ({
-        license: { name: licence },
-      }));
-      const properties = [{ name: 'sealgate:debian-source', value: field('Source') || name }];
-      return { 'bom-ref': purl, type: 'library', name, version, purl, licenses, properties };
-    })
+    .filter((paragraph) => / installed$/.test(readField(paragraph, 'Status')))
+    .filter((paragraph) => readField(paragraph, 'Package') !== 'sealgate')
+    .map((paragraph) => toDebianComponent(paragraph, image.root))
     .sort((a, b) => (a['bom-ref'] < b['bom-ref'] ? -1 : 1));
   if (packages.length === 0) throw new Error('the dpkg status file lists no installed package');
   const { name, type } = image;
@@ -147,6 +138,20 @@ export function withDebianPackages(
     components: [sealgate, ...sbom.components, ...packages],
     dependencies: [{ ref: imageComponent['bom-ref'], dependsOn }, ...sbom.dependencies],
   };
+}
+
+const readField = (paragraph: string, name: string): string =>
+  new RegExp(`^${name}: (.*)$`, 'm').exec(paragraph)?.[1] ?? '';
+
+/** `paragraph` is a package's entry in the dpkg status file. */
+function toDebianComponent(paragraph: string, root: string): Component {
+  const name = readField(paragraph, 'Package');
+  const version = readField(paragraph, 'Version');
+  const architecture = readField(paragraph, 'Architecture');
+  const purl = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}?arch=${architecture}`;
+  const licenses = readDebianLicences(root, name).map((licence) => ({ license: { name: licence } }));
+  const properties = [{ name: 'sealgate:debian-source', value: readField(paragraph, 'Source') || name }];
+  return { 'bom-ref': purl, type: 'library', name, version, purl, licenses, properties };
 }
 
 function readDebianLicences(root: string, name: string): string[] {

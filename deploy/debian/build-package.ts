@@ -99,20 +99,11 @@ export function buildPackage(options: PackageOptions): string {
     const sources =
       options.quick && !isEarlierCommit
         ? buildInCheckout()
-        : buildCleanCopy(source, isEarlierCommit, join(scratch, 'sources'));
-    populateTree(tree, sources, source, isEarlierCommit);
+        : buildCleanCopy(source, join(scratch, 'sources'), { isEarlierCommit });
+    populateTree(tree, sources, source, { isEarlierCommit });
     normaliseTree(tree, source.epochSeconds);
     const packed = join(scratch, 'package.deb');
-    execFileSync(
-      'dpkg-deb',
-      // Single-threaded compression gives different output from multi-threaded, and a build machine may have only one
-      // core.
-      ['--root-owner-group', '--threads-max=1', '-Zzstd', options.quick ? '-z1' : '-z9', '-b', tree, packed],
-      {
-        env: { ...process.env, SOURCE_DATE_EPOCH: String(source.epochSeconds) },
-        stdio: ['ignore', 'ignore', 'inherit'],
-      },
-    );
+    packTree(tree, packed, source, options);
     copyFileSync(packed, `${file}.${process.pid}`);
     renameSync(`${file}.${process.pid}`, file); // Atomic, so a partial package is never visible.
     copyFileSync(join(tree, SBOM_PATH), sbomPath(file));
@@ -123,11 +114,16 @@ export function buildPackage(options: PackageOptions): string {
   }
 }
 
-function populateTree(tree: string, sources: string, source: Source, isEarlierCommit: boolean): void {
+function populateTree(
+  tree: string,
+  sources: string,
+  source: Source,
+  { isEarlierCommit }: { isEarlierCommit: boolean },
+): void {
   const program = join(tree, 'usr/lib/sealgate');
   const scriptDir = isEarlierCommit ? join(SCRIPT_DIR, 'one-service') : SCRIPT_DIR;
   const readScript = (name: string): string => readFileSync(join(scriptDir, name), 'utf8');
-  installProgram(sources, program, source.version, isEarlierCommit);
+  installProgram(sources, program, { debianVersion: source.version, isEarlierCommit });
   copyNpmPackages(sources, program);
   writeDocumentation(tree, sources, source);
   if (!isEarlierCommit) writeCommandDocumentation(tree, source);
@@ -140,4 +136,13 @@ function populateTree(tree: string, sources: string, source: Source, isEarlierCo
   writeTreeFile(tree, 'usr/bin/sealgate', launcher, 0o755);
   writeTreeFile(tree, 'etc/sealgate/sealgate.yaml', readScript('sealgate.yaml'));
   writeControl(tree, { scripts: scriptDir, version: source.version, architecture: getArchitecture() });
+}
+
+function packTree(tree: string, file: string, { epochSeconds }: Source, { quick }: PackageOptions): void {
+  // Single-threaded compression gives different output from multi-threaded, and a build machine may have only one core.
+  const compression = ['--threads-max=1', '-Zzstd', quick ? '-z1' : '-z9'];
+  execFileSync('dpkg-deb', ['--root-owner-group', ...compression, '-b', tree, file], {
+    env: { ...process.env, SOURCE_DATE_EPOCH: String(epochSeconds) },
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
 }

@@ -24,15 +24,14 @@ function collectCompletions(): Map<string, Completions> {
     if (subcommand) entry(topic).words.add(subcommand);
     for (const choice of Object.values(args)[0]?.type?.choices ?? []) entry(name).words.add(choice);
     const targets = name === defaultCommand(topic) ? [entry(name), entry(topic)] : [entry(name)];
-    for (const [key, { type, short }] of Object.entries<Parameter>({
-      ...(run && GLOBAL_OPTIONS),
-      ...options,
-    }))
-      for (const { valueOptions, switches } of targets) {
+    const accepted = Object.entries<Parameter>({ ...(run && GLOBAL_OPTIONS), ...options });
+    for (const { valueOptions, switches } of targets) {
+      for (const [key, { type, short }] of accepted) {
         const flags = type ? valueOptions : switches;
         flags.add(`--${optionName(key)}`);
         if (short) flags.add(`-${short}`);
       }
+    }
   }
   for (const word of ['help', 'version']) entry('').words.add(word);
   entry('').switches.add('--version');

@@ -33,12 +33,11 @@ function findLibraryDependencies(tree: string): string {
   return output.trim().replace('shlibs:Depends=', '');
 }
 
-/** Must run last, because it describes the whole tree. */
-export function writeControl(tree: string, { scripts, version, architecture }: Control): void {
-  const readScript = (name: string): string => readFileSync(join(scripts, name), 'utf8');
+/** Measures and hashes the files. It adds one of its own, with the hash of the program. */
+function takeInventory(tree: string, postinst: string) {
   const files = listFiles(tree);
   const conffiles = files.filter((path) => path.startsWith('etc/'));
-  const programHasher = createHash('sha256').update(readScript('postinst'));
+  const programHasher = createHash('sha256').update(postinst);
   let kilobytes = 0;
   let sums = '';
   const addFile = (path: string, content: Buffer): void => {
@@ -53,6 +52,15 @@ export function writeControl(tree: string, { scripts, version, architecture }: C
   const programHash = programHasher.digest('hex'); // Compared by preinst.
   writeTreeFile(tree, 'usr/lib/sealgate/program.sha256', `${programHash}\n`);
   addFile('usr/lib/sealgate/program.sha256', Buffer.from(`${programHash}\n`));
+  return { conffiles, kilobytes, sums, programHash };
+}
+
+/** Must run last, because it describes the whole tree. */
+export function writeControl(tree: string, { scripts, version, architecture }: Control): void {
+  const { conffiles, kilobytes, sums, programHash } = takeInventory(
+    tree,
+    readFileSync(join(scripts, 'postinst'), 'utf8'),
+  );
   const control = `Package: sealgate
 Version: ${version}
 Architecture: ${architecture}

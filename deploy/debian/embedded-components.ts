@@ -22,13 +22,16 @@ const nodeLibraryLicence = (name: string): string =>
 const ABI_VERSIONS = ['modules', 'napi'];
 const UPSTREAM_NAMES: Readonly<Record<string, string>> = { ares: 'c-ares', uv: 'libuv', tz: 'tzdata' };
 
-function createComponent(
-  name: string,
-  version: string,
-  licence: string,
-  path: string,
-  text: string,
-): ThirdPartyComponent {
+interface Library {
+  readonly name: string;
+  readonly version: string;
+  readonly licence: string;
+  /** The binary that it is compiled into. */
+  readonly path: string;
+  readonly text: string;
+}
+
+function createComponent({ name, version, licence, path, text }: Library): ThirdPartyComponent {
   const purl = `pkg:generic/${name}@${encodeURIComponent(version)}`;
   const ref = `${path}#${name}`;
   return { ref, type: 'library', name, version, purl, licence, text, paths: [path], dependencies: [] };
@@ -41,14 +44,20 @@ function nodeComponents(program: string, folder: string): ThirdPartyComponent[] 
   const text = `Compiled into Node.js. Their notices are part of the text of node-linux-${process.arch} in this file.`;
   return [
     {
-      ...createComponent('node', node!, 'MIT', path, text),
+      ...createComponent({ name: 'node', version: node!, licence: 'MIT', path, text }),
       type: 'application',
       sha256: sha256File(join(program, path)),
     },
     ...Object.entries(libraries)
       .filter(([name, version]) => version !== '' && !ABI_VERSIONS.includes(name))
       .map(([name, version]) =>
-        createComponent(UPSTREAM_NAMES[name] ?? name, version, nodeLibraryLicence(name), path, text),
+        createComponent({
+          name: UPSTREAM_NAMES[name] ?? name,
+          version,
+          licence: nodeLibraryLicence(name),
+          path,
+          text,
+        }),
       ),
   ];
 }
@@ -62,8 +71,20 @@ function leveldbComponents(program: string, folder: string): ThirdPartyComponent
     ([, digits]) => digits,
   );
   return [
-    createComponent('leveldb', leveldb!.split('-').at(-1)!, 'BSD-3-Clause', path, read(`${leveldb}/LICENSE`)),
-    createComponent('snappy', snappy.join('.'), 'BSD-3-Clause', path, read('deps/snappy/snappy/COPYING')),
+    createComponent({
+      name: 'leveldb',
+      version: leveldb!.split('-').at(-1)!,
+      licence: 'BSD-3-Clause',
+      path,
+      text: read(`${leveldb}/LICENSE`),
+    }),
+    createComponent({
+      name: 'snappy',
+      version: snappy.join('.'),
+      licence: 'BSD-3-Clause',
+      path,
+      text: read('deps/snappy/snappy/COPYING'),
+    }),
   ];
 }
 
@@ -71,7 +92,15 @@ function harfbuzzComponents(program: string, folder: string): ThirdPartyComponen
   const script = "console.log((await import('harfbuzzjs')).versionString())";
   const version = runScript(program, script).trim();
   const text = readFileSync(join(import.meta.dirname, 'licences/harfbuzz.txt'), 'utf8');
-  return [createComponent('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
+  return [
+    createComponent({
+      name: 'harfbuzz',
+      version,
+      licence: 'MIT-Modern-Variant',
+      path: `${folder}/dist/harfbuzz.wasm`,
+      text,
+    }),
+  ];
 }
 
 function pkcs11Components(program: string, folder: string): ThirdPartyComponent[] {
@@ -88,10 +117,16 @@ function pkcs11Components(program: string, folder: string): ThirdPartyComponent[
     'Compiled by the build of this package from the sources of pkcs11js, whose text is in this file.';
   return [
     {
-      ...createComponent('pkcs11.node', version, license, path, compiled),
+      ...createComponent({ name: 'pkcs11.node', version, licence: license, path, text: compiled }),
       sha256: sha256File(join(program, path)),
     },
-    createComponent('cryptoki-headers', cryptoki.join('.'), 'LicenseRef-RSA-Cryptoki', path, notice),
+    createComponent({
+      name: 'cryptoki-headers',
+      version: cryptoki.join('.'),
+      licence: 'LicenseRef-RSA-Cryptoki',
+      path,
+      text: notice,
+    }),
   ];
 }
 

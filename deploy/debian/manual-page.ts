@@ -1,6 +1,6 @@
 /** `man sealgate`, derived from the command declarations. */
 import { type Command, GLOBAL_OPTIONS } from '#node/admin/cli/core/command.ts';
-import { describeCommand, describeOptions, EXIT_STATUS, formatUsage as usage } from '#node/admin/cli/help.ts';
+import { describeCommand, describeOptions, EXIT_STATUS, formatUsage } from '#node/admin/cli/help.ts';
 import { loadAllCommands, TOPICS } from '#node/admin/cli/topics.ts';
 import type { Source } from './source.ts';
 
@@ -20,25 +20,27 @@ const escapeRoff = (text: string): string =>
     )
     .replace(/^\./gm, '\\&.');
 
-/** Literals are bold and placeholders are italic. A line may break after a bar. */
-const formatUsage = (usage: string): string =>
+/** Literals are bold and placeholders are italic. */
+const markUpWord = (word: string): string => `\\f${/^[A-Z]/.test(word) ? 'I' : 'B'}${escapeRoff(word)}\\fR`;
+
+/** A line may break after a bar or a comma. */
+const markUpPunctuation = (text: string): string => escapeRoff(text).replace(/[|,]/g, '$&\\:');
+
+/** Splitting with a capturing group puts the words at the odd indexes. */
+const markUpUsage = (usage: string): string =>
   usage
     .replace(/\s+/g, ' ')
     .split(/([A-Z][A-Z0-9_]*|[a-z-][a-z0-9.-]*)/)
-    .map((chunk, index) =>
-      index % 2 === 0
-        ? escapeRoff(chunk).replace(/[|,]/g, '$&\\:')
-        : `\\f${/^[A-Z]/.test(chunk) ? 'I' : 'B'}${escapeRoff(chunk)}\\fR`,
-    )
+    .map((chunk, index) => (index % 2 === 0 ? markUpPunctuation(chunk) : markUpWord(chunk)))
     .join('');
 
 const formatEntry = ([term, text]: readonly [string, string]): string =>
-  `.TP 4\n${formatUsage(term)}\n${escapeRoff(text)}`;
+  `.TP 4\n${markUpUsage(term)}\n${escapeRoff(text)}`;
 
 function formatCommand([name, command]: readonly [string, Command]): string {
   const options = describeOptions(command.options).map(formatEntry);
   return [
-    formatEntry([usage(name, command), describeCommand(command)]),
+    formatEntry([formatUsage(name, command), describeCommand(command)]),
     ...(options.length > 0 ? ['.RS', ...options, '.RE'] : []),
   ].join('\n');
 }

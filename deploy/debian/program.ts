@@ -17,7 +17,11 @@ export function buildInCheckout(): string {
  * Builds from a clean copy, using only files known to git and packages from the lockfile. Earlier commits run as
  * TypeScript, as they did from a checkout.
  */
-export function buildCleanCopy({ commit, dirty }: Source, isEarlierCommit: boolean, folder: string): string {
+export function buildCleanCopy(
+  { commit, dirty }: Source,
+  folder: string,
+  { isEarlierCommit = false } = {},
+): string {
   mkdirSync(folder);
   if (dirty) {
     const paths = runTool(ROOT, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
@@ -40,8 +44,7 @@ export function buildCleanCopy({ commit, dirty }: Source, isEarlierCommit: boole
 export function installProgram(
   sources: string,
   program: string,
-  debianVersion: string,
-  isEarlierCommit: boolean,
+  { debianVersion, isEarlierCommit }: { debianVersion: string; isEarlierCommit: boolean },
 ): void {
   const manifest = JSON.parse(readFileSync(join(sources, 'package.json'), 'utf8')) as { files: string[] };
   const patterns = isEarlierCommit

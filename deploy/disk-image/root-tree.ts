@@ -87,15 +87,7 @@ export async function buildRootTree(
   tree: string,
   { base, debianPackage, identifiers, epochSeconds }: RootTreeInputs,
 ): Promise<void> {
-  const env = {
-    PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
-    DEBIAN_FRONTEND: 'noninteractive',
-    SOURCE_DATE_EPOCH: String(epochSeconds),
-  };
-  // No network, and no mount or process outlives the command.
-  const isolation = ['--net', '--pid', '--fork', '--mount-proc', `--root=${tree}`];
-  const runInTree = (...args: string[]): void =>
-    void execFileSync('unshare', [...isolation, ...args], { env, stdio: ['ignore', 'ignore', 'inherit'] });
+  const runInTree = createTreeRunner(tree, epochSeconds);
   mkdirSync(tree);
   execFileSync('tar', ['--numeric-owner', '--xattrs', '--xattrs-include=*', '-xpf', base, '-C', tree]);
   copyFileSync(debianPackage, join(tree, 'tmp/sealgate.deb'));
@@ -104,6 +96,27 @@ export async function buildRootTree(
 
   installFiles(tree, { ROOT: identifiers.root, EFI: identifiers.efi, KERNEL: KERNEL_OPTIONS });
   await installConsole(tree);
+  configureSystemd(tree, runInTree);
+  prepareBootLoader(tree);
+  for (const path of globSync(EXCLUDED_PATTERNS, { cwd: tree }))
+    rmSync(join(tree, path), { recursive: true });
+}
+
+type RunInTree = (...args: string[]) => void;
+
+function createTreeRunner(tree: string, epochSeconds: number): RunInTree {
+  const env = {
+    PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
+    DEBIAN_FRONTEND: 'noninteractive',
+    SOURCE_DATE_EPOCH: String(epochSeconds),
+  };
+  // No network, and no mount or process outlives the command.
+  const isolation = ['--net', '--pid', '--fork', '--mount-proc', `--root=${tree}`];
+  return (...args) =>
+    void execFileSync('unshare', [...isolation, ...args], { env, stdio: ['ignore', 'ignore', 'inherit'] });
+}
+
+function configureSystemd(tree: string, runInTree: RunInTree): void {
   runInTree('systemctl', '--quiet', 'enable', ...ENABLED_UNITS);
   runInTree('systemctl', '--quiet', 'disable', 'etcd');
   runInTree('systemctl', '--quiet', 'mask', 'etcd'); // The gateway starts its own.
@@ -113,12 +126,12 @@ export async function buildRootTree(
   symlinkSync('../run/systemd/resolve/stub-resolv.conf', join(tree, 'etc/resolv.conf'));
   // An empty machine-id(5) is filled in at boot, without systemd-firstboot's prompts.
   writeFileSync(join(tree, 'etc/machine-id'), '');
+}
 
+function prepareBootLoader(tree: string): void {
   for (const platform of ['i386-pc', 'x86_64-efi'])
     for (const name of globSync('*.{mod,lst}', { cwd: join(tree, 'usr/lib/grub', platform) }))
       cpSync(join(tree, 'usr/lib/grub', platform, name), join(tree, 'boot/grub', platform, name));
   writeFileSync(join(tree, 'etc/grub.d/enable_cloud'), ''); // Makes future GRUB updates install themselves on the disk.
   mkdirSync(join(tree, 'boot/efi'), { recursive: true });
-  for (const path of globSync(EXCLUDED_PATTERNS, { cwd: tree }))
-    rmSync(join(tree, path), { recursive: true });
 }

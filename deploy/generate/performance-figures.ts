@@ -18,29 +18,34 @@ interface Result {
 
 const PDF_ROW = 'PDF of 10 KB through the gateway, against `qpdf --encrypt`';
 
-const PEER = 'Postfix + OpenDKIM + `openssl cms`';
-const PEER_NAME = 'Postfix with OpenDKIM and `openssl cms`';
-const ALONE_ROW = `production, the mix: one gateway, against ${PEER}`;
-const PAIR_ROW = `production, the mix: a pair, against ${PEER}`;
-const LETTERS_ROW = `production, 20 KB: one gateway, against ${PEER}`;
-const LOADED_ROW = 'production, the mix: peak PSS of all processes';
+const BASELINE = 'Postfix + OpenDKIM + `openssl cms`';
+const BASELINE_NAME = 'Postfix with OpenDKIM and `openssl cms`';
+const SINGLE_GATEWAY_ROW = `production, the mix: one gateway, against ${BASELINE}`;
+const PAIR_ROW = `production, the mix: a pair, against ${BASELINE}`;
+const SMALL_MESSAGES_ROW = `production, 20 KB: one gateway, against ${BASELINE}`;
+const PEAK_MEMORY_ROW = 'production, the mix: peak PSS of all processes';
 const PHOTO_ROW = 'production, a photo of 3 megapixels: CPU time per message';
-const IDLE_ROW = 'idle, PSS of all processes';
+const IDLE_MEMORY_ROW = 'idle, PSS of all processes';
 const relayRow = (size: string): string => `relay with STARTTLS, ${size}, against Postfix`;
 
 const TABLES: Readonly<Record<string, readonly Result[]>> = {
   production: [
-    { title: 'S/MIME, mixed sizes', row: ALONE_ROW, benchmark: 'production', baseline: PEER_NAME },
+    {
+      title: 'S/MIME, mixed sizes',
+      row: SINGLE_GATEWAY_ROW,
+      benchmark: 'production',
+      baseline: BASELINE_NAME,
+    },
     { title: 'The same through a pair of gateways', row: PAIR_ROW, benchmark: 'production' },
-    { title: 'S/MIME, 20 KB', row: LETTERS_ROW, benchmark: 'production', baseline: PEER_NAME },
+    { title: 'S/MIME, 20 KB', row: SMALL_MESSAGES_ROW, benchmark: 'production', baseline: BASELINE_NAME },
     {
       title: 'CPU time per message, mixed sizes',
-      row: `production, the mix: CPU time per message, against ${PEER}`,
+      row: `production, the mix: CPU time per message, against ${BASELINE}`,
       benchmark: 'production',
-      baseline: PEER_NAME,
+      baseline: BASELINE_NAME,
     },
     { title: 'CPU time for a message with a photo, with OCR', row: PHOTO_ROW, benchmark: 'production' },
-    { title: 'Peak memory, mixed sizes', row: LOADED_ROW, benchmark: 'production' },
+    { title: 'Peak memory, mixed sizes', row: PEAK_MEMORY_ROW, benchmark: 'production' },
     {
       title: 'Memory when idle, with built-in webmail',
       row: 'idle with webmail, PSS of all processes',
@@ -121,7 +126,7 @@ const TABLES: Readonly<Record<string, readonly Result[]>> = {
   operation: [
     {
       title: 'Memory of an idle gateway without webmail, just after starting',
-      row: IDLE_ROW,
+      row: IDLE_MEMORY_ROW,
       benchmark: 'memory',
     },
     {
@@ -190,14 +195,14 @@ function formatRate(scorecard: string, row: string, baseline?: string): string {
 }
 
 function formatHeadline(scorecard: string): string {
-  const [idle] = figuresAfter(scorecard, IDLE_ROW);
-  const [loaded] = figuresAfter(scorecard, LOADED_ROW);
+  const [idle] = figuresAfter(scorecard, IDLE_MEMORY_ROW);
+  const [loaded] = figuresAfter(scorecard, PEAK_MEMORY_ROW);
   return [
     '| Measure | Result |',
     '|---|---|',
-    `| S/MIME, 20 KB to 20 MB | ${formatRate(scorecard, ALONE_ROW, PEER_NAME)} |`,
+    `| S/MIME, 20 KB to 20 MB | ${formatRate(scorecard, SINGLE_GATEWAY_ROW, BASELINE_NAME)} |`,
     `| The same through a pair, on the same two cores | ${formatRate(scorecard, PAIR_ROW)} |`,
-    `| S/MIME, 20 KB | ${formatRate(scorecard, LETTERS_ROW, 'that Postfix setup')} |`,
+    `| S/MIME, 20 KB | ${formatRate(scorecard, SMALL_MESSAGES_ROW, 'that Postfix setup')} |`,
     `| Relay with STARTTLS only, 20 KB | ${formatRate(scorecard, relayRow('20 KB'), 'Postfix')} |`,
     `| Relay with STARTTLS only, 1 MB | ${formatRate(scorecard, relayRow('1 MB'), 'Postfix')} |`,
     `| Memory | ${idle} when idle, without webmail, and ${loaded} under full load |`,
@@ -210,8 +215,8 @@ function formatPart(scorecard: string, name: string): string {
   if (results !== undefined) return formatTable(scorecard, results);
   if (name === 'rates')
     return [
-      `- S/MIME, 20 KB: ${formatRate(scorecard, LETTERS_ROW)}`,
-      `- S/MIME, 0.5 MB on average: ${formatRate(scorecard, ALONE_ROW)}`,
+      `- S/MIME, 20 KB: ${formatRate(scorecard, SMALL_MESSAGES_ROW)}`,
+      `- S/MIME, 0.5 MB on average: ${formatRate(scorecard, SINGLE_GATEWAY_ROW)}`,
       `- A photo, with OCR: ${figuresAfter(scorecard, PHOTO_ROW)[0]} of CPU time`,
     ].join('\n');
   const run = /^(Measured on .*) at commit \w+(, on .*)$/m.exec(scorecard);

@@ -7,6 +7,7 @@
  */
 import ts from 'typescript';
 import { COMPONENTS, type Schema } from '#node/admin/server/rest/openapi-document.ts';
+import { PUBLISHED_NAMES } from './published-names.ts';
 
 const { TypeFlags } = ts;
 const ABSENT = TypeFlags.Undefined | TypeFlags.Void;
@@ -50,29 +51,32 @@ function declaredNames(checker: ts.TypeChecker, files: readonly ts.SourceFile[])
   const names = new Map<ts.Type, ts.Symbol>();
   for (const file of files.toSorted((a, b) => (a.fileName < b.fileName ? -1 : 1)))
     for (const statement of file.statements) {
-      if (
-        !(ts.isInterfaceDeclaration(statement) || ts.isTypeAliasDeclaration(statement)) ||
-        statement.typeParameters
-      )
-        continue;
-      // Outside the domain, a local shorthand for a union member is not a name of the API.
-      if (
-        !statement.modifiers &&
-        statement.getText().includes(' = Extract<') &&
-        !file.fileName.includes('domain/')
-      )
+      if (!isTypeDeclaration(statement) || statement.typeParameters || isLocalShorthand(statement, file))
         continue;
       const symbol = checker.getSymbolAtLocation(statement.name)!;
       const type = checker.getDeclaredTypeOfSymbol(symbol);
-      if (
-        !(type.flags & (TypeFlags.Object | TypeFlags.UnionOrIntersection)) ||
-        type.flags & TypeFlags.Boolean
-      )
-        continue;
-      if (checker.isArrayLikeType(type)) continue; // All arrays of the same element type are one type.
+      if (!canBeComponent(checker, type)) continue;
       if (!names.has(type) || (type.aliasSymbol ?? type.symbol) === symbol) names.set(type, symbol);
     }
   return names;
+}
+
+const isTypeDeclaration = (statement: ts.Statement) =>
+  ts.isInterfaceDeclaration(statement) || ts.isTypeAliasDeclaration(statement);
+
+/** Outside the domain, a local shorthand for a union member is not a name of the API. */
+const isLocalShorthand = (
+  declaration: ts.InterfaceDeclaration | ts.TypeAliasDeclaration,
+  file: ts.SourceFile,
+): boolean =>
+  !declaration.modifiers &&
+  declaration.getText().includes(' = Extract<') &&
+  !file.fileName.includes('domain/');
+
+function canBeComponent(checker: ts.TypeChecker, type: ts.Type): boolean {
+  if (!(type.flags & (TypeFlags.Object | TypeFlags.UnionOrIntersection))) return false;
+  if (type.flags & TypeFlags.Boolean) return false; // The compiler treats it as a union.
+  return !checker.isArrayLikeType(type); // All arrays of the same element type are one type.
 }
 
 const unionMembers = (type: ts.Type): readonly ts.Type[] => (type.isUnion() ? type.types : [type]);
@@ -97,125 +101,6 @@ function valueSchema(
     ...(hasFlag(type, asNull) ? [{ type: 'null' }] : []),
   ]);
 }
-
-/** Generated clients use component names, so a renamed type keeps the name under which it was published. */
-const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
-  ActionResult: 'ActEnd',
-  AffectedMessages: 'MissedMails',
-  Alert: 'ToldAlarm',
-  Area: 'AreaName',
-  AttachmentOperand: 'Attachment',
-  AttributeOperand: 'AskedAttribute',
-  AuthResult: 'ResultWord',
-  BounceTestResult: 'BounceAnswer',
-  BrowserOrigin: 'WrittenIn',
-  CaPurpose: 'AuthorityPurpose',
-  CaRow: 'AuthorityRow',
-  CaWarning: 'AuthorityConcern',
-  CertificateAssignments: 'CertificateReach',
-  CertificateSkipReason: 'WhyPassedOver',
-  ClusterQuarantineList: 'HeldEverywhere',
-  ClusterQueueList: 'QueuedEverywhere',
-  ClusterSummary: 'ClusterGlance',
-  ConfigurableAction: 'ChosenAct',
-  ConnectionRuleProblem: 'DoorProblem',
-  ConnectionRulesChangeResult: 'DoorChanged',
-  ConnectionRulesState: 'DoorState',
-  ConnectionVerdict: 'DoorAnswer',
-  CustomRoleRow: 'OwnRoleRow',
-  DecisionSummary: 'Told',
-  DelegateRow: 'DeputyRow',
-  DepartureGoal: 'DepartureAim',
-  DirectoryProblem: 'DirectoryConcern',
-  DomainActionResult: 'DomainActResult',
-  DomainKeyList: 'SharedKeys',
-  DomainTlsCheck: 'WayCheck',
-  DomainTlsResults: 'WayResults',
-  DrainMode: 'DrainWay',
-  DryRunCopy: 'TriedCopy',
-  DryRunKey: 'TriedKey',
-  EtcdStorage: 'EngineRoom',
-  EvaluatedCondition: 'AskedCondition',
-  EvaluatedRule: 'AskedRule',
-  ExpiryRow: 'EndingRow',
-  GroupOperand: 'AskedGroup',
-  GroupPath: 'GroupWay',
-  GuardedAction: 'GuardedAct',
-  HandleCheckResult: 'FoundHandles',
-  HealthLevel: 'Standing',
-  HostTlsCheck: 'HostWay',
-  HsmKeyRow: 'ResidentKeyRow',
-  HsmKeyUsage: 'ResidentUse',
-  HsmKeysOverview: 'ResidentKeys',
-  InstallResult: 'Installed',
-  KeepReason: 'KeptBecause',
-  KeyStoragePolicy: 'KeyResidence',
-  KeyStoreKind: 'KeyHome',
-  LogLevelOverride: 'SetLogLevel',
-  MailboxEvent: 'MailboxMark',
-  MailboxMessage: 'MailboxMail',
-  ManagingRole: 'Keeper',
-  MasterKeyStatus: 'KeyHomeRow',
-  MemberSummary: 'MemberGlance',
-  MessageFormat: 'MailForm',
-  MessageOutline: 'MailOutline',
-  MessagePage: 'MailPage',
-  MessageState: 'MailState',
-  MessageTraceResult: 'MailStory',
-  OperationCounts: 'CountedOperations',
-  OperatorSignInMethod: 'SignInMethod',
-  OptionalFeature: 'Dispensable',
-  OutcomeExplanation: 'PlainAnswer',
-  OverriddenSetting: 'Overridden',
-  PartialMatch: 'Answer',
-  PartnerCapabilitiesRow: 'PartnerAbilities',
-  Party: 'Who',
-  PastAlert: 'PastAlarm',
-  PendingAuthorityRequest: 'WaitingRequest',
-  PendingCa: 'UndecidedAuthority',
-  PendingDirectoryLookup: 'UnknownPerson',
-  PhoneNumberEntry: 'Entry',
-  PipelineState: 'LineState',
-  PrivateCa: 'PrivateAuthority',
-  QuarantineActionTrace: 'HeldAct',
-  QuarantineKind: 'HeldKind',
-  QuarantineRow: 'HeldRow',
-  RecordLookupResult: 'FoundRecord',
-  RejectionReason: 'WhyRefused',
-  RejectionRow: 'RefusedRow',
-  RemainingData: 'Remaining',
-  RenderedMessage: 'MailboxReading',
-  ReplyHint: 'AnswerHint',
-  ReportedTlsResults: 'ReportedWay',
-  RouteExplanation: 'RouteExplained',
-  RuleSet: 'RuleBook',
-  RuleSetProblem: 'RuleBookProblem',
-  RuleSetTemplate: 'ReadyBook',
-  RunLevelState: 'SetRunLevel',
-  ServerCertificateSummary: 'ShownCertificate',
-  SharedCertificateState: 'SharedOnGateway',
-  SignInMethod: 'RecipientSignInMethod', // Its own name is taken.
-  SkippedCertificate: 'PassedOver',
-  SmsTestResult: 'SmsTrial',
-  SubaddressSeparator: 'TagMark',
-  TestDirection: 'TestMail',
-  TestMessageResult: 'TestFinding',
-  TimeOperand: 'Time',
-  TimeStampTestResult: 'TimeStampTrial',
-  TlsStatistics: 'WayStatistics',
-  TokenUse: 'WordUse',
-  TransportSecurity: 'WaySafety',
-  UiConditionKind: 'KindOnPage',
-  UnprocessedContent: 'LeftClosed',
-  UnreachableGateway: 'SilentGateway',
-  UpgradeObstacle: 'Obstacle',
-  UserCondition: 'PersonAsked',
-  UserFactSource: 'PersonSource',
-  UserFacts: 'PersonFacts',
-  UserKeyType: 'PersonKey',
-  UserRow: 'PersonRow',
-  UserView: 'PersonView',
-};
 
 function namedSchema(context: WalkContext, type: ts.Type, path: string): Schema {
   const symbol = context.names.get(type);

@@ -74,7 +74,7 @@ export function buildTarball(options: TarballOptions): string {
   for (const folder of [join(ROOT, '.build'), out]) mkdirSync(folder, { recursive: true });
   const scratch = mkdtempSync(join(ROOT, '.build/tarball-'));
   try {
-    const sources = buildCleanCopy(source, false, join(scratch, 'sources'));
+    const sources = buildCleanCopy(source, join(scratch, 'sources'));
     const manifest: Manifest = JSON.parse(readFileSync(join(sources, 'package.json'), 'utf8'));
     const folder = join(scratch, 'package');
     populateFolder(folder, sources, manifest, repository);

@@ -91,19 +91,27 @@ export async function runContainer(): Promise<number> {
     await sleep(POLL_MS);
   }
   if (stopping.signal.aborted) return 0;
+  return runSealgate(stopping.signal);
+}
+
+/** Runs the gateway or the witness until it exits or `stopSignal` is aborted, then stops etcd. Returns the exit code. */
+async function runSealgate(stopSignal: AbortSignal): Promise<number> {
   if (process.env.SEALGATE_HOST_IS_INSIDE !== 'yes')
     process.env[UNTRUSTED_ADDRESSES_ENV] = listPortMappingAddresses().join(' ');
   process.env.SEALGATE_DEMO_WEBMAIL_ADDRESS = '0.0.0.0'; // A port mapping cannot reach the loopback address.
   const layout = containerLayout();
   const args = findWitness(layout) ? ['witness', 'start'] : ['start'];
   const child = spawn('sealgate', args, { stdio: ['ignore', 1, 1] });
-  stopping.signal.addEventListener('abort', () => child.kill('SIGTERM'));
+  stopSignal.addEventListener('abort', () => child.kill('SIGTERM'));
   const [code] = (await once(child, 'exit')) as [number | null];
   const isEtcdStopped = readClusterFile(layout) === null || (await stopEtcd());
   // A witness does not exit by itself; the signal terminates it.
-  const fallbackCode = stopping.signal.aborted ? 0 : 1;
+  const fallbackCode = stopSignal.aborted ? 0 : 1;
   return isEtcdStopped ? (code ?? fallbackCode) : 1;
 }
+
+const IPV4_ROUTER_COLUMN = 2;
+const IPV6_ROUTER_COLUMN = 4;
 
 /** The router addresses in one hexadecimal column of a routing table (proc_net(5)). */
 function readRouters(table: string, column: number): Buffer[] {
@@ -119,8 +127,10 @@ function listPortMappingAddresses(): string[] {
   const interfaceAddresses = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return [
     ...new Set([
-      ...readRouters('route', 2).map((bytes) => bytes.reverse().join('.')), // Little-endian on amd64 and arm64.
-      ...readRouters('ipv6_route', 4).map((bytes) => bytes.toString('hex').replace(/(.{4})(?!$)/g, '$1:')),
+      ...readRouters('route', IPV4_ROUTER_COLUMN).map((bytes) => bytes.reverse().join('.')), // Little-endian on amd64 and arm64.
+      ...readRouters('ipv6_route', IPV6_ROUTER_COLUMN).map((bytes) =>
+        bytes.toString('hex').replace(/(.{4})(?!$)/g, '$1:'),
+      ),
       ...interfaceAddresses.filter(({ internal }) => !internal).map(({ address }) => address),
     ]),
   ];

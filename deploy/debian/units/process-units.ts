@@ -10,7 +10,7 @@ const NODE = `/usr/lib/sealgate/node_modules/node-linux-${process.arch}/bin/node
 const CLEAR_UNPACKED = `/usr/bin/find ${PACKAGE_DATA}/unpacked -mindepth 1 -delete`;
 const SERVER_SANDBOX: SandboxOptions = { network: true, lowPorts: true };
 
-const PROCESSES: Readonly<Record<ProcessName, readonly [string, SandboxOptions]>> = {
+const PROCESSES: Readonly<Record<ProcessName, readonly [description: string, sandbox: SandboxOptions]>> = {
   ledger: ['event log', { network: true }],
   // A vendor's module may need anything: the network for a remote device, or shared memory.
   hsm: ['hardware security module', { network: true, overrides: { PrivateIPC: 'no' } }],
@@ -64,15 +64,14 @@ interface ActivatedService {
   readonly sandboxOptions: SandboxOptions;
 }
 
+function toProcessService(name: ProcessName): ActivatedService {
+  const [description, sandboxOptions] = PROCESSES[name];
+  const commands = `ExecStart=${RUN_ARGV_SCRIPT} /run/sealgate/${name}.words`;
+  return { name, description, user: serviceUnitName(name), caller: 'sealgate', commands, sandboxOptions };
+}
+
 const SERVICES: readonly ActivatedService[] = [
-  ...PROCESS_NAMES.map((name) => ({
-    name,
-    description: PROCESSES[name][0],
-    user: serviceUnitName(name),
-    caller: 'sealgate',
-    commands: `ExecStart=${RUN_ARGV_SCRIPT} /run/sealgate/${name}.words`,
-    sandboxOptions: PROCESSES[name][1],
-  })),
+  ...PROCESS_NAMES.map(toProcessService),
   {
     name: 'backup',
     description: 'backup job',

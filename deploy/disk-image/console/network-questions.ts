@@ -66,6 +66,34 @@ function validateRouter(cidr: string, router: string): string | null {
 
 const parseDns = (response: string) => ({ servers: response.split(/[\s,]+/).filter(Boolean), search: [] });
 
+const isDhcp = (response: string): boolean => response.toLowerCase() === 'dhcp';
+
+const promptForAddress = (dialog: Dialog, card: string): Promise<string> =>
+  promptUntilValid(dialog, 'Address (such as 192.0.2.10/24, or dhcp)', (response) =>
+    isDhcp(response) ? null : validateAddress(card, response),
+  );
+
+const promptForRouter = (dialog: Dialog, cidr: string): Promise<string> =>
+  promptUntilValid(dialog, 'Default gateway (empty: none)', (response) =>
+    response === '' ? null : validateRouter(cidr, response),
+  );
+
+const promptForDnsServers = (dialog: Dialog, ifEmpty: string): Promise<string> =>
+  promptUntilValid(dialog, `DNS servers (empty: ${ifEmpty})`, (response) =>
+    response === '' || networkChangeSchema.safeParse({ dns: parseDns(response) }).success
+      ? null
+      : 'Type one to three IP addresses, with spaces between them.',
+  );
+
+async function confirmReplacement(dialog: Dialog, card: string): Promise<boolean> {
+  const confirmation = await promptUntilValid(
+    dialog,
+    `Replace the addresses and routes of ${card}? (yes, no)`,
+    (response) => (/^(?:y|yes|n|no)$/i.test(response) ? null : 'Type yes, or no to answer again.'),
+  );
+  return /^y/i.test(confirmation);
+}
+
 /** `cards` must not be empty. If the result has no `dns`, only DNS servers from DHCP are used. */
 export async function promptForNetwork(
   dialog: Dialog,
@@ -73,30 +101,11 @@ export async function promptForNetwork(
 ): Promise<NetworkChange> {
   for (;;) {
     const name = await chooseCard(dialog, cards);
-    const isDhcp = (response: string): boolean => response.toLowerCase() === 'dhcp';
-    const cidr = await promptUntilValid(dialog, 'Address (such as 192.0.2.10/24, or dhcp)', (response) =>
-      isDhcp(response) ? null : validateAddress(name, response),
-    );
+    const cidr = await promptForAddress(dialog, name);
     const dhcp = isDhcp(cidr);
-    const router = dhcp
-      ? ''
-      : await promptUntilValid(dialog, 'Default gateway (empty: none)', (response) =>
-          response === '' ? null : validateRouter(cidr, response),
-        );
-    const servers = await promptUntilValid(
-      dialog,
-      `DNS servers (empty: ${dhcp ? 'from DHCP' : 'none'})`,
-      (response) =>
-        response === '' || networkChangeSchema.safeParse({ dns: parseDns(response) }).success
-          ? null
-          : 'Type one to three IP addresses, with spaces between them.',
-    );
-    const confirmation = await promptUntilValid(
-      dialog,
-      `Replace the addresses and routes of ${name}? (yes, no)`,
-      (response) => (/^(?:y|yes|n|no)$/i.test(response) ? null : 'Type yes, or no to answer again.'),
-    );
-    if (/^n/i.test(confirmation)) continue;
+    const router = dhcp ? '' : await promptForRouter(dialog, cidr);
+    const servers = await promptForDnsServers(dialog, dhcp ? 'from DHCP' : 'none');
+    if (!(await confirmReplacement(dialog, name))) continue;
     const routes = router === '' ? [] : [{ to: 'default', via: router }];
     return networkChangeSchema.parse({
       interfaces: [{ name, dhcp, addresses: dhcp ? [] : [cidr], routes }],

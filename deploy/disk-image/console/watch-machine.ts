@@ -59,38 +59,56 @@ function probeAdminUi({ address, port }: Listener): Promise<AdminUiEndpoint | nu
   });
 }
 
-export async function watchMachine(): Promise<never> {
-  let cached = { listener: DEFAULT_LISTENER, changedMs: 0 };
-  let queriedMs = performance.now();
-  let written = '';
-  let lastError = '';
+type GatewayState = Omit<ConsoleStatus, 'addresses'>;
+
+const NOT_READY: GatewayState = { page: null, firstPassword: null };
+
+class MachineWatcher {
+  #listener = DEFAULT_LISTENER;
+  /** The settings file's modification time when `#listener` was read. */
+  #settingsChangedMs = 0;
+  #queriedMs = performance.now();
+  #writtenText = '';
+  #lastError = '';
+
+  /** Logs an error only if it differs from the previous one. */
+  check(): Promise<GatewayState> {
+    return this.#readState().catch(({ message }: Error) => {
+      if (message !== this.#lastError) console.error(message.trim());
+      this.#lastError = message;
+      return NOT_READY;
+    });
+  }
+
   /** Writes the status if it has changed. Returns whether the admin UI is reachable. */
-  function publish(result: Omit<ConsoleStatus, 'addresses'>): boolean {
-    const status: ConsoleStatus = { addresses: localAddresses(), ...result };
+  publish(state: GatewayState): boolean {
+    const status: ConsoleStatus = { addresses: localAddresses(), ...state };
     const text = JSON.stringify(status);
-    if (text !== written) writeDurable(STATUS_FILE, text);
-    written = text;
+    if (text !== this.#writtenText) writeDurable(STATUS_FILE, text);
+    this.#writtenText = text;
     return status.page !== null && status.addresses.length > 0;
   }
-  const notReady = { page: null, firstPassword: null };
-  async function check(): Promise<Omit<ConsoleStatus, 'addresses'>> {
-    if (isWebmailOnly(dataLayout(PACKAGE_DATA))) return { ...notReady, isWebmailOnly: true };
+
+  async #readState(): Promise<GatewayState> {
+    if (isWebmailOnly(dataLayout(PACKAGE_DATA))) return { ...NOT_READY, isWebmailOnly: true };
     const changedMs = statSync(SETTINGS_FILE).mtimeMs;
-    const isResponding = (await probeAdminUi(cached.listener)) !== null;
-    if (cached.changedMs !== changedMs && (isResponding || performance.now() - queriedMs > CONFIG_RETRY_MS)) {
-      queriedMs = performance.now();
-      cached = { listener: await readConfiguredListener(), changedMs };
+    const isResponding = (await probeAdminUi(this.#listener)) !== null;
+    const mayQuery = isResponding || performance.now() - this.#queriedMs > CONFIG_RETRY_MS;
+    if (this.#settingsChangedMs !== changedMs && mayQuery) {
+      this.#queriedMs = performance.now();
+      this.#listener = await readConfiguredListener();
+      this.#settingsChangedMs = changedMs;
     }
-    if (!isResponding) return notReady;
-    return { firstPassword: await ensureFirstPassword(), page: await probeAdminUi(cached.listener) };
+    if (!isResponding) return NOT_READY;
+    return { firstPassword: await ensureFirstPassword(), page: await probeAdminUi(this.#listener) };
   }
-  publish(notReady);
+}
+
+export async function watchMachine(): Promise<never> {
+  const watcher = new MachineWatcher();
+  watcher.publish(NOT_READY);
   for (;;) {
-    const result = await check().catch(({ message }: Error) => {
-      if (message !== lastError) console.error(message.trim());
-      lastError = message;
-      return notReady;
-    });
-    await sleep(publish(result) ? SLOW_POLL_MS : FAST_POLL_MS);
+    const isReachable = watcher.publish(await watcher.check());
+    await sleep(isReachable ? SLOW_POLL_MS : FAST_POLL_MS);
   }
 }
