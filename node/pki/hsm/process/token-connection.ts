@@ -6,8 +6,7 @@
  * another.
  */
 
-import type { HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
-import { HsmError } from '#node/pki/hsm/port.ts';
+import { HsmError, type HsmState, type HsmStatus } from '#node/pki/hsm/port.ts';
 import type { LoginResult, OperationName, ThreadPort, TokenInfo } from '#node/pki/hsm/thread/operations.ts';
 import type { ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
 import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
@@ -73,7 +72,10 @@ export class TokenConnection {
     return this.#state;
   }
 
-  /** If the token requires a login, logs in and repeats the operation. */
+  /**
+   * If the token requires a login, logs in and repeats the operation. If it then asks again, the second login and the third
+   * attempt run in the thread that asked.
+   */
   async perform<Name extends OperationName>(
     operation: Name,
     request: Request<ThreadPort[Name]>,

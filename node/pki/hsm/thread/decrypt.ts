@@ -13,14 +13,9 @@ import { HsmError, type RsaRequest } from '#node/pki/hsm/port.ts';
 import { CKZ_DATA_SPECIFIED, HASH_PARAMETERS } from './constants.ts';
 import { getPrivateKey } from './key-pairs.ts';
 import { supportsMechanism } from './mechanisms.ts';
+import { pkcs11ErrorCode } from './pkcs11-errors.ts';
 import { CURVES, parsePublicKey, X25519_PARAMETERS } from './public-key.ts';
-import {
-  isLoggedIn,
-  NotLoggedInError,
-  pkcs11ErrorCode,
-  readAttributes,
-  type TokenSession,
-} from './token-session.ts';
+import { isLoggedIn, NotLoggedInError, readAttributes, type TokenSession } from './token-session.ts';
 
 export interface UnwrapResult {
   readonly key: Uint8Array;

@@ -18,8 +18,9 @@ import {
 } from './constants.ts';
 import { findKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
 import { supportsMechanism } from './mechanisms.ts';
+import { pkcs11ErrorCode, tryVariants } from './pkcs11-errors.ts';
 import { CURVES, ED25519_PARAMETERS, parsePublicKey, X25519_PARAMETERS } from './public-key.ts';
-import { pkcs11ErrorCode, type TokenSession, tryVariants } from './token-session.ts';
+import type { TokenSession } from './token-session.ts';
 import { withUnwrappingKey, wrappingKey } from './wrapping-key.ts';
 
 /** One way to describe the key to a module. */

@@ -2,13 +2,13 @@
 import pkcs11, { type PKCS11 } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { type LoginResult, logIn, OPERATIONS, type TokenInfo } from './operations.ts';
+import { pkcs11ErrorCode } from './pkcs11-errors.ts';
 import { findSoftHsmFolder, syncSoftHsm } from './softhsm-files.ts';
 import {
   listTokens,
   loadModule,
   ModuleLoadError,
   openSession,
-  pkcs11ErrorCode,
   TokenAbsentError,
   type TokenSelector,
 } from './token-session.ts';

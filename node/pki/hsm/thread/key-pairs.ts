@@ -10,16 +10,9 @@ import {
   CKM_EC_MONTGOMERY_KEY_PAIR_GEN,
   CKR_CURVE_NOT_SUPPORTED,
 } from './constants.ts';
+import { isTemplateError, pkcs11ErrorCode, tryVariants } from './pkcs11-errors.ts';
 import { CURVES, ED25519_PARAMETERS, readPublicKey, X25519_PARAMETERS } from './public-key.ts';
-import {
-  findObjects,
-  isTemplateError,
-  type PrivateKey,
-  pkcs11ErrorCode,
-  readAttributes,
-  type TokenSession,
-  tryVariants,
-} from './token-session.ts';
+import { findObjects, type PrivateKey, readAttributes, type TokenSession } from './token-session.ts';
 
 const LABEL = 'Sealgate key';
 

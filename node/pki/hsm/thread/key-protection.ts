@@ -5,6 +5,7 @@
  */
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import type { ProtectionAttribute, SealingRestriction } from '#node/pki/hsm/port.ts';
+import { isTemplateError, pkcs11ErrorCode, tokenRefuses } from './pkcs11-errors.ts';
 import {
   type Protection,
   SHAREABLE,
@@ -13,14 +14,7 @@ import {
   UNEXTRACTABLE,
   withProtection,
 } from './sealing-keys.ts';
-import {
-  findObject,
-  isTemplateError,
-  pkcs11ErrorCode,
-  readAttributes,
-  type TokenSession,
-  tokenRefuses,
-} from './token-session.ts';
+import { findObject, readAttributes, type TokenSession } from './token-session.ts';
 import { OAEP, wrappingKey, wrappingKeyTemplate } from './wrapping-key.ts';
 
 const LEAK_MESSAGES: Readonly<Record<ProtectionAttribute, string>> = {

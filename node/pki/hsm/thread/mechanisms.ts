@@ -2,7 +2,8 @@
 import pkcs11 from 'pkcs11js';
 import type { HsmCapability, HsmStatus } from '#node/pki/hsm/port.ts';
 import { CKM_EDDSA } from './constants.ts';
-import { pkcs11ErrorCode, type TokenSession } from './token-session.ts';
+import { pkcs11ErrorCode } from './pkcs11-errors.ts';
+import type { TokenSession } from './token-session.ts';
 
 interface Requirement {
   readonly name: string;

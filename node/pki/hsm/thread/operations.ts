@@ -7,6 +7,7 @@ import { importKey } from './import-key.ts';
 import { findKey, generate, remove } from './key-pairs.ts';
 import { checkKeyProtection, findSealingLimit, findUnenforcedProtection } from './key-protection.ts';
 import { listMissingMechanisms } from './mechanisms.ts';
+import { pkcs11ErrorCode } from './pkcs11-errors.ts';
 import {
   generateSealingKey,
   importSealingKey,
@@ -17,7 +18,7 @@ import {
   wrapSealingKey,
 } from './sealing-keys.ts';
 import { sign } from './sign.ts';
-import { isLoggedIn, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
+import { isLoggedIn, type TokenSession } from './token-session.ts';
 import { importWrappedKey, lacksTransportKey, wrapKey } from './wrap-key.ts';
 import { isTrusted, trustedKeys, wrappingKey } from './wrapping-key.ts';
 import { findWrappingLimit } from './wrapping-limit.ts';

@@ -11,15 +11,8 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
-import {
-  findObject,
-  findObjects,
-  isTemplateError,
-  pkcs11ErrorCode,
-  readAttributes,
-  type TokenSession,
-  tryVariants,
-} from './token-session.ts';
+import { isTemplateError, pkcs11ErrorCode, tryVariants } from './pkcs11-errors.ts';
+import { findObject, findObjects, readAttributes, type TokenSession } from './token-session.ts';
 import { unwrapSecretKey, wrapForTrustedToken } from './wrapping-key.ts';
 
 const FORMAT = 1;

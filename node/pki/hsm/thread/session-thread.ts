@@ -13,13 +13,13 @@ import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { Method, Request } from '#node/platform/ipc/port.ts';
 import { CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
 import { logIn, OPERATIONS, type ThreadPort } from './operations.ts';
+import { pkcs11ErrorCode } from './pkcs11-errors.ts';
 import { syncSoftHsm } from './softhsm-files.ts';
 import {
   isPublicSession,
   loadModule,
   NotLoggedInError,
   openSession,
-  pkcs11ErrorCode,
   TokenAbsentError,
   type TokenSelector,
   type TokenSession,

@@ -9,15 +9,9 @@ import pkcs11, { type Handle, type Mechanism, type Template } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { CKM_AES_KEY_WRAP_KWP, CKM_AES_KEY_WRAP_PAD } from './constants.ts';
 import { supportsMechanism } from './mechanisms.ts';
+import { isRefusal, tokenRefuses, tryVariants } from './pkcs11-errors.ts';
 import { thumbprint } from './public-key.ts';
-import {
-  findObjects,
-  isRefusal,
-  readAttributes,
-  type TokenSession,
-  tokenRefuses,
-  tryVariants,
-} from './token-session.ts';
+import { findObjects, readAttributes, type TokenSession } from './token-session.ts';
 
 const KEY_BYTES = 32;
 const AES_BLOCK_BYTES = 16;

@@ -8,14 +8,13 @@
 import pkcs11 from 'pkcs11js';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
+import { isRefusal, pkcs11ErrorCode } from './pkcs11-errors.ts';
 import { readPublicKey, rsaComponents, thumbprint } from './public-key.ts';
 import { syncSoftHsm } from './softhsm-files.ts';
 import {
-  isRefusal,
   loadModule,
   ModuleLoadError,
   openSession,
-  pkcs11ErrorCode,
   TokenAbsentError,
   type TokenSelector,
   type TokenSession,

@@ -4,7 +4,8 @@ import { HsmError, type HsmKeyType } from '#node/pki/hsm/port.ts';
 import type { WrappedKey } from '#node/pki/keys/port.ts';
 import { CKK_EC_EDWARDS, CKK_EC_MONTGOMERY } from './constants.ts';
 import { findKey, getPrivateKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
-import { pkcs11ErrorCode, type TokenSession, tryVariants } from './token-session.ts';
+import { pkcs11ErrorCode, tryVariants } from './pkcs11-errors.ts';
+import type { TokenSession } from './token-session.ts';
 import { findTransportKeys, getKeyWrapMechanism } from './transport-keys.ts';
 import { isTrusted, withUnwrappingKey, wrapForTrustedToken } from './wrapping-key.ts';
 

@@ -7,8 +7,9 @@ import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { CKZ_DATA_SPECIFIED } from './constants.ts';
 import { findCompletePair } from './key-pairs.ts';
+import { pkcs11ErrorCode } from './pkcs11-errors.ts';
 import { readPublicKey, thumbprint } from './public-key.ts';
-import { findObjects, isLoggedIn, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
+import { findObjects, isLoggedIn, type TokenSession } from './token-session.ts';
 
 const WRAPPING_LABEL = 'Sealgate wrapping key';
 const WRAPPING_ID = Buffer.from('sealgate-wrapping');

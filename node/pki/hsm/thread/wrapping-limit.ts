@@ -8,7 +8,8 @@ import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { generatePair, privateKeyAttributes } from './key-pairs.ts';
 import { findSealingLimit, findUnenforcedProtection } from './key-protection.ts';
 import { listMissingMechanisms } from './mechanisms.ts';
-import { isRefusal, readAttributes, type TokenSession, tokenRefuses } from './token-session.ts';
+import { isRefusal, tokenRefuses } from './pkcs11-errors.ts';
+import { readAttributes, type TokenSession } from './token-session.ts';
 import { getKeyWrapMechanism, testTransportKey } from './transport-keys.ts';
 import { unwrapPrivateKey, WRAPPED_BYTES_MAX } from './wrap-key.ts';
 
