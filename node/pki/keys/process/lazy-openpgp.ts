@@ -7,9 +7,9 @@ export const generateOpenPgpKeyPair = lazy(
 export const importOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).importOpenPgpKey);
 export const readOpenPgpSecret = lazy(async () => (await import('./openpgp-keys.ts')).readOpenPgpSecret);
 export const exportLockedOpenPgpKey = lazy(
-  async () => (await import('./openpgp-keys.ts')).exportLockedOpenPgpKey,
+  async () => (await import('./openpgp-export.ts')).exportLockedOpenPgpKey,
 );
-export const addOpenPgpSubkey = lazy(async () => (await import('./openpgp-keys.ts')).addOpenPgpSubkey);
+export const addOpenPgpSubkey = lazy(async () => (await import('./openpgp-subkey.ts')).addOpenPgpSubkey);
 export const toSigningKeyObject = lazy(
   async () => (await import('./openpgp-key-object.ts')).toSigningKeyObject,
 );

@@ -4,8 +4,10 @@
  *
  * The result is null for algorithms that Sealgate never uses directly (DSA, ElGamal, X25519 …).
  */
+
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { enums } from 'openpgp';
+import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import {
   type EcParams,
   type EdParams,
@@ -81,12 +83,12 @@ function rsaKey({ n, e, d, p, q, u }: RsaParams): KeyObject {
 /** Uses ECPrivateKey (RFC 5915), because JWK does not support the Brainpool curves. */
 function ecKey({ oid, Q, d }: EcParams): KeyObject {
   const body = Buffer.concat([
-    encodeDerValue(0x02, Buffer.from([1])),
-    encodeDerValue(0x04, d),
-    encodeDerValue(0xa0, encodeDerValue(0x06, oid.oid)),
-    encodeDerValue(0xa1, encodeDerValue(0x03, Buffer.concat([Buffer.from([0]), Q]))),
+    encodeDerValue(TAG.integer, Buffer.from([1])), // The version.
+    encodeDerValue(TAG.octetString, d),
+    encodeDerValue(constructedTag(0), encodeDerValue(TAG.oid, oid.oid)),
+    encodeDerValue(constructedTag(1), encodeDerValue(TAG.bitString, Buffer.concat([Buffer.from([0]), Q]))),
   ]);
-  return createPrivateKey({ key: encodeDerValue(0x30, body), format: 'der', type: 'sec1' });
+  return createPrivateKey({ key: encodeDerValue(TAG.sequence, body), format: 'der', type: 'sec1' });
 }
 
 function encodeDerValue(tag: number, content: Uint8Array): Buffer {

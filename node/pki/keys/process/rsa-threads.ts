@@ -33,19 +33,49 @@ export function createRsaDecrypter(
   cores: number,
   entry: URL = new URL('./rsa-worker.ts', import.meta.url),
 ): (key: KeyObject, ciphertext: Uint8Array) => Promise<Buffer | null> {
-  let threadsMax = cores < CORES_MIN ? 0 : Math.min(THREADS_MAX, Math.floor(cores / 2));
-  const threads = new Set<Thread>();
+  const pool = new RsaThreadPool(cores, entry);
+  return (key, ciphertext) => pool.decrypt(key, ciphertext);
+}
 
-  function start(): Thread {
-    const worker = new Worker(entry);
+class RsaThreadPool {
+  readonly #entry: URL;
+  readonly #threads = new Set<Thread>();
+  #threadsMax: number;
+
+  constructor(cores: number, entry: URL) {
+    this.#entry = entry;
+    this.#threadsMax = cores < CORES_MIN ? 0 : Math.min(THREADS_MAX, Math.floor(cores / 2));
+  }
+
+  async decrypt(key: KeyObject, ciphertext: Uint8Array): Promise<Buffer | null> {
+    if (this.#threadsMax === 0) return rawDecrypt(key, ciphertext);
+    const thread = this.#selectThread();
+    return new Promise((resolve) => {
+      // A copy, because posting a view would copy its whole buffer.
+      const request: RsaRequest = { key, ciphertext: new Uint8Array(ciphertext) };
+      thread.worker.postMessage(request);
+      thread.worker.ref();
+      thread.pending.push({ ...request, resolve });
+    });
+  }
+
+  /** An idle thread, else a new one, else the least busy one. */
+  #selectThread(): Thread {
+    const [leastBusy] = [...this.#threads].sort((a, b) => a.pending.length - b.pending.length);
+    const isFull = this.#threads.size >= this.#threadsMax;
+    return leastBusy && (leastBusy.pending.length === 0 || isFull) ? leastBusy : this.#startThread();
+  }
+
+  #startThread(): Thread {
+    const worker = new Worker(this.#entry);
     const pending: Thread['pending'] = [];
     const endIfIdle = (): void => {
       if (pending.length > 0) return;
-      threads.delete(thread);
+      this.#threads.delete(thread);
       void worker.terminate();
     };
     const thread: Thread = { worker, pending, idle: setTimeout(endIfIdle, IDLE_MS).unref() };
-    threads.add(thread);
+    this.#threads.add(thread);
     worker.on('message', (block: RsaResponse) => {
       pending.shift()?.resolve(block && Buffer.from(block.buffer, block.byteOffset, block.length));
       if (pending.length > 0) return;
@@ -54,28 +84,14 @@ export function createRsaDecrypter(
     });
     // For example, an upgrade has removed its code. Until the restart, this process decrypts by itself.
     worker.on('error', () => {
-      threadsMax = 0;
+      this.#threadsMax = 0;
     });
     worker.on('exit', () => {
-      threads.delete(thread);
+      this.#threads.delete(thread);
       for (const { key, ciphertext, resolve } of pending.splice(0)) resolve(rawDecrypt(key, ciphertext));
     });
     return thread;
   }
-
-  return async (key, ciphertext) => {
-    if (threadsMax === 0) return rawDecrypt(key, ciphertext);
-    const [leastBusy] = [...threads].sort((a, b) => a.pending.length - b.pending.length);
-    const thread =
-      leastBusy && (leastBusy.pending.length === 0 || threads.size >= threadsMax) ? leastBusy : start();
-    return new Promise((resolve) => {
-      // A copy, because posting a view would copy its whole buffer.
-      const request: RsaRequest = { key, ciphertext: new Uint8Array(ciphertext) };
-      thread.worker.postMessage(request);
-      thread.worker.ref();
-      thread.pending.push({ ...request, resolve });
-    });
-  };
 }
 
 export const decryptRsa = createRsaDecrypter(availableParallelism());
