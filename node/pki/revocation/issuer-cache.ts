@@ -82,9 +82,12 @@ export function createIssuerCache(
   };
 }
 
+/** Besides server errors: a busy server, or a filter in front of it. */
+const TEMPORARY_STATUSES = [202, 403, 405, 406, 408, 429];
+
 /** A missing file is permanent, as is an intranet address, which company CAs often use. */
 function isTemporary(url: string, { kind, isHostNotFound, status }: FetchFailure): boolean {
-  if (status !== undefined) return status >= 500 || [202, 403, 405, 406, 408, 429].includes(status);
+  if (status !== undefined) return status >= 500 || TEMPORARY_STATUSES.includes(status);
   return kind === 'timeout' || (kind === 'failed' && !isHostNotFound && /^https?:/i.test(url));
 }
 

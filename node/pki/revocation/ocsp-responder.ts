@@ -41,6 +41,11 @@ export interface OcspReply {
   readonly untilMs: number | null;
 }
 
+/** The call with which `publish` relays an OCSP request from the Internet. */
+export interface OcspPort {
+  respond(params: { request: Uint8Array }): OcspReply;
+}
+
 const refused = (refusal: Parameters<typeof writeOcspErrorResponse>[0]): OcspReply => ({
   response: writeOcspErrorResponse(refusal),
   untilMs: null,
@@ -93,8 +98,6 @@ async function getCertStatus(
   return status.kind === 'revoked' ? status : { kind: status.kind };
 }
 
-// Looking up a certificate and its recorded state in the log, by issuer and serial number.
-
 const SAME_SERIAL_MAX = 10; // Certificates beyond this many with the same serial are not examined.
 
 interface RecordedCertificate {
@@ -125,9 +128,4 @@ async function findRecordedCertificate(
     if (isFromIssuer) return { certificate, state };
   }
   return null;
-}
-
-/** The call with which `publish` relays an OCSP request from the Internet. */
-export interface OcspPort {
-  respond(params: { request: Uint8Array }): OcspReply;
 }

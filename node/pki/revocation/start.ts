@@ -15,9 +15,9 @@ import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { createValidateService } from './certificate-status.ts';
 import { createCrlCache } from './crl-cache.ts';
 import { createCrlStore } from './crl-store.ts';
+import { followLog } from './follow-log.ts';
 import { createIssuerCache } from './issuer-cache.ts';
 import { createLocalCrls } from './local-crls.ts';
-import { followLog } from './log-index.ts';
 import { createOcspClient } from './ocsp-client.ts';
 import { handleOcspRequest, type OcspPort } from './ocsp-responder.ts';
 import type { ValidatePort, ValidateStreams } from './port.ts';
@@ -63,16 +63,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     log.error({ method, error: (error as Error).message }, 'validate fault');
   const server = await startIpcServer<ValidatePort, ValidateStreams>(layout.validateSocket, {
     calls: port,
-    streams: {
-      changes: async (_, push, signal) => {
-        for (;;) {
-          const next = once(changes, 'change', { signal });
-          next.catch(() => {}); // The subscriber has disconnected.
-          await push(null);
-          await next;
-        }
-      },
-    },
+    streams: { changes: (_, push, signal) => streamChanges(changes, push, signal) },
     onError,
   });
   const publicServer = await startIpcServer<OcspPort>(layout.ocspSocket, {
@@ -83,16 +74,25 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const { ocsp } = settings.validate;
   if (ocsp) {
     const { startOcspListener } = await import('./ocsp-listener.ts'); // Loaded on demand: HTTP alone takes 5 MB.
-    shutdown.add(
-      await startOcspListener(
-        ocsp,
-        (request) => handleOcspRequest(getResponderPorts(), request, 'internal'),
-        log,
-      ),
-    );
+    const respond = (request: Uint8Array) => handleOcspRequest(getResponderPorts(), request, 'internal');
+    shutdown.add(await startOcspListener(ocsp, respond, log));
   }
   return shutdown;
 };
+
+/** Notifies the subscriber at once, and then after each change. */
+async function streamChanges(
+  changes: EventEmitter,
+  push: (notification: null) => unknown,
+  signal: AbortSignal,
+): Promise<void> {
+  for (;;) {
+    const next = once(changes, 'change', { signal });
+    next.catch(() => {}); // The subscriber has disconnected.
+    await push(null);
+    await next;
+  }
+}
 
 /** Builds the caches again whenever the time jumps, because their expiry and retry times are then wrong. */
 function rebuildOnClockJump<T>(nowMs: () => number, build: () => T): () => T {
