@@ -62,15 +62,12 @@ export function findAssignedKeys(models: ReadModels, sha256: string, domain: str
 /** The user's key that a certificate belongs to, for example after a request to an external CA. */
 export function findOwnKey(
   models: Pick<ReadModels, 'ownKeys'>,
-  {
-    addresses,
-    publicKeySha256: publicKeyDigest,
-  }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
+  { addresses, publicKeySha256 }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
 ): { readonly keyId: string; readonly address: string } | null {
   for (const address of addresses) {
     const key = models.ownKeys
       .listByAddress(address)
-      .find((item) => getPublicKeyInfo(item).sha256 === publicKeyDigest);
+      .find((item) => getPublicKeyInfo(item).sha256 === publicKeySha256);
     if (key) return { keyId: key.facts.keyId, address };
   }
   return null;
@@ -178,22 +175,23 @@ const toCertifiedKey = ({ certificate, key }: CertifiedOwnKey): CertifiedKey => 
   certificate: certificate.facts.sha256,
 });
 
+/** `sincePosition` is the log position of the last certificate from an external CA, which outranks earlier ones. */
 function selectBest(
   candidates: readonly CertifiedOwnKey[],
   usage: 'sign' | 'encrypt',
   sincePosition = 0n,
 ): CertifiedOwnKey | undefined {
-  const rank = ({ certificate }: CertifiedOwnKey): number[] => [
-    certificate.origin === 'own-ca' ? 0 : 1,
-    Number(certificate.firstPosition >= sincePosition),
-    certificate.facts.notAfter,
-    Number(certificate.firstPosition),
-  ];
-  return candidates
+  const isImported = (certificate: KnownCertificate): number => Number(certificate.origin !== 'own-ca');
+  const isRecent = (certificate: KnownCertificate): number =>
+    Number(certificate.firstPosition >= sincePosition);
+  const [best] = candidates
     .filter(({ certificate }) => certificate.facts.usages.includes(usage))
-    .sort((a, b) => {
-      const rankA = rank(a);
-      const rankB = rank(b);
-      return rankB.map((value, i) => value - rankA[i]!).find((difference) => difference !== 0) ?? 0;
-    })[0];
+    .sort(
+      ({ certificate: a }, { certificate: b }) =>
+        isImported(b) - isImported(a) ||
+        isRecent(b) - isRecent(a) ||
+        b.facts.notAfter - a.facts.notAfter ||
+        Number(b.firstPosition) - Number(a.firstPosition),
+    );
+  return best;
 }

@@ -29,19 +29,24 @@ export function buildIssuerChain(
   return chain;
 }
 
-/** Appends an import event for each certificate that the log does not have yet. `keyId` is the leaf's key. */
-export async function addImportEvents(
+/**
+ * An import event for each certificate that the log does not have yet. `keyId` is the leaf's key. `firstIndex` is the number
+ * of events that precede them in the same append.
+ */
+export async function buildImportEvents(
   ledger: Pick<LedgerPort, 'readStream'>,
-  newEvents: NewEvent[],
   { leaf, issuers, keyId }: { leaf: X509Certificate; issuers: readonly X509Certificate[]; keyId: string },
   meta: CommandMeta,
-): Promise<void> {
+  firstIndex: number,
+): Promise<NewEvent[]> {
+  const newEvents: NewEvent[] = [];
   for (const certificate of [leaf, ...issuers]) {
     const stream = certificateStream(certificate.sha256);
     if ((await ledger.readStream(stream)).length > 0) continue;
     const facts = toCertificateDetails(certificate, certificate === leaf ? keyId : null);
     // The operator who chose the CA vouches for what it issues.
     const imported = { type: 'CertificateImported', origin: 'operator', ...facts, at: meta.atMs } as const;
-    newEvents.push(toNewEvent(certificateDecider, stream, imported, meta, newEvents.length));
+    newEvents.push(toNewEvent(certificateDecider, stream, imported, meta, firstIndex + newEvents.length));
   }
+  return newEvents;
 }

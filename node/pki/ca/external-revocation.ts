@@ -118,8 +118,9 @@ function toRevocationCommand(
 ): Parameters<typeof externalRevocationDecider.decide>[0] {
   if (response.kind === 'revoked') return { type: 'ConfirmExternalRevocation', by: 'ca', at };
   // A rejection is retried too, since the account may be given the missing right.
-  const retryAt =
-    response.kind === 'refused' ? at + DAY_MS : (response.kind === 'failed' && response.askAtMs) || at;
+  let retryAt = at;
+  if (response.kind === 'refused') retryAt = at + DAY_MS;
+  else if (response.kind === 'failed' && response.askAtMs) retryAt = response.askAtMs;
   return { type: 'FailExternalRevocation', problem: response.reason, askAt: retryAt, at };
 }
 

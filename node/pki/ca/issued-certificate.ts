@@ -8,7 +8,7 @@ import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { addImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
+import { buildImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
 
 /** A certificate from an external issuer that was verified to match the request. */
 interface IssuedCertificate {
@@ -50,6 +50,6 @@ export async function recordIssued(
   const { sha256: certificate, notAfterMs: notAfter } = leaf;
   const completed = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
   const newEvents = [toNewEvent(externalRequestDecider, stream, completed, meta, 0)];
-  await addImportEvents(ledger, newEvents, { leaf, issuers, keyId }, meta);
+  newEvents.push(...(await buildImportEvents(ledger, { leaf, issuers, keyId }, meta, newEvents.length)));
   await appendWithRetry(ledger, newEvents, { stream, version });
 }

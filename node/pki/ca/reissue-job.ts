@@ -88,31 +88,40 @@ class ReissueJob {
     await this.#waitForModels();
     const { plan, people } = reissue;
     const pending = [...usersToReissue(models, plan.scope, this.#startedAt, issuedAt)];
-    const routes = await planRoutes(this.#ports.external, pending, this.#startedAt);
-    for (const route of routes)
-      if (route.kind === 'failed')
-        this.#attempts.set(route.user.address, { count: ATTEMPTS_MAX, reason: route.reason });
-    const remaining = routes.filter(
-      ({ user }) => (this.#attempts.get(user.address)?.count ?? 0) < ATTEMPTS_MAX,
-    );
-    const doneCount = people - pending.length;
-    if (remaining.length > 0 && !reissue.isFirstStageDone && doneCount >= (plan.first ?? 0)) {
-      await this.#submit({ type: 'PauseReissue', after: 'first-stage', at: this.#ports.nowMs() });
-      return false;
-    }
-    if (remaining.length > 0) {
-      const startedCount = doneCount + remaining.filter(({ kind }) => kind === 'ordered').length;
-      const batchLimit = reissue.isFirstStageDone
-        ? BATCH_SIZE
-        : Math.min(BATCH_SIZE, (plan.first ?? 0) - startedCount);
-      const ready = remaining.filter(({ kind }) => kind === 'built-in' || kind === 'order');
-      const batch = ready.slice(0, Math.max(0, batchLimit));
-      await this.#issueBatch(reissue, batch);
-      return batch.length > 0;
-    }
+    const remaining = this.#dropFailed(await planRoutes(this.#ports.external, pending, this.#startedAt));
+    if (remaining.length > 0) return this.#issueNext(reissue, remaining, people - pending.length);
     if (plan.revoke !== 'never' && (await this.#revokeOldCertificates(reissue, pending))) return true;
     await this.#end(reissue);
     return false;
+  }
+
+  /** Keeps the routes of users who have attempts left. A failed route uses up all of them. */
+  #dropFailed(routes: readonly ReissueRoute[]): ReissueRoute[] {
+    for (const route of routes)
+      if (route.kind === 'failed')
+        this.#attempts.set(route.user.address, { count: ATTEMPTS_MAX, reason: route.reason });
+    return routes.filter(({ user }) => (this.#attempts.get(user.address)?.count ?? 0) < ATTEMPTS_MAX);
+  }
+
+  /** Issues the next batch, or pauses once the first stage is complete. Returns false if nothing was attempted. */
+  async #issueNext(
+    reissue: RunningReissue,
+    remaining: readonly ReissueRoute[],
+    doneCount: number,
+  ): Promise<boolean> {
+    const firstStageSize = reissue.plan.first ?? 0;
+    if (!reissue.isFirstStageDone && doneCount >= firstStageSize) {
+      await this.#submit({ type: 'PauseReissue', after: 'first-stage', at: this.#ports.nowMs() });
+      return false;
+    }
+    const startedCount = doneCount + remaining.filter(({ kind }) => kind === 'ordered').length;
+    const batchLimit = reissue.isFirstStageDone
+      ? BATCH_SIZE
+      : Math.min(BATCH_SIZE, firstStageSize - startedCount);
+    const ready = remaining.filter(({ kind }) => kind === 'built-in' || kind === 'order');
+    const batch = ready.slice(0, Math.max(0, batchLimit));
+    await this.#issueBatch(reissue, batch);
+    return batch.length > 0;
   }
 
   /** Publishes the CRLs and records the report. */

@@ -4,6 +4,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CaPurpose } from '#domain/pki/certificates/certificate-authority.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
@@ -70,7 +71,7 @@ export async function renewUserCertificates(
   }
   for (const { address, name, smime } of [...models.users.listEnrolledUsers()]) {
     if (renewed >= USERS_MAX) break;
-    const requiredCount = postQuantumCountByDomain.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
+    const requiredCount = postQuantumCountByDomain.get(getDomain(address)) ?? 0;
     if (!smime) continue;
     const signingCertificate = models.certificates.get(smime.signature.certificate);
     const isDue =

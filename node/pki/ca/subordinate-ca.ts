@@ -21,7 +21,7 @@ import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#nod
 import { ensureRootCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { buildSubordinateName } from './create-ca.ts';
-import { addImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
+import { buildImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { generateKey } from './generate-key.ts';
 import { buildCrlUrl, readIssuingCas } from './own-ca.ts';
 
@@ -101,7 +101,8 @@ export async function installCa(
     toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
     toNewEvent(caDecider, caStream(authorityId), created, meta, 1),
   ];
-  await addImportEvents(ports.ledger, newEvents, { leaf: caCertificate, issuers, keyId }, meta);
+  const chain = { leaf: caCertificate, issuers, keyId };
+  newEvents.push(...(await buildImportEvents(ports.ledger, chain, meta, newEvents.length)));
   await appendWithRetry(ports.ledger, newEvents, { stream: ISSUING_STREAM, version });
   return { kind: 'done', authorityId };
 }

@@ -3,7 +3,7 @@
  * certificate is later imported like any other. Until then the user signs as before.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { type UserRefusal, userDecider, userStream } from '#domain/users/user.ts';
@@ -62,7 +62,7 @@ export async function createUserCsr(
   { kind: 'done'; key: KeyToRecord; request: Uint8Array } | Extract<UserCsrResult, { kind: 'refused' }>
 > {
   const address = addressKey(user.address);
-  const domainName = address.slice(address.lastIndexOf('@') + 1);
+  const domainName = getDomain(address);
   const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(domainName));
   if (domain.status !== 'active') return { kind: 'refused', refusal: 'not-our-domain' };
   const { language } = domain.settings;

@@ -5,53 +5,19 @@
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
-import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
-import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { basicAuthHeader } from '#node/pki/keys/basic-auth.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { ExchangeResult } from '#node/platform/fetch/port.ts';
-import type { Connector, ConnectorPorts, IssuerResponse } from './connector.ts';
-import { type HttpResponse, readRetryAfter, toShortLine } from './connector.ts';
-
-// CSR attributes (RFC 7030 §4.5.2). Only those that concern the key are used.
-
-const CURVES: Readonly<Record<string, KeyAlgorithm>> = {
-  [OID.p256]: { type: 'ec', curve: 'P-256' },
-  [OID.p384]: { type: 'ec', curve: 'P-384' },
-  [OID.p521]: { type: 'ec', curve: 'P-521' },
-};
-const RSA_BITS = [2048, 3072, 4096] as const;
-
-/** `attributes` is DER. Returns null if it names no key that we can generate. */
-function parseRequestedKeyAlgorithm(attributes: Uint8Array): KeyAlgorithm | null {
-  try {
-    const cursor = readBer(attributes, TAG.sequence).children();
-    while (!cursor.atEnd) {
-      const item = cursor.next();
-      // Some servers list the curve as a bare OID.
-      const found = item.tag === TAG.oid ? CURVES[item.oid()] : readKeyAttribute(item.children());
-      if (found) return found;
-    }
-  } catch (error) {
-    if (!(error instanceof Asn1Error)) throw error;
-  }
-  return null;
-}
-
-function readKeyAttribute(attribute: BerCursor): KeyAlgorithm | undefined {
-  const type = attribute.oid();
-  const values = attribute.set();
-  if (values.atEnd) return undefined;
-  if (type === OID.ecPublicKey) return CURVES[values.oid()];
-  if (type !== OID.rsaEncryption) return undefined;
-  const requested = values.number();
-  const bits = RSA_BITS.find((item) => item >= requested);
-  return bits && { type: 'rsa', bits };
-}
+import {
+  type Connector,
+  type ConnectorPorts,
+  type HttpResponse,
+  type IssuerResponse,
+  readRetryAfter,
+  toShortLine,
+} from './connector.ts';
+import { parseRequestedKeyAlgorithm } from './est-csr-attributes.ts';
 
 const TIMEOUT_MS = 30_000; // A CA may have to query a directory and an HSM.
 const RESPONSE_BYTES_MAX = 1024 * 1024; // Enough for all certificates of a long-lived CA.

@@ -53,35 +53,14 @@ export async function verifyServer(
   issuer: ExternalIssuer,
   offered: readonly X509Certificate[],
 ): Promise<ScepServer> {
-  const trusted = offered.filter((item) => item.sha256 === issuer.fingerprint && isCa(item)).slice(0, 1);
-  if (trusted.length === 0) {
-    const reason =
-      "the server's CA certificate does not have the configured fingerprint; it may have been renewed";
-    throw new IssuerError('failed', reason);
-  }
-  for (const parent of trusted) {
-    if (isCa(parent))
-      trusted.push(...offered.filter((item) => !trusted.includes(item) && isIssuerOf(parent, item)));
-  }
+  const trusted = selectTrusted(offered, issuer.fingerprint);
   const caCertificates = trusted.filter(isCa);
   // Anything else above the pinned certificate could be forged.
   const roots = offered.filter(
     (item) =>
       isIssuerOf(item, item) && !trusted.includes(item) && caCertificates.some((ca) => isIssuerOf(item, ca)),
   );
-  const atMs = ports.nowMs();
-  const raCertificates = trusted.filter((item) => !isCa(item));
-  // NDES has one RA certificate for signing and one for encryption. Without an RA, the lowest CA decrypts.
-  const candidates = raCertificates.filter(
-    ({ extensions }) => extensions.keyUsage?.has('keyEncipherment') ?? true,
-  );
-  const recipient = (candidates.length > 0 ? candidates : caCertificates.slice(-1)).find(
-    ({ notAfterMs }) => notAfterMs >= atMs,
-  );
-  if (!recipient) throw new IssuerError('failed', "the server's RA or CA certificate has expired");
-  const key = recipient.publicKey;
-  if (key?.asymmetricKeyType !== 'rsa' || keyStrength(key).strength === 'forbidden')
-    throw new IssuerError('failed', "the server's RA or CA certificate has no usable RSA key");
+  const recipient = selectRecipient(trusted, ports.nowMs());
   const response = await scepGet(ports, issuer, 'GetCACaps');
   return {
     capabilities: new Set(
@@ -92,6 +71,40 @@ export async function verifyServer(
     recipient,
     issuerName: (isCa(recipient) ? recipient.subject : recipient.issuer).der,
   };
+}
+
+/** The pinned CA, followed by all that descend from it. */
+function selectTrusted(
+  offered: readonly X509Certificate[],
+  fingerprint: string | undefined,
+): X509Certificate[] {
+  const pinned = offered.find((item) => item.sha256 === fingerprint && isCa(item));
+  if (!pinned) {
+    const reason =
+      "the server's CA certificate does not have the configured fingerprint; it may have been renewed";
+    throw new IssuerError('failed', reason);
+  }
+  const trusted = [pinned];
+  // The loop also visits the certificates that it appends.
+  for (const parent of trusted) {
+    if (isCa(parent))
+      trusted.push(...offered.filter((item) => !trusted.includes(item) && isIssuerOf(parent, item)));
+  }
+  return trusted;
+}
+
+/** NDES has one RA certificate for signing and one for encryption. Without an RA, the lowest CA decrypts. */
+function selectRecipient(trusted: readonly X509Certificate[], atMs: number): X509Certificate {
+  const encryptingRas = trusted.filter(
+    (item) => !isCa(item) && (item.extensions.keyUsage?.has('keyEncipherment') ?? true),
+  );
+  const candidates = encryptingRas.length > 0 ? encryptingRas : trusted.filter(isCa).slice(-1);
+  const recipient = candidates.find(({ notAfterMs }) => notAfterMs >= atMs);
+  if (!recipient) throw new IssuerError('failed', "the server's RA or CA certificate has expired");
+  const key = recipient.publicKey;
+  if (key?.asymmetricKeyType !== 'rsa' || keyStrength(key).strength === 'forbidden')
+    throw new IssuerError('failed', "the server's RA or CA certificate has no usable RSA key");
+  return recipient;
 }
 
 export const isIssuerOf = (parent: X509Certificate, child: X509Certificate): boolean =>

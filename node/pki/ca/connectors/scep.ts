@@ -2,6 +2,7 @@
  * Simple Certificate Enrolment Protocol (RFC 8894), as Microsoft NDES and EJBCA offer it. Messages are signed and
  * encrypted, and the CA is pinned by `fingerprint`, so `url` may be plain HTTP. SCEP has no revocation.
  */
+
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { formatUnusableReason } from '#domain/pki/certificates/external-request.ts';
 import { encodeDer, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
@@ -27,16 +28,15 @@ import {
 import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { basicAuthHeader } from '#node/pki/keys/basic-auth.ts';
 import {
   type Connector,
-  type ConnectorPorts,
   type EnrolmentPorts,
   type EnrolmentRequest,
   type HttpResponse,
   type IssuerResponse,
   toShortLine,
 } from './connector.ts';
+import { fetchNdesPassword } from './ndes-password.ts';
 import {
   fetchServerCertificates,
   isIssuerOf,
@@ -79,12 +79,9 @@ async function enrol(context: EnrolmentContext): Promise<IssuerResponse> {
   });
   if (resume !== '') {
     const names = encodeDer(sequence(server.issuerName, requested.subject));
-    return exchange(
-      context,
-      'CertPoll',
-      names,
-      (resume === 'RenewalReq' && previous) || (await createNewKeyIdentity()),
-    );
+    // A poll is signed with the same key as its request.
+    const key = resume === 'RenewalReq' && previous ? previous : await createNewKeyIdentity();
+    return exchange(context, 'CertPoll', names, key);
   }
   const staticPassword = issuer.secret && (await openSecret(ports, issuer.secret));
   if (previous && canRenew(context, previous)) {
@@ -229,34 +226,3 @@ export const scep: Connector = {
       return { kind: 'connected', choices: { fingerprint } };
     }),
 };
-
-/**
- * One-time challenge passwords from the `mscep_admin` page of Microsoft's Network Device Enrollment Service (NDES).
- * Each call occupies one slot in the server's password cache until the password is used or expires.
- */
-async function fetchNdesPassword(
-  ports: ConnectorPorts,
-  issuer: ExternalIssuer,
-  url: string,
-): Promise<string> {
-  const headers = await basicAuthHeader(ports.keys, issuer.user);
-  const response = await send(ports, issuer, { method: 'GET', url, headers });
-  const failure = (reason: string): IssuerError =>
-    new IssuerError('failed', `no one-time password from NDES: ${reason}`);
-  if (response.status === 401) {
-    const allowsBasic = response.headers['www-authenticate']?.some((value) => /\bbasic\b/i.test(value));
-    throw failure(
-      allowsBasic ? 'wrong user name or password' : 'enable Basic authentication for mscep_admin in IIS',
-    );
-  }
-  if (response.status !== 200) throw failure(`HTTP status ${response.status}`);
-  const bytes = Buffer.from(response.bytes);
-  const page = bytes.toString(bytes.includes(0) ? 'utf16le' : 'utf8');
-  // The page is localised. In every language the password is bold, like the thumbprint, which has spaces.
-  const password = [...page.matchAll(/<b>\s*([0-9a-f]{8,})\s*<\/b>/gi)].at(-1)?.[1];
-  if (password) return password;
-  if (/password cache is full/i.test(page)) throw failure('its password cache is full');
-  if (/sufficient permission/i.test(page))
-    throw failure('the user may not enrol with the certificate template');
-  throw failure('the page shows none');
-}
