@@ -4,7 +4,7 @@
  */
 
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { ExchangeRequest, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type LookupRequest, type LookupResult, splitAddress } from './lookup-result.ts';
@@ -37,80 +37,105 @@ export interface OutagePorts {
 type WkdLookup = (lookup: LookupRequest) => Promise<LookupResult>;
 
 export function wkdWithOutageDetection(ports: OutagePorts): WkdLookup {
-  const { fetch, layout, models, nowMs, log, publicHost } = ports;
-  const findImportTime = createWkdImportLookup(models, nowMs);
-  const history = readWkdHistory(layout);
-  let firewallCheck: Promise<boolean> | null = null;
+  const detector = new OutageDetector(ports);
+  return (lookup) => detector.lookUp(lookup);
+}
 
-  const recent = (list: keyof WkdHistory, ageMs = RETENTION_MS): string[] =>
-    history[list].filter(([, atMs]) => nowMs() - atMs < ageMs).map(([name]) => name);
+class OutageDetector {
+  readonly #ports: OutagePorts;
+  readonly #findImportTime: ReturnType<typeof createWkdImportLookup>;
+  readonly #history: WkdHistory;
+  /** Shared by concurrent lookups. */
+  #firewallCheck: Promise<boolean> | null = null;
 
-  /** A standby or a replacement has no history of its own, and would otherwise take an outage for "no key". */
-  const hasServedKeys = (domain: string): boolean =>
-    recent('served').includes(domain) || nowMs() - (findImportTime(domain) ?? -Infinity) < RETENTION_MS;
-
-  function save(): void {
-    try {
-      writeWkdHistory(layout, history);
-    } catch (error) {
-      log.warn({ error: (error as Error).message }, 'cannot save the history of Web Key Directories');
-    }
+  constructor(ports: OutagePorts) {
+    this.#ports = ports;
+    this.#findImportTime = createWkdImportLookup(ports.models, ports.nowMs);
+    this.#history = readWkdHistory(ports.layout);
   }
 
-  function record(list: keyof WkdHistory, name: string): void {
-    // Most lookups show nothing new, and are not worth a write.
-    const fresh = recent(list, HOUR_MS);
-    if (fresh.includes(name) || fresh.length === ENTRIES_MAX[list]) return;
-    const entries = history[list].filter(([other, atMs]) => other !== name && nowMs() - atMs < RETENTION_MS);
-    entries.push([name, nowMs()]);
-    history[list] = entries.slice(-ENTRIES_MAX[list]);
-    save();
-  }
-
-  const exchange: FetchPort['exchange'] = async (request) => {
-    const response = await fetch.exchange(request);
-    if (response.kind !== 'ok') return response;
-    if (history.refused.splice(0).length > 0) save();
-    // Hosts that are only probed with HEAD make poor controls.
-    if (request.method === 'GET') record('responded', new URL(request.url).host);
-    return response;
-  };
-
-  /** Connects to control hosts, which have responded before. If they refuse the connection too, a firewall is the likely cause. */
-  async function isFirewalled(): Promise<boolean> {
-    const controls = recent('responded');
-    const publicControl = controls.length < CONTROLS_MIN ? publicHost?.() : null;
-    for (const host of publicControl ? [...controls, publicControl] : controls) {
-      const request = { ...CONTROL_REQUEST, url: `https://${host}/` };
-      // A firewall may make an exception for the public host, so its response does not end a run of refusals.
-      const response = await (host === publicControl ? fetch.exchange(request) : exchange(request));
-      if (response.kind === 'ok') break;
-      if (response.code === 'ECONNREFUSED') record('refused', host);
-    }
-    return recent('refused').length >= REFUSALS_MIN;
-  }
-
-  return async (lookup) => {
+  async lookUp(lookup: LookupRequest): Promise<LookupResult> {
     const { domain } = splitAddress(lookup.address);
-    const result = await queryWkd({ ...lookup, fetch: { exchange } });
-    if (result.kind === 'success' && result.found.openPgp.length > 0) record('served', domain);
+    const result = await queryWkd({ ...lookup, fetch: { exchange: (request) => this.#exchange(request) } });
+    if (result.kind === 'success' && result.found.openPgp.length > 0) this.#record('served', domain);
     if (result.refusedBy) {
-      record('refused', result.refusedBy);
-      firewallCheck ??= isFirewalled().finally(() => {
-        firewallCheck = null;
+      this.#record('refused', result.refusedBy);
+      this.#firewallCheck ??= this.#isFirewalled().finally(() => {
+        this.#firewallCheck = null;
       });
-      if (await firewallCheck)
+      if (await this.#firewallCheck)
         return {
           kind: 'unavailable',
           reason: 'every web server refuses the connection; a firewall may block port 443',
         };
     }
-    if (result.kind === 'success' && result.noDirectoryReason && hasServedKeys(domain))
+    if (result.kind === 'success' && result.noDirectoryReason && this.#hasServedKeys(domain))
       return {
         kind: 'unavailable',
         reason: `${result.noDirectoryReason}, although it served keys recently`,
         isRequestSpecific: true,
       };
     return result;
-  };
+  }
+
+  /** Any response ends a run of refusals. */
+  async #exchange(request: ExchangeRequest): Promise<ExchangeResult> {
+    const response = await this.#ports.fetch.exchange(request);
+    if (response.kind !== 'ok') return response;
+    if (this.#history.refused.length > 0) {
+      this.#history.refused = [];
+      this.#save();
+    }
+    // Hosts that are only probed with HEAD make poor controls.
+    if (request.method === 'GET') this.#record('responded', new URL(request.url).host);
+    return response;
+  }
+
+  /** Connects to control hosts, which have responded before. If they refuse the connection too, a firewall is the likely cause. */
+  async #isFirewalled(): Promise<boolean> {
+    const { fetch, publicHost } = this.#ports;
+    const controls = this.#listRecent('responded');
+    const publicControl = controls.length < CONTROLS_MIN ? publicHost?.() : null;
+    for (const host of publicControl ? [...controls, publicControl] : controls) {
+      const request = { ...CONTROL_REQUEST, url: `https://${host}/` };
+      // A firewall may make an exception for the public host, so its response does not end a run of refusals.
+      const response = await (host === publicControl ? fetch.exchange(request) : this.#exchange(request));
+      if (response.kind === 'ok') break;
+      if (response.code === 'ECONNREFUSED') this.#record('refused', host);
+    }
+    return this.#listRecent('refused').length >= REFUSALS_MIN;
+  }
+
+  /** Imports count too: a standby or a replacement has no history of its own, and would take an outage for "no key". */
+  #hasServedKeys(domain: string): boolean {
+    if (this.#listRecent('served').includes(domain)) return true;
+    return this.#ports.nowMs() - (this.#findImportTime(domain) ?? -Infinity) < RETENTION_MS;
+  }
+
+  #listRecent(list: keyof WkdHistory, ageMs = RETENTION_MS): string[] {
+    const { nowMs } = this.#ports;
+    return this.#history[list].filter(([, atMs]) => nowMs() - atMs < ageMs).map(([name]) => name);
+  }
+
+  #record(list: keyof WkdHistory, name: string): void {
+    const { nowMs } = this.#ports;
+    // Most lookups show nothing new, and are not worth a write.
+    const fresh = this.#listRecent(list, HOUR_MS);
+    if (fresh.includes(name) || fresh.length === ENTRIES_MAX[list]) return;
+    const entries = this.#history[list].filter(
+      ([other, atMs]) => other !== name && nowMs() - atMs < RETENTION_MS,
+    );
+    entries.push([name, nowMs()]);
+    this.#history[list] = entries.slice(-ENTRIES_MAX[list]);
+    this.#save();
+  }
+
+  #save(): void {
+    const { layout, log } = this.#ports;
+    try {
+      writeWkdHistory(layout, this.#history);
+    } catch (error) {
+      log.warn({ error: (error as Error).message }, 'cannot save the history of Web Key Directories');
+    }
+  }
 }

@@ -23,11 +23,19 @@ import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { listVisibleCertificates, listVisiblePartnerKeys } from '#projections/upload-trust.ts';
 
+const SHORT_ID_CHARS = 16; // How much of a fingerprint a reason shows.
+
 export interface KeySelection {
   readonly found: Uint8Array | null;
   readonly reason: Reason;
   /** Set if a certificate may be usable but could not be validated. */
   readonly failedLookup?: FailedLookup | undefined;
+}
+
+interface KeyQuery {
+  readonly address: string;
+  readonly nowMs: number;
+  readonly organisation: string | null;
 }
 
 /**
@@ -36,15 +44,11 @@ export interface KeySelection {
  */
 async function findFirstKey(
   models: ReadModels,
-  address: string,
-  nowMs: number,
-  organisation: string | null,
+  query: KeyQuery,
   find: (variant: string, assigned: readonly AssignedKey[]) => Promise<KeySelection>,
 ): Promise<KeySelection> {
-  const variants = models.keyAssignments.listAddressVariants(address);
-  const variantsToTry = hasExactAddressKey(models, address, nowMs, organisation)
-    ? variants.slice(0, 1)
-    : variants;
+  const variants = models.keyAssignments.listAddressVariants(query.address);
+  const variantsToTry = hasExactAddressKey(models, query) ? variants.slice(0, 1) : variants;
   const reasons: Reason[] = [];
   let failedLookup: FailedLookup | undefined;
   for (const [index, variant] of variantsToTry.entries()) {
@@ -59,12 +63,7 @@ async function findFirstKey(
   return { found: null, reason: reasonList(uniqueReasons(reasons)), ...(failedLookup && { failedLookup }) };
 }
 
-function hasExactAddressKey(
-  models: ReadModels,
-  address: string,
-  nowMs: number,
-  organisation: string | null,
-): boolean {
+function hasExactAddressKey(models: ReadModels, { address, nowMs, organisation }: KeyQuery): boolean {
   const isUnexpired = (expiry: number | null): boolean => expiry === null || expiry > nowMs;
   return (
     listVisibleCertificates(models, address, organisation).some(
@@ -87,7 +86,7 @@ export function findEncryptionCertificate(
   nowMs: number,
   organisation: string | null = null,
 ): Promise<KeySelection> {
-  return findFirstKey(models, address, nowMs, organisation, async (variant, assigned) => {
+  return findFirstKey(models, { address, nowMs, organisation }, async (variant, assigned) => {
     const byAddress = listVisibleCertificates(models, variant, organisation);
     const trusted = byAddress.filter(({ trust }) => trust === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownCertificate[] => {
@@ -120,7 +119,7 @@ export function findEncryptionOpenPgpKey(
   nowMs: number,
   organisation: string | null = null,
 ): Promise<KeySelection> {
-  return findFirstKey(models, address, nowMs, organisation, async (variant, assigned) => {
+  return findFirstKey(models, { address, nowMs, organisation }, async (variant, assigned) => {
     const byAddress = listVisiblePartnerKeys(models, variant, organisation);
     const trusted = byAddress.filter(({ status }) => status === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
@@ -169,7 +168,7 @@ export async function selectEncryptionCertificate(
     reason === 'not-trusted' && failedLookups.has(candidate.id);
   const reasons = choice.unusable.map((rejected) =>
     reason(`unusable.${isUnchecked(rejected) ? 'unchecked' : rejected.reason}`, {
-      id: rejected.candidate.id.slice(0, 16),
+      id: rejected.candidate.id.slice(0, SHORT_ID_CHARS),
     }),
   );
   const first = choice.unusable.find(isUnchecked);
@@ -218,7 +217,7 @@ export function selectEncryptionKey(
   const choice = chooseCandidate(candidates, 'encrypt', nowMs, () => true);
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.key.facts.publicKey), reason: '' };
   const reasons = choice.unusable.map((rejected) =>
-    reason(`unusable.${rejected.reason}`, { id: rejected.candidate.id.slice(0, 16) }),
+    reason(`unusable.${rejected.reason}`, { id: rejected.candidate.id.slice(0, SHORT_ID_CHARS) }),
   );
   return { found: null, reason: reasonList(reasons) };
 }

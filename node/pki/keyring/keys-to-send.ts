@@ -4,6 +4,7 @@
  * `models.keyAssignments` holds the keys that operators assigned to addresses and domains.
  */
 
+import { getDomain } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
@@ -40,7 +41,7 @@ export async function collectKeysToSend(
     companyKey?.status === 'active'
       ? [{ owner: 'company', publicKey: fromBase64Url(companyKey.facts.publicKey) }]
       : [];
-  const domain = collectDomainKeys(ports, address.slice(address.lastIndexOf('@') + 1));
+  const domain = collectDomainKeys(ports, getDomain(address));
   const own = [
     ...[smime?.certificate, smime?.encryptionCertificate].filter((der) => der != null),
     ...(smime ? domain.certificates : []),

@@ -4,6 +4,7 @@
  * `models.keyAssignments` holds the keys that operators assigned to addresses and domains.
  */
 
+import { getDomain } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress, domainSignerAddress } from '#domain/users/domain-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -39,7 +40,7 @@ export function findOpenPgpSigners(
     ? keyIds.flatMap((id) => models.partnerKeys.get(id)?.facts.addresses ?? [])
     : [];
   const keys = [...addresses, ...keyOwners].flatMap((address) => [
-    ...listGatewayKeys(models, address.slice(address.lastIndexOf('@') + 1)),
+    ...listGatewayKeys(models, getDomain(address)),
     // One verdict serves the recipients of all organisations.
     ...listVisiblePartnerKeys(models, address, null).map((key) => ({
       publicKey: fromBase64Url(key.facts.publicKey),

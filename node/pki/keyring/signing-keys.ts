@@ -1,5 +1,6 @@
 /** The signing keys of a user or a mail domain: existing ones that are valid for long enough, otherwise new ones. */
 
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { DomainSigningMode } from '#domain/policy/planning/plan.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/user.ts';
@@ -51,7 +52,7 @@ export async function resolveSigningKeys(
   const usesOwnKey = signAs === undefined || (signAs === 'domain-if-needed' && hasOwn);
   const keys = usesOwnKey ? await ensureSigningKeys(ports, address, method) : NONE;
   if (signAs === undefined || keys[method]) return keys;
-  return ensureSigningKeys(ports, domainKeysAddress(address.slice(address.lastIndexOf('@') + 1)), method);
+  return ensureSigningKeys(ports, domainKeysAddress(getDomain(address)), method);
 }
 
 /** Like `resolveSigningKeys`, but never provisions keys. */
@@ -63,7 +64,7 @@ export function findExistingSigningKeys(
   const findKeys = (owner: string): SigningKeys | null =>
     method === 'smime' ? findSmimeKeys(models, owner, atMs, 0) : findOpenPgpKeys(models, owner, atMs);
   const own = signAs === 'domain' ? null : findKeys(address);
-  return own ?? (signAs && findKeys(domainKeysAddress(address.slice(address.lastIndexOf('@') + 1)))) ?? NONE;
+  return own ?? (signAs && findKeys(domainKeysAddress(getDomain(address)))) ?? NONE;
 }
 
 /** Returns no keys for an address outside our domains. */

@@ -52,53 +52,71 @@ export interface UntrustedCaTracker {
 }
 
 export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => number): UntrustedCaTracker {
-  const seen = new Map(readSeenCas(layout).map((entry) => [entry.sha256, entry]));
-  const caBySigner = new Map<string, X509Certificate>();
-  let writeTimer: NodeJS.Timeout | null = null;
+  return new FileBackedTracker(layout, nowMs);
+}
 
-  function write(): void {
-    writeTimer = null;
-    const path = layout.seenCas;
+class FileBackedTracker implements UntrustedCaTracker {
+  readonly #path: string;
+  readonly #nowMs: () => number;
+  readonly #seen: Map<string, SeenCa>;
+  readonly #caBySigner = new Map<string, X509Certificate>();
+  #writeTimer: NodeJS.Timeout | null = null;
+
+  constructor(layout: Pick<Layout, 'seenCas'>, nowMs: () => number) {
+    this.#path = layout.seenCas;
+    this.#nowMs = nowMs;
+    this.#seen = new Map(readSeenCas(layout).map((entry) => [entry.sha256, entry]));
+  }
+
+  /** Bound, because the validator takes it as a callback. */
+  readonly recordUntrusted = (signer: X509Certificate, ca: X509Certificate): void => {
+    if (ca === signer || !isCa(ca) || ca.der.length > CERTIFICATE_BYTES_MAX) return;
+    if (this.#caBySigner.size >= SIGNERS_MAX) this.#caBySigner.clear();
+    this.#caBySigner.set(signer.sha256, ca);
+  };
+
+  recordMessage({ problem, signer }: Verdict): void {
+    const hasNoPath = problem === 'not-trusted' || problem === 'issuer-unavailable';
+    const ca = hasNoPath && signer ? this.#caBySigner.get(signer.fingerprint) : undefined;
+    if (!ca || !signer) return;
+    const seen = this.#seen;
+    const atMs = this.#nowMs();
+    seen.set(ca.sha256, recordUse(seen.get(ca.sha256), ca, signer.addresses[0], atMs));
+    for (const { sha256, lastAtMs } of seen.values())
+      if (lastAtMs < atMs - UNUSED_TTL_MS) seen.delete(sha256);
+    if (seen.size > SEEN_CAS_MAX) seen.delete(findLeastUsed([...seen.values()], ca.sha256));
+    this.#scheduleWrite();
+  }
+
+  prune(isErased: (address: string, sinceMs: number) => boolean): void {
+    for (const entry of this.#seen.values()) {
+      const pruned = pruneSeenCa(entry, isErased, this.#nowMs());
+      if (pruned === entry) continue;
+      if (pruned === null) this.#seen.delete(entry.sha256);
+      else this.#seen.set(entry.sha256, pruned);
+      this.#scheduleWrite();
+    }
+  }
+
+  stop(): void {
+    if (this.#writeTimer === null) return;
+    clearTimeout(this.#writeTimer);
+    this.#write();
+  }
+
+  #scheduleWrite(): void {
+    this.#writeTimer ??= setTimeout(() => this.#write(), WRITE_DELAY_MS);
+  }
+
+  #write(): void {
+    this.#writeTimer = null;
     try {
-      mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-      replaceFile(path, formatSeenCas([...seen.values()]), FILE_MODE);
+      mkdirSync(dirname(this.#path), { recursive: true, mode: FOLDER_MODE });
+      replaceFile(this.#path, formatSeenCas([...this.#seen.values()]), FILE_MODE);
     } catch {
       // For example, a full disk. Mail keeps flowing, and the next such message retries the write.
     }
   }
-
-  return {
-    recordUntrusted(signer, ca) {
-      if (ca === signer || !isCa(ca) || ca.der.length > CERTIFICATE_BYTES_MAX) return;
-      if (caBySigner.size >= SIGNERS_MAX) caBySigner.clear();
-      caBySigner.set(signer.sha256, ca);
-    },
-    recordMessage({ problem, signer }) {
-      const hasNoPath = problem === 'not-trusted' || problem === 'issuer-unavailable';
-      const ca = hasNoPath && signer ? caBySigner.get(signer.fingerprint) : undefined;
-      if (!ca || !signer) return;
-      const atMs = nowMs();
-      seen.set(ca.sha256, recordUse(seen.get(ca.sha256), ca, signer.addresses[0], atMs));
-      for (const { sha256, lastAtMs } of seen.values())
-        if (lastAtMs < atMs - UNUSED_TTL_MS) seen.delete(sha256);
-      if (seen.size > SEEN_CAS_MAX) seen.delete(findLeastUsed([...seen.values()], ca.sha256));
-      writeTimer ??= setTimeout(write, WRITE_DELAY_MS);
-    },
-    prune(isErased) {
-      for (const entry of seen.values()) {
-        const pruned = pruneSeenCa(entry, isErased, nowMs());
-        if (pruned === entry) continue;
-        if (pruned === null) seen.delete(entry.sha256);
-        else seen.set(entry.sha256, pruned);
-        writeTimer ??= setTimeout(write, WRITE_DELAY_MS);
-      }
-    },
-    stop() {
-      if (writeTimer === null) return;
-      clearTimeout(writeTimer);
-      write();
-    },
-  };
 }
 
 export const formatSeenCas = (authorities: readonly SeenCa[]): string =>
