@@ -7,7 +7,6 @@
 import { z } from 'zod';
 import type { KeysPort, TokenPurpose } from '#node/pki/keys/port.ts';
 
-/** Builds the portal URLs that appear in PDFs and notices. */
 const joinUrl = (portalUrl: string, path: string): string => `${portalUrl.replace(/\/+$/, '')}/${path}`;
 
 /** The target of the reply button. */

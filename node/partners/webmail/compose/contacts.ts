@@ -2,7 +2,7 @@
  * The contacts that a partner can write to: the organisation's users who have written to them. Pure. A header's `writer`
  * is the sender's address.
  */
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import {
   type DisplayedAddress,
   findDisplayName,
@@ -15,7 +15,7 @@ export type Contact = DisplayedAddress;
 const CONTACTS_MAX = 100;
 
 export const isInDomains = (address: string, domains: readonly string[]): boolean =>
-  domains.includes(address.slice(address.lastIndexOf('@') + 1).toLowerCase());
+  domains.includes(getDomain(address).toLowerCase());
 
 /** Without duplicates, most recent sender first. `headers` must be newest first. */
 export function knownContacts(headers: Iterable<MessageHeader>, domains: readonly string[]): Contact[] {

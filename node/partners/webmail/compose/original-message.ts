@@ -34,18 +34,24 @@ interface QuotedMessage {
 /** Longer quotes are truncated. The recipient of a reply has the original. */
 const QUOTE_CHARS_MAX = 100_000;
 
-export function formatQuote(language: Language, isForward: boolean, message: QuotedMessage): string {
+function formatQuotedText(text: string): string {
+  const kept = text.slice(0, QUOTE_CHARS_MAX).replace(/\r\n?/g, '\n').trimEnd();
+  return text.length > QUOTE_CHARS_MAX ? `${kept}\n[…]` : kept;
+}
+
+export function formatReplyQuote(language: Language, { from, date, text }: QuotedMessage): string {
   const t = webmailTexts(language);
-  const { from, date } = message;
-  const isTruncated = message.text.length > QUOTE_CHARS_MAX;
-  const text = `${message.text.slice(0, QUOTE_CHARS_MAX).replace(/\r\n?/g, '\n').trimEnd()}${isTruncated ? '\n[…]' : ''}`;
-  if (isForward) {
-    const fields = ['from', 'to', 'date', 'subject'] as const;
-    const head = fields.map((field) => `${t(`quote.${field}`)}: ${message[field]}`).join('\n');
-    return `\n\n---------- ${t('quote.forwarded')} ----------\n${head}\n\n${text}\n`;
-  }
-  const lines = text.split('\n').map((line) => (line.startsWith('>') ? `>${line}` : `> ${line}`.trimEnd()));
+  const lines = formatQuotedText(text)
+    .split('\n')
+    .map((line) => (line.startsWith('>') ? `>${line}` : `> ${line}`.trimEnd()));
   return `\n\n${t('quote.wrote', { date, from })}\n${lines.join('\n')}\n`;
+}
+
+export function formatForwardQuote(language: Language, message: QuotedMessage): string {
+  const t = webmailTexts(language);
+  const fields = ['from', 'to', 'date', 'subject'] as const;
+  const head = fields.map((field) => `${t(`quote.${field}`)}: ${message[field]}`).join('\n');
+  return `\n\n---------- ${t('quote.forwarded')} ----------\n${head}\n\n${formatQuotedText(message.text)}\n`;
 }
 
 export interface OriginalMessage {
@@ -63,9 +69,7 @@ export interface OriginalMessage {
 export async function loadOriginal(
   mailbox: OpenMailbox,
   name: string,
-  kind: ComposeKind,
-  language: Language,
-  timeZone: string,
+  { kind, language, timeZone }: { kind: ComposeKind; language: Language; timeZone: string },
 ): Promise<OriginalMessage | null> {
   const message = await mailbox.openMessage(name);
   if (!message) return null;
@@ -77,13 +81,15 @@ export async function loadOriginal(
     const texts = parsed?.content.texts.map((part) => extractReadableText(parsed.octets, part)) ?? [];
     const text = texts.map((part) => (part.isTruncated ? `${part.text}\n[…]` : part.text)).join('\n\n');
     const references = parsed ? fieldsNamed(parsed.entity.header, 'references') : [];
+    const formatQuote = isForward ? formatForwardQuote : formatReplyQuote;
+    const isQuoteTruncated = text.length > QUOTE_CHARS_MAX;
     return {
       header,
       replyTo: parsed ? replyToAddresses(parsed) : [],
       references: references.map(({ value }) => sanitizeLine(value)).join(' '),
-      quoted: formatQuote(language, isForward, { ...header, date, text }),
+      quoted: formatQuote(language, { ...header, date, text }),
       forwarded: isForward
-        ? collectForwardedFiles(parsed, message.octets, texts, text.length > QUOTE_CHARS_MAX, language)
+        ? collectForwardedFiles(parsed, message.octets, { texts, isQuoteTruncated, language })
         : [],
       close,
     };
@@ -113,9 +119,11 @@ function extractReadableText(octets: Octets, part: MimeEntity): HtmlText {
 function collectForwardedFiles(
   parsed: ParsedMessage | null,
   octets: Octets,
-  texts: readonly HtmlText[],
-  isQuoteTruncated: boolean,
-  language: Language,
+  {
+    texts,
+    isQuoteTruncated,
+    language,
+  }: { texts: readonly HtmlText[]; isQuoteTruncated: boolean; language: Language },
 ): ForwardedFile[] {
   if (!parsed) return [{ name: 'message.eml', type: 'application/octet-stream', chunks: octets.chunks() }];
   const truncatedTexts = parsed.content.texts.filter((_, i) => isQuoteTruncated || texts[i]?.isTruncated);

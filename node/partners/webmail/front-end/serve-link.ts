@@ -85,7 +85,8 @@ async function withLink(
   const card = target?.card ? decryptLinkPayload(target.card, token) : null;
   const pageContext = await site.buildPageContext(request, isToken ? `m/${token}` : null, card?.grant.sender);
   if (target?.removal) return sendPage(reply, 404, removedPage(pageContext, target.removal));
-  if (!target || !card || target.isDeleted) return sendPage(reply, 404, deadLinkPage(pageContext, target));
+  if (!target || !card || target.isDeleted)
+    return sendPage(reply, 404, deadLinkPage(pageContext, { isKnown: Boolean(target) }));
   const { signIn } = card.grant;
   // Only the password unlocks the second factor, so it comes before any code.
   const isPasswordFirst = target.hasTwoFactor && target.session !== 'same';

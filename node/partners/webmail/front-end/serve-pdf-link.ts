@@ -61,7 +61,7 @@ async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply)
   const pageContext = await site.buildPageContext(request, path, card?.sender);
   if (target?.removal) return sendPage(reply, 404, removedPage(pageContext, target.removal));
   if (!path || !target || !card || target.isDeleted)
-    return sendPage(reply, 404, deadLinkPage(pageContext, target));
+    return sendPage(reply, 404, deadLinkPage(pageContext, { isKnown: Boolean(target) }));
   if (isCrossSiteNavigation(request)) return sendPage(reply, 200, redirectPage(pageContext, path));
   const account = await findAccountCopy(site, request, card.accountLink);
   const view: PdfLinkView = { pageContext, token, card, account };

@@ -35,24 +35,67 @@ export interface SubmissionsDeps {
 }
 
 export function serveSubmissions(app: FastifyInstance, deps: SubmissionsDeps): void {
-  const { store, outbox, requests, awaitedRows, sweep, freeBytesMin, getCertificateExpiryMs, hosts } = deps;
-  /** Counts the changes that a poll reports and the store does not number. */
-  let otherChanges = 0;
-  const countChange = (): void => {
-    otherChanges += 1;
-  };
-  outbox.onPut(countChange);
-  awaitedRows.onAdd(countChange);
-  const startedAtMs = Date.now();
-  const currentCursor = (): string =>
-    `${store.id} ${startedAtMs} ${store.lastChangeNumber} ${otherChanges} ${hosts.installedDigest() ?? ''}`;
+  const { outbox, requests, awaitedRows } = deps;
+  const polls = new PollResponder(deps);
+  serveRoute(app, 'poll', async ({ query }, reply) => polls.respond(query, reply));
+  serveRoute(app, 'respond', async ({ params, body }, reply) => {
+    requests.respond(params.id, relayedResponseSchema.parse(body).box);
+    return reply.code(204).send();
+  });
+  serveRoute(app, 'confirmAwaitedRow', async ({ params }, reply) => {
+    awaitedRows.confirm(params.id);
+    return reply.code(204).send();
+  });
 
-  function buildPollResponse(): PollResponse {
+  serveOutbox(app, outbox, () => polls.countChange());
+}
+
+/** Holds a poll open until something has changed since the cursor that the gateway sends with it. */
+class PollResponder {
+  readonly #deps: SubmissionsDeps;
+  readonly #startedAtMs = Date.now();
+  /** Counts the changes that a poll reports and the store does not number. */
+  #otherChanges = 0;
+
+  constructor(deps: SubmissionsDeps) {
+    this.#deps = deps;
+    deps.outbox.onPut(() => this.countChange());
+    deps.awaitedRows.onAdd(() => this.countChange());
+  }
+
+  countChange(): void {
+    this.#otherChanges += 1;
+  }
+
+  async respond(query: unknown, reply: FastifyReply): Promise<PollResponse> {
+    const { outbox, requests } = this.#deps;
+    const { gateway, mark: cursor, requests: requestMode } = pollQuerySchema.parse(query);
+    outbox.recordHeartbeat(gateway);
+    if (requestMode !== undefined) requests.recordPoll(gateway);
+    const isStandby = requestMode === 'standby';
+    const hasRequests = (): boolean =>
+      requestMode !== undefined && requests.hasNew(gateway) && !reply.raw.destroyed;
+    if (cursor === this.#cursor && !hasRequests()) {
+      await this.#waitForChange(cursor, reply);
+      // The gateway may have failed or lost its majority meanwhile, so requests wait for the next poll.
+      return this.#buildResponse();
+    }
+    if (isStandby && hasRequests()) await sleep(STANDBY_MS);
+    return { ...this.#buildResponse(), ...(hasRequests() && { requests: requests.take(gateway) }) };
+  }
+
+  get #cursor(): string {
+    const { store, hosts } = this.#deps;
+    return `${store.id} ${this.#startedAtMs} ${store.lastChangeNumber} ${this.#otherChanges} ${hosts.installedDigest() ?? ''}`;
+  }
+
+  #buildResponse(): PollResponse {
+    const { store, outbox, awaitedRows, sweep, freeBytesMin, getCertificateExpiryMs, hosts } = this.#deps;
     const submissions = outbox.list();
     const { freeBytes } = store.files;
     const certificateExpiryMs = getCertificateExpiryMs();
     return {
-      mark: currentCursor(),
+      mark: this.#cursor,
       store: store.id,
       last: store.lastChangeNumber,
       posts: submissions.slice(0, SUBMISSIONS_MAX),
@@ -71,7 +114,8 @@ export function serveSubmissions(app: FastifyInstance, deps: SubmissionsDeps): v
   }
 
   /** Resolves on a change, a disconnect or the timeout. */
-  function waitForChange(cursor: string, reply: FastifyReply): Promise<void> {
+  #waitForChange(cursor: string, reply: FastifyReply): Promise<void> {
+    const { outbox, requests, awaitedRows } = this.#deps;
     return new Promise((resolve) => {
       const finish = (): void => {
         clearTimeout(timeout);
@@ -81,38 +125,12 @@ export function serveSubmissions(app: FastifyInstance, deps: SubmissionsDeps): v
       };
       const timeout = setTimeout(finish, POLL_TIMEOUT_MS);
       const poller = setInterval(() => {
-        if (currentCursor() !== cursor) finish();
+        if (this.#cursor !== cursor) finish();
       }, POLL_MS);
       const subscriptions = [outbox.onPut(finish), requests.onRequest(finish), awaitedRows.onAdd(finish)];
       reply.raw.once('close', finish);
     });
   }
-
-  serveRoute(app, 'poll', async ({ query }, reply) => {
-    const { gateway, mark: cursor, requests: requestMode } = pollQuerySchema.parse(query);
-    outbox.recordHeartbeat(gateway);
-    if (requestMode !== undefined) requests.recordPoll(gateway);
-    const isStandby = requestMode === 'standby';
-    const hasRequests = (): boolean =>
-      requestMode !== undefined && requests.hasNew(gateway) && !reply.raw.destroyed;
-    if (cursor === currentCursor() && !hasRequests()) {
-      await waitForChange(cursor, reply);
-      // The gateway may have failed or lost its majority meanwhile, so requests wait for the next poll.
-      return buildPollResponse();
-    }
-    if (isStandby && hasRequests()) await sleep(STANDBY_MS);
-    return { ...buildPollResponse(), ...(hasRequests() && { requests: requests.take(gateway) }) };
-  });
-  serveRoute(app, 'respond', async ({ params, body }, reply) => {
-    requests.respond(params.id, relayedResponseSchema.parse(body).box);
-    return reply.code(204).send();
-  });
-  serveRoute(app, 'confirmAwaitedRow', async ({ params }, reply) => {
-    awaitedRows.confirm(params.id);
-    return reply.code(204).send();
-  });
-
-  serveOutbox(app, outbox, countChange);
 }
 
 function serveOutbox(app: FastifyInstance, outbox: Outbox, onCollected: () => void): void {

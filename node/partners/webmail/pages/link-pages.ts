@@ -35,7 +35,7 @@ function codeButtons({ pageContext, card, codeMethods }: LinkView): Html {
   )}`;
 }
 
-function passwordForm(view: LinkView, hasFocus: boolean): Html {
+function passwordForm(view: LinkView, { hasFocus }: { hasFocus: boolean }): Html {
   const { pageContext, card, token, codeMethods, isIssuedPassword, isNumeric } = view;
   const t = webmailTexts(pageContext.language);
   const hint = isIssuedPassword ? t('link.issuedPasswordHint') : t('link.ownPasswordHint');
@@ -61,7 +61,7 @@ ${signedInAs !== null && html`<p class="note">${t('link.otherUser', { address: s
 ${isPasswordFirst && problem === null && html`<p class="note">${t('account.hasTwoFactor')}</p>`}
 ${codeButtons(view)}
 ${firstMethod !== undefined && html`<p>${codeMethods.map((method) => html`<a href="./${token}?code=${method}">${t(codeMethods.length > 1 ? `link.${method}Received` : 'link.received')}</a><br>`)}</p>`}
-${hasPassword && passwordForm(view, firstMethod === undefined || problem?.kind === 'wrong')}`,
+${hasPassword && passwordForm(view, { hasFocus: firstMethod === undefined || problem?.kind === 'wrong' })}`,
   );
 }
 
@@ -118,13 +118,13 @@ export function resetRequestedPage({ pageContext, card, token }: LinkView): stri
   );
 }
 
-/** `target` is null if no message has this link. */
-export function deadLinkPage(pageContext: PageContext, target: object | null): string {
+/** `isKnown`: the link once led to a message. */
+export function deadLinkPage(pageContext: PageContext, { isKnown }: { isKnown: boolean }): string {
   const t = webmailTexts(pageContext.language);
   return page(
     pageContext,
-    t(target ? 'mailbox.notFoundTitle' : 'link.unknownTitle'),
-    html`<p>${t(target ? 'mailbox.notFoundText' : 'link.unknown')}</p>
+    t(isKnown ? 'mailbox.notFoundTitle' : 'link.unknownTitle'),
+    html`<p>${t(isKnown ? 'mailbox.notFoundText' : 'link.unknown')}</p>
 <p><a href="${pageContext.root}">${t('link.otherMessages')}</a></p>`,
   );
 }

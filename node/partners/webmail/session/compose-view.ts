@@ -22,11 +22,12 @@ import { type DraftRef, newUploadId } from '#node/partners/webmail/compose/draft
 import { loadOriginal, type OriginalMessage } from '#node/partners/webmail/compose/original-message.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { composePage } from '#node/partners/webmail/pages/compose-pages.ts';
-import { LANGUAGE_HEADER, type Session, sessionTimeZone } from './session.ts';
+import { getPartner, LANGUAGE_HEADER, type Session, sessionTimeZone } from './session.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
 /** Senders of older messages are offered only when replying to one of them. */
 const MESSAGES_MAX = 500;
+const SECRET_CHARS = 22; // At least 128 bits in base64url.
 
 interface ComposeState {
   readonly form: ComposeForm;
@@ -72,12 +73,11 @@ export function createComposeView(session: Session): ComposeView {
     messageBytesMax: MESSAGE_BYTES_MAX,
   };
   const deriveSecret = (purpose: string): string =>
-    createHmac('sha256', session.getPrivateKey()).update(purpose).digest('base64url').slice(0, 22);
+    createHmac('sha256', session.getPrivateKey()).update(purpose).digest('base64url').slice(0, SECRET_CHARS);
   const listContacts = async () => knownContacts(await latestHeaders(session.getMailbox()), shared.domains);
   const formatUnreachableRecipients: ComposeView['formatUnreachableRecipients'] = (kind, original) => {
     if (original === null || (kind !== 'answer' && kind !== 'all')) return '';
-    const partner = { address: session.config.address, domains: shared.domains };
-    return unreachableRecipients(kind === 'all', original, partner)
+    return unreachableRecipients(kind === 'all', original, getPartner(session))
       .map(formatDisplayedAddress)
       .join(', ');
   };
@@ -90,10 +90,11 @@ export function createComposeView(session: Session): ComposeView {
       return findAuthorContact(original ? [original.header, ...headers] : headers, session.config.address);
     },
     getFormToken: () => deriveSecret('form'),
-    openOriginal: async (request, { kind, about }) =>
-      about === ''
-        ? null
-        : loadOriginal(session.getMailbox(), about, kind, requestLanguage(request), sessionTimeZone(session)),
+    async openOriginal(request, { kind, about }) {
+      if (about === '') return null;
+      const options = { kind, language: requestLanguage(request), timeZone: sessionTimeZone(session) };
+      return loadOriginal(session.getMailbox(), about, options);
+    },
     describeProblem: (request, problem) => problemText(requestLanguage(request), problem, limits),
     async show(request, reply, status, state) {
       const { form, draft, original, error = null, notice = null, submission = newUploadId() } = state;

@@ -2,9 +2,6 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { buildSentHeader, EMPTY_FORM } from '#node/partners/webmail/compose/compose-form.ts';
-import { getComposer } from '#node/partners/webmail/compose/composer.ts';
-import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { createMessageFilter } from '#node/partners/webmail/mailbox/search.ts';
 import { messageListPage } from '#node/partners/webmail/pages/message-list-page.ts';
@@ -14,29 +11,7 @@ import { type MessageRoute, sendNotFound } from './message-request.ts';
 import { serveFiles, servePdf } from './serve-downloads.ts';
 import { serveMessage } from './serve-message.ts';
 import { listUncollectedNames, readVerifiedForm, type Session, sessionTimeZone } from './session.ts';
-
-async function saveIndex(session: Session): Promise<void> {
-  const created = await session.getMailbox().buildIndex();
-  if (!created) return;
-  const upload = newUploadId();
-  const header = buildSentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder that is never read.
-  const { signIn, publicKey } = session.keyring.getSealingOptions();
-  const uploads = await getComposer(session).getUploads();
-  await uploads.writeDraft(upload, header, created.content, publicKey);
-  await session.parent.saveDraft({ name: `c.${upload}`, baseVersion: 0, upload, signIn });
-  await removeAll(session, created.replaced);
-}
-
-/** Called after deleting messages, so that no trace of them remains. */
-async function dropIndex(session: Session): Promise<void> {
-  const items = await session.parent.listItems({});
-  const indexes = items.map(({ name }) => name).filter((name) => name.startsWith('c.'));
-  await removeAll(session, indexes);
-}
-
-async function removeAll({ parent }: Session, names: readonly string[]): Promise<void> {
-  for (const name of names) await parent.setFlag({ name, flag: 'gone' });
-}
+import { dropIndex, saveIndex } from './stored-index.ts';
 
 const PAGE_SIZE = 50;
 const QUERY_CHARS_MAX = 200;
@@ -50,44 +25,49 @@ const firstValue = (value: string | string[] | undefined): string =>
   (Array.isArray(value) ? value[0] : value)?.slice(0, QUERY_CHARS_MAX) ?? '';
 
 export function serveFolders(app: FastifyInstance, session: Session): void {
-  async function listPage(folder: Folder, request: FastifyRequest, query: ListQuery): Promise<string> {
-    const mailbox = session.getMailbox();
-    const rows = await mailbox.listRows(folder);
-    const searchText = firstValue(query.q).trim();
-    const matches = createMessageFilter(searchText);
-    const matching = matches && (await mailbox.withHeaders(rows)).filter(({ header }) => matches(header));
-    // The index is only a cache, so a failure can be ignored.
-    if (matching) saveIndex(session).catch(() => {});
-    const count = matching?.length ?? rows.length;
-    const pageCount = Math.max(1, Math.ceil(count / PAGE_SIZE));
-    const page = Math.min(pageCount, Math.max(1, Number.parseInt(firstValue(query.page), 10) || 1));
-    const from = (page - 1) * PAGE_SIZE;
-    const to = page * PAGE_SIZE;
-    const messages = matching?.slice(from, to) ?? (await mailbox.withHeaders(rows.slice(from, to)));
-    const domain = domainForHost(session.config.shared, request.host) ?? messages[0]?.header.from;
-    return messageListPage(session.buildPageContext(request, folder, domain), {
-      folder,
-      page,
-      pageCount,
-      isEmpty: rows.length === 0,
-      messages,
-      search: matching && { query: searchText, matchCount: count },
-      pendingNames: folder === 'sent' ? await listUncollectedNames(session.parent) : [],
-      locked: folder === 'inbox' ? await session.parent.listLocked({}) : [],
-      formToken: session.formToken,
-      nowMs: Date.now(),
-      timeZone: sessionTimeZone(session),
-    });
-  }
-
   for (const folder of ['inbox', 'sent'] as const)
     app.get<{ Querystring: ListQuery }>(`/${folder}`, async (request, reply) =>
-      sendPage(reply, 200, await listPage(folder, request, request.query)),
+      sendPage(reply, 200, await renderFolder(session, folder, request, request.query)),
     );
   serveMessage(app, session);
   serveFiles(app, session);
   servePdf(app, session);
   serveRemoval(app, session);
+}
+
+async function renderFolder(
+  session: Session,
+  folder: Folder,
+  request: FastifyRequest,
+  query: ListQuery,
+): Promise<string> {
+  const mailbox = session.getMailbox();
+  const rows = await mailbox.listRows(folder);
+  const searchText = firstValue(query.q).trim();
+  const matches = createMessageFilter(searchText);
+  const matching = matches && (await mailbox.withHeaders(rows)).filter(({ header }) => matches(header));
+  // The index is only a cache, so a failure can be ignored.
+  if (matching) saveIndex(session).catch(() => {});
+  const count = matching?.length ?? rows.length;
+  const pageCount = Math.max(1, Math.ceil(count / PAGE_SIZE));
+  const page = Math.min(pageCount, Math.max(1, Number.parseInt(firstValue(query.page), 10) || 1));
+  const from = (page - 1) * PAGE_SIZE;
+  const to = page * PAGE_SIZE;
+  const messages = matching?.slice(from, to) ?? (await mailbox.withHeaders(rows.slice(from, to)));
+  const domain = domainForHost(session.config.shared, request.host) ?? messages[0]?.header.from;
+  return messageListPage(session.buildPageContext(request, folder, domain), {
+    folder,
+    page,
+    pageCount,
+    isEmpty: rows.length === 0,
+    messages,
+    search: matching && { query: searchText, matchCount: count },
+    pendingNames: folder === 'sent' ? await listUncollectedNames(session.parent) : [],
+    locked: folder === 'inbox' ? await session.parent.listLocked({}) : [],
+    formToken: session.formToken,
+    nowMs: Date.now(),
+    timeZone: sessionTimeZone(session),
+  });
 }
 
 /** Deleting messages after confirmation, and marking one as unread. */

@@ -94,7 +94,7 @@ function guardRoutes(app: FastifyInstance, session: MailboxSession, onActivity: 
 
 function serveErrorPages(app: FastifyInstance, session: Session, log: Log): void {
   app.setNotFoundHandler((request, reply) =>
-    sendPage(reply, 404, deadLinkPage(session.buildPageContext(request, null), null)),
+    sendPage(reply, 404, deadLinkPage(session.buildPageContext(request, null), { isKnown: false })),
   );
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;

@@ -1,25 +1,15 @@
-/**
- * Partners' submissions, sealed to the gateways. Each stays until a gateway has it in its mail pipeline. In a cluster
- * it is reserved for the gateway that fetched it, so that it is delivered once; another takes over only after that
- * gateway has been silent for a long time.
- */
+/** Partners' submissions, sealed to the gateways. Each stays until a gateway has it in its mail pipeline. */
 
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
+import { Reservations } from './reservations.ts';
 
 const NAME_PATTERN = /^[A-Za-z0-9._-]{1,200}$/;
 const SUFFIX = '.sgf';
-const HOLDER_SUFFIX = '.holder';
-/** Well beyond the time that the other gateways need to take over a failed gateway's messages. */
-const RESERVATION_TIMEOUT_MS = 600_000;
-/** How long a gateway that released a submission must leave it to the others. Longer than a poll. */
-const RELEASE_COOLDOWN_MS = 30_000;
 /** After this, no gateway is likely to know the mailbox, and the one that has the submission keeps it. */
 const RELEASE_AGE_MS_MAX = DAY_MS;
 const COLLECT_TIMEOUT_MS = 8_000; // A longer wait would look like a hang in the browser.
@@ -53,13 +43,9 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   /** A double click can leave several waiters for one message. */
   const waiters = new Set<{ readonly name: string; readonly wake: () => void }>();
-  const lastSeenMs = new Map<string, number>();
-  /** When each gateway released a submission, by the submission's name. */
-  const releasedAtMs = new Map<string, Map<string, number>>();
   const listeners = new Set<() => void>();
-  const startedAtMs = nowMs();
+  const reservations = new Reservations(folder, nowMs);
   const entryPath = (name: string): string => join(folder, `${name}${SUFFIX}`);
-  const holderPath = (name: string): string => join(folder, `${name}${HOLDER_SUFFIX}`);
   const exists = (name: string): boolean =>
     statSync(entryPath(name), { throwIfNoEntry: false }) !== undefined;
 
@@ -74,24 +60,13 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
         })),
     fetch(name, gateway) {
       if (!NAME_PATTERN.test(name) || !exists(name)) return null;
-      const holder = readTextIfExists(holderPath(name));
-      if (holder === gateway) return entryPath(name);
-      if (nowMs() - (releasedAtMs.get(name)?.get(gateway) ?? -Infinity) < RELEASE_COOLDOWN_MS) return null;
-      if (holder !== null && nowMs() - (lastSeenMs.get(holder) ?? startedAtMs) < RESERVATION_TIMEOUT_MS)
-        return null;
-      writeDurable(holderPath(name), gateway);
-      return entryPath(name);
+      return reservations.tryReserve(name, gateway) ? entryPath(name) : null;
     },
     release(name, gateway) {
-      if (!NAME_PATTERN.test(name) || !exists(name) || readTextIfExists(holderPath(name)) !== gateway)
-        return true;
-      const hasOtherGateway = [...lastSeenMs].some(
-        ([other, seenAtMs]) => other !== gateway && nowMs() - seenAtMs < RELEASE_COOLDOWN_MS,
-      );
-      if (!hasOtherGateway || Date.now() - statSync(entryPath(name)).mtimeMs > RELEASE_AGE_MS_MAX)
-        return false;
-      releasedAtMs.set(name, (releasedAtMs.get(name) ?? new Map<string, number>()).set(gateway, nowMs()));
-      rmSync(holderPath(name));
+      if (!NAME_PATTERN.test(name) || !exists(name) || reservations.getHolder(name) !== gateway) return true;
+      if (!reservations.hasOtherGateway(gateway)) return false;
+      if (Date.now() - statSync(entryPath(name)).mtimeMs > RELEASE_AGE_MS_MAX) return false;
+      reservations.release(name, gateway);
       for (const notify of listeners) notify();
       return true;
     },
@@ -104,8 +79,7 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
     markCollected(name) {
       if (!NAME_PATTERN.test(name)) return;
       rmSync(entryPath(name), { force: true });
-      rmSync(holderPath(name), { force: true });
-      releasedAtMs.delete(name);
+      reservations.remove(name);
       for (const waiter of waiters) if (waiter.name === name) waiter.wake();
     },
     async waitUntilCollected(name) {
@@ -117,7 +91,7 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
         waiters.delete(waiter),
       );
     },
-    recordHeartbeat: (gateway) => void lastSeenMs.set(gateway, nowMs()),
+    recordHeartbeat: (gateway) => reservations.recordHeartbeat(gateway),
     onPut(notify) {
       listeners.add(notify);
       return () => listeners.delete(notify);

@@ -26,7 +26,7 @@ import {
   unreachableRecipients,
 } from '#node/partners/webmail/compose/contacts.ts';
 import { htmlToText } from '#node/partners/webmail/compose/html-to-text.ts';
-import { formatQuote } from '#node/partners/webmail/compose/original-message.ts';
+import { formatForwardQuote, formatReplyQuote } from '#node/partners/webmail/compose/original-message.ts';
 import { checkOwnKey } from '#node/partners/webmail/compose/own-key.ts';
 import { createSubmissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
@@ -135,11 +135,11 @@ describe('the author of a reply', () => {
 describe('quoted text', () => {
   const original = { from: 'Alice', to: 'Mia', subject: 'S', date: '3 May', text: 'One\r\n\r\n> old\r\n' };
   it('appears below a reply, as mail clients format it', () => {
-    assert.equal(formatQuote('en', false, original), '\n\nOn 3 May, Alice wrote:\n> One\n>\n>> old\n');
+    assert.equal(formatReplyQuote('en', original), '\n\nOn 3 May, Alice wrote:\n> One\n>\n>> old\n');
   });
   it('is included in full in a forwarded message', () => {
     assert.match(
-      formatQuote('de', true, original),
+      formatForwardQuote('de', original),
       /Weitergeleitete Nachricht[\s\S]*Von: Alice\nAn: Mia[\s\S]*One\n\n> old\n$/,
     );
   });
