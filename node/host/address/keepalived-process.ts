@@ -59,70 +59,94 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   }
 }
 
+interface KeepalivedSetup {
+  readonly program: string;
+  readonly folder: string;
+  readonly log: Pick<Log, 'info'>;
+}
+
 export function startKeepalived(
-  { program, folder, log }: { program: string; folder: string; log: Pick<Log, 'info'> },
+  setup: KeepalivedSetup,
   addresses: readonly LocalAddress[],
-  initialConfig: string,
+  config: string,
 ): Keepalived {
-  const configFile = join(folder, 'keepalived.conf');
+  replaceFile(addressListPath(setup.folder), JSON.stringify(addresses));
+  writeConfig(setup.folder, config);
+  return new KeepalivedProcess(setup, addresses, config);
+}
+
+const configPath = (folder: string): string => join(folder, 'keepalived.conf');
+
+function writeConfig(folder: string, config: string): void {
+  replaceFile(configPath(folder), config, 0o644);
+}
+
+function spawnKeepalived({ program, folder }: KeepalivedSetup) {
   const pidFile = join(folder, 'keepalived.pid');
   const vrrpPidFile = join(folder, 'vrrp.pid');
-  let config = initialConfig;
-  let failure: string | null = null;
-  let lastLine = '';
-  let isStarted = false;
-  let hasLostInterface = false;
-  replaceFile(addressListPath(folder), JSON.stringify(addresses));
-  replaceFile(configFile, config, 0o644);
   for (const stale of [pidFile, vrrpPidFile]) rmSync(stale, { force: true });
   const options = ['--dont-fork', '--dont-respawn', '--vrrp', '--log-console', '--no-syslog'];
-  const files = [`--use-file=${configFile}`, `--pid=${pidFile}`, `--vrrp_pid=${vrrpPidFile}`];
+  const files = [`--use-file=${configPath(folder)}`, `--pid=${pidFile}`, `--vrrp_pid=${vrrpPidFile}`];
   // With the parent-death signal, keepalived releases the addresses even if this process is killed. In the package
   // systemd ensures that, and its sandbox does not allow setpriv.
   const [command, ...args] = [...(isPackaged() ? [] : ['setpriv', '--pdeathsig', 'TERM']), program];
-  const child = spawn(command!, [...args, ...options, ...files], {
+  return spawn(command!, [...args, ...options, ...files], {
     env: ENVIRONMENT,
     stdio: ['ignore', 'ignore', 'pipe'],
     detached: true,
   });
-  createInterface({ input: child.stderr }).on('line', (line) => {
-    const text = line.replace(/^.*?\d\d:\d\d:\d\d[ .\d]*: /, '');
-    isStarted ||= /Entering \w+ STATE/i.test(text);
-    hasLostInterface ||= addresses.some(({ device }) => text === `Interface ${device} deleted`);
-    if (!/^Stopp/.test(text)) lastLine = text;
-    log.info({ program: 'keepalived' }, text);
-  });
-  const exited = new Promise<void>((resolve) => {
-    const finish = (reason: string): void => {
-      failure ??= reason;
-      resolve();
-    };
-    child.on('error', (error) => finish(error.message));
+}
+
+class KeepalivedProcess implements Keepalived {
+  readonly addresses: readonly LocalAddress[];
+  failure: string | null = null;
+  hasLostInterface = false;
+  readonly #setup: KeepalivedSetup;
+  readonly #child: ChildProcess;
+  readonly #exited = Promise.withResolvers<void>();
+  #config: string;
+  #lastLine = '';
+  #isStarted = false;
+
+  constructor(setup: KeepalivedSetup, addresses: readonly LocalAddress[], config: string) {
+    const child = spawnKeepalived(setup);
+    this.addresses = addresses;
+    this.#setup = setup;
+    this.#config = config;
+    this.#child = child;
+    createInterface({ input: child.stderr }).on('line', (line) => this.#handleLogLine(line));
+    child.on('error', (error) => this.#handleExit(error.message));
     child.on('exit', (code, signal) =>
-      finish(signal ? `killed by ${signal}` : `exit status ${code}: ${lastLine}`),
+      this.#handleExit(signal ? `killed by ${signal}` : `exit status ${code}: ${this.#lastLine}`),
     );
-  });
-  return {
-    addresses,
-    get failure() {
-      return failure;
-    },
-    get hasLostInterface() {
-      return hasLostInterface;
-    },
-    configure(next) {
-      if (next === config || !isStarted) return; // Until it has started, SIGHUP would end it.
-      config = next;
-      replaceFile(configFile, config, 0o644);
-      child.kill('SIGHUP');
-    },
-    async stop() {
-      child.kill('SIGTERM');
-      const timer = setTimeout(() => signalGroup(child, 'SIGKILL'), STOP_TIMEOUT_MS);
-      await exited;
-      clearTimeout(timer);
-      signalGroup(child, 'SIGKILL');
-      await removeStaleAddresses(folder);
-    },
-  };
+  }
+
+  configure(config: string): void {
+    if (config === this.#config || !this.#isStarted) return; // Until it has started, SIGHUP would end it.
+    this.#config = config;
+    writeConfig(this.#setup.folder, config);
+    this.#child.kill('SIGHUP');
+  }
+
+  async stop(): Promise<void> {
+    this.#child.kill('SIGTERM');
+    const timer = setTimeout(() => signalGroup(this.#child, 'SIGKILL'), STOP_TIMEOUT_MS);
+    await this.#exited.promise;
+    clearTimeout(timer);
+    signalGroup(this.#child, 'SIGKILL');
+    await removeStaleAddresses(this.#setup.folder);
+  }
+
+  #handleLogLine(line: string): void {
+    const text = line.replace(/^.*?\d\d:\d\d:\d\d[ .\d]*: /, ''); // Without the time stamp.
+    this.#isStarted ||= /Entering \w+ STATE/i.test(text);
+    this.hasLostInterface ||= this.addresses.some(({ device }) => text === `Interface ${device} deleted`);
+    if (!/^Stopp/.test(text)) this.#lastLine = text;
+    this.#setup.log.info({ program: 'keepalived' }, text);
+  }
+
+  #handleExit(reason: string): void {
+    this.failure ??= reason;
+    this.#exited.resolve();
+  }
 }

@@ -60,6 +60,13 @@ function readResolverLink(root: string): string | null {
   return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ? readlinkSync(path) : null;
 }
 
+async function requireRunning(root: string, services: readonly string[]): Promise<void> {
+  for (const service of services)
+    await runProgram(root, 'systemctl', 'is-active', service).catch(() => {
+      throw new NetworkRefusal(`This change needs ${service}, which does not run on this machine.`);
+    });
+}
+
 /**
  * Returns the plan and its rollback, without side effects. Rejects with NetworkRefusal if
  * the change would not persist or could not be undone.
@@ -84,10 +91,7 @@ export async function planChange(
     ...(change.dns && usesResolved ? ['systemd-resolved'] : []),
     ...(change.timeServers ? ['systemd-timesyncd'] : []),
   ];
-  for (const service of services)
-    await runProgram(root, 'systemctl', 'is-active', service).catch(() => {
-      throw new NetworkRefusal(`This change needs ${service}, which does not run on this machine.`);
-    });
+  await requireRunning(root, services);
   const readCurrent = (path: string): string | null => readTextIfExists(join(root, path));
   const linkFileTexts = (await readIpLinks(root)).map(({ ifname, ifindex }): [string, string] => {
     const file = findNetworkFile(root, ifindex);

@@ -60,17 +60,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
       this.#log.warn({ trial: id, change }, 'applying a network change on trial');
       this.#stage = 'applying';
       this.#deadlineMs = performance.now() + seconds * 1000;
-      this.#schedule(RESPONSE_GRACE_MS, async () => {
-        try {
-          await applyPlan(this.#root, plan);
-          await waitUntilApplied(this.#root, change);
-        } catch (error) {
-          return this.#rollBack('failed', (error as Error).message);
-        }
-        this.#stage = 'waits';
-        this.#deadlineMs = performance.now() + seconds * 1000;
-        this.#schedule(seconds * 1000, () => this.#rollBack('not-confirmed'));
-      });
+      this.#schedule(RESPONSE_GRACE_MS, () => this.#apply(plan, change, seconds * 1000));
     });
   }
 
@@ -101,6 +91,19 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
       throw new NetworkRefusal(
         'This change is no longer awaiting confirmation. Check the current network settings.',
       );
+  }
+
+  /** The time for the confirmation starts when the change is in effect. */
+  async #apply(plan: NetworkPlan, change: NetworkChange, trialMs: number): Promise<void> {
+    try {
+      await applyPlan(this.#root, plan);
+      await waitUntilApplied(this.#root, change);
+    } catch (error) {
+      return this.#rollBack('failed', (error as Error).message);
+    }
+    this.#stage = 'waits';
+    this.#deadlineMs = performance.now() + trialMs;
+    this.#schedule(trialMs, () => this.#rollBack('not-confirmed'));
   }
 
   async #rollBack(outcome: EndedTrial['end'], problem = ''): Promise<void> {

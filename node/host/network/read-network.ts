@@ -72,6 +72,14 @@ export function findNetworkFile(root: string, index: number): string | null {
   return /^ADMIN_STATE=unmanaged$/m.test(state) ? null : (/^NETWORK_FILE=(.+)$/m.exec(state)?.[1] ?? null);
 }
 
+const isStatic = ({ protocol = 'boot' }: IpRoute): boolean => protocol === 'static' || protocol === 'boot';
+
+/** `ip` prints a route to a single host without its prefix length. */
+function toRange(destination: string): string {
+  if (destination === 'default' || destination.includes('/')) return destination;
+  return `${destination}/${destination.includes(':') ? 128 : 32}`;
+}
+
 function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]): LinkState {
   // A virtual address must not end up in the interface's static settings.
   const virtual = readManagedAddresses(join(root, HELPER_FOLDER));
@@ -83,9 +91,6 @@ function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]):
       .filter(({ dynamic }) => (dynamic ? 'dynamic' : 'static') === kind)
       .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
   const linkRoutes = allRoutes.filter(({ dev }) => dev === link.ifname);
-  const isStatic = ({ protocol = 'boot' }: IpRoute): boolean => protocol === 'static' || protocol === 'boot';
-  const toRange = (dst: string): string =>
-    dst === 'default' || dst.includes('/') ? dst : `${dst}/${dst.includes(':') ? 128 : 32}`;
   const file = findNetworkFile(root, link.ifindex);
   const text = file === null ? '' : readOrEmpty(join(root, file));
   const isUnmanaged = file === null && addresses.length > 0;
@@ -129,16 +134,20 @@ function readOrEmpty(path: string): string {
 export const readIpLinks = async (root: string): Promise<IpLink[]> =>
   JSON.parse(await runProgram(root, 'ip', '-json', 'address')) as IpLink[];
 
+/** Without the `ip` program, only the addresses are known, and nothing can be changed. */
+function readInterfacesWithoutIp(): LinkState[] {
+  return Object.entries(networkInterfaces()).flatMap(([name, entries = []]): LinkState[] => {
+    const cidrs = entries.flatMap(({ cidr, internal }) => (internal || cidr === null ? [] : [cidr]));
+    if (cidrs.length === 0) return [];
+    const mac = entries[0]?.mac ?? '';
+    return [
+      { isUp: true, dhcp: false, addresses: [], routes: [], fixedBy: 'unmanaged', name, mac, given: cidrs },
+    ];
+  });
+}
+
 async function readInterfaces(root: string): Promise<LinkState[]> {
-  if (!existsSync(join(root, 'bin/ip')))
-    return Object.entries(networkInterfaces()).flatMap(([name, entries = []]): LinkState[] => {
-      const cidrs = entries.flatMap(({ cidr, internal }) => (internal || cidr === null ? [] : [cidr]));
-      if (cidrs.length === 0) return [];
-      const mac = entries[0]?.mac ?? '';
-      return [
-        { isUp: true, dhcp: false, addresses: [], routes: [], fixedBy: 'unmanaged', name, mac, given: cidrs },
-      ];
-    });
+  if (!existsSync(join(root, 'bin/ip'))) return readInterfacesWithoutIp();
   const readRoutes = async (family: string): Promise<IpRoute[]> =>
     JSON.parse((await runProgram(root, 'ip', '-json', family, 'route')) || '[]') as IpRoute[];
   const [links, ...routes] = await Promise.all([readIpLinks(root), readRoutes('-4'), readRoutes('-6')]);

@@ -61,8 +61,14 @@ function isDamaged(layout: Layout): boolean {
   return text !== null && parseJsonOrNull(text) === null;
 }
 
+interface DownCause {
+  readonly isPlanned: boolean;
+  /** Defaults to now. */
+  readonly sinceMs?: number;
+}
+
 export interface DowntimeLog {
-  processDown(name: string, isPlanned: boolean, sinceMs?: number): void;
+  processDown(name: string, cause: DownCause): void;
   processReady(name: string): void;
   gatewayReady(): void;
   /** Nothing is recorded after this. */
@@ -70,72 +76,95 @@ export interface DowntimeLog {
 }
 
 /** Call at startup, while holding the lock on the data folder. */
-export function openDowntimeLog({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>): DowntimeLog {
-  const previous = readDowntimes(layout);
-  let entries = previous ?? [];
-  let isStopping = false;
-  let isSaved = true;
+export const openDowntimeLog = (context: Pick<ProcessContext, 'layout' | 'log'>): DowntimeLog =>
+  new DowntimeFile(context);
 
-  const findOpen = (subject: string): Downtime | undefined =>
-    entries.find((entry) => entry.subject === subject && entry.untilMs === null);
+class DowntimeFile implements DowntimeLog {
+  readonly #layout: Layout;
+  readonly #log: ProcessContext['log'];
+  readonly #touchTimer: NodeJS.Timeout;
+  #entries: Downtime[];
+  #isStopping = false;
+  #isSaved = true;
 
-  function save(): void {
-    try {
-      mkdirSync(layout.levels, { recursive: true, mode: FOLDER_MODE });
-      // Follow no link, because `web` can write to this folder.
-      replaceFile(layout.downtimeLog, JSON.stringify(entries), FILE_MODE, { sync: 'fsync', exclusive: true });
-      syncFolder(layout.levels);
-      isSaved = true;
-    } catch (error) {
-      if (isSaved) log.error({ error: (error as Error).message }, 'cannot record downtime');
-      isSaved = false;
-    }
+  constructor({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>) {
+    const previous = readDowntimes(layout);
+    this.#layout = layout;
+    this.#log = log;
+    this.#entries = previous ?? [];
+    // A missing record means a new or just upgraded gateway, not a crash.
+    if (previous === null && !isDamaged(layout)) this.#begin('stop', GATEWAY, 0);
+    else this.#closePreviousRun();
+    this.#touchTimer = setInterval(() => this.#touch(), TOUCH_INTERVAL_MS).unref();
   }
 
-  function begin(kind: Downtime['kind'], subject: string, sinceMs: number): void {
-    if (isStopping) return;
-    const open = findOpen(subject);
-    if (open) open.untilMs = sinceMs;
-    entries = [...entries, { id: randomUUID(), kind, subject, sinceMs, untilMs: null }].slice(-ENTRIES_MAX);
-    save();
+  processDown(name: string, { isPlanned, sinceMs = Date.now() }: DownCause): void {
+    this.#begin(isPlanned ? 'process-stop' : 'process-crash', name, sinceMs);
   }
 
-  function end(subject: string): void {
-    const open = findOpen(subject);
-    if (!open || isStopping) return;
-    open.untilMs = Math.max(open.sinceMs, Date.now());
-    save();
+  processReady(name: string): void {
+    this.#end(name);
   }
 
-  function touch(): void {
-    try {
-      if (isSaved) lutimesSync(layout.downtimeLog, new Date(), new Date());
-      else save();
-    } catch {
-      save(); // The file was deleted, or has another owner.
-    }
+  gatewayReady(): void {
+    this.#end(GATEWAY);
   }
 
-  // A missing record means a new or just upgraded gateway, not a crash.
-  if (previous === null && !isDamaged(layout)) begin('stop', GATEWAY, 0);
-  else {
-    const lastRunningMs = Math.min(Math.round(lstatSync(layout.downtimeLog).mtimeMs), Date.now());
-    for (const entry of entries)
+  gatewayStopping(): void {
+    clearInterval(this.#touchTimer);
+    this.#begin('stop', GATEWAY, Date.now());
+    this.#isStopping = true;
+  }
+
+  /** Ends the downtimes of the previous run's processes, and records a crash unless that run recorded its stop. */
+  #closePreviousRun(): void {
+    const lastRunningMs = Math.min(Math.round(lstatSync(this.#layout.downtimeLog).mtimeMs), Date.now());
+    for (const entry of this.#entries)
       if (entry.subject !== GATEWAY) entry.untilMs ??= Math.max(entry.sinceMs, lastRunningMs);
-    if (findOpen(GATEWAY)) save();
-    else begin('crash', GATEWAY, lastRunningMs);
+    if (this.#findOpen(GATEWAY)) this.#save();
+    else this.#begin('crash', GATEWAY, lastRunningMs);
   }
-  const timer = setInterval(touch, TOUCH_INTERVAL_MS).unref();
 
-  return {
-    processDown: (name, isPlanned, sinceMs = Date.now()) =>
-      begin(isPlanned ? 'process-stop' : 'process-crash', name, sinceMs),
-    processReady: end,
-    gatewayReady: () => end(GATEWAY),
-    gatewayStopping() {
-      clearInterval(timer);
-      begin('stop', GATEWAY, Date.now());
-      isStopping = true;
-    },
-  };
+  #findOpen(subject: string): Downtime | undefined {
+    return this.#entries.find((entry) => entry.subject === subject && entry.untilMs === null);
+  }
+
+  #begin(kind: Downtime['kind'], subject: string, sinceMs: number): void {
+    if (this.#isStopping) return;
+    const open = this.#findOpen(subject);
+    if (open) open.untilMs = sinceMs;
+    const entry = { id: randomUUID(), kind, subject, sinceMs, untilMs: null };
+    this.#entries = [...this.#entries, entry].slice(-ENTRIES_MAX);
+    this.#save();
+  }
+
+  #end(subject: string): void {
+    const open = this.#findOpen(subject);
+    if (!open || this.#isStopping) return;
+    open.untilMs = Math.max(open.sinceMs, Date.now());
+    this.#save();
+  }
+
+  #save(): void {
+    const { levels, downtimeLog } = this.#layout;
+    try {
+      mkdirSync(levels, { recursive: true, mode: FOLDER_MODE });
+      // Follow no link, because `web` can write to this folder.
+      replaceFile(downtimeLog, JSON.stringify(this.#entries), FILE_MODE, { sync: 'fsync', exclusive: true });
+      syncFolder(levels);
+      this.#isSaved = true;
+    } catch (error) {
+      if (this.#isSaved) this.#log.error({ error: (error as Error).message }, 'cannot record downtime');
+      this.#isSaved = false;
+    }
+  }
+
+  #touch(): void {
+    try {
+      if (this.#isSaved) lutimesSync(this.#layout.downtimeLog, new Date(), new Date());
+      else this.#save();
+    } catch {
+      this.#save(); // The file was deleted, or has another owner.
+    }
+  }
 }

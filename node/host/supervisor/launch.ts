@@ -82,76 +82,100 @@ export function launchChild(request: LaunchRequest): LaunchedProcess {
   };
 }
 
-export function launchUnit(request: LaunchRequest): LaunchedProcess {
-  const { name, args, environment, forwards, settings, onReport, onFault, onExit } = request;
-  const unit = `${serviceUnitName(name)}.service`;
-  const reportEnd = (): void => onExit({ code, see: `journalctl -u ${unit}` });
-  let code: number | null = null;
-  let pid: number | null = null;
-  let isStopped = false;
-  let socket: ReturnType<typeof connectToUnit> | undefined;
+export const launchUnit = (request: LaunchRequest): LaunchedProcess => new UnitProcess(request);
 
-  function connect(retriesLeft: number): void {
-    const connection = connectToUnit(name);
-    socket = connection;
-    const read = createFrameReader(onMessage, () => MESSAGE_BYTES_MAX);
-    connection.write(encodeFrame({ forwards, settings } satisfies UnitRequest));
-    connection.on('data', (chunk) => {
+/** A process that systemd starts when the supervisor connects to its socket. The connection lasts as long as the process. */
+class UnitProcess implements LaunchedProcess {
+  readonly #request: LaunchRequest;
+  readonly #unit: string;
+  #socket: ReturnType<typeof connectToUnit> | undefined;
+  #pid: number | null = null;
+  #exitCode: number | null = null;
+  #isStopped = false;
+
+  constructor(request: LaunchRequest) {
+    const { name, args, environment } = request;
+    this.#request = request;
+    this.#unit = `${serviceUnitName(name)}.service`;
+    try {
+      const variables = Object.entries(environment).flatMap(([key, value]) =>
+        value ? [`${key}=${value}`] : [],
+      );
+      writeUnitVariables(`${RUNTIME_DIR}/${name}.words`, [...variables, process.execPath, ...args]);
+      this.#connect(CONNECT_RETRIES);
+    } catch (error) {
+      request.onFault(error as Error);
+      setImmediate(() => this.#reportExit());
+    }
+  }
+
+  getPid(): number | null {
+    return this.#pid;
+  }
+
+  reload(settings: Settings): void {
+    this.#socket?.write(encodeFrame({ reload: settings } satisfies ReloadRequest));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#socket?.end();
+  }
+
+  kill(): void {
+    this.#isStopped = true;
+    const pid = this.#pid;
+    try {
+      // The process reported its own id and may be compromised, so check that the id belongs to the unit.
+      if (pid !== null && readFileSync(`/proc/${pid}/cgroup`, 'utf8').includes(`/${this.#unit}\n`)) {
+        process.kill(pid, 'SIGKILL');
+        return;
+      }
+    } catch {
+      // It has just exited.
+    }
+    this.#socket?.destroy();
+  }
+
+  #connect(retriesLeft: number): void {
+    const { name, forwards, settings, onFault } = this.#request;
+    const socket = connectToUnit(name);
+    this.#socket = socket;
+    const read = createFrameReader(
+      (message) => this.#handleMessage(message as UnitMessage),
+      () => MESSAGE_BYTES_MAX,
+    );
+    socket.write(encodeFrame({ forwards, settings } satisfies UnitRequest));
+    socket.on('data', (chunk) => {
       try {
         read(chunk);
       } catch (error) {
         onFault(error as Error);
-        kill();
+        this.kill();
       }
     });
-    connection.on('error', (error: NodeJS.ErrnoException) => {
+    socket.on('error', (error: NodeJS.ErrnoException) => {
       if (error.syscall === 'connect') onFault(error);
     });
-    connection.on('end', () => connection.destroy());
-    connection.on('close', () => {
-      if (pid === null && retriesLeft > 0)
-        setTimeout(() => (isStopped ? reportEnd() : connect(retriesLeft - 1)), CONNECT_RETRY_MS);
-      else reportEnd();
+    socket.on('end', () => socket.destroy());
+    socket.on('close', () => {
+      if (this.#pid === null && retriesLeft > 0)
+        setTimeout(
+          () => (this.#isStopped ? this.#reportExit() : this.#connect(retriesLeft - 1)),
+          CONNECT_RETRY_MS,
+        );
+      else this.#reportExit();
     });
   }
 
-  function onMessage(message: unknown): void {
-    const report = message as UnitMessage;
-    if ('pid' in report) pid ??= Number(report.pid);
-    else if ('line' in report) relayServiceLine(String(report.line));
-    else if ('exitCode' in report) code = Number(report.exitCode);
-    else onReport(parseReport(report.news));
+  #handleMessage(message: UnitMessage): void {
+    if ('pid' in message) this.#pid ??= Number(message.pid);
+    else if ('line' in message) relayServiceLine(String(message.line));
+    else if ('exitCode' in message) this.#exitCode = Number(message.exitCode);
+    else this.#request.onReport(parseReport(message.news));
   }
 
-  function kill(): void {
-    isStopped = true;
-    try {
-      // The process reported its own id and may be compromised, so check that the id belongs to the unit.
-      if (pid !== null && readFileSync(`/proc/${pid}/cgroup`, 'utf8').includes(`/${unit}\n`))
-        return void process.kill(pid, 'SIGKILL');
-    } catch {
-      // It has just exited.
-    }
-    socket?.destroy();
+  #reportExit(): void {
+    this.#request.onExit({ code: this.#exitCode, see: `journalctl -u ${this.#unit}` });
   }
-
-  try {
-    const variables = Object.entries(environment).flatMap(([key, value]) =>
-      value ? [`${key}=${value}`] : [],
-    );
-    writeUnitVariables(`${RUNTIME_DIR}/${name}.words`, [...variables, process.execPath, ...args]);
-    connect(CONNECT_RETRIES);
-  } catch (error) {
-    onFault(error as Error);
-    setImmediate(reportEnd);
-  }
-  return {
-    getPid: () => pid,
-    reload: (next) => void socket?.write(encodeFrame({ reload: next } satisfies ReloadRequest)),
-    stop() {
-      isStopped = true;
-      socket?.end();
-    },
-    kill,
-  };
 }

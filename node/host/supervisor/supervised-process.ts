@@ -131,7 +131,7 @@ class RestartingProcess implements SupervisedProcess {
   }
 
   async stop(): Promise<void> {
-    if (this.#isSupervised) this.#downtimes?.processDown(this.#name, true);
+    if (this.#isSupervised) this.#downtimes?.processDown(this.#name, { isPlanned: true });
     this.#isSupervised = false;
     clearTimeout(this.#restartTimer);
     this.#pending?.fail('It was stopped before it was ready.');
@@ -195,8 +195,8 @@ class RestartingProcess implements SupervisedProcess {
     this.#ready.resolve();
   }
 
-  #handleHang(run: Run, launched: LaunchedProcess, silentMs: number): void {
-    this.#downtimes?.processDown(this.#name, false, Date.now() - silentMs);
+  #handleHang(run: Run, launched: LaunchedProcess, stalledMs: number): void {
+    this.#downtimes?.processDown(this.#name, { isPlanned: false, sinceMs: Date.now() - stalledMs });
     run.isUp = false;
     this.#log.error({ process: this.#name }, 'process hangs, killing it');
     launched.kill();
@@ -208,7 +208,7 @@ class RestartingProcess implements SupervisedProcess {
     run.exited.resolve();
     if (!this.#isSupervised) return;
     // A failed start only prolongs the downtime. A process exits with 0 if it was asked to stop.
-    if (run.isUp) this.#downtimes?.processDown(this.#name, details.code === 0);
+    if (run.isUp) this.#downtimes?.processDown(this.#name, { isPlanned: details.code === 0 });
     if (performance.now() - run.startedAtMs > STABLE_AFTER_MS) this.#backoffMs = BACKOFF_MIN_MS;
     this.#log.warn(
       { process: this.#name, ...details, againInMs: this.#backoffMs },

@@ -5,9 +5,6 @@
  */
 
 import { fileURLToPath } from 'node:url';
-import { loopbackUrl, readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
-import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
-import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { endPowerDrain } from '#node/platform/levels/run-level.ts';
@@ -19,6 +16,7 @@ import { claimDataFolder } from './claim-data-folder.ts';
 import { guardDemoMode } from './demo-guard.ts';
 import { openDowntimeLog } from './downtime-log.ts';
 import { isProcessEnabled, PROCESS_NAMES } from './process-table.ts';
+import { printReadyBanner } from './ready-banner.ts';
 import { serveRestarts } from './serve-restarts.ts';
 import { StartMonitor } from './start-monitor.ts';
 import { createSupervisedProcess } from './supervised-process.ts';
@@ -56,7 +54,7 @@ export async function superviseGateway(
   const monitor = new StartMonitor(processes);
   const enabledProcesses = [...processes].filter(([name]) => isProcessEnabled(name, settings, layout));
 
-  /** Start `peer` as soon as this gateway has created or joined a cluster. */
+  // Start `peer` as soon as this gateway has created or joined a cluster.
   const membershipPoll = setInterval(() => {
     if (!isProcessEnabled('peer', settings, layout)) return;
     clearInterval(membershipPoll);
@@ -104,30 +102,4 @@ function requirePackagePaths({ settings, layout }: ProcessContext): void {
     throw new SettingsError(
       `data: the services of the Debian package work in ${PACKAGE_DATA}. Mount another disk there.`,
     );
-}
-
-/** Prints the addresses to standard output. */
-function printReadyBanner({ settings, layout }: ProcessContext): void {
-  const { listeners } = settings.receive;
-  const lines = [
-    `Sealgate is ready.`,
-    `  Admin page   ${formatUrl(settings.web, usesTls(settings, layout, 'web'))}`,
-    ...listeners.map(
-      (listener) => `  Mail ${listener.zone.padEnd(8)}${bracketHost(listener.address)}:${listener.port}`,
-    ),
-  ];
-  if (settings.portal)
-    lines.push(`  Portal       ${formatUrl(settings.portal, usesTls(settings, layout, 'portal'))}`);
-  if (settings.webmail)
-    lines.push(`  Webmail      ${formatUrl(settings.webmail, usesTls(settings, layout, 'webmail'))}`);
-  const demoWebmail =
-    settings.hasDemoWebmail && isProcessEnabled('webmail', settings, layout) && readPairingOffer(layout);
-  if (demoWebmail) lines.push(`  Webmail      ${loopbackUrl(demoWebmail.port)}`);
-  if (settings.tryOut)
-    lines.push('  Demo mode: no mail leaves this machine. Sent messages appear in the demo mailbox.');
-  console.log(lines.join('\n'));
-}
-
-function formatUrl({ address, port }: Pick<Settings['web'], 'address' | 'port'>, isTls: boolean): string {
-  return `${isTls ? 'https' : 'http'}://${bracketHost(address)}:${port}/`;
 }

@@ -7,6 +7,7 @@ import { type GatewayRole, isVoting } from '#domain/cluster/gateway-role.ts';
 import type { DrainMode } from '#domain/cluster/upgrade.ts';
 import { createFormatter, type Message, type Params } from '#domain/kernel/text/message.ts';
 import catalogue from '#locales/en/admin/upgrade-obstacles.json' with { type: 'json' };
+import { isOlder } from './version-order.ts';
 
 /** Why an upgrade has to wait. A string is an English text that has no code. */
 export type UpgradeObstacle = string | Message<`upgradeObstacle.${keyof typeof catalogue.upgradeObstacle}`>;
@@ -88,27 +89,6 @@ export function checkVersionAvailable({ name, facts }: SurveyedMember, version: 
   if (facts.offers === null)
     return isOlder(version, facts.version) ? obstacle('runsNewer', { name, version: facts.version }) : '';
   return facts.offers.includes(version) ? '' : obstacle('notAvailable', { name, version });
-}
-
-/** npm writes a prerelease as `1.0.0-dev`, and a Debian package as `1.0.0~dev+COUNT.gHASH` (docs/development/building.md). */
-function parseVersion(version: string): { release: string; prerelease?: string; commits?: string } {
-  const [, release = '', prerelease, commits] =
-    /^([\d.]*)(?:[-~]([^+]+))?(?:\+(\d+)\.g)?/.exec(version) ?? [];
-  return { release, prerelease, commits };
-}
-
-const compareNumerically = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
-
-/** A prerelease precedes its release. The commit count decides only between two packages. */
-function isOlder(version: string, other: string): boolean {
-  const a = parseVersion(version);
-  const b = parseVersion(other);
-  if (a.release !== b.release) return compareNumerically(a.release, b.release) < 0;
-  if (a.prerelease !== b.prerelease) {
-    if (a.prerelease === undefined || b.prerelease === undefined) return b.prerelease === undefined;
-    return compareNumerically(a.prerelease, b.prerelease) < 0;
-  }
-  return a.commits !== undefined && b.commits !== undefined && Number(a.commits) < Number(b.commits);
 }
 
 /** The names of gateways known to run an older version. */

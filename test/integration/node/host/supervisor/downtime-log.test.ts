@@ -19,15 +19,15 @@ it('records a crash only if the gateway was running, and knows which processes a
   assert.deepEqual(listStarting(), ['send', 'web']);
   assert.equal(isStarting(readDowntimes(layout)!, 'send', Date.now(), 120_000), false);
   first.gatewayReady();
-  first.processDown('send', true);
-  first.processDown('web', false);
+  first.processDown('send', { isPlanned: true });
+  first.processDown('web', { isPlanned: false });
   assert.deepEqual(listStarting(), ['send']);
   assert.deepEqual(listStarting(Date.now() + 120_000), []);
   start(); // It fails again before it is ready.
   const third = start();
   third.gatewayReady();
   third.gatewayStopping();
-  third.processDown('web', false);
+  third.processDown('web', { isPlanned: false });
   start().gatewayReady();
   assert.deepEqual(
     readDowntimes(layout)!.map(({ kind, untilMs }) => untilMs !== null && kind),
