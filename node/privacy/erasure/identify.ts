@@ -44,8 +44,8 @@ export async function identifySubject(
   const isWholeAccount = current.length === 0 || directory.findPrimaryAddress(address) === entryKey(address);
   const isAlias = (other: string): boolean =>
     isWholeAccount && isExclusiveToSubject(other) && !hasOwnData(deps.models, other, deps.nowMs());
-  const rows = await listEntries(deps, new Set([address, ...former.filter(isAlias)].map(entryKey)));
-  const aliasKeys = rows.flatMap((row) => row.also);
+  const ownEntries = await listEntries(deps, new Set([address, ...former.filter(isAlias)].map(entryKey)));
+  const aliasKeys = ownEntries.flatMap((entry) => entry.also);
   const related = [
     ...directory.listAddresses(address),
     ...current,
@@ -57,14 +57,7 @@ export async function identifySubject(
   );
   const aliases = relatedAddresses.filter(isAlias);
 
-  const rawNames = [
-    ...(await readRecordedNames(deps, address, data)),
-    ...namesInAliasKeys(aliasKeys),
-    ...attributeValues(rows, NAME_ATTRIBUTE),
-  ];
-  const names = [...new Set(rawNames.flatMap(nameVariants))].filter(
-    (name) => name !== '' && !name.includes('@'),
-  );
+  const names = collectNames(await readRecordedNames(deps, address, data), ownEntries);
   const fullNames = names.filter((name) => splitNameWords(name).length > 1);
   const hasNamesake = isNameShared(deps.models, fullNames, new Set([address, ...aliases]));
   return {
@@ -73,11 +66,21 @@ export async function identifySubject(
     accounts: aliasKeys
       .filter((key) => !isAddress(key) && !/^(?:id|group):/.test(key) && isExclusiveToSubject(key))
       .map(entryKey),
-    names: [...names, ...attributeValues(rows, PHONE_ATTRIBUTE)],
+    names: [...names, ...attributeValues(ownEntries, PHONE_ATTRIBUTE)],
     uniqueNames: hasNamesake ? [] : fullNames,
     otherAddresses: relatedAddresses.filter((other) => !aliases.includes(other)),
     hasNamesake,
   };
+}
+
+/** The spellings of the recorded names, and of those in the list entries. */
+function collectNames(recordedNames: readonly string[], entries: readonly ListEntry[]): string[] {
+  const rawNames = [
+    ...recordedNames,
+    ...namesInAliasKeys(entries.flatMap((entry) => entry.also)),
+    ...attributeValues(entries, NAME_ATTRIBUTE),
+  ];
+  return [...new Set(rawNames.flatMap(nameVariants))].filter((name) => name !== '' && !name.includes('@'));
 }
 
 const attributeValues = (entries: readonly ListEntry[], attributePattern: RegExp): string[] =>

@@ -57,82 +57,98 @@ export interface LocalErasure {
   readonly applied: () => string | null;
 }
 
-export function createLocalErasure({
-  layout,
-  models,
-  traces,
-  reader,
-  alertMonitor,
-  imports,
-  removalLock,
-}: LocalErasureDeps): LocalErasure {
-  const path = layout.erasureProgress;
-  const saved = readJsonFile(path, progressSchema);
-  const wasDowngraded = saved?.includesCopies === false && listCopyLayouts(layout).length > 0;
-  let progress: Omit<z.infer<typeof progressSchema>, 'includesCopies'> = saved && !wasDowngraded
-    ? saved
-    : { done: [], offsets: {} };
-  let savedAtMs = performance.now();
-  let hasSavedIncludesCopies = saved?.includesCopies === true;
-  let isIndexStale = false;
-  let applied: string | null = null;
+export function createLocalErasure(deps: LocalErasureDeps): LocalErasure {
+  const eraser = new LocalEraser(deps);
+  return {
+    erase: (pseudonym) => deps.removalLock.run(() => eraser.applyErasures(pseudonym)),
+    applied: () => eraser.appliedDigest,
+  };
+}
 
-  async function applyErasures(pseudonym?: string): Promise<void> {
-    forgetUnknownErasures();
-    const erasures = models.erasures
+type Progress = Omit<z.infer<typeof progressSchema>, 'includesCopies'>;
+
+class LocalEraser {
+  readonly #deps: LocalErasureDeps;
+  #progress: Progress;
+  #savedAtMs: number;
+  #hasSavedIncludesCopies: boolean;
+  #isIndexStale = false;
+  #appliedDigest: string | null = null;
+
+  constructor(deps: LocalErasureDeps) {
+    const { layout } = deps;
+    const saved = readJsonFile(layout.erasureProgress, progressSchema);
+    const wasDowngraded = saved?.includesCopies === false && listCopyLayouts(layout).length > 0;
+    this.#deps = deps;
+    this.#progress = saved && !wasDowngraded ? saved : { done: [], offsets: {} };
+    this.#savedAtMs = performance.now();
+    this.#hasSavedIncludesCopies = saved?.includesCopies === true;
+  }
+
+  get appliedDigest(): string | null {
+    return this.#appliedDigest;
+  }
+
+  async applyErasures(pseudonym?: string): Promise<void> {
+    this.#forgetUnknownErasures();
+    const erasures = this.#deps.models.erasures
       .all()
       .flatMap(({ erased, inProgress }) =>
         erased && (!inProgress || erased.pseudonym === pseudonym) ? [erased] : [],
       );
-    const unapplied = erasures.filter((erased) => !progress.done.includes(erased.pseudonym));
-    if (unapplied.length > 0) applied = null;
-    if (erasures.length > 0) await scrubFiles(erasures, unapplied);
-    applied = hash('sha256', [...new Set(progress.done)].sort().join());
+    const unapplied = erasures.filter((erased) => !this.#progress.done.includes(erased.pseudonym));
+    if (unapplied.length > 0) this.#appliedDigest = null;
+    if (erasures.length > 0) await this.#scrubFiles(erasures, unapplied);
+    this.#appliedDigest = hash('sha256', [...new Set(this.#progress.done)].sort().join());
   }
 
   /**
    * Forgets the erasures of a log that this data folder had earlier. A merge of diverged events repeats them under the
    * same pseudonym, and by then this gateway has copied history from others that never applied them.
    */
-  function forgetUnknownErasures(): void {
-    const known = new Set(models.erasures.all().flatMap(({ erased }) => erased?.pseudonym ?? []));
-    const done = progress.done.filter((pseudonym) => known.has(pseudonym));
-    if (done.length < progress.done.length) save({ ...progress, done });
+  #forgetUnknownErasures(): void {
+    const known = new Set(this.#deps.models.erasures.all().flatMap(({ erased }) => erased?.pseudonym ?? []));
+    const done = this.#progress.done.filter((pseudonym) => known.has(pseudonym));
+    if (done.length < this.#progress.done.length) this.#save({ ...this.#progress, done });
   }
 
-  function save(next: typeof progress): void {
-    writeDurable(path, JSON.stringify({ ...next, includesCopies: true }));
-    progress = next;
-    savedAtMs = performance.now();
-    hasSavedIncludesCopies = true;
-  }
-
-  async function scrubFiles(
-    erasures: readonly ErasedAddress[],
-    unapplied: readonly ErasedAddress[],
-  ): Promise<void> {
+  async #scrubFiles(erasures: readonly ErasedAddress[], unapplied: readonly ErasedAddress[]): Promise<void> {
+    const { layout, traces } = this.#deps;
     const scrub = createRecordScrubber(erasures);
+    const hasUnapplied = unapplied.length > 0;
     // New lines are searched too, because another gateway may send old ones late.
     const { offsets, isChanged } = await scrubJournals(
       layout,
-      unapplied.length > 0 ? {} : progress.offsets,
+      hasUnapplied ? {} : this.#progress.offsets,
       scrub,
     );
-    isIndexStale ||= isChanged || unapplied.length > 0;
-    if (isIndexStale) await traces.scrub(scrub);
-    isIndexStale = false;
-    if (unapplied.length > 0) {
-      const untilMs = Math.max(...unapplied.map((erased) => erased.untilMs));
-      for (const file of listDecisionFolders(layout).flatMap(listRecordFiles))
-        if (file.startMs <= untilMs + MINUTE_MS) await reader.run('erase', { file, erased: unapplied });
-      await scrubQueueJournal(layout, scrub);
-      alertMonitor.scrub(scrub);
-      imports.scrub(scrub);
-    }
-    progress = { done: [...progress.done, ...unapplied.map((erased) => erased.pseudonym)], offsets };
-    if (unapplied.length > 0 || !hasSavedIncludesCopies || performance.now() - savedAtMs >= SAVE_EVERY_MS)
-      save(progress);
+    this.#isIndexStale ||= isChanged || hasUnapplied;
+    if (this.#isIndexStale) await traces.scrub(scrub);
+    this.#isIndexStale = false;
+    if (hasUnapplied) await this.#scrubOtherStores(unapplied, scrub);
+    this.#progress = {
+      done: [...this.#progress.done, ...unapplied.map((erased) => erased.pseudonym)],
+      offsets,
+    };
+    const isSaveDue = performance.now() - this.#savedAtMs >= SAVE_EVERY_MS;
+    if (hasUnapplied || !this.#hasSavedIncludesCopies || isSaveDue) this.#save(this.#progress);
   }
 
-  return { erase: (pseudonym) => removalLock.run(() => applyErasures(pseudonym)), applied: () => applied };
+  /** Unlike the traces, these are scrubbed only once for each erasure. */
+  async #scrubOtherStores(unapplied: readonly ErasedAddress[], scrub: RecordScrubber): Promise<void> {
+    const { layout, reader, alertMonitor, imports } = this.#deps;
+    const untilMs = Math.max(...unapplied.map((erased) => erased.untilMs));
+    for (const file of listDecisionFolders(layout).flatMap(listRecordFiles))
+      if (file.startMs <= untilMs + MINUTE_MS) await reader.run('erase', { file, erased: unapplied });
+    await scrubQueueJournal(layout, scrub);
+    alertMonitor.scrub(scrub);
+    imports.scrub(scrub);
+  }
+
+  #save(progress: Progress): void {
+    writeDurable(this.#deps.layout.erasureProgress, JSON.stringify({ ...progress, includesCopies: true }));
+    this.#progress = progress;
+    this.#savedAtMs = performance.now();
+    this.#hasSavedIncludesCopies = true;
+  }
 }
