@@ -6,14 +6,12 @@ import {
   approvalDecider,
   isOpen,
 } from '#domain/admin/approvals/approval.ts';
-import type {
-  ApprovalPolicy,
-  ConfigurableAction,
-  GuardedAction,
-} from '#domain/admin/approvals/approval-policy.ts';
 import {
   APPROVAL_POLICY_STREAM,
+  type ApprovalPolicy,
   approvalPolicyDecider,
+  type ConfigurableAction,
+  type GuardedAction,
   MANDATORY_APPROVAL_ACTIONS,
   requiredActions,
 } from '#domain/admin/approvals/approval-policy.ts';
@@ -44,15 +42,6 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
   readonly #getRights: (actor: string) => readonly string[];
   readonly #approvals = new Map<string, KnownApproval>();
   policy: ApprovalPolicy = approvalPolicyDecider.initialState;
-
-  /** The configurable actions that currently require approval. */
-  get demandedFor(): readonly ConfigurableAction[] {
-    return requiredActions(this.policy);
-  }
-
-  get protectsContent(): boolean {
-    return this.policy.includes('all');
-  }
 
   constructor(
     getOrganisation: (actor: string) => string | null,
@@ -111,10 +100,19 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
     this.policy = saved.policy;
   }
 
+  /** The configurable actions that currently require approval. */
+  get demandedFor(): readonly ConfigurableAction[] {
+    return requiredActions(this.policy);
+  }
+
+  get protectsContent(): boolean {
+    return this.policy.includes('all');
+  }
+
   /** Lifting a requirement needs approval whenever any action does. */
   isRequiredFor(action: GuardedAction): boolean {
     if (action === 'end-consent') return this.demandedFor.length > 0;
-    return [...this.demandedFor, ...MANDATORY_APPROVAL_ACTIONS].some((item) => item === action);
+    return [...this.demandedFor, ...MANDATORY_APPROVAL_ACTIONS].some((required) => required === action);
   }
 
   /** The requests that can still be approved or used. */

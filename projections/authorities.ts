@@ -79,9 +79,6 @@ function toLinkedList(entries: readonly RevokedSerial[]): RevokedList {
   return entries.reduceRight<RevokedList>((previous, entry) => ({ entry, previous }), null);
 }
 
-// Warnings about our own CAs: a CRL that expires soon, a CRL that lacks revocations because the key is offline, and a
-// CA that expires soon.
-
 const OFFLINE_CRL_WARNING_MS = 30 * DAY_MS; // Time to fetch the offline key.
 const CRL_WARNING_MS = 2 * DAY_MS; // CRLs are renewed four days before expiry, so something is wrong.
 const CA_WARNING_MS = 365 * DAY_MS; // By then, it has been issuing shortened certificates for a year.
@@ -92,6 +89,7 @@ export interface CaWarning {
   readonly untilMs: number;
 }
 
+/** Warns about a CRL that expires soon, a CRL that lacks revocations because the key is offline, and a CA that expires soon. */
 export function listCaWarnings(
   cas: Pick<CaProjection, 'listActive' | 'issuing'>,
   nowMs: number,

@@ -168,27 +168,28 @@ const SETTINGS: readonly Setting[] = [
 
 const isPrefix = ({ stream }: Setting): boolean => stream.endsWith('/');
 
+const covers = (setting: Setting, stream: string): boolean =>
+  isPrefix(setting) ? stream.startsWith(setting.stream) : stream === setting.stream;
+
 export class SettingStreams {
   readonly #streams = new Map(
-    SETTINGS.filter((item) => !isPrefix(item)).map((item) => [
-      item.stream,
-      { setting: item, state: item.decider.initialState },
+    SETTINGS.filter((setting) => !isPrefix(setting)).map((setting) => [
+      setting.stream,
+      { setting, state: setting.decider.initialState },
     ]),
   );
 
   apply(event: RecordedEvent): void {
-    const found = SETTINGS.find((item) =>
-      isPrefix(item) ? event.stream.startsWith(item.stream) : event.stream === item.stream,
-    );
-    if (!found) return;
-    const { state } = this.#streams.get(event.stream) ?? { state: found.decider.initialState };
-    this.#streams.set(event.stream, { setting: found, state: evolve(found.decider, state, event) });
+    const setting = SETTINGS.find((candidate) => covers(candidate, event.stream));
+    if (!setting) return;
+    const { state } = this.#streams.get(event.stream) ?? { state: setting.decider.initialState };
+    this.#streams.set(event.stream, { setting, state: evolve(setting.decider, state, event) });
   }
 
   /** Each row's id is its stream name. */
   rows(): StateRow[] {
-    return [...this.#streams].flatMap(([id, { setting: definition, state }]) => {
-      const fields = definition.toFields(state);
+    return [...this.#streams].flatMap(([id, { setting, state }]) => {
+      const fields = setting.toFields(state);
       return fields ? [{ ...fields, id }] : [];
     });
   }

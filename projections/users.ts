@@ -23,11 +23,17 @@ interface UserRow {
   readonly byOperator: boolean;
 }
 
+interface DomainRow {
+  readonly state: MailDomain;
+  readonly sinceMs: number;
+}
+
 export type EnrolledUser = Extract<User, { status: 'enrolled' }> & {
   readonly sinceMs: number;
   /** Enrolled by an operator, not by a message or a directory. */
   readonly byOperator: boolean;
 };
+
 export interface LocalDomain {
   readonly domain: string;
   readonly settings: MailDomainSettings;
@@ -41,13 +47,13 @@ export interface LocalDomain {
 interface SavedUsers {
   /** The users, by lower-case address. */
   readonly enrolledUsers: ReadonlyMap<string, UserRow>;
-  readonly domains: ReadonlyMap<string, { state: MailDomain; sinceMs: number }>;
+  readonly domains: ReadonlyMap<string, DomainRow>;
   readonly seatLimit: number | null;
 }
 
 export class UsersProjection implements Projection<SavedUsers> {
   readonly #users = new Map<string, UserRow>();
-  readonly #domains = new Map<string, { state: MailDomain; sinceMs: number }>();
+  readonly #domains = new Map<string, DomainRow>();
 
   #seatLimit = seatLimitSetting.initialState;
   #domainOwners: Readonly<Record<string, string>> | null = null;
@@ -63,15 +69,19 @@ export class UsersProjection implements Projection<SavedUsers> {
       return;
     }
     const domain = streamId(event, 'mail-domain');
-    if (domain !== null) {
-      const before = this.#domains.get(domain);
-      const state = evolve(mailDomainDecider, before?.state ?? mailDomainDecider.initialState, event);
-      this.#domains.set(domain, { state, sinceMs: before?.sinceMs ?? event.atMs });
-      this.#domainOwners = null;
-      return;
-    }
+    if (domain !== null) this.#applyToDomain(domain, event);
     const address = streamId(event, 'person');
-    if (address === null) return;
+    if (address !== null) this.#applyToUser(address, event);
+  }
+
+  #applyToDomain(domain: string, event: RecordedEvent): void {
+    const before = this.#domains.get(domain);
+    const state = evolve(mailDomainDecider, before?.state ?? mailDomainDecider.initialState, event);
+    this.#domains.set(domain, { state, sinceMs: before?.sinceMs ?? event.atMs });
+    this.#domainOwners = null;
+  }
+
+  #applyToUser(address: string, event: RecordedEvent): void {
     const key = address.toLowerCase();
     const before = this.#users.get(key);
     const change = decodeEvent<UserEvent>(userDecider, event);
@@ -99,7 +109,7 @@ export class UsersProjection implements Projection<SavedUsers> {
     return row ? toLocalDomain(row) : null;
   }
 
-  #findDomainRow(address: string): { state: MailDomain; sinceMs: number } | undefined {
+  #findDomainRow(address: string): DomainRow | undefined {
     return this.#domains.get(getDomain(address).toLowerCase());
   }
 
@@ -142,7 +152,6 @@ export class UsersProjection implements Projection<SavedUsers> {
     return { taken, limit: this.#seatLimit };
   }
 
-  /** The enrolled users. */
   *listEnrolledUsers(): Iterable<EnrolledUser> {
     for (const row of this.#users.values()) {
       const user = toEnrolledUser(row);
@@ -169,7 +178,7 @@ export class UsersProjection implements Projection<SavedUsers> {
 const toEnrolledUser = ({ state, ...row }: UserRow): EnrolledUser | null =>
   state.status === 'enrolled' ? { ...state, ...row } : null;
 
-function toLocalDomain({ state, sinceMs }: { state: MailDomain; sinceMs: number }): LocalDomain | null {
+function toLocalDomain({ state, sinceMs }: DomainRow): LocalDomain | null {
   if (state.status !== 'active') return null;
   const { domain, settings, organisation = FIRST_ORGANISATION } = state;
   const { recipientCheck = DEFAULT_RECIPIENT_CHECK, published = true } = state;

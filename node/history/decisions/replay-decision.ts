@@ -71,8 +71,8 @@ export function replayDecision(
     const ruleSet = compiled.get(ruleBook?.position ?? '');
     const usedOtherRuleSet = trace.ruleBook !== undefined && trace.ruleBook.position !== ruleBook?.position;
     if (!recipient || !original || !ruleBook || !ruleSet || usedOtherRuleSet) return [];
-    const [replayedPlan] = decide(() => ruleSet, singleRecipientView(view, recipient));
-    const { rule, reasons } = replayedPlan!;
+    const replayedPlan = decide(() => ruleSet, singleRecipientView(view, recipient))[0]!;
+    const { rule, reasons } = replayedPlan;
     return {
       recipient: trace.recipient,
       atMs,
@@ -80,11 +80,11 @@ export function replayDecision(
       ruleBook,
       rule,
       ...describeReasons(reasons),
-      ...describePlan(replayedPlan!),
-      differences: findDifferences(original, replayedPlan!, trace),
+      ...describePlan(replayedPlan),
+      differences: findDifferences(original, replayedPlan, trace),
       asked: listEvaluatedRules(
         ruleSet.source,
-        { ...view, mail: effectiveFacts(view.mail, replayedPlan!) },
+        { ...view, mail: effectiveFacts(view.mail, replayedPlan) },
         recipient,
         rule,
       ),

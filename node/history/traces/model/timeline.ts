@@ -50,7 +50,7 @@ type TimelineEvent = Omit<TimelineEntry, 'afterMs'>;
 const EMPTY_FIELDS = { host: '', answer: '', by: '', reason: '' };
 
 export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
-  const { received, decided, sent, acts: actions = [], holds = [], mailbox = [], proofs = [] } = parts;
+  const { received, acts: actions = [], holds = [], mailbox = [], proofs = [] } = parts;
   const events: TimelineEvent[] = [];
   if (received) {
     const { atMs, recipients, peer } = received;
@@ -59,15 +59,7 @@ export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
   for (const { atMs, recipient, why } of holds) {
     events.push({ ...EMPTY_FIELDS, atMs, what: 'hold', recipients: [recipient], answer: why });
   }
-  const firstAttemptMs = new Map(sent.toReversed().map(({ queueId, atMs }) => [queueId, atMs]));
-  for (const { recipient, rule, end, why, copies, ...result } of decided?.recipients ?? []) {
-    // The decision is recorded after the copies are queued, so a fast delivery can precede it.
-    const attempts = copies.flatMap(({ queueId }) => firstAttemptMs.get(queueId) ?? []);
-    const atMs = Math.min(result.atMs ?? decided?.atMs ?? 0, ...(end === 'delivered' ? attempts : []));
-    const reply = failureCause({ rule, why });
-    const eventType = end === 'delivered' ? 'queued' : end;
-    events.push({ ...EMPTY_FIELDS, atMs, what: eventType, recipients: [recipient], answer: reply });
-  }
+  for (const event of decisionEvents(parts)) events.push(event);
   for (const { atMs, act, recipients, by, reason } of actions) {
     events.push({ ...EMPTY_FIELDS, atMs, what: `act-${act}`, recipients, by, reason });
   }
@@ -81,6 +73,17 @@ export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
   for (const event of attemptEvents(parts)) events.push(event);
   const ordered = mergeRecipients(events).sort((a, b) => a.atMs - b.atMs);
   return ordered.map((event, i) => ({ ...event, afterMs: event.atMs - (ordered[i - 1] ?? event).atMs }));
+}
+
+function* decisionEvents({ decided, sent }: MessageRecords): Generator<TimelineEvent> {
+  const firstAttemptMs = new Map(sent.toReversed().map(({ queueId, atMs }) => [queueId, atMs]));
+  for (const { recipient, rule, end, why, copies, atMs: decidedAtMs } of decided?.recipients ?? []) {
+    // The decision is recorded after the copies are queued, so a fast delivery can precede it.
+    const attempts = copies.flatMap(({ queueId }) => firstAttemptMs.get(queueId) ?? []);
+    const atMs = Math.min(decidedAtMs ?? decided?.atMs ?? 0, ...(end === 'delivered' ? attempts : []));
+    const what = end === 'delivered' ? 'queued' : end;
+    yield { ...EMPTY_FIELDS, atMs, what, recipients: [recipient], answer: failureCause({ rule, why }) };
+  }
 }
 
 function* attemptEvents(parts: MessageRecords): Generator<TimelineEvent> {

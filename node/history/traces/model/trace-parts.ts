@@ -149,11 +149,11 @@ function withLists(parts: MessageRecords, additions: Lists): MessageRecords {
 function trimAttempts(sent: readonly SendRecord[]): SendRecord[] {
   const sorted = sortedUnique(
     sent,
-    (item) => `${item.atMs} ${item.queueId} ${item.event} ${item.recipients.join('\n')}`,
+    (record) => `${record.atMs} ${record.queueId} ${record.event} ${record.recipients.join('\n')}`,
   );
-  return keepLatest(sorted, ATTEMPTS_MAX, (item) => {
-    const keys = item.recipients.length > 0 ? item.recipients : ['']; // No recipients means all of the copy's.
-    return attemptOutcome(item) ? keys.map((address) => `${item.queueId} ${address}`) : [];
+  return keepLatest(sorted, ATTEMPTS_MAX, (record) => {
+    const keys = record.recipients.length > 0 ? record.recipients : ['']; // No recipients means all of the copy's.
+    return attemptOutcome(record) ? keys.map((address) => `${record.queueId} ${address}`) : [];
   });
 }
 
