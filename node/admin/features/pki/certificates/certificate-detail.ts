@@ -1,23 +1,22 @@
 /** Loads what the details page shows of one certificate or key. */
+
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import {
-  buildIssuerChain,
-  type RowDeps,
-  readSerialAndSubject,
-  toCertificateRow,
-  toOwnKeyRow,
-  toPartnerKeyRow,
-} from './certificate-rows.ts';
+import { type RowDeps, toCertificateRow, toOwnKeyRow, toPartnerKeyRow } from './certificate-rows.ts';
 import type { CertificateDetail, CertificateRow } from './certificates-types.ts';
 import { getKeyAssignments } from './key-assignments.ts';
 import { findCertificate, fingerprintFromId, listOwnCas } from './known-certificates.ts';
 import { listPartnerCapabilities } from './partner-profiles.ts';
 import { isHsmKey } from './private-export.ts';
+
+const CHAIN_MAX = 10; // Longer than any real chain; guards against name loops.
 
 export async function loadDetail(
   deps: ServiceDeps,
@@ -135,4 +134,25 @@ function getCaRevocationStatus(
   if (!ordered) return {};
   if (externalIssuing.getRevocation(sha256).status === 'confirmed') return { revocationAtCa: 'confirmed' };
   return { revocationAtCa: ordered.autoRevoke ? 'outstanding' : 'not-requested' };
+}
+
+/** The issuer names from a certificate up to its root, as far as they are known. */
+function buildIssuerChain(
+  leaf: KnownCertificate,
+  cas: readonly KnownCertificate[],
+): { id: string | null; name: string }[] {
+  const chain: { id: string | null; name: string }[] = [];
+  let current = leaf;
+  for (let depth = 0; depth < CHAIN_MAX && current.facts.issuer !== current.facts.subject; depth++) {
+    const issuer = cas.find((authority) => authority.facts.subject === current.facts.issuer);
+    chain.push({ id: issuer ? `smime/${issuer.facts.sha256}` : null, name: current.facts.issuer });
+    if (!issuer) break;
+    current = issuer;
+  }
+  return chain;
+}
+
+function readSerialAndSubject(stored: KnownCertificate): { serial: string; subject: string } {
+  const certificate = readCertificate(fromBase64Url(stored.facts.der));
+  return { serial: certificate.serial, subject: formatDn(certificate.subject) };
 }

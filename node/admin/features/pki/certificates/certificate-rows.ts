@@ -3,7 +3,6 @@
 import type { AsymmetricKeyDetails } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { CertificateValidator, EncryptionCandidate } from '#node/pki/validation/port.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -32,9 +31,8 @@ export function certificateKind({ facts, origin }: KnownCertificate): Certificat
   return facts.keyId || origin === 'own-ca' ? 'own' : 'partner';
 }
 
-export async function toCertificateRow(
-  stored: KnownCertificate,
-  {
+export async function toCertificateRow(stored: KnownCertificate, deps: RowDeps): Promise<CertificateRow> {
+  const {
     validator,
     nowMs,
     isTrustedCa,
@@ -43,8 +41,7 @@ export async function toCertificateRow(
     undecidedIds,
     timeoutMs,
     isHistorical,
-  }: RowDeps,
-): Promise<CertificateRow> {
+  } = deps;
   const { facts, status, trust, origin } = stored;
   const isCa = facts.usages.includes('ca');
   const isInValidityPeriod = nowMs >= facts.notBefore && nowMs <= facts.notAfter;
@@ -160,26 +157,4 @@ export async function toOwnKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<Cert
     ...(key.status === 'retired' && { isRetired: true }),
     origin: 'own-key',
   };
-}
-
-/** The issuer names from a certificate up to its root, as far as they are known. */
-export function buildIssuerChain(
-  leaf: KnownCertificate,
-  cas: readonly KnownCertificate[],
-): { id: string | null; name: string }[] {
-  const chain: { id: string | null; name: string }[] = [];
-  let current = leaf;
-  for (let depth = 0; depth < CHAIN_MAX && current.facts.issuer !== current.facts.subject; depth++) {
-    const issuer = cas.find((authority) => authority.facts.subject === current.facts.issuer);
-    chain.push({ id: issuer ? `smime/${issuer.facts.sha256}` : null, name: current.facts.issuer });
-    if (!issuer) break;
-    current = issuer;
-  }
-  return chain;
-}
-const CHAIN_MAX = 10; // Longer than any real chain; guards against name loops.
-
-export function readSerialAndSubject(stored: KnownCertificate): { serial: string; subject: string } {
-  const certificate = readCertificate(fromBase64Url(stored.facts.der));
-  return { serial: certificate.serial, subject: formatDn(certificate.subject) };
 }

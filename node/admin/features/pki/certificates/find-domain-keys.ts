@@ -23,7 +23,10 @@ export async function findDomainKeys(
     .map(({ source }) => hash('sha256', source.publicKey));
   const isOwnSmime = ownKeyHashes.length > 0;
   const keys = selectCertificates(deps, parsed, ownKeyHashes).map((certificate) =>
-    toSmimeDomainKey(previewCertificate(deps, certificate, atMs), certificate, isOwnSmime, listedDomains),
+    toSmimeDomainKey(previewCertificate(deps, certificate, atMs), certificate, {
+      isOwn: isOwnSmime,
+      listedDomains,
+    }),
   );
   const isOwnOpenPgp = parsed.ownOpenPgp.length > 0;
   const openPgpKeys = isOwnOpenPgp
@@ -31,7 +34,7 @@ export async function findDomainKeys(
     : parsed.partnerKeys;
   for (const key of openPgpKeys) {
     const entry = await previewPartnerKey(deps, key, atMs);
-    if (entry.id !== null) keys.push(toOpenPgpDomainKey(entry, isOwnOpenPgp, listedDomains));
+    if (entry.id !== null) keys.push(toOpenPgpDomainKey(entry, { isOwn: isOwnOpenPgp, listedDomains }));
   }
   return keys;
 }

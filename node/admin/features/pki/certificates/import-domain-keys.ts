@@ -26,15 +26,18 @@ export interface DomainKey {
   readonly problem: Note | null;
 }
 
-/**
- * `listedDomains` are the domains that the operator gave for the file. Without any, a key gets the domains that it names. An
- * ordinary address does not count, or one user's key could receive the mail of everyone at the same provider.
- */
+interface KeyOrigin extends Pick<DomainKey, 'isOwn'> {
+  /**
+   * The domains that the operator gave for the file. Without any, a key gets the domains that it names. An ordinary
+   * address does not count, or one user's key could receive the mail of everyone at the same provider.
+   */
+  readonly listedDomains: readonly string[];
+}
+
 export function toSmimeDomainKey(
   entry: ImportEntry,
   certificate: X509Certificate,
-  isOwn: boolean,
-  listedDomains: readonly string[],
+  { isOwn, listedDomains }: KeyOrigin,
 ): DomainKey {
   const isUsable = allowsMailUsage(certificate, 'encrypt') || allowsMailUsage(certificate, 'sign');
   const usageProblem = isUsable ? null : keyNote('notForEmail');
@@ -48,11 +51,7 @@ export function toSmimeDomainKey(
   };
 }
 
-export function toOpenPgpDomainKey(
-  entry: ImportEntry,
-  isOwn: boolean,
-  listedDomains: readonly string[],
-): DomainKey {
+export function toOpenPgpDomainKey(entry: ImportEntry, { isOwn, listedDomains }: KeyOrigin): DomainKey {
   const namedDomains = (entry.about?.addresses ?? []).flatMap(
     (address) => parseDomainKeysAddress(address) ?? [],
   );
@@ -85,7 +84,7 @@ export async function assignDomainKeys(
   keys: readonly DomainKey[],
   imported: readonly ImportEntry[],
   actor: Actor,
-  { isPreview }: { isPreview: boolean },
+  mode: { isPreview: boolean },
 ): Promise<ImportEntry[]> {
   const entries: ImportEntry[] = [];
   const hasFailed = imported.some(({ what, outcome }) => what === 'private-key' && outcome === 'refused');
@@ -97,7 +96,7 @@ export async function assignDomainKeys(
         findProblem(deps, key, domain, actor.atMs) ?? (hasFailed ? keyNote('keyRejected') : null);
       const result = problem
         ? ({ outcome: 'refused', ...problem } as const)
-        : await assignToDomain(deps, key, domain, actor, isPreview);
+        : await assignToDomain(deps, key, domain, actor, mode);
       entries.push({ ...base, name: domain, ...result });
     }
   }
@@ -120,7 +119,7 @@ async function assignToDomain(
   { entry, isOwn }: DomainKey,
   domain: string,
   actor: Actor,
-  isPreview: boolean,
+  { isPreview }: { isPreview: boolean },
 ): Promise<Pick<ImportEntry, 'outcome' | keyof Note>> {
   const id = entry.id ?? '';
   const note = isOwn ? keyNote('ownDomainKey') : keyNote('partnerDomainKey');

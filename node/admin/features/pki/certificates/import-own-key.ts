@@ -23,6 +23,7 @@ import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
 import { errorNote, keyNote, type Note } from './import-notes.ts';
 
 export interface SealTarget {
@@ -64,15 +65,7 @@ export async function recordOwnKey(
 ): Promise<RecordResult> {
   const problem = await ensureUser(deps, address, actor);
   if (problem) return { keyId: null, isNew: false, problem };
-  const publicKey = toBase64Url(source.publicKey);
-  const existing = deps.models.ownKeys
-    .listByAddress(addressKey(address))
-    // Compare OpenPGP keys by fingerprint, which survives extension and certification.
-    .filter(({ facts }) =>
-      source.fingerprint === undefined
-        ? facts.publicKey === publicKey
-        : facts.fingerprint === source.fingerprint,
-    );
+  const existing = findRecords(deps, source, address);
   const active = existing.find((key) => key.status === 'active');
   const comparison = active ? compareSecretParts(source, active.facts) : 'superset';
   if (active && comparison === 'nothing-new')
@@ -81,6 +74,29 @@ export async function recordOwnKey(
   if (!active && existing.some((key) => key.status === 'revoked')) {
     return { keyId: null, isNew: false, problem: errorNote(refusal('revoked')) };
   }
+  const { keyId, meta } = await sealAndRecord(deps, source, address, actor);
+  if (active) {
+    const retireCommand = { type: 'RetireKey', at: actor.atMs } as const;
+    const retireMeta = metaForStep(meta, 'retire');
+    await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retireCommand, retireMeta);
+  }
+  return { keyId, isNew: true, problem: null };
+}
+
+/** The user's records of this key. OpenPGP keys are compared by fingerprint, which survives extension and certification. */
+function findRecords({ models }: ServiceDeps, source: OwnKeySource, address: string): OwnKey[] {
+  const publicKey = toBase64Url(source.publicKey);
+  return models.ownKeys
+    .listByAddress(addressKey(address))
+    .filter(({ facts }) =>
+      source.fingerprint === undefined
+        ? facts.publicKey === publicKey
+        : facts.fingerprint === source.fingerprint,
+    );
+}
+
+async function sealAndRecord(deps: ServiceDeps, source: OwnKeySource, address: string, actor: Actor) {
+  const publicKey = toBase64Url(source.publicKey);
   const { keyId, ...destination } = createSealTarget();
   const { technology, usage, origin, fingerprint } = source;
   const { secret } = await source.seal(destination);
@@ -99,12 +115,7 @@ export async function recordOwnKey(
   const meta = metaForStep(actor, `key|${keyId}`);
   const result = await execute(deps.ledger, keyRecordDecider, keyStream(keyId), command, meta);
   if (result.kind === 'refused') throw refusal(result.refusal);
-  if (active) {
-    const retireCommand = { type: 'RetireKey', at: actor.atMs } as const;
-    const retireMeta = metaForStep(meta, 'retire');
-    await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retireCommand, retireMeta);
-  }
-  return { keyId, isNew: true, problem: null };
+  return { keyId, meta };
 }
 
 /**

@@ -84,45 +84,23 @@ export async function importSmimeKey(
   ownerAddresses: readonly string[],
 ): Promise<ImportedSmimeKey> {
   const publicKeySha256 = createHash('sha256').update(source.publicKey).digest('hex');
-  const storedCertificates = deps.models.certificates
-    .listByKey(publicKeySha256)
-    .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
-  const matching = [...certificates, ...storedCertificates].filter(
-    (candidate) => candidate.publicKeySha256 === publicKeySha256,
-  );
-  const facts = matching.map((certificate) => toCertificateDetails(certificate, null));
+  const facts = findCertificatesOfKey(deps, certificates, publicKeySha256);
   const reject = (label: string, note: Note): ImportedSmimeKey => ({
     entry: refusedKeyEntry(label, note),
     publicKeySha256,
     keyId: null,
     users: [],
   });
-  if (facts.length === 0) {
-    return reject(name, keyNote('certificateFirst'));
-  }
-  const certificateAddresses = [
-    ...new Map(
-      facts.flatMap((details) => details.addresses).map((address) => [addressKey(address), address]),
-    ).values(),
-  ];
-  const addresses = ownerAddresses.length > 0 ? ownerAddresses : certificateAddresses;
+  if (facts.length === 0) return reject(name, keyNote('certificateFirst'));
+  const addresses = ownerAddresses.length > 0 ? ownerAddresses : listDistinctAddresses(facts);
   if (addresses.length === 0) return reject(name, keyNote('noCertificate'));
   const internalAddresses = addresses.filter((address) => deps.models.users.findDomain(address) !== null);
   const externalAddresses = addresses.filter((address) => !internalAddresses.includes(address));
   if (internalAddresses.length === 0)
     return reject(addresses.join(', '), notInMailDomainsNote(externalAddresses));
   const usage = determineUsage(facts);
-  const users: string[] = [];
-  const notes: Note[] = [];
-  let keyId: string | null = null;
-  let isNew = false;
-  for (const address of internalAddresses) {
-    const recorded = await recordOwnKey(deps, { ...source, technology: 'smime', usage }, address, actor);
-    if (recorded.problem) notes.push(namedNote(address, recorded.problem));
-    else users.push(address);
-    keyId ??= recorded.keyId;
-    isNew ||= recorded.isNew;
-  }
+  const keySource = { ...source, technology: 'smime', usage } as const;
+  const { users, notes, keyId, isNew } = await recordForUsers(deps, keySource, internalAddresses, actor);
   if (users.length === 0) return reject(internalAddresses.join(', '), joinNotes(...notes));
   notes.push(describeLimitation(facts, usage, actor.atMs));
   if (externalAddresses.length > 0) notes.push(keyNote('notForAddresses', { addresses: externalAddresses }));
@@ -134,6 +112,46 @@ export async function importSmimeKey(
     id: null,
   };
   return { entry, publicKeySha256, keyId, users };
+}
+
+/** From the file, followed by those that are stored. */
+function findCertificatesOfKey(
+  { models }: ServiceDeps,
+  inFile: readonly X509Certificate[],
+  publicKeySha256: string,
+): CertificateDetails[] {
+  const stored = models.certificates
+    .listByKey(publicKeySha256)
+    .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
+  return [...inFile, ...stored]
+    .filter((certificate) => certificate.publicKeySha256 === publicKeySha256)
+    .map((certificate) => toCertificateDetails(certificate, null));
+}
+
+function listDistinctAddresses(certificates: readonly CertificateDetails[]): string[] {
+  const addresses = certificates.flatMap((details) => details.addresses);
+  return [...new Map(addresses.map((address) => [addressKey(address), address])).values()];
+}
+
+/** `users` are the addresses that have the key afterwards. `notes` say why the others do not. */
+async function recordForUsers(
+  deps: ServiceDeps,
+  source: OwnKeySource,
+  addresses: readonly string[],
+  actor: Actor,
+) {
+  const users: string[] = [];
+  const notes: Note[] = [];
+  let keyId: string | null = null;
+  let isNew = false;
+  for (const address of addresses) {
+    const recorded = await recordOwnKey(deps, source, address, actor);
+    if (recorded.problem) notes.push(namedNote(address, recorded.problem));
+    else users.push(address);
+    keyId ??= recorded.keyId;
+    isNew ||= recorded.isNew;
+  }
+  return { users, notes, keyId, isNew };
 }
 
 function determineUsage(certificates: readonly CertificateDetails[]): OwnKeySource['usage'] {

@@ -140,7 +140,7 @@ export function discoveryService(deps: PublishDeps & { readonly fetch: FetchPort
     async publish(request: { domain: string; newSigningKey: boolean }, actor: Actor) {
       const domain = parseDomainInput(request.domain);
       if (!isInternalDomain(domain)) throw refusal('not-ours');
-      await publishKeys(deps, domain, request.newSigningKey, actor).catch(throwRefusal);
+      await publishKeys(deps, domain, actor, { newSigningKey: request.newSigningKey }).catch(throwRefusal);
       return toPublicationRow(domain);
     },
     async withdraw(request: { domain: string }, actor: Actor) {

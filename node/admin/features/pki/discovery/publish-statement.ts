@@ -72,20 +72,25 @@ async function createSigner(deps: ServiceDeps, domain: string, actor: Actor): Pr
   return { keyId, publicKey: Buffer.from(publicKey.subarray(-ED25519_KEY_BYTES)).toString('hex') };
 }
 
+function computeDigests(keys: readonly DomainKey[]) {
+  const digests = new Map(keys.map((key) => [key.technology, sha256Hex(fromBase64Url(key.bytes))]));
+  return { smime: digests.get('smime') ?? null, openPgp: digests.get('openpgp') ?? null };
+}
+
+interface PublishOptions {
+  readonly newSigningKey?: boolean;
+}
+
 /** Without keys, this is a withdrawal. Does nothing if the statement would not change. */
 async function recordStatement(
   deps: ServiceDeps,
   domain: string,
   findKeys: () => Promise<readonly DomainKey[]>,
-  newSigningKey: boolean,
   actor: Actor,
+  { newSigningKey = false }: PublishOptions = {},
 ): Promise<void> {
   const current = deps.models.domainPublications.getState(domain);
   const keys = await findKeys();
-  const computeDigests = (domainKeys: readonly DomainKey[]) => {
-    const digests = new Map(domainKeys.map((key) => [key.technology, sha256Hex(fromBase64Url(key.bytes))]));
-    return { smime: digests.get('smime') ?? null, openPgp: digests.get('openpgp') ?? null };
-  };
   if (current && !newSigningKey && isDeepStrictEqual(computeDigests(keys), computeDigests(current.keys)))
     return;
   const newSigners = !current || newSigningKey ? [await createSigner(deps, domain, actor)] : [];
@@ -107,11 +112,11 @@ async function recordStatement(
   await perform(deps, domainPublicationDecider, domainPublicationStream(domain), command, actor);
 }
 
-export const publishKeys = (deps: PublishDeps, domain: string, newSigningKey: boolean, actor: Actor) =>
-  recordStatement(deps, domain, () => ensureKeys(deps, domain, actor), newSigningKey, actor);
+export const publishKeys = (deps: PublishDeps, domain: string, actor: Actor, options?: PublishOptions) =>
+  recordStatement(deps, domain, () => ensureKeys(deps, domain, actor), actor, options);
 
 export const withdrawKeys = (deps: ServiceDeps, domain: string, actor: Actor) =>
-  recordStatement(deps, domain, async () => [], false, actor);
+  recordStatement(deps, domain, async () => [], actor);
 
 /** Publishes renewed keys, replaces revoked ones, and withdraws the keys of a domain that is no longer ours. */
 export function createPublicationUpdater(
@@ -143,9 +148,9 @@ export function createPublicationUpdater(
       const isInternal = models.users.findDomain(domainKeysAddress(domain)) !== null;
       const reason = isInternal ? 'the domain keys have changed' : 'the mail domain was removed';
       const actor = { requestId: randomUUID(), actor: `node/${settings.node}`, reason, atMs };
-      await (isInternal ? publishKeys(deps, domain, false, actor) : withdrawKeys(deps, domain, actor)).catch(
-        ({ message }: Error) =>
-          log.warn({ domain, error: message }, 'cannot update the domain key statement'),
+      const update = isInternal ? publishKeys(deps, domain, actor) : withdrawKeys(deps, domain, actor);
+      await update.catch(({ message }: Error) =>
+        log.warn({ domain, error: message }, 'cannot update the domain key statement'),
       );
     }
   };

@@ -97,7 +97,9 @@ function selectJudgedKeys(models: ReadModels, judged: JudgedKeys, terms: readonl
     !key.facts.wrappable &&
     judged.useOf(key) === 'old' &&
     !requestedKeyIds.includes(key.facts.keyId);
-  return judged.keys.filter((item) => selected.has(item.key) || (wantsReplaced && isReplaced(item)));
+  return judged.keys.filter(
+    (judgedKey) => selected.has(judgedKey.key) || (wantsReplaced && isReplaced(judgedKey)),
+  );
 }
 
 const toIds = (keys: readonly JudgedKey[]): string[] => keys.map(({ key }) => key.facts.keyId);

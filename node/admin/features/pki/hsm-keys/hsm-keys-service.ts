@@ -75,7 +75,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       return {
         residence: await readKeyStoragePolicy(deps),
         hasHsm,
-        keys: judged.keys.map((item) => toRow(item, keysWithCopy.has(item.key))),
+        keys: judged.keys.map((judgedKey) => toRow(judgedKey, keysWithCopy.has(judgedKey.key))),
         accepted: models.keyRisks.accepted,
         use: usage && { ...usage, asked: requests ?? [] },
       };

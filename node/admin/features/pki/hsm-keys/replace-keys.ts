@@ -7,9 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Message } from '#domain/kernel/text/message.ts';
 import type { KeyDetails, KeyUsage } from '#domain/pki/keys/key-record.ts';
-import { KEY_NOT_IN_HSM_MESSAGE, parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { DkimRecord } from '#node/admin/features/mail/dkim/dkim-service.ts';
-import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import {
   errorNote,
   joinNotes,
@@ -19,11 +17,11 @@ import {
 } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { createKeyUseLookup } from '#node/admin/features/pki/key-availability/key-use.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
 import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { errorCode, isUnavailable } from '#node/storage/ledger/execute.ts';
 import { ownerName } from '#projections/own-keys.ts';
 import { requireKey } from './key-selection.ts';
+import { type ReleaseDeps, releaseMessages } from './release-messages.ts';
 import { planReplacement, type Replacement } from './replacement-plan.ts';
 import { performStep, type StepDeps } from './replacement-steps.ts';
 
@@ -56,17 +54,7 @@ export interface ReplacedKeys {
   readonly isStopped: boolean;
 }
 
-/** The messages that were quarantined because a key was lost. */
-export interface ReleasedMessages {
-  /** The number that went back through the rules. */
-  readonly released: number;
-  /** False if a release failed or needs approval, or a gateway did not respond. */
-  readonly isComplete: boolean;
-}
-
-export interface ReplaceKeysDeps extends StepDeps {
-  readonly queue: Pick<QueueService, 'listQuarantinedEverywhere' | 'actOnMany'>;
-}
+export interface ReplaceKeysDeps extends StepDeps, ReleaseDeps {}
 
 export function keyReplacementService(deps: ReplaceKeysDeps) {
   return {
@@ -100,11 +88,8 @@ async function replaceKeys(deps: StepDeps, keyIds: readonly string[], actor: Act
   const requested = keyIds.map((keyId) => requireKey(deps.models, keyId).facts);
   const rows = new Map<string, KeyReplacementRow>();
   // Each round changes what the next must do: a new root brings new CAs, and a failure blocks what depends on it.
-  for (
-    let remainingIds = keyIds;
-    remainingIds.length > 0;
-    remainingIds = remainingIds.filter((keyId) => !rows.has(keyId))
-  ) {
+  let remainingIds = keyIds;
+  while (remainingIds.length > 0) {
     const planned = (await planReplacement(deps, remainingIds)).filter(({ facts }) =>
       remainingIds.includes(facts.keyId),
     );
@@ -112,6 +97,7 @@ async function replaceKeys(deps: StepDeps, keyIds: readonly string[], actor: Act
     const results = await Promise.all(chooseRound(planned).map((group) => replaceGroup(deps, group, actor)));
     for (const row of results.flatMap((result) => result.rows)) rows.set(row.keyId, row);
     if (results.some(({ isStopped }) => isStopped)) return { rows: [...rows.values()], isStopped: true };
+    remainingIds = remainingIds.filter((keyId) => !rows.has(keyId));
   }
   const toResult = (facts: KeyDetails) => rows.get(facts.keyId) ?? toRow(facts, 'unneeded', NO_NOTE);
   return { rows: requested.map(toResult), isStopped: false };
@@ -154,33 +140,4 @@ async function replaceGroup(deps: StepDeps, group: Group, actor: Actor): Promise
     const rows = group.map(({ facts }) => toRow(facts, 'failed', errorNote(error as Error)));
     return { rows, isStopped: isUnavailable(error) || errorCode(error) === 'not-writable' };
   }
-}
-
-/** Messages that still need a lost key, such as those that are encrypted to one, return to the quarantine by themselves. */
-async function releaseMessages({ queue, models }: ReplaceKeysDeps, actor: Actor): Promise<ReleasedMessages> {
-  const filters = {
-    search: KEY_NOT_IN_HSM_MESSAGE,
-    kind: null,
-    rule: '',
-    sender: '',
-    recipient: '',
-    beforeMs: null,
-  };
-  const ids: string[] = [];
-  let isComplete = true;
-  let after: string | null = null;
-  do {
-    const page = await queue.listQuarantinedEverywhere({ ...filters, after, limit: PAGE_ROWS_MAX });
-    const waiting = page.rows.filter(
-      ({ rule, reason }) => rule === null && parseQuarantineReason(reason) === 'hsm-key-lost',
-    );
-    ids.push(...waiting.map(({ holdId }) => holdId));
-    isComplete &&= page.silent.length + page.partial.length === 0;
-    after = page.next;
-  } while (after !== null);
-  if (models.approvals.isRequiredFor('release-held-mail'))
-    return { released: 0, isComplete: isComplete && ids.length === 0 };
-  const results = await queue.actOnMany({ location: 'quarantine', action: 'release', ids }, actor);
-  const released = results.filter(({ problem }) => problem === null).length;
-  return { released, isComplete: isComplete && released === ids.length };
 }

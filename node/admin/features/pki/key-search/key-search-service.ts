@@ -44,7 +44,11 @@ export interface KeySearchState {
 const KEYS_MAX = 50; // Per server; an operator reviews them.
 const KNOWN_KEYS_MAX = 5; // Each costs a request.
 
-export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort }) {
+interface KeySearchDeps extends ServiceDeps {
+  readonly fetch: FetchPort;
+}
+
+export function keySearchService(deps: KeySearchDeps) {
   const { models, keys, settings } = deps;
   const currentSearch = () => models.keySearch.search;
 
@@ -61,42 +65,6 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     if (existing?.kind === 'ldap' && existing.server === server && existing.user)
       return existing.user.password;
     throw new AdminRefusal('malformed', 'certificates.keyServerPasswordMissing', { server: name });
-  }
-
-  /** Key servers hide revoked keys from lookups by address, so the known keys are also looked up by fingerprint. */
-  async function searchSource(source: KeySource, address: string): Promise<SourceFindings> {
-    const byAddress = await queryKeys(source, address);
-    const foundKeys = [...byAddress.keys];
-    let { problem } = byAddress;
-    const knownKeys = isKeyServer(source) ? models.partnerKeys.listByAddress(address) : [];
-    for (const { fingerprint } of knownKeys.slice(-KNOWN_KEYS_MAX)) {
-      if (problem !== '' || foundKeys.some(({ entry }) => entry.about?.fingerprint === fingerprint)) continue;
-      const byFingerprint = await queryKeys(source, address, fingerprint);
-      problem = byFingerprint.problem;
-      foundKeys.push(...byFingerprint.keys.filter(({ entry }) => entry.about?.fingerprint === fingerprint));
-    }
-    return { source: source.name, problem, keys: foundKeys };
-  }
-
-  async function queryKeys(
-    source: KeySource,
-    address: string,
-    fingerprint?: string,
-  ): Promise<SourceFindings> {
-    const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: currentSearch().waitMs };
-    const response = await querySource(source, keys, options).catch(throwRefusal);
-    if (response.kind !== 'success') return { source: source.name, problem: response.reason, keys: [] };
-    const foundKeys: FoundKey[] = [];
-    for (const bytes of splitFiles(response.found).slice(0, KEYS_MAX)) {
-      const request = { fileName: source.name, bytes, password: '' };
-      const report = await previewFile(deps, request, Date.now()).catch((error: Error) => {
-        if (error instanceof AdminRefusal && error.code === 'malformed') return { entries: [] };
-        throw error;
-      });
-      const [entry] = report.entries;
-      if (entry) foundKeys.push({ entry, base64: Buffer.from(bytes).toString('base64') });
-    }
-    return { source: source.name, problem: response.incompleteReason ?? '', keys: foundKeys };
   }
 
   return {
@@ -118,9 +86,50 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     async find({ address: input }: { address: string }): Promise<readonly SourceFindings[]> {
       const address = parseAddressInput(input);
       const sources = selectKeySources(currentSearch(), address, ['smime', 'openpgp']);
-      return Promise.all(sources.map((source) => searchSource(source, address)));
+      return Promise.all(sources.map((source) => searchSource(deps, source, address)));
     },
   };
+}
+
+/** Key servers hide revoked keys from lookups by address, so the known keys are also looked up by fingerprint. */
+async function searchSource(
+  deps: KeySearchDeps,
+  source: KeySource,
+  address: string,
+): Promise<SourceFindings> {
+  const byAddress = await queryKeys(deps, source, address);
+  const foundKeys = [...byAddress.keys];
+  let { problem } = byAddress;
+  const knownKeys = isKeyServer(source) ? deps.models.partnerKeys.listByAddress(address) : [];
+  for (const { fingerprint } of knownKeys.slice(-KNOWN_KEYS_MAX)) {
+    if (problem !== '' || foundKeys.some(({ entry }) => entry.about?.fingerprint === fingerprint)) continue;
+    const byFingerprint = await queryKeys(deps, source, address, fingerprint);
+    problem = byFingerprint.problem;
+    foundKeys.push(...byFingerprint.keys.filter(({ entry }) => entry.about?.fingerprint === fingerprint));
+  }
+  return { source: source.name, problem, keys: foundKeys };
+}
+
+async function queryKeys(
+  deps: KeySearchDeps,
+  source: KeySource,
+  address: string,
+  fingerprint?: string,
+): Promise<SourceFindings> {
+  const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: deps.models.keySearch.search.waitMs };
+  const response = await querySource(source, deps.keys, options).catch(throwRefusal);
+  if (response.kind !== 'success') return { source: source.name, problem: response.reason, keys: [] };
+  const foundKeys: FoundKey[] = [];
+  for (const bytes of splitFiles(response.found).slice(0, KEYS_MAX)) {
+    const request = { fileName: source.name, bytes, password: '' };
+    const report = await previewFile(deps, request, Date.now()).catch((error: Error) => {
+      if (error instanceof AdminRefusal && error.code === 'malformed') return { entries: [] };
+      throw error;
+    });
+    const [entry] = report.entries;
+    if (entry) foundKeys.push({ entry, base64: Buffer.from(bytes).toString('base64') });
+  }
+  return { source: source.name, problem: response.incompleteReason ?? '', keys: foundKeys };
 }
 
 /** Splits the results into one file per certificate, key and revocation, omitting unreadable ones. */

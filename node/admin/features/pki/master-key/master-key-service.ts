@@ -74,11 +74,6 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
       ]);
       const state = foldStream(keyStoreDecider, stored);
       const moveEvent = stored.findLast(({ kind }) => kind === 'ClusterKeyMoveBegun');
-      const gatewayName = (node: string): string =>
-        gateways.find((gateway) => gateway.node === node)?.name ?? node;
-      const findToken = (node: string) => state.tokens.find((token) => token.node === node);
-      const nodes = gateways.map(({ node }) => node);
-      const missing = findUnmetTokenPrerequisites(state, nodes);
       return {
         home: state.home,
         move: state.move && {
@@ -90,38 +85,51 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
           progress: pastView ? null : await keys.rotationProgress({}).catch(() => null),
           problem: pastView ? '' : await keys.masterKeyProblem({}).catch(() => ''),
         },
-        gateways: gateways.map(({ node, name }) => {
-          const reported = findToken(node);
-          return {
-            node,
-            name,
-            token: reported?.token ?? null,
-            sha256: reported ? wrappingKeyFingerprint(reported) : null,
-          };
-        }),
-        surplus: findStaleTokenTrust(state, nodes).map((trust) => ({
-          gateway: gatewayName(trust.node),
-          sha256: wrappingKeyFingerprint(trust.peer),
-        })),
-        missing: missing.map((prerequisite) => ({
-          gateway: gatewayName(prerequisite.node),
-          ...(prerequisite.missing === 'mechanism' && {
-            lacks: prerequisite.mechanism,
-            givesKeyAway: isProtectionAttribute(prerequisite.mechanism),
-          }),
-          trust:
-            prerequisite.missing === 'trust'
-              ? {
-                  gateway: gatewayName(prerequisite.peer),
-                  key: findToken(prerequisite.peer)?.wrappingKey ?? '',
-                }
-              : null,
-        })),
+        ...describeTokens(state, gateways),
       };
     },
     async move({ to }: { to: KeyStoreKind }, actor: Actor) {
       const gateways = (await listKeyHoldingGateways(deps)).map(({ node }) => node);
       await perform(deps, keyStoreDecider, KEY_STORE_STREAM, { type: 'BeginKeyMove', to, gateways }, actor);
     },
+  };
+}
+
+function describeTokens(
+  state: typeof keyStoreDecider.initialState,
+  gateways: readonly { readonly node: string; readonly name: string }[],
+): Pick<MasterKeyStatus, 'gateways' | 'surplus' | 'missing'> {
+  const gatewayName = (node: string): string =>
+    gateways.find((gateway) => gateway.node === node)?.name ?? node;
+  const findToken = (node: string) => state.tokens.find((token) => token.node === node);
+  const nodes = gateways.map(({ node }) => node);
+  return {
+    gateways: gateways.map(({ node, name }) => {
+      const reported = findToken(node);
+      return {
+        node,
+        name,
+        token: reported?.token ?? null,
+        sha256: reported ? wrappingKeyFingerprint(reported) : null,
+      };
+    }),
+    surplus: findStaleTokenTrust(state, nodes).map((trust) => ({
+      gateway: gatewayName(trust.node),
+      sha256: wrappingKeyFingerprint(trust.peer),
+    })),
+    missing: findUnmetTokenPrerequisites(state, nodes).map((prerequisite) => ({
+      gateway: gatewayName(prerequisite.node),
+      ...(prerequisite.missing === 'mechanism' && {
+        lacks: prerequisite.mechanism,
+        givesKeyAway: isProtectionAttribute(prerequisite.mechanism),
+      }),
+      trust:
+        prerequisite.missing === 'trust'
+          ? {
+              gateway: gatewayName(prerequisite.peer),
+              key: findToken(prerequisite.peer)?.wrappingKey ?? '',
+            }
+          : null,
+    })),
   };
 }

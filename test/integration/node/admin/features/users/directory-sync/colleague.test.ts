@@ -12,7 +12,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { directorySchema } from '#domain/users/directories.ts';
-import { exportMany } from '#node/admin/features/pki/certificates/certificate-export.ts';
+import { exportMany } from '#node/admin/features/pki/certificates/bulk-export.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
