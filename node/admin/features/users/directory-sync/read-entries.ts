@@ -6,6 +6,7 @@ import type { DirectorySettings } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { sample } from '#node/admin/features/users/directory/directory-types.ts';
 import {
+  parenthesise,
   type ServerRequest,
   searchCertificates,
   searchServer,
@@ -85,7 +86,7 @@ async function readFromCloud(
   }
   if (contents.users.every(({ state }) => state === 'external'))
     return { kind: 'failed', detail: 'no users match' };
-  const { people: users, groups, duplicateNames } = toDirectoryEntries(contents);
+  const { users, groups, duplicateNames } = toDirectoryEntries(contents);
   const { hiddenGroups, unknownMailboxes } = contents;
   const unknownAddresses = unknownMailboxes.map(({ addresses }) => addresses[0]!);
   return {
@@ -109,9 +110,6 @@ async function readFromCloud(
 type ServerAccess = Omit<ServerRequest, 'what' | 'filter'>;
 
 const DYNAMIC_GROUPS = '(|(objectClass=groupOfURLs)(objectClass=msExchDynamicDistributionList))';
-
-/** Wraps a filter in parentheses, unless it has them or is empty. */
-const parenthesise = (filter: string): string => filter.replace(/^(?!\().+/, '($&)');
 
 async function readFromLdap(
   ports: DirectoryReadPorts,

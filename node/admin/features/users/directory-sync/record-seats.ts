@@ -46,6 +46,37 @@ function sortByDependency(changes: readonly SeatChange[]): SeatChange[] {
   return [...sorted];
 }
 
+/** Collects the events of one change, numbered from `firstIndex`. */
+class Drafts {
+  readonly events: NewEvent[] = [];
+  readonly #meta: CommandMeta;
+  readonly #firstIndex: number;
+
+  constructor(meta: CommandMeta, firstIndex: number) {
+    this.#meta = meta;
+    this.#firstIndex = firstIndex;
+  }
+
+  decide<C, E extends { readonly type: string }, S, R extends string>(
+    decider: Decider<C, E, S, R>,
+    stream: string,
+    initialState: S,
+    commands: readonly C[],
+  ): void {
+    let state = initialState;
+    for (const command of commands) {
+      const decision = decider.decide(command, state);
+      if (decision.kind === 'refused') continue; // A concurrent change; the next sync will see it.
+      for (const event of decision.events) {
+        this.events.push(
+          toNewEvent(decider, stream, event, this.#meta, this.#firstIndex + this.events.length),
+        );
+        state = decider.evolve(state, event);
+      }
+    }
+  }
+}
+
 function buildDrafts(
   models: ReadModels,
   directory: string,
@@ -53,64 +84,58 @@ function buildDrafts(
   meta: CommandMeta,
   firstIndex: number,
 ): NewEvent[] {
-  const { users } = models;
   const at = meta.atMs;
-  const drafts: NewEvent[] = [];
-  const decide = <C, E extends { readonly type: string }, S, R extends string>(
-    decider: Decider<C, E, S, R>,
-    stream: string,
-    state: S,
-    ...commands: readonly C[]
-  ): void => {
-    for (const command of commands) {
-      const decision = decider.decide(command, state);
-      if (decision.kind === 'refused') continue; // A concurrent change; the next sync will see it.
-      for (const event of decision.events) {
-        drafts.push(toNewEvent(decider, stream, event, meta, firstIndex + drafts.length));
-        state = decider.evolve(state, event);
-      }
-    }
-  };
-  const decideForUser = (address: string, ...commands: readonly UserCommand[]): void =>
-    decide(userDecider, userStream(address), users.getState(addressKey(address)), ...commands);
+  const drafts = new Drafts(meta, firstIndex);
+  for (const [address, commands] of listUserCommands(models, directory, change, at))
+    drafts.decide(userDecider, userStream(address), models.users.getState(addressKey(address)), commands);
+  if (change.kind === 'rename') {
+    const target = addressKey(change.address);
+    const commands = listInheritedKeys(models, change.before).map((key) => assignKeyCommand(target, key, at));
+    drafts.decide(
+      keyAssignmentDecider,
+      keyAssignmentStream(target),
+      models.keyAssignments.get(target),
+      commands,
+    );
+  }
+  return drafts.events;
+}
+
+/** The commands for each address that the change affects, in order. */
+function* listUserCommands(
+  { users }: ReadModels,
+  directory: string,
+  change: SeatChange,
+  at: Instant,
+): Generator<[address: string, commands: UserCommand[]]> {
   const { address } = change;
+  const retire: UserCommand = { type: 'RetireUser', directory, now: null, at };
   if (change.kind === 'retire') {
-    decideForUser(address, { type: 'RetireUser', directory, now: null, at });
-    return drafts;
+    yield [address, [retire]];
+    return;
   }
   const { id, name } = change.account;
   const link = { directory, id };
   const language = users.findDomain(address)?.settings.language ?? 'en';
+  const enrol: UserCommand[] = [
+    { type: 'EnrolPerson', address: addressKey(address), name, language, link, at },
+    { type: 'LinkUser', link, at },
+  ];
+  if (name !== '') enrol.push({ type: 'UpdateUser', name, language, at });
+  if (change.kind !== 'rename') {
+    yield [address, enrol];
+    return;
+  }
   const linkedAccountId = (userAddress: string): string | null => {
     const state = users.getState(addressKey(userAddress));
     return state.status === 'enrolled' && state.link?.directory === directory ? state.link.id : null;
   };
   // A user renamed to this address is not its previous holder, and must not inherit that holder's keys.
-  const isHeldByOther = change.kind === 'rename' && ![null, id].includes(linkedAccountId(address));
-  if (change.kind !== 'rename' || !change.isManagedElsewhere)
-    decideForUser(
-      address,
-      ...(isHeldByOther ? [{ type: 'RetireUser', directory, now: null, at } as const] : []),
-      { type: 'EnrolPerson', address: addressKey(address), name, language, link, at },
-      { type: 'LinkUser', link, at },
-      ...(name === '' ? [] : [{ type: 'UpdateUser', name, language, at } as const]),
-    );
-  if (change.kind === 'rename') {
-    // Someone else may have the address by now.
-    if (linkedAccountId(change.before) === id)
-      decideForUser(change.before, { type: 'RetireUser', directory, now: addressKey(address), at });
-    const target = addressKey(address);
-    const assignCommands = listInheritedKeys(models, change.before).map((key) =>
-      assignKeyCommand(target, key, at),
-    );
-    decide(
-      keyAssignmentDecider,
-      keyAssignmentStream(target),
-      models.keyAssignments.get(target),
-      ...assignCommands,
-    );
-  }
-  return drafts;
+  const isHeldByOther = ![null, id].includes(linkedAccountId(address));
+  if (!change.isManagedElsewhere) yield [address, isHeldByOther ? [retire, ...enrol] : enrol];
+  // Someone else may have the previous address by now.
+  if (linkedAccountId(change.before) === id)
+    yield [change.before, [{ type: 'RetireUser', directory, now: addressKey(address), at }]];
 }
 
 const assignKeyCommand = (target: string, key: string, at: Instant) =>

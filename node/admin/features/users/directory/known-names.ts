@@ -1,7 +1,14 @@
 /** Resolves the members of a group list. Each kind of name is matched only against names of the same kind. Pure. */
 
 import { accountKey, displayNameKey, distinguishedNameKey } from '#domain/users/aliases.ts';
-import { commonName, isDistinguishedName } from '#domain/users/cell-values.ts';
+import {
+  commonName,
+  isDirectoryName,
+  isDistinguishedName,
+  parseCellAddresses,
+  parseCellNames,
+  toSingleLine,
+} from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { parseForeignSid } from '#node/platform/fetch/security-id.ts';
 
@@ -31,7 +38,7 @@ export interface ResolvedMembers {
   readonly isUnknown?: true;
 }
 
-export const unknownMember = (name: string): ResolvedMembers => ({
+const unknownMember = (name: string): ResolvedMembers => ({
   members: [],
   problem: `no user is known as ${name}; import the user list first`,
   isUnknown: true,
@@ -119,4 +126,45 @@ export function findByName(
       problem: `${name} is both a group and a user; the group is used: identify a user by email address`,
     }),
   };
+}
+
+export const resolveAccounts = (cell: string, knownNames: KnownNames): ResolvedMembers[] =>
+  parseCellNames(cell).map((uid) => findByAccount(accountKey(uid), knownNames) ?? unknownMember(uid));
+
+export function resolveMembers(
+  cell: string,
+  listGroups: ListGroups,
+  knownNames: KnownNames,
+): ResolvedMembers[] {
+  const resolved: ResolvedMembers[] = [];
+  // A line that is a known DN is not split, whatever separators it contains.
+  const rest = cell.split('\n').map((line) => {
+    const exactMatch = line.includes('=') ? findByDn(toSingleLine(line), listGroups, knownNames) : null;
+    if (exactMatch) resolved.push(exactMatch);
+    return exactMatch ? '' : line;
+  });
+  return [
+    ...resolved,
+    ...parseCellNames(rest.join('\n')).flatMap((name) => resolveMember(name, listGroups, knownNames)),
+  ];
+}
+
+function resolveMember(
+  name: string,
+  listGroups: ListGroups,
+  knownNames: KnownNames,
+): ResolvedMembers | ResolvedMembers[] {
+  if (/^uid=[^,]*$/i.test(name))
+    return findByAccount(accountKey(name.slice('uid='.length)), knownNames) ?? unknownMember(name);
+  if (isDirectoryName(name))
+    return (
+      findByDn(name, listGroups, knownNames) ??
+      findGroupByName(name, listGroups, knownNames) ??
+      unknownMember(commonName(name))
+    );
+  if (!name.includes('@')) return findByName(name, listGroups, knownNames) ?? unknownMember(name);
+  const group = listGroups.byName.get(entryKey(name));
+  if (group !== undefined) return { members: [group] };
+  const { addresses, invalid } = parseCellAddresses(name);
+  return [{ members: addresses }, ...invalid.map(unknownMember)];
 }

@@ -1,7 +1,7 @@
 /** Reads a group list. Each row has a group and one or more members, which may themselves be groups. */
 
 import { memoised } from '#domain/kernel/memoised.ts';
-import { accountKey, distinguishedNameKey, groupAddressKey } from '#domain/users/aliases.ts';
+import { distinguishedNameKey, groupAddressKey } from '#domain/users/aliases.ts';
 import {
   commonName,
   isDirectoryName,
@@ -13,16 +13,7 @@ import {
 import { entryKey } from '#domain/users/list-entry.ts';
 import { isDnHeader } from './column-headers.ts';
 import { createGroupNames } from './group-names.ts';
-import {
-  findByAccount,
-  findByDn,
-  findByName,
-  findGroupByName,
-  type KnownNames,
-  type ListGroups,
-  type ResolvedMembers,
-  unknownMember,
-} from './known-names.ts';
+import { type KnownNames, type ListGroups, resolveAccounts, resolveMembers } from './known-names.ts';
 import { type ParsedEntries, type ParsedRow, type Passes, ROWS_MAX } from './read-users.ts';
 import { hasRole, type LineProblem, type Row, type TableLayout } from './table-layout.ts';
 
@@ -49,57 +40,101 @@ export function* readGroups(
       ? row.cells('address', 'aliases').flatMap(({ text }) => parseCellAddresses(text).addresses)
       : [];
   const listGroups = yield* indexGroups(shouldInclude, getAddresses);
-  const rows: ParsedRow[] = [];
-  const problems: LineProblem[] = [];
-  const names = createGroupNames();
-  const groupAddressAliases = new Map<string, string[]>();
-  const memberships = new Map<string, { name: string; groups: string[] }>();
-  const addMembership = (name: string, group: string): void => {
-    const { groups } = memoised(memberships, entryKey(name), () => ({ name, groups: [group] }));
-    if (!groups.includes(group)) groups.push(group);
+  const memberRole = hasMembers ? 'members' : 'address';
+  const collector = new MembershipCollector({
+    listGroups,
+    knownNames,
+    memberRole,
+    getAddresses,
+    ignoresUnknownMembers,
+  });
+  yield (row) => {
+    if (shouldInclude(row)) collector.add(row);
   };
-  const addMembers = (row: Row, group: string): void => {
+  return collector.finish();
+}
+
+interface GroupTable {
+  readonly listGroups: ListGroups;
+  readonly knownNames: KnownNames;
+  /** The role of the columns that name the members. */
+  readonly memberRole: 'members' | 'address';
+  /** The addresses of the row's group. */
+  readonly getAddresses: (row: Row) => string[];
+  readonly ignoresUnknownMembers: boolean;
+}
+
+/** Turns rows of groups into one entry for each member. */
+class MembershipCollector {
+  readonly #table: GroupTable;
+  readonly #rows: ParsedRow[] = [];
+  readonly #problems: LineProblem[] = [];
+  readonly #names = createGroupNames();
+  readonly #groupAddressAliases = new Map<string, string[]>();
+  readonly #memberships = new Map<string, { name: string; groups: string[] }>();
+
+  constructor(table: GroupTable) {
+    this.#table = table;
+  }
+
+  add(row: Row): void {
     const { line } = row;
-    for (const { title, key, text } of row.cells(hasMembers ? 'members' : 'address')) {
+    const groupName = readGroupName(row);
+    if (groupName === null) {
+      this.#problems.push({ line, message: 'names no group' });
+      this.#rows.push({ line, kind: 'unreadable', address: '', name: '' });
+      return;
+    }
+    const group = this.#names.canonicalName(groupName);
+    const problemsBefore = this.#problems.length;
+    for (const address of this.#table
+      .getAddresses(row)
+      .filter((candidate) => candidate !== entryKey(group))) {
+      this.#addMembership(address, group);
+      this.#groupAddressAliases.set(address, [groupAddressKey(group)]);
+    }
+    for (const { text } of row.cells('groups'))
+      for (const parent of this.#names.parseCell(text, line)) this.#addMembership(group, parent);
+    this.#addMembers(row, group);
+    if (this.#rows.length < ROWS_MAX || this.#problems.length > problemsBefore)
+      this.#rows.push({ line, kind: 'group', address: group, name: '' });
+  }
+
+  finish(): ParsedEntries {
+    const entries = [...this.#memberships.values()].map(({ name, groups }) => {
+      const aliases = this.#groupAddressAliases.get(name) ?? NO_ALIASES;
+      return { name, also: aliases, attributes: NO_ATTRIBUTES, groups };
+    });
+    return {
+      entries,
+      rows: this.#rows,
+      problems: [...this.#problems, ...this.#names.problems],
+      withoutAddress: 0,
+    };
+  }
+
+  #addMembers(row: Row, group: string): void {
+    const { listGroups, knownNames, memberRole, ignoresUnknownMembers } = this.#table;
+    const { line } = row;
+    for (const { title, key, text } of row.cells(memberRole)) {
       if (/;range=\d+-\d+$/i.test(title))
-        problems.push({ line, message: `contains only some of the members of ${group} (${title})` });
+        this.#problems.push({ line, message: `contains only some of the members of ${group} (${title})` });
       const resolved =
         key === 'memberuid'
           ? resolveAccounts(text, knownNames)
           : resolveMembers(text, listGroups, knownNames);
       for (const { members, problem, isUnknown } of resolved) {
-        for (const member of members) addMembership(member, group);
+        for (const member of members) this.#addMembership(member, group);
         if (problem !== undefined && !(isUnknown && ignoresUnknownMembers))
-          problems.push({ line, message: problem });
+          this.#problems.push({ line, message: problem });
       }
     }
-  };
-  yield (row) => {
-    if (!shouldInclude(row)) return;
-    const { line } = row;
-    const groupName = readGroupName(row);
-    if (groupName === null) {
-      problems.push({ line, message: 'names no group' });
-      rows.push({ line, kind: 'unreadable', address: '', name: '' });
-      return;
-    }
-    const group = names.canonicalName(groupName);
-    const problemsBefore = problems.length;
-    for (const address of getAddresses(row).filter((candidate) => candidate !== entryKey(group))) {
-      addMembership(address, group);
-      groupAddressAliases.set(address, [groupAddressKey(group)]);
-    }
-    for (const { text } of row.cells('groups'))
-      for (const parent of names.parseCell(text, line)) addMembership(group, parent);
-    addMembers(row, group);
-    if (rows.length < ROWS_MAX || problems.length > problemsBefore)
-      rows.push({ line, kind: 'group', address: group, name: '' });
-  };
-  // `also` holds an entry's aliases.
-  const entries = [...memberships.values()].map(({ name, groups }) => {
-    return { name, also: groupAddressAliases.get(name) ?? NO_ALIASES, attributes: NO_ATTRIBUTES, groups };
-  });
-  return { entries, rows, problems: [...problems, ...names.problems], withoutAddress: 0 };
+  }
+
+  #addMembership(name: string, group: string): void {
+    const { groups } = memoised(this.#memberships, entryKey(name), () => ({ name, groups: [group] }));
+    if (!groups.includes(group)) groups.push(group);
+  }
 }
 
 function* indexGroups(
@@ -144,44 +179,6 @@ function readGroupName(row: Row): string | null {
   const [preferredName = row.cells('name')[0]?.text] = texts;
   if (preferredName === undefined) return null;
   // A renamed group may keep its old `cn` alongside the new one. The DN has the current one.
-  return commonName(
-    toSingleLine((preferredName.includes('\n') && texts.find(isDistinguishedName)) || preferredName),
-  );
-}
-
-const resolveAccounts = (cell: string, knownNames: KnownNames): ResolvedMembers[] =>
-  parseCellNames(cell).map((uid) => findByAccount(accountKey(uid), knownNames) ?? unknownMember(uid));
-
-function resolveMembers(cell: string, listGroups: ListGroups, knownNames: KnownNames): ResolvedMembers[] {
-  const resolved: ResolvedMembers[] = [];
-  // A line that is a known DN is not split, whatever separators it contains.
-  const rest = cell.split('\n').map((line) => {
-    const exactMatch = line.includes('=') ? findByDn(toSingleLine(line), listGroups, knownNames) : null;
-    if (exactMatch) resolved.push(exactMatch);
-    return exactMatch ? '' : line;
-  });
-  return [
-    ...resolved,
-    ...parseCellNames(rest.join('\n')).flatMap((name) => resolveMember(name, listGroups, knownNames)),
-  ];
-}
-
-function resolveMember(
-  name: string,
-  listGroups: ListGroups,
-  knownNames: KnownNames,
-): ResolvedMembers | ResolvedMembers[] {
-  if (/^uid=[^,]*$/i.test(name))
-    return findByAccount(accountKey(name.slice('uid='.length)), knownNames) ?? unknownMember(name);
-  if (isDirectoryName(name))
-    return (
-      findByDn(name, listGroups, knownNames) ??
-      findGroupByName(name, listGroups, knownNames) ??
-      unknownMember(commonName(name))
-    );
-  if (!name.includes('@')) return findByName(name, listGroups, knownNames) ?? unknownMember(name);
-  const group = listGroups.byName.get(entryKey(name));
-  if (group !== undefined) return { members: [group] };
-  const { addresses, invalid } = parseCellAddresses(name);
-  return [{ members: addresses }, ...invalid.map(unknownMember)];
+  const dn = preferredName.includes('\n') ? texts.find(isDistinguishedName) : undefined;
+  return commonName(toSingleLine(dn || preferredName));
 }

@@ -94,7 +94,7 @@ export const toDirectoryServer = ({
 /** `extraAttributes` lists attributes that are read but are not columns of the file. */
 export async function searchServer(
   fetch: Pick<FetchPort, 'searchDirectory'>,
-  request: ServerRequest & { /** Limits the number of entries. */ readonly entriesMax?: number },
+  request: ServerRequest & { readonly entriesMax?: number },
   extraAttributes: readonly string[] = [],
 ): Promise<DirectoryResult> {
   const { what, columns, entriesMax, follow } = request;
@@ -126,6 +126,9 @@ export async function searchServer(
   return resolved.kind === 'ok' ? { ...result, entries: resolved.entries } : resolved;
 }
 
+/** Wraps a filter in parentheses, unless it has them or is empty. */
+export const parenthesise = (filter: string): string => filter.replace(/^(?!\().+/, '($&)');
+
 const FIRST_CHARACTERS = [...'abcdefghijklmnopqrstuvwxyz0123456789'];
 
 /**
@@ -140,8 +143,7 @@ export async function searchCertificates(
   const common = { ...toDirectoryServer(request), follow: request.follow, entriesMax: ENTRIES_MAX };
   const base = await resolveSearchBase(request.base, common, fetch);
   if (typeof base !== 'string') return base;
-  const userFilter = request.filter.replace(/^(?!\().+/, '($&)'); // Adds missing parentheses.
-
+  const userFilter = parenthesise(request.filter);
   const search = (filterTerm: string): Promise<DirectoryResult> =>
     fetch.searchDirectory({
       ...common,

@@ -81,21 +81,11 @@ export function detectLayout(head: readonly TableRow[], choices: ColumnChoices, 
   const knownHeader = findHeader(rows, choices.columns, mapping);
   const firstData = rows.find(({ cells }) => cells.some(hasAddress));
   const addressColumn = firstData?.cells.findIndex(hasAddress) ?? -1;
-  const isHeaderLike = (row: TableRow): boolean =>
-    firstData !== undefined &&
-    row.line < firstData.line &&
-    countFilled(row) >= countFilled(firstData) &&
-    Boolean(row.cells[addressColumn]?.trim());
-  const header = knownHeader ?? rows.find(isHeaderLike);
+  const header = knownHeader ?? (firstData && guessHeader(rows, firstData, addressColumn));
   const titles =
     header?.cells ?? Array<string>(Math.max(0, ...rows.map(({ cells }) => cells.length))).fill('');
   const columns = parseColumns(titles, choices.columns, mapping);
-  const unmatchedMapping = mapping.find(([name]) => !columns.some((column) => isNamed(column, name)));
-  if (unmatchedMapping)
-    throw new AdminRefusal('malformed', 'tables.noColumn', {
-      column: unmatchedMapping[0],
-      columns: columns.map(({ title }) => title),
-    });
+  requireMappedColumns(columns, mapping);
   const guess = (index: number, role: ColumnRole): void => {
     const column = columns[index];
     if (!column || mapping.some(([name]) => isNamed(column, name))) return;
@@ -114,6 +104,29 @@ type Mapping = readonly (readonly [column: string, choice: string])[];
 
 const isNamed = ({ key, index }: Pick<Column, 'key' | 'index'>, name: string): boolean =>
   name === `#${index + 1}` || (key !== '' && normaliseHeader(name) === key);
+
+function requireMappedColumns(columns: readonly Column[], mapping: Mapping): void {
+  const unmatched = mapping.find(([name]) => !columns.some((column) => isNamed(column, name)));
+  if (!unmatched) return;
+  throw new AdminRefusal('malformed', 'tables.noColumn', {
+    column: unmatched[0],
+    columns: columns.map(({ title }) => title),
+  });
+}
+
+/** The first row above the data that is as wide as the data, and has a text above the addresses. */
+function guessHeader(
+  rows: readonly TableRow[],
+  firstData: TableRow,
+  addressColumn: number,
+): TableRow | undefined {
+  return rows.find(
+    (row) =>
+      row.line < firstData.line &&
+      countFilled(row) >= countFilled(firstData) &&
+      Boolean(row.cells[addressColumn]?.trim()),
+  );
+}
 
 /** A title such as "Members" also looks like a header, so the best row before the data is chosen. */
 function findHeader(rows: readonly TableRow[], selected: readonly string[], mapping: Mapping) {

@@ -22,25 +22,23 @@ import { toEnrolledEntries } from './import-rows.ts';
 import { USER_STATES } from './user-summaries.ts';
 
 const ADDRESS_CHARS_MAX = 320;
+
 const address = singleLineString(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, FIELD_MESSAGES.email);
 const domain = singleLineString(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, FIELD_MESSAGES.domain);
 
+const readUsers = queryProcedure({
+  access: 'people',
+  scope: 'organisation',
+  supportsPastView: true,
+  discloses: 'nothing',
+});
+
 export const usersRouter = router({
-  list: queryProcedure({
-    access: 'people',
-    scope: 'organisation',
-    supportsPastView: true,
-    discloses: 'nothing',
-  })
+  list: readUsers
     .input(z.strictObject(pageInput('address', 'name', 'sinceMs')))
     .query(({ ctx, input }) => ctx.services.users.list(input)),
 
-  search: queryProcedure({
-    access: 'people',
-    scope: 'organisation',
-    supportsPastView: true,
-    discloses: 'nothing',
-  })
+  search: readUsers
     .input(
       z.strictObject({
         ...pageInput('address', 'name', 'department', 'groups', 'state', 'keys'),
@@ -49,12 +47,7 @@ export const usersRouter = router({
     )
     .query(({ ctx, input }) => ctx.services.users.search(input)),
 
-  get: queryProcedure({
-    access: 'people',
-    scope: 'organisation',
-    supportsPastView: true,
-    discloses: 'nothing',
-  })
+  get: readUsers
     .input(z.strictObject({ address: singleLineString(ADDRESS_CHARS_MAX) }))
     .query(({ ctx, input }) => ctx.services.users.get(input)),
 

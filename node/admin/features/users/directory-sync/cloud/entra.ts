@@ -4,14 +4,9 @@ import { type CloudDirectory, resolveEndpoints } from '#domain/users/cloud-direc
 import { type ApiResponse, CloudFailure, parseApiResponse } from '#node/platform/oauth/cloud-response.ts';
 import { createEntraClient } from '#node/platform/oauth/entra-client.ts';
 import type { CloudApi, CloudProtocol } from './cloud-api.ts';
-import {
-  type CloudContents,
-  type CloudQuery,
-  type CloudUser,
-  type Member,
-  withMembers,
-} from './cloud-entries.ts';
+import type { CloudContents, CloudQuery, CloudUser } from './cloud-entries.ts';
 import { buildListPath, createPager, getBatched, optionalString, PAGE_SIZE } from './graph-requests.ts';
+import { type Member, withMembers } from './group-members.ts';
 
 type EntraDirectory = Extract<CloudDirectory, { provider: 'entra' }>;
 

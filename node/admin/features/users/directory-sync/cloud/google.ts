@@ -4,13 +4,8 @@ import { type CloudDirectory, resolveEndpoints } from '#domain/users/cloud-direc
 import { parseApiResponse } from '#node/platform/oauth/cloud-response.ts';
 import { createGoogleClient } from '#node/platform/oauth/google-client.ts';
 import { type CloudApi, type CloudProtocol, type Page, readAllPages } from './cloud-api.ts';
-import {
-  type CloudContents,
-  type CloudQuery,
-  type CloudUser,
-  type Member,
-  withMembers,
-} from './cloud-entries.ts';
+import type { CloudContents, CloudQuery, CloudUser } from './cloud-entries.ts';
+import { type Member, withMembers } from './group-members.ts';
 
 const SCOPES = ['user', 'group'].map(
   (resource) => `https://www.googleapis.com/auth/admin.directory.${resource}.readonly`,
@@ -116,28 +111,20 @@ function toCloudUser(user: z.infer<typeof userSchema>): CloudUser {
   };
 }
 
-export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<CloudContents> {
-  const { peopleFilter, groupsFilter, sampleSize } = query;
-  const listAll = <T>(
-    resource: 'users' | 'groups',
-    item: Listing<T>['item'],
-    filter: string,
-  ): Promise<T[]> => {
-    const parameters = { customer: 'my_customer', ...(filter && { query: filter }) };
-    return fetchList(api, { resource, path: resource, item, parameters }, sampleSize);
-  };
-  const users = (await listAll('users', userSchema, peopleFilter)).map(toCloudUser);
-  const listed = (await listAll('groups', groupSchema, groupsFilter)).map((group) => ({
-    id: group.id,
-    name: group.name || group.email,
-    addresses: [group.email, ...group.aliases, ...group.nonEditableAliases],
-  }));
-  const getDomain = (address: string): string => address.slice(address.lastIndexOf('@')).toLowerCase();
-  const domains = new Set([...users, ...listed].flatMap(({ addresses }) => addresses.map(getDomain)));
+const getDomain = (address: string): string => address.slice(address.lastIndexOf('@')).toLowerCase();
+
+/** Returns a function that reads a group's direct members. An address outside the domains of the users and groups is external. */
+function createMemberReader(
+  api: CloudApi,
+  users: readonly CloudUser[],
+  groups: readonly { readonly addresses: readonly string[] }[],
+  sampleSize: number | undefined,
+): (group: string) => Promise<Member[]> {
+  const domains = new Set([...users, ...groups].flatMap(({ addresses }) => addresses.map(getDomain)));
   const allUsers = users.map(({ id }): Member => ({ id, isGroup: false }));
   /** Nested groups in an unknown domain, which is either a secondary one or another customer's. */
   const possiblyForeign = new Set<string>();
-  const readMembers = async (group: string): Promise<Member[]> => {
+  return async (group) => {
     const path = `groups/${encodeURIComponent(group)}/members`;
     // A group may have been deleted since it was listed, and another customer's cannot be read.
     const expected = possiblyForeign.has(group) ? [403, 404] : [404];
@@ -160,6 +147,25 @@ export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<Clou
       ];
     });
   };
+}
+
+export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<CloudContents> {
+  const { peopleFilter, groupsFilter, sampleSize } = query;
+  const listAll = <T>(
+    resource: 'users' | 'groups',
+    item: Listing<T>['item'],
+    filter: string,
+  ): Promise<T[]> => {
+    const parameters = { customer: 'my_customer', ...(filter && { query: filter }) };
+    return fetchList(api, { resource, path: resource, item, parameters }, sampleSize);
+  };
+  const users = (await listAll('users', userSchema, peopleFilter)).map(toCloudUser);
+  const listed = (await listAll('groups', groupSchema, groupsFilter)).map((group) => ({
+    id: group.id,
+    name: group.name || group.email,
+    addresses: [group.email, ...group.aliases, ...group.nonEditableAliases],
+  }));
+  const readMembers = createMemberReader(api, users, listed, sampleSize);
   const { groups, externalMembers } = await withMembers(listed, (ids) => Promise.all(ids.map(readMembers)));
   return { users: [...externalMembers, ...users], groups, hiddenGroups: [], unknownMailboxes: [] };
 }
