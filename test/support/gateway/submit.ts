@@ -62,3 +62,21 @@ export async function submit(
     connection.quit();
   }
 }
+
+/** A new gateway accepts mail without STARTTLS until its CA has issued the listener's certificate. */
+export function offersStartTls(port: number): Promise<boolean> {
+  const connection = new SMTPConnection({
+    host: '127.0.0.1',
+    port,
+    name: 'client.example',
+    requireTLS: true,
+    tls: { rejectUnauthorized: false },
+  });
+  return new Promise((resolve) => {
+    connection.on('error', () => resolve(false));
+    connection.connect(() => {
+      connection.quit();
+      resolve(true);
+    });
+  });
+}

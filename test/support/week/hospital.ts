@@ -9,7 +9,7 @@ import { gnupgPartner } from '../gateway/gnupg-partner.ts';
 import { type OpensslCa, opensslCa } from '../gateway/openssl-ca.ts';
 import { addOurDomain } from '../gateway/our-domain.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
-import { submit } from '../gateway/submit.ts';
+import { offersStartTls, submit } from '../gateway/submit.ts';
 import { until } from '../gateway/until.ts';
 import { PROGRAM } from '../program.ts';
 import type { FakeClock } from './fake-clock.ts';
@@ -88,6 +88,8 @@ export async function sendTraffic(
   messages: readonly SampleMessage[],
   clock: FakeClock,
 ): Promise<void> {
+  for (const gateway of gateways)
+    await until(() => offersStartTls(gateway.insidePort), WAIT_MS, gateway.output);
   const count = messages.length;
   for (let done = 0; done < count; ) {
     const batch = messages.slice(done, done + (count - done > SINGLE + BATCH ? BATCH : 1));
