@@ -22,7 +22,7 @@ function toServedPath(path: string): string {
   if (path === 'docs/index.md') return 'manual/contents.html';
   const served = `manual/${path.replace(/^docs\//, '')}`;
   if (served.endsWith('.png')) return served;
-  return served.endsWith('.md') ? `${served.slice(0, -3)}.html` : `${served}.txt`;
+  return served.endsWith('.md') ? `${served.slice(0, -'.md'.length)}.html` : `${served}.txt`;
 }
 
 /** Builds a heading's anchor the way GitHub does, so that the same links work in both places. */
@@ -69,27 +69,30 @@ const SEARCH_PAGE = renderFrame(
 `,
 );
 
-/** Adds the files that the page refers to to `linked`. */
-function renderPage(path: string, linked: Set<string>): { html: string; sections: Section[] } {
-  const anchors = new Map<Token, string>();
-  const headings: { depth: number; id: string; html: string }[] = [];
-  const resolveUrl = (href: string): string | null => {
-    if (/^(https?:|mailto:|#)/.test(href)) return escapeHtml(href);
-    const [file = '', anchor] = href.split('#');
-    const target = posix.join(posix.dirname(path), file);
-    if (!isInManual(target)) return null;
-    linked.add(target);
-    return escapeHtml(`/${toServedPath(target)}${anchor ? `#${anchor}` : ''}`);
-  };
-  const markdown = new Marked({
+interface Heading {
+  readonly token: Token;
+  readonly depth: number;
+  readonly id: string;
+  /** Without tags. */
+  readonly html: string;
+}
+
+/** Numbers a heading whose anchor an earlier one already has. */
+function uniqueAnchor(text: string, earlier: readonly Heading[]): string {
+  let id = slugify(text);
+  for (let n = 1; earlier.some((other) => other.id === id); n++) id = `${slugify(text)}-${n}`;
+  return id;
+}
+
+/** The renderer appends each heading to `headings`. `resolveUrl` returns null for a target outside the manual. */
+function createRenderer(resolveUrl: (href: string) => string | null, headings: Heading[]): Marked {
+  return new Marked({
     renderer: {
       heading(token) {
         const { tokens, depth, text } = token;
-        let id = slugify(text);
-        for (let n = 1; headings.some((other) => other.id === id); n++) id = `${slugify(text)}-${n}`;
-        anchors.set(token, id);
+        const id = uniqueAnchor(text, headings);
         const html = this.parser.parseInline(tokens);
-        headings.push({ depth, id, html: html.replace(/<[^>]*>/g, '') });
+        headings.push({ token, depth, id, html: html.replace(/<[^>]*>/g, '') });
         return `<h${depth} id="${id}">${html}</h${depth}>\n`;
       },
       link({ href, tokens }) {
@@ -111,15 +114,32 @@ function renderPage(path: string, linked: Set<string>): { html: string; sections
       },
     },
   });
+}
+
+/** `linked` lists the files that the page refers to. */
+function renderPage(path: string): { html: string; sections: Section[]; linked: string[] } {
+  const linked: string[] = [];
+  const headings: Heading[] = [];
+  const resolveUrl = (href: string): string | null => {
+    if (/^(https?:|mailto:|#)/.test(href)) return escapeHtml(href);
+    const [file = '', anchor] = href.split('#');
+    const target = posix.join(posix.dirname(path), file);
+    if (!isInManual(target)) return null;
+    linked.push(target);
+    return escapeHtml(`/${toServedPath(target)}${anchor ? `#${anchor}` : ''}`);
+  };
+  const markdown = createRenderer(resolveUrl, headings);
   const tokens = markdown.lexer(readFileSync(join(ROOT, path), 'utf8'));
   const body = markdown.parser(tokens);
   const items = headings
     .filter(({ depth }) => depth === 2)
     .map(({ id, html }) => `<li><a href="#${id}">${html}</a></li>`);
   const sidebar = items.length > 1 ? `<nav aria-label="On this page"><ul>${items.join('')}</ul></nav>` : '';
+  const anchors = new Map(headings.map(({ token, id }) => [token, id]));
   return {
     html: renderFrame(headings[0]?.html ?? path, body, sidebar),
     sections: NOT_SEARCHED.test(path) ? [] : splitIntoSections(`/${toServedPath(path)}`, tokens, anchors),
+    linked,
   };
 }
 
@@ -130,7 +150,8 @@ export function manualFiles(): Map<string, string | Buffer> {
   const paths = new Set(globSync('docs/**/*.md', { cwd: ROOT }).sort());
   for (const path of paths) {
     if (path.endsWith('.md')) {
-      const { html, sections } = renderPage(path, paths);
+      const { html, sections, linked } = renderPage(path);
+      for (const target of linked) paths.add(target); // This loop then visits them too.
       files.set(toServedPath(path), html);
       searchable.push(...sections);
     } else {

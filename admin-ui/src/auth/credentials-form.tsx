@@ -1,4 +1,5 @@
 /** The form for sign-in and re-authentication: a password followed by a code or passkey, or a passkey alone. */
+
 import { Button, PasswordInput, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { type ChangeEvent, useState } from 'react';
@@ -8,6 +9,7 @@ import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { BodyText } from '#ui/components/text.tsx';
+import { SECOND_MS } from '#ui/components/time-units.ts';
 import { signWithPasskey, supportsPasskeys } from './passkeys.ts';
 
 type SignInResult = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof api.session.confirm.mutate>>;
@@ -132,11 +134,11 @@ function Rejection({ result, isPasskey, isSignIn }: RejectionProps) {
   const { t } = useTranslation();
   switch (result.kind) {
     case 'wait':
-      return <Notice tone="warn">{t('signIn.wait', { count: Math.ceil(result.waitMs / 1000) })}</Notice>;
+      return <Notice tone="warn">{t('signIn.wait', { count: Math.ceil(result.waitMs / SECOND_MS) })}</Notice>;
     case 'next-code':
       return (
         <Notice tone="warn">
-          {t('secondStep.nextCode', { count: Math.max(1, Math.ceil(result.waitMs / 1000)) })}
+          {t('secondStep.nextCode', { count: Math.max(1, Math.ceil(result.waitMs / SECOND_MS)) })}
         </Notice>
       );
     case 'wrong':

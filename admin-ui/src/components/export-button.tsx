@@ -3,6 +3,7 @@
  *
  * A very long list is split into several files. An incomplete file says so in its name, so the warning travels with it.
  */
+
 import { Box } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
@@ -11,7 +12,8 @@ import { useTranslation } from 'react-i18next';
 import { SecondaryButton, SubtleButton } from './buttons.tsx';
 import { saveBlob } from './files.ts';
 import { locale } from './format.tsx';
-import { type Column, type PartialRows, toCsv } from './list-view.ts';
+import { type PartialRows, toCsv } from './list-export.ts';
+import type { Column } from './list-view.ts';
 import { ErrorNotice, Notice } from './notice.tsx';
 
 interface ExportButtonProps<Row> {

@@ -1,14 +1,15 @@
 /** Describes the fields of a configuration record, and converts between the record and the text in its form. */
+
 import type { TFunction } from 'i18next';
 import { formatNumber } from './format.tsx';
-import { HOUR_MS } from './time-units.ts';
+import { HOUR_MS, MINUTE_MS, SECOND_MS } from './time-units.ts';
 import { splitList } from './use-form.ts';
 
 export type ConfigRecord = Readonly<Record<string, unknown>>;
 /** The text of each field, by `fieldId`. */
 export type FieldTexts = Record<string, string>;
 
-const UNITS = { megabytes: 1024 ** 2, seconds: 1000, minutes: 60_000, hours: HOUR_MS } as const;
+const UNITS = { megabytes: 1024 ** 2, seconds: SECOND_MS, minutes: MINUTE_MS, hours: HOUR_MS } as const;
 
 export interface Field {
   /** The key, or `parent.child`. */
@@ -63,10 +64,10 @@ export const getValueAtPath = (record: ConfigRecord, path: string): unknown =>
 /** Undefined removes the key, and then a parent that has become empty. */
 export function withValue(record: ConfigRecord, path: string, value: unknown): ConfigRecord {
   const [key = '', ...rest] = path.split('.');
-  const part =
-    rest.length > 0 ? withValue((record[key] ?? {}) as ConfigRecord, rest.join('.'), value) : value;
-  if (part !== undefined && (rest.length === 0 || Object.keys(part as object).length > 0))
-    return { ...record, [key]: part };
+  const isParent = rest.length > 0;
+  const part = isParent ? withValue((record[key] ?? {}) as ConfigRecord, rest.join('.'), value) : value;
+  const isEmpty = isParent ? Object.keys(part as object).length === 0 : part === undefined;
+  if (!isEmpty) return { ...record, [key]: part };
   return Object.fromEntries(Object.entries(record).filter(([name]) => name !== key));
 }
 

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parse } from 'csv-parse/sync';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
-import { applyView, type Column, fetchByCursor, toCsv } from '../../../admin-ui/src/components/list-view.ts';
+import { fetchByCursor, toCsv } from '../../../admin-ui/src/components/list-export.ts';
+import { applyView, type Column } from '../../../admin-ui/src/components/list-view.ts';
 
 const rows = [
   { name: 'printer 10', site: 'Köln', atMs: 3000 },

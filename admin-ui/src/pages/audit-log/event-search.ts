@@ -4,7 +4,7 @@ import type { TFunction } from 'i18next';
 import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { AuditRow } from '#ui/api/types.ts';
-import { fetchByCursor } from '#ui/components/list-view.ts';
+import { fetchByCursor } from '#ui/components/list-export.ts';
 import { fromWallTime } from '#ui/components/time-zone.ts';
 import { describeMissing } from './missing-events.tsx';
 

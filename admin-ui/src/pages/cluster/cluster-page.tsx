@@ -1,19 +1,14 @@
 /** The cluster's health and members, and the actions for adding members. */
 
-import { Button, Group } from '@mantine/core';
-import { IconServer2 } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { useEffect, useRef, useState } from 'react';
+import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { VIEWED_AT } from '#ui/api/past.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { ClusterStatus } from '#ui/api/types.ts';
 import { useCan, useSession } from '#ui/auth/use-session.ts';
-import { AddButton, CopyTextButton, SecondaryButton } from '#ui/components/buttons.tsx';
-import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
+import { AddButton } from '#ui/components/buttons.tsx';
+import { PageHeader } from '#ui/components/layout.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { BodyText } from '#ui/components/text.tsx';
-import { toast } from '#ui/components/toast.tsx';
 import { AddressCard } from './address-card.tsx';
 import { type ClusterDialog, ClusterDialogs } from './cluster-dialogs.tsx';
 import { ClusterKeyCard } from './cluster-key-card.tsx';
@@ -21,15 +16,12 @@ import { DivergenceCards } from './divergence-card.tsx';
 import { DrillCard } from './drill-card.tsx';
 import { EndpointsCard } from './endpoints-card.tsx';
 import { Members } from './members.tsx';
+import { Standalone } from './standalone.tsx';
 import { UpgradeCard } from './upgrade-card.tsx';
+import { useCompletionToasts } from './use-completion-toasts.ts';
 
 const REFRESH_MS = 5_000;
 const ACTIVE_POLL_MS = 2_000; // While a member is leaving or being replaced.
-
-const DEMO_PAIR_COMMANDS = [
-  { installation: 'clone', command: 'npm run pair' },
-  { installation: 'installed', command: 'sealgate demo pair' },
-] as const;
 
 export function ClusterPage() {
   const { t } = useTranslation();
@@ -97,62 +89,5 @@ function CurrentCluster() {
         )}
       </QueryResult>
     </>
-  );
-}
-
-/** In demo mode, the failover demo is shown above the button that creates a cluster. */
-function Standalone({ isDemo, onCreate }: { isDemo: boolean; onCreate: (() => void) | null }) {
-  const { t } = useTranslation();
-  const CreateButton = isDemo ? SecondaryButton : Button;
-  const action = onCreate && <CreateButton onClick={onCreate}>{t('cluster.form.action')}</CreateButton>;
-  return (
-    <>
-      {isDemo && <DemoPairCard />}
-      <Surface flush>
-        <EmptyList icon={IconServer2} topic="cluster.single" action={action ?? undefined} />
-      </Surface>
-      {!isDemo && <DemoPairCard />}
-    </>
-  );
-}
-
-/** Shows a toast when a removal, replacement or switchover finishes while the page is open. */
-function useCompletionToasts(status: ClusterStatus | undefined): void {
-  const { t } = useTranslation();
-  const previousStatus = useRef<ClusterStatus | undefined>(undefined);
-  useEffect(() => {
-    const previous = previousStatus.current;
-    previousStatus.current = status;
-    if (!previous || !status) return;
-    const isRemoved = (node: string): boolean => !status.members.some((member) => member.node === node);
-    const { replacement, departure, switchover } = previous;
-    const voter = status.members.find(({ role }) => role === 'voter');
-    if (switchover && status.switchover === null && voter?.node === switchover.node)
-      toast(t('cluster.switchover.done', { name: switchover.name }));
-    const isReplacementOver =
-      replacement !== null && status.replacement === null && isRemoved(replacement.node);
-    // A witness is removed before its successor joins, so if none is left, the replacement was cancelled.
-    const lacksWitness =
-      replacement?.now.stage === 'token' && !status.members.some(({ role }) => role === 'witness');
-    if (isReplacementOver && !lacksWitness) toast(t('cluster.replace.done', { name: replacement.name }));
-    else if (departure && isRemoved(departure.node))
-      toast(t('cluster.remove.done', { name: departure.name }));
-  }, [status, t]);
-}
-
-/** Points the operator of a standalone gateway to the command that shows a failover. */
-function DemoPairCard() {
-  const { t } = useTranslation();
-  return (
-    <Card title={t('cluster.demoPair.title')} gap="md">
-      <BodyText>{t('cluster.demoPair.text')}</BodyText>
-      {DEMO_PAIR_COMMANDS.map(({ installation, command }) => (
-        <Group key={installation} gap="sm">
-          <BodyText>{t(`cluster.demoPair.${installation}`)}</BodyText>
-          <pre className="sg-source sg-surface">{command}</pre>
-          <CopyTextButton text={command} />
-        </Group>
-      ))}
-    </Card>
   );
 }

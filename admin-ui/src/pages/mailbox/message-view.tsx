@@ -96,13 +96,11 @@ function TraceLink({ message: { spoolId, recipients } }: { message: MailboxMessa
   );
 }
 
-function PdfPassword({
-  pdfPassword,
-  onOpen,
-}: {
-  pdfPassword: MailboxMessage['pdfPassword'];
+interface PdfPasswordProps extends Pick<MailboxMessage, 'pdfPassword'> {
   onOpen(id: string): void;
-}) {
+}
+
+function PdfPassword({ pdfPassword, onOpen }: PdfPasswordProps) {
   const { t } = useTranslation();
   if (pdfPassword === null)
     return (
@@ -135,37 +133,41 @@ function RecipientView({ message }: { message: MailboxMessage }) {
   const { t } = useTranslation();
   const { reading } = message;
   const isProtected = reading.encryption !== 'none' || reading.signature !== 'none';
-  // A PDF's cover text and a notification have nothing to encrypt.
-  const isCoverText = message.protection === 'pdf-encrypted' || message.kind !== 'message';
   return (
     <Stack gap="xs">
       <RowTitle>{t(message.answerable ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
       <Paper withBorder radius="md" p="md" className="sg-letter">
         <Stack gap="sm">
-          {isProtected && (
-            <Stack gap={4}>
-              {!isCoverText && (
-                <StatusBadge tone={ENCRYPTION_TONES[reading.encryption]}>
-                  {t(`verdict.encryption.${reading.encryption}`)}
-                </StatusBadge>
-              )}
-              {reading.encryption !== 'not-opened' && <SignatureBadge verdict={reading} />}
-              {reading.signerAddress !== '' && (
-                <LongText>
-                  {t('mailbox.reading.signer', { address: reading.signerAddress })}
-                  {reading.signerIssuer !== '' &&
-                    ` ${t('mailbox.reading.issuer', { issuer: reading.signerIssuer })}`}
-                </LongText>
-              )}
-              {!isCoverText && reading.algorithms.length > 0 && (
-                <Caption long>{reading.algorithms.join(' · ')}</Caption>
-              )}
-            </Stack>
-          )}
+          {isProtected && <Protection message={message} />}
           <Attachments message={message} />
           <MessageBody message={message} />
         </Stack>
       </Paper>
+    </Stack>
+  );
+}
+
+function Protection({ message: { reading, protection, kind } }: { message: MailboxMessage }) {
+  const { t } = useTranslation();
+  // A PDF's cover text and a notification have nothing to encrypt.
+  const isCoverText = protection === 'pdf-encrypted' || kind !== 'message';
+  return (
+    <Stack gap={4}>
+      {!isCoverText && (
+        <StatusBadge tone={ENCRYPTION_TONES[reading.encryption]}>
+          {t(`verdict.encryption.${reading.encryption}`)}
+        </StatusBadge>
+      )}
+      {reading.encryption !== 'not-opened' && <SignatureBadge verdict={reading} />}
+      {reading.signerAddress !== '' && (
+        <LongText>
+          {t('mailbox.reading.signer', { address: reading.signerAddress })}
+          {reading.signerIssuer !== '' && ` ${t('mailbox.reading.issuer', { issuer: reading.signerIssuer })}`}
+        </LongText>
+      )}
+      {!isCoverText && reading.algorithms.length > 0 && (
+        <Caption long>{reading.algorithms.join(' · ')}</Caption>
+      )}
     </Stack>
   );
 }

@@ -19,7 +19,8 @@ import { RowMenu } from '#ui/components/row-menu.tsx';
 import { toast, toastError } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { ConfirmationDialog, isDestructive, needsConfirmation } from './action-confirmation.tsx';
-import { applyMessageAction, type MessageAction, type WaitingMessages } from './waiting-messages.ts';
+import { applyMessageAction } from './apply-message-action.ts';
+import type { MessageAction, WaitingMessages } from './waiting-messages.ts';
 
 const AFFECTED_QUERIES = [trpc.mails, trpc.queue];
 

@@ -1,46 +1,15 @@
-/** The filters of message tracking. The URL is their only state, so a view can be bookmarked and shared. */
+/** The filter controls of message tracking, which read from and write to the URL. */
 
 import { useDebouncedCallback } from '@mantine/hooks';
-import { getRouteApi } from '@tanstack/react-router';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { RowButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { type FieldProps, TextField } from '#ui/components/fields.tsx';
 import { TableFilter, TableSearch } from '#ui/components/table-controls.tsx';
-import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
+import { toWallTime } from '#ui/components/time-zone.ts';
+import { type FilterName, parseTime, useTrackingUrl } from './tracking-url.ts';
 
 const DEBOUNCE_MS = 250;
-
-const route = getRouteApi('/mails');
-
-const useUrlState = () => route.useSearch();
-
-type UrlState = ReturnType<typeof useUrlState>;
-type FilterName = Exclude<keyof UrlState, 'view' | 'group' | 'order' | 'open'>;
-
-export function useTrackingUrl() {
-  const { view, group, order, open, ...filters } = useUrlState();
-  const navigate = route.useNavigate();
-  const change = (changes: UrlState, { replace = true } = {}): void =>
-    void navigate({ search: (previous) => ({ ...previous, ...changes }), replace, resetScroll: false });
-  // `at` is the past moment being viewed, not a filter.
-  const isFiltered = Object.entries(filters).some(([name, value]) => value && name !== 'at');
-  const clear = (): void => void navigate({ search: { view, group, order }, replace: true });
-  return { view, group, order, open, filters, isFiltered, change, clear };
-}
-
-/** The value if it is one of the choices. A URL may contain anything. */
-export const findChoice = <Choice extends string>(choices: readonly Choice[], value: string | undefined) =>
-  choices.find((choice) => choice === value);
-
-/** Accepts Unix milliseconds, an ISO time with an offset, or a time on the gateway's clock. */
-export function parseTime(text: string | undefined): number | undefined {
-  if (!text) return undefined;
-  const hasOffset = /T.*(?:Z|[+-]\d\d:\d\d)$/.test(text);
-  const parseDate = hasOffset ? Date.parse : fromWallTime;
-  const atMs = /^\d{1,14}$/.test(text) ? Number(text) : parseDate(text);
-  return atMs >= 0 ? atMs : undefined;
-}
 
 /** Writes the input to the URL after a pause. Any other change of the URL replaces the input. */
 function useDebouncedFilter(name: FilterName): FieldProps<string> {
@@ -70,7 +39,7 @@ function useDebouncedFilter(name: FilterName): FieldProps<string> {
 function toTimeInput(text: string): string {
   if (/^\d+-\d\d-\d\dT\d\d:\d\d$/.test(text)) return text;
   const atMs = parseTime(text);
-  return atMs === undefined ? '' : toWallTime(atMs).slice(0, 16);
+  return atMs === undefined ? '' : toWallTime(atMs).slice(0, 'YYYY-MM-DDTHH:mm'.length);
 }
 
 function TextFilter({ name }: { name: FilterName }) {

@@ -1,4 +1,5 @@
 /** Message tracking: one table, whose views are all messages, the quarantine, the queue and the SMTP rejections. */
+
 import { SegmentedControl } from '@mantine/core';
 import { type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
@@ -9,11 +10,11 @@ import { formatNumber } from '#ui/components/format.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { MessageDetails } from './message-details.tsx';
-import { findChoice, useTrackingUrl } from './message-filters.tsx';
 import { QuarantineView } from './quarantine-view.tsx';
 import { QueueView } from './queue-view.tsx';
 import { isRejectionId, RejectionDetails } from './rejection-details.tsx';
 import { SearchView } from './search-view.tsx';
+import { findChoice, useTrackingUrl } from './tracking-url.ts';
 
 const REFRESH_MS = 10_000;
 const VIEWS = ['all', 'quarantine', 'queue', 'rejected'] as const;

@@ -14,15 +14,17 @@ import type { Column } from '#ui/components/list-view.ts';
 import { NoResults } from '#ui/components/table-controls.tsx';
 import { HOUR_MS } from '#ui/components/time-units.ts';
 import { SettingSwitches } from '#ui/pages/system/settings/setting-switches.tsx';
-import { CursorTable, gatewayGaps, useCursorPages } from './cursor-table.tsx';
+import { CursorTable } from './cursor-table.tsx';
 import { DigestCard } from './digest-card.tsx';
 import { failureText } from './failure-text.ts';
 import { ActionButtons, quarantineActions, RowActions, useMessageActions } from './message-actions.tsx';
 import { messageColumns } from './message-columns.tsx';
-import { ChoiceFilter, FilterBar, findChoice, useTrackingUrl } from './message-filters.tsx';
+import { ChoiceFilter, FilterBar } from './message-filters.tsx';
 import { fetchSummaries } from './part-summaries.ts';
 import { usePreview } from './preview-dialog.tsx';
 import { describeRow, type TrackedMessage } from './tracked-message.ts';
+import { findChoice, useTrackingUrl } from './tracking-url.ts';
+import { gatewayGaps, useCursorPages } from './use-cursor-pages.ts';
 
 const KINDS = [
   'rule',
@@ -98,6 +100,28 @@ export function QuarantineView() {
   const { pages, age, kind, order } = useQuarantinePages();
   const countByKind = (target: string): number =>
     pages.query.data?.kinds.find((entry) => entry.kind === target)?.mails ?? 0;
+  const rowActions = (row: Row) => (
+    <>
+      {preview.isAvailable(row) && (
+        <RowButton size="compact-xs" h={24} onClick={() => preview.open(row)}>
+          {t('preview.open')}
+        </RowButton>
+      )}
+      <RowActions
+        actions={actions}
+        label={describeRow(row, t)}
+        available={canAct ? quarantineActions([row]) : []}
+        target={{ id: row.holdId, findMessages: () => ({ quarantined: [row] }) }}
+      />
+    </>
+  );
+  const bulkActions = (quarantined: readonly Row[], clear: () => void) => (
+    <ActionButtons
+      actions={actions}
+      available={quarantineActions(quarantined)}
+      target={{ id: '', findMessages: () => ({ quarantined }), onDone: clear }}
+    />
+  );
   return (
     <>
       <Surface flush>
@@ -132,32 +156,8 @@ export function QuarantineView() {
               </EmptyState>
             )
           }
-          {...((canAct || can('queue.preview')) && {
-            rowActions: (row: Row) => (
-              <>
-                {preview.isAvailable(row) && (
-                  <RowButton size="compact-xs" h={24} onClick={() => preview.open(row)}>
-                    {t('preview.open')}
-                  </RowButton>
-                )}
-                <RowActions
-                  actions={actions}
-                  label={describeRow(row, t)}
-                  available={canAct ? quarantineActions([row]) : []}
-                  target={{ id: row.holdId, findMessages: () => ({ quarantined: [row] }) }}
-                />
-              </>
-            ),
-          })}
-          {...(canAct && {
-            bulkActions: (quarantined: readonly Row[], clear: () => void) => (
-              <ActionButtons
-                actions={actions}
-                available={quarantineActions(quarantined)}
-                target={{ id: '', findMessages: () => ({ quarantined }), onDone: clear }}
-              />
-            ),
-          })}
+          rowActions={canAct || can('queue.preview') ? rowActions : undefined}
+          bulkActions={canAct && bulkActions}
         />
         {actions.dialog}
         {preview.dialog}

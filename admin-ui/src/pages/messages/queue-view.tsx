@@ -13,7 +13,7 @@ import { EmptyState, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { NoResults } from '#ui/components/table-controls.tsx';
-import { CursorTable, GapNotices, gatewayGaps, useCursorPages } from './cursor-table.tsx';
+import { CursorTable, GapNotices } from './cursor-table.tsx';
 import {
   ActionButtons,
   ON_HOLD_ACTIONS,
@@ -22,11 +22,13 @@ import {
   useMessageActions,
 } from './message-actions.tsx';
 import { messageColumns, renderExactTime } from './message-columns.tsx';
-import { ChoiceFilter, FilterBar, findChoice, useTrackingUrl } from './message-filters.tsx';
+import { ChoiceFilter, FilterBar } from './message-filters.tsx';
 import { fetchSummaries } from './part-summaries.ts';
 import { QueueDomains } from './queue-domains.tsx';
 import { RouteCard } from './route-card.tsx';
 import { describeRow, type TrackedMessage } from './tracked-message.ts';
+import { findChoice, useTrackingUrl } from './tracking-url.ts';
+import { gatewayGaps, useCursorPages } from './use-cursor-pages.ts';
 import type { MessageAction } from './waiting-messages.ts';
 
 const STATES = INPUTS.queue.queuedEverywhere.state;
@@ -37,7 +39,7 @@ const ACTIONS = ['retry', 'resume', 'hold', 'bounce', 'delete'] as const;
 
 type Row = TrackedMessage & QueuedRow;
 
-function queueStatus(row: QueuedRow, isQuarantined: boolean): Row['status'] {
+function queueStatus(row: QueuedRow, { isQuarantined }: { isQuarantined: boolean }): Row['status'] {
   if (row.nextAttemptMs === null) return isQuarantined ? 'quarantined' : 'on-hold';
   if (row.isUnprocessed) return 'processing';
   return row.attempts > 0 ? 'deferred' : 'queued';
@@ -101,7 +103,7 @@ function useQueuePages() {
     const getSummary = await fetchSummaries(list.rows.map(({ queueId }) => queueId));
     const rows = list.rows.map((row): Row => {
       const summary = getSummary(row.queueId);
-      const status = queueStatus(row, summary.isQuarantined);
+      const status = queueStatus(row, summary);
       return { ...summary, ...row, id: row.spoolId, atMs: row.queuedAtMs, recipients: row.waiting, status };
     });
     // `fresh` counts the queued messages that have not been read for this list yet.
@@ -110,6 +112,25 @@ function useQueuePages() {
   });
   return { pages, state, order };
 }
+
+/** The table's props for acting on one row and on the selection. */
+const tableActions = (actions: ReturnType<typeof useMessageActions>, t: TFunction) => ({
+  rowActions: (row: Row) => (
+    <RowActions
+      actions={actions}
+      label={describeRow(row, t)}
+      available={availableActions(row)}
+      target={{ id: row.queueId, findMessages: createTargetFinder([row]) }}
+    />
+  ),
+  bulkActions: (rows: readonly Row[], clear: () => void) => (
+    <ActionButtons
+      actions={actions}
+      available={ACTIONS.filter((action) => rows.some((row) => availableActions(row).includes(action)))}
+      target={{ id: '', findMessages: createTargetFinder(rows), onDone: clear }}
+    />
+  ),
+});
 
 export function QueueView() {
   const { t } = useTranslation();
@@ -166,25 +187,7 @@ export function QueueView() {
             order={order}
             empty={empty}
             rowKey={(row) => `${row.gateway} ${row.queueId}`}
-            {...(can('queue.actOnQueued') && {
-              rowActions: (row: Row) => (
-                <RowActions
-                  actions={actions}
-                  label={describeRow(row, t)}
-                  available={availableActions(row)}
-                  target={{ id: row.queueId, findMessages: createTargetFinder([row]) }}
-                />
-              ),
-              bulkActions: (rows: readonly Row[], clear: () => void) => (
-                <ActionButtons
-                  actions={actions}
-                  available={ACTIONS.filter((action) =>
-                    rows.some((row) => availableActions(row).includes(action)),
-                  )}
-                  target={{ id: '', findMessages: createTargetFinder(rows), onDone: clear }}
-                />
-              ),
-            })}
+            {...(can('queue.actOnQueued') && tableActions(actions, t))}
           />
         )}
         {actions.dialog}

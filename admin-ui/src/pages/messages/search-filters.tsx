@@ -5,7 +5,8 @@ import { useTranslation } from 'react-i18next';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { MessageRow } from '#ui/api/types.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
-import { ChoiceFilter, FilterBar, findChoice, useTrackingUrl } from './message-filters.tsx';
+import { ChoiceFilter, FilterBar } from './message-filters.tsx';
+import { findChoice, useTrackingUrl } from './tracking-url.ts';
 
 const DIRECTIONS = INPUTS.mails.list.direction;
 

@@ -9,13 +9,14 @@ import type { MessagePage } from '#ui/api/types.ts';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { EmptyList, Surface } from '#ui/components/layout.tsx';
 import { applyView, type Column } from '#ui/components/list-view.ts';
-import { CursorTable, type Gap, useCursorPages } from './cursor-table.tsx';
+import { CursorTable } from './cursor-table.tsx';
 import { useMessageActions } from './message-actions.tsx';
 import { messageColumns } from './message-columns.tsx';
-import { parseTime, useTrackingUrl } from './message-filters.tsx';
 import { unreachableTexts } from './message-row.tsx';
 import { MessageFilterBar, RejectionFilterBar, useChoiceFilters } from './search-filters.tsx';
 import { type TrackedMessage, toTrackedMessages } from './tracked-message.ts';
+import { parseTime, useTrackingUrl } from './tracking-url.ts';
+import { type Gap, useCursorPages } from './use-cursor-pages.ts';
 import { useSearchActions } from './use-search-actions.tsx';
 
 type View = 'all' | 'rejected';

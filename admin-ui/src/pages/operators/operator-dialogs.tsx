@@ -23,30 +23,37 @@ export interface OperatorChange {
   readonly operator: OperatorRow;
 }
 
+interface NewPassword {
+  readonly id: string;
+  readonly password: string;
+  readonly revokedTokens: string[];
+}
+
 /** Changes an operator's roles, organisation, password or enabled state, asking for a reason. */
 export function OperatorDialog({ change, onClose }: { change: OperatorChange | null; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ roles: [] as readonly string[], scope: '' });
   const { setValues } = form;
   const { roles, scope } = form.values;
-  const [newPassword, setNewPassword] = useState<{
-    id: string;
-    password: string;
-    revokedTokens: string[];
-  } | null>(null);
+  const [newPassword, setNewPassword] = useState<NewPassword | null>(null);
   useEffect(() => {
     if (change) setValues({ roles: [...change.operator.roles, ...(change.operator.ownRoles ?? [])] });
     setValues({ scope: change?.operator.organisation ?? '' });
   }, [change, setValues]);
   const id = change?.operator.id ?? '';
   const perform = async (reason: string): Promise<void> => {
-    if (change?.kind === 'roles') await api.operators.setRoles.mutate({ id, ...splitRoles(roles), reason });
-    else if (change?.kind === 'scope')
-      await api.operators.setScope.mutate({ id, organisation: scope || null, reason });
-    else if (change?.kind === 'enabled') {
-      await api.operators.setEnabled.mutate({ id, enabled: !change.operator.enabled, reason });
-    } else if (change?.kind === 'password') {
-      setNewPassword({ id, ...(await api.operators.resetPassword.mutate({ id, reason })) });
+    switch (change?.kind) {
+      case 'roles':
+        await api.operators.setRoles.mutate({ id, ...splitRoles(roles), reason });
+        break;
+      case 'scope':
+        await api.operators.setScope.mutate({ id, organisation: scope || null, reason });
+        break;
+      case 'enabled':
+        await api.operators.setEnabled.mutate({ id, enabled: !change.operator.enabled, reason });
+        break;
+      case 'password':
+        setNewPassword({ id, ...(await api.operators.resetPassword.mutate({ id, reason })) });
     }
   };
   const toggleKey = change?.operator.enabled ? 'disable' : 'enable';

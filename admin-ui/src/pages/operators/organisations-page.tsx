@@ -23,6 +23,8 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { AssignListDialog } from './assign-list-dialog.tsx';
 
+const FIRST_ORGANISATION = 'first'; // Every gateway starts with this one.
+
 type Organisation = Awaited<ReturnType<typeof api.organisations.list.query>>[number];
 
 interface PendingAction {
@@ -40,7 +42,7 @@ export function OrganisationsPage() {
   const createButtonSpec = (
     action: PendingAction['action'],
     name: string,
-    applies: boolean,
+    { applies }: { applies: boolean },
   ): RowButtonSpec => ({
     label: t(`organisations.${action}.action`),
     shown: applies && can(`organisations.${action}`),
@@ -49,14 +51,14 @@ export function OrganisationsPage() {
   });
   const names = query.data?.map(({ name }) => name) ?? [];
   const rowButtons = ({ name, needsIsolation }: Organisation): RowButtonSpec[] => [
-    createButtonSpec('giveDomain', name, getOtherDomains(name).length > 0),
+    createButtonSpec('giveDomain', name, { applies: getOtherDomains(name).length > 0 }),
     {
       label: t('organisations.assignList.action'),
       shown: names.length > 1 && can('organisations.assignList'),
       dialog: (close) => <AssignListDialog owner={name} organisations={names} onClose={close} />,
     },
-    createButtonSpec('isolate', name, needsIsolation),
-    createButtonSpec('remove', name, name !== 'first'),
+    createButtonSpec('isolate', name, { applies: needsIsolation }),
+    createButtonSpec('remove', name, { applies: name !== FIRST_ORGANISATION }),
   ];
   const addButton = (
     <AddButton onClick={() => setPending({ action: 'add', name: '' })}>
@@ -143,12 +145,13 @@ const organisationColumns = (rows: readonly Organisation[], t: TFunction): Colum
   },
 ];
 
-function ActionDialog({
-  action,
-  name,
-  domains,
-  onClose,
-}: PendingAction & { domains: string[]; onClose(): void }) {
+interface ActionDialogProps extends PendingAction {
+  /** The domains of the other organisations. */
+  readonly domains: readonly string[];
+  onClose(): void;
+}
+
+function ActionDialog({ action, name, domains, onClose }: ActionDialogProps) {
   const { t } = useTranslation();
   /** The new organisation's name, or the domain to assign. */
   const form = useForm({ value: '' });

@@ -1,6 +1,5 @@
 /** Current and upcoming delegates, who read the mail of absent colleagues. The API calls them `deputies`. */
 
-import { Checkbox, Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
@@ -12,7 +11,7 @@ import type { DelegateRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
 import { AddButton, RowButton } from '#ui/components/buttons.tsx';
-import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate } from '#ui/components/format.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
@@ -20,8 +19,7 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { Hint, StatusBadge } from '#ui/components/text.tsx';
-import { fromWallTime } from '#ui/components/time-zone.ts';
-import { useForm } from '#ui/components/use-form.ts';
+import { DelegateDialog } from './delegate-dialog.tsx';
 
 export function DelegatesPage() {
   const { t } = useTranslation();
@@ -133,68 +131,5 @@ export function DelegatesTable({ address }: { address?: string }) {
       </QueryResult>
       {appointing && <DelegateDialog absentUser={address ?? ''} onClose={() => setAppointing(false)} />}
     </Surface>
-  );
-}
-
-const EMPTY_FORM = {
-  address: '',
-  deputy: '',
-  from: '',
-  until: '',
-  reason: '',
-  delegateOnly: false,
-  withPrivate: false,
-};
-
-/** Midnight in the gateway's time zone, `days` after the given date. */
-function dayStart(text: string, days: number): number {
-  const [year = 0, month = 1, day = 1] = text.split('-').map(Number);
-  return fromWallTime(new Date(Date.UTC(year, month - 1, day + days)).toISOString().slice(0, 10));
-}
-
-/** Appoints a delegate for an absent colleague, from the start of the first day to the end of the last. */
-function DelegateDialog({ absentUser, onClose }: { absentUser: string; onClose(): void }) {
-  const { t } = useTranslation();
-  const form = useForm({ ...EMPTY_FORM, address: absentUser });
-  const { address, deputy: delegate, from, until, delegateOnly, withPrivate, reason } = form.values;
-  const appoint = () =>
-    api.deputies.appoint.mutate({
-      address: address.trim(),
-      deputy: delegate.trim(),
-      fromMs: dayStart(from, 0),
-      untilMs: dayStart(until, 1),
-      keepsMail: !delegateOnly,
-      withPrivate,
-      reason: reason.trim(),
-    });
-  const renderField = (name: 'address' | 'deputy' | 'from' | 'until' | 'reason', type: string) => (
-    <TextInput
-      type={type}
-      label={t(`deputies.field.${name}`)}
-      {...form.field(name)}
-      required
-      {...(type === 'date' && { flex: '1 1 150px' })}
-      {...(name === 'address' && { 'data-autofocus': true })}
-    />
-  );
-  return (
-    <FormDialog
-      title={t('deputies.appoint')}
-      explanation={t('deputies.text')}
-      form={form}
-      onClose={onClose}
-      onSubmit={appoint}
-      invalidates={[trpc.deputies, ...AUDIT_QUERIES]}
-    >
-      {renderField('address', 'email')}
-      {renderField('deputy', 'email')}
-      <Group align="flex-end">
-        {renderField('from', 'date')}
-        {renderField('until', 'date')}
-      </Group>
-      <Checkbox label={t('deputies.field.alone')} {...form.checkbox('delegateOnly')} />
-      <Checkbox label={t('deputies.field.withPrivate')} {...form.checkbox('withPrivate')} />
-      {renderField('reason', 'text')}
-    </FormDialog>
   );
 }

@@ -1,34 +1,23 @@
 /** The mobile numbers of external users. */
 
-import { FileInput, Group, TextInput } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { IconPencil, IconTrash } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { AUDIT_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { PhoneNumberRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { fileAsBase64 } from '#ui/components/files.ts';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { PagedTable } from '#ui/components/lists.tsx';
-import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Hint } from '#ui/components/text.tsx';
-import { useAction } from '#ui/components/use-action.ts';
-import { useForm } from '#ui/components/use-form.ts';
+import { AFFECTED_QUERIES, type Entry, ImportDialog, NumberDialog } from './phone-number-dialogs.tsx';
 
-const AFFECTED_QUERIES = [trpc.sms.numbers, ...AUDIT_QUERIES];
-const REJECTIONS_SHOWN = 20;
-
-interface Entry {
-  readonly address: string;
-  readonly number: string;
-}
 type Task = Entry & { readonly action: 'set' | 'remove' | 'import' };
 
 const phoneNumberColumns = (t: TFunction): Column<PhoneNumberRow>[] => [
@@ -105,65 +94,5 @@ export function PhoneNumbersTable({ address }: { address?: string }) {
         />
       )}
     </>
-  );
-}
-
-function NumberDialog({ entry: { address, number }, onClose }: { entry: Entry; onClose(): void }) {
-  const { t } = useTranslation();
-  const form = useForm({ address, number });
-  return (
-    <ReasonDialog
-      {...dialogTexts(t, 'sms.numbers.set')}
-      form={form}
-      onConfirm={(reason) => api.sms.setNumber.mutate({ ...form.values, reason })}
-      onClose={onClose}
-      invalidates={AFFECTED_QUERIES}
-    >
-      <TextInput label={t('list.address')} readOnly={address !== ''} required {...form.field('address')} />
-      <TextInput
-        type="tel"
-        label={t('sms.number')}
-        placeholder="+41 79 123 45 67"
-        required
-        {...form.field('number')}
-      />
-    </ReasonDialog>
-  );
-}
-
-/** Previews the file as soon as it is chosen. */
-function ImportDialog({ onClose }: { onClose(): void }) {
-  const { t } = useTranslation();
-  const preview = useAction(async (file: File) => {
-    const base64 = await fileAsBase64(file);
-    return { base64, ...(await api.sms.importNumbers.mutate({ base64, dryRun: true, reason: 'dry run' })) };
-  });
-  const { base64 = '', imported = 0, known = 0, rejected = [] } = preview.data ?? {};
-  return (
-    <ReasonDialog
-      {...dialogTexts(t, 'sms.numbers.import')}
-      blocked={imported === 0}
-      onConfirm={(reason) => api.sms.importNumbers.mutate({ base64, reason })}
-      onClose={onClose}
-      invalidates={AFFECTED_QUERIES}
-    >
-      <FileInput
-        label={t('sms.numbers.file')}
-        accept=".csv,.txt"
-        required
-        onChange={(file) => (file ? preview.mutate(file) : preview.reset())}
-      />
-      <ErrorNotice error={preview.error} />
-      {preview.data && (
-        <Notice
-          tone={rejected.length > 0 ? 'warn' : 'calm'}
-          title={t('sms.numbers.preview', { imported, known, rejected: rejected.length })}
-        >
-          {rejected.slice(0, REJECTIONS_SHOWN).map(({ line, why: reason }) => (
-            <div key={line}>{t('sms.numbers.line', { line, why: reason })}</div>
-          ))}
-        </Notice>
-      )}
-    </ReasonDialog>
   );
 }

@@ -22,6 +22,8 @@ const OWNERS_SHOWN = 3;
 
 type Row = Awaited<ReturnType<typeof api.residentKeys.planReplacement.query>>[number];
 
+const DONE_OUTCOMES: readonly Row['outcome'][] = ['replaced', 'retired', 'unneeded'];
+
 interface Report {
   readonly summary: string;
   readonly isComplete: boolean;
@@ -103,9 +105,7 @@ function ReplaceDialog({ onClose }: { onClose(): void }) {
 
   const run = async (reason: string): Promise<void> => {
     const { results, isQuarantineReleased } = await replaceInBatches(planned, reason);
-    const done = results.filter(({ outcome }) =>
-      ['replaced', 'retired', 'unneeded'].includes(outcome),
-    ).length;
+    const done = results.filter(({ outcome }) => DONE_OUTCOMES.includes(outcome)).length;
     const summary = t('residentKeys.replace.done', { done, of: rows.length });
     const isComplete = done === rows.length;
     if (!isComplete || !isQuarantineReleased || results.some(({ note }) => note !== ''))
@@ -137,12 +137,9 @@ function ReplaceDialog({ onClose }: { onClose(): void }) {
   );
 }
 
-function ReplacementReport({
-  report: { summary, isComplete, rows, isQuarantineReleased },
-}: {
-  report: Report;
-}) {
+function ReplacementReport({ report }: { report: Report }) {
   const { t } = useTranslation();
+  const { summary, isComplete, rows, isQuarantineReleased } = report;
   const failed = rows.filter(({ outcome }) => outcome === 'failed');
   const others = rows.filter(({ outcome }) => outcome !== 'failed');
   // The keys of one domain share their records.

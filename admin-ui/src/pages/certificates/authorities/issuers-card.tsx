@@ -10,25 +10,24 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { IssuerOutcome, IssuerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { TextField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
-import { formatDate, formatDateTime, formatNumber } from '#ui/components/format.tsx';
+import { formatDate, formatNumber } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
-import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { BodyText, LongText, StatusBadge } from '#ui/components/text.tsx';
 import { SigningRequest } from '../signing-request.tsx';
 import { IssuerDialog } from './issuer-dialog.tsx';
+import { TestOrderDialog, TestOrderOutcome } from './test-order.tsx';
 
 export function IssuersCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<IssuerRow | 'new' | null>(null);
-  const [testAddress, setTestAddress] = useState<string | null>(null);
+  const [isTesting, setTesting] = useState(false);
   const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
   const query = useQuery(trpc.issuers.list.queryOptions());
   const canEdit = can('issuers.set');
@@ -82,31 +81,13 @@ export function IssuersCard() {
             <SigningRequest />
             <SecondaryButton onClick={() => setEditing('new')}>{t('issuers.connect')}</SecondaryButton>
             {(query.data?.length ?? 0) > 0 && (
-              <SecondaryButton onClick={() => setTestAddress('')}>{t('issuers.try.action')}</SecondaryButton>
+              <SecondaryButton onClick={() => setTesting(true)}>{t('issuers.try.action')}</SecondaryButton>
             )}
           </Group>
         )}
       </Stack>
       {editing && <IssuerDialog row={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />}
-      <ReasonDialog
-        needsReason={false}
-        opened={testAddress !== null}
-        {...dialogTexts(t, 'issuers.try')}
-        blocked={testAddress?.trim() === ''}
-        onClose={() => setTestAddress(null)}
-        onConfirm={async (reason) => {
-          setOutcome(await api.issuers.request.mutate({ address: testAddress?.trim() ?? '', reason }));
-        }}
-        invalidates={[trpc.issuers]}
-      >
-        <TextField
-          type="email"
-          label={t('issuers.try.address')}
-          value={testAddress ?? ''}
-          onChange={setTestAddress}
-          required
-        />
-      </ReasonDialog>
+      <TestOrderDialog opened={isTesting} onClose={() => setTesting(false)} onOutcome={setOutcome} />
     </Surface>
   );
 }
@@ -160,18 +141,4 @@ function IssuerDetails({ row }: { readonly row: IssuerRow }) {
       {row.moreProblems && <BodyText>{t('directory.more', { count: row.moreProblems })}</BodyText>}
     </Stack>
   );
-}
-
-function TestOrderOutcome({ outcome }: { readonly outcome: IssuerOutcome }) {
-  const { t } = useTranslation();
-  if (outcome.kind === 'issued') {
-    const day = formatDate(outcome.notAfterMs);
-    return <Notice tone="good">{t('issuers.outcome.issued', { day })}</Notice>;
-  }
-  if (outcome.why !== '') {
-    return <Notice tone="bad">{t(`issuers.outcome.${outcome.kind}`, { why: outcome.why })}</Notice>;
-  }
-  // `askAtMs` is the time at which the gateway next polls the CA.
-  const at = outcome.kind === 'waits' ? formatDateTime(outcome.askAtMs) : '';
-  return <Notice tone="calm">{t('issuers.outcome.later', { at })}</Notice>;
 }

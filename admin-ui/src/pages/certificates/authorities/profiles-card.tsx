@@ -2,6 +2,7 @@
 
 import { Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -13,6 +14,7 @@ import { RowButton } from '#ui/components/buttons.tsx';
 import { NumberField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Surface } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
@@ -31,18 +33,29 @@ const DEFAULT_PROFILE: ProfileRow = {
 };
 const NO_ORGANIZATION = { name: '', identifier: '', country: '' };
 
+const domainLabel = ({ domain }: ProfileRow, t: TFunction): string =>
+  domain === '*' ? t('profiles.all') : domain;
+
+const profileColumns = (t: TFunction): Column<ProfileRow>[] => [
+  { label: t('list.domain'), value: (row) => domainLabel(row, t) },
+  { label: t('profiles.validity'), value: ({ profile }) => profile.validityDays, fit: 'number' },
+  { label: t('profiles.key'), value: ({ profile }) => formatKeyType(profile.key) },
+  { label: t('profiles.number'), value: ({ profile }) => t(`profiles.certificates.${profile.certificates}`) },
+  { label: t('profiles.postQuantum'), value: ({ profile }) => formatPostQuantum(profile.postQuantum ?? '') },
+  { label: t('profiles.organization'), value: ({ profile }) => profile.organization?.name ?? null },
+];
+
 export function ProfilesCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<ProfileRow | null>(null);
   const query = useQuery(trpc.issuance.profiles.queryOptions());
-  const domainLabel = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
   const canEdit = can('issuance.setProfile');
   const rowButtons = (row: ProfileRow): RowButtonSpec[] => [
     { label: t('profiles.change'), shown: canEdit, onClick: () => setEditing(row) },
     {
       label: t('profiles.removeAction'),
-      ariaLabel: t('profiles.remove', { name: domainLabel(row.domain) }),
+      ariaLabel: t('profiles.remove', { name: domainLabel(row, t) }),
       shown: canEdit,
       dangerous: true,
       dialog: (close) => (
@@ -76,26 +89,7 @@ export function ProfilesCard() {
             bare
             name={t('profiles.title')}
             rows={rows}
-            columns={[
-              { label: t('list.domain'), value: (row) => domainLabel(row.domain) },
-              { label: t('profiles.validity'), value: ({ profile }) => profile.validityDays, fit: 'number' },
-              {
-                label: t('profiles.key'),
-                value: ({ profile }) => formatKeyType(profile.key),
-              },
-              {
-                label: t('profiles.number'),
-                value: ({ profile }) => t(`profiles.certificates.${profile.certificates}`),
-              },
-              {
-                label: t('profiles.postQuantum'),
-                value: ({ profile }) => formatPostQuantum(profile.postQuantum ?? ''),
-              },
-              {
-                label: t('profiles.organization'),
-                value: ({ profile }) => profile.organization?.name ?? null,
-              },
-            ]}
+            columns={profileColumns(t)}
             rowKey={(row) => row.domain}
             rowButtons={rowButtons}
           />

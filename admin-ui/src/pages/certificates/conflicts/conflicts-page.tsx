@@ -25,6 +25,8 @@ import { OtherPendingNotices } from '../trust-notices.tsx';
 import { PendingCasCard } from '../trusted/pending-cas-card.tsx';
 import { useCanChangeCertificate } from '../use-can-change-certificate.ts';
 
+const FINGERPRINT_DIGITS_SHOWN = 8;
+
 // A `Conflict` pairs the key in use (`inUse`) with the newly received one (`came`).
 interface PendingDecision {
   readonly conflict: Conflict;
@@ -49,6 +51,16 @@ export function ConflictsPage() {
       </>
     );
   };
+  const bulkActions = (rows: readonly Conflict[], clear: () => void) =>
+    (['trusted', 'distrusted'] as const).map((trust) => (
+      <BulkTrustButton
+        key={trust}
+        trust={trust}
+        items={distinctReceivedKeys(rows)}
+        procedure={api.certificates.setTrust}
+        onDone={clear}
+      />
+    ));
   return (
     <>
       <PageHeader
@@ -73,20 +85,8 @@ export function ConflictsPage() {
           rowKey={conflictKey}
           onOpen={setOpenConflict}
           openKey={openConflict ? conflictKey(openConflict) : undefined}
-          {...(canDecide && { rowActions: renderButtons })}
-          bulkActions={
-            canDecide &&
-            ((rows, clear) =>
-              (['trusted', 'distrusted'] as const).map((trust) => (
-                <BulkTrustButton
-                  key={trust}
-                  trust={trust}
-                  items={distinctReceivedKeys(rows)}
-                  procedure={api.certificates.setTrust}
-                  onDone={clear}
-                />
-              )))
-          }
+          rowActions={canDecide ? renderButtons : undefined}
+          bulkActions={canDecide && bulkActions}
           empty={<EmptyList icon={IconCircleCheck} topic="conflicts.none" />}
         />
         {can('authorities.undecided') && <PendingCasCard />}
@@ -118,7 +118,7 @@ const distinctReceivedKeys = (conflicts: readonly Conflict[]) => [
   ...new Map(conflicts.map(({ address, came: { id } }) => [id, { id, name: address }])).values(),
 ];
 const renderShortFingerprint = (row: CertificateRow) => (
-  <code>{formatFingerprint(row.fingerprint.slice(0, 8))}…</code>
+  <code>{formatFingerprint(row.fingerprint.slice(0, FINGERPRINT_DIGITS_SHOWN))}…</code>
 );
 const originLabel = (row: CertificateRow, t: TFunction): string =>
   t(`origin.${row.isAutocrypt ? 'autocrypt' : row.origin}`);

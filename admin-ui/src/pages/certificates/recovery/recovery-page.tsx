@@ -72,6 +72,19 @@ function RecoverableKeys({ address }: { address: string }) {
   const [saving, setSaving] = useState(false);
   // A domain key decrypts everyone's mail, so it is included only if explicitly selected.
   const isSelected = (key: RecoverableKey): boolean => overrides.get(key.keyId) ?? key.reach !== 'domain';
+  const selectionColumn: Column<RecoverableKey> = {
+    label: t('recovery.include'),
+    value: (row) => t(isSelected(row) ? 'recovery.included' : 'recovery.excluded'),
+    render: (row) => (
+      <Checkbox
+        checked={isSelected(row)}
+        onChange={({ currentTarget }) =>
+          setOverrides(new Map(overrides).set(row.keyId, currentTarget.checked))
+        }
+        aria-label={t('recovery.choose', { name: row.name, from: formatDate(row.fromMs) })}
+      />
+    ),
+  };
   return (
     <QueryResult query={query}>
       {(keys) => {
@@ -82,22 +95,7 @@ function RecoverableKeys({ address }: { address: string }) {
               title={t('recovery.found', { count: keys.length })}
               name={t('recovery.title')}
               rows={keys}
-              columns={[
-                {
-                  label: t('recovery.include'),
-                  value: (row) => t(isSelected(row) ? 'recovery.included' : 'recovery.excluded'),
-                  render: (row) => (
-                    <Checkbox
-                      checked={isSelected(row)}
-                      onChange={({ currentTarget }) =>
-                        setOverrides(new Map(overrides).set(row.keyId, currentTarget.checked))
-                      }
-                      aria-label={t('recovery.choose', { name: row.name, from: formatDate(row.fromMs) })}
-                    />
-                  ),
-                },
-                ...keyColumns(t),
-              ]}
+              columns={[selectionColumn, ...keyColumns(t)]}
               rowKey={(row) => row.keyId}
               empty={<EmptyList icon={IconKeyOff} topic="recovery.none" />}
             />

@@ -1,6 +1,6 @@
 /** The servers that timestamp signatures, and the timestamping of the event log. */
 
-import { FileInput, PasswordInput, Stack, TextInput } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { IconClockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
@@ -11,7 +11,6 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { TimeStampServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton } from '#ui/components/buttons.tsx';
-import { fileAsBase64 } from '#ui/components/files.ts';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '#ui/components/format.tsx';
 import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
@@ -22,9 +21,9 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
-import { useForm } from '#ui/components/use-form.ts';
 import { shortName } from '../certificate-text.ts';
 import { LogTimestampsCard } from './log-timestamps-card.tsx';
+import { TimeStampServerDialog } from './server-dialog.tsx';
 
 export function TimeStampsPage() {
   const { t } = useTranslation();
@@ -32,7 +31,9 @@ export function TimeStampsPage() {
   const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
   const query = useQuery(trpc.timeStamps.servers.queryOptions());
   const test = useAction((url: string) => api.timeStamps.try.mutate({ url }));
-  const addButton = <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>;
+  const addButton = can('timeStamps.set') ? (
+    <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>
+  ) : undefined;
   const rowButtons = (row: TimeStampServerRow): RowButtonSpec[] => [
     {
       label: t('timeStamps.try'),
@@ -58,11 +59,7 @@ export function TimeStampsPage() {
   ];
   return (
     <>
-      <PageHeader
-        title={t('timeStamps.title')}
-        lead={t('timeStamps.lead')}
-        actions={can('timeStamps.set') ? addButton : undefined}
-      />
+      <PageHeader title={t('timeStamps.title')} lead={t('timeStamps.lead')} actions={addButton} />
       <QueryResult query={query}>
         {(servers) => (
           <Stack gap="sm">
@@ -73,24 +70,9 @@ export function TimeStampsPage() {
               columns={serverColumns(t)}
               rowKey={(row) => row.url}
               rowButtons={rowButtons}
-              empty={
-                <EmptyList
-                  icon={IconClockCheck}
-                  topic="timeStamps.none"
-                  action={can('timeStamps.set') ? addButton : undefined}
-                />
-              }
+              empty={<EmptyList icon={IconClockCheck} topic="timeStamps.none" action={addButton} />}
             />
-            {test.data && (
-              <Notice tone={test.data.ok ? 'good' : 'bad'} title={test.variables}>
-                {test.data.ok
-                  ? t('timeStamps.works', {
-                      at: formatDateTime(test.data.atMs),
-                      authority: test.data.authority,
-                    })
-                  : t('timeStamps.fails', { why: test.data.why })}
-              </Notice>
-            )}
+            {test.data && <TestResult url={test.variables} result={test.data} />}
             <ErrorNotice error={test.error} />
             {servers.length > 0 && <Hint>{t('timeStamps.rules')}</Hint>}
           </Stack>
@@ -101,6 +83,22 @@ export function TimeStampsPage() {
         <TimeStampServerDialog server={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />
       )}
     </>
+  );
+}
+
+interface TestResultProps {
+  readonly url: string | undefined;
+  readonly result: Awaited<ReturnType<typeof api.timeStamps.try.mutate>>;
+}
+
+function TestResult({ url, result }: TestResultProps) {
+  const { t } = useTranslation();
+  return (
+    <Notice tone={result.ok ? 'good' : 'bad'} title={url}>
+      {result.ok
+        ? t('timeStamps.works', { at: formatDateTime(result.atMs), authority: result.authority })
+        : t('timeStamps.fails', { why: result.why })}
+    </Notice>
   );
 }
 
@@ -119,74 +117,3 @@ const serverColumns = (t: TFunction): Column<TimeStampServerRow>[] => [
         .join(', '),
   },
 ];
-
-interface ServerDialogProps {
-  /** Null for a new server. */
-  readonly server: TimeStampServerRow | null;
-  onClose(): void;
-}
-
-function TimeStampServerDialog({ server, onClose }: ServerDialogProps) {
-  const { t } = useTranslation();
-  const form = useForm({
-    url: server?.url ?? '',
-    user: server?.user ?? '',
-    password: '',
-    policy: server?.policy ?? '',
-    file: null as File | null,
-  });
-  const { url, user, password, policy, file } = form.values;
-  const save = async (reason: string) =>
-    api.timeStamps.set.mutate({
-      url: url.trim(),
-      user: user.trim() || null,
-      policy: policy.trim() || null,
-      ...(password !== '' && { password }),
-      ...(file && { trusted: { base64: await fileAsBase64(file) } }),
-      reason,
-    });
-  return (
-    <ReasonDialog
-      title={t(server ? 'timeStamps.editTitle' : 'timeStamps.add')}
-      explanation={t('timeStamps.dialogText')}
-      action={t('timeStamps.save')}
-      blocked={url.trim() === ''}
-      onClose={onClose}
-      onConfirm={save}
-      invalidates={[trpc.timeStamps]}
-    >
-      <TextInput
-        type="url"
-        data-autofocus
-        label={t('timeStamps.field.url')}
-        placeholder="https://"
-        {...form.field('url')}
-        readOnly={server !== null}
-        required
-      />
-      <FileInput
-        label={t('timeStamps.field.trusted')}
-        description={t(server?.trusted.length ? 'timeStamps.keepsTrusted' : 'timeStamps.whichTrusted')}
-        placeholder={t('timeStamps.choose')}
-        accept=".pem,.crt,.cer,.der,.p7b,.p7c"
-        {...form.field('file')}
-        clearable
-      />
-      <TextInput label={t('timeStamps.field.user')} {...form.field('user')} autoComplete="off" />
-      {user.trim() !== '' && (
-        <PasswordInput
-          label={t('timeStamps.field.password')}
-          description={server?.user ? t('timeStamps.keepsPassword') : undefined}
-          {...form.field('password')}
-          autoComplete="new-password"
-        />
-      )}
-      <TextInput
-        label={t('timeStamps.field.policy')}
-        description={t('timeStamps.policyHelp')}
-        placeholder="1.3.6.1.4.1…"
-        {...form.field('policy')}
-      />
-    </ReasonDialog>
-  );
-}

@@ -69,26 +69,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
       invalidates={CLOUD_QUERIES}
       onDone={() => onDone(name)}
     >
-      {server === null && (
-        <>
-          <RadioGroupField
-            label={t('cloud.which')}
-            value={draft.kind}
-            onChange={(kind) => form.setValues({ kind, host: '', relayHost: '' })}
-            choices={{
-              'exchange-online': t('cloud.kind.exchange-online'),
-              'google-workspace': t('cloud.kind.google-workspace'),
-            }}
-          />
-          <TextInput
-            label={t('cloud.name')}
-            description={t('cloud.nameHelp')}
-            required
-            {...INPUTS.cloud.add.name}
-            {...form.parsed('name', (text) => text.toLowerCase())}
-          />
-        </>
-      )}
+      {server === null && <NewServerFields form={form} />}
       <TextInput
         label={t('cloud.domains')}
         description={t('cloud.domainsHelp')}
@@ -96,28 +77,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
         required
         {...form.field('domains')}
       />
-      {draft.kind === 'exchange-online' && (
-        <TextInput
-          label={t('cloud.tenantId')}
-          description={t('cloud.tenantIdHelp')}
-          placeholder="a32d39e2-3702-4ff5-9628-31358774c091"
-          {...form.parsed('tenantId', (text) => text.trim().toLowerCase() || null)}
-          required
-        />
-      )}
-      {draft.kind === 'exchange-online' && (
-        <TextField
-          label={t('cloud.host')}
-          description={t('cloud.hostHelp')}
-          placeholder="example-com.mail.protection.outlook.com"
-          value={draft.host}
-          required
-          onChange={(input) => {
-            const host = input.trim().toLowerCase();
-            form.setValues({ host, ...(draft.relayHost === draft.host && { relayHost: host }) });
-          }}
-        />
-      )}
+      {draft.kind === 'exchange-online' && <TenantFields form={form} />}
       <RoutingFields form={form} />
       {server && (
         <TextInput
@@ -128,6 +88,60 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
         />
       )}
     </FormDialog>
+  );
+}
+
+/** The provider and the name, which cannot be changed later. */
+function NewServerFields({ form }: { form: Form<CloudValues> }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <RadioGroupField
+        label={t('cloud.which')}
+        value={form.values.kind}
+        onChange={(kind) => form.setValues({ kind, host: '', relayHost: '' })}
+        choices={{
+          'exchange-online': t('cloud.kind.exchange-online'),
+          'google-workspace': t('cloud.kind.google-workspace'),
+        }}
+      />
+      <TextInput
+        label={t('cloud.name')}
+        description={t('cloud.nameHelp')}
+        required
+        {...INPUTS.cloud.add.name}
+        {...form.parsed('name', (text) => text.toLowerCase())}
+      />
+    </>
+  );
+}
+
+/** The Exchange Online tenant. The relay host follows its host, unless the two differ. */
+function TenantFields({ form }: { form: Form<CloudValues> }) {
+  const { t } = useTranslation();
+  const { values } = form;
+  const setHost = (input: string): void => {
+    const host = input.trim().toLowerCase();
+    form.setValues(values.relayHost === values.host ? { host, relayHost: host } : { host });
+  };
+  return (
+    <>
+      <TextInput
+        label={t('cloud.tenantId')}
+        description={t('cloud.tenantIdHelp')}
+        placeholder="a32d39e2-3702-4ff5-9628-31358774c091"
+        {...form.parsed('tenantId', (text) => text.trim().toLowerCase() || null)}
+        required
+      />
+      <TextField
+        label={t('cloud.host')}
+        description={t('cloud.hostHelp')}
+        placeholder="example-com.mail.protection.outlook.com"
+        value={values.host}
+        required
+        onChange={setHost}
+      />
+    </>
   );
 }
 

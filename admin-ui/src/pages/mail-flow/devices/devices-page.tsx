@@ -11,23 +11,21 @@ import {
   IconTrash,
 } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
 import type { DeviceRow, DevicesState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton, RowButton } from '#ui/components/buttons.tsx';
-import { formatDate, formatDateTime, Time } from '#ui/components/format.tsx';
 import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
-import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
-import { Caption, Hint, StatusBadge } from '#ui/components/text.tsx';
+import { Hint } from '#ui/components/text.tsx';
 import { OtherGatewaysNotice } from '#ui/pages/system/alerts/other-gateways.tsx';
-import { type DeviceAction, DeviceActionDialog, describeCertificate } from './device-action-dialog.tsx';
+import { type DeviceAction, DeviceActionDialog } from './device-action-dialog.tsx';
+import { deviceColumns } from './device-columns.tsx';
 import { DeviceDialog } from './device-dialog.tsx';
 
 export function DevicesPage() {
@@ -89,10 +87,10 @@ export function DevicesPage() {
 }
 
 /** `door` is the API's name for the submission listener (legacy name). */
-const formatPorts = ({ port, tlsPort }: NonNullable<DevicesState['door']>): string =>
-  [...(port === null ? [] : [`${port} (STARTTLS)`]), ...(tlsPort === null ? [] : [`${tlsPort} (TLS)`])].join(
-    ', ',
-  );
+function formatPorts({ port, tlsPort }: NonNullable<DevicesState['door']>): string {
+  const ports = [port !== null && `${port} (STARTTLS)`, tlsPort !== null && `${tlsPort} (TLS)`];
+  return ports.filter(Boolean).join(', ');
+}
 
 function RejectedAttempts({ attempts }: { attempts: DevicesState['refused'] }) {
   const { t } = useTranslation();
@@ -112,64 +110,6 @@ function RejectedAttempts({ attempts }: { attempts: DevicesState['refused'] }) {
       ]}
     />
   );
-}
-
-const describeCredentials = ({ settings, passwords, certificates }: DeviceRow, t: TFunction): string[] => [
-  ...passwords.map(({ untilMs }) =>
-    untilMs === null
-      ? t('devices.proof.password')
-      : t('devices.proof.oldPassword', { until: formatDateTime(untilMs) }),
-  ),
-  ...certificates.map((certificate) => describeCertificate(certificate, t)),
-  ...(settings.byAddress ? [t('devices.proof.address', { peers: settings.peers.join(', ') })] : []),
-];
-
-const describeSettings = ({ settings }: DeviceRow, t: TFunction): string[] => [
-  ...(settings.peers.length > 0 && !settings.byAddress
-    ? [t('devices.from', { peers: settings.peers.join(', ') })]
-    : []),
-  ...(settings.mailsPerHour === null ? [] : [t('devices.perHour', { count: settings.mailsPerHour })]),
-  ...(settings.endsAtMs === null ? [] : [t('devices.ends', { day: formatDate(settings.endsAtMs) })]),
-  ...(settings.note === '' ? [] : [settings.note]),
-];
-
-const TONES = { off: 'calm', on: 'good', noProof: 'warn' } as const;
-
-function deviceColumns(t: TFunction): Column<DeviceRow>[] {
-  const deviceState = (row: DeviceRow): keyof typeof TONES => {
-    if (!row.isOn) return 'off';
-    return describeCredentials(row, t).length > 0 ? 'on' : 'noProof';
-  };
-  return [
-    { label: t('list.name'), value: ({ name }) => name },
-    {
-      label: t('list.state'),
-      value: (row) => t(`devices.${deviceState(row)}`),
-      filter: true,
-      render: (row) => (
-        <StatusBadge tone={TONES[deviceState(row)]}>{t(`devices.${deviceState(row)}`)}</StatusBadge>
-      ),
-    },
-    {
-      label: t('devices.field.senders'),
-      value: ({ settings }) =>
-        settings.senders.map((sender) => (sender === '*' ? t('devices.anybody') : sender)).join(', '),
-    },
-    { label: t('devices.credentials'), value: (row) => describeCredentials(row, t).join(', ') },
-    { label: t('list.details'), value: (row) => describeSettings(row, t).join(' · ') },
-    {
-      label: t('devices.lastMessage'),
-      value: ({ last }) => last?.atMs ?? null,
-      isTime: true,
-      render: ({ last }) =>
-        last && (
-          <>
-            <Time atMs={last.atMs} />
-            <Caption>{last.peer}</Caption>
-          </>
-        ),
-    },
-  ];
 }
 
 const menuItems = ({ isOn, passwords, certificates }: DeviceRow) =>

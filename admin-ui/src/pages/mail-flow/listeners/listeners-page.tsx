@@ -21,6 +21,8 @@ import { type SettingsState, WithSettings } from '#ui/pages/system/settings/sett
 
 const LISTENERS_SETTING = 'receive.listeners';
 const SUBMISSION_SETTING = 'receive.submission';
+const PORT_MAX = 65_535;
+const ALL_ADDRESSES = '0.0.0.0';
 const LOOPBACK = '127.0.0.1';
 const LOOPBACK_PATTERN = /^(?:127\.|::1$|localhost$)/;
 /** A range such as `0.0.0.0/0`, which contains every address. */
@@ -41,16 +43,16 @@ const FIELDS: readonly Field[] = [
   { path: 'name', kind: 'text', required: true },
   { path: 'zone', kind: 'choice', choices: ['outside', 'inside'] },
   { path: 'address', kind: 'text', syntax: 'address' },
-  { path: 'port', kind: 'number', required: true, max: 65_535 },
+  { path: 'port', kind: 'number', required: true, max: PORT_MAX },
   PEERS_FIELD,
   PROXIES_FIELD,
   { path: 'organisation', kind: 'text', isAdvanced: true, isWide: true },
 ];
 
 const SUBMISSION_FIELDS: readonly Field[] = [
-  { path: 'address', kind: 'text', syntax: 'address', fallback: '0.0.0.0', isWide: true },
-  { path: 'port', kind: 'number', fallback: 587, emptyAs: 'none', max: 65_535 },
-  { path: 'tlsPort', kind: 'number', fallback: 465, emptyAs: 'none', max: 65_535 },
+  { path: 'address', kind: 'text', syntax: 'address', fallback: ALL_ADDRESSES, isWide: true },
+  { path: 'port', kind: 'number', fallback: 587, emptyAs: 'none', max: PORT_MAX },
+  { path: 'tlsPort', kind: 'number', fallback: 465, emptyAs: 'none', max: PORT_MAX },
   PEERS_FIELD,
   PROXIES_FIELD,
 ];
@@ -88,7 +90,7 @@ function validateListener(
   const conflicting = others.find(
     (other) =>
       other.port === row.port &&
-      (bindAddress(other) === address || [address, bindAddress(other)].includes('0.0.0.0')),
+      (bindAddress(other) === address || [address, bindAddress(other)].includes(ALL_ADDRESSES)),
   );
   return {
     name: others.some(({ name }) => name === row.name) && t('record.problem.nameTaken'),
@@ -107,7 +109,7 @@ function Listeners({ state }: { state: SettingsState }) {
     topic: 'listeners',
     rows: settingValue<Listener[]>(state, LISTENERS_SETTING) ?? [],
     fields: FIELDS,
-    blank: { zone: 'outside', address: '0.0.0.0' },
+    blank: { zone: 'outside', address: ALL_ADDRESSES },
     canEdit: form.canEdit(LISTENERS_SETTING),
     getLabel: ({ name }) => name,
     validate: (row, others) => validateListener(row, others, bindAddress, t),
@@ -151,7 +153,7 @@ function SubmissionCard({ state }: { state: SettingsState }) {
   return (
     <Card title={t('submission.title')}>
       <BodyText>
-        {record ? t('submission.on', { address: address || '0.0.0.0', ports }) : t('submission.off')}
+        {record ? t('submission.on', { address: address || ALL_ADDRESSES, ports }) : t('submission.off')}
       </BodyText>
       {form.canEdit(SUBMISSION_SETTING) && (
         <Group gap="xs">

@@ -1,4 +1,5 @@
 /** Where mail is delivered: the smart host, and the routes for individual domains and addresses. */
+
 import { Button, Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -11,15 +12,9 @@ import { BodyText, Hint, ItemTitle } from '#ui/components/text.tsx';
 import { SourceNotice, settingValue, YamlLink } from '#ui/pages/system/settings/setting-form.tsx';
 import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 import { isSmartHost, type Route } from './route.ts';
+import { formatRouteServer, formatRouteTls, Recipients, TlsBadge } from './route-cells.tsx';
 import { RouteTestCard } from './route-test-card.tsx';
-import {
-  formatRouteServer,
-  formatRouteTls,
-  Recipients,
-  ROUTES_SETTING,
-  TlsBadge,
-  useRoutes,
-} from './use-routes.tsx';
+import { ROUTES_SETTING, useRoutes } from './use-routes.tsx';
 
 const formatRouteUser = ({ user, oauth }: Route): string | null =>
   oauth ? `${user} (OAuth)` : (user ?? null);

@@ -1,27 +1,23 @@
 /** The routes as an editable list. The smart host and the TLS requirements for partner domains are rows of it. */
+
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { Notice } from '#ui/components/notice.tsx';
 import { type Field, type FieldTexts, withValue } from '#ui/components/record.ts';
 import type { RecordList } from '#ui/components/record-list.tsx';
-import { StatusBadge } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { SaveNote, settingValue, useSettingsForm } from '#ui/pages/system/settings/setting-form.tsx';
 import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
-import { formatHostAndPort } from './host-and-port.ts';
-import {
-  findRoutePosition,
-  isSmartHost,
-  passwordTarget,
-  RECIPIENT_MX,
-  type Route,
-  shadows,
-} from './route.ts';
+import { findRoutePosition, isSmartHost, passwordTarget, type Route } from './route.ts';
+import { validateRoute } from './validate-route.ts';
 
 export const ROUTES_SETTING = 'send.routes';
 
-const withProvider = (...texts: string[]): Field['shownIf'] & object => ({ path: 'oauth.provider', texts });
+const withProvider = (...texts: string[]): NonNullable<Field['shownIf']> => ({
+  path: 'oauth.provider',
+  texts,
+});
 
 const FIELDS: readonly Field[] = [
   { path: 'domain', kind: 'text', required: true, isWide: true },
@@ -51,85 +47,21 @@ const FIELDS: readonly Field[] = [
   { path: 'mailsPerMinute', kind: 'number', isAdvanced: true },
 ];
 
-export const formatRouteServer = (t: TFunction, route: Route): string =>
-  route.host === RECIPIENT_MX ? t('routes.recipientMx') : formatHostAndPort(route);
-
-export const formatRouteTls = (t: TFunction, { tls = 'opportunistic', tlsMethod }: Route): string => {
-  const level = t(`routes.choice.tls.${tls}`);
-  return tlsMethod ? t('routes.approved', { level }) : level;
-};
-
-const TLS_TONES = { verified: 'good', mandatory: 'calm', opportunistic: 'none', none: 'warn' } as const;
-
-export function TlsBadge({ route }: { route: Route }) {
-  const { t } = useTranslation();
-  return (
-    <StatusBadge tone={TLS_TONES[route.tls ?? 'opportunistic']} wraps>
-      {formatRouteTls(t, route)}
-    </StatusBadge>
-  );
-}
-
-/** A route's recipients, with a warning if an earlier route takes all their mail. */
-export function Recipients({ route, list: { rows, getLabel } }: { route: Route; list: RecordList<Route> }) {
-  const { t } = useTranslation();
-  const isShadowed = rows.slice(0, rows.indexOf(route)).some((earlier) => shadows(earlier, route));
-  return (
-    <>
-      {getLabel(route)}{' '}
-      {isShadowed && (
-        <StatusBadge tone="bad" wraps>
-          {t('routes.unused')}
-        </StatusBadge>
-      )}
-    </>
-  );
-}
-
 /** The secret that was entered. Only the fields of the chosen kind of authentication are filled in. */
 const getSecret = ({ password, certificateFile, clientSecret, keyFile }: FieldTexts): string =>
   password || certificateFile || clientSecret || keyFile || '';
 
-const SECRET_FIELDS = { entra: 'clientSecret', google: 'keyFile' };
-
-const hasSameTarget = (a: Route, b: Route): boolean =>
-  JSON.stringify(passwordTarget(a)) === JSON.stringify(passwordTarget(b));
-
-interface ValidationContext {
-  readonly others: readonly Route[];
-  /** The route before it was edited. */
-  readonly previous: Route | undefined;
-  /** The servers and users for which a secret is stored. */
-  readonly credentials: readonly Route[];
-  /** The secret that was entered, or empty. */
-  readonly secret: string;
-}
-
-function validateRoute(
+async function saveSecret(
   route: Route,
-  { others, previous, credentials, secret }: ValidationContext,
+  { secret, reason }: { secret: string; reason: string },
   t: TFunction,
-) {
-  const { oauth } = route;
-  const hasStoredSecret = [...(previous ? [previous] : []), ...credentials].some((existing) =>
-    hasSameTarget(existing, route),
-  );
-  const hadSameAuthentication = !!previous?.user && previous.oauth?.provider === oauth?.provider;
-  const enterAgainKey = oauth ? 'routes.secretAgain' : 'routes.passwordAgain';
-  const isDuplicate = others.some((other) => shadows(other, route) && shadows(route, other));
-  return {
-    domain: route.domain !== previous?.domain && isDuplicate && t('routes.duplicate'),
-    name: !!route.name && others.some(({ name }) => name === route.name) && t('routes.named.duplicate'),
-    tls:
-      (!!oauth && route.tls !== 'verified' && t('routes.oauthNeedsTls')) ||
-      (!!route.tlsMethod && route.tls === 'none' && t('routes.needsTls')),
-    user: !route.user && (!!secret || !!oauth) && t('record.problem.required'),
-    [oauth ? SECRET_FIELDS[oauth.provider] : 'password']:
-      !!route.user &&
-      !secret &&
-      !hasStoredSecret &&
-      t(hadSameAuthentication ? enterAgainKey : 'record.problem.required'),
-  };
+): Promise<void> {
+  const { missingOn } = await api.settings.setRoutePassword.mutate({
+    ...passwordTarget(route),
+    password: secret,
+    reason,
+  });
+  if (missingOn.length > 0) toast(t('routes.passwordMissing', { names: missingOn.join(', ') }), 'warn');
 }
 
 export function useRoutes(state: SettingsState): RecordList<Route> {
@@ -155,14 +87,7 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
     ),
     async save({ rows, reason, edited }) {
       const secret = edited && getSecret(edited.texts);
-      if (edited && secret) {
-        const { missingOn } = await api.settings.setRoutePassword.mutate({
-          ...passwordTarget(edited.row),
-          password: secret,
-          reason,
-        });
-        if (missingOn.length > 0) toast(t('routes.passwordMissing', { names: missingOn.join(', ') }), 'warn');
-      }
+      if (edited && secret) await saveSecret(edited.row, { secret, reason }, t);
       // A password file would take precedence over the new password.
       const shouldDropPasswordFile = (route: Route): boolean =>
         route === edited?.row && (!!secret || !route.user);

@@ -1,4 +1,5 @@
 /** TLS requirements for partner domains. Each is a route to the domain's own MX hosts. */
+
 import { useTranslation } from 'react-i18next';
 import { Notice } from '#ui/components/notice.tsx';
 import type { Field } from '#ui/components/record.ts';
@@ -6,14 +7,8 @@ import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
 import { SourceNotice } from '#ui/pages/system/settings/setting-form.tsx';
 import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
 import { findOverlappingRoute, RECIPIENT_MX, type Route } from '../routes/route.ts';
-import {
-  formatRouteServer,
-  formatRouteTls,
-  Recipients,
-  ROUTES_SETTING,
-  TlsBadge,
-  useRoutes,
-} from '../routes/use-routes.tsx';
+import { formatRouteServer, formatRouteTls, Recipients, TlsBadge } from '../routes/route-cells.tsx';
+import { ROUTES_SETTING, useRoutes } from '../routes/use-routes.tsx';
 
 const FIELDS: readonly Field[] = [
   { path: 'domain', kind: 'text', required: true, syntax: 'domain', isWide: true },

@@ -5,11 +5,13 @@ import { IconPlus, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Condition } from '#ui/api/types.ts';
 import { IconButton, SubtleButton } from '#ui/components/buttons.tsx';
+import type { FieldProps } from '#ui/components/fields.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { timeZone } from '#ui/components/time-zone.ts';
 import {
   type ConditionGroup,
   type ConditionKind,
+  type ConditionKinds,
   conditionText,
   conditionValue,
   createCondition,
@@ -68,36 +70,24 @@ const HEADINGS: Readonly<Record<SingleKind, string>> = {
 const SECTIONS = [...Map.groupBy(Object.keys(HEADINGS) as SingleKind[], (kind) => HEADINGS[kind])];
 const NEW_CONDITION: Condition = { direction: 'outgoing' };
 
+/** The condition that replaces `condition` when the operator chooses another kind. */
+function withKind(condition: Condition, next: ConditionKind, kinds: ConditionKinds): Condition {
+  if (next === 'not') return { not: NEW_CONDITION };
+  if (next === 'content') return { content: NEW_CONTENT };
+  if (next === 'time') return createCondition(next, { ...(kinds.time.begin as object), zone: timeZone() });
+  if (!isGroup(next)) return createCondition(next, kinds[next].begin);
+  // Switching between `all` and `any` keeps the members.
+  const kind = getConditionKind(condition);
+  return createCondition(next, kind === 'all' || kind === 'any' ? conditionValue(condition) : [condition]);
+}
+
 export function ConditionEditor({ condition, commands, onChange, onRemove }: ConditionEditorProps) {
   const { t } = useTranslation();
   const kind = getConditionKind(condition);
   const kinds = useConditionKinds();
   const value = conditionValue(condition);
-  const changeKind = (next: ConditionKind): void => {
-    if (next === 'not') onChange({ not: NEW_CONDITION });
-    else if (next === 'content') onChange({ content: NEW_CONTENT });
-    else if (next === 'time')
-      onChange(createCondition(next, { ...(kinds.time.begin as object), zone: timeZone() }));
-    else if (!isGroup(next)) onChange(createCondition(next, kinds[next].begin));
-    // Switching between `all` and `any` keeps the members.
-    else onChange(createCondition(next, kind === 'all' || kind === 'any' ? value : [condition]));
-  };
   const kindSelect = (
-    <SelectField
-      aria-label={t('condition.kind')}
-      value={kind}
-      onChange={changeKind}
-      data={[
-        ...SECTIONS.map(([heading, members]) => ({
-          group: t(`condition.heading.${heading}`),
-          items: members.map((option) => ({ value: option, label: conditionText(t, `${option}.name`) })),
-        })),
-        {
-          group: t('condition.heading.combine'),
-          items: GROUPS.map((option) => ({ value: option, label: t(`condition.${option}`) })),
-        },
-      ]}
-    />
+    <KindSelect value={kind} onChange={(next) => onChange(withKind(condition, next, kinds))} />
   );
   const removeButton = onRemove && (
     <IconButton icon={IconX} label={t('condition.remove')} onClick={onRemove} />
@@ -139,6 +129,27 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
       />
       {removeButton}
     </Group>
+  );
+}
+
+function KindSelect({ value, onChange }: FieldProps<ConditionKind>) {
+  const { t } = useTranslation();
+  return (
+    <SelectField
+      aria-label={t('condition.kind')}
+      value={value}
+      onChange={onChange}
+      data={[
+        ...SECTIONS.map(([heading, members]) => ({
+          group: t(`condition.heading.${heading}`),
+          items: members.map((option) => ({ value: option, label: conditionText(t, `${option}.name`) })),
+        })),
+        {
+          group: t('condition.heading.combine'),
+          items: GROUPS.map((option) => ({ value: option, label: t(`condition.${option}`) })),
+        },
+      ]}
+    />
   );
 }
 

@@ -51,6 +51,11 @@ export function ContentValue({ field, value, onChange }: ContentValueProps) {
   const wordProblems = useProblems('words', value.words);
   const setList = (key: 'words' | 'patterns' | 'detectors' | 'in', list: readonly string[]): void =>
     onChange(withOptional(value, key, list.length === 0 ? '' : (list as never)));
+  const selectDetectors = (checked: string[]): void => {
+    const detectors = field.detectors.filter((detector) => checked.includes(detector));
+    setList('detectors', detectors);
+  };
+  // At least one place stays selected. Selecting all is the default, which is not stored.
   const selectPlaces = (checked: string[]): void => {
     const places = field.places.filter((place) => checked.includes(place));
     if (places.length > 0) setList('in', places.length === field.places.length ? [] : places);
@@ -61,12 +66,7 @@ export function ContentValue({ field, value, onChange }: ContentValueProps) {
         label={t('contentRule.detectors')}
         description={t('contentRule.detectorsHelp')}
         value={value.detectors ?? []}
-        onChange={(checked) =>
-          setList(
-            'detectors',
-            field.detectors.filter((detector) => checked.includes(detector)),
-          )
-        }
+        onChange={selectDetectors}
       >
         <SimpleGrid cols={{ base: 1, sm: 2 }} verticalSpacing="xs" mt="xs">
           {field.detectors.map((detector) => (
@@ -110,22 +110,30 @@ export function ContentValue({ field, value, onChange }: ContentValueProps) {
           ))}
         </Group>
       </Checkbox.Group>
+      <UnreadableField value={value} onChange={onChange} />
+    </Stack>
+  );
+}
+
+/** Chooses what happens to a message whose content cannot be searched. */
+function UnreadableField({ value, onChange }: FieldProps<Content>) {
+  const { t } = useTranslation();
+  const choices = UNREADABLE_CHOICES.map((choice) => ({
+    value: choice,
+    label: t(`contentRule.choice.${choice}`),
+  }));
+  return (
+    <>
       <SelectField
         label={t('contentRule.unreadable')}
         description={t('contentRule.unreadableHelp')}
         required
         value={value.unreadable}
         onChange={(unreadable) => onChange({ ...value, unreadable })}
-        data={[
-          ...(value.unreadable ? [] : [{ value: '', label: t('contentRule.choose') }]),
-          ...UNREADABLE_CHOICES.map((choice) => ({
-            value: choice,
-            label: t(`contentRule.choice.${choice}`),
-          })),
-        ]}
+        data={value.unreadable ? choices : [{ value: '', label: t('contentRule.choose') }, ...choices]}
       />
       {value.unreadable === 'no-match' && <Notice tone="warn">{t('contentRule.noMatchWarning')}</Notice>}
-    </Stack>
+    </>
   );
 }
 
@@ -167,7 +175,11 @@ function ProximityFields({ value, onChange }: FieldProps<Content>) {
   );
 }
 
-const splitLines = (text: string): string[] => text.split('\n').flatMap((line) => line.trim() || []);
+const splitLines = (text: string): string[] =>
+  text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter(Boolean);
 
 /** Keeps the text as typed, so that a new, empty line is not lost. */
 function PatternsField({ value: patterns, onChange }: FieldProps<readonly string[]>) {

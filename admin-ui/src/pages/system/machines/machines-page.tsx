@@ -56,33 +56,7 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
       gap="md"
     >
       <MachineDetails state={state} />
-      <Group gap="xs">
-        {can('system.setRunLevel') &&
-          LEVELS.filter((targetLevel) => targetLevel !== level).map((targetLevel) => (
-            <Button
-              key={targetLevel}
-              variant={targetLevel === 'running' ? 'filled' : 'default'}
-              onClick={() => setAction({ level: targetLevel })}
-            >
-              {t(`machines.level.${targetLevel}.action`)}
-            </Button>
-          ))}
-        {can('system.setLogLevel') && (
-          <SecondaryButton onClick={() => setAction('log')}>{t('machines.log.action')}</SecondaryButton>
-        )}
-        {can('system.power') &&
-          state.power === 'available' &&
-          !state.runLevel?.power &&
-          (['reboot', 'shutdown'] as const).map((power) => (
-            <SecondaryButton
-              key={power}
-              c="var(--mantine-color-error)"
-              onClick={() => setAction({ power, state })}
-            >
-              {t(`machines.power.${power}.action`)}
-            </SecondaryButton>
-          ))}
-      </Group>
+      <MachineButtons state={state} level={level} onAction={setAction} />
       {can('system.power') && state.power === 'disabled' && <Hint>{t('machines.power.disabled')}</Hint>}
       <Processes
         state={state}
@@ -92,6 +66,46 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
         <MachineDialog gateway={name} action={action} onClose={() => setAction(null)} onDone={onChanged} />
       )}
     </Card>
+  );
+}
+
+interface MachineButtonsProps {
+  readonly state: MachineState;
+  /** The current run level. */
+  readonly level: (typeof LEVELS)[number];
+  onAction(action: MachineAction): void;
+}
+
+function MachineButtons({ state, level, onAction }: MachineButtonsProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const canUsePower = can('system.power') && state.power === 'available' && !state.runLevel?.power;
+  return (
+    <Group gap="xs">
+      {can('system.setRunLevel') &&
+        LEVELS.filter((targetLevel) => targetLevel !== level).map((targetLevel) => (
+          <Button
+            key={targetLevel}
+            variant={targetLevel === 'running' ? 'filled' : 'default'}
+            onClick={() => onAction({ level: targetLevel })}
+          >
+            {t(`machines.level.${targetLevel}.action`)}
+          </Button>
+        ))}
+      {can('system.setLogLevel') && (
+        <SecondaryButton onClick={() => onAction('log')}>{t('machines.log.action')}</SecondaryButton>
+      )}
+      {canUsePower &&
+        (['reboot', 'shutdown'] as const).map((power) => (
+          <SecondaryButton
+            key={power}
+            c="var(--mantine-color-error)"
+            onClick={() => onAction({ power, state })}
+          >
+            {t(`machines.power.${power}.action`)}
+          </SecondaryButton>
+        ))}
+    </Group>
   );
 }
 

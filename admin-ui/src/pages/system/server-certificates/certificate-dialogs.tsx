@@ -32,16 +32,15 @@ interface DialogProps {
 }
 
 /** The dialog props that all operations share. */
-function useDialogProps({ row, operation, onClose, onDone }: DialogProps, isShared = false) {
+function useDialogProps({ row, operation, onClose, onDone }: DialogProps, { isShared = false } = {}) {
   const { t } = useTranslation();
+  const topic = getTranslationTopic(operation, row);
+  const serverName = row.host ?? t(`servers.name.${row.server}`);
+  const isWebmailHostOrder = operation === 'acme' && row.host && row.server === 'webmail';
   return {
-    title: `${row.host ?? t(`servers.name.${row.server}`)}: ${t(`servers.${getTranslationTopic(operation, row)}.action`)}`,
-    explanation: t(
-      operation === 'acme' && row.host && row.server === 'webmail'
-        ? 'servers.host.acmeText'
-        : `servers.${getTranslationTopic(operation, row)}.text`,
-    ),
-    action: t(`servers.${getTranslationTopic(operation, row)}.confirm`),
+    title: `${serverName}: ${t(`servers.${topic}.action`)}`,
+    explanation: t(isWebmailHostOrder ? 'servers.host.acmeText' : `servers.${topic}.text`),
+    action: t(`servers.${topic}.confirm`),
     onClose,
     onDone() {
       const isOverriddenByShared = operation === 'own' && Boolean(row.shared?.certificate);
@@ -55,7 +54,7 @@ function useDialogProps({ row, operation, onClose, onDone }: DialogProps, isShar
 }
 
 /** The choice between the shared certificate and this gateway's own. `field` is null if there is no choice. */
-function useScope(hasChoice: boolean, defaultsToShared: boolean) {
+function useScope({ hasChoice, defaultsToShared }: { hasChoice: boolean; defaultsToShared: boolean }) {
   const { t } = useTranslation();
   const [scope, setScope] = useState<'shared' | 'local'>(defaultsToShared ? 'shared' : 'local');
   const choices = { shared: t('servers.scope.shared'), local: t('servers.scope.local') };
@@ -74,15 +73,21 @@ function useScope(hasChoice: boolean, defaultsToShared: boolean) {
 
 /** The scope of a new certificate, which is shared by default unless this gateway already has its own. */
 function useNewScope(row: ServerRow) {
-  const hasChoice = row.mayShare || row.shared !== null;
-  return useScope(hasChoice && row.host === undefined, hasChoice && !hasOwnFile(row) && row.acme === null);
+  const canShare = row.mayShare || row.shared !== null;
+  return useScope({
+    hasChoice: canShare && row.host === undefined,
+    defaultsToShared: canShare && !hasOwnFile(row) && row.acme === null,
+  });
 }
 
 /** Replaces a server's certificate by upload, through ACME or from the gateway's own CA, or removes it. */
 export function ServerCertificateDialog(props: DialogProps) {
   const dialogProps = useDialogProps(props);
   const { operation, row } = props;
-  const { shared, field } = useScope(Boolean(row.acme && row.shared?.acme), row.acme === null);
+  const { shared, field } = useScope({
+    hasChoice: Boolean(row.acme && row.shared?.acme),
+    defaultsToShared: row.acme === null,
+  });
   if (operation === 'upload') return <UploadDialog {...props} />;
   if (operation === 'acme') return <AcmeDialog {...props} />;
   const { server, host } = row;
@@ -130,7 +135,7 @@ function UploadDialog(props: DialogProps) {
   return (
     <ReasonDialog
       needsReason={false}
-      {...useDialogProps(props, scope.shared)}
+      {...useDialogProps(props, { isShared: scope.shared })}
       blocked={selected.length === 0}
       onConfirm={upload}
     >
@@ -156,10 +161,9 @@ function AcmeDialog(props: DialogProps) {
   const { server, host } = row;
   const scope = useNewScope(row);
   const { acme, certificate } = scope.shared ? (row.shared ?? { acme: null, certificate: null }) : row;
-  const form = useAcmeForm(
-    acme,
-    host ? [host] : (acme?.names ?? certificate?.names ?? [(scope.shared && serviceName) || hostname]),
-  );
+  const defaultName = (scope.shared && serviceName) || hostname;
+  const names = host ? [host] : (acme?.names ?? certificate?.names ?? [defaultName]);
+  const form = useAcmeForm(acme, names);
   const order = async (reason: string): Promise<unknown> =>
     api.serverCertificates.order.mutate({
       server,

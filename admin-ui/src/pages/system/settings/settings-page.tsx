@@ -110,31 +110,6 @@ function Entries({ state }: { state: SettingsState }) {
     void navigate({ search: { open: name }, replace: true, resetScroll: false });
   const canEdit = ({ isShareable, keeper }: SettingsEntry): boolean =>
     (isWritable || (isMember && isShareable)) && keeper !== null && can(PROCEDURES[keeper]);
-  const rowActions = (entry: SettingsEntry) => {
-    const { name } = entry;
-    const label = settingLabel(t, name);
-    const isReceiveLimit = findForm(name) === 'receiving';
-    const formPage = (isReceiveLimit ? can('door.setLimits') : canEdit(entry)) && findFormPage(name);
-    const editAction = formPage ? 'yaml' : 'change';
-    const action = canEdit(entry) ? editAction : 'view';
-    return (
-      <>
-        {formPage && (
-          <ButtonLink
-            variant="default"
-            size="compact-sm"
-            to={formPage}
-            aria-label={`${t('settings.change')}: ${label}`}
-          >
-            {t('settings.change')}
-          </ButtonLink>
-        )}
-        <RowButton aria-label={`${t(`settings.${action}`)}: ${label}`} onClick={() => setOpenName(name)}>
-          {t(`settings.${action}`)}
-        </RowButton>
-      </>
-    );
-  };
   return (
     <>
       {!isWritable && <Notice tone="calm">{t('settings.readOnly', { file })}</Notice>}
@@ -144,7 +119,9 @@ function Entries({ state }: { state: SettingsState }) {
         rows={entries.toSorted((a, b) => Number(a.keeper === null) - Number(b.keeper === null))}
         rowKey={({ name }) => name}
         columns={useColumns(state)}
-        rowActions={rowActions}
+        rowActions={(entry) => (
+          <EntryButtons name={entry.name} canEdit={canEdit(entry)} onOpen={() => setOpenName(entry.name)} />
+        )}
       />
       <LongText>{t(isMember ? 'settings.precedence' : 'settings.whose', { node, file })}</LongText>
       {openEntry &&
@@ -162,23 +139,50 @@ function Entries({ state }: { state: SettingsState }) {
   );
 }
 
-function ReadOnlyDialog({
-  entry,
-  state: { isWritable, file },
-  onClose,
-}: {
-  entry: SettingsEntry;
-  state: SettingsState;
-  onClose(): void;
-}) {
+/** Links to the setting's own form, if it has one, and opens its YAML. */
+function EntryButtons({ name, canEdit, onOpen }: { name: string; canEdit: boolean; onOpen(): void }) {
   const { t } = useTranslation();
+  const can = useCan();
+  const label = settingLabel(t, name);
+  const isReceiveLimit = findForm(name) === 'receiving';
+  const formPage = (isReceiveLimit ? can('door.setLimits') : canEdit) && findFormPage(name);
+  const editAction = formPage ? 'yaml' : 'change';
+  const action = canEdit ? editAction : 'view';
+  return (
+    <>
+      {formPage && (
+        <ButtonLink
+          variant="default"
+          size="compact-sm"
+          to={formPage}
+          aria-label={`${t('settings.change')}: ${label}`}
+        >
+          {t('settings.change')}
+        </ButtonLink>
+      )}
+      <RowButton aria-label={`${t(`settings.${action}`)}: ${label}`} onClick={onOpen}>
+        {t(`settings.${action}`)}
+      </RowButton>
+    </>
+  );
+}
+
+interface ReadOnlyDialogProps {
+  readonly entry: SettingsEntry;
+  readonly state: SettingsState;
+  onClose(): void;
+}
+
+function ReadOnlyDialog({ entry, state: { isWritable, file }, onClose }: ReadOnlyDialogProps) {
+  const { t } = useTranslation();
+  const indentedValue = (entry.value || t('settings.none')).replace(/^/gm, '  ');
   return (
     <Dialog opened title={settingLabel(t, entry.name)} size="lg" onClose={onClose}>
       <BodyText>
         {settingDescription(t, entry.name)}{' '}
         {(entry.keeper === null || !isWritable) && t('settings.editFile', { file })}
       </BodyText>
-      <pre className="sg-source">{`${entry.name}:\n${(entry.value || t('settings.none')).replace(/^/gm, '  ')}`}</pre>
+      <pre className="sg-source">{`${entry.name}:\n${indentedValue}`}</pre>
     </Dialog>
   );
 }

@@ -1,11 +1,8 @@
 /** Previews and applies the wizard's answers, optionally leaving demo mode. The API calls demo mode `tryOut`. */
 
 import { Button, Checkbox, Group, List, Stack, TextInput } from '@mantine/core';
-import { useMutation, useQuery } from '@tanstack/react-query';
-import { useEffect, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { ALL_QUERIES, invalidate } from '#ui/api/query-client.ts';
 import { actionProps } from '#ui/components/buttons.tsx';
 import { RadioGroupField } from '#ui/components/fields.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
@@ -13,23 +10,11 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { PublicRootsNotice } from '#ui/pages/certificates/trust-notices.tsx';
 import { AlertList } from '../alerts/alert-text.tsx';
-import {
-  RestartNotice,
-  SettingsDifference,
-  StartingProcesses,
-  useSettings,
-  useTrackSettingsChange,
-} from '../settings/settings-change.tsx';
+import { RestartNotice, SettingsDifference, StartingProcesses } from '../settings/settings-change.tsx';
 import { describePlan, isPlanEmpty } from './describe-plan.ts';
 import { Findings } from './findings.tsx';
-import { type Plan, planQuery, type SetupState, type StepProps } from './use-setup.ts';
-
-/** Whether there are answers and the gateway matches them. */
-export function useIsApplied({ answers }: SetupState): boolean {
-  const hasAnswers = Object.values(answers).some(Boolean);
-  const plan = useQuery({ ...planQuery(false), enabled: hasAnswers });
-  return hasAnswers && plan.isSuccess && isPlanEmpty(plan.data);
-}
+import { useApplyPlan } from './use-apply-plan.ts';
+import type { Plan, SetupState, StepProps } from './use-setup.ts';
 
 const isCaKept = ({ findings }: Plan): boolean => findings.some(({ code }) => code === 'ca-kept');
 
@@ -75,53 +60,6 @@ function PartlyAppliedNotice({ attempted, plan, state }: { attempted: Plan; plan
       </List>
     </Notice>
   );
-}
-
-/**
- * Not React state, because the step is unmounted when the gateway leaves demo mode: the operator is then asked for a
- * password and 2FA before returning here.
- */
-let isLeavingDemo = false;
-
-interface ApplyOptions {
-  readonly leaveDemo: boolean;
-  readonly replaceCa: boolean;
-  readonly reason: string;
-}
-
-/** Loads and applies the plan. Moves on to the next step once the gateway runs with the new settings. */
-function useApplyPlan({ state, onNext }: StepProps, { leaveDemo, replaceCa, reason }: ApplyOptions) {
-  const trackChange = useTrackSettingsChange();
-  const settings = useSettings().data;
-  const isRestarting = settings?.isRestarting === true;
-  const [attempted, setAttempted] = useState<{ plan: Plan | undefined; leaveDemo: boolean } | null>(null);
-  const plan = useQuery({ ...planQuery(leaveDemo, replaceCa), enabled: !isRestarting });
-  const apply = useMutation({
-    mutationFn: () => api.setup.carryOut.mutate({ leaveTryOut: leaveDemo, replaceCa, reason }),
-    onMutate: () => setAttempted({ plan: plan.data, leaveDemo }),
-    onError: () => void plan.refetch(),
-    onSuccess: ({ kind }) => {
-      isLeavingDemo = leaveDemo && kind === 'restarting';
-    },
-    onSettled: trackChange,
-  });
-  const { reset } = apply;
-  const outcome = isRestarting ? undefined : apply.data?.kind;
-  const succeeded = outcome === 'restarting' ? settings?.last?.problem === null : outcome !== 'put-back';
-  useEffect(() => {
-    if (outcome === undefined || outcome === 'written') return;
-    isLeavingDemo = false;
-    reset();
-    // Refetch everything, because leaving demo mode changes even the menu.
-    void invalidate(...ALL_QUERIES).then(() => succeeded && onNext());
-  }, [outcome, succeeded, reset, onNext]);
-  const isBackInProduction = apply.isIdle && !state.tryOut;
-  useEffect(() => {
-    if (!isBackInProduction || !isLeavingDemo) return;
-    isLeavingDemo = false;
-    onNext();
-  }, [isBackInProduction, onNext]);
-  return { settings, isRestarting, plan, apply, attempted, outcome };
 }
 
 export function ApplyStep({ state, onNext }: StepProps) {

@@ -51,7 +51,7 @@ function MailServerSetup({
 
 export function ConnectStep({ state }: { state: SetupState }) {
   const { t } = useTranslation();
-  const plan = useQuery({ ...planQuery(false), enabled: !state.tryOut, refetchInterval: POLL_MS });
+  const plan = useQuery({ ...planQuery(), enabled: !state.tryOut, refetchInterval: POLL_MS });
   return (
     <Stack className="sg-long">
       {state.tryOut ? (

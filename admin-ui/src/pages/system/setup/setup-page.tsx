@@ -1,4 +1,5 @@
 /** The setup wizard, which leads from demo mode to the first protected message. It resumes at the first unanswered step. */
+
 import { Button, Group, Stack, Title } from '@mantine/core';
 import { IconCheck } from '@tabler/icons-react';
 import { getRouteApi } from '@tanstack/react-router';
@@ -8,13 +9,14 @@ import { Card, PageHeader } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
-import { ApplyStep, useIsApplied } from './apply-step.tsx';
+import { ApplyStep } from './apply-step.tsx';
 import { ConnectStep } from './connect-step.tsx';
 import { encryptionQuestion } from './encryption-question.ts';
 import { mailFlowQuestion } from './mail-flow-question.ts';
 import { organisationQuestion } from './organisation-question.ts';
 import type { Question } from './question.ts';
 import { QuestionStep } from './question-step.tsx';
+import { useIsApplied } from './use-apply-plan.ts';
 import { type SetupState, type StepProps, useSetup } from './use-setup.ts';
 import '#ui/pages/policy/policy.css';
 

@@ -10,7 +10,7 @@ export type Finding = Awaited<ReturnType<typeof api.setup.check.mutate>>[number]
 
 export const useSetup = () => useQuery(trpc.setup.state.queryOptions());
 
-export const planQuery = (leaveDemo: boolean, replaceCa = false) =>
+export const planQuery = ({ leaveDemo = false, replaceCa = false } = {}) =>
   trpc.setup.plan.queryOptions({ leaveTryOut: leaveDemo, replaceCa }, { staleTime: 0 });
 
 export interface StepProps {

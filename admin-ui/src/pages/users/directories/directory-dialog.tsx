@@ -1,17 +1,16 @@
 /** A wizard for connecting a directory. The settings can be tested along the way, and nothing is saved before the last step. */
 
-import { Button, Group, Stack } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { DirectorySettings, DirectoryTest } from '#ui/api/types.ts';
+import type { DirectorySettings } from '#ui/api/types.ts';
 import { ActionButton, SecondaryButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
-import { Notice } from '#ui/components/notice.tsx';
-import { LongText, RowTitle } from '#ui/components/text.tsx';
+import { RowTitle } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 import {
@@ -23,8 +22,8 @@ import {
   SyncStep,
   UsersStep,
 } from './directory-steps.tsx';
-import { SkippedReferrals } from './import-preview.tsx';
 import { isComplete } from './new-directory.ts';
+import { TestResult } from './test-result.tsx';
 
 interface DirectoryDialogProps {
   readonly settings: DirectorySettings;
@@ -58,6 +57,8 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
   const isReady = isComplete(draft, isNew);
   const steps = draft.cloud ? CLOUD_STEPS : LDAP_STEPS;
   const step = steps[stepIndex];
+  // Saving counts as one more step.
+  const progress = t('directories.step', { at: stepIndex + 1, of: steps.length + 1 });
   if (step === undefined)
     return (
       <ReasonDialog
@@ -71,7 +72,7 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
         onDone={() => onDone(draft.name.trim())}
       >
         <Group justify="space-between">
-          <RowTitle>{t('directories.step', { at: stepIndex + 1, of: steps.length + 1 })}</RowTitle>
+          <RowTitle>{progress}</RowTitle>
           <SecondaryButton onClick={() => setStepIndex(stepIndex - 1)}>
             {t('directories.back')}
           </SecondaryButton>
@@ -86,8 +87,7 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
     <Dialog opened onClose={onClose} title={title}>
       <StackForm onSubmit={next}>
         <RowTitle aria-live="polite">
-          {t('directories.step', { at: stepIndex + 1, of: steps.length + 1 })}:{' '}
-          {t(`directories.steps.${step}`)}
+          {progress}: {t(`directories.steps.${step}`)}
         </RowTitle>
         <Step key={step} form={form} isNew={isNew} />
         {TESTABLE_STEPS.includes(step) && (
@@ -115,46 +115,5 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
         </Group>
       </StackForm>
     </Dialog>
-  );
-}
-
-const EXAMPLES_SHOWN = 5;
-
-/** The default advice for these findings applies only to LDAP. */
-const isCloudFinding = (finding: string): finding is 'sign-in' | 'nobody' | 'no-connection' =>
-  ['sign-in', 'nobody', 'no-connection'].includes(finding);
-
-/** The result of a directory test: the outcome for each server, and some sample users. */
-function TestResult({
-  test,
-  settings: { user, cloud },
-}: {
-  test: DirectoryTest;
-  settings: DirectorySettings;
-}) {
-  const { t } = useTranslation();
-  const users = test.people.slice(0, EXAMPLES_SHOWN);
-  return (
-    <Stack gap="xs">
-      {test.servers.map(({ server, finding, detail }) => {
-        const outcome = finding === 'sign-in' && !user && !cloud ? 'needs-user' : finding;
-        const failureTone = outcome === 'needs-user' ? 'calm' : 'bad';
-        const tone = finding === 'well' ? 'good' : failureTone;
-        return (
-          <Notice key={server} tone={tone} title={server}>
-            {cloud && isCloudFinding(outcome)
-              ? t(`directories.cloud.finding.${outcome}`)
-              : t(`directories.finding.${outcome}`)}
-            {detail !== '' && outcome !== 'needs-user' && <div>{detail}</div>}
-          </Notice>
-        );
-      })}
-      <SkippedReferrals hosts={test.notAsked} />
-      {users.length > 0 && (
-        <LongText>
-          {t('directories.examples')} {users.map(({ address }) => address).join(', ')}
-        </LongText>
-      )}
-    </Stack>
   );
 }

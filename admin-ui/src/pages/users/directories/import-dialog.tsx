@@ -1,4 +1,5 @@
 /** Imports a file of users or groups: a preview with the column mapping, then the result for each row. */
+
 import { Checkbox, FileInput, Textarea } from '@mantine/core';
 import { useMemo, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -15,8 +16,9 @@ import { Hint } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { ColumnMapping, FileOptions, type ImportOptions, ListOptions } from './import-options.tsx';
 import { SkippedReferrals } from './import-preview.tsx';
-import { ImportResult, ImportRows, ImportSummary, KEY_CHOICES, type KeyChoice } from './import-result.tsx';
+import { ImportResult, ImportRows, ImportSummary } from './import-result.tsx';
 import { useImportPreview } from './use-import-preview.ts';
+import { KEY_CHOICES, type KeyChoice } from './use-key-generation.ts';
 
 interface ImportDialogProps {
   /** Start with adding users rather than with replacing a list. */

@@ -1,24 +1,17 @@
 /** The preview or result of a file import: counts, warnings and each row. */
+
 import { Button, Group, Stack } from '@mantine/core';
-import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
 import { errorText } from '#ui/api/error-text.ts';
-import { CERTIFICATE_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
-import { invalidate } from '#ui/api/query-client.ts';
 import { problemText } from '#ui/api/reasons.ts';
 import type { FileImport } from '#ui/api/types.ts';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { ImportPreviewView } from './import-preview.tsx';
+import { type KeyChoice, type KeyErrors, useKeyGeneration } from './use-key-generation.ts';
 
 type Row = FileImport['rows'][number];
-/** Why keys were not generated, by line. */
-type KeyErrors = Readonly<Record<number, unknown>>;
-
-export const KEY_CHOICES = ['later', 'smime', 'openpgp', 'both'] as const;
-export type KeyChoice = (typeof KEY_CHOICES)[number];
 
 export function ImportSummary({ result }: { result: FileImport }) {
   const { t } = useTranslation();
@@ -59,20 +52,17 @@ export function ImportRows({ result, keyErrors = {} }: { result: FileImport; key
     line in keyErrors
       ? `${note} ${t('userImport.keys.failed', { cause: errorText(keyErrors[line], t) })}`.trim()
       : note;
+  const seatColumn: Column<Row> = {
+    label: t('userImport.seatColumn'),
+    value: ({ seat }) => (seat ? t(`userImport.seat.${seat}`) : ''),
+    filter: true,
+  };
   const columns: Column<Row>[] = [
     { label: t('userImport.line'), value: (row) => row.line },
     { label: t('list.address'), value: (row) => row.address },
     { label: t('list.name'), value: (row) => row.name },
     { label: t('userImport.result'), value: (row) => t(`userImport.outcome.${row.outcome}`), filter: true },
-    ...(seats
-      ? [
-          {
-            label: t('userImport.seatColumn'),
-            value: ({ seat }: Row) => (seat ? t(`userImport.seat.${seat}`) : ''),
-            filter: true,
-          },
-        ]
-      : []),
+    ...(seats ? [seatColumn] : []),
     { label: t('list.details'), value: rowNote, hidden: !rows.some((row) => rowNote(row) !== '') },
   ];
   return (
@@ -117,41 +107,4 @@ export function ImportResult({ result, keys, reason, onClose }: ImportResultProp
       </Group>
     </Stack>
   );
-}
-
-const ENROLLED_OUTCOMES: readonly Row['seat'][] = ['added', 'restored', 'renamed', 'present'];
-const TECHNOLOGIES = {
-  later: [],
-  smime: ['smime'],
-  openpgp: ['openpgp'],
-  both: ['smime', 'openpgp'],
-} as const;
-
-/** One call for each key, because generating thousands takes longer than a request may. Stops when the dialog closes. */
-function useKeyGeneration({ rows }: FileImport, keys: KeyChoice, reason: string) {
-  const [state, setState] = useState({ done: 0, total: 0, errors: {} as KeyErrors });
-  useEffect(() => {
-    const users = keys === 'later' ? [] : rows.filter(({ seat }) => ENROLLED_OUTCOMES.includes(seat));
-    const errors: Record<number, unknown> = {};
-    let isStopped = false;
-    async function generate(): Promise<void> {
-      setState({ done: 0, total: users.length, errors });
-      for (const [index, { address, line }] of users.entries()) {
-        if (isStopped) break;
-        for (const technology of TECHNOLOGIES[keys])
-          await api.certificates.createKeys
-            .mutate({ address, technology, reason })
-            .catch((error: unknown) => {
-              errors[line] = error;
-            });
-        setState({ done: index + 1, total: users.length, errors });
-      }
-      await invalidate(...USER_QUERIES, ...CERTIFICATE_QUERIES);
-    }
-    if (users.length > 0) void generate();
-    return () => {
-      isStopped = true;
-    };
-  }, [rows, keys, reason]);
-  return state;
 }
