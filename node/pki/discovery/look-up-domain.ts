@@ -45,7 +45,7 @@ export async function lookUpDomain(ports: Ports, domain: string): Promise<Domain
   const texts = response.records.map((record) => Buffer.from(record).toString('latin1'));
   const statements = texts.filter((text) => isDiscoveryRecord(text) && !text.startsWith(HTTPS_POINTER));
   const [dnssec, https] = await Promise.all([
-    queryDns(ports, domain, statements, response.validated).catch(toFailure),
+    verifyDnsStatement(ports, domain, statements, response.validated).catch(toFailure),
     texts.some((text) => text.startsWith(HTTPS_POINTER))
       ? fetchHttpsDocument(ports, domain).catch(toFailure)
       : NONE,
@@ -53,7 +53,7 @@ export async function lookUpDomain(ports: Ports, domain: string): Promise<Domain
   return { dnssec, https };
 }
 
-async function queryDns(
+async function verifyDnsStatement(
   { fetch, nowMs }: Ports,
   domain: string,
   [text, ...others]: readonly string[],

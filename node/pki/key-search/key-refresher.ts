@@ -3,7 +3,7 @@
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type KeySource, selectKeySources } from '#domain/pki/partners/key-search.ts';
 import { BoundedMap } from './bounded-map.ts';
-import { digestKeys, lookupKey } from './lookup-result.ts';
+import { digestKeys, type LookupResult, lookupKey } from './lookup-result.ts';
 import type { SourceClient, SourcePorts } from './source-client.ts';
 import { isKeyServer } from './sources.ts';
 
@@ -57,11 +57,7 @@ export class KeyRefresher {
     const previous = this.#refreshed.get(key);
     if (previous && previous.untilMs > this.#ports.nowMs()) return [];
     const response = await this.#client.request(source, address, byFingerprint ? fingerprint : undefined);
-    if (
-      response.kind !== 'success' ||
-      response.noDirectoryReason ||
-      (response.incompleteReason && response.found.openPgp.length === 0)
-    ) {
+    if (response.kind !== 'success' || isInconclusive(response)) {
       // Back off: with few keys, each gets its turn every few seconds.
       const { keysDigest = '', failures = 0 } = previous ?? {};
       const untilMs = this.#ports.nowMs() + Math.min(RETRY_MIN_MS * 2 ** failures, RETRY_MAX_MS);
@@ -79,3 +75,11 @@ export class KeyRefresher {
     return [];
   }
 }
+
+/** The source may have a newer copy of the key than it has shown. */
+const isInconclusive = ({
+  noDirectoryReason,
+  incompleteReason,
+  found,
+}: LookupResult & { kind: 'success' }): boolean =>
+  Boolean(noDirectoryReason || (incompleteReason && found.openPgp.length === 0));

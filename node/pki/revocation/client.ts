@@ -25,55 +25,74 @@ export function createValidateClient(
   layout: Pick<Layout, 'validateSocket'>,
   restartWaitMs: number = RESTART_WAIT_MS,
 ): ValidateClient {
-  const ipc = createIpcClient<ValidatePort, ValidateStreams>(layout.validateSocket);
-  const closed = new AbortController();
-  let revision = 0;
-  let downSinceMs: number | null = performance.now();
+  const connection = new ValidateConnection(layout.validateSocket, restartWaitMs);
+  return {
+    ...portClient<ValidatePort>(VALIDATE_METHODS, connection.call),
+    get revision() {
+      return connection.revision;
+    },
+    close: () => connection.close(),
+  };
+}
 
-  async function follow(): Promise<void> {
-    while (!closed.signal.aborted) {
-      const changes = ipc.stream('changes', null, () => {
-        downSinceMs = null;
-        revision += 1;
-      });
-      await changes.done.catch(() => {}); // However the stream ended, the process is down or stopping.
-      if (downSinceMs === null) {
-        downSinceMs = performance.now();
-        revision += 1;
-      }
-      await pause(POLL_MS, closed.signal);
-    }
+/** Knows from the stream of changes whether the process is up. */
+class ValidateConnection {
+  readonly #ipc: ReturnType<typeof createIpcClient<ValidatePort, ValidateStreams>>;
+  readonly #restartWaitMs: number;
+  readonly #closed = new AbortController();
+  #revision = 0;
+  #downSinceMs: number | null = performance.now();
+
+  constructor(socket: string, restartWaitMs: number) {
+    this.#ipc = createIpcClient<ValidatePort, ValidateStreams>(socket);
+    this.#restartWaitMs = restartWaitMs;
+    void this.#follow();
   }
-  void follow();
 
-  const call: Call<ValidatePort> = async (method, request) => {
+  get revision(): number {
+    return this.#revision;
+  }
+
+  readonly call: Call<ValidatePort> = async (method, request) => {
+    const { signal } = this.#closed;
     for (;;) {
-      while (downSinceMs !== null) {
-        if (closed.signal.aborted || performance.now() - downSinceMs > restartWaitMs) throw unavailable();
-        await pause(POLL_MS, closed.signal);
+      while (this.#downSinceMs !== null) {
+        if (signal.aborted || performance.now() - this.#downSinceMs > this.#restartWaitMs)
+          throw unavailable();
+        await pause(POLL_MS, signal);
       }
-      const watchdog = setTimeout(() => ipc.close(), RESPONSE_TIMEOUT_MS);
+      const watchdog = setTimeout(() => this.#ipc.close(), RESPONSE_TIMEOUT_MS);
       try {
-        return await ipc.call(method, request);
+        return await this.#ipc.call(method, request);
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'disconnected') throw error;
-        await pause(POLL_MS, closed.signal); // Gives `follow` time to notice too.
+        await pause(POLL_MS, signal); // Gives `#follow` time to notice too.
       } finally {
         clearTimeout(watchdog);
       }
     }
   };
 
-  return {
-    ...portClient<ValidatePort>(VALIDATE_METHODS, call),
-    get revision() {
-      return revision;
-    },
-    close() {
-      closed.abort();
-      ipc.close();
-    },
-  };
+  close(): void {
+    this.#closed.abort();
+    this.#ipc.close();
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#closed;
+    while (!signal.aborted) {
+      const changes = this.#ipc.stream('changes', null, () => {
+        this.#downSinceMs = null;
+        this.#revision += 1;
+      });
+      await changes.done.catch(() => {}); // However the stream ended, the process is down or stopping.
+      if (this.#downSinceMs === null) {
+        this.#downSinceMs = performance.now();
+        this.#revision += 1;
+      }
+      await pause(POLL_MS, signal);
+    }
+  }
 }
 
 const unavailable = (): Error =>

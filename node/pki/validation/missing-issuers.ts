@@ -28,11 +28,15 @@ export async function fetchMissingIssuers(
     if (result.ok) return found;
     const chain = buildIssuerChain(leaf, intermediates);
     const top = chain.at(-1)!;
-    if (result.problem !== 'no-path' || top.isSelfIssued)
-      return [
-        ...found,
-        ...(await fetchReplacements(chain, result, { ...request, intermediates }, fetchIssuers)),
-      ];
+    if (result.problem !== 'no-path' || top.isSelfIssued) {
+      const replacements = await fetchReplacements(
+        chain,
+        result,
+        { ...request, intermediates },
+        fetchIssuers,
+      );
+      return [...found, ...replacements];
+    }
     if (top.extensions.issuerUrls.length === 0) return found;
     const issuers = await fetchIssuers(top, true);
     if (!issuers.some((issuer) => top.isSignedBy(issuer))) return found;

@@ -17,6 +17,9 @@ import {
 import { findObject, readAttributes, type TokenSession } from './token-session.ts';
 import { OAEP, wrappingKey, wrappingKeyTemplate } from './wrapping-key.ts';
 
+const TEST_KEY_BYTES = 32;
+const WRAPPED_BYTES_MAX = 1024; // Enough for a test key under any wrapping key.
+
 const LEAK_MESSAGES: Readonly<Record<ProtectionAttribute, string>> = {
   CKA_SENSITIVE: 'the token reveals the key in plaintext',
   CKA_WRAP_WITH_TRUSTED: 'the token wraps the key for any other key, trusted or not',
@@ -68,7 +71,7 @@ function generateTestKey({ p11, handle }: TokenSession, attributes: Template): H
       { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
       { type: pkcs11.CKA_LABEL, value: 'Sealgate trial key' },
       { type: pkcs11.CKA_TOKEN, value: isStored },
-      { type: pkcs11.CKA_VALUE_LEN, value: 32 },
+      { type: pkcs11.CKA_VALUE_LEN, value: TEST_KEY_BYTES },
       ...attributes,
     ]);
   try {
@@ -86,8 +89,15 @@ function findUnenforcedAttribute(session: TokenSession, key: Handle): Protection
   if (!tokenRefuses(() => readAttributes(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
   const variants = [
     () => wrapWithNewKey(session, key),
-    () => p11.C_WrapKey(handle, OAEP, untrusted, key, Buffer.alloc(1024)),
-    () => p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_RSA_PKCS }, untrusted, key, Buffer.alloc(1024)),
+    () => p11.C_WrapKey(handle, OAEP, untrusted, key, Buffer.alloc(WRAPPED_BYTES_MAX)),
+    () =>
+      p11.C_WrapKey(
+        handle,
+        { mechanism: pkcs11.CKM_RSA_PKCS },
+        untrusted,
+        key,
+        Buffer.alloc(WRAPPED_BYTES_MAX),
+      ),
   ];
   if (!variants.every(tokenRefuses)) return 'CKA_WRAP_WITH_TRUSTED';
   // A token that has disappeared would also refuse everything. This throws in that case.
@@ -99,11 +109,17 @@ function findUnenforcedAttribute(session: TokenSession, key: Handle): Protection
 function wrapWithNewKey({ p11, handle }: TokenSession, key: Handle): void {
   const other = p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
     { type: pkcs11.CKA_TOKEN, value: false },
-    { type: pkcs11.CKA_VALUE_LEN, value: 32 },
+    { type: pkcs11.CKA_VALUE_LEN, value: TEST_KEY_BYTES },
     { type: pkcs11.CKA_WRAP, value: true },
   ]);
   try {
-    p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_AES_KEY_WRAP }, other, key, Buffer.alloc(1024));
+    p11.C_WrapKey(
+      handle,
+      { mechanism: pkcs11.CKM_AES_KEY_WRAP },
+      other,
+      key,
+      Buffer.alloc(WRAPPED_BYTES_MAX),
+    );
   } finally {
     p11.C_DestroyObject(handle, other);
   }

@@ -64,7 +64,7 @@ export class OwnToken {
 
   /** Returns the resulting state. Rejects with errors from the log or the HSM. */
   async publish(): Promise<KeyStoreState> {
-    const { node, ledger, hsm } = this.#ports;
+    const { node, ledger } = this.#ports;
     const stored = await ledger.readStream(KEY_STORE_STREAM);
     const state = foldStream(keyStoreDecider, stored);
     this.#tokenFacts ??= await this.#readToken().catch((error: Error) => {
@@ -73,30 +73,35 @@ export class OwnToken {
       throw error;
     });
     if (!this.#tokenFacts) return state;
-    const { wrappingKey } = this.#tokenFacts;
-    const published = state.tokens.find((item) => item.node === node);
-    const previousTrusts = published?.wrappingKey === wrappingKey ? published.trusts : [];
-    const trusts: string[] = [];
-    for (const other of state.tokens) {
-      if (other.node === node) continue;
-      const pending = hsm.isTrusted({ publicKey: fromBase64Url(other.wrappingKey) });
-      // An unreachable token has not withdrawn its trust.
-      if (await (previousTrusts.includes(other.node) ? pending.catch(() => true) : pending))
-        trusts.push(other.node);
-    }
+    const trusts = await this.#listTrustedPeers(state.tokens, this.#tokenFacts.wrappingKey);
     await this.#checkTransportKeys(state.tokens.filter((other) => trusts.includes(other.node)));
     const at = Date.now();
     const own = { node, ...this.#tokenFacts, trusts };
     const isCopy =
       this.#lacksClusterKey && state.tokens.some((item) => item.node !== node && isSameToken(item, own));
     const token = isCopy ? `${own.token};x-copy-on=${encodeURIComponent(node)}` : own.token;
-    // `PublishToken` publishes this gateway's token to the cluster.
     const command = { type: 'PublishToken', ...own, token, at } as const;
     // The same facts may need publishing again after another gateway's token was replaced.
     const requestId = `token|${node}|${stored.length}`;
     const meta = { requestId, actor: `node/${node}`, reason: '', atMs: at };
     const result = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
     return result.kind === 'done' ? result.state : state;
+  }
+
+  /** The gateways whose tokens are trusted by ours, which has `wrappingKey`. */
+  async #listTrustedPeers(tokens: readonly GatewayToken[], wrappingKey: string): Promise<string[]> {
+    const { node, hsm } = this.#ports;
+    const published = tokens.find((item) => item.node === node);
+    const previousTrusts = published?.wrappingKey === wrappingKey ? published.trusts : [];
+    const trusts: string[] = [];
+    for (const other of tokens) {
+      if (other.node === node) continue;
+      const pending = hsm.isTrusted({ publicKey: fromBase64Url(other.wrappingKey) });
+      // An unreachable token has not withdrawn its trust.
+      const isTrusted = await (previousTrusts.includes(other.node) ? pending.catch(() => true) : pending);
+      if (isTrusted) trusts.push(other.node);
+    }
+    return trusts;
   }
 
   /** While the token does not respond, the last result stands. */

@@ -30,6 +30,13 @@ type KeyVault = Pick<VaultPort, 'get' | 'put' | 'replace' | 'names'>;
 
 export type OfflineKeys = Pick<OfflinePort, 'status' | 'addDataKey' | 'dataKey'>;
 
+interface SubjectKey {
+  readonly subject: string;
+  readonly dataKey: Buffer;
+}
+
+const generateKey = (): Buffer => randomBytes(KEY_BYTES);
+
 export class VaultKeys {
   readonly #vault: KeyVault;
   readonly #clusterKey: ClusterKey;
@@ -63,23 +70,22 @@ export class VaultKeys {
     }
   }
 
-  async #getOrCreateDataKey(owner: string): Promise<{ subject: string; dataKey: Buffer }> {
-    const generate = (): Buffer => randomBytes(KEY_BYTES);
-    const candidate = offlineSubject(owner, randomBytes(8).toString('hex'));
-    if (!this.#offline || !/^(person|partner)\//.test(owner) || !(await this.#offline.status()).active) {
-      const subject =
-        owner.startsWith('person/') && (await this.#vault.get(SEPARATE_DATA_KEYS)) ? candidate : owner;
-      return { subject, dataKey: await this.getOrCreateSecret(`data-key/${subject}`, generate) };
-    }
-    const fresh = generate();
+  async #getOrCreateDataKey(owner: string): Promise<SubjectKey> {
+    const uniqueSubject = offlineSubject(owner, randomBytes(8).toString('hex'));
+    const offline = /^(person|partner)\//.test(owner) ? this.#offline : null;
+    if (offline && (await offline.status()).active) return this.#addToJournal(offline, owner, uniqueSubject);
+    const isSeparate = owner.startsWith('person/') && (await this.#vault.get(SEPARATE_DATA_KEYS));
+    const subject = isSeparate ? uniqueSubject : owner;
+    return { subject, dataKey: await this.getOrCreateSecret(`data-key/${subject}`, generateKey) };
+  }
+
+  /** The journal decides which subject and key are used. */
+  async #addToJournal(offline: OfflineKeys, owner: string, candidate: string): Promise<SubjectKey> {
+    const fresh = generateKey();
     const wrapped = await this.#withJournalKey((key) => key.wrap(candidate, fresh)).finally(() =>
       fresh.fill(0),
     );
-    const { subject, wrapped: stored } = await this.#offline.addDataKey({
-      owner,
-      subject: candidate,
-      wrapped,
-    });
+    const { subject, wrapped: stored } = await offline.addDataKey({ owner, subject: candidate, wrapped });
     return { subject, dataKey: await this.#unwrapFromJournal(subject, stored) };
   }
 
@@ -104,9 +110,7 @@ export class VaultKeys {
   }
 
   async #withJournalKey<T>(use: (key: WrappingKey) => Promise<T>): Promise<T> {
-    const key = new SoftwareClusterKey(
-      await this.getOrCreateSecret(JOURNAL_KEY, () => randomBytes(KEY_BYTES)),
-    );
+    const key = new SoftwareClusterKey(await this.getOrCreateSecret(JOURNAL_KEY, generateKey));
     return use(key).finally(() => key.destroy());
   }
 
