@@ -43,7 +43,7 @@ export function createDirectorySearch({ keys, lookUp }: KeySource, hasTls: () =>
     const rdn = parseFirstRdn(base);
     const baseQuery = rdn && parseQuery(rdn.type, rdn.value); // The base is the entry of a user or key.
     if (scope === 'base' && !baseQuery) {
-      const entry = rdn === null ? rootEntry(hasTls()) : serverEntry(base, rdn);
+      const entry = rdn === null ? rootEntry({ offersStartTls: hasTls() }) : serverEntry(base, rdn);
       return selectEntries([entry], request);
     }
     // An entry has no children.

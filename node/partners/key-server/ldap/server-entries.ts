@@ -5,8 +5,7 @@ import { childDn, type Rdn, SUFFIX } from './names.ts';
 export const START_TLS = '1.3.6.1.4.1.1466.20037';
 const SCHEMA = 'cn=Subschema';
 
-/** `tls`: StartTLS is available. */
-export function rootEntry(tls: boolean): Entry {
+export function rootEntry({ offersStartTls }: { offersStartTls: boolean }): Entry {
   return {
     dn: '',
     attributes: [
@@ -15,7 +14,7 @@ export function rootEntry(tls: boolean): Entry {
       ['subschemaSubentry', [SCHEMA]],
       ['supportedLDAPVersion', ['3']],
       ['supportedControl', [PAGED_RESULTS]],
-      ...(tls ? ([['supportedExtension', [START_TLS]]] as const) : []),
+      ...(offersStartTls ? ([['supportedExtension', [START_TLS]]] as const) : []),
     ],
   };
 }

@@ -64,11 +64,11 @@ export const internalCoRecipients = (header: MessageHeader, partner: Partner): s
 
 /** The addresses outside the organisation to which a mail client would send this reply. Webmail cannot. */
 export function unreachableRecipients(
-  isReplyAll: boolean,
+  kind: 'answer' | 'all',
   { header, replyTo }: { readonly header: MessageHeader; readonly replyTo: readonly string[] },
   partner: Partner,
 ): Contact[] {
-  const others = isReplyAll ? coRecipients(header, partner.address) : [];
+  const others = kind === 'all' ? coRecipients(header, partner.address) : [];
   const listed = [partner, ...others].map(({ address }) => addressKey(address));
   const requested = replyTo.slice(0, CONTACTS_MAX).filter((address) => !listed.includes(addressKey(address)));
   return [...requested.map((address) => ({ address, name: '' })), ...others].filter(

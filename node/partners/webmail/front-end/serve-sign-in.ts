@@ -29,25 +29,7 @@ export function serveSignIn(forms: FastifyInstance, site: Site): void {
   forms.get('/', async (request, reply) =>
     (await site.getSession(request)) ? reply.redirect('./inbox', 303) : serveAnonymous(site, request, reply),
   );
-  /** The target of a PDF's button that has no short link. */
-  forms.get<{ Params: { mailbox: string; letter: string } }>(
-    '/pdf/:mailbox/:letter',
-    async (request, reply) => {
-      const { mailbox, letter: message } = request.params;
-      const next = `letters/${message}`;
-      const isValid = MAILBOX_NAME.test(mailbox) && NEXT_PATH.test(next);
-      if (!isValid) return reply.redirect('../../', 303);
-      if (isCrossSiteNavigation(request))
-        return sendPage(
-          reply,
-          200,
-          redirectPage(await site.buildPageContext(request, null), `pdf/${mailbox}/${message}`),
-        );
-      if (site.visitors.getPdfMailbox(request) === mailbox && (await site.getSession(request)))
-        return reply.redirect(`../../${next}`, 303);
-      return showSignIn(site, request, reply, { address: mailbox, next });
-    },
-  );
+  forms.get<PdfRoute>('/pdf/:mailbox/:letter', (request, reply) => openPdfMessage(site, request, reply));
   /** An invitation link. Nothing happens until the button is pressed, so link scanners have no effect. */
   forms.get<{ Params: { token: string } }>(INVITATION_ROUTE, async (request, reply) => {
     const invited = readInvitation(request.params.token);
@@ -66,6 +48,29 @@ export function serveSignIn(forms: FastifyInstance, site: Site): void {
     return showSignIn(site, request, reply, form);
   });
   forms.post('/sign-in', (request, reply) => signIn(site, request, reply));
+}
+
+interface PdfRoute {
+  Params: { mailbox: string; letter: string };
+}
+
+/** The target of a PDF's button that has no short link. */
+async function openPdfMessage(
+  site: Site,
+  request: FastifyRequest<PdfRoute>,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const { mailbox, letter: message } = request.params;
+  const next = `letters/${message}`;
+  const isValid = MAILBOX_NAME.test(mailbox) && NEXT_PATH.test(next);
+  if (!isValid) return reply.redirect('../../', 303);
+  if (isCrossSiteNavigation(request)) {
+    const pageContext = await site.buildPageContext(request, null);
+    return sendPage(reply, 200, redirectPage(pageContext, `pdf/${mailbox}/${message}`));
+  }
+  if (site.visitors.getPdfMailbox(request) === mailbox && (await site.getSession(request)))
+    return reply.redirect(`../../${next}`, 303);
+  return showSignIn(site, request, reply, { address: mailbox, next });
 }
 
 interface SignInPrompt {

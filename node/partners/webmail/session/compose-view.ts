@@ -77,9 +77,7 @@ export function createComposeView(session: Session): ComposeView {
   const listContacts = async () => knownContacts(await latestHeaders(session.getMailbox()), shared.domains);
   const formatUnreachableRecipients: ComposeView['formatUnreachableRecipients'] = (kind, original) => {
     if (original === null || (kind !== 'answer' && kind !== 'all')) return '';
-    return unreachableRecipients(kind === 'all', original, getPartner(session))
-      .map(formatDisplayedAddress)
-      .join(', ');
+    return unreachableRecipients(kind, original, getPartner(session)).map(formatDisplayedAddress).join(', ');
   };
   return {
     limits,

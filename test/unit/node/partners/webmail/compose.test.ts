@@ -86,10 +86,10 @@ describe('the recipients available to an external user', () => {
       header,
       replyTo: ['agent@elsewhere.example', 'Carol@other.example', 'bob@example.org'],
     };
-    const unreachable = (isReplyAll: boolean): string[] =>
-      unreachableRecipients(isReplyAll, original, owner).map(({ address }) => address);
-    assert.deepEqual(unreachable(true), ['agent@elsewhere.example', 'carol@other.example']);
-    assert.deepEqual(unreachable(false), ['agent@elsewhere.example', 'Carol@other.example']);
+    const unreachable = (kind: 'answer' | 'all'): string[] =>
+      unreachableRecipients(kind, original, owner).map(({ address }) => address);
+    assert.deepEqual(unreachable('all'), ['agent@elsewhere.example', 'carol@other.example']);
+    assert.deepEqual(unreachable('answer'), ['agent@elsewhere.example', 'Carol@other.example']);
   });
 
   it('are not taken from a name that looks like an address, or from a truncated list', () => {
