@@ -1,7 +1,6 @@
 /** Places strips (horizontal slices of content that cannot be split) on pages. */
 
-import type { Sides } from '#node/formats/pdf/text/model.ts';
-import { LENGTH_TOLERANCE } from '#node/formats/pdf/text/model.ts';
+import { LENGTH_TOLERANCE, type Sides } from '#node/formats/pdf/text/model.ts';
 import type { Painter } from './painter.ts';
 import type { Strip } from './strip.ts';
 

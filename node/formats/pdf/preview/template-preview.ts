@@ -44,6 +44,8 @@ export type TemplatePreview =
 
 const PARTNER = 'partner@example.net';
 const SAMPLE_PASSWORD = 'xxxx-xxxx-xxxx-xxxx';
+const SAMPLE_INVITATION_MS = 14 * DAY_MS;
+const SAMPLE_REPLY_PERIOD_MS = 180 * DAY_MS;
 const typefaces = new TypefaceCache();
 
 export function renderTemplatePreview(input: PreviewRequest, nowMs: number): TemplatePreview {
@@ -75,7 +77,7 @@ export function renderTemplatePreview(input: PreviewRequest, nowMs: number): Tem
     }
     case 'invitation': {
       const t = noticeTexts(language);
-      const until = formatDay(nowMs + 14 * DAY_MS, language);
+      const until = formatDay(nowMs + SAMPLE_INVITATION_MS, language);
       const link = `https://portal.${request.domain}/register/…`;
       return {
         kind: 'text',
@@ -110,7 +112,7 @@ function renderSheetSvg(
       recipient: PARTNER,
       subject: labels.subject,
       date: formatDateField(date, language),
-      until: formatDay(nowMs + 180 * DAY_MS, language),
+      until: formatDay(nowMs + SAMPLE_REPLY_PERIOD_MS, language),
     },
   };
   if (sheet === 'cover')

@@ -17,6 +17,11 @@ export interface FontSlice {
   readonly slice: string;
 }
 
+interface FontPreference {
+  readonly mono: boolean;
+  readonly asEmoji: boolean;
+}
+
 /** A family's character ranges, sorted by start. */
 type Ranges = readonly { readonly start: number; readonly end: number; readonly slice: string }[];
 
@@ -55,8 +60,8 @@ const require = createRequire(import.meta.url);
 const families = new Map<string, Ranges>();
 
 /** The files that may contain the character, best first; usually just one. */
-export function* findSlices(codePoint: number, mono: boolean, asEmoji: boolean): Generator<FontSlice> {
-  for (const name of familyOrder(codePoint, mono, asEmoji)) {
+export function* findSlices(codePoint: number, preference: FontPreference): Generator<FontSlice> {
+  for (const name of familyOrder(codePoint, preference)) {
     for (const { start, end, slice } of loadRanges(name)) {
       if (start > codePoint) break;
       if (codePoint <= end) yield { family: name, slice };
@@ -64,7 +69,7 @@ export function* findSlices(codePoint: number, mono: boolean, asEmoji: boolean):
   }
 }
 
-function familyOrder(codePoint: number, mono: boolean, asEmoji: boolean): readonly string[] {
+function familyOrder(codePoint: number, { mono, asEmoji }: FontPreference): readonly string[] {
   if (asEmoji) return EMOJI_FIRST;
   if (mono) return MONO_FIRST;
   const isHangul =

@@ -89,5 +89,7 @@ function createRun(
 }
 
 /** Superscripts and subscripts are smaller. */
+const SCRIPT_SCALE = 0.7;
+
 export const effectiveFontSize = (style: TextStyle): number =>
-  style.rise === 0 ? style.sizePt : style.sizePt * 0.7;
+  style.rise === 0 ? style.sizePt : style.sizePt * SCRIPT_SCALE;

@@ -136,7 +136,7 @@ export class TypefaceCache {
   }
 
   #choose(codePoint: number, style: FontStyle, { asEmoji }: { asEmoji: boolean }): Typeface | null {
-    for (const slice of findSlices(codePoint, style.mono, asEmoji)) {
+    for (const slice of findSlices(codePoint, { mono: style.mono, asEmoji })) {
       const key = `${slice.family}/${slice.slice}/${style.bold}/${style.italic}`;
       const face = memoised(this.#faces, key, () => new Typeface(slice, style));
       if (face.has(codePoint)) return face;
