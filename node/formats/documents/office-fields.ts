@@ -17,13 +17,6 @@ interface FieldOutput {
   writeProperty(lines: string): void;
 }
 
-export interface FieldCollector {
-  open(name: string, attributes: Attributes, parent: string): void;
-  text(text: string): void;
-  /** `looseText` is the element's content outside paragraphs. Returns true if it was written. */
-  close(name: string, looseText: string): boolean;
-}
-
 /** Elements that enclose their value, and the attributes that name it. */
 const ENCLOSING = new Map([
   ['sdt', []],
@@ -52,57 +45,66 @@ const NAME_ELEMENTS = new Set([
 ]);
 const PROPERTIES = new Set(['property', 'user-defined']);
 
-export function createFieldCollector(output: FieldOutput): FieldCollector {
-  const fields: Field[] = [];
-  let propertyName: string | undefined;
+export class FieldCollector {
+  readonly #output: FieldOutput;
+  /** The fields that are open, innermost last. */
+  readonly #fields: Field[] = [];
+  #propertyName: string | undefined;
 
-  function beginField(names: (string | undefined)[]): void {
-    fields.push({ names, entries: [], selected: -1, value: '', isPlaceholder: false });
+  constructor(output: FieldOutput) {
+    this.#output = output;
   }
-  function endField(): void {
-    const field = fields.pop();
+
+  open(name: string, attributes: Attributes, parent: string): void {
+    const get = (key: string): string | undefined => getAttribute(attributes, key);
+    const boundary = name === 'fldChar' ? get('fldCharType') : undefined;
+    if (ENCLOSING.has(name)) this.#beginField(ENCLOSING.get(name)!.map(get));
+    else if (boundary === 'begin' || name === 'fieldmark-start') this.#beginField([get('name')]);
+    else if (boundary === 'end' || name === 'fieldmark-end') this.#endField();
+    else if (PROPERTIES.has(name)) this.#propertyName = get('name');
+    else if (VALUE_ATTRIBUTES.has(name)) {
+      const value = VALUE_ATTRIBUTES.get(name)!.map(get).find(Boolean);
+      if (value) this.#output.writeProperty(formatProperty([get('name'), get('title')], value));
+    } else if (name === 'param') this.#describeField(get('name') ?? '', get('value'));
+    else if (this.#fields.length > 0) this.#describeField(`${parent}/${name}`, get('val'));
+  }
+
+  text(text: string): void {
+    const field = this.#fields.at(-1);
+    if (field) field.value += text;
+  }
+
+  /** `looseText` is the element's content outside paragraphs. Returns true if it was written. */
+  close(name: string, looseText: string): boolean {
+    const label = this.#propertyName;
+    if (ENCLOSING.has(name)) this.#endField();
+    if (PROPERTIES.has(name)) this.#propertyName = undefined;
+    if (label !== undefined) this.#output.writeProperty(formatProperty([label], looseText));
+    return label !== undefined;
+  }
+
+  #beginField(names: (string | undefined)[]): void {
+    this.#fields.push({ names, entries: [], selected: -1, value: '', isPlaceholder: false });
+  }
+
+  #endField(): void {
+    const field = this.#fields.pop();
     if (!field || field.isPlaceholder) return;
     const selection = field.value.trim() === '' ? (field.entries[Math.max(0, field.selected)] ?? '') : '';
-    output.writeSelection(selection);
-    output.writeField(formatField(field.names, selection || field.value));
+    this.#output.writeSelection(selection);
+    this.#output.writeField(formatField(field.names, selection || field.value));
   }
-  function describeField(field: Field, path: string, value = ''): void {
+
+  #describeField(path: string, value = ''): void {
+    const field = this.#fields.at(-1);
+    if (!field) return;
+    const isSelection =
+      path === 'ddList/result' ||
+      path === 'Dropdown_Selected' ||
+      (path === 'ddList/default' && field.selected < 0);
     if (NAME_ELEMENTS.has(path)) field.names.push(value);
     else if (path === 'sdtPr/showingPlcHdr') field.isPlaceholder = !/^(?:0|false|off)$/.test(value);
     else if (path === 'ddList/listEntry' || path === 'Dropdown_ListEntry') field.entries.push(value);
-    else if (
-      path === 'ddList/result' ||
-      path === 'Dropdown_Selected' ||
-      (path === 'ddList/default' && field.selected < 0)
-    )
-      field.selected = Number(value);
+    else if (isSelection) field.selected = Number(value);
   }
-
-  return {
-    open(name, attributes, parent) {
-      const get = (key: string): string | undefined => getAttribute(attributes, key);
-      const boundary = name === 'fldChar' ? get('fldCharType') : undefined;
-      if (ENCLOSING.has(name)) beginField(ENCLOSING.get(name)!.map(get));
-      else if (boundary === 'begin' || name === 'fieldmark-start') beginField([get('name')]);
-      else if (boundary === 'end' || name === 'fieldmark-end') endField();
-      else if (PROPERTIES.has(name)) propertyName = get('name');
-      else if (VALUE_ATTRIBUTES.has(name)) {
-        const value = VALUE_ATTRIBUTES.get(name)!.map(get).find(Boolean);
-        if (value) output.writeProperty(formatProperty([get('name'), get('title')], value));
-      } else if (fields.length > 0 && name === 'param')
-        describeField(fields.at(-1)!, get('name') ?? '', get('value'));
-      else if (fields.length > 0) describeField(fields.at(-1)!, `${parent}/${name}`, get('val'));
-    },
-    text(text) {
-      const field = fields.at(-1);
-      if (field) field.value += text;
-    },
-    close(name, looseText) {
-      const label = propertyName;
-      if (ENCLOSING.has(name)) endField();
-      if (PROPERTIES.has(name)) propertyName = undefined;
-      if (label !== undefined) output.writeProperty(formatProperty([label], looseText));
-      return label !== undefined;
-    },
-  };
 }

@@ -1,6 +1,6 @@
 /** Turns the XML of Office Open XML (ECMA-376) and OpenDocument into lines and cells. Their element names do not conflict. */
 import { formatPlainNumber } from './number-format.ts';
-import { createFieldCollector } from './office-fields.ts';
+import { FieldCollector } from './office-fields.ts';
 import { COLUMNS_MAX, TableWriter } from './table-writer.ts';
 import { type Attributes, getAttribute, type XmlHandler } from './xml-parser.ts';
 
@@ -113,7 +113,7 @@ class OfficeMarkupHandler implements XmlHandler {
   readonly #output: MarkupOutput;
   readonly #elements: { readonly name: string; readonly isInline: boolean; looseText: string }[] = [];
   readonly #outerStories: Story[] = [];
-  readonly #fields = createFieldCollector({
+  readonly #fields = new FieldCollector({
     writeSelection: (text) => this.#addText(text),
     writeField: (lines) => this.#addNote(lines),
     writeProperty: (lines) => this.#addAuxiliaryText(lines),

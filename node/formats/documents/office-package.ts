@@ -8,7 +8,7 @@ import { sniffMediaType } from './file-type.ts';
 import { readFormControl } from './form-control.ts';
 import { createOfficeMarkupHandler } from './office-markup.ts';
 import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
-import { createWorkbookReader } from './workbook-text.ts';
+import { WorkbookReader } from './workbook-text.ts';
 import { parseXml } from './xml-parser.ts';
 import { listZipEntries, type ZipEntry } from './zip-archive.ts';
 
@@ -57,37 +57,35 @@ export async function readOfficePackage(bytes: Buffer, context: ReaderContext): 
   if ((await loadPart('meta-inf/manifest.xml')).includes('encryption-data'))
     throw new UnreadableError('encrypted');
   if (context.filesOnly) return readZip(bytes, context);
-  const workbook = createWorkbookReader(
-    await loadPart('xl/sharedstrings.xml'),
-    await loadPart('xl/styles.xml'),
-    /\bdate1904=["'](?:1|true)/.test((await loadPart('xl/workbook.xml')).toString()),
-    context,
-  );
-
-  async function readPart(entry: ZipEntry): Promise<void> {
-    if (context.filesOnly && /\/activeX\//i.test(entry.name)) return;
-    const content = await entry.content();
-    if (/^xl\/worksheets\/[^/]+\.xml$/i.test(entry.name)) return workbook.readSheet(content);
-    if (/\/activeX\/[^/]+\.bin$/i.test(entry.name)) return readControlPart(content, context);
-    if (!/\.(?:xml|vml)$/i.test(entry.name) || !content.subarray(0, 16).includes('<'))
-      return context.readEmbedded(content);
-    const files: Buffer[] = [];
-    const writeAuxiliary = (text: string): void => context.writeAuxiliary(text);
-    const write = AUXILIARY_PARTS.test(entry.name)
-      ? writeAuxiliary
-      : (text: string): void => context.write(text);
-    parseXml(
-      content,
-      createOfficeMarkupHandler({ write, writeAuxiliary, onEmbedded: (file) => files.push(file) }),
-    );
-    for (const file of files) await context.readEmbedded(file);
-  }
-
+  const workbookParts = {
+    sharedStrings: await loadPart('xl/sharedstrings.xml'),
+    styles: await loadPart('xl/styles.xml'),
+    workbook: await loadPart('xl/workbook.xml'),
+  };
+  const workbook = new WorkbookReader(workbookParts, context);
   const parts = entries.filter(
     ({ name }) => !SKIPPED_PARTS.test(name) && !/^xl\/sharedStrings\.xml$/i.test(name),
   );
-  for (const part of parts.sort(compareReadingOrder)) await tryRead(context, () => readPart(part));
+  for (const part of parts.sort(compareReadingOrder))
+    await tryRead(context, () => readPart(part, workbook, context));
   workbook.end();
+}
+
+async function readPart(entry: ZipEntry, workbook: WorkbookReader, context: ReaderContext): Promise<void> {
+  if (context.filesOnly && /\/activeX\//i.test(entry.name)) return;
+  const content = await entry.content();
+  if (/^xl\/worksheets\/[^/]+\.xml$/i.test(entry.name)) return workbook.readSheet(content);
+  if (/\/activeX\/[^/]+\.bin$/i.test(entry.name)) return readControlPart(content, context);
+  const isMarkup = /\.(?:xml|vml)$/i.test(entry.name) && content.subarray(0, 16).includes('<');
+  return isMarkup ? readMarkupPart(entry.name, content, context) : context.readEmbedded(content);
+}
+
+async function readMarkupPart(name: string, xml: Buffer, context: ReaderContext): Promise<void> {
+  const files: Buffer[] = [];
+  const writeAuxiliary = (text: string): void => context.writeAuxiliary(text);
+  const write = AUXILIARY_PARTS.test(name) ? writeAuxiliary : (text: string): void => context.write(text);
+  parseXml(xml, createOfficeMarkupHandler({ write, writeAuxiliary, onEmbedded: (file) => files.push(file) }));
+  for (const file of files) await context.readEmbedded(file);
 }
 
 /** A control saves its properties as a stream, or in a compound file. */

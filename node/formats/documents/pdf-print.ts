@@ -15,6 +15,10 @@ const PAPER_SHADE_MIN = 150;
 const PAPER_SHARE_MIN = 0.85;
 /** In each direction. A rule, an edge or a curve has no more than one per line of samples. */
 const CROSSED_LINES_MIN = 3;
+/** Of the height, at the top and at the bottom. */
+const LETTERHEAD_HEIGHT_SHARE = 0.12;
+/** Of the width, on the right. */
+const LETTERHEAD_WIDTH_SHARE = 0.25;
 
 export interface PrintMeasure {
   /** The share of the picture that shows print. Zero in a photo, whose textures are mistaken for it. */
@@ -22,35 +26,29 @@ export interface PrintMeasure {
   readonly isPhoto: boolean;
 }
 
+/** Divides a raster into square blocks of `side` pixels. */
+interface BlockGrid {
+  readonly raster: Raster;
+  readonly side: number;
+  readonly columns: number;
+  readonly rows: number;
+}
+
 /** `box` is the raster's place on the page. What lies in the `ignored` boxes is left out. */
 export function measurePrint(raster: Raster, box: Box, ignored: readonly Box[]): PrintMeasure {
   const side = Math.max(BLOCK_PIXELS_MIN, Math.ceil(Math.max(raster.width, raster.height) / BLOCKS_PER_SIDE));
-  const columns = Math.floor(raster.width / side);
-  const rows = Math.floor(raster.height / side);
-  const blocks = new Uint8Array(columns * rows);
-  const toBlocks = (points: number, count: number): number =>
-    Math.min(count, Math.max(0, (points * raster.scale) / side));
-  for (const part of ignored.filter((candidate) => area(candidate) > 0)) {
-    const left = Math.floor(toBlocks(part.left - box.left, columns));
-    const right = Math.ceil(toBlocks(part.right - box.left, columns));
-    for (
-      let row = Math.floor(toBlocks(part.top - box.top, rows));
-      row < toBlocks(part.bottom - box.top, rows);
-      row += 1
-    )
-      blocks.fill(1, row * columns + left, row * columns + right);
-  }
-  const samples = new Uint8Array(SAMPLES_PER_SIDE ** 2);
-  const step = side / SAMPLES_PER_SIDE;
+  const grid = {
+    raster,
+    side,
+    columns: Math.floor(raster.width / side),
+    rows: Math.floor(raster.height / side),
+  };
+  const blocks = markIgnoredBlocks(grid, box, ignored);
   const backgrounds: number[] = [];
   const counts = { blank: 0, print: 0, texture: 0 };
   for (const [block, isIgnored] of blocks.entries()) {
     if (isIgnored) continue;
-    const corner = (Math.floor(block / columns) * raster.width + (block % columns)) * side;
-    for (let y = 0; y < SAMPLES_PER_SIDE; y += 1)
-      for (let x = 0; x < SAMPLES_PER_SIDE; x += 1)
-        samples[y * SAMPLES_PER_SIDE + x] =
-          raster.pixels[corner + Math.floor(y * step) * raster.width + Math.floor(x * step)]!;
+    const samples = sampleBlock(grid, block);
     const background = findMedian(samples);
     backgrounds.push(background);
     counts[classifyBlock(samples, background)] += 1;
@@ -64,14 +62,44 @@ export function measurePrint(raster: Raster, box: Box, ignored: readonly Box[]):
   };
 }
 
+/** Returns one entry per block, row by row: 1 if the block touches an `ignored` box. */
+function markIgnoredBlocks(
+  { raster, side, columns, rows }: BlockGrid,
+  box: Box,
+  ignored: readonly Box[],
+): Uint8Array {
+  const blocks = new Uint8Array(columns * rows);
+  const toBlocks = (points: number, count: number): number =>
+    Math.min(count, Math.max(0, (points * raster.scale) / side));
+  for (const part of ignored.filter((candidate) => area(candidate) > 0)) {
+    const left = Math.floor(toBlocks(part.left - box.left, columns));
+    const right = Math.ceil(toBlocks(part.right - box.left, columns));
+    const top = Math.floor(toBlocks(part.top - box.top, rows));
+    const bottom = toBlocks(part.bottom - box.top, rows);
+    for (let row = top; row < bottom; row += 1) blocks.fill(1, row * columns + left, row * columns + right);
+  }
+  return blocks;
+}
+
+function sampleBlock({ raster, side, columns }: BlockGrid, block: number): Uint8Array {
+  const samples = new Uint8Array(SAMPLES_PER_SIDE ** 2);
+  const step = side / SAMPLES_PER_SIDE;
+  const corner = (Math.floor(block / columns) * raster.width + (block % columns)) * side;
+  for (let y = 0; y < SAMPLES_PER_SIDE; y += 1)
+    for (let x = 0; x < SAMPLES_PER_SIDE; x += 1)
+      samples[y * SAMPLES_PER_SIDE + x] =
+        raster.pixels[corner + Math.floor(y * step) * raster.width + Math.floor(x * step)]!;
+  return samples;
+}
+
 /** The edges of a page-sized picture, where stationery has its addresses. */
 export function findLetterhead(box: Box): Box[] {
   const width = box.right - box.left;
   const height = box.bottom - box.top;
   return [
-    { ...box, bottom: box.top + 0.12 * height },
-    { ...box, top: box.bottom - 0.12 * height },
-    { ...box, left: box.right - 0.25 * width },
+    { ...box, bottom: box.top + LETTERHEAD_HEIGHT_SHARE * height },
+    { ...box, top: box.bottom - LETTERHEAD_HEIGHT_SHARE * height },
+    { ...box, left: box.right - LETTERHEAD_WIDTH_SHARE * width },
   ];
 }
 

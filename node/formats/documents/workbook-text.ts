@@ -6,6 +6,11 @@ import { createCellTextCollector, parseColumnIndex } from './sheet-cells.ts';
 import { COLUMNS_MAX, toCellText } from './table-writer.ts';
 import { parseXml } from './xml-parser.ts';
 
+const HEADER_OR_FOOTER = /^(?:odd|even|first)(?:Header|Footer)$/;
+/** In a header or footer: a font, a size, a colour, or a field such as the page number. */
+const FORMATTING_CODE = /&(?:"[^"]*"|\d{1,2}|K[\dA-F]{6}|[A-Z])/g;
+const FORMULA = /^f(?:ormula\d?)?$/;
+
 /** Returns a function that writes a cell, after the separators that lead to it from the previous one. */
 export function createCellWriter(
   context: ReaderContext,
@@ -22,72 +27,76 @@ export function createCellWriter(
   };
 }
 
-interface WorkbookReader {
-  readSheet(xml: Buffer): void;
-  /** Writes the strings that no cell uses any longer. */
-  end(): void;
+/** The parts that all sheets of a workbook depend on. */
+interface WorkbookParts {
+  readonly sharedStrings: Buffer;
+  readonly styles: Buffer;
+  readonly workbook: Buffer;
 }
 
-export function createWorkbookReader(
-  sharedStrings: Buffer,
-  styles: Buffer,
-  is1904: boolean,
-  context: ReaderContext,
-): WorkbookReader {
-  const text = createCellTextCollector();
-  const strings: string[] = [];
-  parseXml(sharedStrings, {
-    close: (name, content) => (name === 'si' ? strings.push(text.take()) : text.close(name, content)),
-  });
-  const isUsed = new Uint8Array(strings.length);
-  const formats = readCellFormats(styles, is1904);
+export class WorkbookReader {
+  readonly #context: ReaderContext;
+  readonly #text = createCellTextCollector();
+  readonly #strings: string[] = [];
+  readonly #isStringUsed: Uint8Array;
+  readonly #formats: NumberFormat[];
 
-  function formatCell(value: string, type: string, style: number): string {
-    if (type === 'n') return (formats[style] ?? formatPlainNumber)(value);
-    if (type !== 's' || value === '') return value;
-    if (strings[Number(value)] === undefined) throw new UnreadableError('damaged');
-    isUsed[Number(value)] = 1;
-    return strings[Number(value)]!;
+  constructor({ sharedStrings, styles, workbook }: WorkbookParts, context: ReaderContext) {
+    this.#context = context;
+    parseXml(sharedStrings, {
+      close: (name, content) =>
+        name === 'si' ? this.#strings.push(this.#text.take()) : this.#text.close(name, content),
+    });
+    this.#isStringUsed = new Uint8Array(this.#strings.length);
+    const is1904 = /\bdate1904=["'](?:1|true)/.test(workbook.toString());
+    this.#formats = readCellFormats(styles, is1904);
   }
 
-  return {
-    readSheet(xml) {
-      const writeCell = createCellWriter(context);
-      const extraText = new Set<string>();
-      let row = 0;
-      let column = -1;
-      let type = 'n';
-      let style = 0;
-      parseXml(xml, {
-        open(name, { r, t = 'n', s, promptTitle, prompt, errorTitle, error }) {
-          if (name === 'dataValidation')
-            for (const message of [promptTitle, prompt, errorTitle, error])
-              if (message) extraText.add(message);
-          if (name === 'row') {
-            row += 1;
-            column = -1;
-          }
-          if (name === 'c') {
-            column = r ? parseColumnIndex(r) : column + 1;
-            type = t;
-            style = Number(s ?? 0);
-          }
-        },
-        close(name, content) {
-          if (name === 'c') writeCell(row, column, formatCell(text.take(), type, style));
-          else if (/^(?:odd|even|first)(?:Header|Footer)$/.test(name))
-            extraText.add(content.replace(/&(?:"[^"]*"|\d{1,2}|K[\dA-F]{6}|[A-Z])/g, ' '));
-          else if (/^f(?:ormula\d?)?$/.test(name))
-            for (const [quoted] of content.matchAll(/"[^"]*"/g)) extraText.add(quoted);
-          else text.close(name, content);
-        },
-      });
-      context.writeAuxiliary(`\n${[...extraText].map((item) => `${item}\n`).join('')}`);
-    },
-    end() {
-      for (const [index, item] of strings.entries()) if (!isUsed[index]) context.writeAuxiliary(`${item}\n`);
-    },
-  };
+  readSheet(xml: Buffer): void {
+    const writeCell = createCellWriter(this.#context);
+    const extraText = new Set<string>();
+    let row = 0;
+    let column = -1;
+    let type = 'n';
+    let style = 0;
+    parseXml(xml, {
+      open(name, { r, t = 'n', s, promptTitle, prompt, errorTitle, error }) {
+        if (name === 'dataValidation') {
+          for (const message of [promptTitle, prompt, errorTitle, error]) if (message) extraText.add(message);
+        } else if (name === 'row') {
+          row += 1;
+          column = -1;
+        } else if (name === 'c') {
+          column = r ? parseColumnIndex(r) : column + 1;
+          type = t;
+          style = Number(s ?? 0);
+        }
+      },
+      close: (name, content) => {
+        if (name === 'c') writeCell(row, column, this.#formatCell(this.#text.take(), type, style));
+        else if (HEADER_OR_FOOTER.test(name)) extraText.add(content.replace(FORMATTING_CODE, ' '));
+        else if (FORMULA.test(name))
+          for (const [quoted] of content.matchAll(/"[^"]*"/g)) extraText.add(quoted);
+        else this.#text.close(name, content);
+      },
+    });
+    this.#context.writeAuxiliary(`\n${[...extraText].map((item) => `${item}\n`).join('')}`);
+  }
+
+  /** Writes the strings that no cell uses any longer. */
+  end(): void {
+    for (const [index, item] of this.#strings.entries())
+      if (!this.#isStringUsed[index]) this.#context.writeAuxiliary(`${item}\n`);
+  }
+
+  #formatCell(value: string, type: string, style: number): string {
+    if (type === 'n') return (this.#formats[style] ?? formatPlainNumber)(value);
+    if (type !== 's' || value === '') return value;
+    const sharedString = this.#strings[Number(value)];
+    if (sharedString === undefined) throw new UnreadableError('damaged');
+    this.#isStringUsed[Number(value)] = 1;
+    return sharedString;
+  }
 }
 
 /** The number format of each cell style. */

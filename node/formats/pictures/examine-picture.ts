@@ -17,9 +17,19 @@ export interface PictureExamination extends PictureFeatures {
   readonly sheet?: OcrSheet | undefined;
 }
 
+/** The side of a block, in samples. */
 const BLOCK = 8;
+/** A larger picture is sampled down to about this many samples per side. */
+const SAMPLES_PER_SIDE = 400;
+/** How far a shade may be from an even gradient, out of 255. */
+const GRADIENT_TOLERANCE = 3;
+/** A block has a flat area if this share of its samples lies within one of `FLAT_BANDS` bands of its range of shades. */
+const FLAT_SHARE_MIN = 0.4;
+const FLAT_BANDS = 24;
 const PHOTO_SHARE_MIN = 0.15;
 const ROTATED_LETTERS_MIN = 40;
+/** How many times more letters the rotated view must have than the upright one. */
+const ROTATED_FACTOR_MIN = 1.5;
 /** An Exif orientation. */
 const ROTATED_CLOCKWISE = 6;
 
@@ -30,7 +40,7 @@ export function examinePicture(bytes: Buffer, wantsSheet: boolean): PictureExami
   const upright = findLines(picture);
   const rotated = findLines(orient(picture, ROTATED_CLOCKWISE));
   if (upright === null || rotated === null) return null;
-  const isRotated = rotated.letters > Math.max(ROTATED_LETTERS_MIN, upright.letters * 1.5);
+  const isRotated = rotated.letters > Math.max(ROTATED_LETTERS_MIN, upright.letters * ROTATED_FACTOR_MIN);
   const { view, phrases, isPhoto, letters } = isRotated ? rotated : upright;
   const sheet = wantsSheet && letters > 0 ? drawOcrSheet(view, phrases) : undefined;
   return { isPhoto: isPhoto || upright.isPhoto, isAnimated: isAnimated(bytes), letters, sheet };
@@ -58,7 +68,7 @@ const countLetters = (phrases: readonly Phrase[]): number =>
 
 /** The share of blocks that are neither flat, nor an even gradient, nor an edge between flat areas. */
 function measureContinuousTone({ width, height, pixels }: GreyPicture, phrases: readonly Phrase[]): number {
-  const step = Math.max(1, Math.round(Math.sqrt(width * height) / 400));
+  const step = Math.max(1, Math.round(Math.sqrt(width * height) / SAMPLES_PER_SIDE));
   const size = BLOCK * step;
   const columns = Math.floor(width / size);
   const rows = Math.floor(height / size);
@@ -91,12 +101,13 @@ function hasContinuousTone(block: Uint8Array): boolean {
   const slopeY = (block[last * BLOCK]! - block[0]!) / last;
   const isGradient = block.every(
     (shade, pixel) =>
-      Math.abs(shade - block[0]! - slopeX * (pixel % BLOCK) - slopeY * Math.floor(pixel / BLOCK)) <= 3,
+      Math.abs(shade - block[0]! - slopeX * (pixel % BLOCK) - slopeY * Math.floor(pixel / BLOCK)) <=
+      GRADIENT_TOLERANCE,
   );
   if (isGradient) return false;
   block.sort();
-  const tolerance = (block.at(-1)! - block[0]!) / 24;
-  const flatPixels = Math.floor(block.length * 0.4);
+  const tolerance = (block.at(-1)! - block[0]!) / FLAT_BANDS;
+  const flatPixels = Math.floor(block.length * FLAT_SHARE_MIN);
   return !block.some(
     (shade, pixel) => pixel >= flatPixels && shade - block[pixel - flatPixels]! <= tolerance,
   );
@@ -104,7 +115,9 @@ function hasContinuousTone(block: Uint8Array): boolean {
 
 /** A PNG with an animation control chunk, or a GIF with a second graphic control extension. */
 function isAnimated(bytes: Buffer): boolean {
-  if (bytes[0] === 0x89) return bytes.subarray(0, bytes.indexOf('IDAT')).includes('acTL');
+  const isPng = bytes[0] === 0x89;
+  if (isPng) return bytes.subarray(0, bytes.indexOf('IDAT')).includes('acTL');
+  const isGif = bytes[0] === 0x47;
   const control = Buffer.of(0x21, 0xf9, 0x04);
-  return bytes[0] === 0x47 && bytes.indexOf(control) !== bytes.lastIndexOf(control);
+  return isGif && bytes.indexOf(control) !== bytes.lastIndexOf(control);
 }

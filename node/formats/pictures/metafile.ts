@@ -13,13 +13,20 @@ const ANY_BITMAP =
 /** A JPEG file may have several segments of metadata before its dimensions. */
 const JPEG_HEAD_BYTES = 128 * 1024;
 const BITMAP_HEADER_BYTES = 40;
+/** Offsets in a bitmap's header ([MS-WMF] §2.2.2.3). */
+const BITMAP = { width: 4, height: 8, bitCount: 14, compression: 16, coloursUsed: 32 } as const;
 const FILE_HEADER_BYTES = 14;
+const FILE_PIXELS_OFFSET = 10;
 const SEARCH_BYTES = 4096;
 const EMR_EXTTEXTOUTW = 84;
+/** Offsets in an EMR_EXTTEXTOUTW record. */
+const EMF_TEXT = { y: 40, length: 44, textOffset: 48, options: 52, end: 56 } as const;
 /** The placeable header is optional. */
 const WMF_HEADER = /^(?:\xd7\xcd\xc6\x9a.{18})?[\x01\x02]\0\x09\0.{14}/s;
 const META_TEXTOUT = 0x0521;
 const META_EXTTEXTOUT = 0x0a32;
+/** Offsets in a META_EXTTEXTOUT record. */
+const WMF_TEXT = { y: 6, length: 10, options: 12, text: 14, textAfterRectangle: 22 } as const;
 const ETO_OPAQUE = 0x02;
 const ETO_CLIPPED = 0x04;
 const ETO_GLYPH_INDEX = 0x10;
@@ -34,14 +41,18 @@ export function unwrapBitmap(bytes: Buffer): Buffer | null {
   const start = bytes.toString('latin1', 0, SEARCH_BYTES).search(BITMAP_HEADER);
   const bitmap = bytes.subarray(start);
   if (start === -1 || bitmap.length < BITMAP_HEADER_BYTES) return null;
-  const bits = bitmap.readUInt16LE(14);
-  const pixelBytes = Math.ceil((bitmap.readInt32LE(4) * bits) / 32) * 4 * Math.abs(bitmap.readInt32LE(8));
+  const bits = bitmap.readUInt16LE(BITMAP.bitCount);
+  const pixelBytes =
+    Math.ceil((bitmap.readInt32LE(BITMAP.width) * bits) / 32) *
+    4 *
+    Math.abs(bitmap.readInt32LE(BITMAP.height));
   if (pixelBytes * 3 < bytes.length) return null;
-  const colours = bitmap.readUInt32LE(32) || (bits <= 8 ? 1 << bits : 0);
-  const masks = bitmap[16] === 0 ? 0 : 3;
+  const colours = bitmap.readUInt32LE(BITMAP.coloursUsed) || (bits <= 8 ? 1 << bits : 0);
+  const masks = bitmap[BITMAP.compression] === 0 ? 0 : 3;
   const header = Buffer.alloc(FILE_HEADER_BYTES);
   header.write('BM');
-  header.writeUInt32LE(FILE_HEADER_BYTES + BITMAP_HEADER_BYTES + 4 * (Math.min(colours, 256) + masks), 10);
+  const paletteBytes = 4 * (Math.min(colours, 256) + masks);
+  header.writeUInt32LE(FILE_HEADER_BYTES + BITMAP_HEADER_BYTES + paletteBytes, FILE_PIXELS_OFFSET);
   return Buffer.concat([header, bitmap]);
 }
 
@@ -54,7 +65,8 @@ export function countBitmapPixels(bytes: Buffer): number {
   let inFiles = 0;
   for (const { index } of bytes.toString('latin1').matchAll(ANY_BITMAP)) {
     const head = bytes.subarray(index, index + JPEG_HEAD_BYTES);
-    if (head[0] === BITMAP_HEADER_BYTES) inBitmaps += head.readInt32LE(4) * Math.abs(head.readInt32LE(8));
+    if (head[0] === BITMAP_HEADER_BYTES)
+      inBitmaps += head.readInt32LE(BITMAP.width) * Math.abs(head.readInt32LE(BITMAP.height));
     else inFiles += countPixels(readDimensions(head));
   }
   return Math.max(inBitmaps, inFiles);
@@ -76,11 +88,11 @@ function* readEmfText(bytes: Buffer): Generator<TextRun> {
   for (let offset = 0; offset + 8 <= bytes.length; ) {
     const record = bytes.subarray(offset, offset + Math.max(8, bytes.readUInt32LE(offset + 4)));
     offset += record.length;
-    if (record.readUInt32LE(0) !== EMR_EXTTEXTOUTW || record.length < 56) continue;
-    if (record.readUInt32LE(52) & ETO_GLYPH_INDEX) continue;
-    const start = record.readUInt32LE(48);
-    const text = record.toString('utf16le', start, start + 2 * record.readUInt32LE(44));
-    yield { y: record.readInt32LE(40), text };
+    if (record.readUInt32LE(0) !== EMR_EXTTEXTOUTW || record.length < EMF_TEXT.end) continue;
+    if (record.readUInt32LE(EMF_TEXT.options) & ETO_GLYPH_INDEX) continue;
+    const start = record.readUInt32LE(EMF_TEXT.textOffset);
+    const text = record.toString('utf16le', start, start + 2 * record.readUInt32LE(EMF_TEXT.length));
+    yield { y: record.readInt32LE(EMF_TEXT.y), text };
   }
 }
 
@@ -96,14 +108,15 @@ function* readWmfText(bytes: Buffer): Generator<TextRun> {
     if (type === META_TEXTOUT) {
       const text = decodeCodePage(WESTERN_CODE_PAGE, record.subarray(8, 8 + record.readUInt16LE(6)));
       yield { y: record.readInt16LE(record.length - 4), text };
-    } else if (type === META_EXTTEXTOUT && !(record.readUInt16LE(12) & ETO_GLYPH_INDEX)) {
-      const length = record.readUInt16LE(10);
+    } else if (type === META_EXTTEXTOUT && !(record.readUInt16LE(WMF_TEXT.options) & ETO_GLYPH_INDEX)) {
+      const length = record.readUInt16LE(WMF_TEXT.length);
       // Some programs set an option that calls for a rectangle, but leave the rectangle out.
       const hasRectangle =
-        record.readUInt16LE(12) & (ETO_OPAQUE | ETO_CLIPPED) && record.length >= 22 + length;
-      const start = hasRectangle ? 22 : 14;
+        record.readUInt16LE(WMF_TEXT.options) & (ETO_OPAQUE | ETO_CLIPPED) &&
+        record.length >= WMF_TEXT.textAfterRectangle + length;
+      const start = hasRectangle ? WMF_TEXT.textAfterRectangle : WMF_TEXT.text;
       const text = decodeCodePage(WESTERN_CODE_PAGE, record.subarray(start, start + length));
-      if (text !== '') yield { y: record.readInt16LE(6), text };
+      if (text !== '') yield { y: record.readInt16LE(WMF_TEXT.y), text };
     }
   }
 }

@@ -30,7 +30,10 @@ interface Word extends Readonly<Box> {
 const CONFIDENCE_MIN = 75;
 /** In line heights. */
 const CELL_GAP_MIN = 1;
+/** The side of a square in the map of what was read, in pixels. */
 const CELL = 4;
+/** How far to either side of a word the writing counts as read, in word heights. */
+const WORD_MARGIN = 0.6;
 /** Artwork is often misread as a few digits. */
 const NUMBER_DIGITS_MIN = 5;
 
@@ -100,7 +103,7 @@ function findDoubtfulPhrases(words: readonly Word[], { width, height, phrases }:
     // Tesseract sometimes stretches one character over a word that it cannot read.
     if (right - left > 2 * size * (text.length + 1)) continue;
     for (let y = Math.max(0, top); y < Math.min(height, bottom + CELL); y += CELL)
-      isRead.fill(1, toCell(left - size * 0.6, y), toCell(right + size * 0.6, y) + 1);
+      isRead.fill(1, toCell(left - size * WORD_MARGIN, y), toCell(right + size * WORD_MARGIN, y) + 1);
   }
   const doubtful: DoubtfulPhrase[] = [];
   for (const phrase of phrases) {

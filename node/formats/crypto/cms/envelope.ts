@@ -42,9 +42,8 @@ export function createEnvelope(
     ? content.sizeBytes
     : content.sizeBytes - (content.sizeBytes % AES_BLOCK_BYTES) + AES_BLOCK_BYTES;
   const head = envelopePrefix(cipher, recipientInfos, encryptedBytes);
-  const tailBytes = cipher.authenticated ? 2 + GCM_TAG_BYTES : 0;
   return {
-    sizeBytes: head.length + encryptedBytes + tailBytes,
+    sizeBytes: head.length + encryptedBytes + macFieldBytes(cipher),
     *chunks() {
       yield head;
       yield* encryptContent(content, cipher);
@@ -70,6 +69,9 @@ function* encryptContent(
   yield (encryptor as CipherGCM).getAuthTag();
 }
 
+/** What follows the encrypted octets: the GCM tag, with a DER header of two octets. */
+const macFieldBytes = ({ authenticated }: SendCipher): number => (authenticated ? 2 + GCM_TAG_BYTES : 0);
+
 /** Everything in front of the encrypted octets. */
 function envelopePrefix(cipher: SendCipher, recipientInfos: readonly Der[], encryptedBytes: number): Buffer {
   const type = encodeDer(oid(OID.data));
@@ -79,8 +81,8 @@ function envelopePrefix(cipher: SendCipher, recipientInfos: readonly Der[], encr
   const contentInfo = encodeDerHeader(TAG.sequence, infoBytes);
   const recipients = encodeDer(setOf(recipientInfos));
   const version = encodeDer(integer(envelopeVersion(cipher, recipientInfos)));
-  const tailBytes = cipher.authenticated ? 2 + GCM_TAG_BYTES : 0;
-  const bodyBytes = version.length + recipients.length + contentInfo.length + infoBytes + tailBytes;
+  const bodyBytes =
+    version.length + recipients.length + contentInfo.length + infoBytes + macFieldBytes(cipher);
   const body = encodeDerHeader(TAG.sequence, bodyBytes);
   const bodyExplicit = encodeDerHeader(constructedTag(0), body.length + bodyBytes);
   const outerType = encodeDer(oid(cipher.authenticated ? OID.authEnvelopedData : OID.envelopedData));

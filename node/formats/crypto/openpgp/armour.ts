@@ -6,6 +6,7 @@
  */
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { decodeArmouredBody } from '#node/formats/crypto/armoured-body.ts';
+import { CRC_START, crc24, encodeCrc24 } from './crc24.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 
 type ArmourType = 'MESSAGE' | 'SIGNATURE' | 'PUBLIC KEY BLOCK' | 'PRIVATE KEY BLOCK';
@@ -79,43 +80,7 @@ export function* armourMessage(binary: Iterable<Uint8Array>, checksum: boolean):
   yield Buffer.from(`${checksum ? `${checksumLine(crc)}\r\n` : ''}-----END PGP MESSAGE-----\r\n`);
 }
 
-// CRC-24 (§6.1.1), kept in the upper three octets of a 32-bit integer.
-
-const CRC_START = 0xb704ce << 8;
-
-const checksumLine = (crc: number): string =>
-  `=${Buffer.of(crc >> 24, crc >> 16, crc >> 8).toString('base64')}`;
-
-/** Entry `256 * n + octet` is the contribution of an octet that is followed by n others. */
-const CRC_TABLE = Int32Array.from({ length: 8 * 256 }, (_, entry) => {
-  let crc = entry << 24;
-  for (let bits = 8 * (1 + (entry >> 8)); bits > 0; bits--)
-    crc = crc < 0 ? (crc << 1) ^ 0x864cfb00 : crc << 1;
-  return crc;
-});
-
-/** Continues a CRC, eight octets at a time. */
-function crc24(start: number, octets: Uint8Array): number {
-  const table = CRC_TABLE;
-  const view = new DataView(octets.buffer, octets.byteOffset, octets.length);
-  let crc = start;
-  let offset = 0;
-  for (const last = octets.length - 8; offset <= last; offset += 8) {
-    const high = crc ^ view.getInt32(offset);
-    const low = view.getInt32(offset + 4);
-    crc =
-      table[0x700 + (high >>> 24)]! ^
-      table[0x600 + ((high >>> 16) & 0xff)]! ^
-      table[0x500 + ((high >>> 8) & 0xff)]! ^
-      table[0x400 + (high & 0xff)]! ^
-      table[0x300 + (low >>> 24)]! ^
-      table[0x200 + ((low >>> 16) & 0xff)]! ^
-      table[0x100 + ((low >>> 8) & 0xff)]! ^
-      table[low & 0xff]!;
-  }
-  for (; offset < octets.length; offset++) crc = (crc << 8) ^ table[(crc >>> 24) ^ octets[offset]!]!;
-  return crc;
-}
+const checksumLine = (crc: number): string => `=${encodeCrc24(crc).toString('base64')}`;
 
 /** For export: one armoured block with all the keys. */
 export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {

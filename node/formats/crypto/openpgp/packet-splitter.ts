@@ -1,6 +1,12 @@
 /** Splits data that arrives in chunks into packets (RFC 9580 §4.2), and removes partial lengths. Throws `malformed`. */
 import { OpenPgpError } from './openpgp-error.ts';
-import { TAG } from './packets.ts';
+import {
+  countLengthOctets,
+  decodePartialLength,
+  decodeTwoOctetLength,
+  isPartialLength,
+  TAG,
+} from './packets.ts';
 
 interface PacketChunk {
   readonly tag: number;
@@ -63,16 +69,16 @@ export class PacketSplitter {
     octets.push(octet);
     const lead = octets[0] as number;
     const isNewFormat = (this.#headerOctet & 0x40) !== 0;
-    if (isNewFormat && lead >= 224 && lead < 255) {
+    if (isNewFormat && isPartialLength(lead)) {
       if (!DATA_TAGS.has(this.#tag)) throw new OpenPgpError('malformed', 'partial length outside of data');
-      this.#remainingBytes = 2 ** (lead & 0x1f);
+      this.#remainingBytes = decodePartialLength(lead);
     } else {
-      // RFC 9580 §4.2.1: the first octet determines the size of the length field.
-      const newFormatOctets = lead < 192 ? 1 : lead < 224 ? 2 : 5;
-      const needed = isNewFormat ? newFormatOctets : 1 << (this.#headerOctet & 3);
+      const needed = isNewFormat ? countLengthOctets(lead) : 1 << (this.#headerOctet & 3);
       if (octets.length < needed) return;
-      const length = octets.slice(-4).reduce((value, next) => value * 256 + next);
-      this.#remainingBytes = isNewFormat && needed === 2 ? length - (192 << 8) + 192 : length;
+      this.#remainingBytes =
+        isNewFormat && needed === 2
+          ? decodeTwoOctetLength(lead, octet)
+          : octets.slice(-4).reduce((value, next) => value * 256 + next);
       this.#headerOctet = 0;
     }
     octets.length = 0;

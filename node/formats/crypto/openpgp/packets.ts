@@ -28,6 +28,23 @@ export const TAG = {
   padding: 21,
 } as const;
 
+/** The lowest first octet of each form of a length in the new format (§4.2.1). Lower ones are the length itself. */
+export const LENGTH_LEAD = { twoOctets: 192, partial: 224, fiveOctets: 255 } as const;
+
+export const isPartialLength = (lead: number): boolean =>
+  lead >= LENGTH_LEAD.partial && lead < LENGTH_LEAD.fiveOctets;
+
+export const decodePartialLength = (lead: number): number => 2 ** (lead & 0x1f);
+
+export const decodeTwoOctetLength = (lead: number, second: number): number =>
+  ((lead - LENGTH_LEAD.twoOctets) << 8) + second + LENGTH_LEAD.twoOctets;
+
+/** The size of a length in the new format that starts with `lead`. */
+export function countLengthOctets(lead: number): 1 | 2 | 5 {
+  if (lead < LENGTH_LEAD.twoOctets || isPartialLength(lead)) return 1;
+  return lead < LENGTH_LEAD.partial ? 2 : 5;
+}
+
 interface PacketRange {
   readonly tag: number;
   /** First octet of the header. */
@@ -75,16 +92,16 @@ function readNewFormatPacket(bytes: Uint8Array, start: number, tag: number): Pac
   for (;;) {
     const first = bytes[offset];
     if (first === undefined) throw new OpenPgpError('malformed', 'packet header cut off');
-    const partial = first >= 224 && first < 255;
-    const octets = first < 192 || partial ? 1 : first < 224 ? 2 : 5;
+    const isPartial = isPartialLength(first);
+    const octets = countLengthOctets(first);
     let length: number;
-    if (partial) length = 2 ** (first & 0x1f);
+    if (isPartial) length = decodePartialLength(first);
     else if (octets === 1) length = first;
-    else if (octets === 2) length = ((first - 192) << 8) + readUint(bytes, offset + 1, 1) + 192;
+    else if (octets === 2) length = decodeTwoOctetLength(first, readUint(bytes, offset + 1, 1));
     else length = readUint(bytes, offset + 1, 4);
     if (bodyStart < 0) bodyStart = offset + octets;
     offset += octets + length;
-    if (!partial) return { tag, start, bodyStart, end: offset };
+    if (!isPartial) return { tag, start, bodyStart, end: offset };
     if (offset > bytes.length) throw new OpenPgpError('malformed', 'packet longer than the message');
   }
 }

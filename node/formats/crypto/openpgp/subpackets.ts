@@ -1,6 +1,7 @@
 /** Reads and writes signature subpackets (RFC 9580 §5.2.3.7). */
 import { fingerprintToKeyId } from './fingerprint.ts';
 import { OpenPgpError } from './openpgp-error.ts';
+import { decodeTwoOctetLength, LENGTH_LEAD } from './packets.ts';
 
 export const SUBPACKET = {
   created: 2,
@@ -50,11 +51,11 @@ function readArea(bytes: Buffer, start: number): { subpackets: Subpacket[]; end:
 
 function readSubpacket(bytes: Buffer, offset: number): Subpacket & { readonly next: number } {
   const first = bytes[offset] ?? 0;
-  const octets = first < 192 ? 1 : first < 255 ? 2 : 5;
+  const octets = countSubpacketLengthOctets(first);
   if (offset + octets > bytes.length) throw new OpenPgpError('malformed', 'signature subpacket cut off');
   let length: number;
   if (octets === 1) length = first;
-  else if (octets === 2) length = ((first - 192) << 8) + (bytes[offset + 1] as number) + 192;
+  else if (octets === 2) length = decodeTwoOctetLength(first, bytes[offset + 1] as number);
   else length = bytes.readUInt32BE(offset + 1);
   const start = offset + octets;
   if (length === 0 || start + length > bytes.length) {
@@ -69,6 +70,12 @@ function readSubpacket(bytes: Buffer, offset: number): Subpacket & { readonly ne
   };
 }
 
+/** Unlike a packet, a subpacket has no partial lengths. */
+function countSubpacketLengthOctets(lead: number): 1 | 2 | 5 {
+  if (lead < LENGTH_LEAD.twoOctets) return 1;
+  return lead < LENGTH_LEAD.fiveOctets ? 2 : 5;
+}
+
 /** Key ids that a signature packet names as its issuer, in either subpacket area (§5.2.3.12, §5.2.3.35). */
 export function readIssuerKeyIds(body: Uint8Array): string[] {
   if (body[0] === 3) return [Buffer.from(body.subarray(7, 15)).toString('hex')];
@@ -81,8 +88,9 @@ export function readIssuerKeyIds(body: Uint8Array): string[] {
 
 export function subpacket(type: number, content: Uint8Array, { isCritical = false } = {}): Buffer {
   const length = content.length + 1;
-  const head = length < 192 ? Buffer.from([length]) : Buffer.from([0xff, 0, 0, 0, 0]);
-  if (length >= 192) head.writeUInt32BE(length, 1);
+  const isShort = length < LENGTH_LEAD.twoOctets;
+  const head = isShort ? Buffer.of(length) : Buffer.of(LENGTH_LEAD.fiveOctets, 0, 0, 0, 0);
+  if (!isShort) head.writeUInt32BE(length, 1);
   return Buffer.concat([head, Buffer.from([isCritical ? type | CRITICAL : type]), content]);
 }
 

@@ -14,9 +14,8 @@ const ROOT_VALIDITY_DAYS_MAX = 9132; // §6.1.7.1
 const ROOT_VALIDITY_DAYS_MIN = 2922;
 
 export function rootProfileViolations(certificate: X509Certificate): string[] {
-  const { extensions, subject } = certificate;
+  const { extensions } = certificate;
   const days = (certificate.notAfterMs - certificate.notBeforeMs + 1_000) / DAY_MS;
-  const hasAttribute = (type: string): boolean => attributeValues(subject, type).length === 1;
   const rules: [boolean, string][] = [
     [days <= ROOT_VALIDITY_DAYS_MAX && days >= ROOT_VALIDITY_DAYS_MIN, 'validity of 8 to 25 years'],
     [certificate.isSelfIssued, 'not self-issued'],
@@ -26,13 +25,15 @@ export function rootProfileViolations(certificate: X509Certificate): string[] {
     [extensions.keyUsage?.has('cRLSign') === true, 'cannot sign CRLs'],
     [extensions.extendedKeyUsage === null, 'a root has no extended key usage'], // §7.1.2.1
     [extensions.subjectKeyId !== null, 'no key identifier'],
-    [
-      hasAttribute(OID.commonName) && hasAttribute(OID.organizationName) && hasAttribute(OID.countryName),
-      'subject without CN, O and C',
-    ],
+    [hasCompleteSubject(certificate), 'subject without CN, O and C'],
   ];
   return [...commonViolations(certificate), ...collectViolations(rules)];
 }
+
+const hasCompleteSubject = ({ subject }: X509Certificate): boolean =>
+  [OID.commonName, OID.organizationName, OID.countryName].every(
+    (type) => attributeValues(subject, type).length === 1,
+  );
 
 /** The purpose `people` means S/MIME certificates for users. */
 const EXTENDED_KEY_USAGE_BY_PURPOSE: Readonly<Record<CaPurpose, string>> = {
@@ -46,8 +47,7 @@ export function subordinateProfileViolations(
   issuer: X509Certificate,
   purpose: CaPurpose,
 ): string[] {
-  const { extensions, subject } = certificate;
-  const hasAttribute = (type: string): boolean => attributeValues(subject, type).length === 1;
+  const { extensions } = certificate;
   const isHttp = (url: string): boolean => url.startsWith('http://');
   const rules: [boolean, string][] = [
     [certificate.issuer.key === issuer.subject.key, "issuer does not match the CA's name"],
@@ -65,10 +65,7 @@ export function subordinateProfileViolations(
     [purpose !== 'people' || extensions.policies.length > 0, 'no certificate policy'],
     [extensions.crlUrls.length > 0 && extensions.crlUrls.every(isHttp), 'no CRL address with http'],
     [extensions.issuerUrls.every(isHttp), 'an address of the issuer that is not http'],
-    [
-      hasAttribute(OID.commonName) && hasAttribute(OID.organizationName) && hasAttribute(OID.countryName),
-      'subject without CN, O and C',
-    ],
+    [hasCompleteSubject(certificate), 'subject without CN, O and C'],
   ];
   return [...commonViolations(certificate), ...collectViolations(rules)];
 }
