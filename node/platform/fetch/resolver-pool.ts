@@ -26,11 +26,6 @@ interface PendingQuery {
   reject(error: Error): void;
 }
 
-interface Connection {
-  readonly socket: Socket;
-  readonly waiting: Map<number, PendingQuery>;
-}
-
 /** Rejects on timeout. */
 export type QueryResolver = (query: Query, timeoutMs: number) => Promise<Packet>;
 
@@ -38,55 +33,61 @@ export function createResolverPool(resolver: ResolverAddress): QueryResolver {
   const connections = new Set<Connection>();
 
   function open(): Connection {
-    const socket = connect({ ...resolver, noDelay: true });
-    const connection: Connection = { socket, waiting: new Map() };
-    let buffered = Buffer.alloc(0);
-    const end = (error: Error): void => {
-      connections.delete(connection);
-      socket.destroy();
-      for (const query of connection.waiting.values()) query.reject(error);
-      connection.waiting.clear();
-    };
-    socket.on('data', (chunk) => {
-      buffered = Buffer.concat([buffered, chunk]);
-      while (buffered.length >= LENGTH_BYTES) {
-        const size = LENGTH_BYTES + buffered.readUInt16BE(0);
-        if (buffered.length < size) return;
-        const packet = tryDecode(buffered.subarray(0, size));
-        buffered = buffered.subarray(size);
-        if (packet === null) return end(new Error('its answer cannot be read'));
-        const id = packet.id ?? 0;
-        connection.waiting.get(id)?.resolve(packet);
-        connection.waiting.delete(id);
-      }
-    });
-    socket.on('error', end);
-    socket.on('close', () => end(new Error('it closed the connection')));
-    socket.setTimeout(IDLE_MS, () => {
-      if (connection.waiting.size === 0) end(new Error('idle'));
-    });
+    const connection: Connection = new Connection(resolver, () => connections.delete(connection));
     connections.add(connection);
     return connection;
   }
 
   /** The least busy connection, or a new one if all are busy. */
   function pickConnection(): Connection {
-    const [best] = [...connections].sort((a, b) => a.waiting.size - b.waiting.size);
-    return best && (best.waiting.size < QUERIES_PER_CONNECTION || connections.size >= CONNECTIONS_MAX)
+    const [best] = [...connections].sort((a, b) => a.queryCount - b.queryCount);
+    return best && (best.queryCount < QUERIES_PER_CONNECTION || connections.size >= CONNECTIONS_MAX)
       ? best
       : open();
   }
 
-  function send({ name, type, flags }: Query, timeoutMs: number): Promise<Packet> {
+  const send: QueryResolver = async (query, timeoutMs) => pickConnection().send(query, timeoutMs);
+
+  return (query, timeoutMs) =>
+    send(query, timeoutMs).catch((error: Error) => {
+      if (error instanceof QueryTimeoutError) throw error;
+      return send(query, timeoutMs);
+    });
+}
+
+class QueryTimeoutError extends Error {}
+
+/** Matches answers to queries by their ID. */
+class Connection {
+  readonly #socket: Socket;
+  readonly #onEnd: () => void;
+  readonly #waiting = new Map<number, PendingQuery>();
+  #buffered = Buffer.alloc(0);
+
+  constructor(resolver: ResolverAddress, onEnd: () => void) {
+    this.#onEnd = onEnd;
+    this.#socket = connect({ ...resolver, noDelay: true });
+    this.#socket.on('data', (chunk) => this.#receive(chunk));
+    this.#socket.on('error', (error) => this.#end(error));
+    this.#socket.on('close', () => this.#end(new Error('it closed the connection')));
+    this.#socket.setTimeout(IDLE_MS, () => {
+      if (this.queryCount === 0) this.#end(new Error('idle'));
+    });
+  }
+
+  /** The queries that await an answer. */
+  get queryCount(): number {
+    return this.#waiting.size;
+  }
+
+  send({ name, type, flags }: Query, timeoutMs: number): Promise<Packet> {
     return new Promise((resolve, reject) => {
-      const { socket, waiting } = pickConnection();
-      let id = Math.floor(Math.random() * ID_COUNT);
-      while (waiting.has(id)) id = (id + 1) % ID_COUNT;
+      const id = this.#pickUnusedId();
       const timer = setTimeout(() => {
-        waiting.delete(id);
+        this.#waiting.delete(id);
         reject(new QueryTimeoutError(`no answer within ${timeoutMs} ms`));
       }, timeoutMs);
-      waiting.set(id, {
+      this.#waiting.set(id, {
         resolve(packet) {
           clearTimeout(timer);
           const [question] = packet.questions ?? [];
@@ -99,18 +100,42 @@ export function createResolverPool(resolver: ResolverAddress): QueryResolver {
         },
       });
       const query = { name, type: type as 'TXT', class: 'IN' } as const;
-      socket.write(streamEncode({ type: 'query', id, flags: RECURSION_DESIRED | flags, questions: [query] }));
+      this.#socket.write(
+        streamEncode({ type: 'query', id, flags: RECURSION_DESIRED | flags, questions: [query] }),
+      );
     });
   }
 
-  return (query, timeoutMs) =>
-    send(query, timeoutMs).catch((error: Error) => {
-      if (error instanceof QueryTimeoutError) throw error;
-      return send(query, timeoutMs);
-    });
-}
+  #pickUnusedId(): number {
+    let id = Math.floor(Math.random() * ID_COUNT);
+    while (this.#waiting.has(id)) id = (id + 1) % ID_COUNT;
+    return id;
+  }
 
-class QueryTimeoutError extends Error {}
+  #receive(chunk: Buffer): void {
+    this.#buffered = Buffer.concat([this.#buffered, chunk]);
+    while (this.#buffered.length >= LENGTH_BYTES) {
+      const size = LENGTH_BYTES + this.#buffered.readUInt16BE(0);
+      if (this.#buffered.length < size) return;
+      const packet = tryDecode(this.#buffered.subarray(0, size));
+      this.#buffered = this.#buffered.subarray(size);
+      if (packet === null) {
+        this.#end(new Error('its answer cannot be read'));
+        return;
+      }
+      const id = packet.id ?? 0;
+      this.#waiting.get(id)?.resolve(packet);
+      this.#waiting.delete(id);
+    }
+  }
+
+  #end(error: Error): void {
+    this.#onEnd();
+    this.#socket.destroy();
+    for (const query of this.#waiting.values()) query.reject(error);
+    this.#waiting.clear();
+  }
+}
 
 function tryDecode(bytes: Buffer): Packet | null {
   try {

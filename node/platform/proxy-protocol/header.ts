@@ -19,6 +19,7 @@ const V1_SIGNATURE = Buffer.from('PROXY ');
 const V1_BYTES_MAX = 107;
 const V1_TCP = /^PROXY TCP([46]) ([\da-fA-F:.]+) ([\da-fA-F:.]+) (0|[1-9]\d*) (0|[1-9]\d*)$/;
 const V2_SIGNATURE = Buffer.from('\r\n\r\n\0\r\nQUIT\n');
+const V2_OFFSET = { command: 12, protocol: 13, length: 14 } as const;
 const V2_FIXED_BYTES = 16;
 const V2_BYTES_MAX = 16 * 1024; // Room for a client certificate among the TLVs.
 const V2_LOCAL = 0x20;
@@ -59,11 +60,11 @@ function parseVersion1(bytes: Buffer): ParsedHeader {
 
 function parseVersion2(bytes: Buffer): ParsedHeader {
   if (bytes.length < V2_FIXED_BYTES) return INCOMPLETE;
-  const command = bytes.readUInt8(12);
-  const protocol = bytes.readUInt8(13);
-  const length = V2_FIXED_BYTES + bytes.readUInt16BE(14);
+  const command = bytes.readUInt8(V2_OFFSET.command);
+  const protocol = bytes.readUInt8(V2_OFFSET.protocol);
+  const length = V2_FIXED_BYTES + bytes.readUInt16BE(V2_OFFSET.length);
   if (command !== V2_LOCAL && command !== V2_PROXY) return invalid('unknown version or command');
-  if (command === V2_PROXY && (protocol >> 4 > 3 || (protocol & 0xf) > 2)) return invalid('unknown protocol');
+  if (command === V2_PROXY && !isKnownProtocol(protocol)) return invalid('unknown protocol');
   if (length > V2_BYTES_MAX) return invalid('header too long');
   if (bytes.length < length) return INCOMPLETE;
   const size = command === V2_PROXY ? V2_ADDRESS_BYTES[protocol] : undefined;
@@ -81,6 +82,9 @@ function parseVersion2(bytes: Buffer): ParsedHeader {
   };
   return { kind: 'header', length, clientAddresses };
 }
+
+/** The family is in the upper four bits, up to 3 (AF_UNIX). The transport is in the lower four, up to 2 (DGRAM). */
+const isKnownProtocol = (protocol: number): boolean => protocol >> 4 <= 3 && (protocol & 0xf) <= 2;
 
 /** Only the checksum is used. What a balancer says about its own TLS connection proves nothing here. */
 function checkTlvs(header: Buffer, start: number): string | null {

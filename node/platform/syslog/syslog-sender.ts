@@ -14,7 +14,8 @@ const RETRY_MS_MIN = 250;
 const RETRY_MS_MAX = 30_000;
 const RECOVERY_MS = 1_000; // A connection must last this long to count as recovered, because UDP and `logger` report errors late.
 const FLUSH_TIMEOUT_MS = 1_000; // How long shutdown waits for the last lines to be sent.
-const WARNING = 4;
+const SYSLOG_WARNING = 4;
+const LOG_LEVEL_WARN = 40;
 
 export interface SyslogSender {
   push(message: SyslogMessage): void;
@@ -89,6 +90,11 @@ export function createSyslogSender(
 }
 
 function createLossNotice(lines: number): SyslogMessage {
-  const text = JSON.stringify({ level: 40, process: 'start', lines, msg: 'log lines were dropped' });
-  return { severity: WARNING, atMs: Date.now(), kind: 'log', text };
+  const text = JSON.stringify({
+    level: LOG_LEVEL_WARN,
+    process: 'start',
+    lines,
+    msg: 'log lines were dropped',
+  });
+  return { severity: SYSLOG_WARNING, atMs: Date.now(), kind: 'log', text };
 }
