@@ -12,11 +12,13 @@ import type { Envelope, SessionInfo, SpoolHeader } from '#domain/formats/smtp/en
 import type { IncomingSpoolFile } from '#node/storage/spool/incoming-spool-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
-import { type CloudConnection, identifyCloudTenant } from './cloud/identify-tenant.ts';
+import { identifyCloudTenant } from './cloud/identify-tenant.ts';
+import type { CloudConnection } from './cloud/recognise-cloud.ts';
 import type { ReceiveContext } from './context.ts';
+import { HeaderEndFinder, readHeader } from './header-summary.ts';
 import type { MessageSink } from './message-readers.ts';
 import { REPLIES, type Reply } from './replies.ts';
-import { buildTraceFields, HeaderEndFinder, readHeader } from './trace-fields.ts';
+import { buildTraceFields } from './trace-fields.ts';
 
 const OWN_FIELDS_MAX = 4; // Received, Message-ID, Date, From.
 const CLOUD_SLACK_BYTES = 600; // The cloud server's name and two loop-detection tokens.

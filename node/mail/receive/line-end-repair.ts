@@ -5,7 +5,7 @@
  * As in Postfix, any number of CRs before an LF is one line end.
  */
 import { asBuffer } from '#domain/formats/mime/text.ts';
-import { HeaderEndFinder } from './trace-fields.ts';
+import { HeaderEndFinder } from './header-summary.ts';
 
 const CR = 0x0d;
 const LF = 0x0a;

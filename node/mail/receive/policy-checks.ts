@@ -12,20 +12,20 @@ import { dnsRejection, POLICY_REJECTIONS, type Rejection } from '#domain/mail/co
 import { createRouter, type Router } from '#node/mail/routing/mailer-table.ts';
 import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
-import type { ReceiveContext } from './context.ts';
+import type { ReceiveContext, SessionFacts } from './context.ts';
 import { parseMail, parseRecipient, withoutAuthParameter } from './mail-command.ts';
 import { REPLIES } from './replies.ts';
 
 export interface PolicyInput {
   /** Null if no rule matches, so that only the global limits apply. */
   readonly rule: CompiledRule | null;
-  readonly facts: Omit<SessionInfo, 'receivedAtMs'>;
+  readonly facts: SessionFacts;
   /** TLS 1.2 or later. */
   readonly isSecure: boolean;
 }
 
 /** The text of a MAIL or RCPT command after its verb. */
-const commandArguments = (command: Buffer): string => command.toString('utf8').slice(4);
+const commandArguments = (command: Buffer): string => command.toString('utf8').slice('MAIL'.length);
 
 export function checkConnection(context: ReceiveContext, connection: ClientConnection): Rejection | null {
   const { policy, rates } = context;
@@ -89,8 +89,10 @@ export async function checkMailFrom(
     if (rejection) return rejection;
   }
   const subjects: Partial<Record<DnsCheck, string>> = {};
-  if (!isPrivate(facts.peerAddress))
-    Object.assign(subjects, { peerName: facts.peerAddress, heloName: facts.helo });
+  if (!isPrivate(facts.peerAddress)) {
+    subjects.peerName = facts.peerAddress;
+    subjects.heloName = facts.helo;
+  }
   const domain = sender === null ? null : getDomain(sender);
   if (domain !== null && context.recipients.isLocalDomain(domain) !== true) subjects.senderDomain = domain;
   return checkDns(context, rule, facts.zone, subjects);

@@ -20,6 +20,7 @@ import { inheritAddresses, requireProxyProtocol } from '#node/platform/proxy-pro
 import type { ReceiveContext } from './context.ts';
 import { installClientCas } from './devices/client-certificate.ts';
 import { recordTlsFailure } from './devices/device-activity.ts';
+import type { PeerCounts } from './peer-counts.ts';
 import { checkConnection, traceConnection } from './policy-checks.ts';
 import { notReadyReason } from './readiness.ts';
 import { REPLIES, type Reply } from './replies.ts';
@@ -38,27 +39,6 @@ const OPPORTUNISTIC_TLS = {
   minVersion: 'TLSv1',
   ciphers: `${STRICT_TLS.ciphers}:ECDHE+AES:DHE+AES:RSA+AESGCM:RSA+AES:!aNULL:!PSK:!AESCCM:@SECLEVEL=0`,
 } as const;
-
-/** Counts connections by peer address, across all listeners. */
-export class PeerCounts {
-  #total = 0;
-  readonly #byPeer = new Map<string, number>();
-
-  get total(): number {
-    return this.#total;
-  }
-
-  get(peer: string): number {
-    return this.#byPeer.get(peer) ?? 0;
-  }
-
-  add(peer: string, delta: 1 | -1): void {
-    this.#total += delta;
-    const count = this.get(peer) + delta;
-    if (count === 0) this.#byPeer.delete(peer);
-    else this.#byPeer.set(peer, count);
-  }
-}
 
 export class ReceiveServer extends SMTPServer {
   certificateForName: CertificateForName = () => null;
@@ -159,9 +139,20 @@ export class ReceiveServer extends SMTPServer {
       reject(socket, rejection);
       return;
     }
-    let countedPeer = peer;
-    this.#peers.add(peer, 1);
-    const admission: Admission = {
+    const admission = this.#admit(connection);
+    this.options.socketTimeout = this.#context.settings.receive.idleTimeoutMs;
+    const listener = { ...this.#listener, offersTls: this.#hasCertificate };
+    const session = new ReceiveSession(this, socket, options, this.#context, listener, admission);
+    this.connections.add(session);
+    session.on('error', (error) => this._onError(error));
+    session.init();
+  }
+
+  /** Counts the connection against its peer until it is released. */
+  #admit(connection: Admission['connection']): Admission {
+    let countedPeer = connection.peer;
+    this.#peers.add(countedPeer, 1);
+    return {
       connection,
       isListedPeer: (address) => this.#listener.peers.length > 0 && this.#isAllowed(address),
       isBalancer: this.#isBalancer,
@@ -179,12 +170,6 @@ export class ReceiveServer extends SMTPServer {
       // Called by the session, because STARTTLS removes all listeners from the socket.
       release: () => this.#peers.add(countedPeer, -1),
     };
-    this.options.socketTimeout = this.#context.settings.receive.idleTimeoutMs;
-    const listener = { ...this.#listener, offersTls: this.#hasCertificate };
-    const session = new ReceiveSession(this, socket, options, this.#context, listener, admission);
-    this.connections.add(session);
-    session.on('error', (error) => this._onError(error));
-    session.init();
   }
 
   /** With implicit TLS, rejects a peer before the handshake. */

@@ -25,8 +25,9 @@ import type { ReceiveContext, SessionFacts } from './context.ts';
 import { type DeviceAuthentication, DeviceSession } from './device-session.ts';
 import { readClientCertificate } from './devices/client-certificate.ts';
 import { createSaslExchange, type Exchange, MECHANISMS, type Mechanism } from './devices/sasl.ts';
+import { mayRequireTls, offeredExtensions } from './ehlo-extensions.ts';
 import type { HeaderCheck, IncomingMessage } from './incoming-message.ts';
-import { mayRequireTls, offeredExtensions, withoutAuthParameter } from './mail-command.ts';
+import { withoutAuthParameter } from './mail-command.ts';
 import { MessageTransfer } from './message-transfer.ts';
 import {
   checkConnection,

@@ -34,10 +34,11 @@ import { buildDeviceListeners } from './device-listeners.ts';
 import { openDeviceAccess } from './devices/device-access.ts';
 import { createEtrnHandler } from './etrn.ts';
 import { startHealthServer } from './health-server.ts';
+import { PeerCounts } from './peer-counts.ts';
 import { notReadyReason } from './readiness.ts';
 import { openRecipientPolicy } from './recipient-policy.ts';
 import { RecipientVerifier } from './recipient-verification.ts';
-import { type ListenerSettings, PeerCounts, ReceiveServer } from './server.ts';
+import { type ListenerSettings, ReceiveServer } from './server.ts';
 
 const REPLICA_WAIT_MS = 10_000; // After this, the listeners open anyway and greet with 421.
 const STOP_WAIT_MS = 10_000; // For messages in transfer; half of the supervisor's timeout.

@@ -4,10 +4,11 @@ import { isUtf8 } from 'node:buffer';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
-import { type CloudConnection, recogniseCloud } from './cloud/identify-tenant.ts';
+import { type CloudConnection, recogniseCloud } from './cloud/recognise-cloud.ts';
 import type { ReceiveContext, SessionFacts } from './context.ts';
+import type { ServerCapabilities } from './ehlo-extensions.ts';
 import type { ClosedTransaction, HeaderCheck, IncomingMessage } from './incoming-message.ts';
-import { parseMail, parseRecipient, type Sender, type ServerCapabilities } from './mail-command.ts';
+import { parseMail, parseRecipient, type Sender } from './mail-command.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { buildTraceRecordFields, traceRejection } from './trace-records.ts';
 

@@ -4,7 +4,8 @@ import { createHash } from 'node:crypto';
 import { BlockList } from 'node:net';
 import { describe, it } from 'node:test';
 import type { CloudPeer } from '#node/mail/receive/cloud/cloud-servers.ts';
-import { identifyCloudTenant, recogniseCloud } from '#node/mail/receive/cloud/identify-tenant.ts';
+import { identifyCloudTenant } from '#node/mail/receive/cloud/identify-tenant.ts';
+import { recogniseCloud } from '#node/mail/receive/cloud/recognise-cloud.ts';
 
 const buildBlockList = (...addresses: string[]): BlockList => {
   const list = new BlockList();
