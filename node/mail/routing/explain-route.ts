@@ -2,14 +2,8 @@
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import {
-  createRetryPolicyLookup,
-  createRouter,
-  createRowFinder,
-  getDomain,
-  type HopTarget,
-  type RouteRow,
-} from './mailer-table.ts';
+import { createRouter, createRowFinder, getDomain, type HopTarget, type RouteRow } from './mailer-table.ts';
+import { createRetryPolicyLookup } from './retry-policy.ts';
 
 export interface RouteExplanation {
   readonly address: string;

@@ -14,6 +14,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { withoutWildcard } from '#node/platform/config/wildcard-address.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
+import { compileTextPattern } from './text-pattern.ts';
 
 export type WebmailTls = Pick<WebmailRoute, 'fingerprint' | 'identity'>;
 
@@ -281,46 +282,4 @@ function toHopTarget(host: string, domain: string): HopTarget {
   if (!host.startsWith('mx:')) return { kind: 'host', host };
   const named = host.slice('mx:'.length);
   return named === '*' ? { kind: 'mx', domain } : { kind: 'mx', domain: named, isNamed: true };
-}
-
-/** Compiles a case-insensitive wildcard pattern such as `mail-*.example.org`. Matching takes linear time on any input. */
-export function compileTextPattern(pattern: string): (text: string) => boolean {
-  const [first = '', ...parts] = pattern.toLowerCase().split(/\*+/);
-  const last = parts.pop();
-  return (input) => {
-    const text = input.toLowerCase();
-    if (last === undefined) return text === first;
-    if (!text.startsWith(first) || !text.endsWith(last)) return false;
-    let offset = first.length;
-    for (const part of parts) {
-      const found = text.indexOf(part, offset);
-      if (found < 0) return false;
-      offset = found + part.length;
-    }
-    return offset + last.length <= text.length;
-  };
-}
-
-export interface RetryPolicy {
-  readonly retryAfterMs: readonly number[];
-  readonly lifetimeMs: number;
-}
-
-/** `route` is the named route that a rule chose. */
-export type RetryPolicyLookup = (address: string, route?: string) => RetryPolicy;
-
-/** The retry schedule and lifetime for a recipient, from its route or else the global settings. */
-export function createRetryPolicyLookup(send: Settings['send']): RetryPolicyLookup {
-  const hasOverrides = send.routes.some(
-    (row) => row.retryAfterMs !== undefined || row.lifetimeMs !== undefined,
-  );
-  if (!hasOverrides) return () => send;
-  const findRow = createRowFinder(send.routes);
-  return (address, route) => {
-    const row = route === undefined ? findRow(address) : findNamedRoute(send.routes, route);
-    return {
-      retryAfterMs: row?.retryAfterMs ?? send.retryAfterMs,
-      lifetimeMs: row?.lifetimeMs ?? send.lifetimeMs,
-    };
-  };
 }

@@ -59,33 +59,65 @@ const UNKNOWN_ROUTE: Omit<CloudRoute, 'name'> = {
 };
 
 export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Promise<CloudRoutes> {
-  let routes: readonly CloudRoute[] = [];
+  const table = new CloudRouteTable(caFile);
   const listeners: (() => void)[] = [];
   const read = createSealedFileReader<CloudFile>(path, openBox);
-  const tlsOptionsCache = new Map<string, SmtpTlsOptions>();
 
   async function reload(): Promise<void> {
     const file = await read();
     if (file === 'unchanged') return;
-    routes = file?.servers ?? [];
-    tlsOptionsCache.clear();
+    table.replace(file?.servers ?? []);
     for (const listener of listeners) listener();
   }
 
   await retryAtStart(reload);
   const { stop } = startJobs(log, [{ name: 'reload cloud routes', intervalMs: POLL_MS, run: reload }]);
+  return {
+    wrapRouter: (fallback) => (address, requireTls, reentersGateway, header) => {
+      const hasExplicitRoute = reentersGateway || header?.route !== undefined;
+      const spec = hasExplicitRoute || !header ? null : table.findDestination(address, header);
+      return spec ?? fallback(address, requireTls, reentersGateway, header);
+    },
+    listRoutes: () => table.listRoutes(),
+    subscribe: (listener) => void listeners.push(listener),
+    stop,
+  };
+}
 
-  function getTlsOptions(certificate: CloudRoute['identity'], key: string): SmtpTlsOptions {
-    const cached = tlsOptionsCache.get(key);
-    if (cached) return cached;
-    const clientCertificate = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
-    const result = createSmtpTlsOptions(caFile, { ...MODERN_TLS, ...clientCertificate });
-    tlsOptionsCache.set(key, result);
-    return result;
+class CloudRouteTable {
+  readonly #caFile: string | null;
+  #routes: readonly CloudRoute[] = [];
+  /** By destination key. */
+  readonly #tlsOptions = new Map<string, SmtpTlsOptions>();
+
+  constructor(caFile: string | null) {
+    this.#caFile = caFile;
   }
 
-  function toDestinationSpec(route: CloudRoute, direction: Direction): DestinationSpec {
-    const host = direction === 'in' ? route.host : route.relayHost;
+  replace(routes: readonly CloudRoute[]): void {
+    this.#routes = routes;
+    this.#tlsOptions.clear();
+  }
+
+  /** Null if the message does not go through a cloud mail server. */
+  findDestination(address: string, header: QueueHeader): DestinationSpec | null {
+    const found = this.#routes.length === 0 ? null : findRoute(this.#routes, address, header);
+    return found && this.#toDestinationSpec(found.route, found.direction);
+  }
+
+  listRoutes(): TestedRoute[] {
+    return this.#routes
+      .filter(({ returns }) => returns)
+      .flatMap((route) =>
+        (['in', 'out'] as const).map((direction) => ({
+          label: `${route.name} (${getHost(route, direction)}:${route.port})`,
+          spec: this.#toDestinationSpec(route, direction),
+        })),
+      );
+  }
+
+  #toDestinationSpec(route: CloudRoute, direction: Direction): DestinationSpec {
+    const host = getHost(route, direction);
     const user = direction === 'out' ? route.user : null;
     // A new certificate or password also gets new connections.
     const identity = hash('sha256', JSON.stringify([route.identity, user]));
@@ -100,35 +132,25 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
       tenant: {
         name: route.name,
         password: user?.password ?? '',
-        tlsOptions: getTlsOptions(route.identity, key),
+        tlsOptions: this.#getTlsOptions(route.identity, key),
         prefixHeader: (header) =>
-          buildMarkerField(routes.find(({ name }) => name === route.name) ?? route, direction, header),
+          buildMarkerField(this.#routes.find(({ name }) => name === route.name) ?? route, direction, header),
       },
     };
   }
 
-  return {
-    wrapRouter: (fallback) => (address, requireTls, reentersGateway, header) => {
-      const hasExplicitRoute = reentersGateway || header?.route !== undefined;
-      const found =
-        routes.length === 0 || hasExplicitRoute || !header ? null : findRoute(routes, address, header);
-      return found
-        ? toDestinationSpec(found.route, found.direction)
-        : fallback(address, requireTls, reentersGateway, header);
-    },
-    listRoutes: () =>
-      routes
-        .filter(({ returns }) => returns)
-        .flatMap((route) =>
-          (['in', 'out'] as const).map((direction) => ({
-            label: `${route.name} (${direction === 'in' ? route.host : route.relayHost}:${route.port})`,
-            spec: toDestinationSpec(route, direction),
-          })),
-        ),
-    subscribe: (listener) => void listeners.push(listener),
-    stop,
-  };
+  #getTlsOptions(identity: CloudRoute['identity'], key: string): SmtpTlsOptions {
+    const cached = this.#tlsOptions.get(key);
+    if (cached) return cached;
+    const clientCertificate = identity ? { cert: identity.certificate, key: identity.key } : {};
+    const options = createSmtpTlsOptions(this.#caFile, { ...MODERN_TLS, ...clientCertificate });
+    this.#tlsOptions.set(key, options);
+    return options;
+  }
 }
+
+const getHost = (route: CloudRoute, direction: Direction): string =>
+  direction === 'in' ? route.host : route.relayHost;
 
 async function retryAtStart(load: () => Promise<void>): Promise<void> {
   for (let tries = 1; ; tries += 1) {

@@ -7,15 +7,13 @@ import { join } from 'node:path';
 import { parseAction, type QueueAction } from '#domain/mail/action-spellings.ts';
 import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { FLUSH_REQUEST } from '#node/storage/queue/flush-request.ts';
 import { type CommandResult, QUEUE_COMMAND, type QueueCommand } from '#node/storage/queue/queue-command.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { parseRequestTime, serveRequests, takeRequest } from '#node/storage/queue/send-request.ts';
+import { parseRequestTime, takeRequest } from '#node/storage/queue/send-request.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type AppliedCommand, applyCommand, type MessageCommandPorts } from './message-command.ts';
 import { parseDomainPattern } from './queue/domain-pattern.ts';
 import { parseQueuedState } from './queue/state-journal.ts';
-import type { Scheduler } from './scheduler.ts';
 
 export interface CommandPorts extends MessageCommandPorts {
   readonly folder: string;
@@ -23,47 +21,63 @@ export interface CommandPorts extends MessageCommandPorts {
   readonly log: Log;
 }
 
-export interface CommandRunner {
-  /** Call with the name of a file in the command folder. */
-  onFile(name: string): void;
-  /** True until the commands that were given while the process was down have run. No delivery may begin before that. */
-  hasBacklog(): boolean;
-  stop(): void;
-}
-
 const BATCH_SIZE = 500; // Messages whose changes share one sync of the journal.
 
-export function createCommandRunner(ports: CommandPorts): CommandRunner {
-  const { folder, log } = ports;
-  const isCommand = (name: string): boolean => name.endsWith(QUEUE_COMMAND.suffix);
-  const backlog = new Set(readdirSync(folder).filter(isCommand));
-  const pending = new Set(backlog);
-  let isRunning = false;
-  let isStopped = false;
+const isCommand = (name: string): boolean => name.endsWith(QUEUE_COMMAND.suffix);
 
-  async function runAll(): Promise<void> {
-    isRunning = true;
-    while (pending.size > 0 && !isStopped) {
-      for (const name of [...pending].sort()) {
-        if (isStopped) break;
-        await runFile(name).catch((error: Error) =>
-          log.error({ error: error.message }, 'queue command failed'),
-        );
-        pending.delete(name);
-        backlog.delete(name);
-      }
-    }
-    isRunning = false;
+export class CommandRunner {
+  readonly #ports: CommandPorts;
+  /** The commands that were given while the process was down. */
+  readonly #backlog: Set<string>;
+  readonly #pending: Set<string>;
+  #isRunning = false;
+  #isStopped = false;
+
+  constructor(ports: CommandPorts) {
+    this.#ports = ports;
+    this.#backlog = new Set(readdirSync(ports.folder).filter(isCommand));
+    this.#pending = new Set(this.#backlog);
   }
 
-  async function runFile(name: string): Promise<void> {
+  /** Call with the name of a file in the command folder. */
+  onFile(name: string): void {
+    if (isCommand(name)) this.#pending.add(name);
+    if (!this.#isRunning) void this.#runAll();
+  }
+
+  /** No delivery may begin while this is true. */
+  hasBacklog(): boolean {
+    return this.#backlog.size > 0;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  async #runAll(): Promise<void> {
+    this.#isRunning = true;
+    while (this.#pending.size > 0 && !this.#isStopped) {
+      for (const name of [...this.#pending].sort()) {
+        if (this.#isStopped) break;
+        await this.#runFile(name).catch((error: Error) =>
+          this.#ports.log.error({ error: error.message }, 'queue command failed'),
+        );
+        this.#pending.delete(name);
+        this.#backlog.delete(name);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  async #runFile(name: string): Promise<void> {
+    const { folder, log } = this.#ports;
     const taken = takeRequest(QUEUE_COMMAND, join(folder, name));
     if (taken === null) return;
     const command = taken.request;
     if (!command) log.warn('unreadable queue command dropped');
-    const queuedBeforeMs = backlog.has(name) ? parseRequestTime(name) : Number.POSITIVE_INFINITY;
-    const applied = command ? await runCommand(ports, command, queuedBeforeMs) : [];
-    if (isStopped) return; // It may be incomplete, and runs again at the next start.
+    const queuedBeforeMs = this.#backlog.has(name) ? parseRequestTime(name) : Number.POSITIVE_INFINITY;
+    const applied = command ? await runCommand(this.#ports, command, queuedBeforeMs) : [];
+    if (this.#isStopped) return; // It may be incomplete, and runs again at the next start.
     taken.remove();
     // The next command does not wait for running SMTP transactions.
     countOutcomes(applied)
@@ -72,17 +86,6 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
         log.warn({ error: error.message }, 'cannot write the result of a queue command'),
       );
   }
-
-  return {
-    onFile(name) {
-      if (isCommand(name)) pending.add(name);
-      if (!isRunning) void runAll();
-    },
-    hasBacklog: () => backlog.size > 0,
-    stop() {
-      isStopped = true;
-    },
-  };
 }
 
 /** `queuedBeforeMs`: a command for a domain skips the messages that were queued after this time. */
@@ -147,28 +150,4 @@ async function countOutcomes(applied: readonly AppliedCommand[]): Promise<Comman
     result[outcome] = (result[outcome] ?? 0) + 1;
   }
   return result;
-}
-
-/**
- * Flushes the queue for a domain when `receive` requests it (ETRN, RFC 1985), and responds with the number of messages.
- * The returned function takes the name of a file in the folder.
- */
-export function createEtrnRequestHandler(
-  folder: string,
-  scheduler: Pick<Scheduler, 'tryNow'>,
-  log: Log,
-): (name: string) => void {
-  function flush({ domain }: { domain: string }): { waiting: number } {
-    const pattern = parseDomainPattern(domain);
-    let waiting = 0;
-    scheduler.tryNow((message) => {
-      const matches = pattern.hasWaitingRecipient(message);
-      if (matches) waiting += 1;
-      return matches;
-    });
-    return { waiting };
-  }
-  return serveRequests(FLUSH_REQUEST, folder, flush, (error) =>
-    log.warn({ error: error.message }, 'cannot handle ETRN request'),
-  );
 }

@@ -1,12 +1,11 @@
 /** Everything that `send` derives from `send.routes`. It is replaced as a whole when the routes change. */
 import {
-  createRetryPolicyLookup,
   createRouter,
   findOwnListener,
-  type RetryPolicyLookup,
   type RouteRow,
   type Router,
 } from '#node/mail/routing/mailer-table.ts';
+import { createRetryPolicyLookup, type RetryPolicyLookup } from '#node/mail/routing/retry-policy.ts';
 import { withStoredPasswords } from '#node/platform/config/route-passwords.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 

@@ -27,10 +27,11 @@ import type { ConnectionSettings } from './connections/connection.ts';
 import { type Dial, resolveWithSystemDns } from './connections/dial.ts';
 import { createInternetDialler } from './connections/internet-dialler.ts';
 import { createSessionRecorder } from './connections/session-recorder.ts';
-import { createProviderLookup } from './destinations/throttle.ts';
+import { createProviderLookup } from './destinations/providers.ts';
+import { createEtrnRequestHandler } from './etrn-requests.ts';
 import { createQueueSettlement, openQueue } from './open-queue.ts';
 import { watchFolder } from './queue/watched-folder.ts';
-import { type CommandRunner, createCommandRunner, createEtrnRequestHandler } from './queue-commands.ts';
+import { CommandRunner } from './queue-commands.ts';
 import { createRouteTable } from './route-table.ts';
 import { createRouteTestHandler, toTestedRoute } from './route-test.ts';
 import { Scheduler } from './scheduler.ts';
@@ -88,7 +89,7 @@ export async function startSending(
     lifetimeMs: send.lifetimeMs,
     longestWaitMs: () => routeTable.longestWaitMs,
   });
-  const runner: CommandRunner = createCommandRunner({
+  const runner: CommandRunner = new CommandRunner({
     ...common,
     folder: layout.queueCommands,
     scheduler,

@@ -4,18 +4,13 @@
  * Rejects with a `DialError` that is always temporary, because a host in the mailer table is expected to exist.
  */
 
-import { lookup } from 'node:dns/promises';
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { LRUCache } from 'lru-cache';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type DeliveryResult, localResult } from './delivery-result.ts';
+import { createHostResolver } from './host-resolver.ts';
 import { NO_REQUIREMENT, type TlsRequirement } from './tls/tls-requirement.ts';
-
-const LOOKUP_TIMEOUT_MS = 5000;
-const CACHE_ENTRIES_MAX = 1000;
 
 export interface DialedConnection {
   readonly socket: Socket;
@@ -59,11 +54,6 @@ export interface DialOptions {
   /** Only this machine may be contacted. */
   readonly isDemo?: boolean;
 }
-
-export type HostResolver = (host: string) => Promise<string[]>;
-
-const systemLookup: HostResolver = async (host) =>
-  (await lookup(host, { all: true })).map(({ address }) => address);
 
 const lookupAddresses = createHostResolver();
 
@@ -155,38 +145,3 @@ export const listOwnAddresses = (): string[] =>
   Object.values(networkInterfaces())
     .flatMap((entries = []) => entries.map(({ address }) => address))
     .filter((address) => !isLoopback(address));
-
-/**
- * Resolves a configured host with the system resolver, including /etc/hosts.
- *
- * Those lookups share a thread pool with disk I/O and can take 30 seconds if DNS is down. Concurrent connections
- * therefore share one lookup, and fall back to the previous result after a few seconds. Without one, it rejects with
- * `EAI_AGAIN`.
- */
-export function createHostResolver(
-  resolveHost: HostResolver = systemLookup,
-  timeoutMs = LOOKUP_TIMEOUT_MS,
-): HostResolver {
-  const pending = new Map<string, Promise<string[]>>();
-  const lastResults = new LRUCache<string, string[]>({ max: CACHE_ENTRIES_MAX });
-
-  function sharedLookup(host: string): Promise<string[]> {
-    const running = pending.get(host);
-    if (running) return running;
-    const result = resolveHost(host)
-      .then((addresses) => {
-        lastResults.set(host, addresses);
-        return addresses;
-      })
-      .finally(() => pending.delete(host));
-    pending.set(host, result);
-    return result;
-  }
-
-  return async (host) =>
-    withTimeout(sharedLookup(host), timeoutMs, () => {
-      const cached = lastResults.get(host);
-      if (cached) return cached;
-      throw Object.assign(new Error('no response from DNS'), { code: 'EAI_AGAIN' });
-    });
-}

@@ -7,15 +7,13 @@
  * `openSession` rejects with `SessionError`, of kind `tls` only if TLS was refused or the handshake failed.
  */
 
-import { isIP, type Socket } from 'node:net';
-import { type ConnectionOptions, TLSSocket } from 'node:tls';
-import { connectTls } from '#node/platform/fetch/connect-tls.ts';
-import { withoutNodeAdvice } from '#node/platform/fetch/trust-options.ts';
-import { formatHandshakeFailure } from '#node/storage/queue/queue-answer.ts';
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import { type Credentials, logIn } from './auth.ts';
 import { createReplyReader, type ReplyReader } from './reply-reader.ts';
-import { LARGE_HELLO_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError, unexpectedReply } from './session-error.ts';
+import { LOOP_TEXT, LOOPS_BACK, SessionError, unexpectedReply } from './session-error.ts';
 import { NO_STARTTLS } from './tls/tls-failure.ts';
+import { type HandshakeOptions, handshake } from './tls-handshake.ts';
 
 /** The parameters for a transaction's commands, each with a leading space or empty. */
 export interface EsmtpParameters {
@@ -32,10 +30,7 @@ export const TLS_MODE_BY_LEVEL = {
   verified: 'required',
 } as const;
 
-export interface SessionOptions {
-  readonly socket: Socket;
-  /** The name for SNI and certificate verification. */
-  readonly hostname: string;
+export interface SessionOptions extends HandshakeOptions {
   readonly port: number;
   /** The name sent with EHLO. */
   readonly heloName: string;
@@ -43,9 +38,7 @@ export interface SessionOptions {
   readonly isFromDns?: boolean;
   /** `never`: no TLS; `offered`: TLS if available; `required`: TLS or failure. */
   readonly tls: 'never' | 'offered' | 'required';
-  readonly tlsOptions: ConnectionOptions;
-  /** Checks the certificate after the handshake. Returns null to proceed. */
-  readonly verifyPeer?: ((socket: TLSSocket) => SessionError | null) | undefined;
+
   readonly timeouts: CommandTimeouts;
 }
 
@@ -151,65 +144,6 @@ function parseExtensions(reply: string): Extensions {
     extensions.set(name, earlier === undefined ? rest : `${earlier} ${rest}`);
   }
   return extensions;
-}
-
-/** Errors of the network rather than of TLS. */
-const NETWORK_ERRORS = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENETDOWN', 'EHOSTDOWN']);
-/** Errors that a firewall can cause, as opposed to those of a certificate. The empty code is a close or a timeout. */
-const INTERRUPTION = /^(?:|ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*)$/;
-const HYBRID_KEY_SHARE_BYTES = 1216;
-
-function handshake({
-  socket,
-  hostname,
-  tlsOptions,
-  verifyPeer,
-  timeouts,
-}: SessionOptions): Promise<TLSSocket> {
-  return new Promise((resolve, reject) => {
-    const bytesBefore = socket.bytesWritten;
-    const fail = (failure: SessionError): void => {
-      clearTimeout(timer);
-      const isLargeHello = socket.bytesWritten - bytesBefore > HYBRID_KEY_SHARE_BYTES;
-      secured?.destroy();
-      if (isLargeHello && INTERRUPTION.test(failure.code))
-        reject(new SessionError(failure.kind, failure.message, null, LARGE_HELLO_FAILED));
-      else reject(failure);
-    };
-    const timer = setTimeout(
-      () => fail(new SessionError('timeout', 'the TLS handshake did not finish in time')),
-      timeouts.replyMs,
-    );
-    let secured: TLSSocket | undefined;
-    try {
-      const servername = isIP(hostname) ? {} : { servername: hostname };
-      secured = connectTls({ socket, host: hostname, ...servername, ...tlsOptions });
-    } catch (error) {
-      fail(new SessionError('tls', formatHandshakeFailure((error as Error).message)));
-      return;
-    }
-    const tlsSocket = secured;
-    const onClose = (): void =>
-      fail(new SessionError('tls', formatHandshakeFailure('connection closed during the handshake')));
-    tlsSocket.on('error', (error: NodeJS.ErrnoException) => {
-      const { code = '', message } = error;
-      // OpenSSL has one error for both causes.
-      const hint = code === 'INVALID_PURPOSE' ? ', or its root CA is distrusted' : '';
-      if (NETWORK_ERRORS.has(code)) fail(new SessionError('closed', message));
-      else
-        fail(
-          new SessionError('tls', formatHandshakeFailure(`${withoutNodeAdvice(message)}${hint}`), null, code),
-        );
-    });
-    tlsSocket.once('close', onClose);
-    tlsSocket.once('secureConnect', () => {
-      clearTimeout(timer);
-      tlsSocket.off('close', onClose);
-      const rejection = verifyPeer?.(tlsSocket) ?? null;
-      if (rejection === null) resolve(tlsSocket);
-      else fail(rejection);
-    });
-  });
 }
 
 /** OpenSSL's verification error for a certificate that was accepted anyway; null if there was none. */

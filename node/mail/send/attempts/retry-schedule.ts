@@ -1,6 +1,6 @@
 /** Decides when a deferred message is retried, when its sender gets a delay notice and when it expires. Pure. */
 
-import type { RetryPolicyLookup } from '#node/mail/routing/mailer-table.ts';
+import type { RetryPolicyLookup } from '#node/mail/routing/retry-policy.ts';
 import { type Attempt, recipientAt } from './attempt.ts';
 
 export interface RetrySettings {

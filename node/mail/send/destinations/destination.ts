@@ -13,12 +13,8 @@ import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError } from '#node/mail/smtp-client/dial-host.ts';
 import type { Connection } from '../connections/connection.ts';
 import { type ConnectedServer, Connector, type ConnectorPorts } from '../connections/connector.ts';
-import {
-  createDestinationLimits,
-  type DestinationLimits,
-  isThrottling,
-  type LimitPorts,
-} from './throttle.ts';
+import { DestinationLimits, type LimitPorts } from './destination-limits.ts';
+import { isThrottling } from './throttle.ts';
 
 const IDLE_TIMEOUT_MS = 5000; // Slightly longer than Postfix's 2 s, because bursts recur within seconds.
 const MESSAGES_PER_CONNECTION_MAX = 1000; // Reconnecting lets a load balancer rebalance.
@@ -92,7 +88,7 @@ export class Destination {
   constructor(spec: DestinationSpec, ports: DestinationPorts) {
     this.spec = spec;
     this.#ports = ports;
-    this.#limits = createDestinationLimits(spec, ports, () => this.pump());
+    this.#limits = new DestinationLimits(spec, ports, () => this.pump());
     this.#connector = new Connector(spec, ports);
   }
 
@@ -334,7 +330,7 @@ export class Destination {
     return {
       connection,
       isFresh,
-      onResults: this.#limits.onResults,
+      onResults: (results) => this.#limits.onResults(results),
       shouldTryNextServer: (deferrals) => {
         // All hosts in a route are worth trying.
         const isSameReplyLikely =

@@ -1,6 +1,6 @@
 /** Decides what becomes of a message after an attempt: it is removed, put on hold, quarantined, bounced or deferred. */
 
-import type { RetryPolicyLookup } from '#node/mail/routing/mailer-table.ts';
+import type { RetryPolicyLookup } from '#node/mail/routing/retry-policy.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
 import { formatQuarantinePrefix, NOT_TRIED } from '#node/storage/queue/queue-answer.ts';

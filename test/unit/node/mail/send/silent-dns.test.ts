@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createRouter } from '#node/mail/routing/mailer-table.ts';
-import { createProviderLookup } from '#node/mail/send/destinations/throttle.ts';
-import { createHostResolver } from '#node/mail/smtp-client/dial-host.ts';
+import { createProviderLookup } from '#node/mail/send/destinations/providers.ts';
+import { createHostResolver } from '#node/mail/smtp-client/host-resolver.ts';
 
 describe('the addresses of a host in the mailer table', () => {
   it('are looked up once for all connections, and served from the cache while DNS does not respond', async () => {
