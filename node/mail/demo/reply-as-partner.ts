@@ -20,7 +20,7 @@ import { micalgParameter, signDetached } from '#node/formats/crypto/cms/sign.ts'
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { allowsMailUsage, bindsAddress } from '#node/formats/crypto/x509/mail-usage.ts';
-import { textEntity } from '#node/mail/pipeline/decrypt/payload.ts';
+import { textEntity } from '#node/mail/pipeline/decrypt/bare-entities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_NAME, DEMO_PARTNER_PGP } from './demo-material.ts';
 import { createPartnerPort, type DemoPartner } from './demo-partner.ts';

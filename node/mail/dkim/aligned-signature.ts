@@ -11,7 +11,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { DkimFault } from '#domain/pki/partners/first-use.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { createLimitedResolver } from './check-mail.ts';
+import { createLimitedResolver } from './limited-resolver.ts';
 
 const PREAMBLE_BYTES_MAX = 200; // One sentence for old clients, and the first delimiter.
 const EPILOGUE_BYTES_MAX = 100; // The last delimiter.

@@ -14,14 +14,11 @@ import {
   parseAuthResult,
 } from '#domain/policy/mail-authentication.ts';
 import { isAllowedAddress } from '#node/platform/fetch/address-guard.ts';
-import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { createLimitedResolver } from './limited-resolver.ts';
 import type { VerifiedSignatures } from './verify-signatures.ts';
 
-const TOTAL_TIMEOUT_MS = 8_000; // For all DNS queries of one message.
-const QUERY_TIMEOUT_MS = 5_000;
-/** SPF alone allows ten lookups plus follow-ups (RFC 7208 §4.6.4), and the sender controls the number of signatures. */
-const QUERIES_MAX = 80;
-const LINE_MAX = 900;
+const LINE_CHARS_MAX = 900; // Below the limit of 998 (RFC 5322 §2.1.1).
 
 const AMBIGUOUS_AUTHOR = {
   status: { result: 'fail' },
@@ -126,14 +123,8 @@ async function checkDmarc(
 ) {
   const values = (dkim.headers?.parsed ?? [])
     .filter(({ key }) => key === 'from')
-    .map(({ line }) =>
-      withoutDisplayName(
-        line
-          .toString()
-          .replace(/^[^:]*:/, '')
-          .trim(),
-      ),
-    );
+    .map(({ line }) => line.toString().replace(/^[^:]*:/, ''))
+    .map((value) => withoutDisplayName(value.trim()));
   const authors = values.flatMap((value) => parseAddresses(value, { flatten: true }));
   const result = await mailauth.dmarc({
     headerFrom: authors.map(({ address }) => address).filter(Boolean),
@@ -190,35 +181,9 @@ const bestResult = (results: readonly AuthResult[]): AuthResult =>
 function formatResults(hostname: string, parts: readonly string[]): string {
   const lines = parts.map((part) => part.replace(/\s+/g, ' ').replace(/[^\x20-\x7e]/g, '?'));
   const truncated = lines.map((line) =>
-    line.length > LINE_MAX ? withoutComments(line).slice(0, LINE_MAX) : line,
+    line.length > LINE_CHARS_MAX ? withoutComments(line).slice(0, LINE_CHARS_MAX) : line,
   );
   return [hostname, ...(truncated.length > 0 ? truncated : ['none'])].join(';\r\n\t');
 }
 
 const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, '');
-
-/** A resolver for one message, limited in time and in the number of queries. */
-export function createLimitedResolver(fetch: Ports) {
-  const deadlineMs = performance.now() + TOTAL_TIMEOUT_MS;
-  let queries = 0;
-  let hasFailed = false;
-  return {
-    /** Whether at least one query went unanswered. */
-    hasFailures: () => hasFailed,
-    async resolve(name: string, type = 'A'): Promise<unknown> {
-      const remainingMs = Math.round(Math.min(QUERY_TIMEOUT_MS, deadlineMs - performance.now()));
-      queries += 1;
-      if (remainingMs <= 0 || queries > QUERIES_MAX) {
-        hasFailed = true;
-        throw dnsError('ETIMEOUT', 'DNS time limit exceeded');
-      }
-      const result = await fetch.resolveRecords({ name, type: type as RecordType, timeoutMs: remainingMs });
-      if (result.kind === 'ok') return result.records;
-      if (result.kind === 'none') throw dnsError(result.code, 'no such record');
-      hasFailed = true;
-      throw dnsError('ETIMEOUT', result.detail);
-    },
-  };
-}
-
-const dnsError = (code: string, message: string): Error => Object.assign(new Error(message), { code });

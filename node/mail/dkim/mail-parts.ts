@@ -69,3 +69,9 @@ export function withFields<Parts extends MailParts>(
   const header = parseHeader(Buffer.concat(lines.map(({ bytes }) => bytes)), 0);
   return header ? { ...parts, header } : parts;
 }
+
+export function headerBytes({ fields, malformed }: Header): Buffer {
+  const lines = [...fields, ...malformed];
+  if (malformed.length > 0) lines.sort((a, b) => a.start - b.start);
+  return Buffer.concat(lines.map(({ raw }) => raw));
+}

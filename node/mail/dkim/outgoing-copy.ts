@@ -8,22 +8,16 @@
  * Protecting a message breaks them, and spam filters penalise broken signatures.
  */
 
-import { isAscii } from 'node:buffer';
 import { parseAddressField } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
-import { hasLongLine } from '#domain/formats/mime/long-line.ts';
-import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
-import { joinOctets, toOctets } from '#domain/formats/mime/octets.ts';
-import { toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
-import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
-import { createSealedScratch, type SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { buildArcFields } from './arc-seal.ts';
 import { findForgedResults } from './forged-results.ts';
-import { type MailParts, splitMessage, withFields } from './mail-parts.ts';
+import { withoutInternalHosts } from './internal-hosts.ts';
+import { headerBytes, type MailParts, splitMessage, withFields } from './mail-parts.ts';
 import { selectSignedFields, unsignedField, withSignature } from './signed-fields.ts';
 import {
   type MailSigning,
@@ -33,9 +27,9 @@ import {
   signWithDkimKey,
 } from './signing-key.ts';
 import { type StoredParts, storeBody } from './stored-body.ts';
+import { type CreateScratch, type OutgoingMessage, toTransportForm } from './transport-form.ts';
 
-const DATE_PATTERN =
-  /^(?:\w{3},\s*)?\d{1,2}\s+\w{3}\s+\d{2,4}\s+\d\d:\d\d(?::\d\d(?:\.\d+)?)?\s+(?:[+-]\d{4}|[A-Z]{1,3}\b)/;
+const NO_BYTES = new Uint8Array();
 
 export interface OutgoingCopy extends QueueCopy {
   /**
@@ -63,8 +57,6 @@ export interface SigningPorts {
   /** The setting `protect.hideInternalHosts`. */
   readonly hidesInternalHosts?: boolean | undefined;
 }
-
-type CreateScratch = () => SealedScratch;
 
 /** Returns the copy unchanged if there is nothing to add or remove. Its chunks may come from `createScratch`. */
 export async function signOrSealCopy(
@@ -160,8 +152,6 @@ function chooseSealer({ checks, signers }: MailSigning, recipient: string): Sign
   return key ? { domain, key } : null;
 }
 
-const NO_BYTES = new Uint8Array();
-
 /** Returns null unless From has exactly one domain. */
 function getFromDomain(header: Header): string | null {
   const [field, ...others] = fieldsNamed(header, 'from');
@@ -175,12 +165,6 @@ function getFromDomain(header: Header): string | null {
 
 const hasSigningDomain = ({ value }: HeaderField, domain: string): boolean =>
   /(?:^|;)\s*d\s*=\s*([^;\s]+)/.exec(value)?.[1]?.toLowerCase() === domain;
-
-function headerBytes({ fields, malformed }: Header): Buffer {
-  const lines = [...fields, ...malformed];
-  if (malformed.length > 0) lines.sort((a, b) => a.start - b.start);
-  return Buffer.concat(lines.map(({ raw }) => raw));
-}
 
 /** One DKIM-Signature field (RFC 6376) per key of the domain: RSA, which every verifier supports, and Ed25519 (RFC 8463). */
 async function buildDkimFields(
@@ -201,71 +185,4 @@ async function buildDkimFields(
     }),
   );
   return Buffer.from(result.join(''), 'latin1');
-}
-
-/**
- * Takes the names and addresses of internal hosts out of the Received fields of an outgoing message.
- *
- * Each field stays, with its date, so that hop counts still stop a mail loop (RFC 5321 §6.3).
- */
-function withoutInternalHosts(parts: MailParts, hostname: string): MailParts {
-  const received = fieldsNamed(parts.header, 'received');
-  // A forwarded message keeps its external trace, starting at the field that marks its arrival.
-  const arrival = received.findIndex(({ value }) => value.includes(FROM_OUTSIDE));
-  const internal = new Set(arrival === -1 ? received : received.slice(0, arrival));
-  return withFields(parts, (field) =>
-    internal.has(field) ? anonymisedReceived(field, hostname) : field.raw,
-  );
-}
-
-function anonymisedReceived({ value }: HeaderField, hostname: string): Buffer {
-  const date =
-    DATE_PATTERN.exec(value.slice(value.lastIndexOf(';') + 1).trim())?.[0] ?? new Date(0).toUTCString();
-  // The gateway recognises its own fields by this clause, and users find a message by the id.
-  const index = value.indexOf(`by ${hostname} with `);
-  const ownClause = index === -1 ? null : /^by \S+ with \w+ id [\w.-]+/.exec(value.slice(index));
-  return Buffer.from(
-    `Received: ${ownClause?.[0] ?? 'by internal.invalid'};\r\n\t${date.replace(/\s+/g, ' ')}\r\n`,
-  );
-}
-
-interface OutgoingMessage {
-  readonly header: QueueHeader;
-  readonly parts: StoredParts;
-}
-
-/**
- * Encodes a message so that its signature survives a next hop that supports neither 8-bit content nor UTF-8 headers
- * (RFC 6376 §5.3); otherwise `send` would have to re-encode it after signing. Lines over 998 bytes are encoded too,
- * because Postfix would break them.
- *
- * Content covered by a third party's signature is left alone, and is not sent to such a next hop
- * (node/mail/smtp-client/transmission.ts).
- */
-function toTransportForm({ header, parts }: OutgoingMessage, createScratch: CreateScratch): OutgoingMessage {
-  const encoded = withEncodedParts({ header, parts }, createScratch);
-  return encoded ?? { header, parts: withFields(parts, normaliseIfNeeded) };
-}
-
-const normaliseIfNeeded = (field: HeaderField): Uint8Array =>
-  isAscii(field.raw) && !hasLongLine([field.raw]) ? field.raw : normaliseField(field);
-
-function withEncodedParts(
-  { header, parts }: OutgoingMessage,
-  createScratch: CreateScratch,
-): OutgoingMessage | null {
-  const isBinary = header.envelope.body === 'BINARYMIME';
-  if (!isBinary && parts.isTransportSafe) return null;
-  const head = Buffer.concat([headerBytes(parts.header), parts.separator]);
-  const form = toSevenBitForm(joinOctets([toOctets(head), parts.storedBody]));
-  if (!form) return null;
-  const { highOctets, hasNul, hasBareLineEnd, hasLongLine: hasOverlongLine } = form.findings;
-  if (isBinary ? hasNul || hasBareLineEnd || hasOverlongLine : highOctets > 0) return null;
-  const { parts: encoded } = splitMessage(form.chunks());
-  if (!encoded) return null;
-  const body = highOctets > 0 ? '8BITMIME' : '7BIT';
-  return {
-    header: { ...header, envelope: { ...header.envelope, body } },
-    parts: storeBody(encoded, createScratch()),
-  };
 }

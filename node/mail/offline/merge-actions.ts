@@ -4,25 +4,15 @@
  * A pair is one sender and one recipient, who share a PDF password.
  */
 import type { NewEvent } from '#consensus/event-log.ts';
-import { accountableActor, apiTokenStream, parseTokenId } from '#domain/admin/api-tokens/api-token.ts';
-import {
-  APPROVAL_POLICY_STREAM,
-  type ApprovalPolicyEvent,
-  approvalPolicyDecider,
-  type ConfigurableAction,
-  requiredActions,
-} from '#domain/admin/approvals/approval-policy.ts';
-import { operatorStream } from '#domain/admin/operators/operator.ts';
-import type { OfflineConflict } from '#domain/cluster/offline-changes.ts';
 import { canonicalJson, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { decodeEvent, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
-import { type MessageActed, messageActionsDecider, REMOVAL_KINDS } from '#domain/mail/message-actions.ts';
-import { PDF_PASSWORD_EVENT, type PdfPairEvent, pdfPairDecider } from '#domain/partners/pdf/pdf-pair.ts';
+import { REMOVAL_KINDS } from '#domain/mail/message-actions.ts';
+import { type PdfPairEvent, pdfPairDecider } from '#domain/partners/pdf/pdf-pair.ts';
 import { mapStrings, replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
-import { decodeAll, hasKind, type MergeLog, type MergeRule, replayCommand } from './merge-rule.ts';
+import { findConflictKind, RELEASE_KINDS } from './action-conflicts.ts';
+import { type MergeLog, type MergeRule, replayCommand } from './merge-rule.ts';
 
-const RELEASE_KINDS = ['HeldMailReleased', 'QueuedMailRetried'];
 const NOTICE_KINDS = ['PdfNoticeAsked', 'PdfNoticeSent'];
 const KINDS = [
   ...RELEASE_KINDS,
@@ -33,11 +23,6 @@ const KINDS = [
   'PdfPasswordShown',
   'PdfAccountUnlocked',
 ];
-
-const APPROVABLE_KINDS: Readonly<Record<string, ConfigurableAction>> = {
-  HeldMailReleased: 'release-held-mail',
-  PdfPasswordShown: 'access-external-account',
-};
 
 export const actionMergeRule: MergeRule = {
   accepts: ([event, ...rest]) => rest.length === 0 && KINDS.includes(event.kind),
@@ -108,58 +93,4 @@ async function mergeNoticeRequest(
     return replayCommand(log, pdfPairDecider, request, { type: 'RequestPdfNotice', at: request.atMs });
   const notice = { type: 'PdfNoticeSent', asked: pair.version + 1, at: sent.atMs } as const;
   return [request, { ...sent, stream, ...encodeEvent(pdfPairDecider, notice) }];
-}
-
-async function findConflictKind(event: NewEvent, log: MergeLog): Promise<OfflineConflict['kind'] | null> {
-  const concurrent = await log.concurrentEvents(event.stream);
-  switch (event.kind) {
-    case 'PdfPasswordShown':
-    case 'PdfNoticeAsked':
-      if (hasKind(concurrent, PDF_PASSWORD_EVENT, 'PdfPasswordVoided')) return 'password';
-      break;
-    case 'PdfAccountUnlocked': {
-      const last = concurrent.at(-1);
-      if (last?.kind === 'PdfLoginAttempted' && last.atMs > event.atMs) return 'lockout';
-      break;
-    }
-    default:
-      if (concurrent.some((other) => contradicts(event, other) || contradicts(other, event)))
-        return 'message';
-  }
-  if (await needsApprovalNow(event, log)) return 'approval';
-  return (await hasOperatorChanged(event, log)) ? 'operator' : null;
-}
-
-function contradicts(release: NewEvent, removal: NewEvent): boolean {
-  if (!RELEASE_KINDS.includes(release.kind) || !REMOVAL_KINDS.includes(removal.kind)) return false;
-  const released = decodeEvent<MessageActed>(messageActionsDecider, release);
-  const removed = decodeEvent<MessageActed>(messageActionsDecider, removal);
-  return (
-    released.part === removed.part ||
-    released.recipients.some((address) => removed.recipients.includes(address))
-  );
-}
-
-async function needsApprovalNow({ kind }: NewEvent, log: MergeLog): Promise<boolean> {
-  const action = APPROVABLE_KINDS[kind];
-  if (!action) return false;
-  const changes = await log.concurrentEvents(APPROVAL_POLICY_STREAM);
-  return decodeAll<ApprovalPolicyEvent>(approvalPolicyDecider, changes).some(({ acts }) =>
-    requiredActions(acts).includes(action),
-  );
-}
-
-async function hasOperatorChanged({ actor }: NewEvent, log: MergeLog): Promise<boolean> {
-  const tokenId = parseTokenId(actor);
-  if (tokenId !== null && hasKind(await log.concurrentEvents(apiTokenStream(tokenId)), 'ApiTokenRevoked'))
-    return true;
-  const [, operator] = /^operator\/(.+)$/.exec(accountableActor(actor)) ?? [];
-  if (operator === undefined) return false;
-  return hasKind(
-    await log.concurrentEvents(operatorStream(operator)),
-    'OperatorDisabled',
-    'OperatorRolesChanged',
-    'OperatorOwnRolesChosen',
-    'OperatorScopeChosen',
-  );
 }

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { listNextHopNames, resolveTlsRequirement } from '#node/mail/send/tls/find-tlsa.ts';
-import { openPolicyStore } from '#node/mail/send/tls/sts-policies.ts';
+import { openPolicyStore } from '#node/mail/send/tls/sts-policy-store.ts';
 import { parseStsId, parseStsPolicy, type StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { FetchPort, SecureAnswer } from '#node/platform/fetch/port.ts';

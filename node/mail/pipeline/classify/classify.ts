@@ -37,13 +37,9 @@ export async function classifyWithKeys(
   }
   const messageId = firstValue(parsed.entity.header, 'message-id');
   const messageRef = { spoolId: parsed.header.spoolId, messageId };
-  const { mayHaveChanged, failed } = await findKeys(
-    neededKeys,
-    messageRef,
-    Date.now(),
-    callMain,
-    initial.facts.clockUncertainty !== undefined,
-  );
+  const { mayHaveChanged, failed } = await findKeys(neededKeys, messageRef, Date.now(), callMain, {
+    isClockUncertain: initial.facts.clockUncertainty !== undefined,
+  });
   const current = mayHaveChanged
     ? await classify(parsed, requestFacts, lookUpUsers, documents, pdfKeys)
     : initial;

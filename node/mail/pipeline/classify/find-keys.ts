@@ -12,22 +12,17 @@ import {
   filterUserIds,
   importPublicKeys,
   mergeKey,
-  withRevocation,
 } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
 import { findStandaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import type {
-  DescribedKey,
-  KeyUpdateJob,
-  MessageRef,
-} from '#node/mail/pipeline/contracts/discovered-keys.ts';
+import type { DescribedKey, MessageRef } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { CLOCK_UNCERTAIN } from '#node/platform/clock/clock-watch.ts';
 
-const KEYS_MAX = 10; // Per user and server: the current key and older ones.
+export const KEYS_MAX = 10; // Per user and server: the current key and older ones.
 
 interface SearchResult {
   /** The facts about the recipients may be out of date. */
@@ -42,7 +37,7 @@ export async function findKeys(
   messageRef: MessageRef,
   atMs: number,
   callMain: CallMain,
-  isClockUncertain = false,
+  { isClockUncertain = false } = {},
 ): Promise<SearchResult> {
   const context: SearchContext = { messageRef, atMs, callMain, isClockUncertain };
   const failed = new Map<string, FailedLookup>();
@@ -97,28 +92,7 @@ async function searchSources(
   return { mayHaveChanged: sources.length > 0 || hasKey, errors };
 }
 
-/** Records what the owner has added to a known OpenPGP key. Other keys in the files are ignored: nothing replaces a key in use. */
-export async function importKeyUpdates(
-  { fingerprint, address, source, files }: KeyUpdateJob,
-  atMs: number,
-  callMain: CallMain,
-): Promise<void> {
-  const storedKey = await callMain('partnerKey', { fingerprint });
-  if (!storedKey) return;
-  let merged = storedKey;
-  for (const file of files.slice(0, KEYS_MAX)) {
-    const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
-    for (const { publicKey } of keys.filter((key) => key.fingerprint === fingerprint).slice(0, KEYS_MAX))
-      merged = (await mergeKey(merged, publicKey, atMs)) ?? merged;
-    for (const { packet } of findStandaloneRevocations(file).slice(0, KEYS_MAX))
-      merged = (await withRevocation(merged, packet, atMs)) ?? merged;
-  }
-  if (merged === storedKey) return;
-  const openPgp = [toDescribedKey(await describeKey(merged, atMs))];
-  await callMain('recordFoundKeys', { address, source, messageRef: null, certificates: [], openPgp });
-}
-
-const toDescribedKey = (key: OpenPgpKeyDescription): DescribedKey => ({
+export const toDescribedKey = (key: OpenPgpKeyDescription): DescribedKey => ({
   fingerprint: key.fingerprint,
   facts: toPartnerKeyDetails(key),
   revoked: key.status === 'revoked',

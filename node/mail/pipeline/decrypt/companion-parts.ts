@@ -14,11 +14,11 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { detectTextCharset } from '#domain/mail/structure/bare-text.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { type MailContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
+import { fileEntity } from './bare-entities.ts';
 import type { UnwrapContext } from './layer.ts';
 import { verifyPgpFileSignature } from './openpgp.ts';
 import type { UnwrappedItem } from './part-edits.ts';
 import type { Part } from './part-list.ts';
-import { fileEntity } from './payload.ts';
 
 const SIGNATURE_BYTES_MAX = 16 * 1024; // A signature is below 2 KB.
 /** The name that PGP Partitioned gives to the HTML form of the text. */

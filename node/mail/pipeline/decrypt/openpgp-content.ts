@@ -13,8 +13,9 @@ import { detectTextCharset } from '#domain/mail/structure/bare-text.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { InlineSegment } from '#node/formats/crypto/openpgp/inline.ts';
 import { type MailContent, parseContent } from '#node/mail/pipeline/content/content.ts';
+import { fileEntity, hasExtension, textEntity } from './bare-entities.ts';
 import type { LayerResult, UnwrapContext } from './layer.ts';
-import { fileEntity, getPayloadSettings, hasExtension, textEntity } from './payload.ts';
+import { getPayloadSettings } from './payload.ts';
 
 const NO_FIELDS = new Uint8Array(0);
 const FILE_NAME_CHARS_MAX = 255;

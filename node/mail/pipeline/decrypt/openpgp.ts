@@ -21,6 +21,7 @@ import type { FindSigners } from '#node/formats/crypto/openpgp/verify.ts';
 import { ciphertextDigest } from '#node/mail/pipeline/content/ciphertexts.ts';
 import { type MailContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
 import { isEncryptedMessageFile } from '#node/mail/pipeline/content/protected-part.ts';
+import { fileEntity } from './bare-entities.ts';
 import { createLayerScratch, getCachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
 import {
   buildInlineContent,
@@ -28,7 +29,7 @@ import {
   getDecryptedFileName,
   PLACEHOLDER_NAME,
 } from './openpgp-content.ts';
-import { fileEntity, getPayloadSettings, toPayload, unwrapSignedPart } from './payload.ts';
+import { getPayloadSettings, toPayload, unwrapSignedPart } from './payload.ts';
 import { bindSignatureToSender, markRevocationUnchecked } from './signature-outcome.ts';
 
 /** Finds the keys of the From and Sender addresses. A signature by anyone else is not the author's. */

@@ -9,10 +9,10 @@ import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { cutArmour } from '#domain/mail/structure/embedded-armour.ts';
 import { isHtml, replaceText } from '#domain/mail/structure/text-parts.ts';
 import { type MailContent, parseContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
+import { textEntity } from './bare-entities.ts';
 import type { UnwrapContext, UnwrapResult } from './layer.ts';
 import { collectOutsideText } from './outside-text.ts';
 import type { Part } from './part-list.ts';
-import { textEntity } from './payload.ts';
 import { type Chunks, isMixed, partChunks, serialiseMultipart } from './serialise-parts.ts';
 
 /** A protected part, or one block of armour in a part. */

@@ -24,11 +24,11 @@ import {
 } from '#node/mail/pipeline/content/content.ts';
 import { containsMarkup, detectPartProtection } from '#node/mail/pipeline/content/protected-part.ts';
 import { unpackWinmailCached } from '#node/mail/pipeline/content/winmail.ts';
+import { textEntity } from './bare-entities.ts';
 import { disarmContent, disarmIfUnauthenticated } from './disarm.ts';
 import type { UnwrapContext, UnwrapResult } from './layer.ts';
 import { listEdits, type ProtectedItem, rebuildTopLevel, type UnwrappedItem } from './part-edits.ts';
 import type { Part } from './part-list.ts';
-import { textEntity } from './payload.ts';
 import { type PlaintextFile, toPlaintextFiles } from './plaintext-files.ts';
 import { type Chunks, partChunks, serialiseMultipart, serialiseTopLevel } from './serialise-parts.ts';
 

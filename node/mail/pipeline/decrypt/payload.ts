@@ -5,17 +5,11 @@
  * (`openssl smime -sign -in letter.txt`). Parsing their first lines as a header would drop them.
  */
 
-import { lookup } from 'mrmime';
 import { attachFiles } from '#domain/formats/mime/attach-files.ts';
 import { getFileName } from '#domain/formats/mime/attachment.ts';
-import { encodeBase64 } from '#domain/formats/mime/base64.ts';
-import { type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
-import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
+import type { HeaderField } from '#domain/formats/mime/header.ts';
 import { terminatedField } from '#domain/formats/mime/normalise-field.ts';
 import { joinOctets, type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
-import { formatParameter, formatParameterised } from '#domain/formats/mime/parameters.ts';
-import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, concatChunks, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -23,6 +17,7 @@ import { decodeUtf16Text, detectTextCharset } from '#domain/mail/structure/bare-
 import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { type MailContent, parseContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
+import { fileEntity, hasExtension, textEntity } from './bare-entities.ts';
 import type { LayerResult, UnwrapContext } from './layer.ts';
 
 export interface Payload {
@@ -83,8 +78,6 @@ export function toPayload(octets: Octets, settings: PayloadSettings): Payload | 
 
 const PLAIN_DATA = /\.(?:txt|csv|tsv|edi|hl7|json|dat|log)$/i;
 
-export const hasExtension = (name: string): boolean => /.\.(?:[a-z][a-z\d]{0,4}|7z)$/i.test(name);
-
 /** The settings for the content of a CMS or OpenPGP message. A file takes the message's name without the wrapper's extension. */
 export function getPayloadSettings(message: MailContent, { ports }: UnwrapContext): PayloadSettings {
   const name = getFileName(message.entity).replace(/\.(?:p7[mz]|pgp|gpg|asc)$/i, '');
@@ -126,8 +119,12 @@ const isMimeField = ({ key }: HeaderField): boolean =>
     key,
   );
 
+const FIELD_START_BYTES = 100;
+
 const beginsWithMimeField = (octets: Octets): boolean =>
-  /^(?:mime-version|content-type)[ \t]*:/i.test(latin1Text(octets.slice(0, Math.min(100, octets.sizeBytes))));
+  /^(?:mime-version|content-type)[ \t]*:/i.test(
+    latin1Text(octets.slice(0, Math.min(FIELD_START_BYTES, octets.sizeBytes))),
+  );
 
 /** Starts the body at the first header line that is not a field. Returns null if no MIME field precedes it. */
 function splitAtMalformedLine(octets: Octets, { entity }: MailContent): Octets | null {
@@ -142,44 +139,6 @@ function splitAtMalformedLine(octets: Octets, { entity }: MailContent): Octets |
 function beginsWithEmptyLine(octets: Octets): boolean {
   const [first, second] = octets.slice(0, Math.min(2, octets.sizeBytes));
   return first === 0x0a || (first === 0x0d && second === 0x0a);
-}
-
-/** Builds a 7-bit plain text entity with CRLF line endings. */
-export function textEntity(charset: string, text: Iterable<Uint8Array>): Iterable<Uint8Array> {
-  const fields = Buffer.concat([
-    structuredField('Content-Type', `text/plain; ${formatParameter('charset', charset)}`),
-    structuredField('Content-Transfer-Encoding', 'quoted-printable'),
-  ]);
-  return entityChunks(fields, encodeQuotedPrintable(lineEndsToCrlf(text)));
-}
-
-const OFFICE_TYPES = new Map([
-  ['docx', 'application/vnd.openxmlformats-officedocument.wordprocessingml.document'],
-  ['xlsx', 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet'],
-  ['pptx', 'application/vnd.openxmlformats-officedocument.presentationml.presentation'],
-]);
-
-/** The media type for the extension, but never a type that a mail client shows as part of the message. */
-function safeMediaType(name: string): string {
-  const type = lookup(name) ?? OFFICE_TYPES.get(name.slice(name.lastIndexOf('.') + 1).toLowerCase()) ?? '';
-  const isInert =
-    /^(?:application\/(?:pdf|zip|gzip|msword|vnd\.openxml.*)|image\/(?:png|jpeg|gif|tiff))$/.test(type);
-  return isInert && hasExtension(name) ? type : 'application/octet-stream';
-}
-
-/** Builds an attachment, which is never displayed inline with other text. */
-export function fileEntity(
-  name: string,
-  content: Iterable<Uint8Array>,
-  mediaType = safeMediaType(name),
-): Iterable<Uint8Array> {
-  const disposition = formatParameterised('attachment', [['filename', name || 'content.bin']]);
-  const fields = Buffer.concat([
-    structuredField('Content-Type', mediaType),
-    structuredField('Content-Disposition', disposition),
-    structuredField('Content-Transfer-Encoding', 'base64'),
-  ]);
-  return entityChunks(fields, encodeBase64(content));
 }
 
 /**

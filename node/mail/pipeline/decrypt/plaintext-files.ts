@@ -16,8 +16,8 @@ import { DECRYPTED_TEXT_STEM } from '#domain/mail/structure/decrypted-text.ts';
 import { isHtml } from '#domain/mail/structure/text-parts.ts';
 import type { MailContent } from '#node/mail/pipeline/content/content.ts';
 import { isTextFile } from '#node/mail/pipeline/content/protected-part.ts';
+import { fileEntity } from './bare-entities.ts';
 import { isBlank } from './part-list.ts';
-import { fileEntity } from './payload.ts';
 
 const INERT_TYPE = 'application/x-octet-stream';
 /** Types that no client renders. They are kept, because some phones choose the app by the type. */

@@ -28,7 +28,7 @@ import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { withContentFindings } from '#node/mail/pipeline/plan/search-content.ts';
 import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
-import { HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
+import { HeaderEndFinder, readHeader } from '#node/mail/receive/header-summary.ts';
 import type { DryRunFile, DryRunMail } from './described-mail.ts';
 import { type CopyDeps, dryRunCopies } from './dry-run-copies.ts';
 import type { DryRunDecision } from './results.ts';

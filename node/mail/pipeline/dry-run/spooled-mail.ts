@@ -4,7 +4,8 @@ import { HEADER_BYTES_MAX } from '#domain/formats/mime/header.ts';
 import { joinOctets, type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import type { SessionInfo, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { ReceivedMessage } from '#domain/mail/stages.ts';
-import { buildTraceFields, HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
+import { HeaderEndFinder, readHeader } from '#node/mail/receive/header-summary.ts';
+import { buildTraceFields } from '#node/mail/receive/trace-fields.ts';
 import { composeMessage } from './compose-message.ts';
 import type { DryRunArrival, DryRunMail } from './described-mail.ts';
 

@@ -13,11 +13,12 @@ import {
 import { decryptStage } from '#node/mail/pipeline/decrypt/decrypt.ts';
 import { bounceManually } from '#node/mail/pipeline/enqueue/manual-bounce.ts';
 import { enqueueRun } from '#node/mail/pipeline/finish-run.ts';
-import { filterUnfinishedOutcomes, type Outcome } from '#node/mail/pipeline/handover/outcome.ts';
+import type { Outcome } from '#node/mail/pipeline/handover/outcome.ts';
 import { queueUnsentNotices } from '#node/mail/pipeline/handover/queue-notices.ts';
 import { restoreProofRequests } from '#node/mail/pipeline/handover/restore-proofs.ts';
 import { createResumePorts, listReaderAddresses, resumeRun } from '#node/mail/pipeline/handover/resume.ts';
 import { openOutcomes } from '#node/mail/pipeline/handover/sealed-outcome.ts';
+import { filterUnfinishedOutcomes } from '#node/mail/pipeline/handover/unfinished-outcomes.ts';
 import type { JobContext } from '#node/mail/pipeline/job-context.ts';
 import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
 import { splitRemainingRecipients } from '#node/mail/pipeline/plan/adopted-message.ts';

@@ -89,15 +89,9 @@ async function isRequestAccepted(
   // An assistant may reply to their own notice on the author's behalf.
   for (const sender of new Set([author, message.header.envelope.sender ?? author])) {
     const recallTarget = await verifyReference(keys, reference, sender);
-    if (recallTarget)
-      return (
-        (await callMain('recall', {
-          spoolId: message.header.spoolId,
-          sender,
-          change,
-          message: recallTarget,
-        })) !== 'none'
-      );
+    if (!recallTarget) continue;
+    const { spoolId } = message.header;
+    return (await callMain('recall', { spoolId, sender, change, message: recallTarget })) !== 'none';
   }
   return false;
 }
@@ -109,16 +103,13 @@ async function handleOutlookRecall(
   { keys, callMain }: Ports,
 ): Promise<Plans> {
   const { author, subject, receivedAtMs } = message.facts;
-  const recalled =
-    author === null
-      ? null
-      : findRecalledTopic(message.entity.header, subject, () =>
-          readRequestText(message.octets, message.entity),
-        );
-  if (author === null || recalled === null) return plans;
+  if (author === null) return plans;
+  const readText = () => readRequestText(message.octets, message.entity);
+  const recalled = findRecalledTopic(message.entity.header, subject, readText);
+  if (recalled === null) return plans;
   const topic = await topicDigest(keys, author, recalled);
   const request = { spoolId: message.header.spoolId, sender: author, change: { action: 'recall' } } as const;
-  const handle = async (plan: RecipientPlan): Promise<RecipientPlan> => {
+  const applyRecall = async (plan: RecipientPlan): Promise<RecipientPlan> => {
     const { recipient, copies } = plan;
     if (message.recipientFacts.get(recipient)?.isOurs) return plan;
     const result = await callMain('recall', {
@@ -135,7 +126,7 @@ async function handleOutlookRecall(
       : plan;
   };
   const handled: RecipientPlan[] = [];
-  for (const plan of plans) handled.push(await handle(plan));
+  for (const plan of plans) handled.push(await applyRecall(plan));
   return handled;
 }
 

@@ -76,44 +76,52 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     const sealedMessage = sealForMailbox(version, header, { record, item }, scratch, publicKey);
     const isAnnounced = announceAtMs === null && !isLinkedInMail;
     const notification = isAnnounced
-      ? await buildAnnouncement(recipient, access.response, name, signIn)
+      ? await buildAnnouncement(message, access.response, addressed, ports)
       : null;
     return { ...sealedMessage, mailbox: { ...sealedMessage.mailbox, servers, notification } };
   };
+}
 
-  /** Sent in the sender's name, the only one that the recipient knows. A reply to it continues the conversation. */
-  async function buildAnnouncement(
-    recipient: string,
-    response: ReadyMailbox,
-    name: string,
-    signIn: readonly SignInMethod[],
-  ): Promise<OutgoingNotice> {
-    const { partnerLanguage, hasOwnPassword, sharedBy } = response;
-    const key = `webmail ${addressKey(recipient)}`;
-    const link = messageLink(response, name);
-    const names = findDisplayNames(message, writer, recipient);
-    const sender = names.fromName ?? writer;
-    const passwordSource =
-      sharedBy === null ? ('separately' as const) : { sharedBy: sharedBy === writer ? sender : sharedBy };
-    const initialPassword = response.delivery === 'sms' ? 'sms' : passwordSource;
-    const password = hasOwnPassword ? 'own' : initialPassword;
-    const chunks = await composeNotice(message, ports, {
-      kind: 'newMessage',
-      language: partnerLanguage,
-      from: writer,
-      to: recipient,
-      ...names,
-      content: newMessageNotice(partnerLanguage, { sender, link, address: recipient, password, signIn }),
-      messageId: traceableMessageId(
-        buildNoticeMessageId(message, [key, recipient], ports),
-        'notification',
-        spoolId,
-      ),
-      original: message.entity.header,
-      sign: getNoticeSigning(message, recipient),
-    });
-    return { key, kind: 'mail', sender: writer, to: recipient, zone: 'outside', chunks };
-  }
+interface AddressedItem {
+  /** The message's name in the mailbox. */
+  readonly item: string;
+  readonly signIn: readonly SignInMethod[];
+  readonly address: string;
+  readonly sender: string;
+}
+
+/** Sent in the sender's name, the only one that the recipient knows. A reply to it continues the conversation. */
+async function buildAnnouncement(
+  message: RewrittenMail,
+  response: ReadyMailbox,
+  { item, signIn, address: recipient, sender: writer }: AddressedItem,
+  ports: PipelinePorts,
+): Promise<OutgoingNotice> {
+  const { partnerLanguage, hasOwnPassword, sharedBy } = response;
+  const key = `webmail ${addressKey(recipient)}`;
+  const link = messageLink(response, item);
+  const names = findDisplayNames(message, writer, recipient);
+  const sender = names.fromName ?? writer;
+  const passwordSource =
+    sharedBy === null ? ('separately' as const) : { sharedBy: sharedBy === writer ? sender : sharedBy };
+  const initialPassword = response.delivery === 'sms' ? 'sms' : passwordSource;
+  const password = hasOwnPassword ? 'own' : initialPassword;
+  const chunks = await composeNotice(message, ports, {
+    kind: 'newMessage',
+    language: partnerLanguage,
+    from: writer,
+    to: recipient,
+    ...names,
+    content: newMessageNotice(partnerLanguage, { sender, link, address: recipient, password, signIn }),
+    messageId: traceableMessageId(
+      buildNoticeMessageId(message, [key, recipient], ports),
+      'notification',
+      message.header.spoolId,
+    ),
+    original: message.entity.header,
+    sign: getNoticeSigning(message, recipient),
+  });
+  return { key, kind: 'mail', sender: writer, to: recipient, zone: 'outside', chunks };
 }
 
 /** Encrypts a message for the mailbox in `record`. `scratch` is the folder for temporary data. */

@@ -15,7 +15,6 @@ import {
   toNoticeKey,
   UNREADABLE_MESSAGE_KEY,
 } from '#domain/mail/thread-keys.ts';
-import { flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { CONVERSATION_MARK, type ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { FactsRequest, FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
@@ -27,10 +26,10 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
 import { parseNoticeMessageId } from '#node/storage/trace/notice-trace.ts';
 import { findHiddenSubject, listSupersededKeys, recordHiddenSubject } from './hidden-subjects.ts';
+import { isPresumedProtected, parentDomain } from './presumed-conversations.ts';
 import type { ReplyOrder, ReplyWait } from './reply-order.ts';
 
 const VISITOR_ID = /^<\w{26}\.secure-contact@/i;
-const CLOUD_ID_DOMAIN = /(?:^mail\.gmail|\.outlook)\.com$/;
 const PORTAL_ID = /^<[0-9A-HJKMNP-TV-Z]{26}@(.+)>$/;
 
 export interface ConversationPorts extends Pick<MailContext, 'models' | 'nowMs'> {
@@ -152,52 +151,6 @@ function getFallbackMarksIfPartitioned(
   return isUncertain ? CONVERSATION_MARK.encrypted : 0;
 }
 
-/**
- * Whether an unmarked message counts as protected because its marks may be missing.
- * Throws to defer the message if the marks are expected shortly.
- */
-export function isPresumedProtected(ports: ConversationPorts, request: FactsRequest): boolean {
-  if (request.zone !== 'inside' || !request.thread?.referenced.length) return false;
-  const state = ports.hasOtherGateways?.() ? ports.conversations.state() : 'complete';
-  if (state === 'complete' || !mayReferenceInternalMessage(ports, request) || !hasConversationRule(ports))
-    return false;
-  if (state === 'incomplete') return true;
-  throw Object.assign(new Error('an earlier message of the conversation may be waiting for a takeover'), {
-    code: 'unavailable',
-  });
-}
-
-const hasConversationRule = ({ models }: ConversationPorts): boolean =>
-  [...models.policy.allPublished()]
-    .flatMap(({ book }) => book.rules.flatMap(({ when }) => flattenConditions(when)))
-    .some((condition) => 'protectedConversation' in condition);
-
-/** No gateway can add a reference to the copy in Sent Items, so the domains of the IDs are the only sign. */
-function mayReferenceInternalMessage(
-  { models }: ConversationPorts,
-  { thread, claim, cloud }: FactsRequest,
-): boolean {
-  const { referenced = [], own = [] } = thread ?? {};
-  const isMailDomain = (domain: string): boolean => models.users.findDomain(`postmaster@${domain}`) !== null;
-  // A redirected message has the ID that its external author gave it.
-  const internalMailDomains = extractIdDomains(claim.isForwarded ? [] : own)
-    .filter((domain) => !isMailDomain(domain))
-    .map(parentDomain);
-  const isInternalDomain = (domain: string): boolean =>
-    isMailDomain(domain) ||
-    internalMailDomains.includes(domain) ||
-    (cloud !== undefined && CLOUD_ID_DOMAIN.test(domain));
-  const domains = extractIdDomains(referenced);
-  return (
-    domains.length === 0 ||
-    referenced.includes(BARE_FORWARD_KEY) ||
-    domains.some((domain) => isInternalDomain(domain) || isInternalDomain(parentDomain(domain)))
-  );
-}
-
-const extractIdDomains = (keys: readonly string[]): string[] =>
-  keys.flatMap((key) => /^<[^@]*@(.+)>$/.exec(key)?.[1]?.toLowerCase() ?? []);
-
 export async function findConversation(
   ports: ConversationPorts,
   referenced: readonly string[],
@@ -240,8 +193,6 @@ function inferMarksFromId({ models, settings }: ConversationPorts, key: string):
   const isPortal = settings.portal !== undefined && parentDomain(domain) === parentDomain(settings.hostname);
   return isWebmail || isPortal ? CONVERSATION_MARK.portal : 0;
 }
-
-const parentDomain = (hostname: string): string => hostname.replace(/^[^.]+\.(?=.+\.)/, '');
 
 export function pruneConversationsJob({
   layout,

@@ -81,28 +81,13 @@ export function createLookupHandlers(ports: LookupPorts): Handlers<LookupRequest
     timeStamp: (params) => ports.timeStamp(params),
     readDocuments: (params) =>
       ports.readDocuments?.(params) ?? Promise.reject(readerUnavailable('there is no document reader')),
-    keySources: async ({ address, methods }) => {
-      const { sources: allSources, waitMs } = ports.models.keySearch.search;
-      const sources = ports.search.listDueSources(address, methods);
-      const hasKey =
-        findDiscoveredDomain(ports.models, address) !== null ||
-        (allSources.length > 0 &&
-          sources.length === 0 &&
-          (await listAvailableMethods(ports, address)).length > 0);
-      return { sources, waitMs, hasKey };
-    },
+    keySources: (params) => listKeySources(ports, params),
     queryKeySource: ({ source, address, timeoutMs }) => ports.search.query(source, address, timeoutMs),
     partnerKey: async ({ fingerprint }) => {
       const key = ports.models.partnerKeys.getWithContents(fingerprint);
       return key && key.status !== 'revoked' ? fromBase64Url(key.facts.publicKey) : null;
     },
-    recordFoundKeys: async (found) => {
-      if (found.certificates.length + found.openPgp.length > 0) await ports.importFoundKeys(found);
-      // While the clock is in doubt, a key may have been discarded as expired or not yet valid.
-      if (found.messageRef && !ports.clock?.uncertainty())
-        ports.search.markUsed(found.source, found.address, found.problem);
-      return { availableMethods: await listAvailableMethods(ports, found.address) };
-    },
+    recordFoundKeys: (found) => recordFoundKeys(ports, found),
     letterhead: async (notice) => findLetterhead(ports.models, notice),
     recordCorrespondence: async (latest) => {
       rememberCorrespondence(latest);
@@ -157,6 +142,30 @@ async function factsAtAcceptance(
   if (!past?.models.policy.published) return null;
   await past.directory.prefetch(users);
   return gatherFacts({ ...ports, ...past, nowMs: () => request.receivedAtMs }, request);
+}
+
+async function listKeySources(
+  ports: LookupPorts,
+  { address, methods }: Request<LookupRequests['keySources']>,
+): Promise<Result<LookupRequests['keySources']>> {
+  const { sources: allSources, waitMs } = ports.models.keySearch.search;
+  const sources = ports.search.listDueSources(address, methods);
+  const isNoneDue = allSources.length > 0 && sources.length === 0;
+  const hasKey =
+    findDiscoveredDomain(ports.models, address) !== null ||
+    (isNoneDue && (await listAvailableMethods(ports, address)).length > 0);
+  return { sources, waitMs, hasKey };
+}
+
+async function recordFoundKeys(
+  ports: LookupPorts,
+  found: FoundKeys,
+): Promise<Result<LookupRequests['recordFoundKeys']>> {
+  if (found.certificates.length + found.openPgp.length > 0) await ports.importFoundKeys(found);
+  // While the clock is in doubt, a key may have been discarded as expired or not yet valid.
+  if (found.messageRef && !ports.clock?.uncertainty())
+    ports.search.markUsed(found.source, found.address, found.problem);
+  return { availableMethods: await listAvailableMethods(ports, found.address) };
 }
 
 async function listAvailableMethods(ports: LookupPorts, address: string): Promise<SignMethod[]> {

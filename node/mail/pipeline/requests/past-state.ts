@@ -3,7 +3,6 @@
  * nothing that matters has changed since, and the current models are used. Otherwise the log is replayed up to the first change.
  */
 
-import type { StoredEvent } from '#consensus/event-log.ts';
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
 import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -18,43 +17,11 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { openTextFile } from '#node/storage/ledger/text-file.ts';
 import { shortHash } from '#node/storage/spool/published-head.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { type Change, type ChangeFinder, createChangeFinder, replayPendingError } from './change-finder.ts';
 
-const PAGE_EVENTS = 200n;
 const REPLAYS_MAX = 2; // Each needs as much memory as the current models.
 const REPLAY_WAIT_MS = 10_000; // After that the message is deferred, and the replay continues.
 const CRL_AGE_MS_MAX = 10 * DAY_MS; // Another gateway may have used a CRL this old (S/MIME Baseline Requirements 4.9.7).
-
-/** Frequent events that cannot take protection away. Any other kind counts as a change. */
-const HARMLESS_PREFIXES = [
-  'Api',
-  'Backup',
-  'CertificateImported',
-  'CertificateIssued',
-  'Checkpoint',
-  'CrlIssued',
-  'Departure',
-  'Gateway',
-  'HeldMail',
-  'KeyGenerated',
-  'OneTimeCode',
-  'Operator',
-  'PartnerCapabilitiesLearnt',
-  'PartnerKeyImported',
-  'PdfLogin',
-  'PdfPassword',
-  'PdfReply',
-  'PersonEnrolled',
-  'PersonEquipped',
-  'ProcessRestarted',
-  'QueuedMail',
-  'RunLevelSet',
-  'TracesSearched',
-  'Upgrade',
-  'WebmailAccountOpened',
-  'WebmailPartner',
-  'WebmailPassword',
-  'WebmailSender',
-];
 
 export interface PastState {
   readonly models: ReadModels;
@@ -71,17 +38,6 @@ export type PastStateLoader = (
   isAdopted: boolean,
   logHead?: LogHead,
 ) => Promise<PastState | null>;
-
-type Change = Pick<StoredEvent, 'position' | 'atMs'>;
-
-type ChangeFinder = (since: bigint | number) => Promise<Change[]>;
-
-/** `changes` includes all from `since` up to the position `head`. */
-interface Search {
-  readonly since: bigint | number;
-  readonly head: bigint;
-  readonly changes: readonly Change[];
-}
 
 interface Ports extends Pick<MailContext, 'models' | 'layout' | 'nowMs' | 'clock'> {
   readonly ledger: Pick<LedgerPort, 'read' | 'head' | 'status'>;
@@ -190,11 +146,6 @@ class PastStates {
 const createEvictor = (replays: Map<bigint, Replay>, position: bigint) => (): boolean =>
   replays.delete(position);
 
-const replayPendingError = (): Error =>
-  Object.assign(new Error('the rules and keys at the time of acceptance are being loaded'), {
-    code: 'unavailable',
-  });
-
 function withoutRevocationsSince(validate: Ports['validate'], sinceMs: number): Ports['validate'] {
   return {
     ...validate,
@@ -202,41 +153,5 @@ function withoutRevocationsSince(validate: Ports['validate'], sinceMs: number): 
       (await validate.getPathStatuses(query)).map((status) =>
         status.kind === 'revoked' && status.atMs > sinceMs ? { kind: 'good', untilMs: 0 } : status,
       ),
-  };
-}
-
-/**
- * Returns a function that finds the first change after a position or time, and all that follow it in the log. Times are only
- * roughly in order, so it reads backwards until a whole page is older. Messages that wait together share one search.
- */
-function createChangeFinder(ledger: Ports['ledger'], field: keyof Change): ChangeFinder {
-  let lastSearch: Search = { since: Number.POSITIVE_INFINITY, head: 0n, changes: [] };
-  return async (since) => {
-    const { position: head } = await ledger.head();
-    const base =
-      lastSearch.since <= since && lastSearch.head <= head ? lastSearch : { since, head: 0n, changes: [] };
-    const found: Change[] = [];
-    let end = head;
-    while (end > base.head) {
-      const start = end - PAGE_EVENTS > base.head ? end - PAGE_EVENTS : base.head;
-      const events: StoredEvent[] = [];
-      while (events.length < end - start) {
-        const from = start + 1n + BigInt(events.length);
-        const page = await ledger.read(from, Number(end - from) + 1);
-        if (page.length === 0) throw replayPendingError();
-        events.push(...page);
-      }
-      const changes = events.filter(
-        ({ kind }) => !HARMLESS_PREFIXES.some((prefix) => kind.startsWith(prefix)),
-      );
-      found.unshift(...changes.map((event) => ({ position: event.position, atMs: event.atMs })));
-      end = start;
-      if (events.every((event) => event[field] <= since)) break;
-    }
-    const isContinued = end === base.head;
-    const changes = isContinued ? [...base.changes, ...found] : found;
-    lastSearch = { since: isContinued ? base.since : since, head, changes };
-    const firstIndex = changes.findIndex((change) => change[field] > since);
-    return firstIndex === -1 ? [] : changes.slice(firstIndex);
   };
 }

@@ -6,19 +6,10 @@
  * that a crash interrupted a release.
  */
 
-import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { directClaim } from '#domain/mail/author.ts';
-import { isSignMethod, type Method, type SignMethod } from '#domain/policy/facts.ts';
-import { BOUNCE_PENDING_REASON, type QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
+import { isSignMethod, type SignMethod } from '#domain/policy/facts.ts';
+import type { QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
-import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
-import type { LookupRequests } from '#node/mail/pipeline/contracts/requests.ts';
-import { type QuarantineReason, writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import { withSealedFile } from '#node/pki/keys/unseal.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
-import type { Call } from '#node/platform/ipc/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
   cancelRelease,
@@ -26,13 +17,11 @@ import {
   listQuarantineEntries,
   listReleaseRequests,
   type QuarantineMetadata,
-  quarantineFilePath,
   type ReleaseRequest,
   readReleaseRequest,
   releaseQuarantineEntry,
 } from '#node/storage/spool/quarantine-folder.ts';
-import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import type { MethodFinder } from './available-methods.ts';
 
 const POLL_MS = 500; // Short, so that an operator sees a release take effect.
 const RECHECK_MS = 5 * MINUTE_MS;
@@ -40,12 +29,7 @@ const RECHECK_MS = 5 * MINUTE_MS;
 export interface ReleasePorts extends Pick<MailContext, 'layout' | 'nowMs' | 'log'> {
   /** Increases with the event log, and when recipients are split off to wait for a lookup. */
   readonly position: () => bigint;
-  /** The methods now available for a recipient that overcome the cause of the quarantine. */
-  readonly findAvailableMethods: (
-    address: string,
-    cause: QuarantineCause,
-    quarantined: Pick<QuarantineMetadata, 'sender' | 'heldAtMs'>,
-  ) => Promise<readonly Method[]>;
+  readonly findAvailableMethods: MethodFinder;
   /** Whether a key server that is due to be queried again has a result for this recipient. */
   readonly hasNewKeys: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
   /** Whether the directories have responded for all these addresses. */
@@ -125,73 +109,4 @@ function release({ layout, log }: ReleasePorts, holdId: string, reason: string):
   const result = releaseQuarantineEntry(layout, holdId);
   if (result === 'released') log.info({ holdId, why: reason }, 'released a quarantined message');
   return result !== 'busy';
-}
-
-/** Determines the methods now available for a quarantined recipient, with the same request as the pipeline. */
-export const createMethodFinder =
-  (
-    { webmail }: Pick<ReadModels, 'webmail'>,
-    lookUp: Call<LookupRequests>,
-  ): ReleasePorts['findAvailableMethods'] =>
-  async (
-    address,
-    cause,
-    { sender: quarantinedSender, heldAtMs: receivedAtMs },
-  ): Promise<readonly Method[]> => {
-    const sender = webmail.hasServers() ? quarantinedSender : null;
-    const base = { sender, claim: directClaim(null), zone: 'inside', receivedAtMs } as const;
-    const request: FactsRequest = { ...base, recipients: [address], cachedRuleSets: [] };
-    // The message keeps waiting while a certificate's revocation status is unavailable.
-    const facts = await lookUp('facts', request).catch(nullIfUnavailable);
-    const [recipientFacts] = facts?.recipients ?? [];
-    const clientKeysOnly = cause === 'client-key-missing';
-    const keys = clientKeysOnly ? recipientFacts?.client : recipientFacts;
-    if (recipientFacts?.exactProfile) return keys?.certificate ? ['smime'] : [];
-    const canSignIn = cause !== 'sms-impossible' || recipientFacts?.sms === 'possible';
-    return [
-      ...(keys?.certificate ? ['smime' as const] : []),
-      ...(keys?.openPgpKey ? ['openpgp' as const] : []),
-      ...(!clientKeysOnly && canSignIn && recipientFacts?.webmail?.unavailableReason === ''
-        ? ['webmail' as const]
-        : []),
-    ];
-  };
-
-function nullIfUnavailable(error: Error & { readonly code?: unknown }): null {
-  if (error.code === 'unavailable') return null;
-  throw error;
-}
-
-/**
- * Records an operator's request in a quarantined message: a rule to skip from now on (SpoolHeader.pastRules), or a bounce
- * (SpoolHeader.sendBack). Durable once it resolves.
- */
-export async function applyReleaseRequest(
-  layout: Layout,
-  keys: Pick<KeysPort, 'openSealedKey'>,
-  holdId: string,
-  request: ReleaseRequest,
-): Promise<void> {
-  return withSealedFile(quarantineFilePath(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
-    const { header, quarantineReason } = applyRequestToHeader(file.header, request);
-    // The same message and recipients give the same hold id, so this overwrites the hold.
-    await writeToQuarantine(layout, header, file.octets, header.envelope.recipients, quarantineReason);
-  });
-}
-
-/** The latest request wins, so a release cancels a pending bounce. */
-function applyRequestToHeader(
-  { sendBack: _, ...header }: SpoolHeader,
-  { pastRule, sendBack }: ReleaseRequest,
-): { header: SpoolHeader; quarantineReason: QuarantineReason } {
-  if (sendBack)
-    return {
-      header: { ...header, sendBack },
-      quarantineReason: { reason: BOUNCE_PENDING_REASON, waitsFor: [] },
-    };
-  if (pastRule === null) return { header, quarantineReason: { reason: 'being released', waitsFor: [] } };
-  const pastRules = [...new Set([...(header.pastRules ?? []), pastRule])];
-  const reason = `released, skipping the rule: ${pastRule}`;
-  const quarantineReason = { reason, waitsFor: [], rule: pastRule };
-  return { header: { ...header, pastRules, releasedAtMs: Date.now() }, quarantineReason };
 }

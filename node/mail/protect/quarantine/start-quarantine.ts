@@ -13,10 +13,12 @@ import type { Call } from '#node/platform/ipc/port.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { applyReleaseRequest } from './apply-release-request.ts';
+import { createMethodFinder } from './available-methods.ts';
 import { createPreviewGate } from './preview-gate.ts';
 import type { QuarantinePool } from './quarantine-server.ts';
 import { serveQuarantine } from './quarantine-server.ts';
-import { applyReleaseRequest, createMethodFinder, releaseJob } from './release-watcher.ts';
+import { releaseJob } from './release-watcher.ts';
 
 interface Ports extends Pick<MailContext, 'layout' | 'models' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;

@@ -9,7 +9,7 @@
 import { workerData } from 'node:worker_threads';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { createRenderClient } from '#node/formats/render/client.ts';
-import { importKeyUpdates } from '#node/mail/pipeline/classify/find-keys.ts';
+import { importKeyUpdates } from '#node/mail/pipeline/classify/import-key-updates.ts';
 import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.ts';
 import type { PipelineSettings, RenderPdf } from '#node/mail/pipeline/contracts/ports.ts';
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';

@@ -8,11 +8,8 @@
 import { randomUUID } from 'node:crypto';
 import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { certificateDecider, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { FirstUseOffer } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import { findDiscoveredDomain } from '#node/pki/keyring/discovered-keys.ts';
@@ -24,11 +21,16 @@ import {
 import { execute, isUnavailable, metaForStep, nodeMeta } from '#node/storage/ledger/execute.ts';
 import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type Fact, recordFact } from '#node/storage/pending/outbox.ts';
+import { recordFact } from '#node/storage/pending/outbox.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import {
+  type Candidate,
+  type ImportFact,
+  toOpenPgpCandidate,
+  toSmimeCandidate,
+} from './first-use-candidate.ts';
 import { importReason } from './pending-keys.ts';
-import { buildImportCommand } from './store-certificate.ts';
 
 /** Anyone with a domain can create addresses and keys, so each gateway limits what it records in a day. */
 export const PER_DOMAIN_MAX = 200;
@@ -63,7 +65,10 @@ async function decide(
   const reason = `${importReason(offer.messageRef, 'with the signed message')}, DKIM signature of ${signingDomain}`;
   const meta = nodeMeta(ports.node, randomUUID(), reason, nowMs());
   const pinned = models.partners.pinnedKey(address);
-  const candidate = toCandidate(models, offer, meta.atMs);
+  const candidate =
+    key.technology === 'openpgp'
+      ? toOpenPgpCandidate(models, key, meta.atMs)
+      : toSmimeCandidate(models, address, key, meta.atMs);
   if (typeof candidate === 'string') return candidate;
   const obstacle =
     pinned === id || candidate.isRenewalOf(pinned)
@@ -94,66 +99,6 @@ async function decide(
   await record(candidate.importForUse);
   ports.log.info({ address, key: id, mail: offer.messageRef.spoolId }, 'trusted a key on first use');
   return 'accepted';
-}
-
-type ImportFact =
-  Omit<Extract<Fact, { of: 'certificate' }>, 'meta'> | Omit<Extract<Fact, { of: 'partner-key' }>, 'meta'>;
-
-interface Candidate {
-  /** Null if it is already stored. */
-  readonly importForUse: ImportFact | null;
-  /** Null for an OpenPGP key too, since those are always stored for review. */
-  readonly importForReview: ImportFact | null;
-  /** Whether it is a later certificate for the pinned public key. */
-  isRenewalOf(pinned: string | null): boolean;
-  hasSameKey(known: KnownCertificate): boolean;
-}
-
-function toCandidate(
-  models: ReadModels,
-  { address, key }: FirstUseOffer,
-  at: number,
-): Candidate | FirstUseOutcome {
-  if (key.technology === 'openpgp') {
-    const { fingerprint, receivedKey } = key;
-    const facts = receivedKey?.facts ?? models.partnerKeys.get(fingerprint)?.facts;
-    if (!facts?.usages.includes('encrypt') || receivedKey?.revoked || (facts.expiresAt ?? Infinity) <= at)
-      return 'unusable';
-    const command =
-      receivedKey &&
-      ({
-        type: 'ImportPartnerKey',
-        fingerprint,
-        origin: receivedKey.origin,
-        ...receivedKey.facts,
-        at,
-      } as const);
-    const importForUse = command && ({ of: 'partner-key', command } as const);
-    return { importForUse, importForReview: null, isRenewalOf: () => false, hasSameKey: () => false };
-  }
-  const facts = toCertificateDetails(readCertificateCached(key.certificate), null);
-  if (!facts.usages.includes('encrypt') || facts.usages.includes('ca') || facts.notAfter < at)
-    return 'unusable';
-  // It would count as a certificate of those addresses too, and conflict with their real ones.
-  if (facts.addresses.some((certificateAddress) => addressKey(certificateAddress) !== addressKey(address)))
-    return 'other-addresses';
-  const command = buildImportCommand(models, facts, 'first-use', at);
-  if (certificateDecider.decide(command, certificateDecider.initialState).kind === 'refused')
-    return 'other-addresses';
-  const isNew = isNewCertificate(models.certificates.get(facts.sha256));
-  const hasSameKey = (known: KnownCertificate): boolean =>
-    known.facts.publicKeySha256 === facts.publicKeySha256 &&
-    known.status === 'known' &&
-    known.trust !== 'distrusted';
-  return {
-    importForUse: isNew ? { of: 'certificate', command } : null,
-    importForReview: isNew ? { of: 'certificate', command: { ...command, origin: 'changed-key' } } : null,
-    hasSameKey,
-    isRenewalOf(pinned) {
-      const previous = pinned === null ? null : models.certificates.get(pinned.replace(/^smime\//, ''));
-      return previous !== null && hasSameKey(previous) && previous.facts.notAfter < facts.notAfter;
-    },
-  };
 }
 
 const isAwaitingReview = ({ origin, trust, status }: KnownCertificate): boolean =>

@@ -1,13 +1,12 @@
 /** The back end of the mail add-in: where it is offered, sign-in with an emailed code, and previews. */
 
-import { createHmac, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Rate, TokenBucket } from '#domain/kernel/token-bucket.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
-import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
@@ -15,12 +14,11 @@ import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { identifyUser } from '#node/mail/pipeline/requests/sender-addresses.ts';
 import { createCodeQuota } from '#node/mail/protect/partners/codes/code-quota.ts';
 import { type CodePorts, issueCode, verifyCode } from '#node/mail/protect/partners/codes/one-time-codes.ts';
-import { getAddInUrl, isAddInSupported } from '#node/partners/add-in/add-in-url.ts';
-import type { AddInBackend, AddInRefusal, AddInSite } from '#node/partners/add-in/port.ts';
-import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
-import { DEFAULT_BRANDING } from '#node/partners/page-kit/frame.ts';
+import { isAddInSupported } from '#node/partners/add-in/add-in-url.ts';
+import type { AddInBackend, AddInRefusal } from '#node/partners/add-in/port.ts';
 import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { findSite } from './add-in-site.ts';
 import { createPreviewer, type PreviewerPorts } from './preview-lookups.ts';
 import { createPreviewScheduler } from './preview-scheduler.ts';
 import { issueToken, maySignIn, type TokenPorts, verifyToken } from './user-tokens.ts';
@@ -139,35 +137,4 @@ function sendCode(ports: AddInPorts, to: string, code: string): Promise<void> {
     traceFields: { purpose: 'code' },
     content: codeNotice(language, { site: 'addIn', code, minutes: CODE_VALID_MINUTES }),
   });
-}
-
-/** A request to a mail domain's own host name gets that domain's URL and branding. */
-async function findSite({ models, settings, pdfKeys }: AddInPorts, host: string): Promise<AddInSite | null> {
-  const commonUrl = getAddInUrl(models, settings);
-  if (commonUrl === null || !isAddInSupported(models)) return null;
-  const domains = [...models.users.domains()].map(({ domain }) => domain);
-  const owner = domains.find((domain) => {
-    const url = getAddInUrl(models, settings, domain);
-    return url !== null && url !== commonUrl && new URL(url).hostname === host.toLowerCase();
-  });
-  const base = getAddInUrl(models, settings, owner) ?? commonUrl;
-  const { hostname } = new URL(base);
-  const domain = domains.find((name) => `.${hostname}`.endsWith(`.${name}`)) ?? null;
-  // The common URL belongs to the first organisation, as the gateway's host name does.
-  const firstDomain = domains.find(
-    (name) => models.users.findOrganisation(`@${name}`) === FIRST_ORGANISATION,
-  );
-  const brandedDomain = owner ?? domain ?? firstDomain;
-  return {
-    base,
-    id: deriveGuid(await pdfKeys.signInSecret({ purpose: 'add-in' })),
-    domain,
-    branding: brandedDomain === undefined ? DEFAULT_BRANDING : getDomainBranding(models, brandedDomain, 'en'),
-  };
-}
-
-/** In the form of a random UUID (RFC 9562 §5.4). */
-function deriveGuid(secret: Uint8Array): string {
-  const hex = createHmac('sha256', secret).update('installation').digest('hex');
-  return hex.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5');
 }

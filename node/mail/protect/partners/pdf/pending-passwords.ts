@@ -8,26 +8,19 @@
  * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 
-import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import { currentPassword } from '#domain/partners/pdf/pdf-pair.ts';
 import { allowsPdfRegistration } from '#domain/partners/pdf/pdf-policy.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import {
-  type QuarantineMetadata,
-  quarantineFilePath,
-  releaseQuarantineEntry,
-} from '#node/storage/spool/quarantine-folder.ts';
+import { releaseQuarantineEntry } from '#node/storage/spool/quarantine-folder.ts';
 import { getCurrentAccountForSender, listAccountsForSender } from '#projections/webmail-owners.ts';
 import { sendToMessenger } from './hand-over-password.ts';
 import { createPdfReminderSender, type MailingPorts } from './pdf-reminders.ts';
+import { createWaitingLister, type WaitingMessage } from './waiting-messages.ts';
 
 const POLL_MS = 1000; // Short, so that the message arrives right after registration.
 const MESSENGER_BACKOFF_MIN_MS = 30_000;
@@ -124,38 +117,6 @@ async function isMailboxReady(
         isMessengerDue(`mailbox ${recipient} ${account.suffix}`) && ports.sendMailboxPassword(account, sender)
       );
     }
-  }
-}
-
-type WaitingMessage = QuarantineMetadata & { readonly pdfWait: PdfWait };
-
-/** Lists the quarantined messages that wait for a PDF password. Each sidecar is read only once. */
-function createWaitingLister(layout: Layout): () => Promise<WaitingMessage[]> {
-  const sidecars = new Map<string, QuarantineMetadata | null>();
-  return async () => {
-    if (!existsSync(layout.spoolQuarantine)) return [];
-    const names = (await readdir(layout.spoolQuarantine)).filter((name) => name.endsWith('.json'));
-    const currentFiles = new Set(names);
-    for (const name of sidecars.keys()) if (!currentFiles.has(name)) sidecars.delete(name);
-    const waiting: WaitingMessage[] = [];
-    for (const name of names.sort()) {
-      const message = sidecars.get(name) ?? (await readSidecar(join(layout.spoolQuarantine, name)));
-      if (message === undefined) continue;
-      sidecars.set(name, message);
-      if (message?.pdfWait && existsSync(quarantineFilePath(layout, message.holdId))) {
-        waiting.push({ ...message, pdfWait: message.pdfWait });
-      }
-    }
-    return waiting;
-  };
-}
-
-/** Returns undefined if the file has disappeared, and null if it is not valid JSON. */
-async function readSidecar(path: string): Promise<QuarantineMetadata | null | undefined> {
-  try {
-    return JSON.parse(await readFile(path, 'utf8')) as QuarantineMetadata;
-  } catch (error) {
-    return error instanceof SyntaxError ? null : undefined;
   }
 }
 

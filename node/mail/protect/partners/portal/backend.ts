@@ -12,8 +12,8 @@ import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import type { BackendDeps } from './backend-deps.ts';
 import { inspectLink, openValidLink } from './links.ts';
 import { changePassword, register } from './password-changes.ts';
-import { endSession, loadValidSession } from './portal-session.ts';
 import { listReplies, setLanguage, viewSession } from './session-calls.ts';
+import { endSession, loadValidSession } from './session-validity.ts';
 import {
   confirmSecondFactor,
   requestSignInCode,

@@ -13,7 +13,7 @@ import type { PasswordResult, PortalBackend } from '#node/partners/portal/backen
 import type { Request } from '#node/platform/ipc/port.ts';
 import { type BackendDeps, createMeta } from './backend-deps.ts';
 import { openLinkToken } from './links.ts';
-import { loadValidSession } from './portal-session.ts';
+import { loadValidSession } from './session-validity.ts';
 import { orUnavailable } from './unavailable.ts';
 
 export async function register(

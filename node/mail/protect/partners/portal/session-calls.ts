@@ -8,13 +8,8 @@ import type { Request } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type BackendDeps, createMeta } from './backend-deps.ts';
 import { getBranding, getLanguage } from './links.ts';
-import {
-  getMessageKey,
-  getSessionId,
-  loadValidSession,
-  replyRecipients,
-  sealSession,
-} from './portal-session.ts';
+import { getMessageKey, getSessionId, replyRecipients, sealSession } from './portal-session.ts';
+import { loadValidSession } from './session-validity.ts';
 import { ignoreUnavailable } from './unavailable.ts';
 
 export async function viewSession(

@@ -5,14 +5,9 @@ import type { CodeSent, PortalBackend, SignedIn, SignInResult } from '#node/part
 import type { Request } from '#node/platform/ipc/port.ts';
 import { type BackendDeps, createMeta } from './backend-deps.ts';
 import { getLanguage, openLinkToken, openValidLink } from './links.ts';
-import {
-  continueSession,
-  getMessageKey,
-  newSession,
-  type PortalSession,
-  sealSession,
-} from './portal-session.ts';
+import { getMessageKey, newSession, type PortalSession, sealSession } from './portal-session.ts';
 import { checkCode, findCodeAccount, sendCode } from './second-factor.ts';
+import { continueSession } from './session-validity.ts';
 import { allowedCodeMethods, sendSignInCode, verifySignInCode } from './sign-in-codes.ts';
 import { ignoreUnavailable, orUnavailable } from './unavailable.ts';
 

@@ -9,13 +9,7 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { NoticeContent } from '#domain/partners/notices/notice-content.ts';
 import { accountsToSupersede } from '#domain/partners/webmail/address-accounts.ts';
-import {
-  invitationNotice,
-  newPasswordNotice,
-  twoFactorRemovedNotice,
-} from '#domain/partners/webmail/notices.ts';
 import {
   accountStream,
   type WebmailAccount,
@@ -23,12 +17,6 @@ import {
   webmailAccountDecider,
 } from '#domain/partners/webmail/webmail-account.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
-import type { MailContext } from '#node/mail/context/context.ts';
-import { findSenderName } from '#node/mail/notices/letterhead.ts';
-import { buildNoticeMessage } from '#node/mail/notices/send-notice.ts';
-import { buildSystemMailCopy, type SystemMailSigner } from '#node/mail/notices/system-mail.ts';
-import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
-import { invitationLink } from '#node/partners/webmail/protocol/invitation-link.ts';
 import {
   queueMailboxRecord,
   resolvePartnerLanguage,
@@ -36,22 +24,19 @@ import {
 } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { metaForAccount } from '#node/partners/webmail-accounts/new-password.ts';
 import { hasPassed } from '#node/platform/clock/clock-watch.ts';
-import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute, isLogReadOnly, nodeMeta } from '#node/storage/ledger/execute.ts';
 import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { FollowUpMessage } from '#node/storage/queue/queue-header.ts';
-import { groupByOwner, listAccountsForSender } from '#projections/webmail-owners.ts';
+import { groupByOwner } from '#projections/webmail-owners.ts';
 import type { PasswordDeliveryPorts } from './deliver-password.ts';
+import { buildOwnerNotice, type OwnerNoticePorts } from './owner-notice.ts';
 
 const POLL_MS = 1000; // A user who gets a new password by telephone signs in immediately.
 
-export interface ChangePorts extends Omit<MailContext, 'settings'>, Pick<PasswordDeliveryPorts, 'pdfKeys'> {
-  readonly settings?: { readonly timeZone?: string | undefined };
+export interface ChangePorts extends OwnerNoticePorts {
   readonly ledger: PasswordDeliveryPorts['ledger'] & Pick<LedgerPort, 'status'>;
-  readonly signSystemMail: SystemMailSigner;
   /** Whether this gateway is the one that runs the job. */
   readonly isLeader: () => Promise<boolean>;
   readonly gateways: { mayHaveUnmergedChanges(): Promise<boolean> };
@@ -82,7 +67,7 @@ export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
   const isOffline = (await ledger.offline.status()).active;
   if (!isOffline && !((await ledger.status()).writable && (await isLeader()))) return;
   const runnable = isOffline ? due.filter(({ account, action }) => worksOffline(account, action)) : due;
-  const tasks = runnable.map((task) => () => handleDue(ports, task.account, task.action));
+  const tasks = runnable.map((task) => () => runDueAction(ports, task.account, task.action));
   await runAll(tasks, isLogReadOnly);
 }
 
@@ -90,7 +75,7 @@ export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
 const worksOffline = ({ closed }: WebmailAccount, action: DueAction): boolean =>
   action === 'remind' || (action === 'publish' && closed?.by !== 'partner');
 
-async function handleDue(ports: ChangePorts, account: WebmailAccount, action: DueAction): Promise<void> {
+async function runDueAction(ports: ChangePorts, account: WebmailAccount, action: DueAction): Promise<void> {
   const { unpublishedVersion: unpublished, reminders } = account;
   if (action === 'supersede')
     await recordCommand(ports, account, { type: 'SupersedeWebmailAccount', at: ports.nowMs() });
@@ -98,7 +83,7 @@ async function handleDue(ports: ChangePorts, account: WebmailAccount, action: Du
   if (action === 'expire' && !(await ports.gateways.mayHaveUnmergedChanges()))
     await recordCommand(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
   if (action === 'publish' && unpublished !== null) {
-    await notify(ports, account, { isReminder: false });
+    await publishAndNotify(ports, account, { isReminder: false });
     await recordCommand(ports, account, {
       type: 'RecordWebmailChangeTold',
       change: unpublished,
@@ -106,7 +91,7 @@ async function handleDue(ports: ChangePorts, account: WebmailAccount, action: Du
     });
   }
   if (action === 'remind') {
-    await notify(ports, account, { isReminder: true });
+    await publishAndNotify(ports, account, { isReminder: true });
     await recordCommand(ports, account, {
       type: 'RemindWebmailPartner',
       number: reminders + 1,
@@ -151,7 +136,7 @@ async function recordCommand(
 }
 
 /** The mailbox record is delivered first, so that the link in the notice works. */
-async function notify(
+async function publishAndNotify(
   ports: ChangePorts,
   account: WebmailAccount,
   { isReminder }: { isReminder: boolean },
@@ -159,7 +144,7 @@ async function notify(
   const { models, node } = ports;
   const language = resolvePartnerLanguage(models, account, account.sender);
   const servers = models.webmail.servers().map(({ name }) => name);
-  const message = await buildFollowUpMessage(ports, account, isReminder);
+  const message = await buildOwnerNotice(ports, account, { isReminder });
   // The envelope of the record ends up in the trace.
   const address = account.opened === 0 ? ERASED_ADDRESS : account.address;
   await queueMailboxRecord(ports, { address }, toMailboxRecord(account, language), {
@@ -167,84 +152,5 @@ async function notify(
     node,
     nowMs: ports.nowMs(),
     followUp: message ?? undefined,
-  });
-}
-
-async function buildFollowUpMessage(
-  ports: ChangePorts,
-  account: WebmailAccount,
-  isReminder: boolean,
-): Promise<FollowUpMessage | null> {
-  const {
-    address,
-    status,
-    invitedUntil,
-    password,
-    unpublishedVersion: unpublished,
-    spoolId,
-    reminders,
-  } = account;
-  if (status !== 'open') return null;
-  // The first password replaces none, and the message that needs it has its own notification.
-  if (unpublished === account.firstPassword) return null;
-  // An operator's or sender's change applies to several accounts, and one email for each organisation reports it.
-  const openAccounts = listAccountsForSender(ports.models, address, account.sender).filter(
-    (other) => other.status === 'open',
-  );
-  const reportingAccount =
-    openAccounts.find((other) => other.invitedUntil === null && !other.isSuperseded) ?? openAccounts[0];
-  if (invitedUntil === null && reportingAccount?.suffix !== account.suffix) return null;
-  const { users } = ports.models;
-  const isLocalSender = users.findDomain(account.sender) !== null;
-  const sender = isLocalSender ? account.sender : `MAILER-DAEMON@${ports.hostname}`;
-  const isInvitation = invitedUntil !== null;
-  const changeKind = password > account.publishedVersion ? 'newPassword' : 'twoFactorRemoved';
-  const content = isInvitation
-    ? await buildInvitation(ports, account, isReminder)
-    : buildChangeNotice(ports, account, findSenderName(ports.models, sender, address));
-  const message = buildNoticeMessage(ports, {
-    id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${unpublished ?? password} ${address}${account.suffix}`,
-    spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
-    kind: isInvitation ? 'webmailInvitation' : changeKind,
-    language: resolvePartnerLanguage(ports.models, account, account.sender),
-    content,
-    from: sender,
-    to: address,
-    signing: 'webmail',
-    allowsBounce: isInvitation && isLocalSender, // To the sender of the waiting message.
-  });
-  const { header, chunks } = await buildSystemMailCopy(message, ports);
-  return { header, mail: Buffer.concat([...chunks]).toString('base64') };
-}
-
-async function buildInvitation(
-  { models, pdfKeys, settings = {} }: ChangePorts,
-  account: WebmailAccount,
-  isReminder: boolean,
-): Promise<NoticeContent> {
-  const { address, sender, password, invitedUntil } = account;
-  const stream = accountStream(account);
-  const secret = await pdfKeys.webmailPassword({ stream, version: password });
-  return invitationNotice(resolvePartnerLanguage(models, account, sender), {
-    sender: findSenderName(models, sender, address),
-    address,
-    isReminder,
-    untilMs: invitedUntil ?? 0,
-    timeZone: resolveTimeZone(settings),
-    link: invitationLink(getWebmailUrl(models, sender) ?? '', address, secret),
-  });
-}
-
-function buildChangeNotice({ models }: ChangePorts, account: WebmailAccount, sender: string): NoticeContent {
-  const { handedOver, password, publishedVersion: published, twoFactorRemovedVersion } = account;
-  const language = resolvePartnerLanguage(models, account, account.sender);
-  const url = getWebmailUrl(models, account.sender) ?? '';
-  if (password <= published) return twoFactorRemovedNotice(language, { sender, url });
-  const isSentSeparately = handedOver || models.pdf.policy.delivery === 'messenger';
-  return newPasswordNotice(language, {
-    sender,
-    url,
-    isTwoFactorRemoved: twoFactorRemovedVersion > published,
-    password: isSentSeparately ? 'separately' : { sharedBy: sender },
   });
 }

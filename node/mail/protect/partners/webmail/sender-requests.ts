@@ -12,6 +12,7 @@ import {
   messageStatusDecider,
   messageStatusStream,
 } from '#domain/partners/webmail/message-status.ts';
+import type { Receipt } from '#domain/partners/webmail/recall-notices.ts';
 import type { RequestedChange } from '#domain/partners/webmail/recall-request.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { RecallRequest, RecallResponse } from '#node/mail/pipeline/contracts/requests.ts';
@@ -38,7 +39,7 @@ export interface RequestPorts extends ReceiptPorts, Pick<MailContext, 'layout' |
   readonly sentMessages: SentMessages;
 }
 
-interface SenderRequest {
+export interface SenderRequest {
   /** Stable across retries. */
   readonly id: string;
   readonly sender: string;
@@ -93,8 +94,7 @@ export async function applySenderRequest(
       await stopWaitingCopy(ports, request, address, receipt, meta);
       stopped.push(address);
     }
-    const [first] = copies;
-    if (status !== 'sent' || !first) continue;
+    if (status !== 'sent' || copies.length === 0) continue;
     const latestMs = latestExpiry(ports, message.atMs, copies);
     const change: AccessChange =
       requested.action === 'expire'
@@ -104,13 +104,8 @@ export async function applySenderRequest(
     isFound ||= result !== 'none';
     if (result === 'asked') pendingCopies.set(address, copies);
     // The page shows an earlier result by itself.
-    else if (result !== 'none' && via === 'email') {
-      const { item, mailbox } = first;
-      const { untilMs } = (await loadMessageStatus(ports, item)).expire ?? {};
-      const earlierResult = { kind: result, recipient: address, part: dominantOnlinePart(copies), untilMs };
-      const copy = mailbox ? { item, mailbox } : undefined;
-      await sendReceipt(ports, { ...receipt, id: `${request.id} ${item}`, ...earlierResult, copy });
-    }
+    else if (result !== 'none' && via === 'email')
+      await sendEarlierResult(ports, request, { ...receipt, kind: result, recipient: address }, copies);
   }
   const applied = { receipt, pendingCopies, stopped };
   const logFailure = (error: Error): void =>
@@ -118,6 +113,20 @@ export async function applySenderRequest(
   if (pendingCopies.size + stopped.length > 0)
     setTimeout(() => followUp(ports, message, request, applied).catch(logFailure), UNCONFIRMED_MS).unref();
   return isFound || stopped.length > 0;
+}
+
+/** Reports the result that an earlier request has already had. `copies` is not empty. */
+async function sendEarlierResult(
+  ports: RequestPorts,
+  { id }: SenderRequest,
+  receipt: ReceiptFields & Pick<Receipt, 'kind' | 'recipient'>,
+  copies: readonly OnlineCopy[],
+): Promise<void> {
+  const { item, mailbox } = copies[0]!;
+  const { untilMs } = (await loadMessageStatus(ports, item)).expire ?? {};
+  const part = dominantOnlinePart(copies);
+  const copy = mailbox ? { item, mailbox } : undefined;
+  await sendReceipt(ports, { ...receipt, id: `${id} ${item}`, part, untilMs, copy });
 }
 
 /** Recalls a copy that has not been made yet, and confirms that to the sender. */

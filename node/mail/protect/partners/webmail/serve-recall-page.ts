@@ -21,7 +21,12 @@ import { openRecallToken } from '#node/partners/webmail-accounts/recall-offer.ts
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { OnlineCopy, SentMessage, SentRecipient } from '#node/storage/trace/sent-messages.ts';
-import { applySenderRequest, type RequestPorts, waitingItemId } from './sender-requests.ts';
+import {
+  applySenderRequest,
+  type RequestPorts,
+  type SenderRequest,
+  waitingItemId,
+} from './sender-requests.ts';
 import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
 /** Long enough for healthy servers to confirm, so that the next page shows the result. */
@@ -55,13 +60,7 @@ async function respond(
     const selected = entries.filter(({ row }) => (rowId ?? row.id) === row.id && isOpen(row));
     const recipients = selected.map(({ recipient }) => recipient);
     const request = { id: randomUUID(), sender, change, via: 'page', subject } as const;
-    try {
-      const isApplied = await applySenderRequest(ports, { ...message, recipients }, request);
-      hasFailed = !isApplied && selected.length > 0;
-    } catch (error) {
-      if (!isLogUnavailable(error)) throw error;
-      hasFailed = true;
-    }
+    hasFailed = !(await tryApply(ports, { ...message, recipients }, request));
     entries = await loadEntries(ports, message);
     while (!hasFailed && entries.some(isPending) && performance.now() < deadlineMs) {
       await sleep(POLL_MS);
@@ -76,6 +75,16 @@ async function respond(
     hasFailed,
     ...summariseEntries(ports, message, entries, page),
   };
+}
+
+/** Returns false if the request cannot be recorded, or applies to none of the selected recipients. */
+async function tryApply(ports: Ports, message: SentMessage, request: SenderRequest): Promise<boolean> {
+  try {
+    return (await applySenderRequest(ports, message, request)) || message.recipients.length === 0;
+  } catch (error) {
+    if (!isLogUnavailable(error)) throw error;
+    return false;
+  }
 }
 
 /** One page of rows, and the totals for all recipients. */

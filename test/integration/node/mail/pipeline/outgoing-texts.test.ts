@@ -17,7 +17,8 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { buildInnerEntity } from '#node/mail/pipeline/content/inner-entity.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/pipeline/rewrite/rewrite-version.ts';
-import { buildTraceFields, HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
+import { HeaderEndFinder, readHeader } from '#node/mail/receive/header-summary.ts';
+import { buildTraceFields } from '#node/mail/receive/trace-fields.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 
 const SAMPLE_COUNT = 400;

@@ -4,13 +4,13 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { MessageRegistry } from '#node/cluster/shadow/owner/message-registry.ts';
 import { extractNotices, mergeProgress } from '#node/cluster/shadow/protocol/progress.ts';
-import { filterUnfinishedOutcomes } from '#node/mail/pipeline/handover/outcome.ts';
 import {
   listUnsentNotices,
   openOutcomes,
   sealNotices,
   sealOutcome,
 } from '#node/mail/pipeline/handover/sealed-outcome.ts';
+import { filterUnfinishedOutcomes } from '#node/mail/pipeline/handover/unfinished-outcomes.ts';
 
 const BOB = 'bob@client.example';
 const ARCHIVE = 'archive@example.org';

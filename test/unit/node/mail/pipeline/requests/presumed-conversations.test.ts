@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
-import { isPresumedProtected } from '#node/mail/pipeline/requests/conversations.ts';
+import { isPresumedProtected } from '#node/mail/pipeline/requests/presumed-conversations.ts';
 
 const gatewayThatIsBehind = {
   hasOtherGateways: () => true,

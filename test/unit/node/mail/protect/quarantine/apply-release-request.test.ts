@@ -8,7 +8,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { buildQueueHeader } from '#node/mail/pipeline/enqueue/build-queue-header.ts';
 import { writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
-import { applyReleaseRequest } from '#node/mail/protect/quarantine/release-watcher.ts';
+import { applyReleaseRequest } from '#node/mail/protect/quarantine/apply-release-request.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQuarantineEntries, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
 import {

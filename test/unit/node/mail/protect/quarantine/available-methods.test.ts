@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
-import { createMethodFinder } from '#node/mail/protect/quarantine/release-watcher.ts';
+import { createMethodFinder } from '#node/mail/protect/quarantine/available-methods.ts';
 
 const findMethods = (reason: string, sms?: string) =>
   createMethodFinder({ webmail: { hasServers: () => true } } as never, async () => ({

@@ -5,10 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { pino } from 'pino';
-import {
-  type SubmissionPorts,
-  startSubmissionImport,
-} from '#node/mail/protect/partners/webmail/import-submissions.ts';
+import type { SubmissionPorts } from '#node/mail/protect/partners/webmail/import-item.ts';
+import { startSubmissionImport } from '#node/mail/protect/partners/webmail/import-submissions.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';

@@ -1,0 +1,109 @@
+/** Builds the settings that the gateways share with the webmail servers. */
+
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
+import { sendingLimitsSchema } from '#domain/partners/contact/sending-limits.ts';
+import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
+import { getSignInMethods } from '#domain/policy/actions.ts';
+import { isEnforced } from '#domain/policy/rules/rule.ts';
+import {
+  getDomainBranding,
+  getDomainTemplate,
+  getWebmailUrl,
+  toBranding,
+} from '#node/partners/page-kit/branding.ts';
+import type { SharedSettings, Site } from '#node/partners/webmail/protocol/shared-settings.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const ORGANISATION_CHARS_MAX = 300;
+
+export function buildSharedSettings(
+  models: ReadModels,
+  nameKey: Uint8Array,
+  spoolKey: Uint8Array,
+): SharedSettings {
+  const { webmail, users, pdf } = models;
+  const { policy } = webmail;
+  const domains = [...users.domains()].map(({ domain }) => domain).sort();
+  // `look` names the domain whose branding the servers use by default.
+  const brandingDomain = policy.look ?? domains[0] ?? '';
+  const brandings = LANGUAGES.map((language) => {
+    const { organisation, colour, logo, footer } = getDomainBranding(models, brandingDomain, language);
+    // Older servers reject longer names and further fields.
+    return [
+      language,
+      { organisation: organisation.slice(0, ORGANISATION_CHARS_MAX), colour, logo, footer },
+    ] as const;
+  });
+  return {
+    v: 1,
+    url: policy.url ?? '',
+    looks: Object.fromEntries(brandings) as SharedSettings['looks'],
+    sites: buildSites(models, new Set([brandingDomain, ...domains])),
+    nameKey: toBase64Url(nameKey),
+    spoolKey: toBase64Url(spoolKey),
+    charactersMin: pdf.policy.chosenCharactersMin,
+    secondFactor: policy.secondFactor,
+    hasShortPasswords: true,
+    offersCodes: usesEmailedCodes(models, domains),
+    keepDays: policy.keepDays,
+    filesMax: policy.filesMax,
+    attachmentsBytesMax: policy.attachmentsMbMax * 1024 * 1024,
+    domains,
+    contact: buildContactSettings(models, domains),
+    limits: sendingLimitsSchema.strip().parse(models.contact.settings),
+  };
+}
+
+/** The reply to a visitor's message opens with an emailed code, whatever the rules say. */
+function usesEmailedCodes(models: ReadModels, domains: readonly string[]): boolean {
+  const { users, policy } = models;
+  const organisations = new Set(domains.flatMap((domain) => users.findOrganisation(`x@${domain}`) ?? []));
+  const actions = [...organisations]
+    .flatMap((organisation) => policy.getEffective(organisation)?.book.rules ?? [])
+    .filter(isEnforced)
+    .flatMap(({ passes }) => passes.flatMap((pass) => pass.actions));
+  return (
+    actions.some((action) => getSignInMethods(action)?.includes('email')) ||
+    buildContactSettings(models, domains) !== undefined
+  );
+}
+
+function buildContactSettings(models: ReadModels, domains: readonly string[]): SharedSettings['contact'] {
+  const pages = domains.flatMap((domain) => {
+    const labels = models.contact.listMailboxes(domain).map(({ label }) => label);
+    const host = labels.length > 0 && URL.parse(getWebmailUrl(models, domain) ?? '')?.hostname;
+    return host ? [{ domain, host, labels }] : [];
+  });
+  const { uploadLinks } = models.contact.settings;
+  return pages.length > 0 || uploadLinks ? { pages, uploadLinks } : undefined;
+}
+
+/** Groups the domains by template, so that a logo is sent only once. */
+function buildSites(models: ReadModels, domains: Iterable<string>): Site[] {
+  return [...Map.groupBy(domains, (domain) => getDomainTemplate(models, domain))].map(
+    ([template, names]) => ({
+      ...toSite(template),
+      domains: names,
+    }),
+  );
+}
+
+/** Without a company name, the server uses the name of the domain. */
+function toSite(template: TemplateRecord): Omit<Site, 'domains'> {
+  const { company: organisation, webmailUrl: url, contact } = template;
+  const getBranding = (language: Language) => toBranding(template, '{company}', language);
+  const { colour, logo } = getBranding('en');
+  const footers = Object.fromEntries(LANGUAGES.map((language) => [language, getBranding(language).footer]));
+  return { organisation, colour, logo, url: url ?? undefined, contact, footers: footers as Site['footers'] };
+}
+
+/** Whether a setting is in use that older servers ignore. */
+export function needsUpgrade(models: ReadModels): boolean {
+  const { uploadLinks, mailboxes } = models.contact.settings;
+  const { senderControl, shortPasswords } = models.webmail.policy;
+  const usesContactPage = uploadLinks || mailboxes.length > 0;
+  const hasCustomUrl = [...models.pdf.templates()].some(([, { webmailUrl }]) => Boolean(webmailUrl));
+  const hasSharedCertificate = models.sharedCertificates.hosts().some(({ server }) => server === 'webmail');
+  return [usesContactPage, hasCustomUrl, hasSharedCertificate, senderControl, shortPasswords].includes(true);
+}
