@@ -61,43 +61,51 @@ async function recordExport(
 }
 
 async function exportKeyFiles(
-  { keys, models }: ServiceDeps,
+  deps: ServiceDeps,
   selectedKeys: readonly RecoveryCandidate[],
   password: string,
   address: string,
 ): Promise<NamedFile[]> {
-  const files: NamedFile[] = [];
   const name = exportBaseName([address], '');
   const smime = selectedKeys.filter(({ certificates }) => certificates.length > 0);
-  if (smime.length > 0) {
-    const issuers = smime.flatMap(({ certificates }) =>
-      certificates.flatMap(({ facts }) =>
-        getKnownIssuerChain(models, readCertificate(fromBase64Url(facts.der))),
-      ),
-    );
-    const bytes = await keys.exportPkcs12({
-      keys: smime.map(({ key, certificates }) => ({
-        keyId: key.facts.keyId,
-        certificates: certificates.map(({ facts }) => Buffer.from(facts.der, 'base64url')),
-        friendlyName: toFriendlyName(certificates[0]!),
-      })),
-      caCertificates: [...new Map(issuers.map((issuer) => [issuer.sha256, issuer.der])).values()],
-      password,
-    });
-    files.push({ name: `${name}.p12`, bytes });
-  }
-  const keyrings: Uint8Array[] = [];
-  for (const { key, certificates } of selectedKeys) {
-    if (certificates.length > 0) continue;
-    const { keyId } = key.facts;
-    const publicKey = Buffer.from(key.facts.publicKey, 'base64url');
-    keyrings.push(await keys.exportOpenPgp({ keyId, publicKey, passphrase: password }));
-  }
-  if (keyrings.length > 0) {
-    const bytes = writeArmour('PRIVATE KEY BLOCK', Buffer.concat(keyrings));
-    files.push({ name: `${name}.secret.asc`, bytes });
-  }
+  const openPgp = selectedKeys.filter(({ certificates }) => certificates.length === 0);
+  const files: NamedFile[] = [];
+  if (smime.length > 0) files.push({ name: `${name}.p12`, bytes: await exportPkcs12(deps, smime, password) });
+  if (openPgp.length > 0)
+    files.push({ name: `${name}.secret.asc`, bytes: await exportKeyring(deps, openPgp, password) });
   return files;
+}
+
+function exportPkcs12(
+  { keys, models }: ServiceDeps,
+  smimeKeys: readonly RecoveryCandidate[],
+  password: string,
+): Promise<Uint8Array> {
+  const issuers = smimeKeys
+    .flatMap(({ certificates }) => certificates)
+    .flatMap(({ facts }) => getKnownIssuerChain(models, readCertificate(fromBase64Url(facts.der))));
+  return keys.exportPkcs12({
+    keys: smimeKeys.map(({ key, certificates }) => ({
+      keyId: key.facts.keyId,
+      certificates: certificates.map(({ facts }) => Buffer.from(facts.der, 'base64url')),
+      friendlyName: toFriendlyName(certificates[0]!),
+    })),
+    caCertificates: [...new Map(issuers.map((issuer) => [issuer.sha256, issuer.der])).values()],
+    password,
+  });
+}
+
+async function exportKeyring(
+  { keys }: ServiceDeps,
+  openPgpKeys: readonly RecoveryCandidate[],
+  passphrase: string,
+): Promise<Uint8Array> {
+  const secretKeys: Uint8Array[] = [];
+  for (const { key } of openPgpKeys) {
+    const publicKey = Buffer.from(key.facts.publicKey, 'base64url');
+    secretKeys.push(await keys.exportOpenPgp({ keyId: key.facts.keyId, publicKey, passphrase }));
+  }
+  return writeArmour('PRIVATE KEY BLOCK', Buffer.concat(secretKeys));
 }
 
 /** NSS requires one friendly name per subject, shared by all of its certificates and by no others. */

@@ -51,10 +51,6 @@ export function isHsmKey({ ownKeys }: ServiceDeps['models'], keyId: string): boo
   return ownKeys.get(keyId)?.facts.resident !== undefined;
 }
 
-function refuseHsmKey(models: ServiceDeps['models'], keyId: string): void {
-  if (isHsmKey(models, keyId)) throw new AdminRefusal('not-exportable', 'certificates.keyInHsm');
-}
-
 interface ExportableKey {
   readonly keyId: string;
   /** The certificate's ID in the event log; empty for an OpenPGP key. */
@@ -63,46 +59,51 @@ interface ExportableKey {
   exportFile(password: string): Promise<ExportedFile>;
 }
 
-function findExportableKey({ models, keys }: ServiceDeps, id: string): ExportableKey {
+function findExportableKey(deps: ServiceDeps, id: string): ExportableKey {
   const fingerprint = fingerprintFromId(id);
+  const key = findSmimeKey(deps, fingerprint) ?? findOpenPgpKey(deps, fingerprint);
+  if (!key) throw new AdminRefusal('not-exportable', 'certificates.keyNotExportable');
+  if (isHsmKey(deps.models, key.keyId)) throw new AdminRefusal('not-exportable', 'certificates.keyInHsm');
+  return key;
+}
+
+function findSmimeKey({ models, keys }: ServiceDeps, fingerprint: string): ExportableKey | null {
   const certificate = models.certificates.get(fingerprint);
-  if (certificate?.facts.keyId && !certificate.facts.usages.includes('ca')) {
-    const { keyId, addresses } = certificate.facts;
-    refuseHsmKey(models, keyId);
-    return {
-      keyId,
-      certificate: fingerprint,
-      owner: addresses.join(', '),
-      async exportFile(password) {
-        const leaf = readCertificate(fromBase64Url(certificate.facts.der));
-        const caCertificates = getKnownIssuerChain(models, leaf).map(({ der }) => der);
-        const friendlyName = addresses[0] ?? certificate.facts.subject;
-        const bytes = await keys.exportPkcs12({
-          keys: [{ keyId, certificates: [leaf.der], friendlyName }],
-          caCertificates,
-          password,
-        });
-        const fileName = `${exportBaseName(addresses, fingerprint)}.p12`;
-        return { fileName, mediaType: 'application/x-pkcs12', bytes };
-      },
-    };
-  }
+  if (!certificate?.facts.keyId || certificate.facts.usages.includes('ca')) return null;
+  const { keyId, addresses } = certificate.facts;
+  return {
+    keyId,
+    certificate: fingerprint,
+    owner: addresses.join(', '),
+    async exportFile(password) {
+      const leaf = readCertificate(fromBase64Url(certificate.facts.der));
+      const caCertificates = getKnownIssuerChain(models, leaf).map(({ der }) => der);
+      const friendlyName = addresses[0] ?? certificate.facts.subject;
+      const bytes = await keys.exportPkcs12({
+        keys: [{ keyId, certificates: [leaf.der], friendlyName }],
+        caCertificates,
+        password,
+      });
+      const fileName = `${exportBaseName(addresses, fingerprint)}.p12`;
+      return { fileName, mediaType: 'application/x-pkcs12', bytes };
+    },
+  };
+}
+
+function findOpenPgpKey({ models, keys }: ServiceDeps, fingerprint: string): ExportableKey | null {
   const ownKey = models.ownKeys.findByFingerprint(fingerprint);
-  if (ownKey?.facts.owner.kind === 'person') {
-    const { keyId, owner } = ownKey.facts;
-    refuseHsmKey(models, keyId);
-    const publicKey = Buffer.from(ownKey.facts.publicKey, 'base64url');
-    return {
-      keyId,
-      certificate: '',
-      owner: owner.address,
-      async exportFile(passphrase) {
-        const secretKey = await keys.exportOpenPgp({ keyId, publicKey, passphrase });
-        const bytes = writeArmour('PRIVATE KEY BLOCK', secretKey);
-        const fileName = `${exportBaseName([owner.address], fingerprint)}.secret.asc`;
-        return { fileName, mediaType: 'application/pgp-keys', bytes };
-      },
-    };
-  }
-  throw new AdminRefusal('not-exportable', 'certificates.keyNotExportable');
+  if (ownKey?.facts.owner.kind !== 'person') return null;
+  const { keyId, owner } = ownKey.facts;
+  const publicKey = Buffer.from(ownKey.facts.publicKey, 'base64url');
+  return {
+    keyId,
+    certificate: '',
+    owner: owner.address,
+    async exportFile(passphrase) {
+      const secretKey = await keys.exportOpenPgp({ keyId, publicKey, passphrase });
+      const bytes = writeArmour('PRIVATE KEY BLOCK', secretKey);
+      const fileName = `${exportBaseName([owner.address], fingerprint)}.secret.asc`;
+      return { fileName, mediaType: 'application/pgp-keys', bytes };
+    },
+  };
 }

@@ -51,7 +51,10 @@ export function summarizeRisks(judged: JudgedKeys): KeyRiskSummary {
   const atRisk = judged.keys.filter(
     ({ availability }) => availability === 'single' || availability === 'lost',
   );
-  const groups = Map.groupBy(atRisk, (item) => `${item.availability} ${classify(judged, item)}`);
+  const groups = Map.groupBy(
+    atRisk,
+    (judgedKey) => `${judgedKey.availability} ${classify(judged, judgedKey)}`,
+  );
   return {
     risks: [...groups.values()].map((keys) => toRisk(judged, keys)),
     pending: judged.keys.filter(({ availability }) => availability === 'pending').length,
