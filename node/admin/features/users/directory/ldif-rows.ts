@@ -16,56 +16,78 @@ export function createLdifReader(
   titles: string[],
   warn: Warn,
 ): (block: string, isLast: boolean) => TableRow[] {
-  const columnIndexes = new Map(titles.map((title, index) => [title.toLowerCase(), index]));
-  const rows: TableRow[] = [];
-  let entry: { line: number; cells: string[] } | null = null;
-  let logicalLine = { line: 0, text: '' };
-  let lineNumber = 0;
+  const reader = new LdifReader(titles, warn);
+  return (block, isLast) => reader.readBlock(block, isLast);
+}
 
-  function endEntry(): void {
-    // Copied, because a substring would keep its whole block in memory.
-    const copy = (cell = ''): string => cell && Buffer.from(cell).toString();
-    if (entry) rows.push({ line: entry.line, cells: Array.from(entry.cells, copy) });
-    entry = null;
+class LdifReader {
+  readonly #titles: string[];
+  readonly #warn: Warn;
+  readonly #columnIndexes: Map<string, number>;
+  readonly #rows: TableRow[] = [];
+  #entry: { line: number; cells: string[] } | null = null;
+  /** The last line, unfolded so far. The next block may continue it. */
+  #logicalLine = { line: 0, text: '' };
+  #lineNumber = 0;
+
+  constructor(titles: string[], warn: Warn) {
+    this.#titles = titles;
+    this.#warn = warn;
+    this.#columnIndexes = new Map(titles.map((title, index) => [title.toLowerCase(), index]));
   }
 
-  function readLine({ line, text }: typeof logicalLine): void {
-    const [, name, separator, value = ''] = /^([\w.;=*-]+)(:[:<]?) *(.*)$/s.exec(text) ?? [];
-    if (name === undefined) {
-      if (text.trim() === '') endEntry();
-      else if (!text.startsWith('#')) warn('notLdif', { line });
-      return;
-    }
-    const key = name.toLowerCase();
-    checkExportLine(line, key, value, entry === null);
-    if (separator === ':<' || (entry === null && SEARCH_METADATA_KEYS.includes(key))) return;
-    if (key === 'dn') endEntry();
-    entry ??= { line, cells: [] };
-    const column = columnIndexes.get(key) ?? titles.push(name) - 1;
-    columnIndexes.set(key, column);
-    const existing = entry.cells[column];
-    const decodedValue = separator === '::' ? decodeBase64(value) : value;
-    entry.cells[column] = existing ? `${existing}\n${decodedValue}` : decodedValue;
-  }
-
-  return (block, isLast) => {
+  readBlock(block: string, isLast: boolean): TableRow[] {
     const texts = block.split(/\r\n?|\n/);
     if (texts.at(-1) === '') texts.pop();
     for (const text of texts) {
-      lineNumber += 1;
-      if (text.startsWith(' ')) logicalLine.text += text.slice(1);
+      this.#lineNumber += 1;
+      if (text.startsWith(' ')) this.#logicalLine.text += text.slice(1);
       else {
-        readLine(logicalLine);
-        logicalLine = { line: lineNumber, text };
+        this.#readLogicalLine();
+        this.#logicalLine = { line: this.#lineNumber, text };
       }
     }
     if (isLast) {
-      readLine(logicalLine);
-      endEntry();
+      this.#readLogicalLine();
+      this.#endEntry();
     }
-    return rows.splice(0);
-  };
+    return this.#rows.splice(0);
+  }
+
+  #readLogicalLine(): void {
+    const { line, text } = this.#logicalLine;
+    const [, name, separator, value = ''] = /^([\w.;=*-]+)(:[:<]?) *(.*)$/s.exec(text) ?? [];
+    if (name === undefined) {
+      if (text.trim() === '') this.#endEntry();
+      else if (!text.startsWith('#')) this.#warn('notLdif', { line });
+      return;
+    }
+    const key = name.toLowerCase();
+    const isBetweenEntries = this.#entry === null;
+    checkExportLine(line, key, value, isBetweenEntries);
+    if (separator === ':<' || (isBetweenEntries && SEARCH_METADATA_KEYS.includes(key))) return;
+    if (key === 'dn') this.#endEntry();
+    this.#addValue(line, name, separator === '::' ? decodeBase64(value) : value);
+  }
+
+  #addValue(line: number, name: string, value: string): void {
+    this.#entry ??= { line, cells: [] };
+    const key = name.toLowerCase();
+    const column = this.#columnIndexes.get(key) ?? this.#titles.push(name) - 1;
+    this.#columnIndexes.set(key, column);
+    const existing = this.#entry.cells[column];
+    this.#entry.cells[column] = existing ? `${existing}\n${value}` : value;
+  }
+
+  #endEntry(): void {
+    if (this.#entry)
+      this.#rows.push({ line: this.#entry.line, cells: Array.from(this.#entry.cells, copyCell) });
+    this.#entry = null;
+  }
 }
+
+/** A substring would keep its whole block in memory. */
+const copyCell = (cell = ''): string => cell && Buffer.from(cell).toString();
 
 /** The lines that `ldapsearch` writes about the search itself. */
 const SEARCH_METADATA_KEYS = [
