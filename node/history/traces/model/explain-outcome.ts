@@ -73,44 +73,54 @@ export const isSecondPass = ({ reasons }: Pick<RecipientDecision, 'reasons'>): b
 const ADDED_ENCRYPTION_STEPS = ['step.repeatsHiddenSubject', 'step.portalReply', 'step.visitorReply'];
 
 export function explainOutcome(decision: RecipientDecision): OutcomeExplanation {
-  const { rule: name, end, why, copies } = decision;
+  const { rule: name, end, why } = decision;
   const rule = name ?? '';
   if (end === 'hold') return { kind: 'held', why, rule: mayBeDueToRule(why) ? rule : '' };
   if (end === 'back-to-sender') return { kind: 'returned', why: failureCause({ rule: name, why }), rule };
   if (isDecryptRequest(decision)) return { kind: 'decrypt-request', rule };
   if (end === 'deleted') return { kind: 'deleted', rule };
+  return explainProtection(decision, rule) ?? explainNoProtection(decision, rule);
+}
+
+/** With several copies, reports the least protected one, so that an encrypted copy never hides an unencrypted one. */
+function explainProtection(decision: RecipientDecision, rule: string): OutcomeExplanation | null {
+  const { copies } = decision;
   // An extra copy that stays inside, such as one for the archive, exposes nothing.
   const exposed = copies.filter(({ zone }) => zone !== 'inside');
   const protections = (exposed.length > 0 ? exposed : copies).map(({ protection }) =>
     classifyProtection(protection),
   );
-  const steps = decisionSteps(decision);
-  const hasStepPrefix = (prefix: string): boolean => hasStep(decision, prefix);
-  // With several copies, report the least protected one, so that an encrypted copy never hides an unencrypted one.
-  const method = protections.find(
-    (protection) => protection === 'smime' || protection === 'openpgp' || protection === 'pdf',
-  );
   const hasUnencrypted = protections.some(
     (protection) => protection === 'signed' || protection === 'clear' || protection === 'untouched',
   );
-  const tlsCopy = copies.find(({ protection }) => classifyProtection(protection) === 'tls');
+  if (hasUnencrypted) return null;
   // The rule itself would have sent the message unencrypted.
-  const requiredBy = ADDED_ENCRYPTION_STEPS.some(hasStepPrefix) ? '' : rule;
-  if (tlsCopy && !hasUnencrypted)
-    return { kind: tlsCopy.status === 'delivered' ? 'tls' : 'tls-bound', rule: requiredBy };
-  if (method && !hasUnencrypted) return { kind: 'encrypted', method, rule: requiredBy };
-  if (protections.includes('webmail') && !hasUnencrypted) return { kind: 'mailbox', rule: requiredBy };
+  const requiredBy = ADDED_ENCRYPTION_STEPS.some((step) => hasStep(decision, step)) ? '' : rule;
+  const tlsCopy = copies.find(({ protection }) => classifyProtection(protection) === 'tls');
+  if (tlsCopy) return { kind: tlsCopy.status === 'delivered' ? 'tls' : 'tls-bound', rule: requiredBy };
+  const method = protections.find(
+    (protection) => protection === 'smime' || protection === 'openpgp' || protection === 'pdf',
+  );
+  if (method) return { kind: 'encrypted', method, rule: requiredBy };
+  return protections.includes('webmail') ? { kind: 'mailbox', rule: requiredBy } : null;
+}
+
+function explainNoProtection(decision: RecipientDecision, rule: string): OutcomeExplanation {
+  const hasStepPrefix = (prefix: string): boolean => hasStep(decision, prefix);
   if (hasStepPrefix('step.stripped.'))
     return { kind: 'stripped', removed: hasStepPrefix('step.stripped.quotes') ? 'quotes' : 'all', rule };
   if (hasStepPrefix('step.alreadyEncrypted')) return { kind: 'encrypted-before', rule };
-  if (hasStepPrefix('step.noEncryption.')) {
-    const missing = steps
-      .filter(({ code }) => code === 'step.methodUnavailable')
-      .map(({ params }) => (params!.method as Message).code.replace('method.', ''));
-    return { kind: 'not-possible', missing: [...new Set(missing)], rule };
-  }
+  if (hasStepPrefix('step.noEncryption.'))
+    return { kind: 'not-possible', missing: listUnavailableMethods(decision), rule };
   if (hasStepPrefix('step.meeting.')) return { kind: 'meeting', rule };
   if (hasStepPrefix('step.direction.incoming') || hasStepPrefix('step.direction.internal'))
     return { kind: 'inside', rule };
   return { kind: 'not-asked', rule };
+}
+
+function listUnavailableMethods(decision: RecipientDecision): string[] {
+  const methods = decisionSteps(decision)
+    .filter(({ code }) => code === 'step.methodUnavailable')
+    .map(({ params }) => (params!.method as Message).code.replace('method.', ''));
+  return [...new Set(methods)];
 }
