@@ -35,7 +35,7 @@ export class ErasuresProjection extends TableProjection<readonly ErasureRecord[]
     const latest = inProgress ?? previous;
     const erased = latest?.pseudonym ? { ...latest.pseudonym, untilMs: latest.at } : null;
     const { position, atMs, actor, reason } = event;
-    const completed = before.filter((item) => item.inProgress === null);
+    const completed = before.filter((erasure) => erasure.inProgress === null);
     this.rows.set(address, [...completed, { address, position, atMs, actor, reason, inProgress, erased }]);
     this.#index = null;
   }

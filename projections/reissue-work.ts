@@ -24,7 +24,7 @@ export function* usersToReissue(
     const current = [user.smime, otherKeys?.(user.address)]
       .flatMap((keys) => (keys ? [keys.signature, keys.encryption] : []))
       .flatMap(({ certificate }) => certificates.get(certificate) ?? []);
-    if (scope.kind === 'authority' && !current.some((item) => item.authorityId === scope.authorityId))
+    if (scope.kind === 'authority' && !current.some(({ authorityId }) => authorityId === scope.authorityId))
       continue;
     // External CAs backdate their certificates, so these count from their arrival.
     const ordered = externalIssuing.listByHolder(user.address);
@@ -61,13 +61,8 @@ export function* orderedCertificatesToRevoke(
   at: Instant,
 ): Generator<KnownCertificate> {
   if (scope.kind === 'authority') return;
-  for (const {
-    sha256,
-    address,
-    autoRevoke,
-    notAfter,
-    at: arrivedAt,
-  } of externalIssuing.listOrderedCertificates()) {
+  for (const ordered of externalIssuing.listOrderedCertificates()) {
+    const { sha256, address, autoRevoke, notAfter, at: arrivedAt } = ordered;
     if (!autoRevoke || arrivedAt >= issuedBefore || notAfter < at) continue;
     if (scope.kind === 'domain' && !isInDomain(scope.domain, address)) continue;
     const certificate = certificates.get(sha256);

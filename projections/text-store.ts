@@ -5,6 +5,7 @@
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import type { CertificateDetails, CertificateUsage } from '#domain/pki/certificates/certificate.ts';
 import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
+
 export interface TextStore {
   /** Stores unpadded base64url text and returns its handle. */
   put(text: string): number;
