@@ -3,6 +3,7 @@
 import {
   createTRPCClient,
   httpBatchLink,
+  type Operation,
   retryLink,
   splitLink,
   TRPCClientError,
@@ -100,6 +101,17 @@ function reportUnconfirmed(response: Response): Response {
   return response;
 }
 
+function requestHeaders(calls: readonly Operation[]): Record<string, string> {
+  const headers: Record<string, string> = { 'x-sealgate-request': 'page', ...browserKeyHeader() };
+  // Session calls always apply to the present, whichever moment is being viewed.
+  const areSessionCalls = calls.every(({ path }) => path.startsWith('session.'));
+  if (VIEWED_AT !== null && !areSessionCalls) headers['x-sealgate-at'] = VIEWED_AT;
+  const mayEndDowngrade = calls.some(({ context }) => context['ends-downgrade']);
+  if (prompts.has('ends-downgrade') && !mayEndDowngrade) headers['x-sealgate-keep-format'] = '1';
+  if (Date.now() - lastInputMs > IDLE_AFTER_MS) headers['x-sealgate-idle'] = '1';
+  return headers;
+}
+
 const batchLink = (): TRPCLink<AdminRouter> =>
   httpBatchLink({
     url: '/trpc',
@@ -107,22 +119,11 @@ const batchLink = (): TRPCLink<AdminRouter> =>
     maxItems: BATCH_CALLS_MAX,
     maxURLLength: URL_CHARS_MAX,
     fetch: (url, options) => fetch(url, options as RequestInit).then(reportUnconfirmed),
-    headers: ({ opList }) => ({
-      'x-sealgate-request': 'page',
-      ...browserKeyHeader(),
-      // Session calls always apply to the present, whichever moment is being viewed.
-      ...(VIEWED_AT === null || opList.every(({ path }) => path.startsWith('session.'))
-        ? {}
-        : { 'x-sealgate-at': VIEWED_AT }),
-      ...(prompts.has('ends-downgrade') && !opList.some(({ context }) => context['ends-downgrade'])
-        ? { 'x-sealgate-keep-format': '1' }
-        : {}),
-      ...(Date.now() - lastInputMs > IDLE_AFTER_MS ? { 'x-sealgate-idle': '1' } : {}),
-    }),
+    headers: ({ opList }) => requestHeaders(opList),
   });
 
 /** These may wait for an unreachable gateway, which must not delay the page's own calls. */
-const CLUSTER_QUERIES = ['status.counters', 'status.otherGateways', 'status.ocr', 'policy.checkOcr'];
+const SLOW_PROCEDURES = ['status.counters', 'status.otherGateways', 'status.ocr', 'policy.checkOcr'];
 
 export const api = createTRPCClient<AdminRouter>({
   links: [
@@ -131,7 +132,7 @@ export const api = createTRPCClient<AdminRouter>({
     confirmationLink('needs-confirmation'),
     rateLimitLink,
     splitLink({
-      condition: ({ path }) => CLUSTER_QUERIES.includes(path),
+      condition: ({ path }) => SLOW_PROCEDURES.includes(path),
       true: batchLink(),
       false: batchLink(),
     }),

@@ -32,6 +32,8 @@ export function OrganisationSelect({ emptyLabel, alwaysVisible, ...field }: Orga
   );
 }
 
-/** The default organisation has the reserved name `first`. */
+/** The API's name for the organisation that a domain belongs to unless it is assigned to another. */
+export const FIRST_ORGANISATION = 'first';
+
 export const organisationName = (name: string, t: TFunction): string =>
-  name === 'first' ? t('organisation.first') : name;
+  name === FIRST_ORGANISATION ? t('organisation.first') : name;

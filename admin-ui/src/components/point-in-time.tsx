@@ -5,13 +5,13 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { TextField } from './fields.tsx';
 import { BodyText } from './text.tsx';
-import { fromWallTime, toWallTime } from './time-zone.ts';
+import { fromWallTime, toWallMinute } from './time-zone.ts';
 
 /** Formats a moment for a `datetime-local` input, to the minute. Empty if the moment is a log position or invalid. */
 function toLocalTimeInput(moment: string): string {
   const time = new Date(moment);
   if (/^\d*(@|$)/.test(moment) || Number.isNaN(time.getTime())) return '';
-  return toWallTime(time.getTime()).slice(0, 16);
+  return toWallMinute(time.getTime());
 }
 
 interface PointInTimeFieldsProps {

@@ -9,12 +9,11 @@ import type { QueryScope } from '#ui/api/query-client.ts';
 import type { MailLanguage } from '#ui/api/types.ts';
 import type { FieldProps } from './fields.tsx';
 import { Surface } from './layout.tsx';
+import { FIRST_ORGANISATION } from './organisation-select.tsx';
 import { QueryResult } from './query-result.tsx';
 import { SelectField } from './select-field.tsx';
 
 const ALL_DOMAINS = '*';
-/** The API's name for the organisation that a domain belongs to unless it is assigned to another. */
-const FIRST_ORGANISATION = 'first';
 
 export const MAIL_LANGUAGES = INPUTS.people.setDomainLanguage.language;
 

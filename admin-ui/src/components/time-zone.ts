@@ -1,5 +1,5 @@
 /** The gateway's time zone, in which the UI shows and reads every time. */
-import { DAY_MS } from './time-units.ts';
+import { DAY_MS, SECOND_MS } from './time-units.ts';
 
 let zone = 'UTC';
 
@@ -12,7 +12,7 @@ export function setTimeZone(name: string): void {
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-/** The wall-clock time, as in `2026-03-14T09:30:00`. Cut it to 16 characters for a `datetime-local` input, or to 10 for a date. */
+/** The wall-clock time, as in `2026-03-14T09:30:00`. */
 export function toWallTime(atMs: number): string {
   // The Swedish locale formats times like ISO 8601.
   const format =
@@ -22,6 +22,12 @@ export function toWallTime(atMs: number): string {
   return format.format(atMs).replace(' ', 'T');
 }
 
+/** The value for a `date` input. */
+export const toWallDate = (atMs: number): string => toWallTime(atMs).slice(0, 'YYYY-MM-DD'.length);
+
+/** The value for a `datetime-local` input. */
+export const toWallMinute = (atMs: number): string => toWallTime(atMs).slice(0, 'YYYY-MM-DDTHH:mm'.length);
+
 /**
  * Reads the value of a `datetime-local` or `date` input; a date means its start. NaN if it is neither. When the clocks
  * change, a skipped time moves forward and a repeated one means its first occurrence.
@@ -30,7 +36,7 @@ export function fromWallTime(text: string): number {
   const wallMs = /^\d{4}-/.test(text) ? Date.parse(text.includes('T') ? `${text}Z` : text) : Number.NaN;
   if (Number.isNaN(wallMs)) return wallMs;
   const offsetAt = (atMs: number): number =>
-    Date.parse(`${toWallTime(atMs)}Z`) - Math.floor(atMs / 1000) * 1000;
+    Date.parse(`${toWallTime(atMs)}Z`) - Math.floor(atMs / SECOND_MS) * SECOND_MS;
   const before = wallMs - offsetAt(wallMs - DAY_MS);
   const after = wallMs - offsetAt(wallMs + DAY_MS);
   const isValid = (atMs: number): boolean => atMs + offsetAt(atMs) === wallMs;

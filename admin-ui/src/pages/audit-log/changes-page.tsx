@@ -1,4 +1,5 @@
 /** The differences between two moments, with who made each change and why. */
+
 import { Button, Group, SimpleGrid } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -12,7 +13,7 @@ import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { PointInTimeFields, ReplayProgress } from '#ui/components/point-in-time.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { DAY_MS } from '#ui/components/time-units.ts';
-import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
+import { fromWallTime, toWallDate } from '#ui/components/time-zone.ts';
 import { useForm } from '#ui/components/use-form.ts';
 import { DifferenceTable } from './difference-table.tsx';
 
@@ -51,8 +52,8 @@ export function ChangesPage() {
 
 /** Midnight in the gateway's time zone. */
 function midnightDaysAgo(daysAgo: number): string {
-  const day = new Date(Date.parse(toWallTime(Date.now()).slice(0, 10)) - daysAgo * DAY_MS);
-  return new Date(fromWallTime(day.toISOString().slice(0, 10))).toISOString();
+  const day = new Date(Date.parse(toWallDate(Date.now())) - daysAgo * DAY_MS);
+  return new Date(fromWallTime(day.toISOString().slice(0, 'YYYY-MM-DD'.length))).toISOString();
 }
 
 function RangeForm({ onRefresh, ...current }: { from: string; to: string; onRefresh(): void }) {
@@ -60,9 +61,11 @@ function RangeForm({ onRefresh, ...current }: { from: string; to: string; onRefr
   const navigate = route.useNavigate();
   const form = useForm(current);
   const { from, to } = form.values;
+  const isCurrent = (range: typeof current): boolean =>
+    range.from === current.from && range.to === current.to;
   const compare = (range: typeof current): void => {
-    if (range.from === current.from && range.to === current.to)
-      onRefresh(); // The result can differ, because an open-ended range lasts until now.
+    // The result can differ for the same range, because an open-ended one lasts until now.
+    if (isCurrent(range)) onRefresh();
     else void navigate({ search: { from: range.from, to: range.to || undefined } });
   };
   return (
@@ -70,7 +73,7 @@ function RangeForm({ onRefresh, ...current }: { from: string; to: string; onRefr
       <Group gap="xs" mb="sm" role="group" aria-label={t('past.difference.period')}>
         {Object.entries(PRESETS).map(([name, [start, end]]) => {
           const range = { from: midnightDaysAgo(start), to: end === undefined ? '' : midnightDaysAgo(end) };
-          const isSelected = range.from === current.from && range.to === current.to;
+          const isSelected = isCurrent(range);
           return (
             <RowButton
               key={name}

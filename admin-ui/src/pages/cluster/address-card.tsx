@@ -11,7 +11,8 @@ import { Card } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { LoadFailure } from '#ui/components/query-result.tsx';
 import { BodyText, LongText, RowTitle } from '#ui/components/text.tsx';
-import { RestartNotice, useSettings } from '#ui/pages/system/settings/settings-change.tsx';
+import { RestartNotice } from '#ui/pages/system/settings/settings-notices.tsx';
+import { useSettings } from '#ui/pages/system/settings/use-settings.ts';
 import {
   AddressDialog,
   GatewayAddressDialog,

@@ -1,4 +1,5 @@
 /** Dialogs that change the service address, and the keepalived configuration for a gateway that does not run it. */
+
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -15,8 +16,10 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { splitList, useForm } from '#ui/components/use-form.ts';
-import { useTrackSettingsChange } from '#ui/pages/system/settings/settings-change.tsx';
+import { useTrackSettingsChange } from '#ui/pages/system/settings/use-settings.ts';
 import { StepList } from './operation-progress.tsx';
+
+const PRIORITY_MAX = 200;
 
 type Request = Parameters<typeof api.serviceAddress.check.mutate>[0];
 type State = NonNullable<ServiceAddressStatus['gateways'][number]['state']>;
@@ -119,7 +122,7 @@ export function GatewayAddressDialog({
         label={t('serviceAddress.field.priority')}
         description={t('serviceAddress.help.priority')}
         min={1}
-        max={200}
+        max={PRIORITY_MAX}
         {...form.field('priority')}
       />
     </CheckAndSaveDialog>

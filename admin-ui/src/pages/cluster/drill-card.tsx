@@ -17,6 +17,7 @@ import { Card } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { LoadFailure, QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, Hint, RowTitle } from '#ui/components/text.tsx';
+import { SECOND_MS } from '#ui/components/time-units.ts';
 import { StepList } from './operation-progress.tsx';
 
 const REFRESH_MS = 15_000;
@@ -51,15 +52,12 @@ export function DrillCard() {
   );
 }
 
-function DrillResults({
-  report: { state, startedAtMs, gateways, rounds, problems, untested },
-}: {
-  report: DrillReport;
-}) {
+function DrillResults({ report }: { report: DrillReport }) {
   const { t } = useTranslation();
+  const { state, startedAtMs, gateways, rounds, problems, untested } = report;
   const next = gateways[rounds.length];
   const formatSeconds = (ms: number): string =>
-    (ms / 1000).toLocaleString(locale(), { maximumFractionDigits: 1 });
+    (ms / SECOND_MS).toLocaleString(locale(), { maximumFractionDigits: 1 });
   return (
     <>
       {state === 'running' ? (

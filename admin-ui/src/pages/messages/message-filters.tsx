@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { RowButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { type FieldProps, TextField } from '#ui/components/fields.tsx';
 import { TableFilter, TableSearch } from '#ui/components/table-controls.tsx';
-import { toWallTime } from '#ui/components/time-zone.ts';
+import { toWallMinute } from '#ui/components/time-zone.ts';
 import { type FilterName, parseTime, useTrackingUrl } from './tracking-url.ts';
 
 const DEBOUNCE_MS = 250;
@@ -39,7 +39,7 @@ function useDebouncedFilter(name: FilterName): FieldProps<string> {
 function toTimeInput(text: string): string {
   if (/^\d+-\d\d-\d\dT\d\d:\d\d$/.test(text)) return text;
   const atMs = parseTime(text);
-  return atMs === undefined ? '' : toWallTime(atMs).slice(0, 'YYYY-MM-DDTHH:mm'.length);
+  return atMs === undefined ? '' : toWallMinute(atMs);
 }
 
 function TextFilter({ name }: { name: FilterName }) {

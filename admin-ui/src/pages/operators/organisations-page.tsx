@@ -16,14 +16,12 @@ import { PageHeader } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
-import { organisationName } from '#ui/components/organisation-select.tsx';
+import { FIRST_ORGANISATION, organisationName } from '#ui/components/organisation-select.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { AssignListDialog } from './assign-list-dialog.tsx';
-
-const FIRST_ORGANISATION = 'first'; // Every gateway starts with this one.
 
 type Organisation = Awaited<ReturnType<typeof api.organisations.list.query>>[number];
 

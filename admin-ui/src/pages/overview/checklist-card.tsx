@@ -57,11 +57,10 @@ export function ChecklistCard() {
     );
   if (!rows) return null;
   const countByState = (state: Row['state']): number => rows.filter((row) => row.state === state).length;
+  const dismissedCount = countByState('dismissed');
   const progress = [
     t('checklist.progress', { done: countByState('done'), total: rows.length }),
-    ...(countByState('dismissed') > 0
-      ? [t('checklist.dismissedCount', { number: countByState('dismissed') })]
-      : []),
+    ...(dismissedCount > 0 ? [t('checklist.dismissedCount', { number: dismissedCount })] : []),
   ].join(', ');
   if (countByState('open') === 0 && !isExpanded)
     return (

@@ -1,6 +1,8 @@
 /** The figures at the top of the overview. Each covers all gateways and links to the list that it counts. */
+
 import { type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { Link, type LinkProps } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -19,6 +21,23 @@ interface FigureValue {
   readonly note: string;
 }
 
+/** The messages in the quarantine or the queue. */
+interface Backlog {
+  readonly total: number;
+  /** The gateways whose messages are not counted. */
+  readonly unreachable: readonly string[];
+  readonly oldestMs: number | undefined;
+}
+
+function backlogFigure({ total, unreachable, oldestMs }: Backlog, t: TFunction): FigureValue {
+  if (unreachable.length > 0)
+    return { value: total, tone: 'warn', note: t('figure.without', { names: unreachable.join(', ') }) };
+  if (total === 0) return { value: 0, tone: 'good', note: t('figure.empty') };
+  const note =
+    oldestMs === undefined ? t('figure.justNow') : t('figure.oldest', { date: formatDate(oldestMs) });
+  return { value: total, tone: 'warn', note };
+}
+
 export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unknown> }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -35,18 +54,6 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
     ),
   );
   const expiring = useQuery({ ...expiringQuery, enabled: can('certificates.endings') });
-  const backlogFigure = (
-    total: number,
-    unreachable: readonly string[],
-    oldestMs: number | undefined,
-  ): FigureValue => {
-    if (unreachable.length > 0)
-      return { value: total, tone: 'warn', note: t('figure.without', { names: unreachable.join(', ') }) };
-    if (total === 0) return { value: 0, tone: 'good', note: t('figure.empty') };
-    const note =
-      oldestMs === undefined ? t('figure.justNow') : t('figure.oldest', { date: formatDate(oldestMs) });
-    return { value: total, tone: 'warn', note };
-  };
   const formatPartOfTotal = (part: number, { outgoing }: Summary): string =>
     t('counts.ofTotal', { part: formatNumber(part), total: formatNumber(outgoing.total) });
   return (
@@ -76,7 +83,7 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
         query={quarantine}
         link={{ to: '/mails', search: { view: 'quarantine' } }}
         toFigure={({ total, silent: unreachable, rows }) =>
-          backlogFigure(total, unreachable, rows[0]?.heldAtMs)
+          backlogFigure({ total, unreachable, oldestMs: rows[0]?.heldAtMs }, t)
         }
       />
       <KeyFigure
@@ -84,7 +91,7 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
         query={queue}
         link={{ to: '/mails', search: { view: 'queue' } }}
         toFigure={({ total, fresh, silent: unreachable, rows }) =>
-          backlogFigure(total + fresh, unreachable, rows[0]?.queuedAtMs)
+          backlogFigure({ total: total + fresh, unreachable, oldestMs: rows[0]?.queuedAtMs }, t)
         }
       />
       <KeyFigure

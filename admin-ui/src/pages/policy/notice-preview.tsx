@@ -3,7 +3,7 @@
 import { Group, SegmentedControl, Stack, Title } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { useEffect, useId, useRef, useState } from 'react';
+import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { previewKey, trpc } from '#ui/api/query-client.ts';
@@ -14,6 +14,7 @@ import { TextField } from '#ui/components/fields.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { Hint, ItemTitle, LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
+import { HtmlPart } from './html-part.tsx';
 
 const DEBOUNCE_MS = 400;
 const VIEWS = ['html', 'dark', 'text'] as const;
@@ -94,42 +95,6 @@ export function NoticePreview(sample: Sample) {
       </Stack>
     </section>
   );
-}
-
-const ELEMENTS = new Set(['table', 'tbody', 'tr', 'td', 'div', 'p', 'a', 'hr', 'br', 'img']);
-const ATTRIBUTES = 'class role align width height bgcolor border cellpadding cellspacing alt'.split(' ');
-
-/**
- * Rebuilds a node from known elements and attributes, so that no markup reaches the page and links lead nowhere. Styles
- * are set through the CSS object model, because the Content Security Policy blocks style attributes.
- */
-function sanitiseNode(node: Node): Node | string {
-  if (!(node instanceof Element)) return node instanceof Text ? node.data : '';
-  const element = document.createElement(ELEMENTS.has(node.localName) ? node.localName : 'span');
-  for (const { name, value } of node.attributes) {
-    if (ATTRIBUTES.includes(name) || (name === 'src' && value.startsWith('data:image/')))
-      element.setAttribute(name, value);
-    if (name === 'data-style') element.style.cssText = value;
-  }
-  element.append(...[...node.childNodes].map(sanitiseNode));
-  return element;
-}
-
-function HtmlPart({ html, isDark }: { html: string; isDark: boolean }) {
-  const host = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    const root = host.current?.shadowRoot ?? host.current?.attachShadow({ mode: 'open' });
-    if (!root) return;
-    const darkRules = /<style>@media[^{]*\{(.*)\}<\/style>/s.exec(html)?.[1] ?? '';
-    const sheet = new CSSStyleSheet();
-    sheet.replaceSync(`:host{all:initial;display:block}${isDark ? darkRules : ''}`);
-    root.adoptedStyleSheets = [sheet];
-    // The parser would report each style attribute as a violation of the policy.
-    const markup = html.slice(html.indexOf('<body')).replaceAll(' style="', ' data-style="');
-    const { body } = new DOMParser().parseFromString(markup, 'text/html');
-    root.replaceChildren(...[...body.childNodes].map(sanitiseNode));
-  }, [html, isDark]);
-  return <div ref={host} />;
 }
 
 function TestForm(sample: Sample) {

@@ -9,7 +9,7 @@ import { invalidate, trpc } from '#ui/api/query-client.ts';
 import type { MailDomainRow } from '#ui/api/types.ts';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import type { Column } from '#ui/components/list-view.ts';
-import { organisationName } from '#ui/components/organisation-select.tsx';
+import { FIRST_ORGANISATION, organisationName } from '#ui/components/organisation-select.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { MAIL_LANGUAGES } from '#ui/components/template-editor.tsx';
 import { useForm } from '#ui/components/use-form.ts';
@@ -19,9 +19,9 @@ const RECIPIENT_CHECKS = INPUTS.people.setRecipientCheck.check;
 /** Omits key publishing if there is no key server, and the organisation if there is only the first. */
 export function domainColumns(rows: readonly MailDomainRow[], t: TFunction): Column<MailDomainRow>[] {
   const columns: (Column<MailDomainRow> | false)[] = [
-    rows.some(({ organisation = 'first' }) => organisation !== 'first') && {
+    rows.some(({ organisation = FIRST_ORGANISATION }) => organisation !== FIRST_ORGANISATION) && {
       label: t('organisations.owner'),
-      value: ({ organisation = 'first' }) => organisationName(organisation, t),
+      value: ({ organisation = FIRST_ORGANISATION }) => organisationName(organisation, t),
       filter: true,
     },
     { label: t('domains.people'), value: (row) => row.users },

@@ -16,11 +16,8 @@ import { ButtonLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import {
-  RestartNotice,
-  useSettings,
-  useTrackSettingsChange,
-} from '#ui/pages/system/settings/settings-change.tsx';
+import { RestartNotice } from '#ui/pages/system/settings/settings-notices.tsx';
+import { useSettings, useTrackSettingsChange } from '#ui/pages/system/settings/use-settings.ts';
 import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
 type Status = Awaited<ReturnType<typeof api.webmail.builtIn.query>>;

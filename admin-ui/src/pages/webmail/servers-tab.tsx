@@ -1,8 +1,6 @@
 /** Lists, adds and removes webmail servers. */
 
-import { Stack } from '@mantine/core';
 import { IconServer2 } from '@tabler/icons-react';
-import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -12,16 +10,14 @@ import type { WebmailServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
-import { formatBytes, Time } from '#ui/components/format.tsx';
 import { EmptyList } from '#ui/components/layout.tsx';
-import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
-import { Caption, StatusBadge } from '#ui/components/text.tsx';
 import { BuiltInCard } from './built-in-card.tsx';
 import { ServerDialog } from './server-dialog.tsx';
+import { healthColumn } from './server-health.tsx';
 import { useWebmailServers } from './use-webmail.ts';
 
 export function ServersTab() {
@@ -81,73 +77,5 @@ export function ServersTab() {
         </>
       )}
     </QueryResult>
-  );
-}
-
-const healthColumn = (t: TFunction, servers: readonly WebmailServerRow[]): Column<WebmailServerRow> => ({
-  label: t('list.state'),
-  value: ({ health }) =>
-    health?.problem
-      ? t(`webmail.problem.${health.problem.kind}`, { text: health.problem.text })
-      : t(health ? 'webmail.health.well' : 'webmail.health.new'),
-  render: (row) => (
-    <Stack gap={2}>
-      <ServerHealth server={row} servers={servers} />
-    </Stack>
-  ),
-});
-
-/** A webmail server's health as seen from this gateway. */
-function ServerHealth({
-  server: { name, health },
-  servers,
-}: {
-  server: WebmailServerRow;
-  servers: readonly WebmailServerRow[];
-}) {
-  const { t } = useTranslation();
-  if (health === null) return <StatusBadge tone="calm">{t('webmail.health.new')}</StatusBadge>;
-  const { problem, seenAtMs, counts, behindSinceMs } = health;
-  const details = counts
-    ? [
-        t('webmail.health.items', { count: counts.items }),
-        t('webmail.health.free', { size: formatBytes(counts.freeBytes) }),
-      ]
-    : [];
-  const healthyPeers = servers.filter((other) => other.name !== name && other.health?.problem === null);
-  // `hasAllOf` names the servers whose data this one has fully replicated.
-  const isInSync = healthyPeers.every((other) => health.hasAllOf?.includes(other.name));
-  return (
-    <>
-      {problem === null ? (
-        <StatusBadge tone="good">{t('webmail.health.well')}</StatusBadge>
-      ) : (
-        <StatusBadge tone="bad" wraps>
-          {t(`webmail.problem.${problem.kind}`, { text: problem.text })}
-        </StatusBadge>
-      )}
-      {problem === null && behindSinceMs === null && healthyPeers.length > 0 && (
-        <StatusBadge tone={isInSync ? 'good' : 'calm'}>
-          {t(isInSync ? 'webmail.health.inSync' : 'webmail.health.copying')}
-        </StatusBadge>
-      )}
-      {behindSinceMs !== null && (
-        <StatusBadge tone="warn" wraps>
-          {t('webmail.health.behind')} <Time atMs={behindSinceMs} />
-        </StatusBadge>
-      )}
-      {problem !== null && (
-        <Caption>
-          {seenAtMs === null ? (
-            t('webmail.health.never')
-          ) : (
-            <>
-              {t('webmail.health.seen')} <Time atMs={seenAtMs} />
-            </>
-          )}
-        </Caption>
-      )}
-      {details.length > 0 && <Caption>{details.join(' · ')}</Caption>}
-    </>
   );
 }

@@ -6,6 +6,7 @@
 import { Group } from '@mantine/core';
 import { IconDownload, IconKey, IconKeyOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -21,6 +22,7 @@ import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { certificateLink, TextLink } from '#ui/components/links.tsx';
+import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
@@ -31,6 +33,9 @@ import { useAction } from '#ui/components/use-action.ts';
 const TECHNOLOGIES = INPUTS.domainKeys.renew.technology;
 type Technology = (typeof TECHNOLOGIES)[number];
 type PendingAction = { readonly domain: string; readonly action: Technology | 'retire' };
+
+/** The company key has an empty domain. */
+type DomainRow = DomainKeyList['domains'][number];
 
 export function DomainKeysCard() {
   const { t } = useTranslation();
@@ -43,7 +48,6 @@ export function DomainKeysCard() {
     else await api.domainKeys.renew.mutate({ domain, technology: action, reason });
   };
   const { company = null, domains = [] } = query.data ?? {};
-  const ownerLabel = ({ domain }: DomainRow): string => domain || t('domainKeys.company');
   const topic = pending?.action === 'retire' ? 'retire' : 'renew';
   return (
     <Surface title={t('domainKeys.title')} flush>
@@ -55,23 +59,8 @@ export function DomainKeysCard() {
           <DataTable<DomainRow>
             bare
             name={t('domainKeys.title')}
-            rows={[...domains, ...(company ? [{ domain: '', keys: [company] }] : [])]}
-            columns={[
-              {
-                label: t('list.domain'),
-                value: ownerLabel,
-                render: (row) => (row.domain === '' ? ownerLabel(row) : <DomainLink domain={row.domain} />),
-              },
-              ...TECHNOLOGIES.map((technology) => ({
-                label: t(`technology.${technology}`),
-                isTime: true,
-                value: ({ keys }: DomainRow) =>
-                  keys.find((key) => key.technology === technology)?.endsAtMs ?? null,
-                render: (row: DomainRow) => (
-                  <KeysCell row={row} owner={ownerLabel(row)} technology={technology} />
-                ),
-              })),
-            ]}
+            rows={company ? [...domains, { domain: '', keys: [company] }] : domains}
+            columns={domainKeyColumns(t)}
             rowKey={(row) => row.domain}
             rowActions={({ domain, keys }) =>
               canEdit &&
@@ -99,8 +88,23 @@ export function DomainKeysCard() {
   );
 }
 
-/** The company key has an empty domain. */
-type DomainRow = DomainKeyList['domains'][number];
+function domainKeyColumns(t: TFunction): Column<DomainRow>[] {
+  const ownerLabel = ({ domain }: DomainRow): string => domain || t('domainKeys.company');
+  const keysColumn = (technology: Technology): Column<DomainRow> => ({
+    label: t(`technology.${technology}`),
+    isTime: true,
+    value: ({ keys }) => keys.find((key) => key.technology === technology)?.endsAtMs ?? null,
+    render: (row) => <KeysCell row={row} owner={ownerLabel(row)} technology={technology} />,
+  });
+  return [
+    {
+      label: t('list.domain'),
+      value: ownerLabel,
+      render: (row) => (row.domain === '' ? ownerLabel(row) : <DomainLink domain={row.domain} />),
+    },
+    ...TECHNOLOGIES.map(keysColumn),
+  ];
+}
 
 interface DomainMenuProps extends Pick<DomainRow, 'domain' | 'keys'> {
   onAction(action: PendingAction['action']): void;

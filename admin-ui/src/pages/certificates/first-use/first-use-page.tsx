@@ -74,41 +74,48 @@ export function FirstUsePage() {
             />
           )}
         </QueryResult>
-        <PagedTable
-          name={t('firstUse.keys')}
-          title={t('firstUse.keys')}
-          placeholder={t('list.address')}
-          pageQuery={(request) => trpc.certificates.firstUseKeys.queryOptions(request)}
-          columns={[
-            {
-              label: t('list.address'),
-              value: (row) => row.address,
-              order: 'address',
-              render: (row) => <AddressLink address={row.address} />,
-            },
-            {
-              label: t('certificate.technology'),
-              value: ({ key }) => t(`certificateType.${key.technology}`),
-              render: ({ key }) => (
-                <TextLink {...certificateLink(key.id)}>{t(`certificateType.${key.technology}`)}</TextLink>
-              ),
-            },
-            { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
-            {
-              label: t('list.state'),
-              value: ({ key }) => t(`certificateState.${getCertificateState(key, viewedNowMs())}`),
-              render: ({ key }) => <CertificateState row={key} />,
-            },
-            { label: t('list.id'), value: (row) => row.key.id, hidden: true },
-          ]}
-          rowKey={(row) => row.address}
-          empty={<EmptyList icon={IconCertificate} topic="firstUse.none" />}
-        />
+        <AcceptedKeys />
       </Stack>
       {editing && (
         <SettingDialog setting={editing} name={domainLabel(editing)} onClose={() => setEditing(null)} />
       )}
     </>
+  );
+}
+
+function AcceptedKeys() {
+  const { t } = useTranslation();
+  return (
+    <PagedTable
+      name={t('firstUse.keys')}
+      title={t('firstUse.keys')}
+      placeholder={t('list.address')}
+      pageQuery={(request) => trpc.certificates.firstUseKeys.queryOptions(request)}
+      columns={[
+        {
+          label: t('list.address'),
+          value: (row) => row.address,
+          order: 'address',
+          render: (row) => <AddressLink address={row.address} />,
+        },
+        {
+          label: t('certificate.technology'),
+          value: ({ key }) => t(`certificateType.${key.technology}`),
+          render: ({ key }) => (
+            <TextLink {...certificateLink(key.id)}>{t(`certificateType.${key.technology}`)}</TextLink>
+          ),
+        },
+        { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
+        {
+          label: t('list.state'),
+          value: ({ key }) => t(`certificateState.${getCertificateState(key, viewedNowMs())}`),
+          render: ({ key }) => <CertificateState row={key} />,
+        },
+        { label: t('list.id'), value: (row) => row.key.id, hidden: true },
+      ]}
+      rowKey={(row) => row.address}
+      empty={<EmptyList icon={IconCertificate} topic="firstUse.none" />}
+    />
   );
 }
 

@@ -7,7 +7,7 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { DeviceRow } from '#ui/api/types.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
-import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
+import { fromWallTime, toWallDate } from '#ui/components/time-zone.ts';
 import { splitList, useForm } from '#ui/components/use-form.ts';
 
 interface DeviceDialogProps {
@@ -16,8 +16,7 @@ interface DeviceDialogProps {
   onClose(): void;
 }
 
-const toDateInput = (atMs: number | null): string =>
-  atMs === null ? '' : toWallTime(atMs).slice(0, 'YYYY-MM-DD'.length);
+const toDateInput = (atMs: number | null): string => (atMs === null ? '' : toWallDate(atMs));
 
 export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
   const { t } = useTranslation();

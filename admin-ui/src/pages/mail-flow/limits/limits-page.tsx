@@ -20,11 +20,9 @@ import {
   useSettingsForm,
 } from '#ui/pages/system/settings/setting-form.tsx';
 import { settingFields } from '#ui/pages/system/settings/setting-texts.ts';
-import {
-  type SettingsState,
-  useScopeName,
-  WithSettings,
-} from '#ui/pages/system/settings/settings-change.tsx';
+import { WithSettings } from '#ui/pages/system/settings/settings-notices.tsx';
+import { useScopeName } from '#ui/pages/system/settings/use-scope-name.ts';
+import type { SettingsState } from '#ui/pages/system/settings/use-settings.ts';
 import { LimitsCard } from './limits-card.tsx';
 
 const INCOMING_FIELDS: readonly Field[] = [

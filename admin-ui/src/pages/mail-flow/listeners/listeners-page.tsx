@@ -1,4 +1,5 @@
 /** The addresses and ports on which the gateway accepts mail. */
+
 import { Group } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
@@ -17,7 +18,8 @@ import {
   useSettingsForm,
   YamlLink,
 } from '#ui/pages/system/settings/setting-form.tsx';
-import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
+import { WithSettings } from '#ui/pages/system/settings/settings-notices.tsx';
+import type { SettingsState } from '#ui/pages/system/settings/use-settings.ts';
 
 const LISTENERS_SETTING = 'receive.listeners';
 const SUBMISSION_SETTING = 'receive.submission';

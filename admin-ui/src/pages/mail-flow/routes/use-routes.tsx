@@ -8,7 +8,7 @@ import { type Field, type FieldTexts, withValue } from '#ui/components/record.ts
 import type { RecordList } from '#ui/components/record-list.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { SaveNote, settingValue, useSettingsForm } from '#ui/pages/system/settings/setting-form.tsx';
-import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
+import type { SettingsState } from '#ui/pages/system/settings/use-settings.ts';
 import { findRoutePosition, isSmartHost, passwordTarget, type Route } from './route.ts';
 import { validateRoute } from './validate-route.ts';
 

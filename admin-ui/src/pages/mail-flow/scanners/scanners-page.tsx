@@ -13,7 +13,8 @@ import {
   useSettingsForm,
   YamlLink,
 } from '#ui/pages/system/settings/setting-form.tsx';
-import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
+import { WithSettings } from '#ui/pages/system/settings/settings-notices.tsx';
+import type { SettingsState } from '#ui/pages/system/settings/use-settings.ts';
 import { ScannerStates } from './scanner-states.tsx';
 
 const SCANNERS_SETTING = 'scan.scanners';

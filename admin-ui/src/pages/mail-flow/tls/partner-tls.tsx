@@ -5,7 +5,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import type { Field } from '#ui/components/record.ts';
 import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
 import { SourceNotice } from '#ui/pages/system/settings/setting-form.tsx';
-import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
+import type { SettingsState } from '#ui/pages/system/settings/use-settings.ts';
 import { findOverlappingRoute, RECIPIENT_MX, type Route } from '../routes/route.ts';
 import { formatRouteServer, formatRouteTls, Recipients, TlsBadge } from '../routes/route-cells.tsx';
 import { ROUTES_SETTING, useRoutes } from '../routes/use-routes.tsx';

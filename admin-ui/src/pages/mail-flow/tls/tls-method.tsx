@@ -17,7 +17,7 @@ import {
   useSettingsForm,
 } from '#ui/pages/system/settings/setting-form.tsx';
 import { settingFields } from '#ui/pages/system/settings/setting-texts.ts';
-import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
+import type { SettingsState } from '#ui/pages/system/settings/use-settings.ts';
 
 const EXCLUDED_DOMAINS_SETTING = 'send.tlsExcludedDomains';
 const FALLBACK_DELAY_SETTING = 'send.tlsFallbackAfterMs';

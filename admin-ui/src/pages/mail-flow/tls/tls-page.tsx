@@ -4,6 +4,7 @@ import { IconLock } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
+import type { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { TlsResults } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -14,12 +15,13 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, Caption, StatusBadge } from '#ui/components/text.tsx';
 import { OtherGatewaysNotice } from '#ui/pages/system/alerts/other-gateways.tsx';
-import { WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
+import { WithSettings } from '#ui/pages/system/settings/settings-notices.tsx';
 import { CheckCard } from './check-card.tsx';
 import { PartnerTls } from './partner-tls.tsx';
 import { TlsMethod } from './tls-method.tsx';
 
 const STATISTICS_DAYS = 7;
+const REPORTED_DAYS = 30;
 
 export function TlsPage() {
   const { t } = useTranslation();
@@ -40,38 +42,7 @@ export function TlsPage() {
       )}
       <CheckCard />
       <OtherGatewaysNotice topic="tlsResults" days={STATISTICS_DAYS} />
-      <QueryResult query={query}>
-        {({ succeeded, failed, domains, isCut: isTruncated, reports }) => (
-          <Surface title={t('tlsOut.lastDays', { count: STATISTICS_DAYS })} flush>
-            {domains.length === 0 ? (
-              <EmptyList icon={IconLock} topic="tlsOut.none" />
-            ) : (
-              <>
-                <BodyText px="md" pb="xs">
-                  {t('tlsOut.sum', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
-                </BodyText>
-                <DataTable
-                  bare
-                  name={t('tlsOut.title')}
-                  rows={domains}
-                  rowKey={(row) => row.domain}
-                  truncationNote={isTruncated && t('tlsOut.cut')}
-                  columns={[
-                    ...resultColumns<TlsResults>(t),
-                    {
-                      label: t('tlsOut.publishedPolicy'),
-                      value: ({ policies }) =>
-                        policies.map((policy) => t(`tlsOut.policy.${policy}`)).join(', ') ||
-                        t('tlsOut.policy.none'),
-                    },
-                  ]}
-                />
-              </>
-            )}
-            <Caption p="md">{t(reports ? 'tlsOut.reportsOn' : 'tlsOut.reportsOff')}</Caption>
-          </Surface>
-        )}
-      </QueryResult>
+      <QueryResult query={query}>{(statistics) => <StatisticsCard statistics={statistics} />}</QueryResult>
       <OtherGatewaysNotice topic="tlsReports" days={REPORTED_DAYS} />
       <ReceivedReportsCard />
     </>
@@ -102,7 +73,41 @@ const resultColumns = <Row extends Results>(t: TFunction): Column<Row>[] => [
   },
 ];
 
-const REPORTED_DAYS = 30;
+function StatisticsCard({
+  statistics,
+}: {
+  statistics: Awaited<ReturnType<typeof api.tlsOut.statistics.query>>;
+}) {
+  const { t } = useTranslation();
+  const { succeeded, failed, domains, isCut: isTruncated, reports } = statistics;
+  const policyColumn: Column<TlsResults> = {
+    label: t('tlsOut.publishedPolicy'),
+    value: ({ policies }) =>
+      policies.map((policy) => t(`tlsOut.policy.${policy}`)).join(', ') || t('tlsOut.policy.none'),
+  };
+  return (
+    <Surface title={t('tlsOut.lastDays', { count: STATISTICS_DAYS })} flush>
+      {domains.length === 0 ? (
+        <EmptyList icon={IconLock} topic="tlsOut.none" />
+      ) : (
+        <>
+          <BodyText px="md" pb="xs">
+            {t('tlsOut.sum', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
+          </BodyText>
+          <DataTable
+            bare
+            name={t('tlsOut.title')}
+            rows={domains}
+            rowKey={(row) => row.domain}
+            truncationNote={isTruncated && t('tlsOut.cut')}
+            columns={[...resultColumns<TlsResults>(t), policyColumn]}
+          />
+        </>
+      )}
+      <Caption p="md">{t(reports ? 'tlsOut.reportsOn' : 'tlsOut.reportsOff')}</Caption>
+    </Surface>
+  );
+}
 
 /** The TLS reports that other mail systems have sent about our servers. */
 function ReceivedReportsCard() {

@@ -78,25 +78,25 @@ export function TokensPage() {
         )}
       </QueryResult>
       {creating && <CreateTokenDialog onClose={() => setCreating(false)} />}
-      <ReasonDialog
-        opened={revoking.length > 0}
-        title={t('tokens.revoke')}
-        explanation={t('tokens.revokeText', {
-          id: revoking.map(({ id }) => id).join(', '),
-          count: revoking.length,
-        })}
-        dangerous
-        onClose={() => setRevoking([])}
-        onConfirm={(reason) =>
-          runForEach(
-            revoking,
-            ({ id }) => id,
-            ({ id }) => api.tokens.revoke.mutate({ id, reason }),
-          )
-        }
-        invalidates={[trpc.tokens.list]}
-      />
+      <RevokeDialog tokens={revoking} onClose={() => setRevoking([])} />
     </>
+  );
+}
+
+/** Closed while `tokens` is empty. */
+function RevokeDialog({ tokens, onClose }: { tokens: readonly TokenRow[]; onClose(): void }) {
+  const { t } = useTranslation();
+  const getId = ({ id }: TokenRow): string => id;
+  return (
+    <ReasonDialog
+      opened={tokens.length > 0}
+      title={t('tokens.revoke')}
+      explanation={t('tokens.revokeText', { id: tokens.map(getId).join(', '), count: tokens.length })}
+      dangerous
+      onClose={onClose}
+      onConfirm={(reason) => runForEach(tokens, getId, ({ id }) => api.tokens.revoke.mutate({ id, reason }))}
+      invalidates={[trpc.tokens.list]}
+    />
   );
 }
 

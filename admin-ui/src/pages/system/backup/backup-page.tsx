@@ -99,21 +99,23 @@ function PlanCard({ plan, editButton }: { plan: BackupPlan; editButton: ReactNod
 const shellQuote = (arg: string): string =>
   /^[\w./:-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`;
 
+function sourceArgs(target: BackupPlan['target']): string[] {
+  if (target.kind === 'folder') return [target.path];
+  const { url, region, accessKeyId } = target;
+  return [url, '--region', region, '--access-key-id', accessKeyId, '--secret-file', 's3.secret'];
+}
+
 function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: string }) {
   const { t } = useTranslation();
-  const sourceArgs =
-    target.kind === 'folder'
-      ? [target.path]
-      : [
-          target.url,
-          '--region',
-          target.region,
-          '--access-key-id',
-          target.accessKeyId,
-          '--secret-file',
-          's3.secret',
-        ];
-  const args = ['sealgate', 'restore', ...sourceArgs, '--key', 'sealgate-backup.key', '--signer', signer];
+  const args = [
+    'sealgate',
+    'restore',
+    ...sourceArgs(target),
+    '--key',
+    'sealgate-backup.key',
+    '--signer',
+    signer,
+  ];
   const command = args.map(shellQuote).join(' ');
   return (
     <Card title={t('backup.restore.title')} align="flex-start">

@@ -5,7 +5,7 @@
 
 import { Button, Group, Text } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
@@ -67,24 +67,11 @@ export function NetworkPage() {
               {renderChangeButton('names', t('network.names'))}
             </Card>
             {state.interfaces.map((link) => (
-              <Card
-                key={link.name}
-                title={link.name}
-                aside={
-                  <StatusBadge tone={link.isUp ? 'good' : 'none'}>
-                    {t(link.isUp ? 'network.up' : 'network.down')}
-                  </StatusBadge>
-                }
-                gap={4}
-              >
-                <SettingRow name="addresses" values={link.addresses} />
-                <SettingRow name="routes" values={link.routes.map(({ to, via }) => `${to} via ${via}`)} />
-                <SettingRow name="given" values={link.given} />
-                <SettingRow name="mac" values={[link.mac]} />
+              <LinkCard key={link.name} link={link}>
                 {link.fixedBy === null
                   ? renderChangeButton(link, link.name)
                   : readOnly === null && <BodyText>{t(`network.fixedBy.${link.fixedBy}`)}</BodyText>}
-              </Card>
+              </LinkCard>
             ))}
             {editing && (
               <NetworkDialog
@@ -98,6 +85,24 @@ export function NetworkPage() {
         )}
       </QueryResult>
     </>
+  );
+}
+
+function LinkCard({ link, children }: { link: LinkState; children: ReactNode }) {
+  const { t } = useTranslation();
+  const badge = (
+    <StatusBadge tone={link.isUp ? 'good' : 'none'}>
+      {t(link.isUp ? 'network.up' : 'network.down')}
+    </StatusBadge>
+  );
+  return (
+    <Card title={link.name} aside={badge} gap={4}>
+      <SettingRow name="addresses" values={link.addresses} />
+      <SettingRow name="routes" values={link.routes.map(({ to, via }) => `${to} via ${via}`)} />
+      <SettingRow name="given" values={link.given} />
+      <SettingRow name="mac" values={[link.mac]} />
+      {children}
+    </Card>
   );
 }
 

@@ -1,4 +1,5 @@
 /** The expert view of one setting: its value as YAML. */
+
 import { Textarea } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -11,15 +12,12 @@ import { BodyText } from '#ui/components/text.tsx';
 import { timeZoneOptions } from '#ui/components/time-zone.ts';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
-import { useComparison } from './cluster-settings.tsx';
+import { useSettingsComparison } from './cluster-settings.tsx';
 import { settingDescription, settingLabel } from './setting-texts.ts';
 import { getDimension, withUnits } from './setting-value.ts';
-import {
-  SettingsDifference,
-  type SettingsEntry,
-  useScopeName,
-  useTrackSettingsChange,
-} from './settings-change.tsx';
+import { SettingsDifference } from './settings-difference.tsx';
+import { useScopeName } from './use-scope-name.ts';
+import { type SettingsEntry, useTrackSettingsChange } from './use-settings.ts';
 
 const ADMIN_URL_SETTINGS = ['web.address', 'web.port', 'web.tls'];
 
@@ -38,7 +36,7 @@ function getScopedValue({ name, source, value, shared }: SettingsEntry, scope: s
 
 /** The scopes in which the setting can be stored. */
 function useScopes(entry: SettingsEntry, hasScopes: boolean): ReadonlySet<string> {
-  const gateways = useComparison(hasScopes).data?.gateways ?? [];
+  const gateways = useSettingsComparison({ enabled: hasScopes }).data?.gateways ?? [];
   return new Set([
     'cluster',
     ...gateways.filter(({ site }) => site !== '').map(({ site }) => `site:${site}`),
@@ -67,7 +65,6 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
   };
   const preview = useAction(() => api.settings.preview.mutate({ entries }));
   const problem = preview.isError && errorText(preview.error, t);
-  const dimension = getDimension(entry.name);
   const difference = preview.data?.difference;
 
   async function save(reason: string): Promise<void> {
@@ -99,31 +96,7 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
           onChange={selectScope}
         />
       )}
-      {entry.name === 'timeZone' ? (
-        <SelectField
-          label={t('settings.value')}
-          data={[{ value: '', label: t('settings.scope.default') }, ...timeZoneOptions(text)]}
-          {...form.field('text')}
-          error={problem}
-        />
-      ) : (
-        <Textarea
-          label={t('settings.value')}
-          description={[
-            t(hasScopes ? 'settings.scopedValueHelp' : 'settings.valueHelp'),
-            dimension && t(`settings.unitHelp.${dimension}`),
-          ]
-            .filter(Boolean)
-            .join(' ')}
-          {...form.field('text')}
-          error={problem}
-          styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
-          spellCheck={false}
-          autosize
-          maxRows={16}
-          data-autofocus
-        />
-      )}
+      <ValueField name={entry.name} hasScopes={hasScopes} {...form.field('text')} error={problem} />
       <ActionButton action={{ ...preview, error: null }}>{t('settings.preview')}</ActionButton>
       {difference?.length === 0 && <Notice tone="calm">{t('settings.same')}</Notice>}
       {difference && <SettingsDifference entries={difference} />}
@@ -141,5 +114,38 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
         {!entry.isLive && scope !== 'file' && t('settings.oneAtATime')}
       </BodyText>
     </ReasonDialog>
+  );
+}
+
+interface ValueFieldProps {
+  readonly value: string;
+  onChange(change: unknown): void;
+  readonly name: string;
+  readonly hasScopes: boolean;
+  readonly error: string | false;
+}
+
+function ValueField({ name, hasScopes, ...field }: ValueFieldProps) {
+  const { t } = useTranslation();
+  if (name === 'timeZone') {
+    const zones = [{ value: '', label: t('settings.scope.default') }, ...timeZoneOptions(field.value)];
+    return <SelectField label={t('settings.value')} data={zones} {...field} />;
+  }
+  const dimension = getDimension(name);
+  const help = [
+    t(hasScopes ? 'settings.scopedValueHelp' : 'settings.valueHelp'),
+    dimension && t(`settings.unitHelp.${dimension}`),
+  ];
+  return (
+    <Textarea
+      label={t('settings.value')}
+      description={help.filter(Boolean).join(' ')}
+      {...field}
+      styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
+      spellCheck={false}
+      autosize
+      maxRows={16}
+      data-autofocus
+    />
   );
 }

@@ -12,12 +12,8 @@ import { type ConfigRecord, getValueAtPath, withValue } from '#ui/components/rec
 import { Hint } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { settingLabel } from './setting-texts.ts';
-import {
-  type SettingsEntry,
-  type SettingsState,
-  useScopeName,
-  useTrackSettingsChange,
-} from './settings-change.tsx';
+import { useScopeName } from './use-scope-name.ts';
+import { type SettingsEntry, type SettingsState, useTrackSettingsChange } from './use-settings.ts';
 
 const findEntry = ({ entries }: SettingsState, name: string): SettingsEntry | undefined =>
   entries.find((entry) => entry.name === name);

@@ -27,7 +27,9 @@ import {
   settingLabel,
 } from './setting-texts.ts';
 import { formatSetting } from './setting-value.ts';
-import { type SettingsEntry, type SettingsState, useScopeName, WithSettings } from './settings-change.tsx';
+import { WithSettings } from './settings-notices.tsx';
+import { useScopeName } from './use-scope-name.ts';
+import type { SettingsEntry, SettingsState } from './use-settings.ts';
 
 const route = getRouteApi('/system/settings');
 

@@ -4,7 +4,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { api } from '#ui/api/client.ts';
 import { ALL_QUERIES, invalidate } from '#ui/api/query-client.ts';
-import { useSettings, useTrackSettingsChange } from '../settings/settings-change.tsx';
+import { useSettings, useTrackSettingsChange } from '../settings/use-settings.ts';
 import { isPlanEmpty } from './describe-plan.ts';
 import { type Plan, planQuery, type SetupState, type StepProps } from './use-setup.ts';
 

@@ -50,6 +50,16 @@ function AddressDetails({ name: address, domain, isOurs: isInternal }: ResolvedN
   const actions = isInternal ? userActions : [];
   // The certificates of external users are shared by all organisations, and hidden from operators of only one.
   const showKeys = can('certificates.of') && (isInternal || can('certificates.conflicts'));
+  const recoveryLink = can('certificates.recover') && (
+    <TextLink size="sm" to="/certificates/recovery" search={{ address }}>
+      {t('nav.page.recovery')}
+    </TextLink>
+  );
+  const findKeysLink = can('keySearch.find') && (
+    <TextLink size="sm" to="/certificates/servers">
+      {t('person.findKeys')}
+    </TextLink>
+  );
   return (
     <>
       <PageHeader
@@ -88,19 +98,7 @@ function AddressDetails({ name: address, domain, isOurs: isInternal }: ResolvedN
           owner={address}
           title={t('person.keys')}
           emptyText={t(isInternal ? 'person.noKeys' : 'person.noExternalKeys')}
-          aside={
-            isInternal
-              ? can('certificates.recover') && (
-                  <TextLink size="sm" to="/certificates/recovery" search={{ address }}>
-                    {t('nav.page.recovery')}
-                  </TextLink>
-                )
-              : can('keySearch.find') && (
-                  <TextLink size="sm" to="/certificates/servers">
-                    {t('person.findKeys')}
-                  </TextLink>
-                )
-          }
+          aside={isInternal ? recoveryLink : findKeysLink}
         />
       )}
       {!isInternal && can('externalUsers.list') && <LanguageCard address={address} />}

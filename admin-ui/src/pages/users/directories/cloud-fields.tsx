@@ -21,8 +21,10 @@ export function CloudFields({ form, cloud, isNew }: CloudFieldsProps) {
   const change = (changes: Partial<CloudDirectory>): void =>
     form.setValues((values) => ({ cloud: { ...values.cloud, ...changes } as CloudDirectory }));
   // The stored expiry date belongs to the stored secret, so a new secret clears it.
-  const setSecret = (secret: string): void =>
-    change({ secret, ...(!isNew && cloud.secret === '' && secret !== '' && { expiresOn: null }) });
+  const setSecret = (secret: string): void => {
+    const replacesStoredSecret = !isNew && cloud.secret === '' && secret !== '';
+    change(replacesStoredSecret ? { secret, expiresOn: null } : { secret });
+  };
   const selectFile = (selected: File | null): void => {
     setFile(selected);
     if (selected === null) setSecret('');
@@ -102,23 +104,34 @@ export function CloudFields({ form, cloud, isNew }: CloudFieldsProps) {
           onChange={(event) => change({ readsMailboxes: event.currentTarget.checked })}
         />
       )}
-      <details>
-        <Text component="summary" size="sm">
-          {t('directories.cloud.endpoints')}
-        </Text>
-        <Stack gap="sm" mt="sm">
-          {(['signInUrl', 'apiUrl'] as const).map((name) => (
-            <TextField
-              key={name}
-              label={t(`directories.cloud.${name}`)}
-              description={t('directories.cloud.endpointHelp')}
-              value={cloud[name]}
-              onChange={(url) => change({ [name]: url })}
-            />
-          ))}
-          <TrustedCaField {...form.field('authority')} />
-        </Stack>
-      </details>
+      <EndpointFields form={form} cloud={cloud} onChange={change} />
     </>
+  );
+}
+
+interface EndpointFieldsProps extends Pick<CloudFieldsProps, 'form' | 'cloud'> {
+  onChange(changes: Partial<CloudDirectory>): void;
+}
+
+function EndpointFields({ form, cloud, onChange }: EndpointFieldsProps) {
+  const { t } = useTranslation();
+  return (
+    <details>
+      <Text component="summary" size="sm">
+        {t('directories.cloud.endpoints')}
+      </Text>
+      <Stack gap="sm" mt="sm">
+        {(['signInUrl', 'apiUrl'] as const).map((name) => (
+          <TextField
+            key={name}
+            label={t(`directories.cloud.${name}`)}
+            description={t('directories.cloud.endpointHelp')}
+            value={cloud[name]}
+            onChange={(url) => onChange({ [name]: url })}
+          />
+        ))}
+        <TrustedCaField {...form.field('authority')} />
+      </Stack>
+    </details>
   );
 }

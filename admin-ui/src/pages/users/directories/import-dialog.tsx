@@ -32,6 +32,16 @@ interface ImportDialogProps {
   onClose(): void;
 }
 
+/** Null while there is nothing to import. A file is compressed only once, however often it is previewed. */
+function createContentReader(
+  file: File | null,
+  directoryData: ImportDialogProps['directoryData'],
+): (() => Promise<string>) | null {
+  if (!file) return directoryData ? async () => directoryData.base64 : null;
+  let base64: Promise<string> | undefined;
+  return () => (base64 ??= gzipAsBase64(file));
+}
+
 export function ImportDialog({ seats = false, directoryData, onClose }: ImportDialogProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -50,11 +60,7 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
   const form = useForm({ confirmed: false, keys: 'later' as KeyChoice, reason: '' });
   const { confirmed, keys } = form.values;
   const reason = form.values.reason.trim();
-  const readContent = useMemo(() => {
-    let base64: Promise<string> | undefined;
-    if (file) return () => (base64 ??= gzipAsBase64(file));
-    return directoryData ? async () => directoryData.base64 : null;
-  }, [file, directoryData]);
+  const readContent = useMemo(() => createContentReader(file, directoryData), [file, directoryData]);
   const { preview, latest, error, isReading } = useImportPreview(readContent, options);
   const change = (next: Partial<ImportOptions>): void => {
     setOptions({ ...options, ...next });

@@ -46,35 +46,10 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
       invalidates={[trpc.directories, trpc.directory, ...USER_QUERIES, ...CERTIFICATE_QUERIES]}
     >
       <QueryResult query={preview}>
-        {({
-          people: users,
-          groups,
-          seats,
-          certificates,
-          published,
-          notAsked: skippedReferrals,
-          warnings,
-        }) => (
+        {(changes) => (
           <Stack gap="sm">
             {halts.length > 0 && <HaltNotice halts={halts} />}
-            {warnings.map(({ kind, names: { first, count } }) => (
-              <Notice key={kind} tone="warn" title={t(`directories.warning.${kind}`)}>
-                {first.join(', ')}
-                {count > first.length && <div>{t('directory.more', { count: count - first.length })}</div>}
-              </Notice>
-            ))}
-            <SkippedReferrals hosts={skippedReferrals} />
-            <Text fw={600}>{t('directories.people', { count: users.size })}</Text>
-            <ImportPreviewView preview={users} />
-            {groups && (
-              <>
-                <Text fw={600}>{t('directories.groups')}</Text>
-                <ImportPreviewView preview={groups} />
-              </>
-            )}
-            {seats && <Seats seats={seats} />}
-            {certificates && <Certificates certificates={certificates} />}
-            {published && <PublishedCertificates published={published} />}
+            <Changes changes={changes} />
             {halts.length > 0 && <Checkbox label={t('directory.confirm')} {...form.checkbox('confirmed')} />}
           </Stack>
         )}
@@ -83,16 +58,40 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
   );
 }
 
+function Changes({ changes }: { changes: Awaited<ReturnType<typeof api.directories.preview.mutate>> }) {
+  const { t } = useTranslation();
+  const { people: users, groups, seats, certificates, published, warnings } = changes;
+  return (
+    <>
+      {warnings.map(({ kind, names: { first, count } }) => (
+        <Notice key={kind} tone="warn" title={t(`directories.warning.${kind}`)}>
+          {first.join(', ')}
+          {count > first.length && <div>{t('directory.more', { count: count - first.length })}</div>}
+        </Notice>
+      ))}
+      <SkippedReferrals hosts={changes.notAsked} />
+      <Text fw={600}>{t('directories.people', { count: users.size })}</Text>
+      <ImportPreviewView preview={users} />
+      {groups && (
+        <>
+          <Text fw={600}>{t('directories.groups')}</Text>
+          <ImportPreviewView preview={groups} />
+        </>
+      )}
+      {seats && <Seats seats={seats} />}
+      {certificates && <Certificates certificates={certificates} />}
+      {published && <PublishedCertificates published={published} />}
+    </>
+  );
+}
+
 function HaltNotice({ halts }: { halts: readonly HaltReason[] }) {
   const { t } = useTranslation();
+  const areAllNamesakes = halts.every(({ what: kind }) => kind === 'namesake');
   return (
     <Notice
       tone="warn"
-      title={t(
-        halts.every(({ what: kind }) => kind === 'namesake')
-          ? 'directories.checkNamesakes'
-          : 'directories.muchVanishes',
-      )}
+      title={t(areAllNamesakes ? 'directories.checkNamesakes' : 'directories.muchVanishes')}
     >
       {halts.map((reason) => (
         <div key={`${reason.what} ${reason.name}`}>{describeHalt(reason, t)}</div>
