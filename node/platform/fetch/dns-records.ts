@@ -37,7 +37,10 @@ export function createDnsRecordLookup(
     if (performance.now() < failFastUntilMs)
       return { kind: 'timeout', detail: 'the DNS resolver does not answer' };
     const result = await runWithTimeout(timeoutMs, async (signal): Promise<RecordsResult> => {
-      resolver ??= createResolver(server);
+      resolver ??= createResolver(server).catch((error: Error) => {
+        resolver = null; // The next query looks up the resolver's host name again.
+        throw error;
+      });
       const records = (await resolver).resolve(name, type);
       const aborted = new Promise<never>((_, reject) =>
         signal.addEventListener('abort', () => reject(signal.reason)),

@@ -1,6 +1,8 @@
 /** DNS responses are cached, and a resolver that has gone silent delays only the first queries. */
 import assert from 'node:assert/strict';
 import { createSocket, type Socket } from 'node:dgram';
+import dns from 'node:dns/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { createDnsRecordLookup } from '#node/platform/fetch/dns-records.ts';
@@ -29,6 +31,21 @@ describe('DNS lookups', () => {
     const found = { kind: 'ok', records: [['one', 'two']] };
     assert.deepEqual(await lookUp({ ...query, fresh: true }), found);
     assert.deepEqual(await lookUp(query), found);
+  });
+
+  it("recover after the resolver's own host name could not be looked up", async (t) => {
+    const [address, port] = resolver.server.split(':');
+    const lookUpHost = t.mock.method(dns, 'lookup', async () => ({ address, family: 4 }));
+    lookUpHost.mock.mockImplementationOnce(() => Promise.reject(new Error('EAI_AGAIN')));
+    syncBuiltinESMExports();
+    t.after(() => {
+      lookUpHost.mock.restore();
+      syncBuiltinESMExports();
+    });
+    const lookUp = createDnsRecordLookup({ host: 'resolver.example', port: Number(port) });
+    const query = { name: 'b.example', type: 'TXT', timeoutMs: 5000, fresh: true } as const;
+    assert.deepEqual(await lookUp(query), { kind: 'failed', detail: 'EAI_AGAIN' });
+    assert.deepEqual(await lookUp(query), { kind: 'none', code: 'ENOTFOUND' });
   });
 
   it('time out at once after a silent resolver has let several queries time out', async () => {
