@@ -72,11 +72,12 @@ export class OwnToken {
       if (state.home === 'token') return null;
       throw error;
     });
-    if (!this.#tokenFacts) return state;
-    const trusts = await this.#listTrustedPeers(state.tokens, this.#tokenFacts.wrappingKey);
+    const facts = this.#tokenFacts;
+    if (!facts) return state;
+    const trusts = await this.#listTrustedPeers(state.tokens, facts.wrappingKey);
     await this.#checkTransportKeys(state.tokens.filter((other) => trusts.includes(other.node)));
     const at = Date.now();
-    const own = { node, ...this.#tokenFacts, trusts };
+    const own = { node, ...facts, trusts };
     const isCopy =
       this.#lacksClusterKey && state.tokens.some((item) => item.node !== node && isSameToken(item, own));
     const token = isCopy ? `${own.token};x-copy-on=${encodeURIComponent(node)}` : own.token;
