@@ -7,6 +7,7 @@
 import { Box } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton, SubtleButton } from './buttons.tsx';
@@ -31,6 +32,13 @@ interface SavedPart<Row> {
   readonly fetchRest: PartialRows<Row>['fetchRest'];
 }
 
+function fileName<Row>(name: string, { part, fetchRest, warnings }: SavedPart<Row>, t: TFunction): string {
+  const nameParts = [name];
+  if (fetchRest || part > 1) nameParts.push(t('list.part', { part }));
+  if (warnings.length > 0) nameParts.push(t('list.incomplete'));
+  return `${nameParts.join(', ')}.csv`;
+}
+
 export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row>) {
   const { t } = useTranslation();
   const [saved, setSaved] = useState<SavedPart<Row> | null>(null);
@@ -42,16 +50,10 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
         warnings = [],
         fetchRest,
       }: PartialRows<Row> = 'rows' in result ? result : { rows: result };
-      const nameParts = [
-        name,
-        ...(fetchRest || part > 1 ? [t('list.part', { part })] : []),
-        ...(warnings.length > 0 ? [t('list.incomplete')] : []),
-      ];
-      saveBlob(
-        `${nameParts.join(', ')}.csv`,
-        new Blob([toCsv(partRows, columns, locale())], { type: 'text/csv' }),
-      );
-      setSaved({ count: partRows.length, warnings, fetchRest, part });
+      const savedPart = { count: partRows.length, warnings, fetchRest, part };
+      const csv = new Blob([toCsv(partRows, columns, locale())], { type: 'text/csv' });
+      saveBlob(fileName(name, savedPart, t), csv);
+      setSaved(savedPart);
     },
   });
   const { count, warnings = [], fetchRest, part = 0 } = saved ?? {};

@@ -1,11 +1,9 @@
 /** Input fields that several forms share. */
 import {
-  Checkbox,
   NumberInput,
   type NumberInputProps,
   Radio,
   Stack,
-  Textarea,
   TextInput,
   type TextInputProps,
 } from '@mantine/core';
@@ -65,47 +63,4 @@ export function RadioGroupField<V extends string>({ choices, onChange, ...group 
 export function SearchField(props: TextFieldProps) {
   const { t } = useTranslation();
   return <TextField leftSection={<IconSearch size={16} aria-hidden />} label={t('search')} {...props} />;
-}
-
-/** The STARTTLS switch for a key server or directory connection. */
-export function StartTlsField({ value, onChange }: FieldProps<boolean>) {
-  const { t } = useTranslation();
-  return (
-    <Checkbox
-      label={t('keyServers.startTls')}
-      checked={value}
-      onChange={(event) => onChange(event.currentTarget.checked)}
-    />
-  );
-}
-
-/** A CA certificate in PEM, or null to trust the public CAs. */
-export function TrustedCaField({ value, onChange }: FieldProps<string | null>) {
-  const { t } = useTranslation();
-  return (
-    <Textarea
-      label={t('keyServers.authority')}
-      description={t('keyServers.authorityHelp')}
-      placeholder="-----BEGIN CERTIFICATE-----"
-      autosize
-      minRows={2}
-      maxRows={6}
-      value={value ?? ''}
-      onChange={(event) => onChange(event.currentTarget.value || null)}
-    />
-  );
-}
-
-interface BindCredentials {
-  readonly dn: string;
-  readonly password: string;
-}
-
-/** Applies a change to bind credentials. Returns null, for an anonymous bind, if both fields are empty. */
-export function updateBindCredentials(
-  credentials: BindCredentials | null,
-  change: Partial<BindCredentials>,
-): BindCredentials | null {
-  const changed = { dn: '', password: '', ...credentials, ...change };
-  return changed.dn === '' && changed.password === '' ? null : changed;
 }

@@ -63,4 +63,6 @@ export function formatDuration(microseconds: number): string {
   }).format(value);
 }
 
+export const formatDurationMs = (ms: number): string => formatDuration(ms * 1_000);
+
 export const formatNumber = (value: number | string): string => Number(value).toLocaleString(locale());

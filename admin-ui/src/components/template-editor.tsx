@@ -17,21 +17,22 @@ const ALL_DOMAINS = '*';
 
 export const MAIL_LANGUAGES = INPUTS.people.setDomainLanguage.language;
 
+interface DomainTemplate<Template> {
+  readonly domain: string;
+  /** Null if the domain has no template of its own. */
+  readonly own: Template | null;
+  /** Null if the language of the domain's users is unknown. */
+  readonly language: MailLanguage | null;
+  /** The default template, unless the domain belongs to an additional organisation. */
+  readonly inherited: Template | null;
+}
+
 interface TemplateEditorProps<Template> {
   readonly title: string;
   /** The procedure whose invalidation calls `load` again. */
   readonly source: QueryScope;
   load(): Promise<readonly { readonly domain: string; readonly template: Template }[]>;
-  /**
-   * `own` is null if the domain has no template of its own. `language` is null if its users' language is unknown.
-   * `inherited` is the default template, unless the domain belongs to an additional organisation.
-   */
-  renderForm(
-    domain: string,
-    own: Template | null,
-    language: MailLanguage | null,
-    inherited: Template | null,
-  ): ReactNode;
+  renderForm(selected: DomainTemplate<Template>): ReactNode;
 }
 
 export function TemplateEditor<Template>({ title, source, load, renderForm }: TemplateEditorProps<Template>) {
@@ -58,6 +59,7 @@ export function TemplateEditor<Template>({ title, source, load, renderForm }: Te
         const { language = null, organisation = FIRST_ORGANISATION } =
           domains.find((row) => row.domain === domain) ?? {};
         const fallback = templates.find((row) => row.domain === ALL_DOMAINS)?.template ?? null;
+        const inherited = organisation === FIRST_ORGANISATION ? fallback : null;
         return (
           <Surface title={title}>
             <SelectField
@@ -71,7 +73,7 @@ export function TemplateEditor<Template>({ title, source, load, renderForm }: Te
               }))}
             />
             <div key={`${domain} ${JSON.stringify(own)}`}>
-              {renderForm(domain, own, language, organisation === FIRST_ORGANISATION ? fallback : null)}
+              {renderForm({ domain, own, language, inherited })}
             </div>
           </Surface>
         );

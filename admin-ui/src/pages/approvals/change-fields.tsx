@@ -14,6 +14,8 @@ interface Line {
   readonly value: string;
 }
 
+const INDENT_PX = 12;
+
 function parseLine(text: string): Line {
   const [, mark = '', indent = '', label = '', value = text] = /^(.) ( *)([^:]*): ?(.*)$/.exec(text) ?? [];
   return { mark, depth: indent.length / 2, label, value };
@@ -70,7 +72,7 @@ export function ChangeFields({ change, isRuleChange }: { change: string; isRuleC
               {value !== '' && <LongText>{translate.value(value)}</LongText>}
               {parts.map((part, index) => (
                 // biome-ignore lint/suspicious/noArrayIndexKey: as above.
-                <Box key={index} pl={(part.depth - 1) * 12}>
+                <Box key={index} pl={(part.depth - 1) * INDENT_PX}>
                   <LongText>
                     <Box component="span" c="dimmed">
                       {translate.label(part.label)}:

@@ -34,16 +34,26 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
   const name = certificate.addresses[0] ?? certificate.name;
   const perform = async (reason: string): Promise<void> => {
     if (decision === null) return;
-    if (decision === 'revoke')
-      reportMessagesOnHold(await api.certificates.revoke.mutate({ id, why: revocationReason, reason }), name);
-    else if (decision === 'renew') await api.certificates.renewKey.mutate({ id, reason });
-    else if (decision === 'saveRevocation')
-      saveFile(await api.certificates.exportRevocation.mutate({ id, reason }));
-    else
-      reportMessagesOnHold(
-        await api.certificates.setTrust.mutate({ id, trust: decision, publicly, reason }),
-        name,
-      );
+    switch (decision) {
+      case 'revoke':
+        reportMessagesOnHold(
+          await api.certificates.revoke.mutate({ id, why: revocationReason, reason }),
+          name,
+        );
+        break;
+      case 'renew':
+        await api.certificates.renewKey.mutate({ id, reason });
+        break;
+      case 'saveRevocation':
+        saveFile(await api.certificates.exportRevocation.mutate({ id, reason }));
+        break;
+      case 'trusted':
+      case 'distrusted':
+        reportMessagesOnHold(
+          await api.certificates.setTrust.mutate({ id, trust: decision, publicly, reason }),
+          name,
+        );
+    }
     toast(t(`decision.${decision}.done`));
   };
   const dialogDecision = decision ?? 'trusted';

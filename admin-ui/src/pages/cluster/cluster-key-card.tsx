@@ -2,6 +2,7 @@
 
 import { Code, Group, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
@@ -54,9 +55,11 @@ export function ClusterKeyCard() {
   );
 }
 
-function tokenProblemKey(exposesKey: boolean | undefined, lacksFeature: boolean): string {
-  if (exposesKey) return 'clusterKey.givesKeyAway';
-  return lacksFeature ? 'clusterKey.lacks' : 'clusterKey.noToken';
+function describeMissingStep(step: MasterKeyStatus['missing'][number], t: TFunction): string {
+  const { gateway, trust, lacks, givesKeyAway: exposesKey } = step;
+  if (trust) return t('clusterKey.trust', { gateway, of: trust.gateway });
+  if (exposesKey) return t('clusterKey.givesKeyAway', { gateway, lacks });
+  return t(lacks ? 'clusterKey.lacks' : 'clusterKey.noToken', { gateway, lacks });
 }
 
 function MissingSteps({
@@ -72,12 +75,10 @@ function MissingSteps({
     <>
       <BodyText>{t(isInitialSetup ? 'clusterKey.first' : 'clusterKey.missing')}</BodyText>
       <List type="ordered" size="sm" spacing="sm">
-        {missing.map(({ gateway, trust, lacks, givesKeyAway: exposesKey }) => (
-          <List.Item key={`${gateway} ${trust?.gateway}`}>
-            {trust
-              ? t('clusterKey.trust', { gateway, of: trust.gateway })
-              : t(tokenProblemKey(exposesKey, Boolean(lacks)), { gateway, lacks })}
-            {trust && <Command text="sealgate hsm trust" />}
+        {missing.map((step) => (
+          <List.Item key={`${step.gateway} ${step.trust?.gateway}`}>
+            {describeMissingStep(step, t)}
+            {step.trust && <Command text="sealgate hsm trust" />}
           </List.Item>
         ))}
       </List>

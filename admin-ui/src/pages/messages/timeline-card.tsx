@@ -2,7 +2,7 @@
 
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '#ui/api/types.ts';
-import { formatDateTime, formatDuration } from '#ui/components/format.tsx';
+import { formatDateTime, formatDuration, formatDurationMs } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { Caption, LongText, MonoText, RowTitle } from '#ui/components/text.tsx';
 import { failureText } from './failure-text.ts';
@@ -37,7 +37,7 @@ function TimelineItem({ entry, showRecipients }: { entry: TimelineEntry; showRec
       <RowTitle long>{title}</RowTitle>
       <Caption>
         {formatDateTime(atMs)}
-        {afterMs > 0 && ` · ${t('timeline.after', { time: formatDuration(afterMs * 1000) })}`}
+        {afterMs > 0 && ` · ${t('timeline.after', { time: formatDurationMs(afterMs) })}`}
       </Caption>
       {kind !== 'received' && showRecipients && <LongText>{recipients.join(', ')}</LongText>}
       {detail !== '' && <MonoText>{detail}</MonoText>}

@@ -23,11 +23,13 @@ interface WebmailStatusProps {
 
 const REMOVAL_EVENTS = ['ended', 'taken-back', 'was-gone', 'withdrawn'];
 
+const DEFAULT_EXPIRY_DAYS = 7;
+
 export function WebmailStatus({ spoolId, recipient, mailboxEvents }: WebmailStatusProps) {
   const { t } = useTranslation();
   const can = useCan();
   const [dialog, setDialog] = useState<'recall' | 'withdraw' | 'setExpiry' | null>(null);
-  const form = useForm({ days: 7 });
+  const form = useForm({ days: DEFAULT_EXPIRY_DAYS });
   const events = mailboxEvents.filter(({ act }) => act !== 'expiry-set');
   const last = events.at(-1);
   const untilMs = mailboxEvents.findLast(({ act }) => act === 'expiry-set')?.untilMs;

@@ -147,7 +147,7 @@ export function TemplatesTab() {
       title={t('pdf.template.title')}
       source={trpc.pdf.templates}
       load={() => api.pdf.templates.query()}
-      renderForm={(domain, savedTemplate) => <TemplateForm domain={domain} savedTemplate={savedTemplate} />}
+      renderForm={({ domain, own }) => <TemplateForm domain={domain} savedTemplate={own} />}
     />
   );
 }

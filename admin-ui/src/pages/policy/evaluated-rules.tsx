@@ -24,14 +24,14 @@ function conditionResult(evaluated: EvaluatedCondition): Result {
   return results.includes('undecided') && !isDecidedByMember ? 'undecided' : decided;
 }
 
-function ruleVerdict(matched: boolean, when: EvaluatedCondition, isMonitor = false): string {
+function ruleVerdict({ matched, when, isMonitor }: EvaluatedRule): string {
   const result = conditionResult(when);
   if (result === 'undecided') return result;
   if (isMonitor && result === 'holds') return 'monitored';
   return matched ? 'matched' : 'notMatched';
 }
 
-function getRuleTone(matched: boolean, when: EvaluatedCondition) {
+function getRuleTone({ matched, when }: EvaluatedRule) {
   if (matched) return 'good';
   return conditionResult(when) === 'holdsNot' ? 'none' : 'warn';
 }
@@ -41,16 +41,20 @@ export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
   const { data: kinds } = useQuery(conditionKindsQuery);
   return (
     <Stack gap={4}>
-      {rules.map(({ rule, matched, when, isMonitor }) => (
-        <details key={rule} open={matched || conditionResult(when) !== 'holdsNot'} className="sg-details">
+      {rules.map((evaluated) => (
+        <details
+          key={evaluated.rule}
+          open={evaluated.matched || conditionResult(evaluated.when) !== 'holdsNot'}
+          className="sg-details"
+        >
           <summary>
-            <StatusBadge tone={getRuleTone(matched, when)} wraps>
-              {rule}: {t(`dryRun.${ruleVerdict(matched, when, isMonitor)}`)}
+            <StatusBadge tone={getRuleTone(evaluated)} wraps>
+              {evaluated.rule}: {t(`dryRun.${ruleVerdict(evaluated)}`)}
             </StatusBadge>
           </summary>
           {kinds && (
             <List size="sm" spacing={2} listStyleType="none" withPadding>
-              <ConditionLine evaluated={when} kinds={kinds} />
+              <ConditionLine evaluated={evaluated.when} kinds={kinds} />
             </List>
           )}
         </details>

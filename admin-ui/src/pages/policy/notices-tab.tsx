@@ -246,10 +246,10 @@ export function NoticesTab() {
           title={t('notices.title')}
           source={trpc.notices.templates}
           load={loadTemplates}
-          renderForm={(domain, domainTemplates, domainLanguage, inherited) => (
+          renderForm={({ domain, own, language: domainLanguage, inherited }) => (
             <NoticeForm
               domain={domain}
-              domainTemplates={domainTemplates}
+              domainTemplates={own}
               inherited={inherited}
               placeholders={placeholdersByKind}
               kind={kind}

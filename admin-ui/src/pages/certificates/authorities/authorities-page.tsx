@@ -105,5 +105,6 @@ function authorityState({ revoked, key, hsmKey, issues, purpose }: CaRow): strin
   if (hsmKey === 'lost' || hsmKey === 'loss-accepted') return 'lost';
   if (hsmKey === 'single') return 'single';
   if (key === 'away') return 'away';
-  return issues.length > 1 ? 'all' : (issues[0] ?? (purpose === 'root' ? 'root' : 'rests'));
+  if (issues.length > 1) return 'all';
+  return issues[0] ?? (purpose === 'root' ? 'root' : 'rests');
 }

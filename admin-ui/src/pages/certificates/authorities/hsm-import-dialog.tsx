@@ -16,6 +16,7 @@ import { useKeySelection } from './hsm-key-selection.tsx';
 
 const KEYS_PER_BATCH = 10;
 const PROBLEMS_SHOWN = 10;
+const KEY_ID_CHARS_SHOWN = 8;
 
 type Step = 'import' | 'erase';
 type PlanRows = Awaited<ReturnType<typeof api.residentKeys.plan.query>>;
@@ -24,7 +25,7 @@ const formatProblems = (rows: PlanRows, t: TFunction): string[] =>
   rows.flatMap(({ keyId, owner, problem, problemCode }) =>
     problem === null
       ? []
-      : `${owner} (${keyId.slice(0, 8)}): ${noteText({ note: problem, noteCode: problemCode }, t)}`,
+      : `${owner} (${keyId.slice(0, KEY_ID_CHARS_SHOWN)}): ${noteText({ note: problem, noteCode: problemCode }, t)}`,
   );
 
 /** `isHidden` hides only the button, so that an open dialog can finish. */
@@ -58,13 +59,10 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
     const { mutate } = step === 'import' ? api.residentKeys.importKeys : api.residentKeys.eraseCopies;
     const failed: string[] = [];
     try {
-      for (let start = 0; start < readyKeyIds.length; start += KEYS_PER_BATCH)
-        failed.push(
-          ...formatProblems(
-            await mutate({ keyIds: readyKeyIds.slice(start, start + KEYS_PER_BATCH), reason }),
-            t,
-          ),
-        );
+      for (let start = 0; start < readyKeyIds.length; start += KEYS_PER_BATCH) {
+        const results = await mutate({ keyIds: readyKeyIds.slice(start, start + KEYS_PER_BATCH), reason });
+        failed.push(...formatProblems(results, t));
+      }
     } finally {
       await invalidate(trpc.residentKeys);
     }

@@ -38,13 +38,7 @@ export function useImportJob() {
       const jobId = crypto.randomUUID();
       setId(null);
       saveReport.reset();
-      for (let offset = 0; offset < file.size; ) {
-        setUploadProgress(offset / file.size);
-        const base64 = await fileAsBase64(new File([file.slice(offset, offset + CHUNK_BYTES)], file.name));
-        offset = await withRetries(
-          async () => (await api.imports.upload.mutate({ id: jobId, offset, base64 })).receivedBytes,
-        );
-      }
+      await uploadInChunks(jobId, file, setUploadProgress);
       const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
       const domainsBase64 = domains && options.content === 'domain-keys' ? await fileAsBase64(domains) : '';
       const request = {
@@ -81,6 +75,16 @@ export function useImportJob() {
     isRunning: start.isPending || (id !== null && query.data?.state !== 'done' && !query.error),
     saveReport: (): void => saveReport.mutate(),
   };
+}
+
+async function uploadInChunks(id: string, file: File, onProgress: (fraction: number) => void): Promise<void> {
+  let offset = 0;
+  while (offset < file.size) {
+    onProgress(offset / file.size);
+    const base64 = await fileAsBase64(new File([file.slice(offset, offset + CHUNK_BYTES)], file.name));
+    const { receivedBytes } = await withRetries(() => api.imports.upload.mutate({ id, offset, base64 }));
+    offset = receivedBytes;
+  }
 }
 
 /** Retries after a network error. This is safe because the server tracks what it has received. */

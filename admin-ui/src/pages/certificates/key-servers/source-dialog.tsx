@@ -3,13 +3,8 @@
 import { PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '#ui/api/types.ts';
-import {
-  RadioGroupField,
-  StartTlsField,
-  TextField,
-  TrustedCaField,
-  updateBindCredentials,
-} from '#ui/components/fields.tsx';
+import { StartTlsField, TrustedCaField, updateBindCredentials } from '#ui/components/connection-fields.tsx';
+import { RadioGroupField, TextField } from '#ui/components/fields.tsx';
 import { FormDialog } from '#ui/components/form-dialog.tsx';
 import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
 

@@ -1,8 +1,9 @@
 /** A group of limits, with the value and the source of each, and a dialog that changes them. */
+
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { formatBytes, formatDuration, formatNumber } from '#ui/components/format.tsx';
+import { formatBytes, formatDurationMs, formatNumber } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import {
   type ConfigRecord,
@@ -37,10 +38,9 @@ export function LimitsCard({ title, fields, record, note, canEdit, getSource, on
     if (field.kind === 'choice') return t(`limits.choice.${fieldId(field)}.${value}`);
     if (field.kind === 'switch') return t(value ? 'settings.on' : 'settings.off');
     if (field.kind === 'lines') return [value].flat().join(', ');
-    // Durations are stored in milliseconds, and `formatDuration` takes microseconds.
     const format = (amount: number): string => {
       if (field.unit === 'megabytes') return formatBytes(amount);
-      return field.unit ? formatDuration(amount * 1000) : formatNumber(amount);
+      return field.unit ? formatDurationMs(amount) : formatNumber(amount);
     };
     return [value as number].flat().map(format).join(', ');
   }

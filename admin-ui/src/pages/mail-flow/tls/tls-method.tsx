@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { formatDuration } from '#ui/components/format.tsx';
+import { formatDurationMs } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { type ConfigRecord, changedFields } from '#ui/components/record.ts';
 import { RecordDialog } from '#ui/components/record-dialog.tsx';
@@ -54,7 +54,7 @@ export function TlsMethod({ state }: { state: SettingsState }) {
         </BodyText>
         <BodyText mt="xs">
           {t('tlsMethod.fallback', {
-            time: formatDuration((settingValue<number>(state, FALLBACK_DELAY_SETTING) ?? 0) * 1000),
+            time: formatDurationMs(settingValue<number>(state, FALLBACK_DELAY_SETTING) ?? 0),
           })}
         </BodyText>
       </Surface>

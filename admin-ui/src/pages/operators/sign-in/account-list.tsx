@@ -1,6 +1,7 @@
 /** Each operator's sign-in method, with actions to remove a lost factor or link the operator to an identity provider account. */
 
 import { TextInput } from '@mantine/core';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -24,27 +25,27 @@ function getSignInMethod(account: Account) {
   return hasFactor(account) ? 'factor' : 'password';
 }
 
+function formatDetails(account: Account, t: TFunction): string {
+  const { subject, providerCheck: check } = account;
+  const details = subject === null ? [] : [subject];
+  if (check) details.push(t(`sso.status.${check.status}`, { problem: check.problem }));
+  if (account.appSinceMs !== null) details.push(t('factors.app'));
+  details.push(...account.passkeys.map(({ name }) => `${t('factors.passkey')} ${name}`));
+  if (hasFactor(account)) details.push(`${t('factors.recovery')}: ${account.recoveryCodes}`);
+  if (!account.enabled) details.push(t('operators.disabled'));
+  return details.join(' · ');
+}
+
 export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
   const { t } = useTranslation();
   const can = useCan();
   const [pending, setPending] = useState<AccountChange | null>(null);
-  const formatDetails = (account: Account): string =>
-    [
-      account.subject ?? [],
-      account.providerCheck
-        ? t(`sso.status.${account.providerCheck.status}`, { problem: account.providerCheck.problem })
-        : [],
-      account.appSinceMs === null ? [] : t('factors.app'),
-      account.passkeys.map(({ name }) => `${t('factors.passkey')} ${name}`),
-      hasFactor(account) ? `${t('factors.recovery')}: ${account.recoveryCodes}` : [],
-      account.enabled ? [] : t('operators.disabled'),
-    ]
-      .flat()
-      .join(' · ');
-  const createButtonSpec = (action: ActionName, account: Account, applies: boolean) => ({
+  const applies = (action: ActionName, account: Account): boolean =>
+    action === 'bind' ? provider !== null : hasFactor(account);
+  const createButtonSpec = (action: ActionName, account: Account) => ({
     label: t(`accounts.${action}`),
     ariaLabel: `${account.id}: ${t(`accounts.${action}`)}`,
-    shown: applies && can(`signIn.${action}`),
+    shown: applies(action, account) && can(`signIn.${action}`),
     dangerous: action === 'removeFactor',
     onClick: () => setPending({ action, account }),
   });
@@ -61,13 +62,10 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
             (row) => t(`accounts.way.${getSignInMethod(row)}`),
             (row) => (getSignInMethod(row) === 'password' ? 'warn' : 'calm'),
           ),
-          { label: t('list.details'), value: formatDetails },
+          { label: t('list.details'), value: (row) => formatDetails(row, t) },
         ]}
         rowKey={(row) => row.id}
-        rowButtons={(row) => [
-          createButtonSpec('removeFactor', row, hasFactor(row)),
-          createButtonSpec('bind', row, provider !== null),
-        ]}
+        rowButtons={(row) => [createButtonSpec('removeFactor', row), createButtonSpec('bind', row)]}
       />
       {pending && <AccountDialog {...pending} onClose={() => setPending(null)} />}
     </Surface>

@@ -11,8 +11,9 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { EncryptFields } from './encrypt-fields.tsx';
 import { usePolicyScope } from './policy-context.ts';
-import { type ActionProps, AddressesField, KeyKinds, OptionSelect, withOptional } from './shared-fields.tsx';
+import { type ActionProps, AddressesField, KeyKinds, OptionSelect } from './shared-fields.tsx';
 import { SignInField } from './sign-in-field.tsx';
+import { withOptional } from './with-optional.ts';
 
 export function ActionFields({ action, onChange }: ActionProps) {
   const { t } = useTranslation();

@@ -12,7 +12,7 @@ import { Card } from '#ui/components/layout.tsx';
 import { Hint, RowTitle } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { useConditionKinds } from './condition-kinds.ts';
-import { withOptional } from './shared-fields.tsx';
+import { withOptional } from './with-optional.ts';
 
 type Commands = RuleSet['commands'];
 const COMMAND_NAME = /^[a-z][a-z0-9_]*$/; // The rule language's syntax for a command name.
@@ -87,7 +87,10 @@ interface CommandRowProps {
 
 function parseKeywords(text: string): string | string[] {
   if (!text.includes(',')) return text;
-  const keywords = text.split(',').flatMap((word) => word.trim() || []);
+  const keywords = text
+    .split(',')
+    .map((word) => word.trim())
+    .filter((word) => word !== '');
   return keywords.length > 1 ? keywords : (keywords[0] ?? '');
 }
 

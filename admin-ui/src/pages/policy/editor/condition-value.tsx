@@ -1,4 +1,5 @@
 /** The operand field for each kind of condition. */
+
 import { Group, TagsInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { type FieldProps, NumberField, TextField } from '#ui/components/fields.tsx';
@@ -14,8 +15,9 @@ import {
   GroupValue,
 } from './directory-value.tsx';
 import { useListNames } from './policy-context.ts';
-import { focusIfEmpty, withOptional } from './shared-fields.tsx';
+import { focusIfEmpty } from './shared-fields.tsx';
 import { type Time, TimeValue } from './time-value.tsx';
+import { withOptional } from './with-optional.ts';
 
 interface ConditionValueProps extends FieldProps<unknown> {
   readonly field: ConditionField;

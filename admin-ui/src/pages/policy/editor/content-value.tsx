@@ -1,4 +1,5 @@
 /** The fields of the `content` condition. */
+
 import { Checkbox, Group, SimpleGrid, Stack, TagsInput, Textarea } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQuery } from '@tanstack/react-query';
@@ -13,7 +14,7 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import type { ConditionField } from './condition-kinds.ts';
 import { type Content, DEFAULT_WITHIN } from './content-condition.ts';
 import { useListNames, useLists } from './policy-context.ts';
-import { withOptional } from './shared-fields.tsx';
+import { withOptional } from './with-optional.ts';
 
 const UNREADABLE_CHOICES = ['match', 'hold', 'no-match'] as const;
 const CHECK_DELAY_MS = 400;

@@ -1,4 +1,5 @@
 /** Protected conversations: the offer to add their rule, and their settings. */
+
 import { Stack, TagsInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -10,8 +11,8 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { uniqueName } from './rule-templates.ts';
-import { withOptional } from './shared-fields.tsx';
 import type { Draft } from './use-draft.ts';
+import { withOptional } from './with-optional.ts';
 
 /** Warns that the rule is missing and, given a `draft`, offers to add it. */
 export function MissingConversationRule({ draft }: { draft: Draft | null }) {

@@ -4,8 +4,9 @@ import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
-import { type ActionProps, ExpiryField, OptionSelect, withOptional } from './shared-fields.tsx';
+import { type ActionProps, ExpiryField, OptionSelect } from './shared-fields.tsx';
 import { SignInField } from './sign-in-field.tsx';
+import { withOptional } from './with-optional.ts';
 
 type Method = ActionProps<'encrypt'>['action']['methods'][number];
 

@@ -1,4 +1,5 @@
 /** Edits the named lists and named days that conditions refer to, one entry per line. */
+
 import { Group, Textarea, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
@@ -8,7 +9,7 @@ import { InlineForm } from '#ui/components/forms.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { Hint, Problems } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { withOptional } from './shared-fields.tsx';
+import { withOptional } from './with-optional.ts';
 
 type NamedLists = Readonly<Record<string, readonly string[]>>;
 

@@ -9,7 +9,7 @@ import { TextField } from '#ui/components/fields.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { RowTitle } from '#ui/components/text.tsx';
 import { ActionFields } from './action-fields.tsx';
-import { withOptional } from './shared-fields.tsx';
+import { withOptional } from './with-optional.ts';
 
 /** The initial value of each action. */
 const DEFAULT_ACTIONS: { readonly [Kind in Action['do']]: Extract<Action, { do: Kind }> } = {

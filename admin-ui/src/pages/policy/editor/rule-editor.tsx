@@ -8,7 +8,7 @@ import { TextField } from '#ui/components/fields.tsx';
 import { RowTitle } from '#ui/components/text.tsx';
 import { ConditionEditor } from './condition-editor.tsx';
 import { PassEditor } from './pass-editor.tsx';
-import { withOptional } from './shared-fields.tsx';
+import { withOptional } from './with-optional.ts';
 
 // The rule language's limits.
 const PASSES_MAX = 10;

@@ -15,8 +15,8 @@ import {
   WeakCiphersEditor,
   WinmailOption,
 } from './rule-set-options.tsx';
-import { withOptional } from './shared-fields.tsx';
 import type { Draft } from './use-draft.ts';
+import { withOptional } from './with-optional.ts';
 
 const formatProblems = (part: 'lists' | 'days', problems: readonly SourceProblem[], t: TFunction): string[] =>
   problems.flatMap((problem) => {
@@ -72,7 +72,7 @@ export function SettingsTab({ ruleSet, draft }: { ruleSet: RuleSet; draft: Draft
           topic="stripAutomaticMessages"
           value={ruleSet.stripAutomaticMessages ?? false}
           onChange={(isEnabled) =>
-            onChange((current) => withOptional(current, 'stripAutomaticMessages', isEnabled || ''))
+            onChange((current) => withOptional(current, 'stripAutomaticMessages', isEnabled ? true : ''))
           }
         />
         <MeetingRequestsOption

@@ -92,13 +92,3 @@ export function OptionSelect<Value extends string>(props: OptionSelectProps<Valu
 
 /** Lets the side panel open on a value that is still missing. */
 export const focusIfEmpty = (value: unknown) => (String(value) === '' ? { 'data-autofocus': true } : {});
-
-/** Sets an optional property, or removes it if the value is empty. */
-export function withOptional<T extends object, Key extends keyof T>(
-  object: T,
-  key: Key,
-  value: T[Key] | '',
-): T {
-  const { [key]: _, ...others } = object;
-  return (value === '' ? others : { ...others, [key]: value }) as T;
-}

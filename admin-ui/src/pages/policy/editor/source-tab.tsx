@@ -10,6 +10,9 @@ import type { SourceProblem } from '#ui/api/types.ts';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { Draft } from './use-draft.ts';
 
+const ROWS_MIN = 14;
+const ROWS_MAX = 32;
+
 /** `saved` is the source to show unless there are edits. Without `draft`, it is read-only. */
 export function SourceTab({ saved, draft }: { saved: string; draft: Draft | null }) {
   const isGenerated = draft?.isEdited === true && draft.source === undefined;
@@ -84,7 +87,7 @@ function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
           }}
           spellCheck={false}
           wrap="off"
-          rows={Math.min(32, Math.max(14, lines.length + 1))}
+          rows={Math.min(ROWS_MAX, Math.max(ROWS_MIN, lines.length + 1))}
         />
       </div>
     </>

@@ -13,7 +13,8 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { Hint, LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
-import { type BackupRun, describeBackupRun } from './backup-status.tsx';
+import { describeBackupRun } from './backup-status.tsx';
+import type { BackupRun } from './use-backups.ts';
 
 const TONES: Readonly<Record<NonNullable<BackupRun['end']>['outcome'] | 'running', Tone>> = {
   tested: 'good',

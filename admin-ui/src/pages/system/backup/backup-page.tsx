@@ -15,8 +15,9 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { RunList, StoredBackups } from './backup-lists.tsx';
-import { type BackupPlan, BackupStatus, useBackups } from './backup-status.tsx';
+import { BackupStatus } from './backup-status.tsx';
 import { formatHour, PlanDialog } from './plan-dialog.tsx';
+import { type BackupPlan, useBackups } from './use-backups.ts';
 
 export function BackupPage() {
   const { t } = useTranslation();

@@ -1,16 +1,14 @@
 /** A summary of this gateway's backups: the last tested one, any failure since, and the one in progress. */
 
 import { Progress, Stack, Text } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { api } from '#ui/api/client.ts';
-import { trpc } from '#ui/api/query-client.ts';
 import { formatBytes, formatDateTime, Time } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, Hint, StatusBadge } from '#ui/components/text.tsx';
+import { type BackupRun, type BackupState, useBackups } from './use-backups.ts';
 
 /** The result of the restore test, or the reason why the backup failed. */
 export function describeBackupRun({ end }: BackupRun, t: TFunction): string {
@@ -71,21 +69,5 @@ export function BackupCard() {
     <Surface title={t('backup.title')} aside={moreLink}>
       <QueryResult query={useBackups()}>{(state) => <BackupStatus state={state} />}</QueryResult>
     </Surface>
-  );
-}
-
-type BackupState = Awaited<ReturnType<typeof api.backups.state.query>>;
-export type BackupPlan = NonNullable<BackupState['plan']>;
-export type BackupRun = BackupState['runs'][number];
-
-const ACTIVE_POLL_MS = 1000;
-const IDLE_POLL_MS = 5000; // A scheduled backup may start at any time.
-
-/** The backup status, polled more often while a backup is running. */
-export function useBackups() {
-  return useQuery(
-    trpc.backups.state.queryOptions(undefined, {
-      refetchInterval: ({ state }) => (state.data?.running ? ACTIVE_POLL_MS : IDLE_POLL_MS),
-    }),
   );
 }

@@ -17,7 +17,7 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import { timeZone } from '#ui/components/time-zone.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 import { generateAgeKey } from './age-key.ts';
-import type { BackupPlan } from './backup-status.tsx';
+import type { BackupPlan } from './use-backups.ts';
 
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour);
 

@@ -4,9 +4,10 @@ import { Checkbox } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
-import { formatDuration } from '#ui/components/format.tsx';
+import { formatDurationMs } from '#ui/components/format.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
+import { MINUTE_MS } from '#ui/components/time-units.ts';
 import { useForm } from '#ui/components/use-form.ts';
 
 export type MachineRow = Awaited<ReturnType<typeof api.system.machines.query>>[number];
@@ -28,7 +29,6 @@ interface DialogProps {
 }
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'usual'] as const;
-const MICROSECONDS_PER_MINUTE = 60_000_000;
 const LOG_DURATIONS_MINUTES = [10, 30, 120, 1440];
 
 export function MachineDialog({ action, ...props }: DialogProps & { readonly action: MachineAction }) {
@@ -118,7 +118,7 @@ function LogLevelDialog({ gateway, ...callbacks }: DialogProps) {
           {...form.parsed('minutes', Number)}
           data={LOG_DURATIONS_MINUTES.map((option) => ({
             value: String(option),
-            label: formatDuration(option * MICROSECONDS_PER_MINUTE),
+            label: formatDurationMs(option * MINUTE_MS),
           }))}
         />
       )}

@@ -5,8 +5,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '#ui/api/client.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
-import { formatDuration } from '#ui/components/format.tsx';
+import { formatDurationMs } from '#ui/components/format.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
+import { SECOND_MS } from '#ui/components/time-units.ts';
 import { useForm } from '#ui/components/use-form.ts';
 
 export type NetworkView = Awaited<ReturnType<typeof api.network.view.query>>;
@@ -21,7 +22,6 @@ interface DialogProps {
   onDone(): void;
 }
 
-const MICROSECONDS_PER_SECOND = 1_000_000;
 const TRIAL_DURATIONS_SECONDS = [120, 300, 900, 1800];
 
 const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
@@ -108,7 +108,7 @@ export function NetworkDialog(props: DialogProps) {
         {...form.parsed('seconds', Number)}
         data={TRIAL_DURATIONS_SECONDS.map((seconds) => ({
           value: String(seconds),
-          label: formatDuration(seconds * MICROSECONDS_PER_SECOND),
+          label: formatDurationMs(seconds * SECOND_MS),
         }))}
       />
     </ReasonDialog>

@@ -1,6 +1,7 @@
 /** Formats the value of a setting with its unit, which is the suffix of its name. */
+
 import type { TFunction } from 'i18next';
-import { formatBytes, formatDuration } from '#ui/components/format.tsx';
+import { formatBytes, formatDurationMs } from '#ui/components/format.tsx';
 import { DAY_MS, HOUR_MS } from '#ui/components/time-units.ts';
 
 const UNITS = {
@@ -37,8 +38,8 @@ export function withUnits(name: string, yaml: string): string {
 function formatAmount(name: string, amount: number): string {
   if (getDimension(name) === 'size') return formatBytes(amount);
   if (name.endsWith('Mb')) return formatBytes(amount * 1024 ** 2);
-  if (amount > 0 && getDimension(name) === 'duration') return formatDuration(amount * 1000);
-  return amount > 0 && name.endsWith('Days') ? formatDuration(amount * DAY_MS * 1000) : String(amount);
+  if (amount > 0 && getDimension(name) === 'duration') return formatDurationMs(amount);
+  return amount > 0 && name.endsWith('Days') ? formatDurationMs(amount * DAY_MS) : String(amount);
 }
 
 /** One line for a table. A list of records is only counted. */

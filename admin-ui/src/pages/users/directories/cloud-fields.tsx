@@ -1,9 +1,11 @@
 /** The connection to Entra ID or Google Workspace, in the dialog that connects a directory. */
+
 import { Checkbox, FileInput, PasswordInput, Stack, Text } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { DirectorySettings } from '#ui/api/types.ts';
-import { TextField, TrustedCaField } from '#ui/components/fields.tsx';
+import { TrustedCaField } from '#ui/components/connection-fields.tsx';
+import { TextField } from '#ui/components/fields.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { toastError } from '#ui/components/toast.tsx';
 import type { Form } from '#ui/components/use-form.ts';

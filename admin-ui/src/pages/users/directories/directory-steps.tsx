@@ -1,18 +1,13 @@
 /** The steps of the dialog that connects a directory. A seat is a user who signs or decrypts with the gateway. */
+
 import { Checkbox, PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { DirectorySettings } from '#ui/api/types.ts';
-import {
-  NumberField,
-  RadioGroupField,
-  StartTlsField,
-  TextField,
-  TrustedCaField,
-  updateBindCredentials,
-} from '#ui/components/fields.tsx';
+import { StartTlsField, TrustedCaField, updateBindCredentials } from '#ui/components/connection-fields.tsx';
+import { NumberField, RadioGroupField, TextField } from '#ui/components/fields.tsx';
 import type { Form } from '#ui/components/use-form.ts';
 import { CloudFields } from './cloud-fields.tsx';
 import {
