@@ -67,26 +67,29 @@ export function openRecipientPolicy(
       const domains = current()?.domains ?? [];
       return domains.find((domain) => hostname.endsWith(`.${domain}`)) ?? domains[0] ?? null;
     },
-    classify(address) {
-      const { checks, users, isServedByRule, ownRules } = current() ?? EMPTY_SNAPSHOT;
-      const lowerAddress = address.toLowerCase();
-      const atSignIndex = lowerAddress.lastIndexOf('@');
-      const domain = lowerAddress.slice(atSignIndex + 1);
-      const isServed = ownRules.get(domain) ?? isServedByRule;
-      // Every domain has a postmaster (RFC 5321 §4.5.1).
-      if (lowerAddress.slice(0, atSignIndex) === 'postmaster' || isServed(lowerAddress)) return 'known';
-      const check = checks.get(domain);
-      if (check === 'mail-server') return 'verify';
-      if (check !== 'people') return 'known';
-      const isUser = (candidate: string): boolean =>
-        users.has(candidate) || users.has(candidate.replace(/\+[^@]*@/, '@'));
-      if (isUser(lowerAddress) || listBatvOriginals(lowerAddress).some(isUser)) return 'known';
-      // These are not users, so only the mail server can tell: the return address of a forwarded message, and abuse (RFC 2142).
-      return isRewrittenSender(lowerAddress) || lowerAddress.slice(0, atSignIndex) === 'abuse'
-        ? 'verify'
-        : 'unknown';
-    },
+    classify: (address) => classifyRecipient(address, current() ?? EMPTY_SNAPSHOT),
   };
+}
+
+function classifyRecipient(
+  address: string,
+  { checks, users, isServedByRule, ownRules }: Snapshot,
+): ReturnType<RecipientPolicy['classify']> {
+  const lowerAddress = address.toLowerCase();
+  const atSignIndex = lowerAddress.lastIndexOf('@');
+  const localPart = lowerAddress.slice(0, atSignIndex);
+  const domain = lowerAddress.slice(atSignIndex + 1);
+  const isServed = ownRules.get(domain) ?? isServedByRule;
+  // Every domain has a postmaster (RFC 5321 §4.5.1).
+  if (localPart === 'postmaster' || isServed(lowerAddress)) return 'known';
+  const check = checks.get(domain);
+  if (check === 'mail-server') return 'verify';
+  if (check !== 'people') return 'known';
+  const isUser = (candidate: string): boolean =>
+    users.has(candidate) || users.has(candidate.replace(/\+[^@]*@/, '@'));
+  if (isUser(lowerAddress) || listBatvOriginals(lowerAddress).some(isUser)) return 'known';
+  // These are not users, so only the mail server can tell: the return address of a forwarded message, and abuse (RFC 2142).
+  return isRewrittenSender(lowerAddress) || localPart === 'abuse' ? 'verify' : 'unknown';
 }
 
 const EMPTY_SNAPSHOT: Snapshot = {

@@ -19,7 +19,7 @@ export type Exchange = (response: Buffer | null) => SaslStep | Promise<SaslStep>
 
 export function createSaslExchange(mechanism: Mechanism, check: PasswordCheck, peer: string): Exchange {
   if (mechanism === 'PLAIN') return createPlainExchange(check, peer);
-  return mechanism === 'LOGIN' ? createLoginExchange(check, peer) : createScramExchange(check, peer);
+  return mechanism === 'LOGIN' ? createLoginExchange(check, peer) : new ScramExchange(check, peer).respond;
 }
 
 const createPlainExchange =
@@ -51,29 +51,53 @@ const NONCE_BYTES = 18;
 const CLIENT_FIRST = /^([ny],(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+))$/;
 const CLIENT_FINAL = /^(c=([^,]+),r=([^,]+)),p=([A-Za-z0-9+/]{43}=)$/;
 
-function createScramExchange(check: PasswordCheck, peer: string): Exchange {
-  let firstRound: { header: string; first: string; name: string; nonce: string } | null = null;
-  let finalStep: SaslStep | null = null;
-  return (response) => {
+/** What the second round of SCRAM needs from the first. */
+interface ScramRound {
+  /** The GS2 header, which the client must repeat. */
+  readonly header: string;
+  /** Both messages of the round, as they are signed. */
+  readonly messages: string;
+  readonly name: string;
+  readonly nonce: string;
+}
+
+class ScramExchange {
+  readonly #check: PasswordCheck;
+  readonly #peer: string;
+  #firstRound: ScramRound | null = null;
+  #finalStep: SaslStep | null = null;
+
+  constructor(check: PasswordCheck, peer: string) {
+    this.#check = check;
+    this.#peer = peer;
+  }
+
+  readonly respond: Exchange = (response) => {
     if (response === null) return { challenge: '' };
     // The client has received our proof, which cannot be sent with the success reply (RFC 4954 §4).
-    if (finalStep !== null) return finalStep;
+    if (this.#finalStep !== null) return this.#finalStep;
     const text = response.toString('utf8');
-    if (firstRound === null) {
-      const [, header = '', authzid, bare = '', encodedName = '', clientNonce = ''] =
-        CLIENT_FIRST.exec(text) ?? [];
-      const name = encodedName.replaceAll('=2C', ',').replaceAll('=3D', '=');
-      if (header === '' || (authzid !== undefined && authzid !== encodedName)) return 'malformed';
-      const nonce = clientNonce + randomBytes(NONCE_BYTES).toString('base64');
-      const { salt, rounds } = check.getScramParameters(name, peer);
-      const challenge = `r=${nonce},s=${salt.toString('base64')},i=${rounds}`;
-      firstRound = { header, first: `${bare},${challenge}`, name, nonce };
-      return { challenge };
-    }
-    const { header, first, name, nonce } = firstRound;
+    return this.#firstRound === null
+      ? this.#onClientFirst(text)
+      : this.#onClientFinal(text, this.#firstRound);
+  };
+
+  #onClientFirst(text: string): SaslStep {
+    const [, header = '', authzid, bare = '', encodedName = '', clientNonce = ''] =
+      CLIENT_FIRST.exec(text) ?? [];
+    const name = encodedName.replaceAll('=2C', ',').replaceAll('=3D', '=');
+    if (header === '' || (authzid !== undefined && authzid !== encodedName)) return 'malformed';
+    const nonce = clientNonce + randomBytes(NONCE_BYTES).toString('base64');
+    const { salt, rounds } = this.#check.getScramParameters(name, this.#peer);
+    const challenge = `r=${nonce},s=${salt.toString('base64')},i=${rounds}`;
+    this.#firstRound = { header, messages: `${bare},${challenge}`, name, nonce };
+    return { challenge };
+  }
+
+  #onClientFinal(text: string, { header, messages, name, nonce }: ScramRound): SaslStep {
     const [, withoutProof = '', binding = '', echoedNonce, proof = ''] = CLIENT_FINAL.exec(text) ?? [];
     if (echoedNonce !== nonce || Buffer.from(binding, 'base64').toString() !== header) return 'malformed';
-    const authMessage = `${first},${withoutProof}`;
+    const authMessage = `${messages},${withoutProof}`;
     let serverProof = '';
     const matches = ({ storedKey, serverKey }: ScramVerifier): boolean => {
       const signature = hmac(storedKey, authMessage);
@@ -82,9 +106,9 @@ function createScramExchange(check: PasswordCheck, peer: string): Exchange {
       serverProof = hmac(serverKey, authMessage).toString('base64');
       return true;
     };
-    const outcome = check.verifyProof(name, peer, matches);
+    const outcome = this.#check.verifyProof(name, this.#peer, matches);
     if (typeof outcome === 'string') return { name, outcome };
-    finalStep = { name, outcome };
+    this.#finalStep = { name, outcome };
     return { challenge: `v=${serverProof}` };
-  };
+  }
 }
