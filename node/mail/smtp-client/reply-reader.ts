@@ -68,8 +68,7 @@ class SocketReplyReader implements ReplyReader {
     const text = chunk.toString('latin1');
     this.#chars += text.length;
     if (this.#chars > REPLY_CHARS_MAX) {
-      this.#cause = 'the reply is too long';
-      this.#socket.destroy();
+      this.#abort('the reply is too long');
       return;
     }
     this.#partialLine += text;
@@ -82,20 +81,28 @@ class SocketReplyReader implements ReplyReader {
       if (code === undefined) {
         // As in Postfix, a line without a code is ignored: counting it would shift all later replies by one command.
         if (this.#speaksSmtp) continue;
-        this.#cause = `not an SMTP reply: ${decodeReplyText(line)}`;
-        this.#socket.destroy();
+        this.#abort(`not an SMTP reply: ${decodeReplyText(line)}`);
         return;
       }
-      this.#speaksSmtp = true;
-      this.#lines.push(line);
-      if (/^\d{3}-/.test(line)) continue;
-      // The last line decides, as in Postfix: a filter may turn `250-` into `550` half way.
-      const reply = this.#lines.filter((candidate) => candidate.startsWith(code)).join('\n');
-      this.#lines = [];
-      this.#chars = this.#partialLine.length;
-      this.#deliver(decodeReplyText(reply));
+      this.#addLine(line, code);
     }
   };
+
+  #addLine(line: string, code: string): void {
+    this.#speaksSmtp = true;
+    this.#lines.push(line);
+    if (/^\d{3}-/.test(line)) return;
+    // The last line decides, as in Postfix: a filter may turn `250-` into `550` half way.
+    const reply = this.#lines.filter((candidate) => candidate.startsWith(code)).join('\n');
+    this.#lines = [];
+    this.#chars = this.#partialLine.length;
+    this.#deliver(decodeReplyText(reply));
+  }
+
+  #abort(cause: string): void {
+    this.#cause = cause;
+    this.#socket.destroy();
+  }
 
   #onError(error: NodeJS.ErrnoException): void {
     this.#cause ||= error.code ?? error.message;

@@ -71,17 +71,14 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
         if (state === undefined) continue;
         const path = join(folder, file);
         const ageMs = nowMs - (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? nowMs);
-        if (state === 'unknown') {
-          // Its server may be gone, so this could be the only copy.
-          if (!isListed(name) && ageMs > IMPORTED_RETENTION_MS) finishReturn(name, false);
-          continue;
+        if (state === 'refused') {
+          if (ageMs > REJECTED_RETENTION_MS) rmSync(path, { force: true });
+          else rejectedCount += 1;
+        } else if (!isListed(name) && ageMs > IMPORTED_RETENTION_MS) {
+          // The server of an unknown item may be gone, so this could be the only copy.
+          if (state === 'unknown') finishReturn(name, false);
+          else rmSync(path, { force: true });
         }
-        const isExpired =
-          state === 'taken'
-            ? !isListed(name) && ageMs > IMPORTED_RETENTION_MS
-            : ageMs > REJECTED_RETENTION_MS;
-        if (isExpired) rmSync(path, { force: true });
-        else if (state === 'refused') rejectedCount += 1;
       }
       return rejectedCount;
     },
