@@ -11,17 +11,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { PrivateKey } from 'openpgp';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issueRoot } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import { toSigningKeyObject } from '#node/pki/keys/process/openpgp-key-object.ts';
 import { generateOpenPgpKeyPair, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-keys.ts';
-import { unlockedPackets } from '#node/pki/keys/process/openpgp-packet.ts';
-import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
-import { computeSignatureValue } from '#node/pki/keys/process/openpgp-signature.ts';
-import { computeSharedSecret, decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
+import { signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { replaceStreamed } from '#node/platform/files/write-streamed.ts';
@@ -110,32 +104,3 @@ async function issuePartnerCertificate(publicKey: KeyObject, atMs: number): Prom
 }
 
 const exportSpki = (key: KeyObject): Buffer => key.export({ format: 'der', type: 'spki' });
-
-export type PartnerPort = Pick<
-  KeysPort,
-  'sign' | 'unwrapRsa' | 'deriveSharedSecret' | 'decapsulate' | 'openPgpSessionKey' | 'openPgpSign'
->;
-
-/**
- * Implements the operations of the `keys` process locally, with the demo partner's private keys, so that the mailbox
- * can reuse the gateway's decryption and signing code. `keyId` is ignored: there is one key of each kind.
- */
-export function createPartnerPort({ smime, openPgp }: DemoPartner): PartnerPort {
-  const signingKey = { form: 'pkcs8', key: smime.key } as const;
-  return {
-    sign: async ({ scheme, tbs }) => signWith(signingKey, scheme, tbs),
-    unwrapRsa: async ({ transport, ciphertext, lengthBytes }) =>
-      unwrapRsa(smime.key, transport, ciphertext, lengthBytes),
-    deriveSharedSecret: async ({ peerPublicKey }) => computeSharedSecret(signingKey, peerPublicKey),
-    decapsulate: async ({ ciphertext }) => decapsulateWith(signingKey, ciphertext),
-    openPgpSessionKey: async ({ pkesk }) => decryptSessionKey(openPgp.key, pkesk),
-    async openPgpSign(request) {
-      const packet = unlockedPackets(openPgp.key).find(
-        (candidate) => candidate.getFingerprint() === request.fingerprint,
-      );
-      const signer = packet && toSigningKeyObject(packet);
-      if (!signer) throw new Error('the partner has no such key');
-      return computeSignatureValue(packet.algorithm, signer, request);
-    },
-  };
-}

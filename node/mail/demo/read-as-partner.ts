@@ -36,7 +36,8 @@ import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { rejectUnknownMethod, withOverrides } from '#node/platform/ipc/port.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from './demo-material.ts';
-import { createPartnerPort, type DemoPartner } from './demo-partner.ts';
+import type { DemoPartner } from './demo-partner.ts';
+import { createPartnerPort } from './partner-port.ts';
 
 const TEXT_CHARS_MAX = 100_000; // The most that the admin UI displays.
 

@@ -23,7 +23,8 @@ import { allowsMailUsage, bindsAddress } from '#node/formats/crypto/x509/mail-us
 import { textEntity } from '#node/mail/pipeline/decrypt/bare-entities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_NAME, DEMO_PARTNER_PGP } from './demo-material.ts';
-import { createPartnerPort, type DemoPartner } from './demo-partner.ts';
+import type { DemoPartner } from './demo-partner.ts';
+import { createPartnerPort } from './partner-port.ts';
 import { type ReadRequest, readAsPartner } from './read-as-partner.ts';
 
 const REPLY_TEXT =

@@ -25,7 +25,25 @@ const CLOSE_WAIT_MS = 1000;
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const partner = await loadDemoPartner(layout, Date.now());
   const messages = createMessageStore();
-  const sink = new SMTPServer({
+  const sink = createSink(messages);
+  sink.on('error', (error) => log.warn({ error: error.message }, 'mailbox connection failed'));
+  sink.listen(settings.mailboxPort, LOOPBACK);
+  await once(sink.server, 'listening');
+  const service = await startIpcServer<MailboxPort>(layout.mailboxSocket, {
+    calls: createCalls(messages, layout, partner),
+    onError: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
+  });
+  log.info({ port: settings.mailboxPort }, 'demo mailbox listening');
+  return {
+    async stop() {
+      await new Promise<void>((resolve) => sink.close(() => resolve()));
+      await service.close();
+    },
+  };
+};
+
+function createSink(messages: MessageStore): SMTPServer {
+  return new SMTPServer({
     name: 'mailbox.localhost',
     banner: 'demo mailbox',
     disabledCommands: ['AUTH', 'STARTTLS'], // The built-in TLS key is public, and loopback needs none.
@@ -46,21 +64,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       );
     },
   });
-  sink.on('error', (error) => log.warn({ error: error.message }, 'mailbox connection failed'));
-  sink.listen(settings.mailboxPort, LOOPBACK);
-  await once(sink.server, 'listening');
-  const service = await startIpcServer<MailboxPort>(layout.mailboxSocket, {
-    calls: createCalls(messages, layout, partner),
-    onError: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
-  });
-  log.info({ port: settings.mailboxPort }, 'demo mailbox listening');
-  return {
-    async stop() {
-      await new Promise<void>((resolve) => sink.close(() => resolve()));
-      await service.close();
-    },
-  };
-};
+}
 
 function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartner): Handlers<MailboxPort> {
   const find = (id: string): { message: StoredMessage; raw: Buffer } => {

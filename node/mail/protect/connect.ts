@@ -1,25 +1,26 @@
 /** Connects `protect` to the other processes, initialises a new gateway and loads the read models. */
 
-import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { createClusterClient } from '#node/cluster/administration/client.ts';
+import { type ClusterClient, createClusterClient } from '#node/cluster/administration/client.ts';
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
 import { ensureInitialState } from '#node/mail/bootstrap/initial-state.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
-import type { SystemMailSigner, WriteSystemMail } from '#node/mail/notices/system-mail.ts';
-import { createSystemMailSigner, createSystemMailWriter } from '#node/mail/notices/system-mail.ts';
+import {
+  createSystemMailSigner,
+  createSystemMailWriter,
+  type SystemMailSigner,
+  type WriteSystemMail,
+} from '#node/mail/notices/system-mail.ts';
 import { followLog } from '#node/mail/offline/start-offline.ts';
-import type { GatewayWatch } from '#node/mail/offline/watch-gateways.ts';
-import { watchGateways } from '#node/mail/offline/watch-gateways.ts';
+import { type GatewayWatch, watchGateways } from '#node/mail/offline/watch-gateways.ts';
 import { ReplyOrder } from '#node/mail/pipeline/requests/reply-order.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { createKeysClient, createPdfKeysClient } from '#node/pki/keys/client.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
-import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
-import { watchClock } from '#node/platform/clock/clock-watch.ts';
+import { type ClockMonitor, watchClock } from '#node/platform/clock/clock-watch.ts';
 import { createFetchClient } from '#node/platform/fetch/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
@@ -27,18 +28,15 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
-import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
-import { listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
+import { type ClusterMember, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { isUnavailable } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { openTextFile } from '#node/storage/ledger/text-file.ts';
 import { type Fact, type Outbox, openOutbox } from '#node/storage/pending/outbox.ts';
-import type { Journal } from '#node/storage/trace/journal.ts';
-import { openJournal } from '#node/storage/trace/journal.ts';
+import { type Journal, openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import type { PipelineStateWriter } from './port/pipeline-state.ts';
-import { createPipelineStateWriter } from './port/pipeline-state.ts';
+import { createPipelineStateWriter, type PipelineStateWriter } from './port/pipeline-state.ts';
 import { openSystemQueue } from './spool/system-queue.ts';
 
 /** What several parts of `protect` use. Each part declares the members that it needs. */

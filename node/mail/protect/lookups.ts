@@ -11,13 +11,11 @@ import { createPastStateLoader } from '#node/mail/pipeline/requests/past-state.t
 import { createListenerOrganisationLookup } from '#node/mail/pipeline/requests/policy-scope.ts';
 import { withArrivalRecording } from '#node/mail/pipeline/requests/record-cloud-arrival.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
-import type { Call, Handlers } from '#node/platform/ipc/port.ts';
-import { callHandlers } from '#node/platform/ipc/port.ts';
+import { type Call, callHandlers, type Handlers } from '#node/platform/ipc/port.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
-import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
-import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
+import { type MarkStore, openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { createDeliveriesClient } from '#node/storage/trace/deliveries.ts';
 import type { Gateway } from './connect.ts';
 import type { KeyServices } from './keys/start-keys.ts';

@@ -8,8 +8,12 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { restoreHeader } from '#domain/mail/headers/header-restoration.ts';
 import { findSubjectMarkers } from '#domain/mail/headers/subject-markers.ts';
 import type { ClassifiedMail, MessageVersion } from '#domain/mail/stages.ts';
-import type { LayerReport } from '#domain/mail/structure/verdict.ts';
-import { asUndecrypted, computeVerdict, type Verdict } from '#domain/mail/structure/verdict.ts';
+import {
+  asUndecrypted,
+  computeVerdict,
+  type LayerReport,
+  type Verdict,
+} from '#domain/mail/structure/verdict.ts';
 import { type MailContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
 import { unpackForDelivery } from '#node/mail/pipeline/content/winmail.ts';
 import { getSignerAddresses, readClearSignedHeader } from './clear-signed-header.ts';

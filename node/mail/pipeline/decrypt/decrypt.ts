@@ -10,8 +10,12 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { isDecryptionRetryRequest } from '#domain/mail/retry-decryption.ts';
 import type { ClassifiedMail, DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
-import type { LayerReport } from '#domain/mail/structure/verdict.ts';
-import { findBrowserOrigin, NO_PROTECTION, type Verdict } from '#domain/mail/structure/verdict.ts';
+import {
+  findBrowserOrigin,
+  type LayerReport,
+  NO_PROTECTION,
+  type Verdict,
+} from '#domain/mail/structure/verdict.ts';
 import type { UnpackWinmail, WeakCipher } from '#domain/policy/rules/rule-set.ts';
 import { unwrapWinmail } from '#node/mail/pipeline/content/winmail.ts';
 import type { OfferedKey } from '#node/mail/pipeline/contracts/discovered-keys.ts';

@@ -10,7 +10,8 @@ import type {
 import type { SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { SignerQuery } from '#node/pki/validation/port.ts';
 import type { UnwrapContext } from './layer.ts';
-import { announceSigner, pickReplyCertificate } from './report-signer.ts';
+import { pickReplyCertificate } from './reply-certificate.ts';
+import { announceSigner } from './report-signer.ts';
 import { bindSignatureToSender, failForUnknownRevocation } from './signature-outcome.ts';
 import { validateSigner, verifyTimeStamps } from './signer-validation.ts';
 

@@ -6,9 +6,7 @@
  * lost.
  */
 
-import { firstValue, HEADER_BYTES_MAX } from '#domain/formats/mime/header.ts';
-import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
-import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { parseAuthorClaim } from '#domain/mail/author-claim.ts';
 import { findVisibleRecipients } from '#domain/mail/classify.ts';
@@ -17,6 +15,7 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { MessageReport, RecipientReport } from '#node/mail/pipeline/contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
+import { parseHeaderOnly } from './parse-header-only.ts';
 import { writeToQuarantine } from './quarantine.ts';
 
 const FAILURE = 'returned-by-hand';
@@ -90,16 +89,4 @@ function buildRecipientReport(
   if (quarantineReason !== null)
     return { ...common, reasons: [quarantineReason], end: 'hold', why: quarantineReason };
   return { ...common, reasons: ['bounced by an operator'], end: 'back-to-sender', why: FAILURE };
-}
-
-/** Parses the header alone. The result has no fields if the header exceeds the limits. */
-export function parseHeaderOnly(octets: Octets): MimeEntity {
-  const head = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
-  const ends = ['\r\n\r\n', '\n\n'].map((end) => head.indexOf(end)).filter((index) => index !== -1);
-  const header = head.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : head.length);
-  for (const bytes of [header, Buffer.alloc(0)]) {
-    const parsed = parseMime(toOctets(bytes));
-    if (parsed.kind === 'continue') return parsed.value;
-  }
-  throw new Error('cannot parse an empty header');
 }

@@ -85,14 +85,14 @@ const mayHaveFloor = (facts: MailFacts): boolean =>
   Boolean(facts.conversation || facts.isVisitorReply || facts.repeatsHiddenSubject || facts.encryptionDemand);
 
 async function passThroughReason(
-  { header, entity, facts }: ClassifiedMail,
+  message: ClassifiedMail,
   routing: CloudRouting,
   { stripAutomaticMessages }: RuleSet,
-  { keys }: Pick<PipelinePorts, 'keys'>,
+  ports: Pick<PipelinePorts, 'keys'>,
 ): Promise<string | null> {
+  const { header, entity, facts } = message;
   const { session, envelope } = header;
-  const { cloud } = session;
-  if (!cloud) return null;
+  if (!session.cloud) return null;
   const fields = entity.header;
   if (envelope.sender === null && session.zone === 'inside' && !wasDecided(header)) {
     // The templates name the archive in a rule instead of trusting this field.
@@ -104,6 +104,18 @@ async function passThroughReason(
     if (isExempt && facts.isBounce) return quotesOriginal ? null : 'a delivery report';
     if (isExempt && isAutomatic(fields)) return 'an automatic reply';
   }
+  return (await isAlreadyProcessed(message, routing, ports)) ? ALREADY_PROCESSED : null;
+}
+
+/** Whether the message has a valid loop mark for every recipient and, if it is incoming, no forged status. */
+async function isAlreadyProcessed(
+  { header: { session, envelope }, entity }: ClassifiedMail,
+  routing: CloudRouting,
+  { keys }: Pick<PipelinePorts, 'keys'>,
+): Promise<boolean> {
+  const { cloud } = session;
+  if (!cloud) return false;
+  const fields = entity.header;
   const mac = (data: Uint8Array): Promise<Uint8Array> => keys.mac({ purpose: 'status-header', data });
   const getLoopMark = (destination: CloudDestination): string | undefined =>
     destination.startsWith('in/') ? cloud.inMark : cloud.outMark;
@@ -114,11 +126,8 @@ async function passThroughReason(
       return false;
     return isValidLoopMark(getLoopMark(destination), destination, fields, Date.now(), mac);
   };
-  for (const recipient of envelope.recipients) if (!(await hasValidLoopMark(recipient))) return null;
-  if (session.zone === 'outside') {
-    const hasStatus = await hasGatewayStatus(fields, mac);
-    if (stripForgedFields(entity, hasStatus).length > 0 || (!hasStatus && hasForgedTag(entity.header)))
-      return null;
-  }
-  return ALREADY_PROCESSED;
+  for (const recipient of envelope.recipients) if (!(await hasValidLoopMark(recipient))) return false;
+  if (session.zone !== 'outside') return true;
+  const hasStatus = await hasGatewayStatus(fields, mac);
+  return stripForgedFields(entity, hasStatus).length === 0 && (hasStatus || !hasForgedTag(fields));
 }

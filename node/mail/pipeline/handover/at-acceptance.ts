@@ -55,17 +55,14 @@ export async function reconstructDecisions(
   const accepted = { ...message, ...context.mail, facts: { ...message.facts, ...context.mail.facts } };
   const searched = await withRequiredContent(accepted, getRuleSet, ports.callMain);
   const plans = planMessage(await withTlsFacts(searched, context, ports), getRuleSet);
+  // A domain's TLS policy has no history. An owner that has reported any progress has also reported its bindings.
+  const isTlsUseUnknown = isAdopted && ports.progressEntries.size === 0 && !message.facts.isEncrypted;
   for (const plan of plans) {
     if (!isAdopted && awaitsLookupResult(plan)) continue; // No decision was made at acceptance: the message was waiting for the lookup.
     const decision = toFirstDecision(searched, plan, getRuleSet(plan.recipient));
     const methods = encryptActions(decision.passes).flatMap((action) => action.methods);
-    // A domain's TLS policy has no history. An owner that has reported any progress has also reported its bindings.
     const mayHaveUsedTls =
-      isAdopted &&
-      ports.progressEntries.size === 0 &&
-      methods.includes('tls') &&
-      !message.facts.isEncrypted &&
-      planLevel(plan) === PROTECTION_LEVEL.unencrypted;
+      isTlsUseUnknown && methods.includes('tls') && planLevel(plan) === PROTECTION_LEVEL.unencrypted;
     if (isStopped(plan) && isStoppedByRule(plan))
       decisions.set(plan.recipient, { ...decision, obstacle: 'stopped' });
     else if (mayHaveUsedTls) decisions.set(plan.recipient, { ...decision, obstacle: 'unknown' });

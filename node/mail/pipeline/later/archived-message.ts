@@ -4,6 +4,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
 import { WEAK_CIPHERS } from '#domain/policy/rules/rule-set.ts';
 import { type MailContent, parseContent } from '#node/mail/pipeline/content/content.ts';
 import { detectPartProtection } from '#node/mail/pipeline/content/protected-part.ts';
@@ -41,21 +42,13 @@ export async function decryptArchived(
     requestFacts,
     ports,
   );
-  const { signature, problem, signer, layers, left = [] } = version.verdict;
+  const { signature, problem, signer } = version.verdict;
   const field = (key: string): string =>
     sanitizeLine(firstValue(content.entity.header, key) ?? '').slice(0, FIELD_CHARS_MAX);
   const isDecrypted = hasPlaintext(outcome);
   const hasRemainingCiphertext =
     (outcome === 'decrypted' || outcome === 'not-encrypted') && enclosesCiphertext(version, 0);
-  const notes = [
-    hasRemainingCiphertext && 'quoted text, an attached file or winmail.dat is still encrypted',
-    ...layers.flatMap((layer) => (layer.kind === 'encrypted' ? [layer.reason, layer.unknownMethod] : [])),
-    ...left.map((part) => `a part is still ${part.what} (${part.why})`),
-    isDecrypted && version.decryptedFiles && 'content decrypted beside other content is attached',
-    isDecrypted && version.disarmed && 'HTML disarmed; the original HTML is attached',
-    isDecrypted && version.signatureRemoved && 'signed content converted; the original is attached',
-    isDecrypted && version.outsideText && 'text outside the protected content is attached',
-  ].filter((note) => typeof note === 'string');
+
   const incompleteOutcome = isDecrypted ? 'partly-decrypted' : 'failed';
   return {
     facts: {
@@ -66,10 +59,27 @@ export async function decryptArchived(
       signature,
       signatureProblem: problem ?? undefined,
       signer: signer?.addresses[0] ?? signer?.name,
-      notes: [...new Set(notes)],
+      notes: listNotes(version, { isDecrypted, hasRemainingCiphertext }),
     },
     decrypted: isDecrypted ? concatChunks(version.octets.chunks()) : null,
   };
+}
+
+function listNotes(
+  version: MessageVersion,
+  { isDecrypted, hasRemainingCiphertext }: { isDecrypted: boolean; hasRemainingCiphertext: boolean },
+): string[] {
+  const { layers, left = [] } = version.verdict;
+  const notes = [
+    hasRemainingCiphertext && 'quoted text, an attached file or winmail.dat is still encrypted',
+    ...layers.flatMap((layer) => (layer.kind === 'encrypted' ? [layer.reason, layer.unknownMethod] : [])),
+    ...left.map((part) => `a part is still ${part.what} (${part.why})`),
+    isDecrypted && version.decryptedFiles && 'content decrypted beside other content is attached',
+    isDecrypted && version.disarmed && 'HTML disarmed; the original HTML is attached',
+    isDecrypted && version.signatureRemoved && 'signed content converted; the original is attached',
+    isDecrypted && version.outsideText && 'text outside the protected content is attached',
+  ].filter((note) => typeof note === 'string');
+  return [...new Set(notes)];
 }
 
 /** Finds what is not decrypted in place and so has no verdict, such as quoted armour or an encoded eml file. */

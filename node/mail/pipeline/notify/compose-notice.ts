@@ -1,21 +1,14 @@
 /** Composes an email about the message in the pipeline, with the letterhead of the right mail domain. */
 
-import { addressKey } from '#domain/formats/address/address.ts';
-import { parseAddressField } from '#domain/formats/address/address-list.ts';
 import { buildNotice, type NoticeInput } from '#domain/mail/notices/notice.ts';
 import { encodeReportedFields } from '#domain/mail/reported-original.ts';
-import {
-  type ClassifiedMail,
-  type ParsedMail,
-  type PlannedMail,
-  responsibleSender,
-} from '#domain/mail/stages.ts';
-import { toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
+import { type ClassifiedMail, type PlannedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { causesNotices, type NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import { signNotice } from '#node/mail/pipeline/content/sign-notice.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import { findDisplayNames } from './display-names.ts';
 
 export async function composeNotice(
   message: Pick<ClassifiedMail, 'header'>,
@@ -43,23 +36,6 @@ async function loadSigningKeys(
     if (!isLogUnavailable(error)) throw error;
     return { smime: null, openpgp: null };
   }
-}
-
-/** The display names that the message's header gives its sender and one recipient. */
-export function findDisplayNames(
-  { entity: { header } }: Pick<ParsedMail, 'entity'>,
-  sender: string,
-  recipient: string,
-): { readonly fromName: string | undefined; readonly toName: string | undefined } {
-  const findName = (keys: readonly string[], address: string): string | undefined =>
-    toSafeDisplayName(
-      header.fields
-        .filter(({ key }) => keys.includes(key))
-        .map(parseAddressField)
-        .flatMap((list) => (list.ok ? list.mailboxes : []))
-        .find((mailbox) => addressKey(mailbox.address.text) === addressKey(address))?.name,
-    );
-  return { fromName: findName(['from'], sender), toName: findName(['to', 'cc'], recipient) };
 }
 
 /** How the rule signs the emails that announce the message to this recipient. */

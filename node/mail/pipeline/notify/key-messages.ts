@@ -16,10 +16,10 @@ import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { parseContent } from '#node/mail/pipeline/content/content.ts';
 import { selectKeyFiles } from '#node/mail/pipeline/content/key-files.ts';
 import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
-import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import { buildNoticeMessageId } from '#node/mail/pipeline/contracts/ports.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { Protector, RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import { composeNotice, findDisplayNames } from './compose-notice.ts';
+import { composeNotice } from './compose-notice.ts';
+import { findDisplayNames } from './display-names.ts';
 
 export async function buildKeyMessages(
   message: RewrittenMail,

@@ -6,7 +6,8 @@ import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/co
 import type { PdfAccess } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { traceableMessageId } from '#node/storage/trace/notice-trace.ts';
-import { composeNotice, findDisplayNames, getNoticeSigning } from './compose-notice.ts';
+import { composeNotice, getNoticeSigning } from './compose-notice.ts';
+import { findDisplayNames } from './display-names.ts';
 
 /** Sent in the sender's name, the only one that the recipient knows. A bounce goes to the sender too. */
 export async function buildPdfInvitations(

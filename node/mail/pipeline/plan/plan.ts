@@ -46,10 +46,7 @@ export async function planDelivery(
   plans = await handleRecall(message, challenge.plans, policyContext.facts, ports);
   plans = bounceRejectedReset(message, plans, policyContext.facts);
   if (policyContext.facts.hasFallbackMarks)
-    plans = plans.map((plan) => ({
-      ...plan,
-      reasons: [...plan.reasons, reason('step.conversationPresumed')],
-    }));
+    plans = plans.map((plan) => withReasons(plan, [reason('step.conversationPresumed')]));
   plans = await generateMissingKeys(plans, session.zone, ports);
   return {
     mail: { ...message, plans, floors: decided.floors },
@@ -58,6 +55,11 @@ export async function planDelivery(
   };
 }
 
+const withReasons = (plan: RecipientPlan, reasons: readonly Reason[]): RecipientPlan => ({
+  ...plan,
+  reasons: [...plan.reasons, ...reasons],
+});
+
 /**
  * Generates missing keys that rules request. The message does not need them, so a failure only adds a
  * reason to its plan. `zone` is the message's zone.
@@ -65,31 +67,39 @@ export async function planDelivery(
 async function generateMissingKeys(
   plans: readonly RecipientPlan[],
   zone: Zone,
-  { callMain }: Pick<PipelinePorts, 'callMain'>,
+  ports: Pick<PipelinePorts, 'callMain'>,
 ): Promise<RecipientPlan[]> {
   const generations = new Map<string, Promise<Reason | null>>();
-  const generate = async (address: string, method: 'smime' | 'openpgp'): Promise<Reason | null> => {
-    const failed = (cause: Reason): Reason =>
-      reason('step.keyNotGenerated', { method: methodName(method), address, cause });
-    try {
-      const keys = await callMain('signingKeys', { address, method, isExternalSender: zone === 'outside' });
-      return keys[method] ? null : failed(reason('cause.notEnrolled'));
-    } catch (error) {
-      return failed((error as Error).message);
-    }
-  };
+
   return Promise.all(
     plans.map(async (plan) => {
       const keyRequests = (plan.asks?.makeKeys ?? []).flatMap(({ address, kinds }) =>
         kinds.map((kind) => {
           const key = `${kind} ${address}`;
-          const pending = generations.get(key) ?? generate(address, kind);
+          const pending = generations.get(key) ?? generateKey(address, kind, zone, ports);
           generations.set(key, pending);
           return pending;
         }),
       );
       const problems = (await Promise.all(keyRequests)).filter((problem) => problem !== null);
-      return problems.length === 0 ? plan : { ...plan, reasons: [...plan.reasons, ...problems] };
+      return problems.length === 0 ? plan : withReasons(plan, problems);
     }),
   );
+}
+
+/** Returns why the key could not be generated; null if it exists now. */
+async function generateKey(
+  address: string,
+  method: 'smime' | 'openpgp',
+  zone: Zone,
+  { callMain }: Pick<PipelinePorts, 'callMain'>,
+): Promise<Reason | null> {
+  const failed = (cause: Reason): Reason =>
+    reason('step.keyNotGenerated', { method: methodName(method), address, cause });
+  try {
+    const keys = await callMain('signingKeys', { address, method, isExternalSender: zone === 'outside' });
+    return keys[method] ? null : failed(reason('cause.notEnrolled'));
+  } catch (error) {
+    return failed((error as Error).message);
+  }
 }

@@ -2,6 +2,7 @@
 
 import { multipartSigned, pgpEncrypted, pgpSignaturePart } from '#domain/formats/mime/compose.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
+import type { FailureName } from '#domain/kernel/outcome.ts';
 import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import type { Protection } from '#domain/policy/planning/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
@@ -14,6 +15,11 @@ import { dateForSigning } from '#node/mail/pipeline/content/date-for-signing.ts'
 import { buildInnerEntity, type InnerEntity } from '#node/mail/pipeline/content/inner-entity.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { ProtectionResult, Protector } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
+
+const NO_SENDER_KEY: ProtectionResult = {
+  failure: 'sender-key-missing',
+  detail: 'the sender has no OpenPGP key',
+};
 
 export function createOpenPgpProtector(plannedMessage: PlannedMail, ports: PipelinePorts): Protector {
   const signers = new Map<string, Promise<OpenPgpSigner | null>>();
@@ -33,7 +39,7 @@ export function createOpenPgpProtector(plannedMessage: PlannedMail, ports: Pipel
       const pendingSigner = signers.get(identity) ?? findSigner(protection);
       signers.set(identity, pendingSigner);
       signer = await pendingSigner;
-      if (!signer) return { failure: 'sender-key-missing', detail: 'the sender has no OpenPGP key' };
+      if (!signer) return NO_SENDER_KEY;
     }
     const dated = signer && dateForSigning(original);
     const version = dated?.version ?? original;
@@ -57,11 +63,14 @@ export function createOpenPgpProtector(plannedMessage: PlannedMail, ports: Pipel
       return { chunks, sevenBit: true, encryptedTo, note };
     } catch (error) {
       if (!(error instanceof OpenPgpError)) throw error;
-      if (error.code === 'too-large') return { failure: 'message-too-large', detail: error.message };
-      const isSenderKey = error.code === 'signing-key-unusable';
-      return { failure: isSenderKey ? 'sender-key-missing' : 'recipient-key-missing', detail: error.message };
+      return { failure: toFailureName(error), detail: error.message };
     }
   };
+}
+
+function toFailureName({ code }: OpenPgpError): FailureName {
+  if (code === 'too-large') return 'message-too-large';
+  return code === 'signing-key-unusable' ? 'sender-key-missing' : 'recipient-key-missing';
 }
 
 const BUFFERED_BYTES_MAX = 128 * 1024;
@@ -80,7 +89,7 @@ async function signOnly(
   signer: OpenPgpSigner | null,
   atMs: number,
 ): Promise<ProtectionResult> {
-  if (!signer) return { failure: 'sender-key-missing', detail: 'the sender has no OpenPGP key' };
+  if (!signer) return NO_SENDER_KEY;
   const inner = buildInnerEntity(version, 'openpgp', false, 'copied');
   const content = toSource(version, inner.chunks);
   const { signature, micalg } = await signDetached(content, signer, atMs);

@@ -11,7 +11,7 @@ import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { unpackForPdf } from '#node/mail/pipeline/content/winmail.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { OnlineCopy, RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import { findDisplayNames } from '#node/mail/pipeline/notify/compose-notice.ts';
+import { findDisplayNames } from '#node/mail/pipeline/notify/display-names.ts';
 import {
   type Delivery,
   type MailboxRecord,

@@ -26,7 +26,7 @@ import type {
   Protector,
   RewrittenMail,
 } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import { findDisplayNames } from '#node/mail/pipeline/notify/compose-notice.ts';
+import { findDisplayNames } from '#node/mail/pipeline/notify/display-names.ts';
 import { forgotUrl } from '#node/partners/pdf-passwords/link-token.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { getOnlineLocation } from './pdf-online.ts';

@@ -20,11 +20,8 @@ import { getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import type { MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { Protector, RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import {
-  composeNotice,
-  findDisplayNames,
-  getNoticeSigning,
-} from '#node/mail/pipeline/notify/compose-notice.ts';
+import { composeNotice, getNoticeSigning } from '#node/mail/pipeline/notify/compose-notice.ts';
+import { findDisplayNames } from '#node/mail/pipeline/notify/display-names.ts';
 import { type Delivery, messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';
 import { type MessageMetadata, sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';

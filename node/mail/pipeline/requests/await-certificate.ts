@@ -45,59 +45,28 @@ export interface CertificateWaits {
 }
 
 export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
-  const { models, nowMs, waitMs, isWritable } = ports;
+  const { nowMs, waitMs, isWritable } = ports;
   const waitingSpoolIds = new Set<string>();
   /** By address: the latest deadline of the user's waiting messages. */
   const waitDeadlines = new Map<string, number>();
-
-  const mayWait = (address: string): boolean =>
-    listIssuersForAddress(models.externalIssuing.issuers, address).some(
-      ({ whilePending }) => whilePending === 'wait',
-    );
-
-  /** The key with which the user signs, if the built-in CA certified it. */
-  function findBuiltInKeyId(address: string): string | null {
-    const signature = selectCurrentSmimeKeys(models, address, nowMs(), 0)?.signature;
-    return signature && models.certificates.get(signature.certificate)?.origin === 'own-ca'
-      ? signature.keyId
-      : null;
-  }
-
-  /** A message does not wait for an order that was rejected or cannot be placed. */
-  function isCertificateExpected(address: string): boolean {
-    const user = models.users.findEnrolled(address);
-    if (!user || !mayWait(address) || findBuiltInKeyId(address) === null) return false;
-    const pending = findPendingIssuer(models, address);
-    if (pending) return pending.whilePending === 'wait';
-    const latest = models.certificates.get(
-      models.externalIssuing.findLatestCertificate(address)?.sha256 ?? '',
-    );
-    // The CA's clock may be ahead of ours.
-    if (latest?.status === 'known' && latest.facts.notBefore > nowMs()) return true;
-    if (!needsOrder(models, user, nowMs())) return false;
-    const issuer = findIssuerForUser(ports, user);
-    return (
-      issuer === 'unknown' || (issuer?.whilePending === 'wait' && acceptsOrders(models, issuer, nowMs()))
-    );
-  }
 
   return {
     async check(author, keyId, receivedAtMs) {
       const address = addressKey(author);
       // A clock that was set back must not extend the wait.
-      if (!mayWait(address) || Math.abs(nowMs() - receivedAtMs) >= waitMs) return;
-      if (findBuiltInKeyId(address) !== keyId) return;
+      if (!mayWait(ports, address) || Math.abs(nowMs() - receivedAtMs) >= waitMs) return;
+      if (findBuiltInKeyId(ports, address) !== keyId) return;
       await prefetchDirectoryData(ports, [address]);
       // If the certificate has arrived during the lookup, the next attempt uses it.
-      const mustWait = isCertificateExpected(address)
+      const mustWait = isCertificateExpected(ports, address)
         ? await isWritable()
-        : findBuiltInKeyId(address) === null;
+        : findBuiltInKeyId(ports, address) === null;
       if (!mustWait) return;
       waitDeadlines.set(address, Math.max(waitDeadlines.get(address) ?? 0, receivedAtMs + waitMs));
       throw new CertificatePending(WAIT_REASON);
     },
     wouldWait: (address, receivedAtMs) =>
-      Math.abs(nowMs() - receivedAtMs) < waitMs && isCertificateExpected(addressKey(address)),
+      Math.abs(nowMs() - receivedAtMs) < waitMs && isCertificateExpected(ports, addressKey(address)),
     hasWaitingMessage: (address) => waitDeadlines.has(addressKey(address)),
     onWait(spoolId, subcode) {
       if (subcode === 'sender-certificate-pending') waitingSpoolIds.add(spoolId);
@@ -108,11 +77,39 @@ export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
       intervalMs: POLL_MS,
       run() {
         const finished = [...waitDeadlines].filter(
-          ([address, untilMs]) => untilMs <= nowMs() || !isCertificateExpected(address),
+          ([address, untilMs]) => untilMs <= nowMs() || !isCertificateExpected(ports, address),
         );
         for (const [address] of finished) waitDeadlines.delete(address);
         if (finished.length > 0) for (const spoolId of waitingSpoolIds) retry(spoolId);
       },
     }),
   };
+}
+
+const mayWait = ({ models }: WaitPorts, address: string): boolean =>
+  listIssuersForAddress(models.externalIssuing.issuers, address).some(
+    ({ whilePending }) => whilePending === 'wait',
+  );
+
+/** The key with which the user signs, if the built-in CA certified it. */
+function findBuiltInKeyId({ models, nowMs }: WaitPorts, address: string): string | null {
+  const signature = selectCurrentSmimeKeys(models, address, nowMs(), 0)?.signature;
+  return signature && models.certificates.get(signature.certificate)?.origin === 'own-ca'
+    ? signature.keyId
+    : null;
+}
+
+/** A message does not wait for an order that was rejected or cannot be placed. */
+function isCertificateExpected(ports: WaitPorts, address: string): boolean {
+  const { models, nowMs } = ports;
+  const user = models.users.findEnrolled(address);
+  if (!user || !mayWait(ports, address) || findBuiltInKeyId(ports, address) === null) return false;
+  const pending = findPendingIssuer(models, address);
+  if (pending) return pending.whilePending === 'wait';
+  const latest = models.certificates.get(models.externalIssuing.findLatestCertificate(address)?.sha256 ?? '');
+  // The CA's clock may be ahead of ours.
+  if (latest?.status === 'known' && latest.facts.notBefore > nowMs()) return true;
+  if (!needsOrder(models, user, nowMs())) return false;
+  const issuer = findIssuerForUser(ports, user);
+  return issuer === 'unknown' || (issuer?.whilePending === 'wait' && acceptsOrders(models, issuer, nowMs()));
 }

@@ -14,7 +14,7 @@ import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import type { MailboxRequest, MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { MailboxAccess, PdfAccess } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import { findDisplayNames } from '#node/mail/pipeline/notify/compose-notice.ts';
+import { findDisplayNames } from '#node/mail/pipeline/notify/display-names.ts';
 import { isOnlyAddressee, requestsWebmailReset } from '#node/mail/pipeline/plan/password-reset.ts';
 
 const ADDRESSES_MAX = 100;

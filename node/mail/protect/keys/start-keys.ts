@@ -4,38 +4,34 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
 import type { KeyRequests } from '#node/mail/pipeline/contracts/requests.ts';
-import type { CertificateWaits } from '#node/mail/pipeline/requests/await-certificate.ts';
-import { createCertificateWaits } from '#node/mail/pipeline/requests/await-certificate.ts';
+import {
+  type CertificateWaits,
+  createCertificateWaits,
+} from '#node/mail/pipeline/requests/await-certificate.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { withDomainKeyDiscovery } from '#node/pki/discovery/discovering-search.ts';
-import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import { createPartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { createPartnerKeySearch, type PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { createKeyProvisioner } from '#node/pki/keyring/provision-keys.ts';
 import type { ProvisionKeys } from '#node/pki/keyring/signing-keys.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { ValidateClient } from '#node/pki/revocation/client.ts';
-import { createValidateClient } from '#node/pki/revocation/client.ts';
-import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
-import { createTimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
+import { createValidateClient, type ValidateClient } from '#node/pki/revocation/client.ts';
+import { createTimeStampProvider, type TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { publicRootsHost } from '#node/pki/validation/root-download.ts';
-import type { UntrustedCaTracker } from '#node/pki/validation/untrusted-authorities.ts';
-import { trackUntrustedCas } from '#node/pki/validation/untrusted-authorities.ts';
+import { trackUntrustedCas, type UntrustedCaTracker } from '#node/pki/validation/untrusted-authorities.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
-import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
-import { catchUp } from '#node/storage/ledger/models-feed.ts';
+import { catchUp, type ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Outbox } from '#node/storage/pending/outbox.ts';
 import { createChallengeHandler } from './acme-challenges.ts';
 import { expiryNoticesJob } from './expiry-notices.ts';
-import type { KeyLearning } from './learning/start-learning.ts';
-import { startKeyLearning } from './learning/start-learning.ts';
+import { type KeyLearning, startKeyLearning } from './learning/start-learning.ts';
 import { startRenewal } from './start-renewal.ts';
 
 interface Ports extends MailContext {

@@ -14,8 +14,7 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { gatewayNames } from '#node/platform/service-address/gateway-names.ts';
-import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
-import { catchUp } from '#node/storage/ledger/models-feed.ts';
+import { catchUp, type ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 interface Ports extends MailContext {

@@ -16,6 +16,7 @@ import { serveValue } from '#node/platform/ipc/value-socket.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { RECEIVE_FILE_MODE } from './receive-file-mode.ts';
 
 const POLL_MS = 1000;
 const LEASE_MS = 5000; // Several polls, and about as long as a restart.
@@ -37,7 +38,7 @@ export async function servePolicyLease(
     if (signal.aborted || status === null) return;
     if (status.mode === 'single') return rmSync(path, { force: true });
     // Earlier versions read the expiry time from this file.
-    if (!existsSync(path)) writeFileSync(path, '0', { mode: 0o640 });
+    if (!existsSync(path)) writeFileSync(path, '0', { mode: RECEIVE_FILE_MODE });
     if (isUpToDate(status, models.position)) untilMs = atMs + LEASE_MS;
   };
   const jobs = startJobs(log, [

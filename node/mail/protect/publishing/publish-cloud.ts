@@ -18,6 +18,7 @@ import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queu
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { RECEIVE_FILE_MODE } from './receive-file-mode.ts';
 
 const POLL_MS = 500; // The same interval as for mail domains.
 
@@ -43,7 +44,11 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
     const file: CloudFile = { v: 1, servers: routes };
     replaceFile(layout.queueCloud, Buffer.concat(new Sealer(queuePublicKey).sealAll(file, [])), FILE_MODE);
     // Written last, so that any accepted message already has a route back.
-    replaceFile(layout.receiveCloud, JSON.stringify({ v: 1, servers: servers.map(toReceiveEntry) }), 0o640);
+    replaceFile(
+      layout.receiveCloud,
+      JSON.stringify({ v: 1, servers: servers.map(toReceiveEntry) }),
+      RECEIVE_FILE_MODE,
+    );
     published = state;
   }
 

@@ -1,6 +1,7 @@
 /** Publishes configuration from the event log to `receive`. Files are the only channel to that process; their formats are stable. */
 
 import { X509Certificate } from 'node:crypto';
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
 import { ruleOnlyRecipients } from '#domain/policy/analysis/rule-only-recipients.ts';
 import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
@@ -10,6 +11,7 @@ import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { RECEIVE_FILE_MODE } from './receive-file-mode.ts';
 
 const POLL_MS = 500; // An operator's change takes effect within half a second.
 
@@ -27,7 +29,7 @@ export function receiveConfigJob(
       if (revision === publishedRevision) return;
       const text = JSON.stringify(buildContent(models));
       try {
-        if (text !== published) replaceFile(path, text, 0o640);
+        if (text !== published) replaceFile(path, text, RECEIVE_FILE_MODE);
         published = text;
         publishedRevision = revision;
       } catch (error) {
@@ -63,9 +65,7 @@ function buildRecipientPolicy(models: ReadModels): RecipientPolicyFile {
     v: 1,
     domains: domains.map(({ domain }) => domain),
     checks: Object.fromEntries(domains.map(({ domain, recipientCheck }) => [domain, recipientCheck])),
-    people: [...addresses]
-      .filter((address) => checkedDomains.has(address.slice(address.lastIndexOf('@') + 1)))
-      .sort(),
+    people: [...addresses].filter((address) => checkedDomains.has(getDomain(address))).sort(),
     // `ruled`: the recipients that exist only in rules. `ownRules` lists the same for each organisation.
     ruled: policy.published ? ruleOnlyRecipients(policy.published.book) : [],
     ownRules: organisations.names().flatMap((name) => {

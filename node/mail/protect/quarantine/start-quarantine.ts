@@ -16,8 +16,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { applyReleaseRequest } from './apply-release-request.ts';
 import { createMethodFinder } from './available-methods.ts';
 import { createPreviewGate } from './preview-gate.ts';
-import type { QuarantinePool } from './quarantine-server.ts';
-import { serveQuarantine } from './quarantine-server.ts';
+import { type QuarantinePool, serveQuarantine } from './quarantine-server.ts';
 import { releaseJob } from './release-watcher.ts';
 
 interface Ports extends Pick<MailContext, 'layout' | 'models' | 'nowMs' | 'log'> {

@@ -10,7 +10,7 @@ import type { MailContext } from '#node/mail/context/context.ts';
 import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { wasQuarantined } from '#node/mail/pipeline/contracts/ports.ts';
 import { buildQueueHeader } from '#node/mail/pipeline/enqueue/build-queue-header.ts';
-import { parseHeaderOnly } from '#node/mail/pipeline/enqueue/manual-bounce.ts';
+import { parseHeaderOnly } from '#node/mail/pipeline/enqueue/parse-header-only.ts';
 import { createReportEnqueuer, UNPROCESSED_TEXTS } from '#node/mail/send/settlement/reports.ts';
 import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';

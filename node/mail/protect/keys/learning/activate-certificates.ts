@@ -18,9 +18,9 @@ import {
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { CopiedCertificates } from './copied-certificates.ts';
+import { type ImportPathPorts, importPath } from './import-path.ts';
 import { type CapabilityLearner, toStoredCapabilities } from './learn-capabilities.ts';
 import { importReason } from './pending-keys.ts';
-import { type ImportPathPorts, importPath } from './store-certificate.ts';
 
 const POLL_MS = 1000;
 const CHECKS_PER_TICK = 20; // Each verifies a few signatures on the main thread.

@@ -9,7 +9,7 @@ import type { FirstUseOffer } from '#node/mail/pipeline/contracts/discovered-key
 import type { Fact } from '#node/storage/pending/outbox.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { buildImportCommand } from './store-certificate.ts';
+import { buildImportCommand } from './import-path.ts';
 
 export type ImportFact =
   Omit<Extract<Fact, { of: 'certificate' }>, 'meta'> | Omit<Extract<Fact, { of: 'partner-key' }>, 'meta'>;

@@ -6,59 +6,21 @@
  * actually used. A signer's certificate from an untrusted CA is kept inactive instead (activate-certificates.ts).
  */
 
-import { hash } from 'node:crypto';
-import { type CertificateCommand, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
+import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/pipeline/contracts/discovered-keys.ts';
-import { findOtherEncodings } from '#node/pki/validation/other-encodings.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
-import { nodeMeta } from '#node/storage/ledger/execute.ts';
-import { catchUp } from '#node/storage/ledger/models-feed.ts';
-import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { Outbox } from '#node/storage/pending/outbox.ts';
+import { type ImportPathPorts, importPath } from './import-path.ts';
 import { importReason, type PendingKeys, signerKey } from './pending-keys.ts';
 
 export type AnnouncementHandler = (announcement: SignerAnnouncement) => void;
-
-export interface ImportPathPorts extends Pick<MailContext, 'node' | 'models' | 'feed' | 'nowMs'> {
-  readonly ledger: Pick<LedgerPort, 'head'>;
-  readonly outbox: Pick<Outbox, 'record'>;
-}
 
 interface ImportPorts extends ImportPathPorts, Pick<MailContext, 'log'> {
   readonly validator: Pick<CertificateValidator, 'buildEncryptionPath'>;
   readonly pendingImports: PendingKeys;
   readonly keepInactive: (announcement: SignerAnnouncement, chain: readonly X509Certificate[]) => void;
-}
-
-/** Imports the new certificates on a path. Returns false if the event log is not writable. */
-export async function importPath(
-  ports: ImportPathPorts,
-  path: readonly X509Certificate[],
-  reason: string,
-): Promise<boolean> {
-  const { models, node, nowMs } = ports;
-  const isNew = (certificate: X509Certificate): boolean =>
-    isNewCertificate(models.certificates.get(certificate.sha256)) &&
-    findOtherEncodings(models, certificate).length === 0;
-  // The anchor is already stored. The leaf is imported last, so that it never lacks its path.
-  const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
-  for (const certificate of withoutAnchor.filter(isNew).reverse()) {
-    const command = buildImportCommand(
-      models,
-      toCertificateDetails(certificate, null),
-      'signed-mail',
-      nowMs(),
-    );
-    // The same id each time, so that the outbox buffers a retried import once.
-    const meta = nodeMeta(node, hash('sha256', `${certificate.sha256} ${reason}`), reason, command.at);
-    if ((await ports.outbox.record({ of: 'certificate', command, meta })) !== 'recorded') return false;
-  }
-  await catchUp(ports);
-  return true;
 }
 
 export function createCertificateImporter(ports: ImportPorts): AnnouncementHandler {
@@ -100,16 +62,4 @@ export function createCertificateImporter(ports: ImportPorts): AnnouncementHandl
       });
     for (const key of keys) pendingImports.set(key, pending);
   };
-}
-
-type ImportCertificate = Extract<CertificateCommand, { type: 'ImportCertificate' }>;
-
-export function buildImportCommand(
-  { certificates }: MailContext['models'],
-  facts: ReturnType<typeof toCertificateDetails>,
-  origin: ImportCertificate['origin'],
-  at: number,
-): ImportCertificate {
-  const keyKnownFor = certificates.listAddressesByKey(facts.publicKeySha256);
-  return { type: 'ImportCertificate', ...facts, origin, keyKnownFor, at };
 }

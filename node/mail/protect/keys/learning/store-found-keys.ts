@@ -21,10 +21,16 @@ import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-fact
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { DescribedKey, FoundKeys } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
-import { type CommandMeta, execute, isLogUnavailable, nodeMeta } from '#node/storage/ledger/execute.ts';
+import {
+  type CommandMeta,
+  execute,
+  isLogUnavailable,
+  metaForStep,
+  nodeMeta,
+} from '#node/storage/ledger/execute.ts';
 import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { buildImportCommand } from './store-certificate.ts';
+import { buildImportCommand } from './import-path.ts';
 
 export interface FoundKeyPorts extends Pick<MailContext, 'node' | 'models' | 'feed' | 'nowMs'> {
   readonly validator: Pick<CertificateValidator, 'buildEncryptionPath'>;
@@ -92,12 +98,18 @@ async function storeCertificate(
       meta.atMs,
     );
     const stream = certificateStream(certificateFacts.sha256);
-    await execute(ports.ledger, certificateDecider, stream, command, stepMeta(meta, certificateFacts.sha256));
+    await execute(
+      ports.ledger,
+      certificateDecider,
+      stream,
+      command,
+      metaForStep(meta, certificateFacts.sha256),
+    );
   }
   const currentTrust = models.certificates.get(facts.sha256)?.trust ?? 'by-path';
   if (!isVouchedFor || currentTrust !== 'by-path') return;
   const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
-  const trustMeta = stepMeta(meta, `${facts.sha256}|trust`);
+  const trustMeta = metaForStep(meta, `${facts.sha256}|trust`);
   await execute(ports.ledger, certificateDecider, certificateStream(facts.sha256), trust, trustMeta);
 }
 
@@ -112,17 +124,18 @@ async function storeOpenPgpKey(
   const origin = ORIGINS[source.kind];
   const at = meta.atMs;
   const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;
-  const result = await execute(ports.ledger, partnerKeyDecider, stream, command, stepMeta(meta, fingerprint));
+  const result = await execute(
+    ports.ledger,
+    partnerKeyDecider,
+    stream,
+    command,
+    metaForStep(meta, fingerprint),
+  );
   if (result.kind === 'refused' || !messageRef || !source.vouches || result.state.status !== 'untrusted')
     return;
   // A key that arrived earlier by email may have other addresses, for which the source does not vouch.
   const names = result.state.facts.addresses.map(addressKey);
   if (names.some((name) => name !== addressKey(address))) return;
   const trust = { type: 'TrustPartnerKey', at } as const;
-  await execute(ports.ledger, partnerKeyDecider, stream, trust, stepMeta(meta, `${fingerprint}|trust`));
-}
-
-/** Each command of one import needs its own request id. */
-function stepMeta(meta: CommandMeta, step: string): CommandMeta {
-  return { ...meta, requestId: `${meta.requestId}|${step}` };
+  await execute(ports.ledger, partnerKeyDecider, stream, trust, metaForStep(meta, `${fingerprint}|trust`));
 }

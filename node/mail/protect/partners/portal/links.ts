@@ -1,5 +1,6 @@
 /** Opens the links that lead to the portal, and describes the page that each one shows. */
 
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import {
   findChosenPasswordTime,
@@ -56,10 +57,7 @@ async function describeLink(
   const chosenAtMs = findChosenPasswordTime(pair, link.sentAtMs, nowMs());
   const stream = pdfPairStream(link.sender, link.recipient);
   const passwords = kind === 'reply' ? replyPasswords(pair, link.sentAtMs) : [];
-  const isNumericPassword = async ({ version, origin }: (typeof passwords)[number]): Promise<boolean> =>
-    origin === 'made' && /^\d+$/.test(await deps.pdfKeys.pdfPassword({ stream, version }).catch(() => ''));
-  const isNumeric =
-    passwords.length > 0 && (await Promise.all(passwords.map(isNumericPassword))).every(Boolean);
+  const isNumeric = await areAllNumeric(deps, stream, passwords);
   const username = pdfUsername(link.sender, link.recipient);
   const codeMethods = allowedCodeMethods(models, link);
   return {
@@ -75,8 +73,21 @@ async function describeLink(
   };
 }
 
+/** Whether there are passwords, and all were generated and consist of digits. */
+async function areAllNumeric(
+  { pdfKeys }: BackendDeps,
+  stream: string,
+  passwords: ReturnType<typeof replyPasswords>,
+): Promise<boolean> {
+  const checks = passwords.map(
+    async ({ version, origin }) =>
+      origin === 'made' && /^\d+$/.test(await pdfKeys.pdfPassword({ stream, version }).catch(() => '')),
+  );
+  return checks.length > 0 && (await Promise.all(checks)).every(Boolean);
+}
+
 export function getBranding(models: ReadModels, sender: string, language: Language): Branding {
-  return getDomainBranding(models, sender.slice(sender.lastIndexOf('@') + 1), language);
+  return getDomainBranding(models, getDomain(sender), language);
 }
 
 export function getLanguage(

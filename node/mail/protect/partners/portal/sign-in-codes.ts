@@ -1,6 +1,6 @@
 /** One-time codes that let a recipient reply to a PDF without its password, if the message's rule allows them. */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
@@ -9,8 +9,7 @@ import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
 import { type NoticePorts, sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { type CodePorts, issueCode, verifyCode } from '#node/mail/protect/partners/codes/one-time-codes.ts';
-import type { Sms } from '#node/mail/sms/sms.ts';
-import { mayHaveBeenSent } from '#node/mail/sms/sms.ts';
+import { mayHaveBeenSent, type Sms } from '#node/mail/sms/sms.ts';
 import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
 import type { PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import type { CodeMethod, CodeSent } from '#node/partners/portal/backend/port.ts';
@@ -50,11 +49,7 @@ export async function sendSignInCode(
   if (issued.kind === 'wait') return { kind: 'locked', waitMs: issued.waitMs };
   const codeDetails = { code: issued.code, minutes: CODE_VALID_MINUTES };
   if (method === 'sms') {
-    const { organisation } = getDomainBranding(
-      deps.models,
-      writer.slice(writer.lastIndexOf('@') + 1),
-      language,
-    );
+    const { organisation } = getDomainBranding(deps.models, getDomain(writer), language);
     const text = noticeTexts(language)('code.reply.sms', { ...codeDetails, organisation });
     const traceFields = { purpose: 'code', sender: writer, recipient } as const;
     const result = await deps.sms.sendSms({ to: channel.to, text, traceFields });

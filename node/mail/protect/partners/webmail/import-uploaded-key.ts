@@ -19,7 +19,7 @@ import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-fact
 import type { MailContext } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
-import { buildImportCommand } from '#node/mail/protect/keys/learning/store-certificate.ts';
+import { buildImportCommand } from '#node/mail/protect/keys/learning/import-path.ts';
 import { resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { withSealedFile } from '#node/pki/keys/unseal.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { pickReplyCertificate } from '#node/mail/pipeline/decrypt/report-signer.ts';
+import { pickReplyCertificate } from '#node/mail/pipeline/decrypt/reply-certificate.ts';
 import {
   type CertificateShape,
   DAY,
