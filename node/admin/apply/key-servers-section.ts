@@ -7,7 +7,7 @@
 
 import { type KeySearch, keySearchSchema, keySearchSetting } from '#domain/pki/partners/key-search.ts';
 import type { Api } from '#node/admin/client/api.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { diff, isMapping, merge } from './diff.ts';
 import { readPassword } from './referenced-files.ts';
 import { type PlanContext, rejectLostEntries, type Section, validate } from './section.ts';

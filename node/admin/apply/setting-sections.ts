@@ -14,7 +14,7 @@ import { discoverySetting } from '#domain/pki/discovery/discovery-settings.ts';
 import { EVERY_DOMAIN } from '#domain/pki/partners/first-use.ts';
 import { seatLimitSetting } from '#domain/users/seats.ts';
 import type { Api, Input } from '#node/admin/client/api.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { declaredSettingSection, domainSettingSection, settingSection } from './build-section.ts';
 import { diff } from './diff.ts';

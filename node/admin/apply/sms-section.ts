@@ -6,7 +6,7 @@ import {
   smsSetting,
   smsSettingsSchema,
 } from '#domain/partners/sms/sms-settings.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { diff, isMapping } from './diff.ts';
 import { readPassword } from './referenced-files.ts';
 import { type Section, validate } from './section.ts';

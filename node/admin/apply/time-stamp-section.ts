@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { timeStampDecider } from '#domain/pki/certificates/time-stamp-servers.ts';
 import type { Api } from '#node/admin/client/api.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { diff } from './diff.ts';
 import { readPassword, readReferencedFile } from './referenced-files.ts';

@@ -12,7 +12,7 @@ import type {
   CertificateDetail,
   Conflict,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { readDownload } from '#test/support/e2e/browser.ts';
 import { opensslCa } from '#test/support/gateway/openssl-ca.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';

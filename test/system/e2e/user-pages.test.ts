@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import {
   addPdfPassword,
   addPetrasCertificate,

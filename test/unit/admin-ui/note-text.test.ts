@@ -9,7 +9,7 @@ import {
   namedNote,
   ownKeyNote,
 } from '#node/admin/features/pki/certificates/import-notes.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
 import { noteText } from '../../../admin-ui/src/pages/certificates/note-text.ts';
 

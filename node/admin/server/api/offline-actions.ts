@@ -5,14 +5,10 @@ import type { Decider } from '#domain/kernel/decider.ts';
 import type { OfflineActionCalls } from '#node/mail/offline/action-calls.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type Actor, AdminRefusal } from './admin-request.ts';
+import type { DeciderRefusal } from './decider-refusals.ts';
 import type { PlainTextCode } from './refusal-text.ts';
-import {
-  type DeciderRefusal,
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-  type WithOptionalTime,
-} from './service-deps.ts';
+import { perform, type ServiceDeps, type WithOptionalTime } from './service-deps.ts';
+import { throwRefusal } from './to-refusal.ts';
 
 const OFFLINE_START_MS = 4000; // Offline operation begins a few seconds after the majority is lost.
 const POLL_MS = 100;

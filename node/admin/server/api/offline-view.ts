@@ -7,7 +7,8 @@ import { PdfProjection } from '#projections/pdf.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { WebmailProjection } from '#projections/webmail.ts';
 import { AdminRefusal } from './admin-request.ts';
-import { awaitReadModels, type ServiceDeps, throwRefusal } from './service-deps.ts';
+import { awaitReadModels, type ServiceDeps } from './service-deps.ts';
+import { throwRefusal } from './to-refusal.ts';
 
 const STREAM_PREFIXES = ['pdf-pair/', 'pdf-invitation/', 'pdf-access/', 'webmail-account/'];
 const JOURNAL_TIMEOUT_MS = 2000; // A call would wait much longer for `ledger` to restart.

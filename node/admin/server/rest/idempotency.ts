@@ -15,7 +15,8 @@ import {
   type RequestOutcome,
 } from '#domain/admin/api-tokens/api-request.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { Problem, toProblemBody } from './problem.ts';
 import { ResponseCache } from './response-cache.ts';

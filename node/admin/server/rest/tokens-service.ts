@@ -3,7 +3,8 @@ import { createHash, randomBytes } from 'node:crypto';
 import { apiTokenDecider, apiTokenStream } from '#domain/admin/api-tokens/api-token.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
-import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { requireKnownOrganisation } from '#node/admin/server/api/known-organisation.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownApiToken } from '#projections/api-tokens.ts';
 import { createIdempotentRunner } from './idempotency.ts';
 

@@ -11,8 +11,9 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { CHANGE_CHARS_MAX } from '#node/admin/server/api/change-text.ts';
 import { guardedAction } from '#node/admin/server/api/procedure-meta.ts';
-import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { KnownApproval } from '#projections/approvals.ts';
 import { notifyUser } from './notify-user.ts';
 import { type GuardedAction, withApproval, withoutApproval } from './require-approval.ts';

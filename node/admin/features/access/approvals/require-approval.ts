@@ -22,12 +22,8 @@ import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { requireMajority } from '#node/admin/server/api/offline-actions.ts';
-import {
-  awaitReadModels,
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { undoUseIfRejected } from './undo-approval-use.ts';
 

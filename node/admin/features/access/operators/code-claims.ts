@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import { TOTP_STEP_MS } from '#node/platform/auth/totp.ts';

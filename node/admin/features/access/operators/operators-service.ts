@@ -4,9 +4,10 @@ import { operatorDecider, operatorStream } from '#domain/admin/operators/operato
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { requireKnownOrganisation } from '#node/admin/server/api/known-organisation.ts';
 import { requireMajority } from '#node/admin/server/api/offline-actions.ts';
 import { getOperatorRights } from '#node/admin/server/api/operator-rights.ts';
-import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownOperator } from '#projections/operators.ts';
 
 export interface OperatorRow {

@@ -4,7 +4,7 @@
  */
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 

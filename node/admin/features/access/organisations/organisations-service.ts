@@ -12,7 +12,8 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import { FIRST_ORGANISATION, organisationDecider, organisationStream } from '#domain/users/organisation.ts';
 import { parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { requireKnownOrganisation } from '#node/admin/server/api/known-organisation.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { createOrganisationScope } from './scope.ts';
 import { scopedDirectoryNames } from './scoped-names.ts';
 

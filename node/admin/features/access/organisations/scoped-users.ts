@@ -11,7 +11,7 @@ import type { DirectoryService } from '#node/admin/features/users/directory/dire
 import type { DelegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import type { UsersService } from '#node/admin/features/users/users/users-service.ts';
 import { AdminRefusal, type PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { paginate } from '#node/admin/server/api/service-deps.ts';
+import { paginate } from '#node/admin/server/api/list-rows.ts';
 import { notFound, type Scope } from './scope.ts';
 
 export function scopedDelegates(delegates: DelegatesService, scope: Scope): DelegatesService {

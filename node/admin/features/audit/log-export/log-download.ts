@@ -9,7 +9,8 @@ import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { exportChunks } from '#node/admin/audit/export-log.ts';
 import { listSigningKeys } from '#node/admin/audit/signing-keys.ts';
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { findMissingEvents, type MissingEventsDeps } from './missing-events.ts';
 
 const PATH = '/log-export/';

@@ -17,7 +17,8 @@ import {
 import type { ChangeRow } from '#node/admin/audit/row-causes.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { openTextFile } from '#node/storage/ledger/text-file.ts';
 import type { RowDifference, StateSection } from '#projections/gateway-state.ts';
 import type { ReadModels } from '#projections/read-models.ts';

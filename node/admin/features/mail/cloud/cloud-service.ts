@@ -22,12 +22,8 @@ import { toSharedAcmeRow } from '#node/admin/features/system/server-certificates
 import type { AcmeRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sealPassword, unsealPassword } from '#node/admin/server/api/server-passwords.ts';
-import {
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-  type WithOptionalTime,
-} from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, type WithOptionalTime } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import { createCertificateOrders } from './certificate-orders.ts';

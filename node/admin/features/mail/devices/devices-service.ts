@@ -11,12 +11,8 @@ import {
 } from '#domain/mail/devices/device.ts';
 import { generateReadablePassword } from '#node/admin/features/access/operators/password.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-  type WithOptionalTime,
-} from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, type WithOptionalTime } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
 import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';

@@ -14,15 +14,15 @@ import {
 import { type MailChecks, mailChecksSetting } from '#domain/mail/dkim/mail-checks.ts';
 import { parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { joinTexts, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
   perform,
   recordSetting,
-  refusal,
   type ServiceDeps,
-  throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { generateKey } from '#node/pki/ca/generate-key.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';

@@ -14,7 +14,8 @@ import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type {
   ArchivedMessageFacts,
   ArchiveJob,

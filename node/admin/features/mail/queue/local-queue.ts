@@ -5,8 +5,9 @@ import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts'
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
+import { toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import type { ProtectPort } from '#node/mail/protect/port/port.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';

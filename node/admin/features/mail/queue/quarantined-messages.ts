@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describeQuarantineFinding } from '#domain/mail/quarantine/quarantine-finding.ts';
 import { getQuarantineKind, QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { matchesSearch } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch } from '#node/admin/server/api/list-rows.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { QUEUE_FILE_SUFFIX } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';

@@ -1,7 +1,7 @@
 /** Lists, filters and counts by domain the messages in the outgoing queue. */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { matchesSearch } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch } from '#node/admin/server/api/list-rows.ts';
 import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';

@@ -7,7 +7,8 @@ import {
 } from '#domain/admin/operators/alert-channels.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { readSyslogProblem } from '#node/platform/syslog/forward-log.ts';
 import { getAdminUiUrl } from './alert-messages.ts';
 import type { AlertMonitor } from './alert-monitor.ts';

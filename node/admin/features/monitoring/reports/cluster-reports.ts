@@ -1,7 +1,8 @@
 /** Adds up the counts of all gateways, current and former. */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { requireKnownOrganisation } from '#node/admin/server/api/known-organisation.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { type PeerRequest, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import { type ListHistoryCopies, readMissingHistories } from '#node/cluster/requests/history-copies.ts';

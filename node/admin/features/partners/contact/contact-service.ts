@@ -17,10 +17,9 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
 import {
   effectiveNowMs,
-  matchesSearch,
-  paginate,
   perform,
   recordSetting,
   type ServiceDeps,

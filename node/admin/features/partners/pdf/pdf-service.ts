@@ -21,6 +21,8 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
 import {
   lacksMajority,
   type OfflineActionDeps,
@@ -34,13 +36,8 @@ import {
   requireCompleteView,
   withOfflineChanges,
 } from '#node/admin/server/api/offline-view.ts';
-import {
-  matchesSearch,
-  paginate,
-  perform,
-  refusal,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { eventId } from '#node/storage/ledger/execute.ts';
 import { createSettingsOperations } from './pdf-settings.ts';
 

@@ -13,7 +13,8 @@ import {
 } from '#domain/partners/pdf/template-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { OfflineViewDeps } from '#node/admin/server/api/offline-view.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { PreviewRequest, TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 
 export function createSettingsOperations(deps: OfflineViewDeps) {

@@ -15,13 +15,9 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
-import {
-  matchesSearch,
-  paginate,
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
 import { lookUpNumber } from '#node/mail/sms/phone-numbers.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';

@@ -5,7 +5,8 @@ import { canKeepSecret, type SmsSettings, smsSetting } from '#domain/partners/sm
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { recordSetting, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
 import { createSystemMailSigner, createSystemMailWriter } from '#node/mail/notices/system-mail.ts';
 import { createSmsSender, type Sms } from '#node/mail/sms/sms.ts';

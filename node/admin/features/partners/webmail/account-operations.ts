@@ -9,6 +9,8 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
 import { requireMajority } from '#node/admin/server/api/offline-actions.ts';
 import {
   type AbsenceCheck,
@@ -16,13 +18,8 @@ import {
   requireCompleteView,
   withOfflineChanges,
 } from '#node/admin/server/api/offline-view.ts';
-import {
-  awaitReadModels,
-  matchesSearch,
-  paginate,
-  refusal,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import {
   closeAccount,

@@ -6,7 +6,7 @@ import { parseAddressInput } from '#node/admin/features/users/users/parse-addres
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { OfflineViewDeps } from '#node/admin/server/api/offline-view.ts';
 import type { PlainTextCode } from '#node/admin/server/api/refusal-text.ts';
-import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { toOnlineCopies } from '#node/history/traces/lookups/sent-messages.ts';
 import type { RecipientTrace } from '#node/history/traces/model/trace-model.ts';
 import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';

@@ -1,7 +1,8 @@
 /** Creates the gateways' credentials for a webmail server. */
 import type { WebmailServerDetails } from '#domain/partners/webmail/webmail-server.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { PairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 

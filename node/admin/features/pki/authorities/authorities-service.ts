@@ -8,14 +8,10 @@ import type { ExportedFile } from '#node/admin/features/pki/certificates/certifi
 import type { AvailabilityDeps } from '#node/admin/features/pki/key-availability/key-availability.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { type PlainTextCode, quotedText } from '#node/admin/server/api/refusal-text.ts';
-import {
-  awaitReadModels,
-  perform,
-  refusal,
-  throwRefusal,
-  toRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal, toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';

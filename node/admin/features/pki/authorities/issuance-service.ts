@@ -14,10 +14,10 @@ import {
 } from '#domain/pki/certificates/reissue.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import {
   effectiveNowMs,
   perform,
-  refusal,
   type ServiceDeps,
   type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';

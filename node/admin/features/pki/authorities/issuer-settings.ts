@@ -11,7 +11,8 @@ import {
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { Connector } from '#node/pki/ca/connectors/connector.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';

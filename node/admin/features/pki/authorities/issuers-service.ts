@@ -14,13 +14,9 @@ import {
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  perform,
-  refusal,
-  type ServiceDeps,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { LISTED_SETTINGS, type ListedSetting, toShortLine } from '#node/pki/ca/connectors/connector.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';

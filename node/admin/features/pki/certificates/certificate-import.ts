@@ -8,12 +8,8 @@
 import { hash } from 'node:crypto';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { joinTexts, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import {
-  awaitReadModels,
-  type ServiceDeps,
-  throwRefusal,
-  toRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal, toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findOwnKey } from '#node/pki/ca/certified-keys.ts';

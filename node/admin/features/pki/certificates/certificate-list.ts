@@ -4,7 +4,8 @@
  */
 
 import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { paginate } from '#node/admin/server/api/list-rows.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';

@@ -3,13 +3,9 @@
 import type { KeyHolds, WithdrawnKey } from '#node/admin/features/mail/queue/key-holds.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal, type PageRequest } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  effectiveNowMs,
-  refusal,
-  type ServiceDeps,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { awaitReadModels, effectiveNowMs, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';

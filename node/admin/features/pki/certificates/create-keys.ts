@@ -8,12 +8,9 @@ import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  refusal,
-  type ServiceDeps,
-  toRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import { loadOpenPgpProvisioning } from './lazy-openpgp.ts';

@@ -5,12 +5,8 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { findActiveOrder } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
 import { SERVERS } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import {
-  effectiveNowMs,
-  matchesSearch,
-  paginate,
-  type ServiceDeps,
-} from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
+import { effectiveNowMs, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { type ExpiryRow, isAutoRenewed, isRoutineCrlExpiry, listExpiries } from '#node/pki/ca/expiries.ts';
 import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 

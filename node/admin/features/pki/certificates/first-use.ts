@@ -9,7 +9,8 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
-import { matchesSearch, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { findRowById } from './certificate-list.ts';
 import type { RowDeps } from './certificate-rows.ts';
 import type { CertificateRow } from './certificates-types.ts';

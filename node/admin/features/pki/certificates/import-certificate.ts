@@ -7,7 +7,8 @@ import {
   isBlankCertificate,
 } from '#domain/pki/certificates/certificate.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';

@@ -19,7 +19,8 @@ import {
 import { type SealedSecret, toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';

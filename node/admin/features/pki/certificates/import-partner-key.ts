@@ -3,7 +3,8 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { fingerprintToKeyId } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';

@@ -1,7 +1,8 @@
 /** Lists the certificates and keys that await an operator's decision, each with the one in use meanwhile. */
 
 import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { matchesSearch, paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { findRowById } from './certificate-list.ts';
 import type { RowDeps } from './certificate-rows.ts';

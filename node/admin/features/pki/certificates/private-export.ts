@@ -10,7 +10,8 @@ import {
   withApproval,
 } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';

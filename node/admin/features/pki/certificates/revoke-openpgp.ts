@@ -11,7 +11,9 @@ import {
 } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, refusal, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { armourKeys } from '#node/formats/crypto/openpgp/armour.ts';
 import { errorCode, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ExportedFile, RevocationReason } from './certificates-types.ts';

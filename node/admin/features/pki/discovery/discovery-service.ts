@@ -10,7 +10,9 @@ import type { DomainPublication } from '#domain/pki/discovery/domain-publication
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { effectiveNowMs, perform, refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { effectiveNowMs, perform } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import {
   documentUrl,
   formatDnssecLines,

@@ -9,7 +9,8 @@ import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-st
 import { hasSealedCopy, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { keyNote, type Note } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { GatewayName } from '#node/cluster/requests/other-gateways.ts';
 import { loadState, metaForStep } from '#node/storage/ledger/execute.ts';
 import { isSuperseded, type OwnKey, ownerName } from '#projections/own-keys.ts';

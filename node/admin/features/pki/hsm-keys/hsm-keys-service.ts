@@ -15,7 +15,8 @@ import {
 import { findKeyLoss, type KeyLoss } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { listKeyHoldingGateways } from '#node/admin/server/api/key-holding-gateways.ts';
-import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import type { HsmKeyUsage } from '#node/pki/keys/port.ts';

@@ -12,7 +12,8 @@ import { type KeyDetails, keyRecordDecider, keyStream } from '#domain/pki/keys/k
 import { errorNote, keyNote, type Note } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { DECRYPTION_USES, hsmKeyType, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
 import type { HsmStatus } from '#node/pki/hsm/port.ts';
 import { errorCode, metaForStep } from '#node/storage/ledger/execute.ts';

@@ -17,7 +17,8 @@ import {
 } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { createKeyUseLookup } from '#node/admin/features/pki/key-availability/key-use.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { errorCode, isUnavailable } from '#node/storage/ledger/execute.ts';
 import { ownerName } from '#projections/own-keys.ts';
 import { requireKey } from './key-selection.ts';

@@ -11,7 +11,8 @@ import { keyNote, NO_NOTE, type Note } from '#node/admin/features/pki/certificat
 import { loadOpenPgpProvisioning } from '#node/admin/features/pki/certificates/lazy-openpgp.ts';
 import type { AvailabilityDeps } from '#node/admin/features/pki/key-availability/key-availability.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { awaitReadModels, perform, refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';

@@ -8,7 +8,8 @@ import {
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { recordSetting, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { resolveProfile } from '#node/pki/ca/effective-profile.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';

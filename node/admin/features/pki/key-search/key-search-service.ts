@@ -11,7 +11,8 @@ import type { ImportEntry } from '#node/admin/features/pki/certificates/certific
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { recordSetting, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';

@@ -19,13 +19,9 @@ import {
 } from '#domain/pki/certificates/public-roots.ts';
 import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-  type WithOptionalTime,
-} from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, type WithOptionalTime } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';

@@ -9,7 +9,8 @@ import {
 } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';

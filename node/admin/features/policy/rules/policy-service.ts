@@ -20,7 +20,8 @@ import {
   plannedFindings,
 } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { requireKnownOrganisation } from '#node/admin/server/api/known-organisation.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SavedRuleSet } from '#projections/policy.ts';

@@ -8,12 +8,8 @@ import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { formatBackupName } from '#node/admin/backup/format/backup-name.ts';
 import { RESTORES } from '#node/admin/backup/pending-restores.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { PendingEvents } from '#node/storage/pending/pending-events.ts';
 import { getBackupStatus } from './backup-status.ts';
 import type { BackupProgress } from './backup-types.ts';

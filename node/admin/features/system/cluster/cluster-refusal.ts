@@ -2,7 +2,7 @@
 
 import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import { toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { toRefusal } from '#node/admin/server/api/to-refusal.ts';
 
 /** Maps ClusterError codes to the admin server's refusal codes. */
 const REFUSAL_CODES: Readonly<Record<string, RefusalCode>> = {

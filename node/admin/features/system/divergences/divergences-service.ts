@@ -12,7 +12,8 @@ import {
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import { perform, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal, toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';

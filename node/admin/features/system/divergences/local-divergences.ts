@@ -10,13 +10,8 @@ import { toAuditRow } from '#node/admin/features/audit/log/audit-row.ts';
 import { streamDisplayName } from '#node/admin/features/audit/log/audit-service.ts';
 import type { EraseDeps } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  matchesSearch,
-  paginate,
-  perform,
-  type ServiceDeps,
-} from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
+import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import {
   type DivergedEvent,
   deleteDivergedEvents,

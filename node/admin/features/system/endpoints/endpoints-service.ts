@@ -1,5 +1,6 @@
 /** Generates the configuration of the load balancers, mail servers and DNS zones that lead to the gateways. */
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { generateHaproxyConfig, type HaproxyConfig } from './haproxy-config.ts';
 import { type GatewaysDeps, listKnownGateways, queryEndpoints } from './known-gateways.ts';
 import { buildMailServerSettings, type MailServerSettings } from './mail-server-settings.ts';

@@ -1,12 +1,9 @@
 /** Reads and records the settings in the event log (domain/admin/settings/log-settings.ts). */
 import type { Setting } from '#domain/kernel/setting.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import {
-  type DeciderRefusal,
-  recordSetting,
-  type ServiceDeps,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import type { DeciderRefusal } from '#node/admin/server/api/decider-refusals.ts';
+import { recordSetting, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { loadSetting } from '#node/storage/ledger/execute.ts';
 
 export function logSettingsService(deps: ServiceDeps) {

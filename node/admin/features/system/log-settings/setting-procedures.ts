@@ -18,9 +18,9 @@ import {
 } from '#domain/kernel/setting.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
+import type { DeciderRefusal } from '#node/admin/server/api/decider-refusals.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import type { Exposure, ProcedureMeta } from '#node/admin/server/api/procedure-meta.ts';
-import type { DeciderRefusal } from '#node/admin/server/api/service-deps.ts';
 import {
   actorFromContext,
   mutationProcedure,

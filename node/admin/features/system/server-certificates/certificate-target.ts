@@ -7,12 +7,8 @@ import {
 } from '#domain/admin/system/shared-certificates.ts';
 import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  perform,
-  type ServiceDeps,
-  throwRefusal,
-  type WithOptionalTime,
-} from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, type WithOptionalTime } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { SharedCertificateServer } from '#node/pki/tls/shared-certificate-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';

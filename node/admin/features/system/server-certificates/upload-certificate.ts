@@ -5,7 +5,8 @@ import { isIP } from 'node:net';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { parsePemCertificates } from '#node/pki/tls/certificate-folder.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import {

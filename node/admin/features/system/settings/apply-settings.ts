@@ -14,7 +14,8 @@ import type { AddressReplacer } from '#domain/users/erasure/mentions.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import {

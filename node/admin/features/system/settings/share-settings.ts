@@ -2,7 +2,8 @@
 
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import {
   canWriteSettings,

@@ -15,12 +15,8 @@ import type { SettingsApplier } from '#node/admin/features/system/settings/apply
 import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
 import type { UsersService } from '#node/admin/features/users/users/users-service.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  perform,
-  recordSetting,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';

@@ -12,7 +12,8 @@ import {
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
 import { readCa } from '#node/pki/ca/own-ca.ts';
 import { createFinding, type Finding } from './findings.ts';

@@ -9,7 +9,8 @@ import {
   scopeToSource,
 } from '#node/admin/features/system/settings/plan-change.ts';
 import { createValueLookup } from '#node/admin/features/system/settings/settings-entries.ts';
-import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { applyYamlChanges } from '#node/platform/config/apply-yaml-changes.ts';
 import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';

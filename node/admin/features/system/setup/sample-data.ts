@@ -17,7 +17,8 @@ import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-ke
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { userDecider, userStream } from '#domain/users/user.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { generateUnusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';

@@ -24,7 +24,8 @@ import {
 import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { perform, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { type ApplyPlanDeps, applyPlan } from './apply-plan.ts';

@@ -16,13 +16,10 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { joinTexts, quotedText, type RefusalText } from '#node/admin/server/api/refusal-text.ts';
-import {
-  perform,
-  refusal,
-  throwRefusal,
-  type WithOptionalTime,
-} from '#node/admin/server/api/service-deps.ts';
+import { perform, type WithOptionalTime } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import {
   type ClusterSurvey,

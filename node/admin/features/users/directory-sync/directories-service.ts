@@ -4,7 +4,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import { describeDirectoryFailure } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import type { DirectoryRow, SyncPreview } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';

@@ -3,12 +3,9 @@
 import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import type { PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  refusal,
-  type ServiceDeps,
-  throwRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { appendWithRetry, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 
 export const ENTRIES_PER_APPEND = 10_000; // The event log accepts 7.5 MB per append, which allows 750 bytes per entry.

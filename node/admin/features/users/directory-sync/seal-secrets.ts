@@ -5,7 +5,7 @@ import type { DirectorySettings } from '#domain/users/directories.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { CloudFailure } from '#node/platform/oauth/cloud-response.ts';
 import { checkSecret } from '#node/platform/oauth/credentials.ts';
 import type { PublishingDeps } from './publishing.ts';

@@ -17,15 +17,15 @@ import {
   isSameCondition,
 } from '#domain/users/directories.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
   perform,
-  refusal,
   type ServiceDeps,
-  throwRefusal,
   type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';

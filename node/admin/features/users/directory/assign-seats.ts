@@ -9,7 +9,8 @@ import {
 } from '#domain/users/user.ts';
 import type { ImportRow } from '#node/admin/features/users/users/import-rows.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { PlannedRow } from './plan-file.ts';

@@ -11,7 +11,8 @@ import {
   type SeatOutcome,
 } from '#node/admin/features/users/users/import-rows.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { appendWithRetry } from '#node/storage/ledger/execute.ts';
 import { createSeatAssigner, isErased, type SeatAssigner } from './assign-seats.ts';
 import type { FileImport, ImportRequest } from './import-types.ts';

@@ -6,7 +6,7 @@ import { entryKey, type ListChange, type ListEntry } from '#domain/users/list-en
 import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import type { ImportRow } from '#node/admin/features/users/users/import-rows.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
 import { metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { DirectoryProjection } from '#projections/directory.ts';
 import { chooseListName, type Maintainer } from './choose-list-name.ts';

@@ -8,7 +8,7 @@ import { withApproval } from '#node/admin/features/access/approvals/require-appr
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
-import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import type { ErasureRecord } from '#projections/erasures.ts';
 import { buildPreview, distinctNames, type ErasureDeps, type ErasurePreview } from './erasure-preview.ts';
 import { type EraseDeps, executeErasure } from './execute-erasure.ts';

@@ -12,7 +12,8 @@ import {
 } from '#domain/users/delegation.ts';
 import { notifyUser } from '#node/admin/features/access/approvals/notify-user.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { refusal } from '#node/admin/server/api/decider-refusals.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import type { ReadModels } from '#projections/read-models.ts';

@@ -12,8 +12,9 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
 import { type AccountModels, withOfflineChanges } from '#node/admin/server/api/offline-view.ts';
-import { matchesSearch, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listAccounts, type WebmailAccountState } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';

@@ -10,12 +10,8 @@ import {
 } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  perform,
-  requireKnownOrganisation,
-  type ServiceDeps,
-  type WithOptionalTime,
-} from '#node/admin/server/api/service-deps.ts';
+import { requireKnownOrganisation } from '#node/admin/server/api/known-organisation.ts';
+import { perform, type ServiceDeps, type WithOptionalTime } from '#node/admin/server/api/service-deps.ts';
 import { parseDomainInput } from './parse-address.ts';
 
 export type MailLanguage = 'en' | 'de' | 'nl' | 'fr';

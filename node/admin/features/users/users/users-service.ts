@@ -8,7 +8,8 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
-import { matchesSearch, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate } from '#node/admin/server/api/list-rows.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { forEachYielding } from '#node/platform/runtime/for-each-yielding.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { createMailDomainMethods } from './mail-domains.ts';

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { it } from 'node:test';
 import { formatNoQuorum, LogError, type LogErrorCode } from '#consensus/event-log.ts';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
-import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { appendWithRetry } from '#node/storage/ledger/execute.ts';
 

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { UsageError } from '#node/admin/cli/core/command.ts';
 import { table } from '#node/admin/cli/core/output.ts';
 import { fetchPages, followCursor, pageFooter } from '#node/admin/cli/core/paging.ts';
-import { paginate } from '#node/admin/server/api/service-deps.ts';
+import { paginate } from '#node/admin/server/api/list-rows.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 const ROWS = Array.from({ length: 4_500 }, (_, sinceMs) => ({ sinceMs }));
