@@ -141,9 +141,13 @@ export async function handoverPair(firstSettings = {}) {
       await succeeds(cli(cluster.first.settingsFile, ...command, '--cancel'));
       await synchronise();
     },
-    /** Starts it again once the other gateway has taken over. Its etcd keeps running. */
+    /** Waits until every message has its second copy, and then continues like `killNow`. */
     async kill(gateway: Gateway) {
       await copied();
+      await pair.killNow(gateway);
+    },
+    /** Starts it again once the other gateway has taken over. Its etcd keeps running. */
+    async killNow(gateway: Gateway) {
       await killAll(gateway);
       const { layout } = cluster.gateways.find((other) => other !== gateway)!;
       const hasCopies = async () =>

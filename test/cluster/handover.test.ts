@@ -306,7 +306,7 @@ describe('a gateway that takes over', () => {
         second.admin.mutate('queue.applyToDomain', { act, domain: toDomain(act), reason: 'test' }),
       ),
     );
-    await pair.kill(second);
+    await pair.killNow(second);
     await pair.processed();
     pair.deferred.clear();
 
@@ -346,7 +346,7 @@ describe('a gateway that takes over', () => {
         }),
       ),
     );
-    await pair.kill(second);
+    await pair.killNow(second);
     await pair.processed();
 
     const [onHold, deleted] = cases.map(({ pending }) => pending);
