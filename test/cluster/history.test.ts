@@ -8,11 +8,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
-import type {
-  DraftComparison,
-  Replay,
-  RuleHits,
-} from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { RuleHits } from '#node/admin/features/policy/decisions/cluster-hits.ts';
+import type { DraftComparison } from '#node/admin/features/policy/decisions/draft-comparison.ts';
+import type { Replay } from '#node/admin/features/policy/decisions/replay-message.ts';
 import type { HistoryStatus } from '#node/history/replication/history-status.ts';
 import type { MessagePage } from '#node/history/traces/queries/cluster-traces.ts';
 import { listRecordFiles } from '#node/storage/decisions/record-file.ts';

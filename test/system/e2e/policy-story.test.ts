@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { type AdminClient, createAdminClient } from '#node/admin/client/admin-client.ts';
-import type { RuleHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { RuleHits } from '#node/admin/features/policy/decisions/cluster-hits.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';

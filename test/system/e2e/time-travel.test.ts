@@ -15,7 +15,7 @@ import { optionName } from '#node/admin/cli/core/command.ts';
 import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import type { Difference } from '#node/admin/features/audit/log/past-service.ts';
+import type { Difference } from '#node/admin/features/audit/log/past-difference.ts';
 import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import { expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
 import { PAST_PROCEDURES } from '#test/support/node/admin/server/declared-procedures.ts';

@@ -11,11 +11,9 @@ import { gzipSync } from 'node:zlib';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { walkEntities } from '#domain/formats/mime/tree.ts';
-import type {
-  DraftComparison,
-  Replay,
-  RuleHits,
-} from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { RuleHits } from '#node/admin/features/policy/decisions/cluster-hits.ts';
+import type { DraftComparison } from '#node/admin/features/policy/decisions/draft-comparison.ts';
+import type { Replay } from '#node/admin/features/policy/decisions/replay-message.ts';
 import type { MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { parseContent } from '#node/mail/pipeline/content/content.ts';
 import type { DryRunDecision } from '#node/mail/pipeline/dry-run/results.ts';

@@ -9,11 +9,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type {
-  DraftComparison,
-  Replay,
-  RuleHits,
-} from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { RuleHits } from '#node/admin/features/policy/decisions/cluster-hits.ts';
+import type { DraftComparison } from '#node/admin/features/policy/decisions/draft-comparison.ts';
+import type { Replay } from '#node/admin/features/policy/decisions/replay-message.ts';
 import type { MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';

@@ -15,7 +15,7 @@ import { promisify } from 'node:util';
 import {
   readAcmeOrder,
   saveAcmeOrder,
-} from '#node/admin/features/system/server-certificates/order-by-acme.ts';
+} from '#node/admin/features/system/server-certificates/acme-order-file.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '#test/support/free-port.ts';

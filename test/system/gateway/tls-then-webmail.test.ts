@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { Replay } from '#node/admin/features/policy/decisions/replay-message.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { submit } from '#test/support/gateway/submit.ts';

@@ -11,7 +11,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { DirectoryLookup } from '#domain/users/directories.ts';
-import type { Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { Replay } from '#node/admin/features/policy/decisions/replay-message.ts';
 import type { DryRunDecision } from '#node/mail/pipeline/dry-run/results.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';

@@ -11,7 +11,7 @@ import { after, before, it } from 'node:test';
 import { crc32, deflateSync } from 'node:zlib';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { CONTENT_INDICATORS } from '#domain/policy/templates/content-indicators.ts';
-import type { Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { Replay } from '#node/admin/features/policy/decisions/replay-message.ts';
 import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { openClusterPage } from '#test/cluster/cluster-page.ts';

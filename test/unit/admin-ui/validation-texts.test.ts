@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { readRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
-import { reason, singleLineString } from '#node/admin/server/api/trpc.ts';
+import { reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
 import { problemText } from '../../../admin-ui/src/api/reasons.ts';

@@ -4,13 +4,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import {
+  type AcmeOrder,
+  readAcmeOrder,
+} from '#node/admin/features/system/server-certificates/acme-order-file.ts';
+import {
   coversName,
   subjectAltNames,
 } from '#node/admin/features/system/server-certificates/describe-certificate.ts';
-import {
-  type AcmeOrder,
-  readAcmeOrder,
-} from '#node/admin/features/system/server-certificates/order-by-acme.ts';
 import { readServerIdentity } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sharedCertificatePath } from '#node/pki/tls/shared-certificate-file.ts';

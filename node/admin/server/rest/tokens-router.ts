@@ -5,15 +5,12 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
-  actorFromContext,
-  mutationProcedure,
   optionalReason,
   organisationName,
-  queryProcedure,
   reason,
-  router,
   singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+} from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { METRICS_SCOPE, scopesAllowing } from './token-scope.ts';
 import type { TokenRow } from './tokens-service.ts';
 

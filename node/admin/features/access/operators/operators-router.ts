@@ -5,15 +5,17 @@ import { ROLES } from '#domain/admin/operators/role.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
+  optionalReason,
+  organisationName,
+  reason,
+  singleLineString,
+} from '#node/admin/server/api/text-input.ts';
+import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
-  organisationName,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { generateReadablePassword, hashPassword } from './password.ts';
 import { revokeOperatorTokens } from './revoke-tokens.ts';

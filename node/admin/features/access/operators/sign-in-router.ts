@@ -7,14 +7,13 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { limitMessage } from '#node/admin/server/api/invalid-field.ts';
+import { reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 import { isLoopbackUrl } from './oidc-client.ts';

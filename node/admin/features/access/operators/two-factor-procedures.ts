@@ -12,12 +12,8 @@ import {
 } from '#domain/admin/operators/credentials.ts';
 import { AdminRefusal, needsConfirmationError } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import {
-  actorFromContext,
-  mutationProcedure,
-  queryProcedure,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { singleLineString } from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, mutationProcedure, queryProcedure } from '#node/admin/server/api/trpc.ts';
 import { toRelyingParty, verifyRegistration } from '#node/platform/auth/passkey.ts';
 import { renderQrCode } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';

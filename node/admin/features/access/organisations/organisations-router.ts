@@ -4,15 +4,12 @@ import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
-  forwardTo,
-  mutationProcedure,
   optionalReason,
   organisationName,
-  queryProcedure,
   reason,
-  router,
   singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+} from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 export const organisationsRouter = router({
   list: queryProcedure({

@@ -5,9 +5,8 @@
 
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { paginate } from '#node/admin/server/api/list-rows.ts';
+import { paginate, unpaged } from '#node/admin/server/api/list-rows.ts';
 import { notFound, type Scope } from './scope.ts';
-import { unpaged } from './scoped-users.ts';
 
 type ScopedCertificates = Pick<
   CertificatesService,

@@ -15,8 +15,9 @@ import { concernsOrganisation } from './scoped-audit.ts';
 import { scopedCertificates } from './scoped-certificates.ts';
 import { scopedTraces } from './scoped-mail.ts';
 import { scopedDirectoryNames } from './scoped-names.ts';
+import { scopedPdf } from './scoped-pdf.ts';
 import { scopedQueue } from './scoped-queue.ts';
-import { scopedDelegates, scopedImport, scopedPdf, scopedUsers } from './scoped-users.ts';
+import { scopedDelegates, scopedImport, scopedUsers } from './scoped-users.ts';
 
 export interface ServiceView {
   readonly services: AdminServices;

@@ -3,7 +3,8 @@
 import { z } from 'zod';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
-import { forwardTo, mutationProcedure, queryProcedure, reason, router } from '#node/admin/server/api/trpc.ts';
+import { reason } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
 
 const name = nameInput('punctuation');

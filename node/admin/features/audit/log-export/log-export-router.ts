@@ -1,7 +1,8 @@
 /** Event log export for the admin UI. A procedure authorises and records it; the file is a separate download. */
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
-import { optionalReason, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
+import { optionalReason } from '#node/admin/server/api/text-input.ts';
+import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 export const logExportRouter = router({
   begin: queryProcedure({

@@ -2,7 +2,8 @@
 
 import { z } from 'zod';
 import { EVENT_CATEGORIES } from '#node/admin/audit/event-category.ts';
-import { organisationName, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
+import { organisationName } from '#node/admin/server/api/text-input.ts';
+import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { ENTITY_KINDS } from './audit-types.ts';
 
 const optionalTimeMs = z.number().int().nonnegative().nullable().default(null);

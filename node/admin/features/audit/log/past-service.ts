@@ -4,26 +4,22 @@
  * models by replaying the events up to it.
  */
 
-import { stringify } from 'yaml';
-import { categorizeEvent } from '#node/admin/audit/event-category.ts';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
-import { type Changes, getChangesBetween } from '#node/admin/audit/past-state.ts';
+import { getChangesBetween } from '#node/admin/audit/past-state.ts';
 import {
   formatPointInTime,
   type PointInTime,
   PointInTimeError,
   parsePointInTime,
 } from '#node/admin/audit/point-in-time.ts';
-import type { ChangeRow } from '#node/admin/audit/row-causes.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { toRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { openTextFile } from '#node/storage/ledger/text-file.ts';
-import type { RowDifference, StateSection } from '#projections/gateway-state.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { StateRow } from '#projections/state-row.ts';
 import { FoldCache, type FoldResult, type FoldTask, type Progress } from './fold-cache.ts';
+import { type Difference, toDifference } from './past-difference.ts';
 
 export type PastView = Pick<AdminContext, 'services' | 'trace'>;
 
@@ -37,28 +33,6 @@ export interface PastMoment {
   readonly atMs: number;
 }
 
-export interface Difference {
-  /** `atMs` is the time of the last included event; null before the first event. */
-  readonly from: { readonly position: string; readonly atMs: number | null };
-  readonly to: Difference['from'];
-  /** Number of events between the two points. */
-  readonly events: number;
-  /** Number of rows that differ. If there are very many, `rows` holds only the first ones of each section. */
-  readonly total: number;
-  readonly rows: readonly (Omit<RowDifference, 'fields'> & {
-    /** The row's owner or subject if `id` does not show it; otherwise empty. */
-    readonly name: string;
-    /** The row as YAML; empty if it did not exist. */
-    readonly before: string;
-    readonly after: string;
-    /** The events that caused the difference, oldest first. `earlierEvents` counts older ones that are omitted. */
-    readonly events: readonly ChangeRow[];
-    readonly earlierEvents: number;
-    /** None of the events is a change made by an operator or an API token. */
-    readonly isAutomatic: boolean;
-  })[];
-}
-
 /**
  * Views of the gateway at past points in time, in the syntax of `node/admin/audit/point-in-time.ts`. A point that is not in
  * the event log is rejected as `unknown`.
@@ -69,63 +43,6 @@ export interface PastService {
   loadMoment(at: string): Promise<Pending<PastMoment>>;
   /** Runs `callback` with the services at that point in time, scoped to `organisation` (null for no restriction). */
   withView<T>(at: string, organisation: string | null, callback: (view: PastView) => Promise<T>): Promise<T>;
-}
-
-const ROWS_MAX = 1000; // Per section. More means a bulk import; the command line shows all rows.
-const EVENTS_MAX = 10; // The newest events per row.
-
-/** The difference between two points in time for the UI: each row as text before and after, with who changed it and why. */
-function toDifference({ from, to, differences, streams }: Changes): Difference {
-  const sections = [...Map.groupBy(differences, ({ section }) => section)];
-  const indexRows = (state: Changes['from'], section: StateSection) =>
-    new Map(state[section].map((row) => [row.id, row]));
-  return {
-    from: { position: from.position, atMs: from.atMs },
-    to: { position: to.position, atMs: to.atMs },
-    events: streams.reduce((sum, { events }) => sum + events.length, 0),
-    total: differences.length,
-    rows: sections.flatMap(([section, sectionDifferences]) => {
-      const earlier = indexRows(from, section);
-      const later = indexRows(to, section);
-      // Thousands of renewals must not displace one manual change.
-      const ranked =
-        sectionDifferences.length > ROWS_MAX
-          ? sectionDifferences.toSorted(
-              (a, b) => Number(isAutomatic(a.events)) - Number(isAutomatic(b.events)),
-            )
-          : sectionDifferences;
-      return ranked.slice(0, ROWS_MAX).map(({ id, kind, events }) => ({
-        section,
-        id,
-        name: rowDisplayName(later.get(id) ?? earlier.get(id)),
-        kind,
-        before: formatRow(earlier.get(id)),
-        after: formatRow(later.get(id)),
-        events: events.slice(-EVENTS_MAX),
-        earlierEvents: Math.max(0, events.length - EVENTS_MAX),
-        isAutomatic: isAutomatic(events),
-      }));
-    }),
-  };
-}
-
-const isAutomatic = (events: readonly ChangeRow[]): boolean =>
-  events.length > 0 && events.every((event) => categorizeEvent(event) !== 'changes');
-
-/** The row's owner or subject, for rows whose ID is a fingerprint or random. */
-const rowDisplayName = (row: StateRow | undefined): string =>
-  String(row?.addresses ?? '') || String(row?.owner ?? row?.subject ?? row?.act ?? '');
-
-const isTimeField = (name: string): boolean =>
-  name.endsWith('AtMs') || /^(since|from|until|notBefore|notAfter)Ms$/.test(name);
-
-function formatRow(row: StateRow | undefined): string {
-  if (!row) return '';
-  const fields = Object.entries(row).map(([name, value]) => {
-    if (!isTimeField(name)) return [name, value];
-    return [name.slice(0, -'Ms'.length), typeof value === 'number' ? new Date(value).toISOString() : value];
-  });
-  return stringify(Object.fromEntries(fields), { aliasDuplicateObjects: false });
 }
 
 const CACHED_VIEWS_MAX = 3; // Each uses as much memory as the current read models.

@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
 import { secretDisclosure } from '#node/admin/server/api/procedure-meta.ts';
-import { mutationProcedure, queryProcedure, router, singleLineString } from '#node/admin/server/api/trpc.ts';
+import { singleLineString } from '#node/admin/server/api/text-input.ts';
+import { mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { CLOUD_SCRIPTS } from './cloud-guide-service.ts';
 import { TEST_DIRECTIONS } from './test-message.ts';
 

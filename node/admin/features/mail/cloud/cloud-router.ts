@@ -8,15 +8,13 @@ import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { secretDisclosure } from '#node/admin/server/api/procedure-meta.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
 const PEM_BYTES_MAX = 100 * 1024; // A chain of a few certificates and a key.

@@ -2,14 +2,13 @@
 
 import { z } from 'zod';
 import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { rulesExposure } from './rules-exposure.ts';
 

@@ -4,15 +4,8 @@ import { z } from 'zod';
 import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const PEM_CHARS_MAX = 50_000;
 const GRACE_HOURS_MAX = 90 * 24;

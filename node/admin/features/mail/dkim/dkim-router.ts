@@ -1,14 +1,7 @@
 /** Procedures for DKIM keys and for authenticating incoming mail. */
 import { z } from 'zod';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const domain = singleLineString(253).min(3);
 const name = singleLineString(63).min(1);

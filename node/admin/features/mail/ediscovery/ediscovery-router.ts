@@ -1,14 +1,8 @@
 /** Procedures for `sealgate decrypt`. */
 
 import { z } from 'zod';
-import {
-  actorFromContext,
-  forwardTo,
-  mutationProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, forwardTo, mutationProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { BATCH_MESSAGES_MAX, DIGEST_BYTES, MESSAGES_MAX } from './archive-limits.ts';
 
 const CUSTODIANS_MAX = 100; // The approver has to read the list.

@@ -8,15 +8,13 @@ import { routeNameSchema } from '#domain/policy/route-name.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { dataExport, listExport } from '#node/admin/server/api/procedure-meta.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import {
   domainActionInput,

@@ -1,6 +1,7 @@
 /** Procedures for outbound TLS. */
 import { z } from 'zod';
-import { queryProcedure, router, singleLineString } from '#node/admin/server/api/trpc.ts';
+import { singleLineString } from '#node/admin/server/api/text-input.ts';
+import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const REPORTED_DAYS_MAX = 366;
 const DAYS_MAX = 30; // The retention period of the results.

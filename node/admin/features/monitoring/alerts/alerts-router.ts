@@ -5,14 +5,8 @@ import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { limitMessage } from '#node/admin/server/api/invalid-field.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const SECRET_CHARS_MIN = 24; // Still 100 bits after a `whsec_` prefix.
 

@@ -1,13 +1,8 @@
 /** Procedures for the go-live checklist. */
 import { z } from 'zod';
 import { CHECKLIST_ITEMS } from '#domain/admin/setup/checklist.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  router,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const changeItem = mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' }).input(
   z.strictObject({ item: z.enum(CHECKLIST_ITEMS), reason: optionalReason }),

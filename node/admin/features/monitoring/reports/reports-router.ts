@@ -1,14 +1,7 @@
 /** Procedures for the reports on message encryption. They name domains, but no senders or recipients. */
 import { z } from 'zod';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  organisationName,
-  queryProcedure,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, organisationName, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { FLOW_RANGES } from '#node/history/traces/flow/flow-steps.ts';
 import { REPORT_GROUPS, reportMonthSchema } from './local-reports.ts';
 

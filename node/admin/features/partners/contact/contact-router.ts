@@ -3,14 +3,8 @@
 import { z } from 'zod';
 import { UPLOAD_DAYS_MAX } from '#domain/partners/contact/contact-settings.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const address = singleLineString(320).min(3);
 

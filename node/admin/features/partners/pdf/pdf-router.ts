@@ -8,15 +8,8 @@ import { LANGUAGES } from '#domain/kernel/language.ts';
 import { EMPTY_TEMPLATE, templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const ADDRESS_CHARS_MAX = 320;
 const recipient = singleLineString(ADDRESS_CHARS_MAX).min(3);

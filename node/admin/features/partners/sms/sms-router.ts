@@ -5,14 +5,8 @@ import { smsSettingsSchema } from '#domain/partners/sms/sms-settings.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { parseNumberTable } from './number-table.ts';
 
 const address = singleLineString(320).min(3);

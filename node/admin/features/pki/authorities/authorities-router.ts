@@ -3,15 +3,13 @@
 import { z } from 'zod';
 import { defineExposure, weakeningHooks } from '#node/admin/server/api/exposure.ts';
 import { base64Input, MB } from '#node/admin/server/api/file-input.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
 const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root key for many years.

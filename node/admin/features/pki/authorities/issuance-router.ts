@@ -8,15 +8,13 @@ import {
   VALIDITY_DAYS_MAX,
   VALIDITY_DAYS_MIN,
 } from '#domain/pki/certificates/certificate-profile.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { readCas } from './authorities-router.ts';
 

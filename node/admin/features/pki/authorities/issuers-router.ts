@@ -3,15 +3,8 @@
 import { z } from 'zod';
 import { ISSUER_PROTOCOLS } from '#domain/pki/certificates/external-issuers.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { readCas } from './authorities-router.ts';
 import { reissueScopeSchema } from './issuance-router.ts';
 

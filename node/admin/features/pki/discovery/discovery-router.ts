@@ -4,15 +4,8 @@ import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { KEYS_OR_TRUST } from '#node/admin/features/pki/certificates/key-access.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const domain = singleLineString(253).min(3);
 const signingKey = z.string().regex(/^[0-9a-f]{64}$/, FIELD_MESSAGES.sha256);

@@ -2,15 +2,8 @@
 
 import { z } from 'zod';
 import { KEYS_OR_TRUST } from '#node/admin/features/pki/certificates/key-access.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const domain = singleLineString(253).min(3);
 

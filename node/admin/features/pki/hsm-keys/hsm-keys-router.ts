@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { HSM_OPENPGP_ALGORITHMS } from '#domain/pki/keys/key-storage-policy.ts';
 import { readCas } from '#node/admin/features/pki/authorities/authorities-router.ts';
-import { forwardTo, mutationProcedure, queryProcedure, reason, router } from '#node/admin/server/api/trpc.ts';
+import { reason } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const storagePolicySchema = z.strictObject({
   authorities: z.boolean(),

@@ -8,14 +8,8 @@ import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
-import {
-  actorFromContext,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { IMPORT_CONTENTS, type ImportContent } from './imports-types.ts';
 
 const id = z.uuid();

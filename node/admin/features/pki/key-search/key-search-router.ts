@@ -4,14 +4,8 @@ import { z } from 'zod';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { KEYS_OR_TRUST } from '#node/admin/features/pki/certificates/key-access.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 export const keySearchRouter = router({
   state: queryProcedure({

@@ -1,6 +1,7 @@
 /** Procedures for the master key store. */
 import { z } from 'zod';
-import { forwardTo, mutationProcedure, queryProcedure, reason, router } from '#node/admin/server/api/trpc.ts';
+import { reason } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 export const masterKeyRouter = router({
   status: queryProcedure({

@@ -6,14 +6,8 @@ import { ROOT_PURPOSES } from '#domain/pki/certificates/public-roots.ts';
 import { readCas } from '#node/admin/features/pki/authorities/authorities-router.ts';
 import { defineExposure, weakeningHooks } from '#node/admin/server/api/exposure.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { LIST_BYTES_MAX } from './root-lists.ts';
 
 const changeRoots = mutationProcedure({

@@ -1,7 +1,8 @@
 /** Procedures for past decisions: replaying one, counting them by rule, and testing the draft rules against recent ones. */
 
 import { z } from 'zod';
-import { actorFromContext, organisationName, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
+import { organisationName } from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 import { comparisonExposure } from './comparison-exposure.ts';
 

@@ -5,14 +5,8 @@ import { LANGUAGES } from '#domain/kernel/language.ts';
 import { NOTICE_KINDS, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
 import { templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const domain = singleLineString(253).min(1);
 const sampleSchema = z.strictObject({

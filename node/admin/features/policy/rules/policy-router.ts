@@ -15,15 +15,17 @@ import type { RuleSetFinding } from '#node/admin/features/monitoring/configurati
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
+  optionalReason,
+  organisationName,
+  reason,
+  singleLineString,
+} from '#node/admin/server/api/text-input.ts';
+import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
-  organisationName,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
 import { analyseRuleSet } from './analyse-rule-set.ts';

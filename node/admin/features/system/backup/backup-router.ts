@@ -4,15 +4,13 @@ import { z } from 'zod';
 import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 

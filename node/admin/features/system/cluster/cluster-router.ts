@@ -5,14 +5,8 @@ import { requireInlineApproval } from '#node/admin/features/access/approvals/req
 import { withoutKeyOwners } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { secretDisclosure } from '#node/admin/server/api/procedure-meta.ts';
-import {
-  actorFromContext,
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  reason,
-  router,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason } from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, forwardTo, mutationProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { changeCluster, readCluster, readClusterStatus } from './cluster-procedures.ts';
 
 const role = z.enum(['auto', 'voter', 'gateway', 'standby', 'witness']);

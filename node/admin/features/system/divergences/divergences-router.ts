@@ -3,7 +3,8 @@ import { z } from 'zod';
 import { readCluster } from '#node/admin/features/system/cluster/cluster-procedures.ts';
 import { weakeningHooks } from '#node/admin/server/api/exposure.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import { forwardTo, mutationProcedure, queryProcedure, reason, router } from '#node/admin/server/api/trpc.ts';
+import { reason } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const id = z.string().min(1).max(100);
 

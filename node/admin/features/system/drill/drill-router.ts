@@ -6,7 +6,8 @@ import {
   readCluster,
   readClusterStatus,
 } from '#node/admin/features/system/cluster/cluster-procedures.ts';
-import { forwardTo, optionalReason, router } from '#node/admin/server/api/trpc.ts';
+import { optionalReason } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, router } from '#node/admin/server/api/trpc.ts';
 
 /** Services that are not meant to be reached through the service address. */
 const skip = z.array(z.enum(DRILL_SERVICES)).max(DRILL_SERVICES.length).default([]);

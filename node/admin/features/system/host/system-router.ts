@@ -1,13 +1,7 @@
 /** Procedures for hosts: state, run level, process restarts, reboots and log level. */
-import {
-  actorFromContext,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { logLevelRequest, powerRequest, restartRequest, runLevelRequest } from './system-types.ts';
 
 /** The gateway's name in the cluster; defaults to the one that receives the request. */

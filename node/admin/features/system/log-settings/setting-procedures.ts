@@ -21,13 +21,8 @@ import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { DeciderRefusal } from '#node/admin/server/api/decider-refusals.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import type { Exposure, ProcedureMeta } from '#node/admin/server/api/procedure-meta.ts';
-import {
-  actorFromContext,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason } from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, mutationProcedure, queryProcedure } from '#node/admin/server/api/trpc.ts';
 
 type Access = Pick<ProcedureMeta, 'access' | 'roles' | 'additionalAreas'>;
 type Read = ReadProcedure & Access;

@@ -2,13 +2,8 @@
 
 import { z } from 'zod';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  router,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { networkChangeSchema, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
 
 const TRIAL_SECONDS = 300; // Time to open the admin UI at its new address and sign in with 2FA.

@@ -5,8 +5,6 @@
  */
 
 import type { KeyObject } from 'node:crypto';
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { AcmeOrderConfig } from '#domain/admin/system/shared-certificates.ts';
@@ -26,36 +24,10 @@ import {
   readRetryAfter,
   toShortLine,
 } from '#node/pki/ca/connectors/connector.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { createAcmeRequest } from './acme-request.ts';
 import type { Challenges, OpenChallenges } from './challenge-server.ts';
 import { certificateId } from './renewal-advice.ts';
-import type { ServerName } from './server-certificates-types.ts';
 import { readServerIdentity, type ServerIdentity, type TlsRole } from './uploaded-files.ts';
-
-/** A recurring ACME order for this gateway's own certificate, stored in a local file with its secrets sealed. */
-export interface AcmeOrder extends AcmeOrderConfig {
-  readonly dueAtMs: number;
-  /** Whether the CA has issued a certificate for this order before. */
-  readonly hasIssued: boolean;
-  /** Consecutive failed attempts. `problem` is empty if there are none. */
-  readonly failures: number;
-  readonly problem: string;
-}
-
-const orderPath = (layout: Layout, server: ServerName): string =>
-  join(layout.serverCertificates, `${server}.acme.json`);
-
-export const readAcmeOrder = (layout: Layout, server: ServerName): AcmeOrder | null =>
-  JSON.parse(readTextIfExists(orderPath(layout, server)) ?? 'null') as AcmeOrder | null;
-
-/** Null deletes the order. */
-export function saveAcmeOrder(layout: Layout, server: ServerName, order: AcmeOrder | null): void {
-  if (order === null) rmSync(orderPath(layout, server), { force: true });
-  else writeDurable(orderPath(layout, server), JSON.stringify(order));
-}
 
 const POLL_MS_MIN = 1000;
 const POLL_MS_MAX = 30_000;

@@ -5,14 +5,9 @@ import { nextRetryTime, renewalTime } from '#domain/admin/system/shared-certific
 import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order-file.ts';
 import { installCertificate, usesManagedFile } from './install-certificate.ts';
-import {
-  type AcmeOrder,
-  type OrderByAcme,
-  readAcmeOrder,
-  requestedRetryTime,
-  saveAcmeOrder,
-} from './order-by-acme.ts';
+import { type OrderByAcme, requestedRetryTime } from './order-by-acme.ts';
 import type { RenewalAdvice } from './renewal-advice.ts';
 import { SERVERS, type ServerName } from './server-certificates-types.ts';
 

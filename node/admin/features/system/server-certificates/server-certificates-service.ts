@@ -5,6 +5,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { readAcmeOrder, saveAcmeOrder } from './acme-order-file.ts';
 import { buildAcmeTerms } from './acme-terms.ts';
 import {
   changeShared,
@@ -16,7 +17,6 @@ import {
 } from './certificate-target.ts';
 import { installInternalCaCertificate, removeOwnCertificate } from './install-certificate.ts';
 import type { HostInstaller } from './install-hosts.ts';
-import { readAcmeOrder, saveAcmeOrder } from './order-by-acme.ts';
 import type {
   AcmeRequest,
   InstallResult,

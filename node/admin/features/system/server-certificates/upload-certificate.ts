@@ -9,6 +9,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { throwRefusal } from '#node/admin/server/api/to-refusal.ts';
 import { parsePemCertificates } from '#node/pki/tls/certificate-folder.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
+import { saveAcmeOrder } from './acme-order-file.ts';
 import {
   changeShared,
   getShared,
@@ -19,7 +20,6 @@ import {
 } from './certificate-target.ts';
 import { subjectAltNames } from './describe-certificate.ts';
 import { installCertificate } from './install-certificate.ts';
-import { saveAcmeOrder } from './order-by-acme.ts';
 import type { InstallResult, ServerName, UploadRequest } from './server-certificates-types.ts';
 import { toServerRow } from './server-rows.ts';
 import type { SharedKeys } from './shared-keys.ts';

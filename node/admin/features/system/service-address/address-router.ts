@@ -1,13 +1,12 @@
 /** Procedures for the service address. */
 import { z } from 'zod';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
 /** An omitted value stays as it is, and null restores the default. The settings' schema validates the values. */

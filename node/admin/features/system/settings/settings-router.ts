@@ -7,14 +7,13 @@ import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { routePasswordRequest } from '#node/admin/features/system/host/system-types.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import type { ManagingRole } from '#node/platform/config/editable.ts';
 import { settingsExposure } from './settings-exposure.ts';

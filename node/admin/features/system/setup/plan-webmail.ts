@@ -1,7 +1,7 @@
 /** Plans the webmail changes: removes the demo server, and enables the built-in one if the rules need a server. */
 
 import type { Answers } from '#domain/admin/setup/first-run.ts';
-import { readAcmeOrder } from '#node/admin/features/system/server-certificates/order-by-acme.ts';
+import { readAcmeOrder } from '#node/admin/features/system/server-certificates/acme-order-file.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { publicName } from '#node/platform/service-address/gateway-names.ts';

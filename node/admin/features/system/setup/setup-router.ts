@@ -7,14 +7,13 @@ import { z } from 'zod';
 import { partialAnswersSchema } from '#domain/admin/setup/first-run.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import type { SetupOptions } from './setup-types.ts';
 

@@ -7,13 +7,8 @@ import {
   readCluster,
   readClusterStatus,
 } from '#node/admin/features/system/cluster/cluster-procedures.ts';
-import {
-  actorFromContext,
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  router,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason } from '#node/admin/server/api/text-input.ts';
+import { actorFromContext, forwardTo, mutationProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 /** deb-version(7), without an epoch. */
 const version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/, FIELD_MESSAGES.version);

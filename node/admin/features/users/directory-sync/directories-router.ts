@@ -3,15 +3,8 @@
 import { z } from 'zod';
 import { directorySchema } from '#domain/users/directories.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const name = singleLineString(60).min(1);
 

@@ -7,15 +7,13 @@ import { referralServersSchema } from '#domain/users/directories.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { listFileInput } from '#node/admin/server/api/file-input.ts';
+import { optionalReason, reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { describeImport } from './describe-import.ts';
 import { ENCODINGS } from './import-types.ts';

@@ -1,14 +1,8 @@
 /** Procedures for erasing an internal or external user's data. */
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 const address = singleLineString(320).min(3);
 const position = z.string().regex(/^[1-9]\d{0,18}$/);

@@ -2,14 +2,8 @@
 
 import { z } from 'zod';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  queryProcedure,
-  reason,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { reason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import type { AppointRequest } from './delegates-service.ts';
 
 const address = singleLineString(320).min(3);

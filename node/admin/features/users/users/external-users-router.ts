@@ -2,14 +2,8 @@
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import {
-  forwardTo,
-  mutationProcedure,
-  optionalReason,
-  queryProcedure,
-  router,
-  singleLineString,
-} from '#node/admin/server/api/trpc.ts';
+import { optionalReason, singleLineString } from '#node/admin/server/api/text-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { EXTERNAL_SOURCES, type ExternalSource } from './external-users-service.ts';
 
 /** The procedure that a caller needs in order to see each kind of data. */

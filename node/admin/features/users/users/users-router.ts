@@ -8,15 +8,17 @@ import { listFileInput } from '#node/admin/server/api/file-input.ts';
 import { nameLength } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
+  optionalReason,
+  organisationName,
+  reason,
+  singleLineString,
+} from '#node/admin/server/api/text-input.ts';
+import {
   actorFromContext,
   forwardTo,
   mutationProcedure,
-  optionalReason,
-  organisationName,
   queryProcedure,
-  reason,
   router,
-  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { toEnrolledEntries } from './import-rows.ts';
 import { USER_STATES } from './user-summaries.ts';

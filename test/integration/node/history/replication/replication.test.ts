@@ -21,7 +21,7 @@ import { createLocalReports, reportHandlers } from '#node/admin/features/monitor
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { replicationAlerts } from '#node/admin/features/monitoring/status/history-alerts.ts';
 import { importJournals } from '#node/admin/features/pki/imports/import-journal.ts';
-import { loadClusterHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import { loadClusterHits } from '#node/admin/features/policy/decisions/cluster-hits.ts';
 import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { recordJobs } from '#node/history/decisions/record-jobs.ts';
 import { describeHistory, isHandedOver } from '#node/history/replication/history-status.ts';

@@ -1,7 +1,7 @@
 /** Merging the results of testing a draft on several gateways. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { mergeDraftResults } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import { mergeDraftResults } from '#node/admin/features/policy/decisions/draft-comparison.ts';
 import type { Change } from '#node/history/decisions/changed-decision.ts';
 import type { DraftTestResult } from '#node/history/decisions/try-draft.ts';
 

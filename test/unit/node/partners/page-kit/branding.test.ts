@@ -5,7 +5,7 @@ import { decode, encode } from 'jpeg-js';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { telUrl } from '#domain/partners/notices/contact-details.ts';
 import { templateDecider, templateSchema } from '#domain/partners/pdf/template-record.ts';
-import { scopedPdf } from '#node/admin/features/access/organisations/scoped-users.ts';
+import { scopedPdf } from '#node/admin/features/access/organisations/scoped-pdf.ts';
 import { SCREEN_LOGO_CHARS_MAX, scaleLogoForScreen } from '#node/formats/pdf/image/screen-logo.ts';
 import { brandFooter } from '#node/partners/page-kit/brand-parts.ts';
 import { toBranding } from '#node/partners/page-kit/branding.ts';

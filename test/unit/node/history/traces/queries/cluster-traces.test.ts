@@ -1,7 +1,7 @@
 /** Searching the traces of all gateways: merged by time and paginated, with a report of which gateways responded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { listMessages } from '#node/admin/features/mail/messages/messages-router.ts';
+import { listMessages } from '#node/admin/features/mail/messages/search-messages.ts';
 import { buildTrace, toTimeKey } from '#node/history/traces/model/build-trace.ts';
 import type { MessageState } from '#node/history/traces/model/message-status.ts';
 import { withRecords } from '#node/history/traces/model/trace-parts.ts';
