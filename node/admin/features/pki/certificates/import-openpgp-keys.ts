@@ -7,8 +7,14 @@ import type { KeyCapabilities, KeyCapability } from '#node/formats/crypto/openpg
 import type { TransferableKey } from '#node/formats/crypto/openpgp/split-keys.ts';
 import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
 import type { ImportEntry } from './certificates-types.ts';
-import { joinNotes, keyNote, type Note, namedNote, ownKeyNote } from './import-notes.ts';
-import { createSealTarget, notInMailDomainsNote, recordOwnKey, type SealTarget } from './import-own-key.ts';
+import { joinNotes, keyNote, type Note, ownKeyNote } from './import-notes.ts';
+import {
+  createSealTarget,
+  notInMailDomainsNote,
+  type OwnKeySource,
+  recordForAddresses,
+  type SealTarget,
+} from './import-own-key.ts';
 import { refusedKeyEntry } from './import-smime-keys.ts';
 import { loadOpenPgpCapabilities, loadOpenPgpKeys } from './lazy-openpgp.ts';
 
@@ -63,24 +69,12 @@ export async function importOwnOpenPgp(
     secretParts: keyData.secretParts,
     seal: (destination: SealTarget) => deps.keys.importOpenPgp({ secretKey, passphrase, ...destination }),
   } as const;
-  const users: string[] = [];
-  const notes: Note[] = [];
-  let isNew = false;
-  for (const address of internalAddresses) {
-    // Recipients would reject a signature by a key that does not contain the signer's address.
-    const keyContainsAddress = key.addresses.some(
-      (keyAddress) => addressKey(keyAddress) === addressKey(address),
-    );
-    const recorded = await recordOwnKey(
-      deps,
-      keyContainsAddress ? source : { ...source, usage: 'encrypt' },
-      address,
-      actor,
-    );
-    if (recorded.problem) notes.push(namedNote(address, recorded.problem));
-    else users.push(address);
-    isNew ||= recorded.isNew;
-  }
+  // Recipients would reject a signature by a key that does not contain the signer's address.
+  const sourceFor = (address: string): OwnKeySource =>
+    key.addresses.some((keyAddress) => addressKey(keyAddress) === addressKey(address))
+      ? source
+      : { ...source, usage: 'encrypt' };
+  const { users, notes, isNew } = await recordForAddresses(deps, internalAddresses, sourceFor, actor);
   if (users.length === 0) return refuse(joinNotes(...notes));
   notes.push(ownKeyNote(capabilities));
   if (externalAddresses.length > 0) notes.push(keyNote('notForAddresses', { addresses: externalAddresses }));

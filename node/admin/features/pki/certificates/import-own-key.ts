@@ -25,7 +25,7 @@ import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
-import { errorNote, keyNote, type Note } from './import-notes.ts';
+import { errorNote, keyNote, type Note, namedNote } from './import-notes.ts';
 
 export interface SealTarget {
   readonly subject: string;
@@ -58,7 +58,28 @@ export function createSealTarget(): SealTarget & { readonly keyId: string } {
   return { keyId, subject: importSubject(keyId), eventRef };
 }
 
-export async function recordOwnKey(
+/** Returns the addresses that now have the key (`users`), and a note for each of the others. */
+export async function recordForAddresses(
+  deps: ServiceDeps,
+  addresses: readonly string[],
+  sourceFor: (address: string) => OwnKeySource,
+  actor: Actor,
+) {
+  const users: string[] = [];
+  const notes: Note[] = [];
+  let keyId: string | null = null;
+  let isNew = false;
+  for (const address of addresses) {
+    const recorded = await recordOwnKey(deps, sourceFor(address), address, actor);
+    if (recorded.problem) notes.push(namedNote(address, recorded.problem));
+    else users.push(address);
+    keyId ??= recorded.keyId;
+    isNew ||= recorded.isNew;
+  }
+  return { users, notes, keyId, isNew };
+}
+
+async function recordOwnKey(
   deps: ServiceDeps,
   source: OwnKeySource,
   address: string,

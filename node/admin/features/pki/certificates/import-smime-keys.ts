@@ -9,8 +9,13 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { ImportEntry } from './certificates-types.ts';
-import { errorNote, formatDate, joinNotes, keyNote, NO_NOTE, type Note, namedNote } from './import-notes.ts';
-import { createSealTarget, notInMailDomainsNote, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
+import { errorNote, formatDate, joinNotes, keyNote, NO_NOTE, type Note } from './import-notes.ts';
+import {
+  createSealTarget,
+  notInMailDomainsNote,
+  type OwnKeySource,
+  recordForAddresses,
+} from './import-own-key.ts';
 
 /** A decrypted private key. Its certificates identify the owner. */
 export interface SmimeKey {
@@ -100,7 +105,12 @@ export async function importSmimeKey(
     return reject(addresses.join(', '), notInMailDomainsNote(externalAddresses));
   const usage = determineUsage(facts);
   const keySource = { ...source, technology: 'smime', usage } as const;
-  const { users, notes, keyId, isNew } = await recordForUsers(deps, keySource, internalAddresses, actor);
+  const { users, notes, keyId, isNew } = await recordForAddresses(
+    deps,
+    internalAddresses,
+    () => keySource,
+    actor,
+  );
   if (users.length === 0) return reject(internalAddresses.join(', '), joinNotes(...notes));
   notes.push(describeLimitation(facts, usage, actor.atMs));
   if (externalAddresses.length > 0) notes.push(keyNote('notForAddresses', { addresses: externalAddresses }));
@@ -131,27 +141,6 @@ function findCertificatesOfKey(
 function listDistinctAddresses(certificates: readonly CertificateDetails[]): string[] {
   const addresses = certificates.flatMap((details) => details.addresses);
   return [...new Map(addresses.map((address) => [addressKey(address), address])).values()];
-}
-
-/** `users` are the addresses that have the key afterwards. `notes` say why the others do not. */
-async function recordForUsers(
-  deps: ServiceDeps,
-  source: OwnKeySource,
-  addresses: readonly string[],
-  actor: Actor,
-) {
-  const users: string[] = [];
-  const notes: Note[] = [];
-  let keyId: string | null = null;
-  let isNew = false;
-  for (const address of addresses) {
-    const recorded = await recordOwnKey(deps, source, address, actor);
-    if (recorded.problem) notes.push(namedNote(address, recorded.problem));
-    else users.push(address);
-    keyId ??= recorded.keyId;
-    isNew ||= recorded.isNew;
-  }
-  return { users, notes, keyId, isNew };
 }
 
 function determineUsage(certificates: readonly CertificateDetails[]): OwnKeySource['usage'] {
