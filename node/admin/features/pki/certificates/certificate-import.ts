@@ -28,7 +28,7 @@ import {
   parseImportFile,
   unreadableEntry,
 } from './parse-import-file.ts';
-import { assignKeys } from './select-imported-keys.ts';
+import { selectImportedKeys } from './select-imported-keys.ts';
 
 export interface ImportPurpose {
   /** Set to import domain keys for these domains. If empty, the domains are taken from the keys. */
@@ -154,7 +154,7 @@ async function importSmime(
       entries.push(await importCertificate(deps, entry.certificate, keyId, actor, index));
     }
   }
-  await assignKeys(deps, users, 'smime', actor);
+  await selectImportedKeys(deps, users, 'smime', actor);
   return entries;
 }
 
@@ -176,7 +176,7 @@ async function importOpenPgp(
     entries.push(imported.entry);
     for (const address of imported.users) users.add(address);
   }
-  await assignKeys(deps, users, 'openpgp', actor);
+  await selectImportedKeys(deps, users, 'openpgp', actor);
   for (const [index, key] of parsed.partnerKeys.entries()) {
     entries.push(await importPartnerKey(deps, key, actor, index));
   }

@@ -45,33 +45,56 @@ export async function revokeOpenPgp(
     );
     return;
   }
+  await revokeOwnKey(deps, fingerprint, REASONS[revocationReason], actor);
+}
+
+async function revokeOwnKey(
+  deps: ServiceDeps,
+  fingerprint: string,
+  reason: KeyRevocationReason,
+  actor: Actor,
+): Promise<void> {
   // A key has one record per user. Records retired by a renewal are ignored.
   const records = deps.models.ownKeys.listByFingerprint(fingerprint).filter((key) => !hasSuccessor(key));
   if (records.length === 0) throw new AdminRefusal('unknown', 'certificates.notFound');
-  const reason = REASONS[revocationReason];
   const { revokeOpenPgpKey } = await loadOpenPgpRenewal();
   // A record from a diverged history may have other subkeys, which it must keep.
   const revokedKeys = new Map<string, Promise<Uint8Array | null>>();
   for (const { facts } of records) {
     const signer = { keyId: facts.keyId, publicKey: fromBase64Url(facts.publicKey), keys: deps.keys };
-    const revoked = await memoised(revokedKeys, facts.publicKey, () =>
+    const revokedKey = await memoised(revokedKeys, facts.publicKey, () =>
       revokeOpenPgpKey(signer, reason, actor.atMs).catch((error: unknown) => {
         if (errorCode(error) !== 'no-such-key') throw error;
         return null; // The primary key is kept elsewhere, so its holder must publish the revocation.
       }),
     );
-    const command = { type: 'RevokeKey', reason } as const;
-    const meta = metaForStep(actor, facts.keyId);
-    const recordRevocation = (fields: { readonly publicKey?: string }): Promise<unknown> =>
-      perform(deps, keyRecordDecider, keyStream(facts.keyId), { ...command, ...fields }, meta);
-    if (revoked === null) await recordRevocation({});
-    else
-      await recordRevocation({ publicKey: toBase64Url(revoked) }).catch((error: unknown) => {
-        // A gateway that has not been upgraded cannot read that field. Revoke without it rather than wait.
-        if (!(error instanceof AdminRefusal) || error.code !== 'not-writable') throw error;
-        return recordRevocation({});
-      });
+    await recordRevocation(deps, { keyId: facts.keyId, reason, revokedKey }, actor);
   }
+}
+
+interface Revocation {
+  readonly keyId: string;
+  readonly reason: KeyRevocationReason;
+  /** The public key with its revocation signature; null if the gateway cannot sign one. */
+  readonly revokedKey: Uint8Array | null;
+}
+
+async function recordRevocation(
+  deps: ServiceDeps,
+  { keyId, reason, revokedKey }: Revocation,
+  actor: Actor,
+): Promise<void> {
+  const command = { type: 'RevokeKey', reason } as const;
+  const meta = metaForStep(actor, keyId);
+  const record = (fields: { readonly publicKey?: string }): Promise<unknown> =>
+    perform(deps, keyRecordDecider, keyStream(keyId), { ...command, ...fields }, meta);
+  if (revokedKey === null) await record({});
+  else
+    await record({ publicKey: toBase64Url(revokedKey) }).catch((error: unknown) => {
+      // A gateway that has not been upgraded cannot read that field. Revoke without it rather than wait.
+      if (!(error instanceof AdminRefusal) || error.code !== 'not-writable') throw error;
+      return record({});
+    });
 }
 
 /**

@@ -11,7 +11,7 @@ import { findUpdatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import { loadOpenPgpCapabilities, loadOpenPgpKeys } from './lazy-openpgp.ts';
 
-export async function assignKeys(
+export async function selectImportedKeys(
   deps: ServiceDeps,
   users: ReadonlySet<string>,
   technology: 'smime' | 'openpgp',
@@ -67,12 +67,14 @@ async function selectBestOpenPgpKey(
     ];
     candidates.push({ rank, openPgp: { keyId: facts.keyId, fingerprint, notAfter: expiresAtMs } });
   }
-  // Compare the ranks element by element, highest first.
-  const [best] = candidates.sort((a, b) => {
-    const index = a.rank.findIndex((value, i) => value !== b.rank[i]);
-    if (index < 0) return 0;
-    return a.rank[index]! < b.rank[index]! ? 1 : -1;
-  });
+  const [best] = candidates.sort((a, b) => compareRanks(a.rank, b.rank));
   if (!best || best.openPgp.keyId === models.users.findEnrolled(address)?.openPgp?.keyId) return null;
   return { type: 'ProvisionOpenPgp', openPgp: best.openPgp, at: actor.atMs };
+}
+
+/** Compares element by element, and sorts the highest rank first. */
+function compareRanks(a: readonly number[], b: readonly number[]): number {
+  const index = a.findIndex((value, i) => value !== b[i]);
+  if (index < 0) return 0;
+  return a[index]! < b[index]! ? 1 : -1;
 }

@@ -45,11 +45,13 @@ export function parseDomainTable(bytes: Uint8Array): DomainTable {
     cells.some((cell) => cell.trim() !== ''),
   );
   const domainColumn = rows[0]?.cells.findIndex((cell) => DOMAIN_HEADING.test(cell.trim())) ?? -1;
+  const hasHeading = domainColumn >= 0;
+  const fileColumn = domainColumn === 0 ? 1 : 0;
   const byName = new Map<string, string[]>();
-  for (const { line, cells } of rows.slice(domainColumn < 0 ? 0 : 1)) {
-    const file = normalisePath(cells[domainColumn === 0 ? 1 : 0] ?? '');
-    const tokens =
-      (domainColumn < 0 ? cells.slice(1).join(' ') : (cells[domainColumn] ?? '')).match(/[^\s,;]+/g) ?? [];
+  for (const { line, cells } of rows.slice(hasHeading ? 1 : 0)) {
+    const file = normalisePath(cells[fileColumn] ?? '');
+    const domainText = hasHeading ? (cells[domainColumn] ?? '') : cells.slice(1).join(' ');
+    const tokens = domainText.match(/[^\s,;]+/g) ?? [];
     const domains = tokens.flatMap((text) => canonicalDomain(text.replace(/^@/, '')) ?? []);
     if (file === '' || domains.length === 0 || domains.length < tokens.length)
       throw new AdminRefusal('malformed', 'imports.invalidDomainLine', { line });

@@ -30,27 +30,48 @@ type Columns = Record<keyof typeof HEADINGS, number>;
 
 /** For a table without a heading. -1 marks a missing column. */
 const DEFAULT_COLUMNS: Columns = { recipient: 0, password: 1, sender: -1, organisation: -1 };
+const DEFAULT_WIDTH = 2;
 
 const TABLE_BYTES_MAX = 10 * 1024 * 1024; // Enough for 200,000 recipients.
+
+const headingRefusal = (): AdminRefusal => new AdminRefusal('malformed', 'imports.passwordTableHeading');
 
 export function parsePdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
   if (bytes.length > TABLE_BYTES_MAX) throw new AdminRefusal('malformed', 'imports.tableTooLarge');
   const { text, isAssumed } = decodeSpreadsheet(bytes);
   const tableRows = parseCsvRows(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
-  const start = tableRows.findIndex((row) => findColumns(row) !== null);
-  const heading = tableRows[start];
-  // A title may precede the heading, but no data.
-  const skipsData = tableRows
-    .slice(0, Math.max(start, 0))
-    .some(({ cells }) => cells.some((cell) => parseAddressCell(cell)));
-  if (skipsData || (!heading && tableRows.some(({ cells }) => cells.slice(2).join('') !== '')))
-    throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
-  const columns = (heading && findColumns(heading)) ?? DEFAULT_COLUMNS;
-  const rows = tableRows
-    .slice(start + 1)
-    .map((row) => readRow(row, columns, heading?.cells.length ?? 2))
+  const { dataRows, columns, width } = findLayout(tableRows);
+  const rows = dataRows
+    .map((row) => readRow(row, columns, width))
     .map((row) => ({ ...row, hasGuessedEncoding: isAssumed && /[^ -~]/.test(row.password) }));
   if (rows.length === 0) throw new AdminRefusal('malformed', 'imports.noPasswords');
+  return markConflicts(rows);
+}
+
+/** `width` is the number of cells that a row may fill. */
+function findLayout(rows: readonly TableRow[]): {
+  dataRows: readonly TableRow[];
+  columns: Columns;
+  width: number;
+} {
+  const headingIndex = rows.findIndex((row) => findColumns(row) !== null);
+  const heading = rows[headingIndex];
+  if (!heading) {
+    if (rows.some(({ cells }) => cells.slice(DEFAULT_WIDTH).join('') !== '')) throw headingRefusal();
+    return { dataRows: rows, columns: DEFAULT_COLUMNS, width: DEFAULT_WIDTH };
+  }
+  // A title may precede the heading, but no data.
+  if (rows.slice(0, headingIndex).some(({ cells }) => cells.some((cell) => parseAddressCell(cell))))
+    throw headingRefusal();
+  return {
+    dataRows: rows.slice(headingIndex + 1),
+    columns: findColumns(heading)!,
+    width: heading.cells.length,
+  };
+}
+
+/** Rejects the rows that give one sender and recipient different passwords. */
+function markConflicts(rows: readonly PasswordRow[]): PasswordRow[] {
   const pairKey = (row: PasswordRow): string => `${row.sender || row.organisation} ${row.recipient}`;
   const byPair = Map.groupBy(rows, pairKey);
   return rows.map((row) => {
@@ -67,8 +88,7 @@ function findColumns({ cells }: TableRow): Columns | null {
   const recipient = findMatchingColumns(HEADINGS.recipient);
   const password = findMatchingColumns(HEADINGS.password);
   if (recipient.length === 0 || password.length === 0) return null;
-  if (recipient.length + password.length > 2)
-    throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
+  if (recipient.length + password.length > 2) throw headingRefusal();
   const sender = findMatchingColumns(HEADINGS.sender)[0] ?? -1;
   const organisation = findMatchingColumns(HEADINGS.organisation)[0] ?? -1;
   return { recipient: recipient[0]!, password: password[0]!, sender, organisation };

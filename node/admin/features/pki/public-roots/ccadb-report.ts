@@ -9,10 +9,17 @@ import { type ListEntry, malformedAt } from './certdata.ts';
 
 const PEM = /^\s*'?-----BEGIN CERTIFICATE-----([\sA-Za-z0-9+/=]+)-----END CERTIFICATE-----\s*'?\s*$/;
 
+const PEM_HEADING = /^PEM( Info)?$/i;
+const TRUST_BITS_HEADING = /^Trust Bits$/i;
+
 const REPORTS = {
-  smime: { name: 'S/MIME', dateColumn: /^Distrust\b.*\b(S\/?MIME|E-?mail)\b/i, trustBit: /\bEmail\b/i },
-  tls: { name: 'TLS', dateColumn: /^Distrust\b.*\bTLS\b/i, trustBit: /\bWebsites\b/i },
+  smime: { name: 'S/MIME', dateHeading: /^Distrust\b.*\b(S\/?MIME|E-?mail)\b/i, trustBit: /\bEmail\b/i },
+  tls: { name: 'TLS', dateHeading: /^Distrust\b.*\bTLS\b/i, trustBit: /\bWebsites\b/i },
 };
+
+/** -1 if no cell matches. */
+const findColumn = (cells: readonly string[], heading: RegExp): number =>
+  cells.findIndex((cell) => heading.test(cell.trim()));
 
 /**
  * Accepts the report for this purpose, and the full report, which has a `Trust Bits` column. The report for the other
@@ -21,12 +28,11 @@ const REPORTS = {
 export function readCcadbReport(text: string, purpose: RootPurpose): ListEntry[] {
   const report = REPORTS[purpose];
   const rows = parseCsvRows(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
-  const findColumns = (cells: readonly string[] = []): number[] =>
-    [/^PEM( Info)?$/i, report.dateColumn, /^Trust Bits$/i].map((pattern) =>
-      cells.findIndex((cell) => pattern.test(cell.trim())),
-    );
-  const headerRow = rows.findIndex(({ cells }) => findColumns(cells)[0] !== -1);
-  const [pemColumn = -1, dateColumn = -1, trustBitsColumn = -1] = findColumns(rows[headerRow]?.cells);
+  const headerRow = rows.findIndex(({ cells }) => findColumn(cells, PEM_HEADING) !== -1);
+  const headings = rows[headerRow]?.cells ?? [];
+  const pemColumn = findColumn(headings, PEM_HEADING);
+  const dateColumn = findColumn(headings, report.dateHeading);
+  const trustBitsColumn = findColumn(headings, TRUST_BITS_HEADING);
   if (dateColumn === -1) {
     throw new AdminRefusal('malformed', 'roots.unknownFormat', { purpose: report.name });
   }
