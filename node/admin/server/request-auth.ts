@@ -34,13 +34,14 @@ export function createCookieAuth(
   signIn: SignIn,
   { isTls, isDemo }: { isTls: () => boolean; isDemo: boolean },
 ): RequestAuth {
-  const cookie = createSessionCookie(isTls, isDemo);
+  const cookie = createSessionCookie({ isTls, isDemo });
   return {
     ...cookie,
     isTls,
     async resolveCaller(request) {
       const token = cookie.readToken(request);
-      return token === null ? null : signIn.resolveSession(token, request.headers[IDLE_HEADER] === undefined);
+      const isUserActivity = request.headers[IDLE_HEADER] === undefined;
+      return token === null ? null : signIn.resolveSession(token, { isUserActivity });
     },
   };
 }

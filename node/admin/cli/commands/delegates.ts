@@ -14,11 +14,15 @@ function validateDate(text: string, label: string): void {
     throw new UsageError(`${label}: there is no such time`);
 }
 
-/** A day in the gateway's time zone, or a time with a zone. `offsetDays` applies only to a day, to make an end date inclusive. */
-function parseDate(text: string, offsetDays: number, timeZone: string): number {
-  const atMs = Date.parse(text);
-  return DATE_PATTERN.test(text) ? dayStartMs(localDate(atMs + offsetDays * DAY_MS, 'UTC'), timeZone) : atMs;
-}
+/** A day means its start in the gateway's time zone. A time carries its own zone. */
+const parseStart = (text: string, timeZone: string): number =>
+  DATE_PATTERN.test(text) ? dayStartMs(localDate(Date.parse(text), 'UTC'), timeZone) : Date.parse(text);
+
+/** Like `parseStart`, but a day means its end. */
+const parseEnd = (text: string, timeZone: string): number =>
+  DATE_PATTERN.test(text)
+    ? dayStartMs(localDate(Date.parse(text) + DAY_MS, 'UTC'), timeZone)
+    : Date.parse(text);
 
 export const commands: Commands = {
   'delegates list': command({
@@ -51,8 +55,8 @@ export const commands: Commands = {
       const request = {
         address,
         deputy: delegate,
-        fromMs: parseDate(from ?? localDate(Date.now(), timeZone), 0, timeZone),
-        untilMs: parseDate(until, 1, timeZone),
+        fromMs: parseStart(from ?? localDate(Date.now(), timeZone), timeZone),
+        untilMs: parseEnd(until, timeZone),
         keepsMail: !delegateOnly,
         withPrivate: includePrivate,
       };

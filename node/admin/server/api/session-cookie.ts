@@ -22,7 +22,13 @@ export interface SessionCookie {
 }
 
 /** In demo mode the cookie stays plain, because the browser loads the demo mailbox's frames and files without the key. */
-export function createSessionCookie(isTls: () => boolean, isDemo: boolean): SessionCookie {
+export function createSessionCookie({
+  isTls,
+  isDemo,
+}: {
+  isTls: () => boolean;
+  isDemo: boolean;
+}): SessionCookie {
   // The prefix makes browsers accept the cookie only from this host over TLS (RFC 6265bis §4.1.3.2). A trusted proxy
   // that terminates TLS says so in X-Forwarded-Proto.
   const cookieOptions = ({ protocol }: FastifyRequest) =>

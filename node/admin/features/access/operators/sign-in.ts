@@ -175,7 +175,10 @@ export class SignIn {
   }
 
   /** Returns the caller with current roles, or null if the session has ended. Polling is not user activity. */
-  async resolveSession(token: string, isUserActivity: boolean): Promise<Caller | null> {
+  async resolveSession(
+    token: string,
+    { isUserActivity }: { isUserActivity: boolean },
+  ): Promise<Caller | null> {
     const { deps } = this;
     if (findSessionByToken(deps, token) === null) await waitForCluster(deps); // Another gateway may have just issued it.
     const { id, isReplaced } = findSessionByToken(deps, token) ?? { id: '', isReplaced: false };

@@ -53,7 +53,7 @@ export function buildDrillFacts(
   settings: Settings,
   status: GatewayStatus,
   { rows }: ServerList,
-  worksOffline: boolean,
+  { worksOffline }: { readonly worksOffline: boolean },
 ): DrillFacts {
   const { node: gateway, hostname, service } = settings;
   const alerts = allAlerts(status, Date.now()).filter(

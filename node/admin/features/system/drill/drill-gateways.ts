@@ -161,7 +161,9 @@ export class DrillGateways {
       this.#listCertificates(),
       this.#deps.ledger.offline.status(),
     ]);
-    return buildDrillFacts(this.#deps.settings, gatewayStatus, list, offline.untilMs !== null);
+    return buildDrillFacts(this.#deps.settings, gatewayStatus, list, {
+      worksOffline: offline.untilMs !== null,
+    });
   }
 
   async #runLocalRound(round: Round): Promise<DrillMeasurement[] | null> {

@@ -91,7 +91,7 @@ function assessKeys(events: readonly TestEvent[], members: Record<string, number
   for (const event of events) models.applyProvisional(recordEvents(event)[0]!);
   const judged = judgeKeys(models, models.gateways.members, NOW);
   const status = { ...healthy, hsmKeys: summarizeRisks(judged) };
-  const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] } as never, true);
+  const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] } as never, { worksOffline: true });
   return {
     judged,
     status,
@@ -283,7 +283,7 @@ describe('a token that does not trust another, while key replication is enabled'
     assert.equal(alert.code, 'hsm-key-single');
     assert.equal(alert.facts.context, 'trust');
     assert.deepEqual(others, []);
-    const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] }, true);
+    const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] }, { worksOffline: true });
     assert.ok(obstacles.some(({ params }) => params.alert === 'hsm-key-single'));
   });
 });
