@@ -45,27 +45,7 @@ export async function serveAdminUi(
       .send(html.replaceAll(NONCE_PLACEHOLDER, nonce));
   };
 
-  if (html !== null) {
-    await app.register(fastifyStatic, {
-      root,
-      serve: false,
-      index: false,
-      preCompressed: true,
-      setHeaders: (reply, path) => {
-        const isImmutable = path.includes('/assets/');
-        reply.header(
-          'cache-control',
-          isImmutable ? `public, max-age=${YEAR_SECONDS}, immutable` : 'no-cache',
-        );
-      },
-      cacheControl: false,
-    });
-    // A request can only choose from this list. A route for each file would take several megabytes.
-    const files = listFiles(root);
-    app.get<{ Params: { '*': string } }>('/*', ({ params }, reply) =>
-      files.has(params['*']) ? reply.sendFile(`/${params['*']}`) : reply.callNotFound(),
-    );
-  }
+  if (html !== null) await serveFiles(app, root);
   app.get('/', (_request, reply) => sendIndexPage(reply));
   for (const path of ['/manual', '/manual/'])
     app.get(path, (_request, reply) => reply.redirect(MANUAL_INDEX));
@@ -73,4 +53,23 @@ export async function serveAdminUi(
     if (request.method === 'GET' && isPagePath(request.url)) return sendIndexPage(reply);
     return reply.code(404).type('text/plain').send('not found\n');
   });
+}
+
+async function serveFiles(app: FastifyInstance, root: string): Promise<void> {
+  await app.register(fastifyStatic, {
+    root,
+    serve: false,
+    index: false,
+    preCompressed: true,
+    setHeaders: (reply, path) => {
+      const isImmutable = path.includes('/assets/');
+      reply.header('cache-control', isImmutable ? `public, max-age=${YEAR_SECONDS}, immutable` : 'no-cache');
+    },
+    cacheControl: false,
+  });
+  // A request can only choose from this list. A route for each file would take several megabytes.
+  const files = listFiles(root);
+  app.get<{ Params: { '*': string } }>('/*', ({ params }, reply) =>
+    files.has(params['*']) ? reply.sendFile(`/${params['*']}`) : reply.callNotFound(),
+  );
 }

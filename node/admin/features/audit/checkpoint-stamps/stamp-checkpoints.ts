@@ -19,6 +19,7 @@ import { appendWithRetry, errorCode, toNewEvent } from '#node/storage/ledger/exe
 const RETRY_MS = MINUTE_MS; // Delay after a failure.
 
 type StampingDeps = ServiceDeps & Omit<TimeStampPorts, 'keys'>;
+type Stamps = ServiceDeps['models']['checkpointStamps']['stamps'];
 
 export function createCheckpointStampJob(
   deps: StampingDeps,
@@ -36,18 +37,7 @@ export function createCheckpointStampJob(
     if (servers === lastAttempt.servers && isRecent(lastAttempt.atMs, RETRY_MS)) return;
     if (!(await ledger.status()).writable || !(await isLeader())) return;
     lastAttempt = { atMs: nowMs(), servers };
-    const command = await stampHead(deps);
-    // Decide from the read model, because the stream is long and its events are large.
-    const decision = stampsDecider.decide(command, stamps);
-    const [event] = decision.kind === 'accepted' ? decision.events : [];
-    if (!event) return;
-    const meta = { requestId: randomUUID(), actor: `node/${deps.settings.node}`, reason: '', atMs: event.at };
-    const draft = toNewEvent(stampsDecider, STAMPS_STREAM, event, meta, 0);
-    const expected = { stream: STAMPS_STREAM, version: stamps.version };
-    await appendWithRetry(ledger, [draft], expected).catch((error) => {
-      if (errorCode(error) !== 'version-conflict') throw error; // A conflict means another gateway was first.
-    });
-    await awaitReadModels(deps);
+    await recordStamp(deps, await stampHead(deps), stamps);
   };
 }
 
@@ -68,4 +58,18 @@ async function stampHead(deps: StampingDeps): Promise<StampCommand> {
   }
   const reason = failures.join('; ') || 'there is no time stamp server';
   return { type: 'RecordCheckpointStampFailure', reason, at: deps.nowMs() };
+}
+
+/** Decides from the read model, because the stream is long and its events are large. */
+async function recordStamp(deps: StampingDeps, command: StampCommand, stamps: Stamps): Promise<void> {
+  const decision = stampsDecider.decide(command, stamps);
+  const [event] = decision.kind === 'accepted' ? decision.events : [];
+  if (!event) return;
+  const meta = { requestId: randomUUID(), actor: `node/${deps.settings.node}`, reason: '', atMs: event.at };
+  const draft = toNewEvent(stampsDecider, STAMPS_STREAM, event, meta, 0);
+  const expected = { stream: STAMPS_STREAM, version: stamps.version };
+  await appendWithRetry(deps.ledger, [draft], expected).catch((error) => {
+    if (errorCode(error) !== 'version-conflict') throw error; // A conflict means another gateway was first.
+  });
+  await awaitReadModels(deps);
 }

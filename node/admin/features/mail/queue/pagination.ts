@@ -40,7 +40,10 @@ export function pageAfterCursor<Row>(
   hasMore = false,
 ): CursorPage<Row> {
   const sign = order.startsWith('-') ? -1 : 1;
-  const compare = (a: string, b: string): number => (a < b ? -sign : sign * Number(a > b));
+  const compare = (a: string, b: string): number => {
+    if (a === b) return 0;
+    return a < b ? -sign : sign;
+  };
   const field = order.replace(/^-/, '');
   const rest = rows
     .map((row) => ({ row, cursor: getCursor(row, field) }))

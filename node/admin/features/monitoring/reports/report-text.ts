@@ -60,14 +60,20 @@ export function formatReportEmail(
       lines.push(`  ${t(`monthlyReport.methods.${method}`)}: ${formatNumber(counts[method])}`);
     lines.push('');
   }
-  const unencrypted = report.rows
+  const unencrypted = listTopUnencrypted(report).map(
+    ({ domain, count }) => `  ${domain}: ${formatNumber(count)}`,
+  );
+  if (unencrypted.length > 0) lines.push(t('monthlyReport.unencrypted'), ...unencrypted, '');
+  return { subject: t('monthlyReport.subject', { month }), lines: [...lines, t('monthlyReport.attachment')] };
+}
+
+/** The recipient domains that were sent the most unencrypted mail. */
+function listTopUnencrypted({ rows }: MonthlyReport) {
+  return rows
     .filter(
       ({ direction, domain, total, encrypted }) => direction === 'outgoing' && domain && total > encrypted,
     )
     .map(({ domain, total, encrypted }) => ({ domain, count: total - encrypted }))
     .sort((a, b) => b.count - a.count)
-    .slice(0, TOP_DOMAINS)
-    .map(({ domain, count }) => `  ${domain}: ${formatNumber(count)}`);
-  if (unencrypted.length > 0) lines.push(t('monthlyReport.unencrypted'), ...unencrypted, '');
-  return { subject: t('monthlyReport.subject', { month }), lines: [...lines, t('monthlyReport.attachment')] };
+    .slice(0, TOP_DOMAINS);
 }

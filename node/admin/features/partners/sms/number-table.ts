@@ -33,9 +33,8 @@ function findColumns(titles: readonly string[], rows: readonly TableRow[]) {
   };
 }
 
-/** Omits rows without a number. The cells are not validated. */
-export function parseNumberTable(bytes: Uint8Array): NumberRow[] {
-  const tableRows = parseCsvRows(decodeSpreadsheet(bytes).text);
+/** `start` is the index of the first row after the heading. */
+function findLayout(tableRows: readonly TableRow[]) {
   // A title or a note can precede the heading.
   const firstDataRow = tableRows.findIndex(({ cells }) => cells.some((cell) => cell.includes('@')));
   const leadingRows = firstDataRow < 0 ? tableRows : tableRows.slice(0, firstDataRow);
@@ -46,7 +45,13 @@ export function parseNumberTable(bytes: Uint8Array): NumberRow[] {
   const hasTwoColumns = firstDataRow === 0 && tableRows[0]?.cells.length === 2;
   const headerlessColumns = { start: 0, addressColumn: 0, numberColumn: hasTwoColumns ? 1 : -1 };
   const header = headings.findLast((heading) => heading.addressColumn >= 0 && heading.numberColumn >= 0);
-  const { start, addressColumn, numberColumn } = header ?? headerlessColumns;
+  return header ?? headerlessColumns;
+}
+
+/** Omits rows without a number. The cells are not validated. */
+export function parseNumberTable(bytes: Uint8Array): NumberRow[] {
+  const tableRows = parseCsvRows(decodeSpreadsheet(bytes).text);
+  const { start, addressColumn, numberColumn } = findLayout(tableRows);
   if (numberColumn < 0) throw new AdminRefusal('malformed', 'sms.tableHeading');
   const rows = tableRows
     .slice(start)

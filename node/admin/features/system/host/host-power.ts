@@ -24,7 +24,8 @@ export interface PowerDeps extends RecordDeps {
 }
 
 export function isNeededForMajority(view: Membership | 'unknown' | null): boolean {
-  if (view === null || view === 'unknown') return view === 'unknown';
+  if (view === null) return false;
+  if (view === 'unknown') return true;
   const voters = view.members.filter(isVoting);
   if (view.members.length < 2 || !voters.some(({ node }) => node === view.self)) return false;
   return voters.filter(({ node, alive }) => alive && node !== view.self).length <= voters.length / 2;
@@ -47,9 +48,7 @@ export async function changePower(
 ): Promise<void> {
   const { daemon, layout } = deps;
   if (daemon === null) throw new AdminRefusal('not-allowed', 'host.powerUnsupported');
-  const trials = await daemon.trials().catch(() => null);
-  if (trials === null) throw new AdminRefusal('not-allowed', 'host.serviceNotRunning');
-  if (trials.trial) throw new AdminRefusal('not-allowed', 'host.networkChangePending');
+  await requireIdleDaemon(daemon);
   if (!force && isNeededForMajority(await deps.membership()))
     throw new AdminRefusal('not-allowed', 'host.neededForMajority');
   const previous = readRunLevel(layout);
@@ -63,9 +62,7 @@ export async function changePower(
   const isCancelled = (): boolean => readRunLevel(layout)?.sinceMs !== sinceMs;
   try {
     await recordAction(deps, { type: 'HostPowerRequested', action }, actor);
-    const deadlineMs = performance.now() + (previous?.level === 'stopped' ? 0 : DRAIN_MS);
-    do await sleep(POLL_MS);
-    while (performance.now() < deadlineMs && !isCancelled() && (await countInProgress().catch(() => 0)) > 0);
+    await awaitDrain(previous?.level === 'stopped' ? 0 : DRAIN_MS, isCancelled, countInProgress);
     if (isCancelled()) throw new Error('an operator changed the run level');
     // Another member may have left during the drain, for example because it was shut down too.
     if (!force && isNeededForMajority(await deps.membership()))
@@ -75,4 +72,21 @@ export async function changePower(
     if (shouldDrain && !isCancelled()) writeRunLevel(layout, { level: 'running', ...origin });
     throw new AdminRefusal('not-allowed', 'host.powerCancelled', { action, cause: error as Error });
   }
+}
+
+async function requireIdleDaemon(daemon: Pick<NetworkDaemon, 'trials'>): Promise<void> {
+  const trials = await daemon.trials().catch(() => null);
+  if (trials === null) throw new AdminRefusal('not-allowed', 'host.serviceNotRunning');
+  if (trials.trial) throw new AdminRefusal('not-allowed', 'host.networkChangePending');
+}
+
+/** Always waits for one poll interval, so that `receive` has seen the run level. */
+async function awaitDrain(
+  timeoutMs: number,
+  isCancelled: () => boolean,
+  countInProgress: () => Promise<number>,
+): Promise<void> {
+  const deadlineMs = performance.now() + timeoutMs;
+  do await sleep(POLL_MS);
+  while (performance.now() < deadlineMs && !isCancelled() && (await countInProgress().catch(() => 0)) > 0);
 }

@@ -30,13 +30,32 @@ function* buildGroupFilters(dns: readonly string[]): Generator<string> {
   if (terms !== '') yield `(&${FILTERS.groups}(|${terms}))`;
 }
 
+type Search = (filter: string) => Promise<DirectoryResult>;
+
 export async function withNestedMembers(
   groups: readonly DirectoryEntry[],
   users: readonly DirectoryEntry[],
-  search: (filter: string) => Promise<DirectoryResult>,
+  search: Search,
+): Promise<DirectoryResult> {
+  const omitted = await searchOmittedGroups(groups, users, search);
+  if (omitted.kind !== 'ok') return omitted;
+  const omittedGroups = new Map(omitted.entries.map((group) => [dnKey(group.dn), group]));
+  // A primary group does not list its members.
+  const links = users.flatMap(({ dn, attributes }) =>
+    toStrings(attributes.memberof).map((group) => ({ dn, group })),
+  );
+  const linksByGroup = Map.groupBy(links, ({ group }) => dnKey(group));
+  return { kind: 'ok', entries: groups.map((group) => flatten(group, omittedGroups, linksByGroup)) };
+}
+
+/** Follows the members that are neither a known group nor a user, one level of nesting at a time. */
+async function searchOmittedGroups(
+  groups: readonly DirectoryEntry[],
+  users: readonly DirectoryEntry[],
+  search: Search,
 ): Promise<DirectoryResult> {
   const seen = new Set([...groups, ...users].map(({ dn }) => dnKey(dn)));
-  const omittedGroups = new Map<string, DirectoryEntry>();
+  const levels: DirectoryEntry[][] = [];
   for (let level = groups; level.length > 0; ) {
     const unknownDns = level.flatMap(memberDns).filter((dn) => /^cn=/i.test(dn) && !seen.has(dnKey(dn)));
     const pendingKeys = new Set(unknownDns.map(dnKey));
@@ -47,31 +66,30 @@ export async function withNestedMembers(
       if (result.kind !== 'ok') return result;
       nestedGroups.push(...result.entries.filter(({ dn }) => pendingKeys.has(dnKey(dn))));
     }
-    for (const group of nestedGroups) omittedGroups.set(dnKey(group.dn), group);
+    levels.push(nestedGroups);
     level = nestedGroups;
   }
-  // A primary group does not list its members.
-  const links = users.flatMap(({ dn, attributes }) =>
-    toStrings(attributes.memberof).map((group) => ({ dn, group })),
-  );
-  const linksByGroup = Map.groupBy(links, ({ group }) => dnKey(group));
+  return { kind: 'ok', entries: levels.flat() };
+}
 
-  function flatten(group: DirectoryEntry): DirectoryEntry {
-    const includedGroups = new Set([group]);
-    const members = new Set(memberDns(group));
-    for (const includedGroup of includedGroups) {
-      for (const dn of memberDns(includedGroup)) {
-        const nested = omittedGroups.get(dnKey(dn));
-        if (nested) includedGroups.add(nested);
-        else members.add(dn);
-      }
-      for (const { dn } of linksByGroup.get(dnKey(includedGroup.dn)) ?? []) members.add(dn);
+/** Both maps are keyed by `dnKey` of a group. `linksByGroup` holds the users who name it in `memberOf`. */
+function flatten(
+  group: DirectoryEntry,
+  omittedGroups: ReadonlyMap<string, DirectoryEntry>,
+  linksByGroup: ReadonlyMap<string, readonly { readonly dn: string }[]>,
+): DirectoryEntry {
+  const includedGroups = new Set([group]);
+  const members = new Set(memberDns(group));
+  for (const includedGroup of includedGroups) {
+    for (const dn of memberDns(includedGroup)) {
+      const nested = omittedGroups.get(dnKey(dn));
+      if (nested) includedGroups.add(nested);
+      else members.add(dn);
     }
-    if (includedGroups.size === 1) return group;
-    const member = [...members].map((dn) => Buffer.from(dn));
-    const memberuid = [...includedGroups].flatMap(({ attributes }) => attributes.memberuid ?? []);
-    return { dn: group.dn, attributes: { ...group.attributes, member, uniquemember: [], memberuid } };
+    for (const { dn } of linksByGroup.get(dnKey(includedGroup.dn)) ?? []) members.add(dn);
   }
-
-  return { kind: 'ok', entries: groups.map(flatten) };
+  if (includedGroups.size === 1) return group;
+  const member = [...members].map((dn) => Buffer.from(dn));
+  const memberuid = [...includedGroups].flatMap(({ attributes }) => attributes.memberuid ?? []);
+  return { dn: group.dn, attributes: { ...group.attributes, member, uniquemember: [], memberuid } };
 }

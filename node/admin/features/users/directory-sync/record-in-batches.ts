@@ -40,16 +40,7 @@ async function recordBatch<T>(
   for (let attempt = 1; ; attempt++) {
     await awaitReadModels(deps);
     const head = deps.models.position;
-    const drafts: NewEvent[] = [];
-    const touched = new Set<string>();
-    let count = 0;
-    for (; offset + count < changes.length; count++) {
-      const changeDrafts = buildDrafts(changes[offset + count]!, meta, drafts.length);
-      if (count > 0 && drafts.length + changeDrafts.length > BATCH_EVENTS_MAX) break;
-      if (changeDrafts.some(({ stream }) => touched.has(stream))) break; // It was decided on that stream's previous state.
-      for (const { stream } of changeDrafts) touched.add(stream);
-      drafts.push(...changeDrafts);
-    }
+    const { drafts, count } = fillBatch(buildDrafts, changes, offset, meta);
     if (drafts.length === 0) return count;
     try {
       await appendWithRetry(deps.ledger, drafts, { head });
@@ -58,4 +49,24 @@ async function recordBatch<T>(
       if (errorCode(error) !== 'version-conflict' || attempt >= ATTEMPTS_MAX) throw error;
     }
   }
+}
+
+/** Takes changes from `offset` on while they fit into one batch. `count` is their number. */
+function fillBatch<T>(
+  buildDrafts: DraftBuilder<T>,
+  changes: readonly T[],
+  offset: number,
+  meta: CommandMeta,
+): { drafts: NewEvent[]; count: number } {
+  const drafts: NewEvent[] = [];
+  const touched = new Set<string>();
+  let count = 0;
+  for (; offset + count < changes.length; count++) {
+    const changeDrafts = buildDrafts(changes[offset + count]!, meta, drafts.length);
+    if (count > 0 && drafts.length + changeDrafts.length > BATCH_EVENTS_MAX) break;
+    if (changeDrafts.some(({ stream }) => touched.has(stream))) break; // It was decided on that stream's previous state.
+    for (const { stream } of changeDrafts) touched.add(stream);
+    drafts.push(...changeDrafts);
+  }
+  return { drafts, count };
 }

@@ -16,14 +16,10 @@ export function joinedName(row: Row): string {
   const last = row.cells('last-name');
   const [name, secondName] = row.cells('name');
   if (last.length > 0 || !name) return [...first, ...last].map(firstLine).join(' ').trim();
-  const isLastName =
-    first[0] !== undefined &&
-    !secondName &&
-    PLAIN_NAME_HEADERS.includes(name.key) &&
-    !name.text
-      .toLowerCase()
-      .split(/[\s,.]+/)
-      .includes(firstLine(first[0]).toLowerCase().split(' ')[0]!);
+  if (!first[0] || secondName || !PLAIN_NAME_HEADERS.includes(name.key)) return '';
+  const firstName = firstLine(first[0]).toLowerCase().split(' ')[0]!;
+  const nameWords = name.text.toLowerCase().split(/[\s,.]+/);
+  const isLastName = !nameWords.includes(firstName);
   return isLastName ? [...first, name].map(firstLine).join(' ') : '';
 }
 
@@ -54,10 +50,10 @@ export function isDisabled(row: Row, warn: Warn): boolean {
     if (!ACTIVE.test(text)) warn('unknownState', { line: row.line, column: title, value: text.slice(0, 60) });
     return false;
   };
-  return (
-    row.cells('enabled', 'disabled', 'attribute').some(indicatesDisabled) &&
-    !row
-      .cells('ignore', 'attribute')
-      .some(({ key, text }) => key.endsWith('recipienttypedetails') && SHARED_MAILBOX_TYPE.test(text))
-  );
+  return row.cells('enabled', 'disabled', 'attribute').some(indicatesDisabled) && !isSharedMailbox(row);
 }
+
+const isSharedMailbox = (row: Row): boolean =>
+  row
+    .cells('ignore', 'attribute')
+    .some(({ key, text }) => key.endsWith('recipienttypedetails') && SHARED_MAILBOX_TYPE.test(text));
