@@ -17,23 +17,19 @@ function requireMailbox(ctx: AdminContext): MailboxService {
   throw new TRPCError({ code: 'NOT_FOUND', message: refusalText('demo.demoModeOnly').message });
 }
 
+const readMailbox = queryProcedure({
+  access: 'system',
+  scope: 'gateway',
+  supportsPastView: false,
+  discloses: 'nothing',
+});
+const changeMailbox = mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' });
+
 export const mailboxRouter = router({
-  list: queryProcedure({
-    access: 'system',
-    scope: 'gateway',
-    supportsPastView: false,
-    discloses: 'nothing',
-  }).query(({ ctx }) => requireMailbox(ctx).list()),
-  get: queryProcedure({ access: 'system', scope: 'gateway', supportsPastView: false, discloses: 'nothing' })
-    .input(z.strictObject({ id }))
-    .query(({ ctx, input }) => requireMailbox(ctx).get(input.id)),
+  list: readMailbox.query(({ ctx }) => requireMailbox(ctx).list()),
+  get: readMailbox.input(z.strictObject({ id })).query(({ ctx, input }) => requireMailbox(ctx).get(input.id)),
   /** An attachment, counted from 0, or else the whole message. */
-  download: queryProcedure({
-    access: 'system',
-    scope: 'gateway',
-    supportsPastView: false,
-    discloses: 'nothing',
-  })
+  download: readMailbox
     .input(z.strictObject({ id, attachment: z.number().int().min(0).optional() }))
     .query(async ({ ctx, input }) => {
       const { name, content } = await requireMailbox(ctx).getFile(input.id, input.attachment);
@@ -44,16 +40,16 @@ export const mailboxRouter = router({
         base64: Buffer.from(content).toString('base64'),
       };
     }),
-  sendSample: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  sendSample: changeMailbox
     .input(z.strictObject({ technology: z.enum(SAMPLE_KINDS) }))
     .mutation(async ({ ctx, input }) => {
       await requireMailbox(ctx).sendSample(input);
     }),
   /** Like `sendSample`, but returns what became of the message. */
-  runSample: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  runSample: changeMailbox
     .input(z.strictObject({ technology: z.enum(SAMPLE_KINDS) }))
     .mutation(({ ctx, input }) => requireMailbox(ctx).sendSample(input)),
-  send: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  send: changeMailbox
     .input(
       z.strictObject({
         from: address,
@@ -65,10 +61,8 @@ export const mailboxRouter = router({
     )
     .mutation(({ ctx, input }) => requireMailbox(ctx).send(input)),
   /** Has the demo recipient send an encrypted reply. */
-  answerEncrypted: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  answerEncrypted: changeMailbox
     .input(z.strictObject({ id }))
     .mutation(({ ctx, input }) => requireMailbox(ctx).replyEncrypted(input)),
-  clear: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
-    requireMailbox(ctx).clear(),
-  ),
+  clear: changeMailbox.mutation(({ ctx }) => requireMailbox(ctx).clear()),
 });
