@@ -20,6 +20,10 @@ import type { ArchiveEntry } from './read-archive.ts';
 const COLUMNS =
   'source number outcome copy notes message-id from date signature signature-problem signer source-sha256 copy-sha256';
 
+// The copies are decrypted mail.
+const PRIVATE_FOLDER_MODE = 0o700;
+const PRIVATE_FILE_MODE = 0o600;
+
 export interface EntryResult extends Omit<ArchivedMessageResult, 'outcome'> {
   /** `not-processed`: the job ended early. `skipped`: the file holds no messages. */
   readonly outcome: ArchivedMessageResult['outcome'] | 'not-processed' | 'skipped';
@@ -42,13 +46,13 @@ export function checkOutputFolder(folder: string, inputs: readonly string[]): vo
 export function createArchiveOutput(folder: string) {
   const report = join(folder, 'report.csv');
   const counts: Partial<Record<EntryResult['outcome'], number>> = {};
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(report, CSV_BOM + csvLine(COLUMNS.split(' ')), { mode: 0o600, flag: 'wx' });
+  mkdirSync(folder, { recursive: true, mode: PRIVATE_FOLDER_MODE });
+  writeFileSync(report, CSV_BOM + csvLine(COLUMNS.split(' ')), { mode: PRIVATE_FILE_MODE, flag: 'wx' });
 
   function writeCopy(name: string, content: Buffer): void {
     const path = join(folder, name);
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    writeFileSync(path, content, { mode: 0o600, flag: 'wx' });
+    mkdirSync(dirname(path), { recursive: true, mode: PRIVATE_FOLDER_MODE });
+    writeFileSync(path, content, { mode: PRIVATE_FILE_MODE, flag: 'wx' });
   }
 
   return {

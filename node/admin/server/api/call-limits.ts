@@ -4,7 +4,7 @@
  */
 
 import { memoised } from '#domain/kernel/memoised.ts';
-import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { TokenBucket } from '#domain/kernel/token-bucket.ts';
 import type { SecurityLog } from './security-log.ts';
 
@@ -34,7 +34,7 @@ export function createCallLimits(
     const waitMs = Math.max(...limits.map(({ bucket, rate }) => bucket.waitMs(rate, atMs)));
     if (waitMs > 0) {
       warn({ actor, procedure: name }, 'rate limit exceeded');
-      return Math.ceil(waitMs / 1000);
+      return Math.ceil(waitMs / SECOND_MS);
     }
     for (const { bucket } of limits) bucket.take();
     return 0;

@@ -1,7 +1,6 @@
 /** Lets queries about external users take account of the passwords and accounts that were made offline. */
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
-import { listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
+import { type ClusterPort, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { asStoredEvent } from '#node/storage/ledger/offline-port.ts';
 import { PdfProjection } from '#projections/pdf.ts';
 import type { ReadModels } from '#projections/read-models.ts';

@@ -17,11 +17,7 @@ export function sortedRows<Row>(rows: readonly Row[], order: string | undefined)
     const left = a[field] ?? null;
     const right = b[field] ?? null;
     if (left === null || right === null) return Number(left === null) - Number(right === null);
-    return (
-      sign *
-      (typeof left === 'number' && typeof right === 'number'
-        ? left - right
-        : compare(String(left), String(right)))
-    );
+    if (typeof left === 'number' && typeof right === 'number') return sign * (left - right);
+    return sign * compare(String(left), String(right));
   });
 }

@@ -34,22 +34,29 @@ export function getProviderCheck(signIn: SignInProjection, operator: string): Pr
 const formatUtc = (ms: number): string => `${new Date(ms).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
 
 export const providerAlerts =
-  ({ signIn, apiTokens, operators }: Pick<ReadModels, 'signIn' | 'apiTokens' | 'operators'>): AlertSource =>
+  (models: Pick<ReadModels, 'signIn' | 'apiTokens' | 'operators'>): AlertSource =>
   (nowMs) =>
-    [...operators.all()].flatMap(({ operatorId: name, status }): Alert[] => {
-      if (status !== 'enabled') return [];
-      const tokens = apiTokens.listActiveTokens(name, nowMs);
-      const check = getProviderCheck(signIn, name);
-      const deadline = signIn.getTokenDeadline(name);
-      const { failure } = signIn.getProviderAccount(name);
-      const hasAccess = tokens.length > 0 || signIn.hasActiveSession(name, nowMs);
-      const alerts: Alert[] = [];
-      if (check?.status === 'failing' && failure && hasAccess && nowMs - failure.at >= FAILURE_ALERT_MS)
-        alerts.push(createAlert('amber', 'sso-check-failing', { name, reason: failure.problem }));
-      const isUnchecked = check?.status === 'no-sign-in' || check?.status === 'no-refresh-token';
-      if (tokens.some(({ createdAt: createdAtMs }) => signIn.isTokenSuspended(name, createdAtMs, nowMs)))
-        alerts.push(createAlert('amber', 'sso-tokens-suspended', { name }));
-      else if (isUnchecked && deadline !== null && tokens.length > 0)
-        alerts.push(createAlert('amber', 'sso-tokens-unchecked', { name, time: formatUtc(deadline) }));
-      return alerts;
-    });
+    [...models.operators.all()].flatMap(({ operatorId, status }) =>
+      status === 'enabled' ? operatorAlerts(models, operatorId, nowMs) : [],
+    );
+
+function operatorAlerts(
+  { signIn, apiTokens }: Pick<ReadModels, 'signIn' | 'apiTokens'>,
+  name: string,
+  nowMs: number,
+): Alert[] {
+  const tokens = apiTokens.listActiveTokens(name, nowMs);
+  const check = getProviderCheck(signIn, name);
+  const deadline = signIn.getTokenDeadline(name);
+  const { failure } = signIn.getProviderAccount(name);
+  const hasAccess = tokens.length > 0 || signIn.hasActiveSession(name, nowMs);
+  const alerts: Alert[] = [];
+  if (check?.status === 'failing' && failure && hasAccess && nowMs - failure.at >= FAILURE_ALERT_MS)
+    alerts.push(createAlert('amber', 'sso-check-failing', { name, reason: failure.problem }));
+  const isUnchecked = check?.status === 'no-sign-in' || check?.status === 'no-refresh-token';
+  if (tokens.some(({ createdAt: createdAtMs }) => signIn.isTokenSuspended(name, createdAtMs, nowMs)))
+    alerts.push(createAlert('amber', 'sso-tokens-suspended', { name }));
+  else if (isUnchecked && deadline !== null && tokens.length > 0)
+    alerts.push(createAlert('amber', 'sso-tokens-unchecked', { name, time: formatUtc(deadline) }));
+  return alerts;
+}

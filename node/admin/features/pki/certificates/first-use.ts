@@ -45,12 +45,9 @@ export async function setFirstUse(
   if (target === null) throw new AdminRefusal('malformed', 'input.invalidDomain', { value: domain });
   if (enabled && deps.models.users.findDomain(`@${target}`) !== null)
     throw new AdminRefusal('not-allowed', 'certificates.ownDomain', { domain: target });
-  // The default is already off, so that needs no event.
-  const command = {
-    type: 'ChooseFirstUse',
-    target,
-    enabled: target === EVERY_DOMAIN ? enabled || null : enabled,
-  } as const;
+  // The default for all domains is off, so turning it off is the same as making no choice.
+  const choice = target === EVERY_DOMAIN && !enabled ? null : enabled;
+  const command = { type: 'ChooseFirstUse', target, enabled: choice } as const;
   await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, actor);
 }
 

@@ -1,6 +1,6 @@
 /** Alerts about discovered domain keys and about our own publications. */
 
-import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { isDiscoveryRecord, parseStatement } from '#domain/pki/discovery/statement.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
@@ -9,7 +9,7 @@ import { checkDomainKey, isDiscoverable } from '#node/pki/keyring/discovered-key
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const CHECK_INTERVAL_MS = HOUR_MS / 6;
+const CHECK_INTERVAL_MS = 10 * MINUTE_MS;
 const DNS_TIMEOUT_MS = 10_000;
 
 export function discoveryAlerts({ models, fetch }: { models: ReadModels; fetch: FetchPort }): AlertSource {

@@ -19,16 +19,16 @@ function toTlsRoots({ roots, removed, distrustedKeys }: PublicRoots): TlsRoot[] 
 /** Returns a function that brings the file up to date, also if it was damaged or deleted. It is cheap if nothing has changed. */
 export function createTlsRootsPublisher(deps: Pick<ServiceDeps, 'models' | 'layout'>): () => Promise<void> {
   let published: PublicRoots | undefined;
-  let publishedAtMs: number | undefined;
+  let publishedCtimeMs: number | undefined;
   return async () => {
     const { models, layout } = deps;
     const { store } = models.tlsRoots;
     const stats = await stat(layout.tlsRoots).catch(() => null);
-    if (stats && store === published && stats.ctimeMs === publishedAtMs) return;
+    if (stats && store === published && stats.ctimeMs === publishedCtimeMs) return;
     const existing = await readFile(layout.tlsRoots, 'utf8').catch(() => null);
     const text = JSON.stringify(toTlsRoots(await loadEffectiveStore(models, 'tls')));
     if (existing !== text) writeDurable(layout.tlsRoots, text);
     published = store;
-    publishedAtMs = (await stat(layout.tlsRoots)).ctimeMs;
+    publishedCtimeMs = (await stat(layout.tlsRoots)).ctimeMs;
   };
 }

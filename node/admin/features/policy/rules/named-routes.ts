@@ -11,13 +11,11 @@ import { listQueuedRoutes } from '#node/storage/queue/queue-listing.ts';
 
 /** The names that a rule set may use. `owner` is its organisation, or null for the shared one. */
 export const listRouteNames = ({ send }: Settings, owner: string | null): string[] =>
-  send.routes.flatMap((row) =>
-    row.name !== undefined &&
-    row === findNamedRoute(send.routes, row.name) &&
-    (row.organisation ?? owner) === owner
-      ? [row.name]
-      : [],
-  );
+  send.routes.flatMap((route) => {
+    if (route.name === undefined || route !== findNamedRoute(send.routes, route.name)) return [];
+    const isAvailableToOwner = (route.organisation ?? owner) === owner;
+    return isAvailableToOwner ? [route.name] : [];
+  });
 
 /** The refusal does not reveal whether another organisation has a route of that name. */
 export function requireKnownRoutes(ruleSet: RuleSet, names: readonly string[]): void {

@@ -30,9 +30,10 @@ export async function withMergeApprovals<T>(
   actor: Actor,
   run: () => Promise<T>,
 ): Promise<T> {
-  const actions = [...Map.groupBy(pending, ({ kind }) => ACTIONS[kind])].map(([kind, counts]) => {
-    const shown = { id, merge: counts };
-    return { kind, about: { procedure: 'divergences.merge', change: describeChange({}, shown) } };
+  const countsByAction = Map.groupBy(pending, ({ kind }) => ACTIONS[kind]);
+  const actions = [...countsByAction].map(([kind, counts]) => {
+    const change = describeChange({}, { id, merge: counts });
+    return { kind, about: { procedure: 'divergences.merge', change } };
   });
   const refusals: AdminRefusal[] = [];
   for (const action of actions)
@@ -41,6 +42,7 @@ export async function withMergeApprovals<T>(
       refusals.push(error);
     });
   if (refusals[0]) throw refusals[0];
+  // Nest the approvals, so that `run` is inside all of them.
   let guarded = run;
   for (const action of actions) {
     const next = guarded;

@@ -16,22 +16,13 @@ type Deps = Pick<ProcessContext, 'settings' | 'layout'>;
 
 const savedSchema = z.object({ digest: z.string(), results: routeResultsSchema });
 
-const digestRoutes = ({ settings }: Deps): string =>
-  hash(
-    'sha256',
-    JSON.stringify(
-      settings.send.routes.map(({ domain, name, host, otherHosts, port, tls, user, oauth }) => [
-        domain,
-        name,
-        host,
-        otherHosts,
-        port,
-        tls,
-        user,
-        ...(oauth ? [oauth] : []),
-      ]),
-    ),
-  );
+function digestRoutes({ settings }: Deps): string {
+  const routes = settings.send.routes.map(({ domain, name, host, otherHosts, port, tls, user, oauth }) => {
+    const fields = [domain, name, host, otherHosts, port, tls, user];
+    return oauth ? [...fields, oauth] : fields;
+  });
+  return hash('sha256', JSON.stringify(routes));
+}
 
 /** Returns null if `send` does not respond. */
 export async function testLocalRoutes(deps: Deps): Promise<RouteResult[] | null> {

@@ -36,7 +36,7 @@ export function recordReceivedSecret(
 ): void {
   const use = listSecretUses(deps.settings).find((item) => item.storedFile === storedFile);
   const { name, kind } = use ?? ({ name: 'a password that is not in use', kind: 'password' } as const);
-  const previous = readSecret('password', storedFile);
+  const previous = readSecret('password', storedFile); // Reads the file unchanged, whatever its kind.
   const entry: ChangedEntry =
     kind === 'cas'
       ? { name, before: describeCas(previous), after: describeCas(content) }

@@ -6,8 +6,10 @@ import { reason, singleLineString } from '#node/admin/server/api/text-input.ts';
 import { forwardTo, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import type { AppointRequest } from './delegates-service.ts';
 
+const TIME_MS_MAX = 8_640_000_000_000_000; // The range of Date.
+
 const address = singleLineString(320).min(3);
-const time = z.number().int().min(0).max(8_640_000_000_000_000);
+const time = z.number().int().min(0).max(TIME_MS_MAX);
 
 export const delegatesRouter = router({
   list: queryProcedure({
