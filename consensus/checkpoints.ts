@@ -5,7 +5,7 @@
  * the state digest. A checkpoint is not an event, because signing the log must neither extend it nor wait for a quorum.
  */
 import { LogError, type Position } from './event-log.ts';
-import { checkpointKey, sideRange } from './level-keys.ts';
+import { checkpointKey, parseCheckpointKey, sideRange } from './level-keys.ts';
 import type { LevelStore } from './level-store.ts';
 import { decodeSideEntry } from './side-entry.ts';
 import { decodeSignedHead, encodeSignedHead, type SignedHead, signHead } from './signed-head.ts';
@@ -56,7 +56,7 @@ export class Checkpoints {
   ): Promise<Checkpoints> {
     const checkpoints = new Checkpoints(store, context, closed);
     const last = await store.db.lastEntry(sideRange('checkpoints'));
-    if (last) checkpoints.#lastPosition = last[0].readBigUInt64BE(1);
+    if (last) checkpoints.#lastPosition = parseCheckpointKey(last[0]);
     void checkpoints.#follow();
     return checkpoints;
   }
@@ -68,7 +68,7 @@ export class Checkpoints {
     return entries.map(([key, stored]) => {
       const checkpoint = decodeSignedHead(decodeSideEntry(key, stored));
       if (!checkpoint)
-        throw new LogError('log-damaged', 'a stored checkpoint is malformed', key.readBigUInt64BE(1));
+        throw new LogError('log-damaged', 'a stored checkpoint is malformed', parseCheckpointKey(key));
       return checkpoint;
     });
   }

@@ -17,15 +17,18 @@ export const HASH_BYTES = 32;
 const SIGNATURE_BYTES = 64;
 const TRAILER_BYTES = HASH_BYTES + SIGNATURE_BYTES;
 const FORMAT = 1;
+/** The u32 length that precedes each text and the payload. */
+const LENGTH_BYTES = 4;
 const FIXED_BYTES = 1 + 8 + 4 + 8 + 8 + 4;
 const POSITION_OFFSET = 1;
 const GENERATION_OFFSET = 9;
 const VERSION_OFFSET = 13;
 const TIME_OFFSET = 21;
 const SCHEMA_OFFSET = 29;
-const REDACTED = 2;
-const REDACTED_BY_OFFSET = 1 + HASH_BYTES;
-const REDACTED_BYTES = REDACTED_BY_OFFSET + 8;
+const REDACTED_FORMAT = 2;
+const CHECKSUM_OFFSET = 1;
+const REDACTED_BY_OFFSET = CHECKSUM_OFFSET + HASH_BYTES;
+const REDACTED_PREFIX_BYTES = REDACTED_BY_OFFSET + 8;
 
 /** The `prev` hash of the first event. */
 export const NO_HASH: Uint8Array = new Uint8Array(HASH_BYTES);
@@ -35,8 +38,8 @@ export type UnsignedEvent = Omit<StoredEvent, 'hash' | 'signature'>;
 
 export function encodeCanonical(event: UnsignedEvent): Buffer {
   const texts = [event.id, event.stream, event.kind, event.actor, event.node, event.reason];
-  const textBytes = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text), 0);
-  const out = Buffer.allocUnsafe(FIXED_BYTES + textBytes + HASH_BYTES + 4 + event.payload.length);
+  const textBytes = texts.reduce((sum, text) => sum + LENGTH_BYTES + Buffer.byteLength(text), 0);
+  const out = Buffer.allocUnsafe(FIXED_BYTES + textBytes + HASH_BYTES + LENGTH_BYTES + event.payload.length);
   let offset = out.writeUInt8(FORMAT, 0);
   offset = out.writeBigUInt64BE(event.position, offset);
   offset = out.writeUInt32BE(event.generation, offset);
@@ -44,7 +47,7 @@ export function encodeCanonical(event: UnsignedEvent): Buffer {
   offset = out.writeBigUInt64BE(BigInt(event.atMs), offset);
   offset = out.writeUInt32BE(event.schema, offset);
   for (const text of texts) {
-    const length = out.write(text, offset + 4);
+    const length = out.write(text, offset + LENGTH_BYTES);
     offset = out.writeUInt32BE(length, offset) + length;
   }
   out.set(event.prev, offset);
@@ -65,14 +68,14 @@ export function buildRecord(canonical: Buffer, hash: Uint8Array, signature: Uint
 export function encodeRecord(event: StoredEvent): Buffer {
   const record = buildRecord(encodeCanonical(event), event.hash, event.signature);
   if (event.redacted === undefined) return record;
-  const redacted = Buffer.concat([Buffer.alloc(REDACTED_BYTES, REDACTED), record]);
+  const redacted = Buffer.concat([Buffer.alloc(REDACTED_PREFIX_BYTES, REDACTED_FORMAT), record]);
   redacted.writeBigUInt64BE(event.redacted, REDACTED_BY_OFFSET);
-  redacted.set(sha256Digest(redacted.subarray(REDACTED_BY_OFFSET)), 1);
+  redacted.set(sha256Digest(redacted.subarray(REDACTED_BY_OFFSET)), CHECKSUM_OFFSET);
   return redacted;
 }
 
 export function isRedactedRecord(record: Uint8Array): boolean {
-  return record[0] === REDACTED;
+  return record[0] === REDACTED_FORMAT;
 }
 
 /** Values that a record is expected to contain. Where they match, the event reuses them to avoid allocations. */
@@ -86,7 +89,7 @@ interface DecodeHints {
 /** Decodes a record without verifying it. Throws RangeError if its lengths are inconsistent. */
 export function decodeRecord(record: Buffer, hints: DecodeHints | null = null): StoredEvent {
   if (!isRedactedRecord(record)) return decodeFields(record, hints);
-  const event = decodeFields(record.subarray(REDACTED_BYTES), hints);
+  const event = decodeFields(record.subarray(REDACTED_PREFIX_BYTES), hints);
   const redacted = record.readBigUInt64BE(REDACTED_BY_OFFSET);
   if (redacted <= event.position) throw new RangeError('event record: redacted by an earlier event');
   return { ...event, redacted };
@@ -97,7 +100,7 @@ function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
   if (end < FIXED_BYTES || record[0] !== FORMAT) throw new RangeError('not an event record');
   let offset = FIXED_BYTES;
   const readText = (expected?: string): string => {
-    const from = offset + 4;
+    const from = offset + LENGTH_BYTES;
     offset = from + record.readUInt32BE(offset);
     if (offset > end) throw new RangeError('event record: text beyond its end');
     return expected !== undefined && equalsAscii(record, from, offset, expected)
@@ -111,8 +114,8 @@ function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
   const actor = readText(previousEvent?.actor);
   const node = readText(previousEvent?.node);
   const reason = readText(previousEvent?.reason);
-  const payloadOffset = offset + HASH_BYTES + 4;
-  if (payloadOffset > end || record.readUInt32BE(payloadOffset - 4) !== end - payloadOffset) {
+  const payloadOffset = offset + HASH_BYTES + LENGTH_BYTES;
+  if (payloadOffset > end || record.readUInt32BE(payloadOffset - LENGTH_BYTES) !== end - payloadOffset) {
     throw new RangeError('event record: payload length');
   }
   // Plain Uint8Arrays, because a Buffer costs twice as much. Reading `buffer` calls into the runtime, so do it once.
@@ -164,7 +167,9 @@ function readSafeInteger(record: Buffer, offset: number): number {
 /** Compares the digest as a string: a Buffer costs twice as much, and a replay does this a million times. */
 function hashMatches(record: Buffer, end: number): boolean {
   if (isRedactedRecord(record))
-    return sha256Digest(record.subarray(REDACTED_BY_OFFSET)).equals(record.subarray(1, REDACTED_BY_OFFSET));
+    return sha256Digest(record.subarray(REDACTED_BY_OFFSET)).equals(
+      record.subarray(CHECKSUM_OFFSET, REDACTED_BY_OFFSET),
+    );
   const hash = computeHash('sha256', new Uint8Array(record.buffer, record.byteOffset, end), 'binary');
   for (let i = 0; i < HASH_BYTES; i++) if (record[end + i] !== hash.charCodeAt(i)) return false;
   return true;
@@ -191,6 +196,7 @@ export function decodeVerifiedEvent(
   }
   if (event.position !== position)
     throw damagedEventError(position, `is missing, found ${event.position} instead`);
+  // Comparing identity is enough, because the decoder reuses the hint if the bytes are equal.
   if (prev !== null && event.prev !== prev) {
     throw damagedEventError(position, 'does not follow the event before it');
   }

@@ -11,10 +11,18 @@
 import type { Position } from './event-log.ts';
 import type { SideSpace } from './side-entry.ts';
 
-const EVENT = 0x65;
-const STREAM = 0x73;
-const ID = 0x69;
-const SIDE: Readonly<Record<SideSpace, number>> = { vault: 0x76, checkpoints: 0x63 };
+const EVENT = 'e'.charCodeAt(0);
+const STREAM = 's'.charCodeAt(0);
+const ID = 'i'.charCodeAt(0);
+const SIDE: Readonly<Record<SideSpace, number>> = {
+  vault: 'v'.charCodeAt(0),
+  checkpoints: 'c'.charCodeAt(0),
+};
+
+const SPACE_BYTES = 1;
+const U32_BYTES = 4;
+const U64_BYTES = 8;
+const STREAM_NAME_OFFSET = SPACE_BYTES + U32_BYTES;
 
 export const HEAD_KEY = Buffer.from('mhead');
 export const META_KEY = Buffer.from('mmeta');
@@ -26,24 +34,28 @@ export const INDEX_RANGES = [STREAM, ID].map((space) => ({
   lt: Buffer.of(space + 1),
 }));
 
-export function eventKey(position: Position): Buffer {
-  const key = Buffer.allocUnsafe(9);
-  key[0] = EVENT;
-  key.writeBigUInt64BE(position, 1);
+function positionKey(space: number, position: Position): Buffer {
+  const key = Buffer.allocUnsafe(SPACE_BYTES + U64_BYTES);
+  key[0] = space;
+  key.writeBigUInt64BE(position, SPACE_BYTES);
   return key;
 }
 
+export function eventKey(position: Position): Buffer {
+  return positionKey(EVENT, position);
+}
+
 export function parseEventKey(key: Buffer): Position {
-  return key.readBigUInt64BE(1);
+  return key.readBigUInt64BE(SPACE_BYTES);
 }
 
 export function streamKey(stream: string, version: number): Buffer {
   const name = Buffer.from(stream, 'utf8');
-  const key = Buffer.allocUnsafe(5 + name.length + 8);
+  const key = Buffer.allocUnsafe(STREAM_NAME_OFFSET + name.length + U64_BYTES);
   key[0] = STREAM;
-  key.writeUInt32BE(name.length, 1);
-  name.copy(key, 5);
-  key.writeBigUInt64BE(BigInt(version), 5 + name.length);
+  key.writeUInt32BE(name.length, SPACE_BYTES);
+  name.copy(key, STREAM_NAME_OFFSET);
+  key.writeBigUInt64BE(BigInt(version), STREAM_NAME_OFFSET + name.length);
   return key;
 }
 
@@ -53,7 +65,7 @@ export function streamRange(stream: string, version = 1): { gte: Buffer; lte: Bu
 }
 
 export function parseStreamKeyVersion(key: Buffer): number {
-  return Number(key.readBigUInt64BE(key.length - 8));
+  return Number(key.readBigUInt64BE(key.length - U64_BYTES));
 }
 
 export function idKey(id: string): Buffer {
@@ -61,25 +73,30 @@ export function idKey(id: string): Buffer {
 }
 
 export function encodePosition(position: Position): Buffer {
-  const value = Buffer.allocUnsafe(8);
+  const value = Buffer.allocUnsafe(U64_BYTES);
   value.writeBigUInt64BE(position);
   return value;
 }
 
 /** Null when the value is not a position. */
 export function readPosition(value: Buffer): Position | null {
-  return value.length === 8 ? value.readBigUInt64BE() : null;
+  return value.length === U64_BYTES ? value.readBigUInt64BE() : null;
 }
 
 export function vaultKey(name: string): Buffer {
   return Buffer.concat([Buffer.of(SIDE.vault), Buffer.from(name, 'utf8')]);
 }
 
+export function parseVaultKey(key: Buffer): string {
+  return key.toString('utf8', SPACE_BYTES);
+}
+
 export function checkpointKey(position: Position): Buffer {
-  const key = Buffer.allocUnsafe(9);
-  key[0] = SIDE.checkpoints;
-  key.writeBigUInt64BE(position, 1);
-  return key;
+  return positionKey(SIDE.checkpoints, position);
+}
+
+export function parseCheckpointKey(key: Buffer): Position {
+  return key.readBigUInt64BE(SPACE_BYTES);
 }
 
 /** All keys of a side space. */

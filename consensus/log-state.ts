@@ -18,8 +18,14 @@ export interface LogState extends Head {
 
 const MAGIC = Buffer.from('SGLH');
 const FORMAT = 1;
-const DIGESTS_OFFSET = 28;
-const CHECKSUM_OFFSET = DIGESTS_OFFSET + 3 * HASH_BYTES;
+const FORMAT_OFFSET = 4;
+const GENERATION_OFFSET = 8;
+const POSITION_OFFSET = 12;
+const WRITES_OFFSET = 20;
+const HASH_OFFSET = 28;
+const VAULT_OFFSET = HASH_OFFSET + HASH_BYTES;
+const CHECKPOINTS_OFFSET = VAULT_OFFSET + HASH_BYTES;
+const CHECKSUM_OFFSET = CHECKPOINTS_OFFSET + HASH_BYTES;
 export const STATE_BYTES = CHECKSUM_OFFSET + HASH_BYTES;
 
 export const EMPTY_STATE: LogState = {
@@ -34,31 +40,30 @@ export const EMPTY_STATE: LogState = {
 export function encodeState(state: LogState): Buffer {
   const out = Buffer.alloc(STATE_BYTES);
   MAGIC.copy(out);
-  out.writeUInt32BE(FORMAT, 4);
-  out.writeUInt32BE(state.generation, 8);
-  out.writeBigUInt64BE(state.position, 12);
-  out.writeBigUInt64BE(state.writes, 20);
-  out.set(state.hash, DIGESTS_OFFSET);
-  out.set(state.vault, DIGESTS_OFFSET + HASH_BYTES);
-  out.set(state.checkpoints, DIGESTS_OFFSET + 2 * HASH_BYTES);
+  out.writeUInt32BE(FORMAT, FORMAT_OFFSET);
+  out.writeUInt32BE(state.generation, GENERATION_OFFSET);
+  out.writeBigUInt64BE(state.position, POSITION_OFFSET);
+  out.writeBigUInt64BE(state.writes, WRITES_OFFSET);
+  out.set(state.hash, HASH_OFFSET);
+  out.set(state.vault, VAULT_OFFSET);
+  out.set(state.checkpoints, CHECKPOINTS_OFFSET);
   out.set(sha256Digest(out.subarray(0, CHECKSUM_OFFSET)), CHECKSUM_OFFSET);
   return out;
 }
 
 /** Returns null if the record is malformed or altered. */
 export function decodeState(bytes: Buffer): LogState | null {
-  if (bytes.length !== STATE_BYTES || !bytes.subarray(0, 4).equals(MAGIC)) return null;
-  if (bytes.readUInt32BE(4) !== FORMAT) return null;
+  if (bytes.length !== STATE_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return null;
+  if (bytes.readUInt32BE(FORMAT_OFFSET) !== FORMAT) return null;
   if (!sha256Digest(bytes.subarray(0, CHECKSUM_OFFSET)).equals(bytes.subarray(CHECKSUM_OFFSET))) return null;
-  const digest = (n: number): Buffer =>
-    bytes.subarray(DIGESTS_OFFSET + n * HASH_BYTES, DIGESTS_OFFSET + (n + 1) * HASH_BYTES);
+  const digestAt = (offset: number): Buffer => bytes.subarray(offset, offset + HASH_BYTES);
   return {
-    generation: bytes.readUInt32BE(8),
-    position: bytes.readBigUInt64BE(12),
-    writes: bytes.readBigUInt64BE(20),
-    hash: digest(0),
-    vault: digest(1),
-    checkpoints: digest(2),
+    generation: bytes.readUInt32BE(GENERATION_OFFSET),
+    position: bytes.readBigUInt64BE(POSITION_OFFSET),
+    writes: bytes.readBigUInt64BE(WRITES_OFFSET),
+    hash: digestAt(HASH_OFFSET),
+    vault: digestAt(VAULT_OFFSET),
+    checkpoints: digestAt(CHECKPOINTS_OFFSET),
   };
 }
 

@@ -20,7 +20,8 @@ import { eventPuts } from './store-change.ts';
 const DELAY_MS = 2000; // One erasure may record several redactions.
 const RETRY_MS = 60_000;
 const SIDE_ENTRIES = 500;
-const SPARE_BYTES = 32 * 1024 * 1024; // The copy must leave room for appends.
+const MEGABYTE = 1024 * 1024;
+const SPARE_BYTES = 32 * MEGABYTE; // The copy must leave room for appends.
 
 export interface PurgeOptions {
   readonly folder: string;
@@ -130,7 +131,7 @@ export class Purge {
     if (bavail * bsize < needed)
       throw new LogError(
         'quota-full',
-        `rewriting them needs ${Math.ceil(needed / 2 ** 20)} MB of free space`,
+        `rewriting them needs ${Math.ceil(needed / MEGABYTE)} MB of free space`,
       );
   }
 

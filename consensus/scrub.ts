@@ -8,7 +8,7 @@
 import { join } from 'node:path';
 import { damagedEventError } from './event-codec.ts';
 import { LogError, type Position, type StoredEvent } from './event-log.ts';
-import { idKey, readPosition, sideRange, streamKey } from './level-keys.ts';
+import { idKey, parseCheckpointKey, readPosition, sideRange, streamKey } from './level-keys.ts';
 import { readVerifiedChunks } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
 import { findTablesProblem } from './leveldb/check-tables.ts';
@@ -111,7 +111,7 @@ async function scrubSideEntries(store: LevelStore, space: SideSpace, options: Sc
     for (const [key, stored] of chunk) {
       const value = decodeSideEntry(key, stored);
       digest = xorDigest(digest, storedChecksum(stored));
-      if (space === 'checkpoints') await checkCheckpoint(store, key.readBigUInt64BE(1), value, options.keys);
+      if (space === 'checkpoints') await checkCheckpoint(store, parseCheckpointKey(key), value, options.keys);
     }
     await options.throttle(performance.now() - startedMs);
   }

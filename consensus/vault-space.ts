@@ -3,7 +3,7 @@
  * write resolves. The vault stores wrapped keys next to the event log; unlike events, its entries can be erased.
  */
 import { LogError } from './event-log.ts';
-import { sideRange, vaultKey } from './level-keys.ts';
+import { parseVaultKey, sideRange, vaultKey } from './level-keys.ts';
 import type { LevelStore } from './level-store.ts';
 import type { VaultStore } from './local-log.ts';
 import { decodeSideEntry } from './side-entry.ts';
@@ -55,7 +55,7 @@ export class VaultSpace implements VaultStore {
   async names(prefix: string): Promise<string[]> {
     const found: string[] = [];
     for await (const chunk of this.#store.db.scan(sideRange('vault'), CHUNK_ENTRIES)) {
-      for (const [key] of chunk) found.push(key.toString('utf8', 1));
+      for (const [key] of chunk) found.push(parseVaultKey(key));
     }
     return found.filter((name) => name.startsWith(prefix));
   }

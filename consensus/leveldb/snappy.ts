@@ -2,10 +2,20 @@
 
 const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024; // Far larger than any block. Stops a corrupt length from exhausting memory.
 
+const VARINT_BITS_MAX = 49; // Seven bytes, which fit a number exactly.
+
+// The kinds of element, in the low two bits of its tag. Kind 2 is a copy with a two-byte offset.
+const LITERAL = 0;
+const COPY_1_BYTE_OFFSET = 1;
+const COPY_4_BYTE_OFFSET = 3;
+
+/** From this code on, a literal's length follows the tag, in one to four bytes. */
+const LONG_LITERAL_CODE = 60;
+
 /** Reads a LEB128 number. Returns it with the offset just past it. */
 export function readVarint(bytes: Uint8Array, position: number): [number, number] {
   let value = 0;
-  for (let shift = 0; shift < 49; shift += 7) {
+  for (let shift = 0; shift < VARINT_BITS_MAX; shift += 7) {
     const byte = bytes[position++];
     if (byte === undefined) break;
     value += (byte & 0x7f) * 2 ** shift;
@@ -21,9 +31,8 @@ export function uncompressSnappy(data: Uint8Array): Uint8Array {
   let filled = 0;
   while (position < data.length) {
     const tag = data[position++]!;
-    const kind = tag & 3; // 0: a literal. 1, 2 and 3: a copy with an offset of 1, 2 and 4 bytes.
-
-    if (kind === 0) {
+    const kind = tag & 3;
+    if (kind === LITERAL) {
       const [bytes, from] = literalLength(data, position, tag >> 2);
       if (from + bytes > data.length || filled + bytes > length) throw new RangeError('snappy: literal');
       out.set(data.subarray(from, from + bytes), filled);
@@ -31,9 +40,10 @@ export function uncompressSnappy(data: Uint8Array): Uint8Array {
       position = from + bytes;
       continue;
     }
-    const width = kind === 3 ? 4 : kind;
-    const bytes = kind === 1 ? ((tag >> 2) & 7) + 4 : (tag >> 2) + 1;
-    let offset = kind === 1 ? (tag >> 5) * 256 : 0;
+    const width = kind === COPY_4_BYTE_OFFSET ? 4 : kind;
+    // With a one-byte offset, the tag has three bits of the length (from 4) and the offset's three high bits.
+    const bytes = kind === COPY_1_BYTE_OFFSET ? ((tag >> 2) & 7) + 4 : (tag >> 2) + 1;
+    let offset = kind === COPY_1_BYTE_OFFSET ? (tag >> 5) * 256 : 0;
     for (let i = 0; i < width; i++) offset += data[position + i]! * 2 ** (8 * i);
     position += width;
     if (!(offset > 0 && offset <= filled) || filled + bytes > length) throw new RangeError('snappy: copy');
@@ -44,8 +54,8 @@ export function uncompressSnappy(data: Uint8Array): Uint8Array {
 }
 
 function literalLength(bytes: Uint8Array, position: number, code: number): [number, number] {
-  if (code < 60) return [code + 1, position];
-  const width = code - 59;
+  if (code < LONG_LITERAL_CODE) return [code + 1, position];
+  const width = code - LONG_LITERAL_CODE + 1;
   let length = 1;
   for (let i = 0; i < width; i++) length += bytes[position + i]! * 2 ** (8 * i);
   return [length, position + width];

@@ -26,7 +26,10 @@ const INLINE_FORM = 1;
 const SHORT_FORM = 2;
 const DIGEST_BYTES = 32;
 const SIGNATURE_BYTES = 64;
-const SHORT_HEADER_BYTES = 1 + DIGEST_BYTES + 4;
+const LENGTH_BYTES = 4;
+const DIGEST_OFFSET = 1;
+const BODY_LENGTH_OFFSET = DIGEST_OFFSET + DIGEST_BYTES;
+const SHORT_HEADER_BYTES = BODY_LENGTH_OFFSET + LENGTH_BYTES;
 
 /** Identifies the blob that holds the body of a short form. */
 export interface BlobRef {
@@ -45,8 +48,8 @@ export function encodeInlineValue(sealed: SealedEvent): Uint8Array {
 export function encodeShortValue({ event }: SealedEvent, body: Uint8Array): Uint8Array {
   const header = Buffer.alloc(SHORT_HEADER_BYTES);
   header[0] = SHORT_FORM;
-  header.set(hash('sha256', body, 'buffer'), 1);
-  header.writeUInt32BE(body.length, 1 + DIGEST_BYTES);
+  header.set(hash('sha256', body, 'buffer'), DIGEST_OFFSET);
+  header.writeUInt32BE(body.length, BODY_LENGTH_OFFSET);
   const bare = encodeCanonical({ ...event, reason: '', payload: new Uint8Array() });
   return Buffer.concat([header, buildRecord(bare, event.hash, event.signature)]);
 }
@@ -85,9 +88,9 @@ export function blobChunkKeys(blob: BlobRef): string[] {
 export function parseBlobRef(value: Uint8Array): BlobRef | null {
   if (value[0] !== SHORT_FORM || value.length <= SHORT_HEADER_BYTES) return null;
   const data = Buffer.from(value.buffer, value.byteOffset, value.length);
-  const bytes = data.readUInt32BE(1 + DIGEST_BYTES);
+  const bytes = data.readUInt32BE(BODY_LENGTH_OFFSET);
   if (bytes === 0 || bytes > BODY_BYTES_MAX) return null;
-  return { sha256: data.toString('hex', 1, 1 + DIGEST_BYTES), bytes };
+  return { sha256: data.toString('hex', DIGEST_OFFSET, BODY_LENGTH_OFFSET), bytes };
 }
 
 /** Reconstructs an event's record from its value and, for a short form, the blob's `body`. Returns null if they do not match. */
@@ -118,7 +121,7 @@ export function extractEventHash(value: Uint8Array): Uint8Array | null {
 function splitBody(body: Buffer): [Buffer, Buffer, Buffer] {
   const parts: Buffer[] = [];
   for (let offset = 0; parts.length < 3; ) {
-    const from = offset + 4;
+    const from = offset + LENGTH_BYTES;
     offset = from + body.readUInt32BE(offset);
     if (offset > body.length) throw new RangeError('truncated body');
     parts.push(body.subarray(from, offset));
@@ -127,7 +130,7 @@ function splitBody(body: Buffer): [Buffer, Buffer, Buffer] {
 }
 
 function u32(value: number): Buffer {
-  const out = Buffer.alloc(4);
+  const out = Buffer.alloc(LENGTH_BYTES);
   out.writeUInt32BE(value);
   return out;
 }

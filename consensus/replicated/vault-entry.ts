@@ -18,6 +18,9 @@ const ERASURE = `${VAULT}x/`;
 /** Prefix of erasures in the local vault. Ordinary names may not start with it. */
 export const LOCAL_ERASURE_PREFIX = '\0x/';
 const FORMAT = 1;
+const LENGTH_OFFSET = 1;
+const LENGTH_BYTES = 4;
+const NODE_OFFSET = LENGTH_OFFSET + LENGTH_BYTES;
 const SIGNATURE_BYTES = 64;
 
 export interface VaultContext {
@@ -58,7 +61,7 @@ export function encodeSignedEntry(
 ): Uint8Array {
   const { node } = signer;
   const signature = signer.sign(signedData({ clusterId, node, key, value }));
-  const length = Buffer.alloc(4);
+  const length = Buffer.alloc(LENGTH_BYTES);
   length.writeUInt32BE(Buffer.byteLength(node));
   return Buffer.concat([Buffer.of(FORMAT), length, Buffer.from(node), signature, value]);
 }
@@ -66,11 +69,11 @@ export function encodeSignedEntry(
 /** The value of a signed entry; null if it is malformed or not signed by a gateway of this cluster. */
 export function decodeSignedEntry(key: string, stored: Uint8Array, context: VaultContext): Buffer | null {
   const bytes = Buffer.from(stored);
-  if (bytes[0] !== FORMAT || bytes.length < 5) return null;
-  const nodeEnd = 5 + bytes.readUInt32BE(1);
+  if (bytes[0] !== FORMAT || bytes.length < NODE_OFFSET) return null;
+  const nodeEnd = NODE_OFFSET + bytes.readUInt32BE(LENGTH_OFFSET);
   const valueOffset = nodeEnd + SIGNATURE_BYTES;
   if (valueOffset > bytes.length) return null;
-  const node = bytes.toString('utf8', 5, nodeEnd);
+  const node = bytes.toString('utf8', NODE_OFFSET, nodeEnd);
   const value = bytes.subarray(valueOffset);
   const message = signedData({ clusterId: context.clusterId, node, key, value });
   const isValid = verifyMessageSignature(node, message, bytes.subarray(nodeEnd, valueOffset), context.keys);
