@@ -53,6 +53,24 @@ function decodeSlot(bytes: Buffer, index: number): LogState | 'empty' | 'damaged
   return decodeState(slot.subarray(0, STATE_BYTES)) ?? 'damaged';
 }
 
+/** Both slots hold the state, except that the second stays empty for a log that has never been written. */
+function encodeNewFile(state: LogState): Buffer {
+  const bytes = Buffer.alloc(FILE_BYTES);
+  const encoded = encodeState(state);
+  encoded.copy(bytes, 0);
+  if (state.writes > 0n) encoded.copy(bytes, SLOT_BYTES);
+  return bytes;
+}
+
+/** An empty or damaged slot counts as older than any state. */
+function findOlderSlot(bytes: Buffer): 0 | 1 {
+  const writesIn = (index: number): bigint => {
+    const slot = decodeSlot(bytes, index);
+    return slot === 'empty' || slot === 'damaged' ? -1n : slot.writes;
+  };
+  return writesIn(0) > writesIn(1) ? 1 : 0;
+}
+
 export class HeadFile {
   readonly #file: FileHandle;
   /** The slot to write next, which is never the one with the newest state. */
@@ -69,18 +87,11 @@ export class HeadFile {
   /** Opens the file for writing. If `initialState` is given, first replaces it with a new file holding that state. */
   static async open(path: string, initialState: LogState | null): Promise<HeadFile> {
     if (initialState) {
-      const bytes = Buffer.alloc(FILE_BYTES);
-      encodeState(initialState).copy(bytes, Number(initialState.writes % 2n) * SLOT_BYTES);
-      if (initialState.writes > 0n)
-        encodeState(initialState).copy(bytes, Number((initialState.writes + 1n) % 2n) * SLOT_BYTES);
-      await replaceFile(path, [bytes]);
+      await replaceFile(path, [encodeNewFile(initialState)]);
       await syncFolder(dirname(path));
     }
-    const bytes = await readFile(path);
-    const [first, second] = [decodeSlot(bytes, 0), decodeSlot(bytes, 1)].map((slot) =>
-      slot === 'empty' || slot === 'damaged' ? -1n : slot.writes,
-    );
-    return new HeadFile(await open(path, 'r+'), first! > second! ? 1 : 0);
+    const slot = findOlderSlot(await readFile(path));
+    return new HeadFile(await open(path, 'r+'), slot);
   }
 
   /** Resolves when the state is on stable storage. */

@@ -18,7 +18,7 @@ import { markClosed, markOpen } from './clean-close.ts';
 import { damagedEventError, decodeVerifiedEvent } from './event-codec.ts';
 import { LogError, type Position, type StoredEvent } from './event-log.ts';
 import { syncFolder } from './files.ts';
-import { HeadFile, readHeadFile } from './head-file.ts';
+import { HeadFile, type HeadFileContent, readHeadFile } from './head-file.ts';
 import { isDiskFull, LevelDatabase } from './level-database.ts';
 import { eventKey, META_KEY, PURGE_KEY, readPosition, streamRange } from './level-keys.ts';
 import { findTablesProblem, totalTableBytes } from './leveldb/check-tables.ts';
@@ -185,10 +185,7 @@ export class LevelStore {
       await this.#headFile?.flush().catch((error) => this.#fail(error));
       if (this.#damage || this.#failure) return '';
       const path = this.#headPath();
-      const content = await readHeadFile(path);
-      const stale =
-        content?.state?.writes !== this.#state.writes ? 'the head file does not belong to this log' : '';
-      const problem = content ? content.problem || stale : 'the head file is missing';
+      const problem = findHeadFileProblem(await readHeadFile(path), this.#state);
       if (problem) {
         await this.#headFile!.close();
         this.#headFile = await HeadFile.open(path, this.#state);
@@ -281,7 +278,8 @@ export class LevelStore {
   async #assertWritable(): Promise<void> {
     if (this.#damage) throw new LogError('log-damaged', this.#damage.reason, this.#damage.position);
     if (this.#failure?.kind === 'storage') throw new LogError('log-damaged', this.#failure.reason);
-    const { bavail, bsize } = statfsSync(this.#options.folder); // Takes microseconds synchronously, but about 100 µs through the thread pool.
+    // Takes microseconds synchronously, but about 100 µs through the thread pool.
+    const { bavail, bsize } = statfsSync(this.#options.folder);
     const min = this.#options.freeBytesMin ?? FREE_BYTES_MIN;
     if (bavail * bsize < min) {
       throw new LogError('quota-full', `less than ${min} bytes are free for the event log`);
@@ -343,4 +341,11 @@ export class LevelStore {
   #wakeWaiters(): void {
     for (const resolve of this.#waiters.splice(0)) resolve();
   }
+}
+
+/** Returns an empty string if the head file is intact and up to date. */
+function findHeadFileProblem(content: HeadFileContent | null, state: LogState): string {
+  if (!content) return 'the head file is missing';
+  if (content.problem) return content.problem;
+  return content.state?.writes === state.writes ? '' : 'the head file does not belong to this log';
 }

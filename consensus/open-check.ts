@@ -30,7 +30,7 @@ export interface OpenCheck {
   readonly rewriteHeadFile: boolean;
 }
 
-const CHECK_EVENTS = 500; // Events per read while walking backwards.
+const ENTRIES_PER_READ = 500;
 
 /** `allowedLag` is the number of writes that the head file may be behind after a crash. */
 export async function checkAtOpen(
@@ -74,17 +74,8 @@ function compareWithHeadFile(
   const headFileState = headFile.state;
   if (headFileState === null) return damagedResult(null, `the head file is unreadable: ${headFile.problem}`);
   if (headFileState.writes > state.writes) {
-    if (headFileState.position > state.position) {
-      const missing = `events ${state.position + 1n} to ${headFileState.position} are missing`;
-      return damagedResult(
-        state.position + 1n,
-        `${missing}: the head file says ${headFileState.position}, the log ends at ${state.position}`,
-      );
-    }
-    return damagedResult(
-      null,
-      `the last ${headFileState.writes - state.writes} changes to the vault or checkpoints are missing`,
-    );
+    const { position, reason } = describeLostWrites(state, headFileState);
+    return damagedResult(position, reason);
   }
   if (headFileState.writes === state.writes && Buffer.compare(headFileState.hash, state.hash) !== 0) {
     return damagedResult(state.position, `the head file holds another hash of event ${state.position}`);
@@ -96,6 +87,23 @@ function compareWithHeadFile(
   if (behind > lagLimit)
     notices.push(`the head file is ${behind} writes older than the log: was it restored?`);
   return { damage: null, notices, rewriteHeadFile: behind > 0n || headFile.problem !== '' };
+}
+
+/** For a log that is behind its head file. */
+function describeLostWrites(log: LogState, headFile: LogState): Damage {
+  if (headFile.position <= log.position) {
+    const lostWrites = headFile.writes - log.writes;
+    return {
+      position: null,
+      reason: `the last ${lostWrites} changes to the vault or checkpoints are missing`,
+    };
+  }
+  const position = log.position + 1n;
+  const missing = `events ${position} to ${headFile.position} are missing`;
+  return {
+    position,
+    reason: `${missing}: the head file says ${headFile.position}, the log ends at ${log.position}`,
+  };
 }
 
 async function lastPosition(db: LevelDatabase): Promise<Position> {
@@ -132,7 +140,7 @@ async function checkRecentEvents(db: LevelDatabase, state: LogState): Promise<Da
   while (expected > 0n && bytes < UNFLUSHED_BYTES) {
     let entries: [Buffer, Buffer][];
     try {
-      entries = await db.entries({ gte: eventKey(1n), lte: eventKey(expected) }, CHECK_EVENTS, {
+      entries = await db.entries({ gte: eventKey(1n), lte: eventKey(expected) }, ENTRIES_PER_READ, {
         reverse: true,
       });
     } catch (error) {
@@ -170,7 +178,7 @@ function brokenLinkAfter(position: Position, head: LogState): Damage {
 async function checkVault(db: LevelDatabase, state: LogState): Promise<Damage | null> {
   let digest: Uint8Array = EMPTY_STATE.vault;
   try {
-    for await (const chunk of db.scan(sideRange('vault'), CHECK_EVENTS)) {
+    for await (const chunk of db.scan(sideRange('vault'), ENTRIES_PER_READ)) {
       for (const [key, stored] of chunk) {
         decodeSideEntry(key, stored);
         digest = xorDigest(digest, storedChecksum(stored));

@@ -4,6 +4,7 @@
  * Each append expects the head that it was checked at, so no event can enter a stream while that is being renamed.
  */
 import { randomUUID } from 'node:crypto';
+import { HASH_BYTES } from './event-codec.ts';
 import {
   type AppendResult,
   type EventLog,
@@ -28,8 +29,8 @@ import {
 } from './redaction.ts';
 import { diffToPieces } from './redaction-pieces.ts';
 
-const EVENT_BYTES = 256 * 1024; // A redaction event is closed at this size, which is about 1,000 redactions.
-const REWRITTEN_BYTES = 4 * 1024 * 1024; // The limit per append, unless a renamed stream is larger.
+const EVENT_BYTES_MAX = 256 * 1024; // A redaction event is closed at this size, which is about 1,000 redactions.
+const REWRITTEN_BYTES_MAX = 4 * 1024 * 1024; // The limit per append, unless a renamed stream is larger.
 const ATTEMPTS_MAX = 100; // A busy log moves between the check and the append.
 
 export interface RedactPorts {
@@ -106,10 +107,10 @@ function computeEdits(
 export function redactionBytes(event: StoredEvent, content: RedactedContent): number {
   const redaction = {
     position: Number(event.position),
-    hash: '0'.repeat(64),
+    hash: '0'.repeat(2 * HASH_BYTES), // As long as a real one in hex.
     ...computeEdits(event, content),
   };
-  return Buffer.byteLength(JSON.stringify(redaction)) + 1;
+  return Buffer.byteLength(JSON.stringify(redaction)) + 1; // And its comma.
 }
 
 async function eventAt({ log }: RedactPorts, position: Position): Promise<StoredEvent> {
@@ -135,7 +136,8 @@ async function validateRenames(
   const renames = plannedRedactions.filter(({ from, to }) => from !== to);
   for (const [from, moves] of Map.groupBy(renames, (move) => move.from)) {
     const { to, redaction } = moves[0]!;
-    if (to === '' || moves.some((move) => move.to !== to) || names.has(to) || (await streamLength(to)) > 0)
+    const hasOneName = to !== '' && moves.every((move) => move.to === to);
+    if (!hasOneName || names.has(to) || (await streamLength(to)) > 0)
       throw new TypeError(`the stream of event ${redaction.position} needs one new name that is not in use`);
     if ((await streamLength(from)) !== moves.length)
       throw conflict(`the stream of event ${redaction.position} has further events`);
@@ -154,7 +156,7 @@ function splitIntoGroups(plannedRedactions: readonly PlannedRedaction[]): Planne
     from === to ? redaction.position : from,
   );
   for (const unit of units.values()) {
-    if (rewrittenBytes >= REWRITTEN_BYTES || recordedBytes >= EVENT_BYTES) {
+    if (rewrittenBytes >= REWRITTEN_BYTES_MAX || recordedBytes >= EVENT_BYTES_MAX) {
       groups.push([]);
       rewrittenBytes = 0;
       recordedBytes = 0;
@@ -172,19 +174,19 @@ function buildRedactionEvents(
   group: readonly PlannedRedaction[],
   { actor, atMs }: RedactionMeta,
 ): NewEvent[] {
-  const batches: Redaction[][] = [];
+  const lists: Redaction[][] = [];
   let bytes = Number.POSITIVE_INFINITY;
   for (const { redaction } of group) {
-    if (bytes >= EVENT_BYTES) {
-      batches.push([]);
+    if (bytes >= EVENT_BYTES_MAX) {
+      lists.push([]);
       bytes = 0;
     }
-    batches.at(-1)!.push(redaction);
+    lists.at(-1)!.push(redaction);
     bytes += JSON.stringify(redaction).length;
   }
   // No reason is recorded, because it could name someone and could not be redacted in turn.
   const fields = { stream: REDACTION_STREAM, kind: REDACTION_KIND, schema: 1, atMs, actor, reason: '' };
-  return batches.map((list) => ({ ...fields, id: randomUUID(), payload: encodeRedactions(list) }));
+  return lists.map((list) => ({ ...fields, id: randomUUID(), payload: encodeRedactions(list) }));
 }
 
 /** Appends unless an event after `checked` has invalidated the plan. Returns the batch's last position. */
