@@ -142,6 +142,16 @@ export class QuorumError extends Error {
 
 export const TXN_OPERATIONS_MAX = 128; // The default of etcd's --max-txn-ops.
 
+/** A transaction that only reads, so that all ranges come from one revision. */
+export function readOnlyTxn(ranges: readonly KeyRange[]): Txn {
+  return { compare: [], success: ranges.map((range) => ({ type: 'range', ...range })) };
+}
+
+/** The values that an operation has read; empty unless it was a range. */
+export function rangeValues(result: OperationResult | undefined): readonly KeyValue[] {
+  return result?.type === 'range' ? result.values : [];
+}
+
 /** End of the range of all keys that begin with `prefix`. */
 export function prefixEnd(prefix: string): string {
   const last = prefix.length - 1;

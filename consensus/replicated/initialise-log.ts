@@ -4,7 +4,7 @@
  * recovering from a lost majority starts the next.
  */
 import type { Head } from '../event-log.ts';
-import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
+import { type KeyValueQuorum, QuorumError, rangeValues } from '../key-value-quorum.ts';
 import { decodeMeta, encodeHead, encodeMeta, FLOOR, HEAD, META, type Meta } from './quorum-keys.ts';
 
 /** Idempotent. Rejects with `fenced` if the quorum already holds another log or generation. */
@@ -20,7 +20,7 @@ export async function initialiseLog(quorum: KeyValueQuorum, meta: Meta, head: He
     failure: [{ type: 'range', key: META }],
   });
   if (succeeded) return;
-  const [found] = results[0]?.type === 'range' ? results[0].values : [];
+  const [found] = rangeValues(results[0]);
   const existing = found ? decodeMeta(found.value) : null;
   if (existing?.clusterId === meta.clusterId && existing.generation === meta.generation) return;
   throw new QuorumError('fenced', 'the quorum already holds another log');

@@ -3,7 +3,13 @@
  * from blobs. The tail verifies them. The quorum is the etcd cluster that orders the log.
  */
 import type { Position } from '../event-log.ts';
-import { type KeyValue, type KeyValueQuorum, keyAfter } from '../key-value-quorum.ts';
+import {
+  type KeyValue,
+  type KeyValueQuorum,
+  keyAfter,
+  rangeValues,
+  readOnlyTxn,
+} from '../key-value-quorum.ts';
 import { blobChunkKey, blobChunkKeys, decodeEventValue, parseBlobRef } from './event-value.ts';
 import { EVENTS, eventKey, FLOOR, HEAD, parsePosition } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
@@ -59,12 +65,9 @@ export class QuorumEvents {
   /** Fetches contiguous events starting at `from`, and updates the head and floor from the same revision. */
   async fetch(from: Position): Promise<EventEntry[]> {
     const events = { key: eventKey(from), end: eventKey(from + BigInt(FETCH_EVENTS)) };
-    const success = [{ key: HEAD }, { key: FLOOR }, events].map((range) => ({
-      type: 'range' as const,
-      ...range,
-    }));
-    const { results } = await this.#quorum.txn({ compare: [], success }, { timeoutMs: this.#timeoutMs });
-    const [head, floor, range] = results.map((result) => (result.type === 'range' ? result.values : []));
+    const txn = readOnlyTxn([{ key: HEAD }, { key: FLOOR }, events]);
+    const { results } = await this.#quorum.txn(txn, { timeoutMs: this.#timeoutMs });
+    const [head, floor, range] = results.map(rangeValues);
     this.#view.recordContact();
     if (floor?.[0]) this.#view.observeFloor(floor[0]);
     if (head?.[0]) this.#view.observeHead(head[0]);

@@ -12,7 +12,7 @@
  * `events/`, `floor` and `head` are adjacent in key order, so that one watch covers them all.
  */
 import type { Head, Position } from '../event-log.ts';
-import type { KeyRange } from '../key-value-quorum.ts';
+import { type KeyRange, keyAfter } from '../key-value-quorum.ts';
 
 export const META = 'meta';
 export const HEAD = 'head';
@@ -25,7 +25,7 @@ export const BLOBS = 'blob/';
 const POSITION_DIGITS = 16;
 
 /** Events, floor and head. */
-export const TAIL_RANGE: KeyRange = { key: EVENTS, end: `${HEAD}\0` };
+export const TAIL_RANGE: KeyRange = { key: EVENTS, end: keyAfter(HEAD) };
 
 export function eventKey(position: Position): string {
   return EVENTS + String(position).padStart(POSITION_DIGITS, '0');

@@ -145,13 +145,16 @@ export class QuorumTail {
     const local = store.head;
     const head = view.head;
     if (!head) return false;
-    if (local.position >= head.position) return this.#compareHeads(local, head);
+    if (local.position >= head.position) {
+      this.#blockIfDiverged(local, head);
+      return false;
+    }
     events.drop(local.position);
     const next = local.position + 1n;
     if (await this.#storeValid(local, events.buffered(next, head.position))) return true;
     events.dropAll();
     if (await this.#storeValid(local, await events.fetch(next))) return true;
-    return this.#catchUp(local, head);
+    return this.#importFromPeers(local, head);
   }
 
   /** Stores the valid prefix of the events. Returns false if nothing was stored. */
@@ -159,20 +162,18 @@ export class QuorumTail {
     const accepted = await this.#validPrefix(local, entries);
     if (accepted.length === 0) return false;
     await this.#store(accepted);
-    for (const [i] of accepted.entries()) {
-      const { position, entry } = entries[i]!;
+    for (const { position, entry } of entries.slice(0, accepted.length)) {
       this.#ports.tamperMonitor.markVerified(position, entry.modRevision);
     }
     return this.#ports.store.head.position > local.position;
   }
 
-  #compareHeads(local: Head, head: Head): false {
+  #blockIfDiverged(local: Head, head: Head): void {
     if (local.position > head.position) {
       this.#block(local.position, `the quorum ends at ${head.position}, this gateway has ${local.position}`);
     } else if (Buffer.compare(local.hash, head.hash) !== 0) {
       this.#block(local.position, `event ${local.position} differs from the one in the quorum`);
     } else this.#blocked = null;
-    return false;
   }
 
   async #validPrefix(local: Head, entries: readonly EventEntry[]): Promise<SealedEvent[]> {
@@ -195,7 +196,7 @@ export class QuorumTail {
   }
 
   /** Fetches from other gateways the events that are missing or invalid in the quorum. */
-  async #catchUp(local: Head, head: Head): Promise<boolean> {
+  async #importFromPeers(local: Head, head: Head): Promise<boolean> {
     const { peers, view, store, applier, decodeNext, changesKeys, verify } = this.#ports;
     const next = local.position + 1n;
     const shouldContinue = ({ position }: StoredEvent): boolean => !this.#closed && position < head.position;

@@ -9,7 +9,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { LogClock } from '../checkpoints.ts';
 import { formatNoQuorum, type Head, QUORUM_NOT_REACHED, type WriteBlocker } from '../event-log.ts';
-import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
+import {
+  type KeyValue,
+  type KeyValueQuorum,
+  QuorumError,
+  rangeValues,
+  readOnlyTxn,
+} from '../key-value-quorum.ts';
 import { decodeHead, decodeMeta, FLOOR, HEAD, META } from './quorum-keys.ts';
 
 export interface QuorumHead extends Head {
@@ -96,11 +102,9 @@ export class QuorumView {
     const { quorum, pollTimeoutMs } = this.#options;
     const previousRevision = this.#head?.revision ?? 0n;
     try {
-      const success = [META, HEAD, FLOOR].map((key) => ({ type: 'range' as const, key }));
-      const { results, revision } = await quorum.txn({ compare: [], success }, { timeoutMs: pollTimeoutMs });
-      const [meta, head, floor] = results.map((result) =>
-        result.type === 'range' ? result.values[0] : undefined,
-      );
+      const txn = readOnlyTxn([{ key: META }, { key: HEAD }, { key: FLOOR }]);
+      const { results, revision } = await quorum.txn(txn, { timeoutMs: pollTimeoutMs });
+      const [meta, head, floor] = results.map((result) => rangeValues(result)[0]);
       this.recordContact();
       this.#checkMeta(meta);
       if (floor) this.observeFloor(floor);
@@ -121,20 +125,11 @@ export class QuorumView {
     const previous = this.#head;
     if (this.#fencedReason !== null || (previous && modRevision <= previous.revision)) return;
     const head = decodeHead(value);
-    if (!head) this.#reportTampering('the head in the quorum cannot be read');
-    else if (previous && head.position < previous.position) {
-      this.#reportTampering(`the head in the quorum went back from ${previous.position} to ${head.position}`);
-    } else if (
-      previous &&
-      head.position === previous.position &&
-      Buffer.compare(head.hash, previous.hash) !== 0
-    ) {
-      this.#reportTampering(`the head in the quorum is another event ${head.position}`);
-    } else {
-      this.#tamperReason = '';
-      this.#head = { ...head, revision: modRevision };
-      this.#updateHealthyAt();
-    }
+    const problem = head ? findHeadProblem(head, previous) : 'the head in the quorum cannot be read';
+    this.#tamperReason = problem;
+    if (!head || problem !== '') return;
+    this.#head = { ...head, revision: modRevision };
+    this.#updateHealthyAt();
   }
 
   /** Records a head written by our own transaction. */
@@ -181,4 +176,14 @@ export class QuorumView {
   #updateHealthyAt(): void {
     if (this.problem === '') this.#healthyAtMs = this.#options.clock.elapsedMs();
   }
+}
+
+/** Why `head` cannot follow `previous`; empty if it can. */
+function findHeadProblem(head: Head, previous: Head | null): string {
+  if (!previous) return '';
+  if (head.position < previous.position)
+    return `the head in the quorum went back from ${previous.position} to ${head.position}`;
+  if (head.position === previous.position && Buffer.compare(head.hash, previous.hash) !== 0)
+    return `the head in the quorum is another event ${head.position}`;
+  return '';
 }

@@ -52,7 +52,7 @@ export async function rebuildLog({
       const before = store.state.position;
       if (local) await copyEvents(store, local, target, untrustedPosition);
       if (store.state.position < target.position)
-        fetched += await fetchEvents(store, source, target, local !== null);
+        fetched += await fetchEvents(store, source, target, { singleChunk: local !== null });
       if (store.state.position === before) {
         throw new LogError('log-damaged', `no other gateway provided event ${before + 1n}`, before + 1n);
       }
@@ -106,16 +106,17 @@ async function copyEvents(
     const records = await readOrFallback(() => local.values(range, CHUNK_EVENTS), []);
     const untrustedIndex = untrustedPosition === null ? -1 : Number(untrustedPosition - position - 1n);
     const trusted = untrustedIndex < 0 ? records : records.slice(0, untrustedIndex);
-    if ((await appendVerified(store, trusted)) < records.length || records.length === 0) return;
+    const added = await appendVerified(store, trusted);
+    if (records.length === 0 || added < records.length) return;
   }
 }
 
-/** If there is a local log, fetches at most one chunk, because the old log may be intact again after it. */
+/** Returns the number of events added. `singleChunk` is for an old log that may be intact again after one chunk. */
 async function fetchEvents(
   store: LevelStore,
   source: PeerLog,
   target: Head,
-  singleChunk: boolean,
+  { singleChunk }: { singleChunk: boolean },
 ): Promise<number> {
   let fetched = 0;
   let chunk: Buffer[] = [];

@@ -4,16 +4,16 @@
  * reports the damage. The quorum is the etcd cluster that orders the log.
  */
 import { join } from 'node:path';
-import { isRedactedRecord } from '#consensus/event-codec.ts';
-import { type Head, LogError, type Position } from '#consensus/event-log.ts';
-import { readHeadFile } from '#consensus/head-file.ts';
-import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
-import type { LevelDatabase } from '#consensus/level-database.ts';
-import { eventKey, HEAD_KEY } from '#consensus/level-keys.ts';
-import { LevelStore, type StoreOptions } from '#consensus/level-store.ts';
-import { findTablesProblem } from '#consensus/leveldb/check-tables.ts';
-import { decodeState } from '#consensus/log-state.ts';
-import type { PeerLog } from '#consensus/peer-log.ts';
+import { isRedactedRecord } from '../event-codec.ts';
+import { type Head, LogError, type Position } from '../event-log.ts';
+import { readHeadFile } from '../head-file.ts';
+import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
+import type { LevelDatabase } from '../level-database.ts';
+import { eventKey, HEAD_KEY } from '../level-keys.ts';
+import { LevelStore, type StoreOptions } from '../level-store.ts';
+import { findTablesProblem } from '../leveldb/check-tables.ts';
+import { decodeState } from '../log-state.ts';
+import type { PeerLog } from '../peer-log.ts';
 import { QuorumEvents } from './quorum-events.ts';
 import type { QuorumView } from './quorum-view.ts';
 import { finishRebuild, rebuildLog } from './rebuild-log.ts';
@@ -75,6 +75,7 @@ async function tryRebuild(ports: RepairPorts, damaged: LevelStore | null): Promi
     const position = damaged?.damage?.position ?? null;
     const record =
       position === null ? undefined : await local?.get(eventKey(position)).catch(() => undefined);
+    // A redacted record can look intact although its redaction is not confirmed.
     const untrustedPosition = record && isRedactedRecord(record) ? position : null;
     const source = remoteSource(ports);
     return target && (await rebuildLog({ store: ports.store, local, source, target, untrustedPosition }));
@@ -89,10 +90,10 @@ async function findKnownHead(
   { store, view }: RepairPorts,
   local: LevelDatabase | null,
 ): Promise<Head | null> {
-  const file = (await readHeadFile(join(store.folder, 'head')))?.state ?? null;
+  const headFileState = (await readHeadFile(join(store.folder, 'head')))?.state ?? null;
   const stored = await local?.get(HEAD_KEY).catch(() => undefined);
   const levelDbState = stored ? decodeState(stored) : null;
-  const known = [file, levelDbState]
+  const known = [headFileState, levelDbState]
     .filter((state) => state !== null)
     .sort((a, b) => Number(b.writes - a.writes));
   if (known[0]) return known[0];

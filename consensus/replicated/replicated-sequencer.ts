@@ -22,7 +22,7 @@ import {
   type Position,
   type StoredEvent,
 } from '../event-log.ts';
-import { QuorumError, type TxnResult } from '../key-value-quorum.ts';
+import { QuorumError, rangeValues, type TxnResult } from '../key-value-quorum.ts';
 import type { Signer } from '../signing.ts';
 import type { AppendFairness } from './append-fairness.ts';
 import { BlobWriter, buildGroupPuts } from './group-puts.ts';
@@ -181,16 +181,17 @@ export class ReplicatedSequencer {
             ...blobCompares,
           ],
           success: [...events, { type: 'put', key: HEAD, value: encodeHead(last) }],
-          failure: [{ key: HEAD }, missed].map((range) => ({ type: 'range' as const, ...range })),
+          failure: [
+            { type: 'range', key: HEAD },
+            { type: 'range', ...missed },
+          ],
         },
         { timeoutMs: timing.txnTimeoutMs },
       );
     } catch (error) {
       const code = error instanceof QuorumError ? error.code : null;
       if (code !== 'unclear' && code !== 'no-space') throw error;
-      const newAppends = attempt.validations.filter(({ appended }) => appended && !appended.repeated);
-      const sent = newAppends.map(({ pending }) => pending);
-      const newlyInDoubt = this.#pending.markInDoubt(sent, attempt.head.revision);
+      const newlyInDoubt = this.#markInDoubt(attempt);
       if (code === 'unclear') throw error;
       return this.#onNoSpace(attempt, newlyInDoubt, error as QuorumError);
     }
@@ -198,6 +199,13 @@ export class ReplicatedSequencer {
     fairness.recordRoundTrip(clock.elapsedMs() - startedMs);
     if (response.succeeded) await this.#onCommitted(attempt, response.revision);
     else await this.#onConflict(attempt, response);
+  }
+
+  /** Marks the appends that the attempt may have recorded. Returns those that were not in doubt before. */
+  #markInDoubt({ head, validations }: Attempt): PendingAppend[] {
+    const newAppends = validations.filter(({ appended }) => appended && !appended.repeated);
+    const sent = newAppends.map(({ pending }) => pending);
+    return this.#pending.markInDoubt(sent, head.revision);
   }
 
   async #onCommitted({ sealed, validations }: Attempt, revision: bigint): Promise<void> {
@@ -221,7 +229,7 @@ export class ReplicatedSequencer {
   /** Another gateway appended first. Its events are in the response. */
   async #onConflict({ head }: Attempt, { results }: TxnResult): Promise<void> {
     const { view, events, tail } = this.#ports;
-    const [currentHead, missed] = results.map((result) => (result.type === 'range' ? result.values : []));
+    const [currentHead, missed] = results.map(rangeValues);
     for (const value of missed ?? []) {
       const position = parsePosition(value.key, EVENTS);
       if (position !== null) events.addToBuffer(position, value);

@@ -10,6 +10,7 @@ import {
   type KeyValueQuorum,
   type Operation,
   QuorumError,
+  rangeValues,
 } from '../key-value-quorum.ts';
 import type { VaultStore } from '../local-log.ts';
 import {
@@ -61,10 +62,10 @@ export class ReplicatedVault implements VaultStore {
 
   async replace(name: string, from: Uint8Array, to: Uint8Array): Promise<boolean> {
     checkName(name);
-    const stored = await this.#withLogErrors(() =>
+    const outcome = await this.#withLogErrors(() =>
       this.#withRetries(() => this.#replaceOnce(name, from, to)),
     );
-    if (stored !== 'replaced') return false;
+    if (outcome !== 'replaced') return false;
     const checksum = entryChecksum(name, from);
     await this.#ports.local.put(LOCAL_ERASURE_PREFIX + checksum, this.#createErasure(checksum));
     await this.#ports.local.put(name, to);
@@ -87,16 +88,16 @@ export class ReplicatedVault implements VaultStore {
   /** Returns the stored value, or null to retry. */
   async #putOnce(name: string, value: Uint8Array, onlyIfAbsent: boolean): Promise<Uint8Array | null> {
     const key = entryKey(name);
-    const erasure = { key: erasureKey(entryChecksum(name, value)), createRevision: 0n };
+    const notErased = { key: erasureKey(entryChecksum(name, value)), createRevision: 0n };
     const found = await this.#find(name);
     const current = found && this.#decodeValue(found);
     if (current && (onlyIfAbsent || Buffer.compare(current, value) === 0)) return current;
-    const compare = [{ key, modRevision: found?.modRevision ?? 0n }, erasure];
+    const compare = [{ key, modRevision: found?.modRevision ?? 0n }, notErased];
     const entry: Operation = { type: 'put', key, value: encodeSignedEntry(key, value, this.#ports) };
-    const failure: Operation[] = [{ type: 'range', key: erasure.key }];
+    const failure: Operation[] = [{ type: 'range', key: notErased.key }];
     const { succeeded, results } = await this.#txn(compare, [entry], failure);
     if (succeeded) return value;
-    const [erasureRecord] = results[0]?.type === 'range' ? results[0].values : [];
+    const [erasureRecord] = rangeValues(results[0]);
     if (erasureRecord)
       throw new LogError('version-conflict', 'this vault entry was erased and cannot be restored');
     return null;
@@ -115,12 +116,12 @@ export class ReplicatedVault implements VaultStore {
     if (Buffer.compare(current, to) === 0) return 'replaced';
     if (Buffer.compare(current, from) !== 0) return 'mismatch';
     const oldChecksum = entryChecksum(name, from);
-    const erasureRecord = { key: erasureKey(entryChecksum(name, to)), createRevision: 0n };
+    const notErased = { key: erasureKey(entryChecksum(name, to)), createRevision: 0n };
     const success: Operation[] = [
       { type: 'put', key, value: encodeSignedEntry(key, to, this.#ports) },
       { type: 'put', key: erasureKey(oldChecksum), value: this.#createErasure(oldChecksum) },
     ];
-    const compare = [{ key, modRevision: found.modRevision }, erasureRecord];
+    const compare = [{ key, modRevision: found.modRevision }, notErased];
     return (await this.#txn(compare, success, [])).succeeded ? 'replaced' : null;
   }
 

@@ -5,7 +5,13 @@
  */
 import type { LogClock } from '../checkpoints.ts';
 import type { Position } from '../event-log.ts';
-import { type KeyValueQuorum, QuorumError, type Watch } from '../key-value-quorum.ts';
+import {
+  type KeyValueQuorum,
+  QuorumError,
+  rangeValues,
+  readOnlyTxn,
+  type Watch,
+} from '../key-value-quorum.ts';
 import { ackKey, decodeAck } from './quorum-keys.ts';
 
 const POLL_MS = 500; // Poll interval while appends are waiting. Bounds the delay that a lost watch can cause.
@@ -75,11 +81,10 @@ export class StandbyAckGate {
     this.#cancelPoll?.();
     for (const key of keys) this.#watchKey(key);
     try {
-      const success = keys.map((key) => ({ type: 'range' as const, key }));
-      const { results } = await quorum.txn({ compare: [], success }, { timeoutMs });
-      const [ack, alive] = results.map((result) => (result.type === 'range' ? result.values[0] : undefined));
-      const acked = ack ? decodeAck(ack.value) : null;
-      if (acked && acked.position > this.#acked) this.#acked = acked.position;
+      const txn = readOnlyTxn(keys.map((key) => ({ key })));
+      const { results } = await quorum.txn(txn, { timeoutMs });
+      const [ack, alive] = results.map((result) => rangeValues(result)[0]);
+      if (ack) this.#recordAck(ack.value);
       this.#isAlive = alive !== undefined;
       this.#hasPolled = true;
       this.#release();
@@ -95,10 +100,7 @@ export class StandbyAckGate {
   #watchKey(key: string): void {
     if (this.#watches.has(key) || this.#closed) return;
     const watch = this.#ports.quorum.watch({ key }, (changes) => {
-      for (const { type, value } of changes) {
-        const acked = type === 'put' ? decodeAck(value.value) : null;
-        if (acked && acked.position > this.#acked) this.#acked = acked.position;
-      }
+      for (const { type, value } of changes) if (type === 'put') this.#recordAck(value.value);
       this.#release();
       // Also poll while idle, because operators see the standby's state as of the last poll.
       const hasLeft = changes.some(({ type }) => type !== 'put');
@@ -107,6 +109,11 @@ export class StandbyAckGate {
     this.#watches.set(key, watch);
     const onEnded = (): boolean => this.#watches.delete(key);
     watch.done.then(onEnded, onEnded);
+  }
+
+  #recordAck(value: Uint8Array): void {
+    const ack = decodeAck(value);
+    if (ack && ack.position > this.#acked) this.#acked = ack.position;
   }
 
   #release(): void {

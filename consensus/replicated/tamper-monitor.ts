@@ -6,7 +6,13 @@
  */
 import { encodeRecord } from '../event-codec.ts';
 import { LogError, type Position, type StoredEvent } from '../event-log.ts';
-import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
+import {
+  type KeyValue,
+  type KeyValueQuorum,
+  QuorumError,
+  rangeValues,
+  readOnlyTxn,
+} from '../key-value-quorum.ts';
 import { decodeEventValue } from './event-value.ts';
 import { BlobWriter, buildGroupPuts } from './group-puts.ts';
 import type { QuorumEvents } from './quorum-events.ts';
@@ -88,7 +94,8 @@ export class TamperMonitor {
 
   async #findMissing(): Promise<void> {
     const { quorum, view, store, timeoutMs } = this.#ports;
-    const end = eventKey(store.head.position + 1n);
+    const last = store.head.position;
+    const end = eventKey(last + 1n);
     let next = (view.floor?.position ?? store.head.position) + 1n;
     for (let more = true; more && next <= store.head.position; ) {
       const request = { key: eventKey(next), end, limit: SWEEP_KEYS, keysOnly: true };
@@ -101,14 +108,15 @@ export class TamperMonitor {
       }
       more = response.more;
     }
-    for (; next < parsePosition(end, EVENTS)!; next += 1n) this.markSuspect(next, null);
+    for (; next <= last; next += 1n) this.markSuspect(next, null);
   }
 
   async #checkAll(): Promise<void> {
     for (const [position, value] of this.#suspects) {
       if (this.#closed) return;
       const local = await this.#ports.store.eventAt(position);
-      if (!(value && (await this.#matchesLocal(value, local)))) await this.#confirm(position, local);
+      const isIntact = value && (await this.#matchesLocal(value, local));
+      if (!isIntact) await this.#confirm(position, local);
       // A change that was reported in the meantime is left for the next check.
       if (this.#suspects.get(position) === value) this.#suspects.delete(position);
     }
@@ -130,9 +138,9 @@ export class TamperMonitor {
   /** Watch notifications are unreliable, so read the quorum directly before reporting and repairing. */
   async #confirm(position: Position, local: StoredEvent): Promise<void> {
     const { quorum, view, timeoutMs } = this.#ports;
-    const success = [FLOOR, eventKey(position)].map((key) => ({ type: 'range' as const, key }));
-    const { results } = await quorum.txn({ compare: [], success }, { timeoutMs });
-    const [floor, entry] = results.map((result) => (result.type === 'range' ? result.values[0] : undefined));
+    const txn = readOnlyTxn([{ key: FLOOR }, { key: eventKey(position) }]);
+    const { results } = await quorum.txn(txn, { timeoutMs });
+    const [floor, entry] = results.map((result) => rangeValues(result)[0]);
     if (floor) view.observeFloor(floor);
     if (!view.floor || position <= view.floor.position) return;
     if (entry && (await this.#matchesLocal(entry, local))) return;

@@ -11,8 +11,11 @@ import {
   type Compare,
   type KeyValue,
   type KeyValueQuorum,
+  keyAfter,
   type Operation,
   prefixEnd,
+  rangeValues,
+  readOnlyTxn,
 } from '../key-value-quorum.ts';
 import type { KeyRing } from '../signing.ts';
 import { blobChunkKey, extractEventHash, parseBlobRef } from './event-value.ts';
@@ -110,9 +113,8 @@ interface TrimPlan {
 async function planTrim(rules: TrimRules): Promise<TrimPlan | null> {
   const { quorum, timeoutMs } = rules;
   const ranges = [{ key: HEAD }, { key: FLOOR }, { key: ACKS, end: prefixEnd(ACKS) }];
-  const success = ranges.map((range) => ({ type: 'range' as const, ...range }));
-  const { results } = await quorum.txn({ compare: [], success }, { timeoutMs });
-  const [heads, floors, acks] = results.map((result) => (result.type === 'range' ? result.values : []));
+  const { results } = await quorum.txn(readOnlyTxn(ranges), { timeoutMs });
+  const [heads, floors, acks] = results.map(rangeValues);
   const head = heads?.[0] && decodeHead(heads[0].value);
   const floorValue = floors?.[0];
   const floor = floorValue && decodeHead(floorValue.value);
@@ -159,12 +161,12 @@ async function findNewFloor(limit: Position, floor: Position, rules: TrimRules):
     const position = parsePosition(key, CHECKPOINTS);
     if (position === null) continue;
     const signed = [...decodeCheckpoint(value, position, rules).values()];
-    const first = signed.find(({ node }) => rules.gateways.includes(node));
-    const agreeing = signed.filter(
-      ({ node, hash }) => rules.gateways.includes(node) && Buffer.compare(hash, first!.hash) === 0,
-    );
-    if (first && agreeing.length * 2 > rules.gateways.length && (await matchesQuorum(first, rules)))
-      return first;
+    const byGateways = signed.filter(({ node }) => rules.gateways.includes(node));
+    const [first] = byGateways;
+    if (!first) continue;
+    const agreeing = byGateways.filter(({ hash }) => Buffer.compare(hash, first.hash) === 0);
+    const isMajority = agreeing.length * 2 > rules.gateways.length;
+    if (isMajority && (await matchesQuorum(first, rules))) return first;
   }
   return NO_NEW_FLOOR;
 }
@@ -198,7 +200,7 @@ async function removeUpTo(floor: Position, options: TrimOptions): Promise<number
       const prefix = `${BLOBS}${blob.sha256}/`;
       return { type: 'delete', key: prefix, end: prefixEnd(prefix) };
     });
-    const events: Operation = { type: 'delete', key: EVENTS, end: `${last.key}\0` };
+    const events: Operation = { type: 'delete', key: EVENTS, end: keyAfter(last.key) };
     const { succeeded } = await fencedTxn(options, [], [events, ...deletes]);
     if (!succeeded) return removed;
     removed += values.length;
@@ -218,15 +220,14 @@ async function removeOldCheckpoints(floor: Position, options: TrimOptions): Prom
 async function removeOrphans(floor: Position, options: TrimOptions): Promise<void> {
   const { quorum } = options;
   const [first] = (await quorum.range({ key: eventKey(floor + 1n) }, options)).values;
-  const blobs = (await quorum.range({ key: BLOBS, end: prefixEnd(BLOBS), keysOnly: true }, options)).values;
-  const old = blobs.filter(
-    ({ key, modRevision }) => key.endsWith('/0') && modRevision < (first?.modRevision ?? 0n),
-  );
+  const chunks = (await quorum.range({ key: BLOBS, end: prefixEnd(BLOBS), keysOnly: true }, options)).values;
+  const firstChunks = chunks.filter(({ key }) => key.endsWith('/0'));
+  const old = firstChunks.filter(({ modRevision }) => modRevision < (first?.modRevision ?? 0n));
   if (old.length === 0) return;
   const referenced = await referencedBlobs(floor, options);
   for (const { key, modRevision } of old) {
     if (referenced.has(key)) continue;
-    const prefix = key.slice(0, -1);
+    const prefix = key.slice(0, -1); // Without the chunk number.
     await fencedTxn(
       options,
       [{ key, modRevision }],
@@ -245,7 +246,7 @@ async function referencedBlobs(floor: Position, { quorum, timeoutMs }: TrimOptio
       if (blob) referenced.add(blobChunkKey(blob, 0));
     }
     more = page.more;
-    key = `${page.values.at(-1)?.key ?? key}\0`;
+    key = keyAfter(page.values.at(-1)?.key ?? key);
   }
   return referenced;
 }

@@ -11,8 +11,15 @@
 import { Lock } from '#domain/kernel/lock.ts';
 import type { LogClock } from '../checkpoints.ts';
 import { LogError } from '../event-log.ts';
-import { type KeyValue, prefixEnd, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
-import { sideRange } from '../level-keys.ts';
+import {
+  type KeyValue,
+  keyAfter,
+  prefixEnd,
+  QuorumError,
+  type Watch,
+  type WatchChange,
+} from '../key-value-quorum.ts';
+import { parseVaultKey, sideRange } from '../level-keys.ts';
 import type { LevelStore } from '../level-store.ts';
 import { storedChecksum } from '../side-entry.ts';
 import type { VaultPorts } from './replicated-vault.ts';
@@ -145,7 +152,7 @@ export class VaultMirror {
         await this.#applyEntry(entry);
       }
       more = page.more && page.values.length > 0;
-      next = `${page.values.at(-1)?.key ?? next}\0`;
+      next = keyAfter(page.values.at(-1)?.key ?? next);
     }
     await this.#recheckUnverified();
     const missing = await this.#localNames((name) => !seen.has(quorumKey(name)));
@@ -213,7 +220,7 @@ export class VaultMirror {
     const names: string[] = [];
     for await (const chunk of this.#ports.store.db.scan(sideRange('vault'), PAGE_KEYS)) {
       for (const [key, stored] of chunk) {
-        const name = key.toString('utf8', 1);
+        const name = parseVaultKey(key);
         if (matches(name, storedChecksum(stored).toString('hex'))) names.push(name);
       }
     }
