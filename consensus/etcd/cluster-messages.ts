@@ -92,30 +92,41 @@ export const STATUS: Method<null, MemberStatus> = {
   decode: readStatus,
 };
 
+/** The numbers of the varint fields of StatusResponse. */
+const STATUS_VARINTS = {
+  dbSize: 3,
+  leader: 4,
+  raftIndex: 5,
+  raftTerm: 6,
+  raftAppliedIndex: 7,
+  dbSizeInUse: 9,
+  isLearner: 10,
+};
+
 function readStatus(bytes: Uint8Array): MemberStatus {
   const reader = new FieldReader(bytes);
-  // The varint fields of StatusResponse, by field number.
+  const varintFields = Object.values(STATUS_VARINTS);
   const varints = new Map<number, bigint>();
   const errors: string[] = [];
   let version = '';
   while (reader.next()) {
     if (reader.number === 2) version = reader.text();
     else if (reader.number === 8) errors.push(reader.text());
-    else if ([3, 4, 5, 6, 7, 9, 10].includes(reader.number)) varints.set(reader.number, reader.unsigned());
+    else if (varintFields.includes(reader.number)) varints.set(reader.number, reader.unsigned());
   }
-  const getVarint = (field: number): bigint => varints.get(field) ?? 0n;
+  const getVarint = (name: keyof typeof STATUS_VARINTS): bigint => varints.get(STATUS_VARINTS[name]) ?? 0n;
   const { memberId, revision } = readHeaderOnly(bytes);
   return {
     memberId,
     revision,
     version,
-    dbBytes: Number(getVarint(3)),
-    leader: getVarint(4),
-    raftIndex: getVarint(5),
-    raftTerm: getVarint(6),
-    raftAppliedIndex: getVarint(7),
-    dbInUseBytes: Number(getVarint(9)),
-    learner: getVarint(10) === 1n,
+    dbBytes: Number(getVarint('dbSize')),
+    leader: getVarint('leader'),
+    raftIndex: getVarint('raftIndex'),
+    raftTerm: getVarint('raftTerm'),
+    raftAppliedIndex: getVarint('raftAppliedIndex'),
+    dbInUseBytes: Number(getVarint('dbSizeInUse')),
+    learner: getVarint('isLearner') === 1n,
     errors,
   };
 }

@@ -58,7 +58,7 @@ export class EndpointSet {
     for (;;) {
       for (const endpoint of this.#healthyFirst()) {
         const remainingMs = deadlineMs - performance.now();
-        if (!this.#mayAttempt(remainingMs, lastError !== null, signal))
+        if (!this.#mayAttempt(remainingMs, { isRetry: lastError !== null, signal }))
           throw finalError(lastError, mayBeApplied);
         try {
           return await send(endpoint, attemptTimeoutMs(kind, remainingMs));
@@ -79,7 +79,10 @@ export class EndpointSet {
     for (const endpoint of this.#endpoints) endpoint.close();
   }
 
-  #mayAttempt(remainingMs: number, isRetry: boolean, signal: AbortSignal | undefined): boolean {
+  #mayAttempt(
+    remainingMs: number,
+    { isRetry, signal }: { isRetry: boolean; signal: AbortSignal | undefined },
+  ): boolean {
     const isCancelled = this.#closed || signal?.aborted === true;
     return !isCancelled && remainingMs > (isRetry ? ATTEMPT_MS_MIN : 0);
   }

@@ -66,28 +66,7 @@ export class Endpoint {
 
   constructor(address: string, tls: ClientCredentials) {
     this.address = address;
-    const context = createSecureContext({
-      ca: tls.ca,
-      cert: tls.certificate,
-      key: tls.key,
-      minVersion: 'TLSv1.3',
-    });
-    const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
-    if (!isIP(host)) {
-      this.#client = new Client(address, credentials.createFromSecureContext(context), CHANNEL_OPTIONS);
-      return;
-    }
-    // An IP address is not a valid SNI name (RFC 6066 §3), so a placeholder is sent. The certificate must still match
-    // the address.
-    const identity = {
-      checkServerIdentity: (_: string, peer: Parameters<typeof checkServerIdentity>[1]) =>
-        checkServerIdentity(host, peer),
-    };
-    this.#client = new Client(address, credentials.createFromSecureContext(context, identity), {
-      ...CHANNEL_OPTIONS,
-      'grpc.ssl_target_name_override': 'address.invalid',
-      'grpc.default_authority': address,
-    });
+    this.#client = createClient(address, tls);
   }
 
   get failing(): boolean {
@@ -197,6 +176,28 @@ export class Endpoint {
       });
     }
   }
+}
+
+function createClient(address: string, tls: ClientCredentials): Client {
+  const context = createSecureContext({
+    ca: tls.ca,
+    cert: tls.certificate,
+    key: tls.key,
+    minVersion: 'TLSv1.3',
+  });
+  const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
+  if (!isIP(host)) return new Client(address, credentials.createFromSecureContext(context), CHANNEL_OPTIONS);
+  // An IP address is not a valid SNI name (RFC 6066 §3), so a placeholder is sent. The certificate must still match
+  // the address.
+  const identity = {
+    checkServerIdentity: (_: string, peer: Parameters<typeof checkServerIdentity>[1]) =>
+      checkServerIdentity(host, peer),
+  };
+  return new Client(address, credentials.createFromSecureContext(context, identity), {
+    ...CHANNEL_OPTIONS,
+    'grpc.ssl_target_name_override': 'address.invalid',
+    'grpc.default_authority': address,
+  });
 }
 
 /** With `hasleader`, a member without a leader rejects the call immediately instead of letting it time out. */

@@ -67,10 +67,14 @@ export class EtcdWatch implements Watch {
       return;
     }
     this.#stream = stream;
+    // A failure rejects this attempt until the watch is established, and ends the watch after that.
     let fail: (error: Error) => void = () => {};
     const established = new Promise<void>((resolve, reject) => {
       fail = reject;
-      const liveness = this.#monitorLiveness(endpoint, stream, timeoutMs, (error) => fail(error));
+      const liveness = new LivenessMonitor(endpoint, timeoutMs, () => {
+        stream.cancel();
+        fail(new QuorumError('unavailable', 'the watch stream is silent'));
+      });
       stream.on('data', (bytes: Uint8Array) => {
         liveness.markAlive();
         if (this.#ended || this.#stream !== stream) return;
@@ -102,44 +106,53 @@ export class EtcdWatch implements Watch {
     }
   }
 
-  /** Reports silence as a failure: after `openMs` until the watch is established, then after IDLE_TIMEOUT_MS. */
-  #monitorLiveness(endpoint: Endpoint, stream: Stream, openMs: number, fail: (error: Error) => void) {
-    let lastAliveMs = performance.now();
-    let timeoutMs = openMs;
-    let probing = false;
-    const markAlive = (): void => {
-      lastAliveMs = performance.now();
-    };
-    const timer = setInterval(
-      () => {
-        if (performance.now() - lastAliveMs > timeoutMs) {
-          clearInterval(timer);
-          stream.cancel();
-          fail(new QuorumError('unavailable', 'the watch stream is silent'));
-        } else if (probing) {
-          void isResponsive(endpoint).then((alive) => {
-            if (alive) markAlive();
-          });
-        }
-      },
-      Math.min(PROBE_INTERVAL_MS, openMs),
-    );
-    timer.unref();
-    return {
-      markAlive,
-      markEstablished: () => {
-        timeoutMs = IDLE_TIMEOUT_MS;
-        probing = true;
-      },
-      stop: () => clearInterval(timer),
-    };
-  }
-
   #handleResponse(response: WatchResponse): void {
     if (response.canceled) throw cancellationError(response);
     const changes = response.changes.map((change) => this.#keys.stripChangePrefix(change));
     const last = changes.at(-1);
     if (last) this.#onChanges(changes, last.value.modRevision);
+  }
+}
+
+/** Calls `onSilent` once there is no sign of life: for `openMs` until the watch is established, then for IDLE_TIMEOUT_MS. */
+class LivenessMonitor {
+  readonly #endpoint: Endpoint;
+  readonly #onSilent: () => void;
+  readonly #timer: NodeJS.Timeout;
+  #lastAliveMs = performance.now();
+  #timeoutMs: number;
+  #isEstablished = false;
+
+  constructor(endpoint: Endpoint, openMs: number, onSilent: () => void) {
+    this.#endpoint = endpoint;
+    this.#onSilent = onSilent;
+    this.#timeoutMs = openMs;
+    this.#timer = setInterval(() => this.#check(), Math.min(PROBE_INTERVAL_MS, openMs));
+    this.#timer.unref();
+  }
+
+  markAlive(): void {
+    this.#lastAliveMs = performance.now();
+  }
+
+  markEstablished(): void {
+    this.#timeoutMs = IDLE_TIMEOUT_MS;
+    this.#isEstablished = true;
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  #check(): void {
+    if (performance.now() - this.#lastAliveMs > this.#timeoutMs) {
+      this.stop();
+      this.#onSilent();
+    } else if (this.#isEstablished) {
+      void isResponsive(this.#endpoint).then((alive) => {
+        if (alive) this.markAlive();
+      });
+    }
   }
 }
 

@@ -5,9 +5,9 @@
  * etcd's write permission includes deletion, and before 3.5 a nested transaction bypasses it, so the log relies on its
  * hash chain and signatures for protection. All steps are idempotent.
  */
-import type { Permission } from './auth-messages.ts';
 import {
   AUTH_ENABLE,
+  type Permission,
   ROLE_ADD,
   ROLE_DELETE,
   ROLE_GRANT,

@@ -4,6 +4,7 @@
  *
  * While the alarm is active etcd still deletes and compacts but grants no leases, so deleting must not require a lock.
  */
+import type { MemberStatus } from './cluster-messages.ts';
 import type { EtcdAdministration } from './etcd-administration.ts';
 
 export interface ReclaimResult {
@@ -22,7 +23,7 @@ export async function reclaimSpace(
   addresses: readonly string[],
   quotaBytes: number,
 ): Promise<ReclaimResult> {
-  const { responding, left: unreachable } = await fetchStatuses(administration, addresses);
+  const { responding, unreachable } = await fetchStatuses(administration, addresses);
   let newestRevision = 0n;
   for (const { status } of responding) if (status.revision > newestRevision) newestRevision = status.revision;
   if (newestRevision > 0n) await administration.compact(newestRevision);
@@ -46,12 +47,15 @@ export async function reclaimSpace(
 
 type RespondingMember = {
   readonly address: string;
-  readonly status: Awaited<ReturnType<EtcdAdministration['status']>>;
+  readonly status: MemberStatus;
 };
 
 const isLeader = ({ status }: RespondingMember): boolean => status.leader === status.memberId;
 
-async function fetchStatuses(administration: EtcdAdministration, addresses: readonly string[]) {
+async function fetchStatuses(
+  administration: EtcdAdministration,
+  addresses: readonly string[],
+): Promise<{ responding: RespondingMember[]; unreachable: string[] }> {
   const responding: RespondingMember[] = [];
   const unreachable: string[] = [];
   for (const address of addresses) {
@@ -61,5 +65,5 @@ async function fetchStatuses(administration: EtcdAdministration, addresses: read
       unreachable.push(address);
     }
   }
-  return { responding, left: unreachable };
+  return { responding, unreachable };
 }

@@ -80,22 +80,29 @@ function* readRecords(segment: Buffer): Generator<WalRecord> {
     const to = from + Number(frame & LENGTH_MASK);
     offset = to + padding;
     if (to === from || offset > segment.length) return;
-    let type = 0n;
-    let crc = 0;
-    let data: Uint8Array = new Uint8Array();
-    try {
-      const reader = new FieldReader(segment.subarray(from, to));
-      while (reader.next()) {
-        if (reader.number === 1) type = reader.integer();
-        else if (reader.number === 2) crc = Number(reader.unsigned());
-        else if (reader.number === 3) data = reader.bytes();
-      }
-    } catch (error) {
-      if (error instanceof ProtobufError) return;
-      throw error;
-    }
-    yield { end: offset, type, crc, data };
+    const fields = decodeRecordFields(segment.subarray(from, to));
+    if (!fields) return;
+    yield { end: offset, ...fields };
   }
+}
+
+/** Returns null if the record is malformed. */
+function decodeRecordFields(record: Uint8Array): Omit<WalRecord, 'end'> | null {
+  let type = 0n;
+  let crc = 0;
+  let data: Uint8Array = new Uint8Array();
+  try {
+    const reader = new FieldReader(record);
+    while (reader.next()) {
+      if (reader.number === 1) type = reader.integer();
+      else if (reader.number === 2) crc = Number(reader.unsigned());
+      else if (reader.number === 3) data = reader.bytes();
+    }
+  } catch (error) {
+    if (error instanceof ProtobufError) return null;
+    throw error;
+  }
+  return { type, crc, data };
 }
 
 function decodeHardState(data: Uint8Array): HardState {
