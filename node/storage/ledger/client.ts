@@ -17,6 +17,11 @@ import { markOutcomeUnknown } from './execute.ts';
 import { type LedgerPort, SNAPSHOT_BYTES_MAX } from './port.ts';
 import type { LedgerCalls, LedgerStreams, ReceivedChunk, WireEvents } from './wire.ts';
 
+/** How long calls are retried across a ledger restart before they fail with `disconnected`. */
+export const LEDGER_WAIT_MS = 10_000; // A killed ledger is back within a second; verifying a large log takes several.
+export const RETRY_MIN_MS = 20;
+export const RETRY_MAX_MS = 100; // Bounds how long processes take to continue after the ledger has started.
+
 export interface LedgerClient extends LedgerPort {
   close(): void;
 }
@@ -78,42 +83,54 @@ export function createLedgerClient(socketPath: string, waitMs: number = LEDGER_W
     signers: () => call('signers', null),
     checkpoints: (from, limit) => call('checkpoints', { from, limit }),
     signExport: (statement) => call('signExport', statement === undefined ? null : { statement }),
-    snapshots: {
-      async save(name, head, data) {
-        if (data.length > SNAPSHOT_BYTES_MAX) {
-          throw new LogError(
-            'too-large',
-            `a snapshot of ${data.length} bytes exceeds the limit of ${SNAPSHOT_BYTES_MAX}`,
-          );
-        }
-        await call('saveSnapshot', { name, head, data });
-      },
-      load: (name) => call('loadSnapshot', { name }),
-    },
-    vault: {
-      get: (name) => call('vaultGet', { name }),
-      put: (name, value, { onlyIfAbsent = false } = {}) => call('vaultPut', { name, value, onlyIfAbsent }),
-      delete: (name) => call('vaultDelete', { name }),
-      replace: (name, from, to) => call('vaultReplace', { name, from, to }),
-      names: (prefix) => call('vaultNames', { prefix }),
-    },
-    offline: {
-      status: () => call('offline.status', null),
-      read: () => call('offline.read', null),
-      addChange: (batch, base) => call('offline.addChange', { batch, base }),
-      addDataKey: (key) => call('offline.addDataKey', key),
-      dataKey: (subject) => call('offline.dataKey', { subject }),
-      readStream: (name) => call('offline.readStream', { stream: name }),
-      readUnmerged: (prefixes) => call('offline.readUnmerged', { prefixes }),
-      clear: (entries) => call('offline.clear', { entries }),
-      archive: () => call('offline.archive', null),
-      readArchived: () => call('offline.readArchived', null),
-      deleteArchived: (id) => call('offline.deleteArchived', { id }),
-    },
+    snapshots: createSnapshotsClient(call),
+    vault: createVaultClient(call),
+    offline: createOfflineClient(call),
     close() {
       closed.abort();
       ipc.close();
     },
+  };
+}
+
+function createSnapshotsClient(call: Call<LedgerCalls>): LedgerPort['snapshots'] {
+  return {
+    async save(name, head, data) {
+      if (data.length > SNAPSHOT_BYTES_MAX) {
+        throw new LogError(
+          'too-large',
+          `a snapshot of ${data.length} bytes exceeds the limit of ${SNAPSHOT_BYTES_MAX}`,
+        );
+      }
+      await call('saveSnapshot', { name, head, data });
+    },
+    load: (name) => call('loadSnapshot', { name }),
+  };
+}
+
+function createVaultClient(call: Call<LedgerCalls>): LedgerPort['vault'] {
+  return {
+    get: (name) => call('vaultGet', { name }),
+    put: (name, value, { onlyIfAbsent = false } = {}) => call('vaultPut', { name, value, onlyIfAbsent }),
+    delete: (name) => call('vaultDelete', { name }),
+    replace: (name, from, to) => call('vaultReplace', { name, from, to }),
+    names: (prefix) => call('vaultNames', { prefix }),
+  };
+}
+
+function createOfflineClient(call: Call<LedgerCalls>): LedgerPort['offline'] {
+  return {
+    status: () => call('offline.status', null),
+    read: () => call('offline.read', null),
+    addChange: (batch, base) => call('offline.addChange', { batch, base }),
+    addDataKey: (key) => call('offline.addDataKey', key),
+    dataKey: (subject) => call('offline.dataKey', { subject }),
+    readStream: (name) => call('offline.readStream', { stream: name }),
+    readUnmerged: (prefixes) => call('offline.readUnmerged', { prefixes }),
+    clear: (entries) => call('offline.clear', { entries }),
+    archive: () => call('offline.archive', null),
+    readArchived: () => call('offline.readArchived', null),
+    deleteArchived: (id) => call('offline.deleteArchived', { id }),
   };
 }
 
@@ -167,12 +184,6 @@ function followLedger(
   }
   return { done: follow(), stop: () => stopping.abort() };
 }
-
-// How long calls are retried across a ledger restart before they fail with `disconnected`.
-
-export const LEDGER_WAIT_MS = 10_000; // A killed ledger is back within a second; verifying a large log takes several.
-export const RETRY_MIN_MS = 20;
-export const RETRY_MAX_MS = 100; // Bounds how long processes take to continue after the ledger has started.
 
 export async function retryWhileDisconnected<T>(
   call: () => Promise<T>,

@@ -104,12 +104,9 @@ export function deleteDivergedEvents(layout: Folder, id: string): void {
 
 /** The vault names of the data keys that seal the private keys and passwords in these events. */
 export function listDataKeyNames(events: readonly DivergedEvent[]): Set<string> {
-  const subjects = events.flatMap(({ payload }) =>
-    Object.values(parseCanonicalJson(payload) as Record<string, { subject?: unknown } | null>).map(
-      (field) => field?.subject,
-    ),
+  const fields = events.flatMap(({ payload }) =>
+    Object.values(parseCanonicalJson(payload) as Record<string, { subject?: unknown } | null>),
   );
-  return new Set(
-    subjects.filter((subject) => typeof subject === 'string').map((subject) => DATA_KEY_PREFIX + subject),
-  );
+  const subjects = fields.map((field) => field?.subject).filter((subject) => typeof subject === 'string');
+  return new Set(subjects.map((subject) => DATA_KEY_PREFIX + subject));
 }

@@ -14,38 +14,9 @@ import { Lock } from '#domain/kernel/lock.ts';
 import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
 import { formatCount, reportStartProgress } from '#node/platform/runtime/start-status.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { VERSION } from '#node/platform/runtime/version.ts';
-import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { restoreModels, saveModels } from './models-snapshot.ts';
 import type { LedgerPort } from './port.ts';
-
-// Snapshots of the read models, so that start-up replays only later events.
-//
-// A snapshot is used only if the same version wrote it and the log contains its head. Otherwise everything is replayed,
-// with the same result, so failing to read or write a snapshot is never an error.
-
-const SNAPSHOT_NAME = `read-models-${READ_MODELS_FORMAT}`;
-
-/** With more OpenPGP keys than this, saving would hold up mail for 100 ms, so start-up replays the log instead. */
-const KEYS_MAX = 20_000;
-
-/** The snapshot's contents, in V8's structured clone format, which newer V8 versions can read. */
-interface ModelsSnapshot {
-  readonly version: string;
-  readonly state: ReturnType<ReadModels['save']>;
-}
-
-/** Leaves the models empty if there is no usable snapshot. */
-async function restoreModels(ledger: Pick<LedgerPort, 'snapshots'>, models: ReadModels): Promise<void> {
-  try {
-    const snapshot = await ledger.snapshots.load(SNAPSHOT_NAME);
-    const contents = snapshot && (deserialize(snapshot.data) as ModelsSnapshot); // The store has verified its hash.
-    if (contents?.version === VERSION && contents.state.position === snapshot?.head.position)
-      return models.restore(contents.state);
-  } catch {
-    // Replay everything.
-  }
-  models.restore({ ...new ReadModels().save(), texts: null }); // Undoes a partial restore, and deletes the old texts.
-}
 
 const REPLAY_EVENTS = 300; // Applied between two reads, while the old models are serving.
 
@@ -71,22 +42,6 @@ export async function replayInto(
     const events = await ledger.read(models.position + 1n, limit);
     if (events.length === 0) throw new Error(`event ${models.position + 1n} cannot be read`);
     for (const event of events) models.apply(event);
-  }
-}
-
-/** `head` is the head that the models have reached. Never rejects. */
-async function saveModels(
-  ledger: Pick<LedgerPort, 'snapshots'>,
-  models: ReadModels,
-  head: Head,
-): Promise<void> {
-  if (models.partnerKeys.size > KEYS_MAX) return;
-  try {
-    const contents: ModelsSnapshot = { version: VERSION, state: models.save() };
-    const { position, hash, generation } = head;
-    await ledger.snapshots.save(SNAPSHOT_NAME, { position, hash, generation }, serialize(contents));
-  } catch {
-    // The next start just replays more.
   }
 }
 
@@ -200,10 +155,8 @@ class SubscribedFeed implements ModelsFeed {
         for (const event of events) models.applyProvisional(event);
       },
       end: async (onSwitch) => {
-        const events = await this.#ledger.read(
-          base + 1n,
-          Number((await this.#ledger.head()).position - base),
-        );
+        const head = await this.#ledger.head();
+        const events = await this.#ledger.read(base + 1n, Number(head.position - base));
         models.restoreRows(deserialize(rows));
         for (const event of events) this.#apply(event);
         this.#pause = null;
@@ -265,12 +218,8 @@ class SubscribedFeed implements ModelsFeed {
   async #save(minNewEvents: bigint): Promise<void> {
     if (this.#pause || this.#staleFrom !== null) return;
     const head = this.#head;
-    if (
-      !head ||
-      head.position !== this.#models.position ||
-      head.position - this.#savedPosition < minNewEvents
-    )
-      return;
+    if (!head || head.position !== this.#models.position) return;
+    if (head.position - this.#savedPosition < minNewEvents) return;
     this.#savedPosition = head.position;
     await saveModels(this.#ledger, this.#models, head);
   }

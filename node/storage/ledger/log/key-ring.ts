@@ -33,7 +33,7 @@ export class ClusterKeyRing {
     return copied;
   }
 
-  /** Applies events in log order, ignoring those of other streams. */
+  /** Applies events in log order, ignoring those of other streams. Returns whether any was applied. */
   apply(events: readonly StoredEvent[]): boolean {
     const clusterEvents = events.filter(({ stream }) => stream === CLUSTER_STREAM);
     for (const event of clusterEvents) this.gateways.apply(event);
