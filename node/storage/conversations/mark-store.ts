@@ -9,8 +9,6 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import {
   catchingUpFlagPath,
-  entryDigest,
-  entryMarks,
   type FindMarks,
   fileSizes,
   formatMonth,
@@ -22,11 +20,10 @@ import {
   takeoverFlagPath,
   toEntry,
 } from './mark-files.ts';
+import { MarkTable } from './mark-table.ts';
 
 export const TAKEOVER_WAIT_MS = 5 * MINUTE_MS; // Well above the usual `cluster.takeoverAfterMs`.
 const REFRESH_MS = 50; // Shorter than any reply takes, and long enough not to list the folder for every message.
-
-const LOAD_FACTOR_MAX = 0.75; // The share of used slots above which the table grows.
 
 /** `find` and `add` reject with the code `unavailable` if the disk fails, so that the message waits. */
 export interface MarkStore {
@@ -42,35 +39,10 @@ export interface MarkStore {
 
 export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  let table = new MarkTable();
-  const offsets = new Map<string, number>();
+  const index = new MarkIndex(folder);
   /** The files that this process appends to, by the month in their name. */
   const ownFiles = new Map<string, SyncedLines>();
   let currentMonth = '';
-  let refreshing: Promise<void> | null = null;
-  let refreshedAtMs = -Infinity;
-
-  async function readNewEntries(): Promise<void> {
-    const sizes = fileSizes(folder);
-    if ([...offsets.keys()].some((name) => !sizes.has(name))) {
-      table = new MarkTable();
-      offsets.clear();
-    }
-    for (const [name, size] of sizes) {
-      const offset = offsets.get(name) ?? 0;
-      if (size <= offset) continue;
-      offsets.set(name, await readEntries(join(folder, name), offset, (entry) => table.add(entry)));
-    }
-    refreshedAtMs = performance.now();
-  }
-
-  function refresh(): Promise<void> {
-    refreshedAtMs = -Infinity;
-    refreshing ??= readNewEntries().finally(() => {
-      refreshing = null;
-    });
-    return refreshing;
-  }
 
   async function close(): Promise<void> {
     const files = [...ownFiles.values()];
@@ -80,8 +52,8 @@ export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
 
   return {
     async find(keys) {
-      if (performance.now() - refreshedAtMs > REFRESH_MS) await refresh().catch(throwUnavailable);
-      return keys.map((key) => table.get(keyDigest(key)));
+      if (index.isStale) await index.refresh().catch(throwUnavailable);
+      return keys.map((key) => index.get(keyDigest(key)));
     },
     state() {
       if (existsSync(catchingUpFlagPath(folder))) return 'incomplete';
@@ -101,12 +73,12 @@ export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
         if (error.syscall === 'fdatasync') void close(); // The next attempt starts a new file.
         throwUnavailable(error);
       });
-      for (const entry of entries) table.add(entry);
+      for (const entry of entries) index.add(entry);
     },
     async prune(atMs) {
-      await refresh();
+      await index.refresh();
       for (const name of fileSizes(folder).keys()) if (isExpired(name, atMs)) rmSync(join(folder, name));
-      await refresh();
+      await index.refresh();
     },
     close,
   };
@@ -119,38 +91,52 @@ function throwUnavailable(cause: Error): never {
   throw Object.assign(error, { code: 'unavailable' });
 }
 
-/**
- * A hash table of marks with open addressing. A `Map` would need several times the memory, and is limited to 16 million
- * entries.
- */
-class MarkTable {
-  /** 0 is a free slot. */
-  #slots = new Float64Array(1024);
-  #count = 0;
+/** The marks of all files in the folder, in memory. A refresh reads only what has been appended since the last one. */
+class MarkIndex {
+  readonly #folder: string;
+  #table = new MarkTable();
+  /** How far each file has been read, by name. */
+  readonly #offsets = new Map<string, number>();
+  #refreshing: Promise<void> | null = null;
+  #refreshedAtMs = -Infinity;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  get isStale(): boolean {
+    return performance.now() - this.#refreshedAtMs > REFRESH_MS;
+  }
 
   get(digest: number): ConversationFlags {
-    return entryMarks(this.#slots[this.#findSlot(digest)]!);
+    return this.#table.get(digest);
   }
 
   add(entry: number): void {
-    const digest = entryDigest(entry);
-    const slot = this.#findSlot(digest);
-    const existing = this.#slots[slot]!;
-    this.#slots[slot] = toEntry(digest, entryMarks(existing) | entryMarks(entry));
-    if (existing === 0) this.#count += 1;
-    if (this.#count > this.#slots.length * LOAD_FACTOR_MAX) this.#grow();
+    this.#table.add(entry);
   }
 
-  #findSlot(digest: number): number {
-    const slots = this.#slots;
-    let slot = digest % slots.length;
-    while (slots[slot] !== 0 && entryDigest(slots[slot]!) !== digest) slot = (slot + 1) % slots.length;
-    return slot;
+  refresh(): Promise<void> {
+    this.#refreshedAtMs = -Infinity;
+    this.#refreshing ??= this.#readNewEntries().finally(() => {
+      this.#refreshing = null;
+    });
+    return this.#refreshing;
   }
 
-  #grow(): void {
-    const entries = this.#slots;
-    this.#slots = new Float64Array(entries.length * 2);
-    for (const entry of entries) if (entry !== 0) this.#slots[this.#findSlot(entryDigest(entry))] = entry;
+  async #readNewEntries(): Promise<void> {
+    const sizes = fileSizes(this.#folder);
+    const hasLostFile = [...this.#offsets.keys()].some((name) => !sizes.has(name));
+    if (hasLostFile) {
+      this.#table = new MarkTable();
+      this.#offsets.clear();
+    }
+    for (const [name, size] of sizes) {
+      const offset = this.#offsets.get(name) ?? 0;
+      if (size <= offset) continue;
+      const end = await readEntries(join(this.#folder, name), offset, (entry) => this.add(entry));
+      this.#offsets.set(name, end);
+    }
+    this.#refreshedAtMs = performance.now();
   }
 }
