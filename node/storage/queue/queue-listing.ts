@@ -77,9 +77,11 @@ export function listQueuedRoutes(layout: Layout): Set<string> {
 /** Why the gateway could not authenticate, by host. Only failures for which a message still waits count. */
 export function listAuthFailures(layout: Layout): Map<string, string> {
   const failures = new Map<string, string>();
-  for (const { held, recipients } of readJournal(layout).states.values())
-    for (const { state, authFailedAt, answer } of held ? [] : recipients)
+  for (const { held, recipients } of readJournal(layout).states.values()) {
+    if (held) continue;
+    for (const { state, authFailedAt, answer } of recipients)
       if (state === 'waiting' && authFailedAt !== undefined) failures.set(authFailedAt, answer);
+  }
   return failures;
 }
 

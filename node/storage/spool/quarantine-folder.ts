@@ -1,6 +1,6 @@
 /**
- * The quarantine folder. `<holdId>.sgf` is the message, sealed like the spool; `<holdId>.json` has what an operator may
- * see; `<holdId>.release` requests its return to the pipeline.
+ * The quarantine folder. `<holdId>.sgf` is the message, sealed like the spool; `<holdId>.json`, its sidecar, has what
+ * an operator may see; `<holdId>.release` requests its return to the pipeline.
  *
  * Only `protect` quarantines and releases, so that a message in progress is never overwritten; other processes request
  * a release. A released message is spooled again under its original spool id, and the rules are applied again.

@@ -18,7 +18,11 @@ import { BOX_OVERHEAD_BYTES, sealToPublicKey } from './sealed-box.ts';
 const MAGIC = Buffer.from('SGF1');
 export const CHUNK_BYTES = 64 * 1024; // Tags add 0.03% at this size, and range reads stay small.
 const TAG_BYTES = 16;
+const SEALED_CHUNK_BYTES = CHUNK_BYTES + TAG_BYTES;
 const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+const NONCE_INDEX_OFFSET = 7;
+const NONCE_LAST_FLAG_OFFSET = 11;
 const SPACE = 0x20;
 /** The magic and the u16 length of the sealed key. */
 const FILE_HEAD_BYTES = 6;
@@ -36,7 +40,7 @@ export class SealedFileError extends Error {
 }
 
 /** A reusable buffer for one chunk, so that a message does not leave its size in garbage. Never held across an await. */
-const chunkBuffer = Buffer.allocUnsafeSlow(CHUNK_BYTES + TAG_BYTES);
+const chunkBuffer = Buffer.allocUnsafeSlow(SEALED_CHUNK_BYTES);
 
 /** The cached chunks of all open files. They are not garbage yet, and a collection would only move them to the old generation. */
 const cachedBuffers = new Set<ArrayBufferLike>();
@@ -47,9 +51,9 @@ export function freeChunk({ buffer, length }: Uint8Array): void {
 }
 
 function chunkNonce(index: number, last: boolean): Buffer {
-  const nonce = Buffer.allocUnsafe(12).fill(0);
-  nonce.writeUInt32BE(index, 7);
-  nonce[11] = last ? 1 : 0;
+  const nonce = Buffer.allocUnsafe(NONCE_BYTES).fill(0);
+  nonce.writeUInt32BE(index, NONCE_INDEX_OFFSET);
+  nonce[NONCE_LAST_FLAG_OFFSET] = last ? 1 : 0;
   return nonce;
 }
 
@@ -104,7 +108,7 @@ export class Sealer {
   beginWithoutHeader(headerBytesMax: number): number {
     this.#reservedHeaderChunks = Math.ceil((LENGTH_BYTES + headerBytesMax) / CHUNK_BYTES);
     this.#index = this.#reservedHeaderChunks;
-    return PREAMBLE_BYTES + this.#reservedHeaderChunks * (CHUNK_BYTES + TAG_BYTES);
+    return PREAMBLE_BYTES + this.#reservedHeaderChunks * SEALED_CHUNK_BYTES;
   }
 
   /** Call once, after `end`. Throws if the header is longer than the size passed to `beginWithoutHeader`. */
@@ -159,6 +163,7 @@ export class Sealer {
       offset += piece.length;
     }
     const sealed = this.#chunk(chunkBuffer.subarray(0, offset), last);
+    // Leave no plaintext in the shared buffer. An earlier chunk may have filled all of it.
     if (last) chunkBuffer.fill(0, 0, this.#index > 1 ? CHUNK_BYTES : offset);
     this.#pending = [];
     return sealed;
@@ -196,7 +201,7 @@ function readSealedKey(path: string): { fd: number; sealedKey: Buffer } {
   const fd = openSync(path, 'r');
   const prefix = Buffer.allocUnsafe(PREAMBLE_BYTES); // One read suffices for a sealed key of the usual size.
   const prefixBytes = readSync(fd, prefix, 0, PREAMBLE_BYTES, 0);
-  if (prefixBytes < FILE_HEAD_BYTES || !prefix.subarray(0, MAGIC.length).equals(MAGIC)) {
+  if (prefixBytes < FILE_HEAD_BYTES || !hasSealedMagic(prefix)) {
     closeSync(fd);
     throw new SealedFileError('not a sealed file');
   }
@@ -273,9 +278,9 @@ class DecryptingReader {
     this.#start = start;
     this.#key = createSecretKey(key);
     this.#sealedBytes = fstatSync(fd).size - start;
-    this.#chunkCount = Math.max(1, Math.ceil(this.#sealedBytes / (CHUNK_BYTES + TAG_BYTES)));
+    this.#chunkCount = Math.max(1, Math.ceil(this.#sealedBytes / SEALED_CHUNK_BYTES));
     this.plainBytes = this.#sealedBytes - this.#chunkCount * TAG_BYTES;
-    const lastChunkBytes = this.#sealedBytes - (this.#chunkCount - 1) * (CHUNK_BYTES + TAG_BYTES);
+    const lastChunkBytes = this.#sealedBytes - (this.#chunkCount - 1) * SEALED_CHUNK_BYTES;
     if (this.plainBytes < LENGTH_BYTES || lastChunkBytes < TAG_BYTES)
       throw new SealedFileError('sealed file is truncated');
     this.#chunk(this.#chunkCount - 1); // Detects truncation before anything is read.
@@ -295,8 +300,19 @@ class DecryptingReader {
     if (this.#lastDecrypted?.index === index) return this.#lastDecrypted.plain;
     const cached = this.#chunkCache.get(index);
     if (cached) return cached;
-    const offset = index * (CHUNK_BYTES + TAG_BYTES);
-    const length = Math.min(CHUNK_BYTES + TAG_BYTES, this.#sealedBytes - offset);
+    const plain = this.#decryptChunk(index);
+    if (this.plainBytes <= CACHED_FILE_BYTES_MAX && plain.length <= cacheBytesLeft) {
+      cacheBytesLeft -= plain.length;
+      this.#chunkCache.set(index, plain);
+      cachedBuffers.add(plain.buffer);
+    } else if (plain.length === CHUNK_BYTES) trackGarbage(CHUNK_BYTES);
+    this.#lastDecrypted = { index, plain };
+    return plain;
+  }
+
+  #decryptChunk(index: number): Buffer {
+    const offset = index * SEALED_CHUNK_BYTES;
+    const length = Math.min(SEALED_CHUNK_BYTES, this.#sealedBytes - offset);
     const sealed = chunkBuffer.subarray(0, length);
     if (readSync(this.#fd, sealed, 0, sealed.length, this.#start + offset) !== sealed.length) {
       throw new SealedFileError('sealed file is truncated');
@@ -315,12 +331,6 @@ class DecryptingReader {
     } catch {
       throw new SealedFileError(`chunk ${index} does not authenticate`);
     }
-    if (this.plainBytes <= CACHED_FILE_BYTES_MAX && plain.length <= cacheBytesLeft) {
-      cacheBytesLeft -= plain.length;
-      this.#chunkCache.set(index, plain);
-      cachedBuffers.add(plain.buffer);
-    } else if (plain.length === CHUNK_BYTES) trackGarbage(CHUNK_BYTES);
-    this.#lastDecrypted = { index, plain };
     return plain;
   }
 

@@ -17,6 +17,8 @@ import { writeChunksSync } from './write-chunks.ts';
 
 const MEMORY_BYTES_MAX = 1024 * 1024; // Each copy of a message may have its own scratch, and all exist at once.
 const BLOCK_BYTES = 16;
+const KEY_BYTES = 32;
+const BLOCK_NUMBER_OFFSET = 8; // The low half of the 128-bit counter.
 
 /** Holds only ciphertext, and never across a yield. */
 const readBuffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
@@ -79,7 +81,7 @@ export function createSealedScratch(folder: string, memoryBytesMax = MEMORY_BYTE
 
 class ScratchFile {
   #fd: number;
-  readonly #key = randomBytes(32);
+  readonly #key = randomBytes(KEY_BYTES);
   readonly #writer = createCipheriv('aes-256-ctr', this.#key, Buffer.alloc(BLOCK_BYTES));
 
   constructor(folder: string) {
@@ -114,7 +116,7 @@ class ScratchFile {
   *#pieces(start: number, end: number): Iterable<Uint8Array> {
     const counter = Buffer.alloc(BLOCK_BYTES);
     const firstBlock = Math.floor(start / BLOCK_BYTES);
-    counter.writeBigUInt64BE(BigInt(firstBlock), 8);
+    counter.writeBigUInt64BE(BigInt(firstBlock), BLOCK_NUMBER_OFFSET);
     const reader = createDecipheriv('aes-256-ctr', this.#key, counter);
     let offset = firstBlock * BLOCK_BYTES;
     let skip = start - offset;

@@ -47,19 +47,21 @@ export function createSpoolReader(
     if (sizeBytes !== null) onMessage({ spoolId, path, sizeBytes, isRetry });
   }
 
-  async function scan(isFirstScan = false): Promise<void> {
+  /** `isRetry` holds until a scan has reported the files that an earlier process left. */
+  async function scan({ isRetry }: { isRetry: boolean }): Promise<void> {
     const names: string[] = [];
     for await (const entry of await opendir(folder)) names.push(entry.name);
     const halted = isHalted();
-    if (!halted) for (const name of names.sort()) emit(name, { isRetry: isFirstScan }); // Oldest first: the ids begin with the time.
-    if (!stopped) timer = setTimeout(() => void scan(isFirstScan && halted), SCAN_INTERVAL_MS);
+    // Oldest first: the ids begin with the time.
+    if (!halted) for (const name of names.sort()) emit(name, { isRetry });
+    if (!stopped) timer = setTimeout(() => void scan({ isRetry: isRetry && halted }), SCAN_INTERVAL_MS);
   }
 
   const watcher = watch(folder, (_event, name) => {
     if (name !== null && !isHalted()) emit(name, { isRetry: false });
   });
 
-  void scan(true);
+  void scan({ isRetry: true });
   return {
     stop() {
       stopped = true;

@@ -16,6 +16,7 @@ const PRUNED = 'changes-pruned';
 const RETAINED_MS = 14 * DAY_MS; // A reader that was away for longer scans again.
 const PAGE_CHARS = 512 * 1024;
 const ROWS_PER_READ = 32; // The trace of a newsletter can take a megabyte.
+const STAMP_DIGITS = 15; // Padded, so that keys sort by stamp.
 const AS_TEXT = { valueEncoding: 'utf8' };
 
 /** A key and its value as stored. */
@@ -47,7 +48,7 @@ const cursorSchema = z.object({
 });
 type Cursor = z.infer<typeof cursorSchema>;
 
-const toKey = (stamp: number): string => PREFIX + String(Math.floor(stamp)).padStart(15, '0');
+const toKey = (stamp: number): string => PREFIX + String(Math.floor(stamp)).padStart(STAMP_DIGITS, '0');
 const toStamp = (key: string): number => Number(key.slice(PREFIX.length));
 
 const readPruned = async <Value>(store: ClassicLevel<string, Value>): Promise<number> =>
@@ -124,11 +125,8 @@ async function readChanges<Value>(
 ): Promise<Cursor> {
   let { stamp, skip } = from;
   const seen = new Set<string>();
-  for await (const [key, value] of store.iterator<string, string>({
-    gt: toKey(stamp),
-    lt: END,
-    ...AS_TEXT,
-  })) {
+  const changes = store.iterator<string, string>({ gt: toKey(stamp), lt: END, ...AS_TEXT });
+  for await (const [key, value] of changes) {
     const keys = JSON.parse(value) as string[];
     for (; skip < keys.length; skip += ROWS_PER_READ) {
       if (page.isFull) return { stamp, skip, scanned: null };

@@ -56,7 +56,7 @@ async function expireLines(
   // An unterminated last line is either being written, or was left by a crash.
   const rest = Buffer.alloc(size - offset);
   await file.read(rest, 0, rest.length, offset);
-  if (hasExpired(rest.toString().replace(/\d+$/, ''), mtimeMs))
-    await file.write(rest.fill(' '), 0, rest.length, offset);
+  const lastLine = rest.toString().replace(/\d+$/, ''); // Trailing digits may be a truncated timestamp.
+  if (hasExpired(lastLine, mtimeMs)) await file.write(rest.fill(' '), 0, rest.length, offset);
   return oldestMs;
 }

@@ -14,7 +14,7 @@ export const JOURNALS = ['receive', 'protect', 'send', 'web'] as const;
 export type JournalName = (typeof JOURNALS)[number];
 
 const BATCH_MS = 25; // Batches concurrent lines without a visible delay in a live view.
-const BATCH_BYTES_MAX = 256 * 1024;
+const BATCH_CHARS_MAX = 256 * 1024;
 
 export interface Journal {
   write(record: object): void;
@@ -30,7 +30,7 @@ export function openJournal(folder: string, name: string, options: JournalOption
   const { onError } = options;
   const file = openRotatedFile(folder, name, options);
   let lines: string[] = [];
-  let batchBytes = 0;
+  let batchChars = 0;
   let timer: NodeJS.Timeout | null = null;
   let failing = false;
 
@@ -40,7 +40,7 @@ export function openJournal(folder: string, name: string, options: JournalOption
     if (lines.length === 0) return;
     const bytes = Buffer.from(lines.join(''));
     lines = [];
-    batchBytes = 0;
+    batchChars = 0;
     try {
       file.append(bytes);
       failing = false;
@@ -54,8 +54,8 @@ export function openJournal(folder: string, name: string, options: JournalOption
     write(record) {
       const line = `${JSON.stringify(record)}\n`;
       lines.push(line);
-      batchBytes += line.length;
-      if (batchBytes > BATCH_BYTES_MAX) flush();
+      batchChars += line.length;
+      if (batchChars > BATCH_CHARS_MAX) flush();
       else timer ??= setTimeout(flush, BATCH_MS);
     },
     close() {
