@@ -5,6 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -27,28 +28,50 @@ export async function createKeys(
   if (!domain) throw new AdminRefusal('not-allowed', 'certificates.ownerOutside');
   const name = deps.models.users.findEnrolled(address)?.name ?? wholeDomain ?? '';
   const meta = { ...actor, requestId: randomUUID() };
-  const reissue = { before: actor.atMs, keepKeys: false };
-  let ids: string[];
+  const owner = { address, name, language: domain.settings.language, isDomain: wholeDomain !== null };
   try {
-    if (request.technology === 'openpgp') {
-      const { provisionOpenPgpKey } = await loadOpenPgpProvisioning();
-      const { language } = domain.settings;
-      const result = await provisionOpenPgpKey(deps, { address, name, language }, meta);
-      if (result.kind === 'refused') throw refusal(result.refusal);
-      ids = [`openpgp/${result.fingerprint}`];
-    } else {
-      const result = await deps.ca.enrol({ address, name, ...(request.forceReissue && { reissue }) }, meta);
-      if (result.kind === 'refused') throw refusal(result.refusal);
-      const { signature, encryption } = result.smime;
-      // Domain keys are mainly for decryption, so list that certificate first.
-      const certificates = wholeDomain === null ? [signature, encryption] : [encryption, signature];
-      ids = [...new Set(certificates.map(({ certificate }) => `smime/${certificate}`))];
-    }
+    const ids =
+      request.technology === 'openpgp'
+        ? await createOpenPgpKey(deps, owner, meta)
+        : await createSmimeKeys(deps.ca, owner, request, meta);
     await awaitReadModels(deps);
+    return ids;
   } catch (error) {
     throw toRefusal(error as Error);
   }
-  return ids;
+}
+
+interface KeyOwner {
+  readonly address: string;
+  readonly name: string;
+  readonly language: Language;
+  readonly isDomain: boolean;
+}
+
+async function createOpenPgpKey(
+  deps: ServiceDeps,
+  { address, name, language }: KeyOwner,
+  actor: Actor,
+): Promise<string[]> {
+  const { provisionOpenPgpKey } = await loadOpenPgpProvisioning();
+  const result = await provisionOpenPgpKey(deps, { address, name, language }, actor);
+  if (result.kind === 'refused') throw refusal(result.refusal);
+  return [`openpgp/${result.fingerprint}`];
+}
+
+async function createSmimeKeys(
+  ca: CertificateAuthority,
+  { address, name, isDomain }: KeyOwner,
+  { forceReissue }: { forceReissue?: boolean },
+  actor: Actor,
+): Promise<string[]> {
+  const reissue = { before: actor.atMs, keepKeys: false };
+  const result = await ca.enrol({ address, name, ...(forceReissue && { reissue }) }, actor);
+  if (result.kind === 'refused') throw refusal(result.refusal);
+  const { signature, encryption } = result.smime;
+  // Domain keys are mainly for decryption, so list that certificate first.
+  const certificates = isDomain ? [encryption, signature] : [signature, encryption];
+  return [...new Set(certificates.map(({ certificate }) => `smime/${certificate}`))];
 }
 
 /** Renews one of our OpenPGP keys on request. It gets a new encryption subkey and keeps its fingerprint. */

@@ -18,6 +18,14 @@ const storagePolicySchema = z.strictObject({
 const keyIds = z.array(z.string().max(128)).min(1).max(100);
 const select = z.array(z.string().max(400)).min(1).max(100);
 const force = z.boolean().default(false);
+
+const readPlan = queryProcedure({
+  access: 'authorities',
+  scope: 'gateway',
+  discloses: 'nothing',
+  supportsPastView: false,
+});
+const ordinaryChange = mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' });
 const irreversibleChange = mutationProcedure({
   access: 'authorities',
   scope: 'gateway',
@@ -27,15 +35,8 @@ const irreversibleChange = mutationProcedure({
 
 export const hsmKeysRouter = router({
   read: readCas.query(({ ctx }) => ctx.services.hsmKeys.read()),
-  find: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(
-    ({ ctx }) => ctx.services.hsmKeys.find(),
-  ),
-  plan: queryProcedure({
-    access: 'authorities',
-    scope: 'gateway',
-    discloses: 'nothing',
-    supportsPastView: false,
-  })
+  find: ordinaryChange.mutation(({ ctx }) => ctx.services.hsmKeys.find()),
+  plan: readPlan
     .input(
       z.strictObject({
         step: z.enum(['import', 'erase']),
@@ -51,22 +52,17 @@ export const hsmKeysRouter = router({
     .input(z.strictObject({ keyIds, force, reason }))
     .mutation(forwardTo((services) => services.hsmKeys.eraseCopies)),
   /** Accepts that the selected keys exist on one gateway only, or that they are lost, or withdraws that. */
-  accept: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  accept: ordinaryChange
     .input(z.strictObject({ select, decision: z.enum(['single', 'lost', 'withdraw']), reason }))
     .mutation(forwardTo((services) => services.hsmKeys.accept)),
   /** Without a selection, all keys in use that are lost, or that one token holds and cannot wrap. */
-  planReplacement: queryProcedure({
-    access: 'authorities',
-    scope: 'gateway',
-    discloses: 'nothing',
-    supportsPastView: false,
-  })
+  planReplacement: readPlan
     .input(z.strictObject({ select: z.array(z.string().max(400)).max(100).default([]) }))
     .query(({ ctx, input }) => ctx.services.keyReplacement.plan(input)),
   replace: irreversibleChange
     .input(z.strictObject({ keyIds: z.array(z.string().max(128)).max(100), reason }))
     .mutation(forwardTo((services) => services.keyReplacement.replace)),
-  choose: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  choose: ordinaryChange
     .input(storagePolicySchema)
     .mutation(forwardTo((services) => services.hsmKeys.setStoragePolicy)),
 });
