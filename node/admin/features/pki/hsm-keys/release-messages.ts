@@ -6,6 +6,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
 import type { StepDeps } from './replacement-steps.ts';
 
+/** The messages that were quarantined because a key was lost. */
 export interface ReleasedMessages {
   /** The number that went back through the rules. */
   readonly released: number;

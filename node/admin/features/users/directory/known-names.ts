@@ -110,11 +110,7 @@ export function findGroupByName(
 }
 
 /** Resolves a bare name, preferring a group, then an account, then a display name, which users may have chosen themselves. */
-export function findByName(
-  name: string,
-  listGroups: ListGroups,
-  knownNames: KnownNames,
-): ResolvedMembers | null {
+function findByName(name: string, listGroups: ListGroups, knownNames: KnownNames): ResolvedMembers | null {
   const user =
     findByAccount(accountKey(name), knownNames) ??
     resolveIfUnique(name, knownNames.findUsersByName(displayNameKey(name)));
