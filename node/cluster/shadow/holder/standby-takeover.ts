@@ -19,10 +19,9 @@ import {
   type UnclaimedRequest,
   type UnclaimedResponse,
 } from '../protocol/shadow-protocol.ts';
-import { STANDBY_CHECK_MS, STEP_MS_MAX } from '../protocol/timing.ts';
+import { nsToMs, STANDBY_CHECK_MS, STEP_MS_MAX } from '../protocol/timing.ts';
 import type { OwnerJournal } from './owner-journal.ts';
 
-const NS_PER_MS = 1_000_000n;
 const SILENCE_THRESHOLD_MS = 3 * STANDBY_CHECK_MS; // From here on, the status reports the voter as silent.
 
 export type UnclaimedNotes = Pick<
@@ -130,7 +129,7 @@ export class StandbyTakeover {
   /** Call several times a second. */
   tick(): void {
     const { nowNs, nowMs, takeoverAfterMs, view, log } = this.#ports;
-    const stepMs = Math.min(Number((nowNs() - this.#lastTickNs) / NS_PER_MS), STEP_MS_MAX);
+    const stepMs = Math.min(nsToMs(nowNs() - this.#lastTickNs), STEP_MS_MAX);
     this.#lastTickNs = nowNs();
     this.#silentMs = this.#voter() === null || view()?.quorum ? 0 : this.#silentMs + stepMs;
     const limitMs = takeoverAfterMs();

@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { PROMISE_MS_MAX } from '../protocol/timing.ts';
+import { msToNs, PROMISE_MS_MAX } from '../protocol/timing.ts';
 
 const promiseSchema = z.object({ bootId: z.string(), untilNs: z.string().regex(/^\d{1,20}$/) });
 
@@ -37,7 +37,7 @@ export function createTakeoverPromises({ ownerFolder, bootId, nowNs }: PromisesO
 
   return {
     grant(owner, durationMs) {
-      const untilNs = nowNs() + BigInt(durationMs) * 1_000_000n;
+      const untilNs = nowNs() + msToNs(durationMs);
       if (untilNs <= getExpiry(owner)) return;
       writeDurable(promisePath(ownerFolder(owner)), JSON.stringify({ bootId, untilNs: String(untilNs) }));
       expiries.set(owner, untilNs);
@@ -54,6 +54,6 @@ function readPromise(folder: string, bootId: string): bigint {
   const promise = promiseSchema.safeParse(parseJsonOrNull(text)).data;
   // A time from another boot or a damaged file is meaningless. The clock started at zero, and no promise lasts longer
   // than this.
-  if (promise?.bootId !== bootId) return BigInt(PROMISE_MS_MAX) * 1_000_000n;
+  if (promise?.bootId !== bootId) return msToNs(PROMISE_MS_MAX);
   return BigInt(promise.untilNs);
 }

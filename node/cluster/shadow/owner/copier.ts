@@ -21,6 +21,8 @@ import {
   COPY_BYTES_PER_MS,
   COPY_TIMEOUT_MS,
   HOLDER_TIMEOUT_MS,
+  msToNs,
+  nsToMs,
   REJECTED_RETRY_MS,
   SHORT_COPY_TIMEOUT_MS,
 } from '../protocol/timing.ts';
@@ -28,7 +30,6 @@ import { type CopyRequest, createCopySender } from './copy-requests.ts';
 
 const PAUSE_MS = 100; // Pause between rounds through the holders.
 const POSTPONED_MAX = 100_000;
-const NS_PER_MS = 1_000_000n;
 
 export interface CopierPorts {
   readonly client: Pick<PeerClient, 'request'>;
@@ -94,7 +95,7 @@ export class Copier {
   ): Promise<CopyResult> {
     const transferMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
     const deadlineNs = this.#deadlineIn(COPY_TIMEOUT_MS + transferMs);
-    const remainingMs = (): number => Number((deadlineNs - this.#ports.nowNs()) / NS_PER_MS);
+    const remainingMs = (): number => nsToMs(deadlineNs - this.#ports.nowNs());
     const tried = new Set<string>();
     let mayExist = false;
     while (remainingMs() > 0) {
@@ -137,10 +138,7 @@ export class Copier {
     if (this.#ports.nowNs() < (this.#rejectsUntil.get(node) ?? 0n)) return false;
     const sinceNs = this.#unresponsiveSince.get(node);
     const waitMs = this.#prefersSpeed() ? SHORT_COPY_TIMEOUT_MS : COPY_TIMEOUT_MS;
-    return (
-      sinceNs === undefined ||
-      (purpose === 'prefer' && this.#ports.nowNs() - sinceNs < BigInt(waitMs) * NS_PER_MS)
-    );
+    return sinceNs === undefined || (purpose === 'prefer' && this.#ports.nowNs() - sinceNs < msToNs(waitMs));
   }
 
   #listCandidates(purpose: CopyPurpose): string[] {
@@ -193,7 +191,7 @@ export class Copier {
   }
 
   #deadlineIn(ms: number): bigint {
-    return this.#ports.nowNs() + BigInt(ms) * NS_PER_MS;
+    return this.#ports.nowNs() + msToNs(ms);
   }
 
   #isPostponed(node: string, spoolId: string): boolean {

@@ -3,7 +3,7 @@
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { rankHolders } from '../protocol/holder-choice.ts';
-import { HOLDER_LOST_MS } from '../protocol/timing.ts';
+import { HOLDER_LOST_MS, msToNs } from '../protocol/timing.ts';
 
 const PROBE_INTERVAL_MS = 1000;
 const PROBE_TIMEOUT_MS = 3000;
@@ -50,7 +50,7 @@ export function createHolderReachability(ports: {
         return;
       }
       const nowNs = ports.nowNs();
-      if (lastProbeNs !== null && nowNs - lastProbeNs < BigInt(PROBE_INTERVAL_MS) * 1_000_000n) return;
+      if (lastProbeNs !== null && nowNs - lastProbeNs < msToNs(PROBE_INTERVAL_MS)) return;
       lastProbeNs = nowNs;
       isProbing = true;
       void probe(nodes).finally(() => {
@@ -75,7 +75,7 @@ export function createLostHolderDetector(
   function checkAbsent(node: string, isMember: boolean): void {
     const since = goneSince.get(node) ?? nowNs();
     goneSince.set(node, since);
-    if (isMember && nowNs() - since < BigInt(HOLDER_LOST_MS) * 1_000_000n) return;
+    if (isMember && nowNs() - since < msToNs(HOLDER_LOST_MS)) return;
     known.delete(node);
     goneSince.delete(node);
     onHolderLost(node);

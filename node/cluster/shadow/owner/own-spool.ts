@@ -19,13 +19,12 @@ import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port
 import { isInternalNoticeId, isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
 import type { FenceState } from '../protocol/fence-file.ts';
 import type { Verdict } from '../protocol/local-protocol.ts';
-import { FOREVER_NS, STEP_MS_MAX } from '../protocol/timing.ts';
+import { FOREVER_NS, msToNs, nsToMs, STEP_MS_MAX } from '../protocol/timing.ts';
 import type { MessageRegistry } from './message-registry.ts';
 import type { OwnState } from './own-state.ts';
 import { PromiseRequests, type PromiseRequestsPorts } from './promise-requests.ts';
 import type { StandbyCheck } from './standby-check.ts';
 
-const NS_PER_MS = 1_000_000n;
 const DROPPED_RETENTION_MS = HOUR_MS;
 const UNMATCHED_PREFIX = '!'; // No spool id has this prefix, so every message needs a verdict.
 const HAND_BACK_INTERVAL_MS = 1000;
@@ -188,7 +187,7 @@ export class OwnSpool {
 
   /** Call several times a second. Never rejects. */
   async tick(): Promise<void> {
-    const stepMs = Number((this.#ports.nowNs() - this.#lastTickNs) / NS_PER_MS);
+    const stepMs = nsToMs(this.#ports.nowNs() - this.#lastTickNs);
     this.#lastTickNs = this.#ports.nowNs();
     // Count only the time in which this process could have received a response.
     this.#waitedMs = this.isReturning ? this.#waitedMs + Math.min(stepMs, STEP_MS_MAX) : 0;
@@ -217,7 +216,7 @@ export class OwnSpool {
   /** Until when no gateway can claim the spool. */
   #ownedUntilNs(): bigint {
     if (this.#ports.isCopyingDisabled()) return FOREVER_NS;
-    const leaseNs = this.#leaseUntilNs - BigInt(this.#ports.marginMs) * NS_PER_MS;
+    const leaseNs = this.#leaseUntilNs - msToNs(this.#ports.marginMs);
     const deadlines = [leaseNs, this.#promises.untilNs, 0n];
     return deadlines.reduce((latest, deadline) => (latest > deadline ? latest : deadline));
   }
@@ -273,7 +272,7 @@ export class OwnSpool {
   /** Call after a delivery. Reports the message once if a gateway that claimed the spool meanwhile can have it too. */
   onDelivered(id: string): void {
     const { registry, isUnclaimed, nowNs, marginMs, onPossibleDuplicates } = this.#ports;
-    const isOwned = nowNs() - BigInt(marginMs) * NS_PER_MS < this.#ownedUntilNs() && !this.isInDoubt(id);
+    const isOwned = nowNs() - msToNs(marginMs) < this.#ownedUntilNs() && !this.isInDoubt(id);
     const message = registry.get(id);
     // The previous owner of an unclaimed message reports it, once it knows whether both have sent it.
     if (isOwned || !message || message.isPossibleDuplicate || !this.#mayHaveCopy(id) || isUnclaimed(id))
@@ -286,7 +285,7 @@ export class OwnSpool {
   async #requestPromises(): Promise<void> {
     const { isRegistryComplete, nowNs, leaseTtlMs } = this.#ports;
     const epoch = this.epoch();
-    const isLeaseAtRisk = this.#leaseUntilNs - nowNs() < (BigInt(leaseTtlMs) * NS_PER_MS) / 2n;
+    const isLeaseAtRisk = this.#leaseUntilNs - nowNs() < msToNs(leaseTtlMs) / 2n;
     if (!isLeaseAtRisk) this.#promises.clear(); // The lease is healthy, so promises are no longer needed.
     if (epoch === null || this.isReturning || !isLeaseAtRisk || !isRegistryComplete()) return;
     await this.#promises.renew(epoch);
@@ -347,7 +346,7 @@ export class OwnSpool {
   async #handBack(): Promise<void> {
     const { queryTakenOver, nowNs, log } = this.#ports;
     if (this.#state === null || !this.#view?.quorum || nowNs() < this.#nextHandBackNs) return;
-    this.#nextHandBackNs = nowNs() + BigInt(HAND_BACK_INTERVAL_MS) * NS_PER_MS;
+    this.#nextHandBackNs = nowNs() + msToNs(HAND_BACK_INTERVAL_MS);
     const taken = new Set<string>();
     for (const { node, since, ids } of this.#state.former ?? []) {
       const response = await queryTakenOver(node, since, ids);

@@ -14,7 +14,7 @@ import {
   type UnclaimedResponse,
 } from '../protocol/shadow-protocol.ts';
 import { writeSpoolPolicy } from '../protocol/spool-policy.ts';
-import { FENCE_MARGIN_MS } from '../protocol/timing.ts';
+import { fenceMarginMs } from '../protocol/timing.ts';
 import { Copier } from './copier.ts';
 import { Drain } from './drain.ts';
 import { GrantNotifier } from './grant-notifier.ts';
@@ -192,8 +192,7 @@ export class OwnerSide {
       nowNs,
       nowMs: Date.now,
       leaseTtlMs,
-      // At most a third of the TTL, or a short lease would leave no open time between renewals.
-      marginMs: Math.min(FENCE_MARGIN_MS, Math.floor(leaseTtlMs / 3)),
+      marginMs: fenceMarginMs(leaseTtlMs),
       graceMs: settings.spool.selfFenceGraceMs,
       load: () => readOwnState(statePath),
       save: (state) => writeOwnState(statePath, state),

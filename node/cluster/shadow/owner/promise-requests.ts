@@ -4,10 +4,8 @@
  * owner.
  */
 
-import { PROMISE_MS, PROMISE_RENEW_MS } from '../protocol/timing.ts';
+import { msToNs, PROMISE_MS, PROMISE_RENEW_MS } from '../protocol/timing.ts';
 import type { MessageRegistry } from './message-registry.ts';
-
-const NS_PER_MS = 1_000_000n;
 
 export interface PromiseRequestsPorts {
   readonly registry: Pick<MessageRegistry, 'entries'>;
@@ -42,8 +40,7 @@ export class PromiseRequests {
   async renew(epoch: number): Promise<void> {
     const { registry, nowNs, marginMs, pendingHolders, requestPromise } = this.#ports;
     const startedNs = nowNs();
-    if (this.#requestedNs !== null && startedNs - this.#requestedNs < BigInt(PROMISE_RENEW_MS) * NS_PER_MS)
-      return;
+    if (this.#requestedNs !== null && startedNs - this.#requestedNs < msToNs(PROMISE_RENEW_MS)) return;
     this.#requestedNs = startedNs;
     const holders = new Set(pendingHolders());
     for (const [, { holder }] of registry.entries()) if (holder !== null) holders.add(holder);
@@ -52,7 +49,7 @@ export class PromiseRequests {
     // that.
     for (const [, { holder }] of registry.entries()) if (holder !== null && !holders.has(holder)) return;
     if (holders.size === 0 || responses.some((promised) => promised !== true)) return;
-    const untilNs = startedNs + BigInt(PROMISE_MS - marginMs) * NS_PER_MS;
+    const untilNs = startedNs + msToNs(PROMISE_MS - marginMs);
     if (untilNs <= this.#untilNs) return;
     this.#untilNs = untilNs;
     this.#promisingHolders = holders;

@@ -14,7 +14,12 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { readPriorProgress, removePriorProgress } from '../protocol/prior-progress.ts';
-import { RECONCILE_INTERVAL_MIN_MS, RECONCILE_INTERVAL_MS, RECONCILE_RETRY_MS } from '../protocol/timing.ts';
+import {
+  msToNs,
+  RECONCILE_INTERVAL_MIN_MS,
+  RECONCILE_INTERVAL_MS,
+  RECONCILE_RETRY_MS,
+} from '../protocol/timing.ts';
 import type { Copier } from './copier.ts';
 import type { Drain } from './drain.ts';
 import type { HolderNotifier } from './holder-notifier.ts';
@@ -34,7 +39,6 @@ const COPY_CONCURRENCY = 4; // In addition to the copies of incoming messages.
 /** Pause between comparisons, per message: about twenty times the cost of reading its state. */
 const PAUSE_NS_PER_MESSAGE = 200_000n;
 const UNCOPIED_GRACE_MS = 2000; // A message that has just moved gets its copy within this time.
-const NS_PER_MS = 1_000_000n;
 
 export interface CopyReconcilerPorts {
   readonly layout: Layout;
@@ -121,7 +125,7 @@ export class CopyReconciler {
     } finally {
       this.#isSecondPass = this.#orphans.size > 0 && !this.#isSecondPass;
       const waitMs = this.#isComplete && !this.#isSecondPass ? RECONCILE_INTERVAL_MS : RECONCILE_RETRY_MS;
-      this.#dueNs = nowNs() + BigInt(waitMs) * NS_PER_MS;
+      this.#dueNs = nowNs() + msToNs(waitMs);
       this.#comparing = false;
     }
   }
@@ -132,8 +136,7 @@ export class CopyReconciler {
     const startedNs = this.#ports.nowNs();
     this.#dueNs = startedNs;
     await this.#scanDisk(startedNs);
-    const pauseNs =
-      BigInt(RECONCILE_INTERVAL_MIN_MS) * NS_PER_MS + BigInt(registry.size) * PAUSE_NS_PER_MESSAGE;
+    const pauseNs = msToNs(RECONCILE_INTERVAL_MIN_MS) + BigInt(registry.size) * PAUSE_NS_PER_MESSAGE;
     this.#earliestNs = this.#ports.nowNs() + pauseNs;
     const orphans = new Map<string, bigint>();
     let allResponded = view() !== null;
@@ -231,7 +234,7 @@ export class CopyReconciler {
   uncopied(): string[] {
     const { registry, view, nowNs } = this.#ports;
     const alive = new Set(view()?.members.flatMap((member) => (member.alive ? [member.node] : [])));
-    const beforeNs = nowNs() - BigInt(UNCOPIED_GRACE_MS) * NS_PER_MS;
+    const beforeNs = nowNs() - msToNs(UNCOPIED_GRACE_MS);
     return [...registry.entries()].flatMap(([id, { holder, sinceNs }]) => {
       const isUncopied =
         holder === null ? sinceNs < beforeNs || this.#lostHolders.has(id) : !alive.has(holder);
@@ -258,7 +261,7 @@ export class CopyReconciler {
         // The message may be in the process of being accepted.
         if (this.#arriving.has(id)) continue;
         const sinceNs = this.#orphans.get(`${node} ${id}`) ?? queriedNs;
-        if (queriedNs - sinceNs >= BigInt(RECONCILE_RETRY_MS) * NS_PER_MS) notifier.discard(node, id);
+        if (queriedNs - sinceNs >= msToNs(RECONCILE_RETRY_MS)) notifier.discard(node, id);
         else orphans.set(`${node} ${id}`, sinceNs);
       } else if (message.holder === null) this.#onCopied(id, node);
       else if (message.holder !== node) notifier.discard(node, id);

@@ -16,14 +16,15 @@ import {
   type UnclaimedResponse,
 } from '../protocol/shadow-protocol.ts';
 import {
-  FENCE_MARGIN_MS,
   FOREVER_NS,
+  fenceMarginMs,
+  msToNs,
+  nsToMs,
   QUERY_TIMEOUT_MS,
   STANDBY_CHECK_MS,
   STEP_MS_MAX,
 } from '../protocol/timing.ts';
 
-const NS_PER_MS = 1_000_000n;
 /** After a failed request, the standby counts as unresponsive until the next request has failed. */
 const FAILURE_VALID_MS = STANDBY_CHECK_MS + QUERY_TIMEOUT_MS + STEP_MS_MAX;
 
@@ -104,9 +105,7 @@ export class StandbyCheck {
   }
 
   #presumedDeadUntilNs({ silentMs, failedNs }: PeerCheck): bigint {
-    return failedNs === null || silentMs < this.#ports.waitMs()
-      ? 0n
-      : failedNs + BigInt(FAILURE_VALID_MS) * NS_PER_MS;
+    return failedNs === null || silentMs < this.#ports.waitMs() ? 0n : failedNs + msToNs(FAILURE_VALID_MS);
   }
 
   /** Until when every message may be delivered, as far as a takeover without a claim is concerned. */
@@ -145,13 +144,13 @@ export class StandbyCheck {
   /** Call several times a second. */
   tick(): void {
     const { nowNs, log } = this.#ports;
-    const stepMs = Math.min(Number((nowNs() - this.#lastTickNs) / NS_PER_MS), STEP_MS_MAX);
+    const stepMs = Math.min(nsToMs(nowNs() - this.#lastTickNs), STEP_MS_MAX);
     this.#lastTickNs = nowNs();
     for (const { node, check } of this.#possibleAdopters()) {
       check.silentMs += stepMs;
       if (this.#running.has(node) || nowNs() < check.dueNs) continue;
-      check.dueNs = nowNs() + BigInt(STANDBY_CHECK_MS) * NS_PER_MS;
-      const running = this.#query(node, check)
+      check.dueNs = nowNs() + msToNs(STANDBY_CHECK_MS);
+      const running = this.#query(node)
         .catch((error: Error) =>
           log.warn({ node, error: error.message }, 'adopted messages: not settled yet'),
         )
@@ -165,8 +164,9 @@ export class StandbyCheck {
     await Promise.all(this.#running.values());
   }
 
-  async #query(node: string, check: PeerCheck): Promise<void> {
+  async #query(node: string): Promise<void> {
     const { nowNs, view, epoch, request, canDecide } = this.#ports;
+    const check = this.#getCheck(node);
     const startedNs = nowNs();
     const getPeerEpoch = (): number =>
       view()?.members.find((member) => member.node === node)?.spoolEpoch ?? 0;
@@ -178,17 +178,13 @@ export class StandbyCheck {
       check.failedNs = nowNs();
       return;
     }
-    const { afterMs, messages, isReady } = response;
+    const { messages, isReady } = response;
     check.silentMs = 0;
     check.failedNs = null;
     if (check.listed.size > 0 && messages.length === 0) this.#ports.onSettled();
     check.listed = new Set(messages.map(({ id }) => id));
     check.isClear = messages.length === 0;
-    if (messages.length === UNCLAIMED_MAX) check.knownUntilNs = 0n;
-    else if (afterMs === null) check.knownUntilNs = FOREVER_NS;
-    else
-      check.knownUntilNs =
-        startedNs + BigInt(afterMs - Math.min(FENCE_MARGIN_MS, Math.floor(afterMs / 3))) * NS_PER_MS;
+    check.knownUntilNs = responseValidUntilNs(response, startedNs);
     if (check.isClear || !isReady || !canDecide() || getPeerEpoch() !== peerEpoch) return;
     check.decision = await this.#decide(node, response);
     check.dueNs = 0n;
@@ -225,6 +221,13 @@ export class StandbyCheck {
     );
     return { round, mine: keptIds, yours: relinquishedIds };
   }
+}
+
+/** Until when the other gateway will have adopted nothing except the messages in this response. */
+function responseValidUntilNs({ afterMs, messages }: UnclaimedResponse, requestedNs: bigint): bigint {
+  if (messages.length === UNCLAIMED_MAX) return 0n; // The list may be incomplete.
+  if (afterMs === null) return FOREVER_NS;
+  return requestedNs + msToNs(afterMs - fenceMarginMs(afterMs));
 }
 
 const haveHoldsChanged = (before: readonly string[], current: readonly string[] | undefined): boolean =>

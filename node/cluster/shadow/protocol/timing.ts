@@ -28,7 +28,7 @@ export const RECONCILE_INTERVAL_MIN_MS = 1000;
 /** After a holder has been down this long, its copies are recreated elsewhere. */
 export const HOLDER_LOST_MS = 10_000;
 /** No delivery starts within this time before our lease expires. */
-export const FENCE_MARGIN_MS = 3000;
+const FENCE_MARGIN_MS = 3000;
 /** How long a holder promises not to take over. The promise is renewed every PROMISE_RENEW_MS. */
 export const PROMISE_MS = 30_000;
 export const PROMISE_RENEW_MS = 3000;
@@ -43,3 +43,15 @@ export const QUERY_TIMEOUT_MS = 5000;
 
 /** The longest that the outcome of a queued message waits to be sent to its holder. Until then, a takeover reconstructs it. */
 export const OUTCOME_DELAY_MS = 250;
+
+const NS_PER_MS = 1_000_000n;
+
+/** `ms` must be an integer. */
+export const msToNs = (ms: number): bigint => BigInt(ms) * NS_PER_MS;
+
+/** Rounds towards zero. */
+export const nsToMs = (ns: bigint): number => Number(ns / NS_PER_MS);
+
+/** FENCE_MARGIN_MS, but at most a third of the period, or a short one would leave no open time between renewals. */
+export const fenceMarginMs = (periodMs: number): number =>
+  Math.min(FENCE_MARGIN_MS, Math.floor(periodMs / 3));
