@@ -26,7 +26,7 @@ import {
   REJECTED_RETRY_MS,
   SHORT_COPY_TIMEOUT_MS,
 } from '../protocol/timing.ts';
-import { type CopyRequest, createCopySender } from './copy-requests.ts';
+import { type CopyRequest, CopySender } from './copy-requests.ts';
 
 const PAUSE_MS = 100; // Pause between rounds through the holders.
 const POSTPONED_MAX = 100_000;
@@ -70,16 +70,16 @@ type Outcome = 'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'no-respons
 
 export class Copier {
   readonly #ports: CopierPorts;
-  readonly #sendCopy: ReturnType<typeof createCopySender>;
-  readonly #backoffUntil = new Map<string, bigint>();
-  readonly #rejectsUntil = new Map<string, bigint>();
-  readonly #unresponsiveSince = new Map<string, bigint>();
+  readonly #sender: CopySender;
+  readonly #backoffUntilNs = new Map<string, bigint>();
+  readonly #rejectsUntilNs = new Map<string, bigint>();
+  readonly #unresponsiveSinceNs = new Map<string, bigint>();
   /** By `<node> <spoolId>`: messages that the holder still had in its own spool. */
   readonly #postponed = new Map<string, { untilNs: bigint; waitMs: number }>();
 
   constructor(ports: CopierPorts) {
     this.#ports = ports;
-    this.#sendCopy = createCopySender(ports.client);
+    this.#sender = new CopySender(ports.client);
   }
 
   /** True if any holder is currently available. */
@@ -122,7 +122,7 @@ export class Copier {
       }
       if (outcome === 'deposed') return outcome;
       if (outcome === 'in-local-spool') {
-        this.#postpone(`${node} ${spoolId}`);
+        this.#postpone(node, spoolId);
         continue;
       }
       if (outcome !== 'rejected') this.#ports.discard(node, spoolId);
@@ -133,10 +133,10 @@ export class Copier {
   }
 
   #shouldTry(node: string, purpose: CopyPurpose): boolean {
-    if (!this.#ports.hasPendingDiscards(node)) this.#unresponsiveSince.delete(node);
+    if (!this.#ports.hasPendingDiscards(node)) this.#unresponsiveSinceNs.delete(node);
     if (purpose === 'require') return true;
-    if (this.#ports.nowNs() < (this.#rejectsUntil.get(node) ?? 0n)) return false;
-    const sinceNs = this.#unresponsiveSince.get(node);
+    if (this.#ports.nowNs() < (this.#rejectsUntilNs.get(node) ?? 0n)) return false;
+    const sinceNs = this.#unresponsiveSinceNs.get(node);
     const waitMs = this.#prefersSpeed() ? SHORT_COPY_TIMEOUT_MS : COPY_TIMEOUT_MS;
     return sinceNs === undefined || (purpose === 'prefer' && this.#ports.nowNs() - sinceNs < msToNs(waitMs));
   }
@@ -156,7 +156,7 @@ export class Copier {
     const epoch = this.#ports.epoch();
     if (epoch === null) return 'rejected';
     try {
-      const response = await this.#sendCopy({ ...copy, epoch, body: body() });
+      const response = await this.#sender.send({ ...copy, epoch, body: body() });
       if (response.status === 204) return this.#ports.epoch() === epoch ? 'copied' : 'deposed';
       if (response.status === STATUS_IN_LOCAL_SPOOL) return 'in-local-spool';
       if (response.status === 409) {
@@ -170,24 +170,26 @@ export class Copier {
     }
   }
 
-  #postpone(key: string): void {
+  #postpone(node: string, spoolId: string): void {
+    const key = `${node} ${spoolId}`;
     if (this.#postponed.size >= POSTPONED_MAX) this.#postponed.clear();
-    const waitMs = Math.min(2 * (this.#postponed.get(key)?.waitMs ?? REJECTED_RETRY_MS / 2), BACKOFF_MS);
+    const previous = this.#postponed.get(key);
+    const waitMs = previous ? Math.min(2 * previous.waitMs, BACKOFF_MS) : REJECTED_RETRY_MS;
     this.#postponed.set(key, { untilNs: this.#deadlineIn(waitMs), waitMs });
   }
 
   #forgetFailures(node: string, spoolId: string): void {
-    for (const failures of [this.#backoffUntil, this.#rejectsUntil, this.#unresponsiveSince])
+    for (const failures of [this.#backoffUntilNs, this.#rejectsUntilNs, this.#unresponsiveSinceNs])
       failures.delete(node);
     this.#postponed.delete(`${node} ${spoolId}`);
   }
 
   /** Ranks a holder last after a failed attempt, and records whether it responded. */
   #backOff(node: string, outcome: Outcome, startedNs: bigint): void {
-    this.#backoffUntil.set(node, this.#deadlineIn(BACKOFF_MS));
+    this.#backoffUntilNs.set(node, this.#deadlineIn(BACKOFF_MS));
     if (outcome !== 'no-response' && outcome !== 'unsent')
-      this.#rejectsUntil.set(node, this.#deadlineIn(REJECTED_RETRY_MS));
-    else if (!this.#unresponsiveSince.has(node)) this.#unresponsiveSince.set(node, startedNs);
+      this.#rejectsUntilNs.set(node, this.#deadlineIn(REJECTED_RETRY_MS));
+    else if (!this.#unresponsiveSinceNs.has(node)) this.#unresponsiveSinceNs.set(node, startedNs);
   }
 
   #deadlineIn(ms: number): bigint {
@@ -199,7 +201,7 @@ export class Copier {
   }
 
   #isBackingOff(node: string): boolean {
-    return this.#ports.nowNs() < (this.#backoffUntil.get(node) ?? 0n);
+    return this.#ports.nowNs() < (this.#backoffUntilNs.get(node) ?? 0n);
   }
 
   #prefersSpeed(): boolean {

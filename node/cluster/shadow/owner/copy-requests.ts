@@ -44,33 +44,94 @@ interface HolderQueue {
   waiting: QueuedCopy[];
   waitingBytes: number;
   inFlight: number;
-  cancel: (() => void) | null;
+  /** Null unless a flush is scheduled. */
+  cancelFlush: (() => void) | null;
 }
 
 const NO_BATCHING_MS = 60_000; // How long to send copies singly to a holder whose version does not support batches.
 
-export function createCopySender(
-  client: Pick<PeerClient, 'request'>,
-): (copy: CopyRequest) => Promise<CopyResponse> {
-  const queues = new Map<string, HolderQueue>();
-  const noBatchingUntilMs = new Map<string, number>();
+export class CopySender {
+  readonly #client: Pick<PeerClient, 'request'>;
+  readonly #queues = new Map<string, HolderQueue>();
+  readonly #noBatchingUntilMs = new Map<string, number>();
 
-  function sendSingle(copy: CopyRequest): Promise<CopyResponse> {
+  constructor(client: Pick<PeerClient, 'request'>) {
+    this.#client = client;
+  }
+
+  send(copy: CopyRequest): Promise<CopyResponse> {
+    const { node, epoch, body: bytes, sizeBytes, timeoutMs } = copy;
+    const cannotBatch = performance.now() < (this.#noBatchingUntilMs.get(node) ?? 0);
+    const isSmall =
+      bytes instanceof Uint8Array && bytes.length === sizeBytes && sizeBytes <= COPIES_BYTES_MAX;
+    if (!isSmall || cannotBatch || copy.isOwned || timeoutMs < HOLDER_TIMEOUT_MS)
+      return this.#sendSingle(copy);
+    const key = `${node} ${epoch}`;
+    const queue = this.#queues.get(key) ?? { waiting: [], waitingBytes: 0, inFlight: 0, cancelFlush: null };
+    this.#queues.set(key, queue);
+    const isFull = queue.waiting.length === COPIES_MAX || queue.waitingBytes + sizeBytes > COPIES_BYTES_MAX;
+    if (isFull) this.#flush(key, queue);
+    return new Promise((resolve) => {
+      queue.waiting.push({ copy, bytes, resolve });
+      queue.waitingBytes += sizeBytes;
+      queue.cancelFlush ??= this.#scheduleFlush(key, queue);
+    });
+  }
+
+  /** Returns a function that cancels the flush. */
+  #scheduleFlush(key: string, queue: HolderQueue): () => void {
+    const flush = (): void => this.#flush(key, queue);
+    if (queue.inFlight > 0) {
+      const timer = setTimeout(flush, BATCH_DELAY_MS);
+      return () => clearTimeout(timer);
+    }
+    const immediate = setImmediate(flush); // Also collects the copies added during this turn of the event loop.
+    return () => clearImmediate(immediate);
+  }
+
+  /** Sends the waiting copies and empties the queue. */
+  #flush(key: string, queue: HolderQueue): void {
+    const batch = queue.waiting;
+    queue.cancelFlush?.();
+    queue.waiting = [];
+    queue.waitingBytes = 0;
+    queue.cancelFlush = null;
+    queue.inFlight += 1;
+    const responses =
+      batch.length === 1
+        ? this.#sendSingle(batch[0]!.copy).then((response) => [response])
+        : this.#sendBatch(batch);
+    for (const [i, { resolve }] of batch.entries()) resolve(responses.then((results) => results[i]!));
+    const onSettled = (): void => {
+      queue.inFlight -= 1;
+      if (queue.waiting.length > 0) this.#flush(key, queue);
+      else if (queue.inFlight === 0) this.#queues.delete(key);
+    };
+    responses.then(onSettled, onSettled);
+  }
+
+  #sendSingle(copy: CopyRequest): Promise<CopyResponse> {
     const { node, epoch, spoolId, sizeBytes, body, timeoutMs, isOwned } = copy;
     const headers = {
       [EPOCH_HEADER]: String(epoch),
       [SIZE_HEADER]: String(sizeBytes),
       ...(isOwned && { [OWNED_HEADER]: '1' }),
     };
-    return client.request(node, { method: 'PUT', path: `/shadow/${spoolId}`, headers, body, timeoutMs });
+    return this.#client.request(node, {
+      method: 'PUT',
+      path: `/shadow/${spoolId}`,
+      headers,
+      body,
+      timeoutMs,
+    });
   }
 
   /** Returns the responses in the order of the batch. */
-  async function sendBatch(batch: readonly QueuedCopy[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
+  async #sendBatch(batch: readonly QueuedCopy[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
     const { node, epoch } = batch[0]!.copy;
     const body = Buffer.concat(batch.map(({ bytes }) => bytes));
     const copies = batch.map(({ copy, bytes }) => `${copy.spoolId} ${bytes.length}`).join(',');
-    const response = await client.request(node, {
+    const response = await this.#client.request(node, {
       method: 'POST',
       path: '/shadow/copies',
       headers: { [EPOCH_HEADER]: String(epoch), [COPIES_HEADER]: copies },
@@ -78,56 +139,12 @@ export function createCopySender(
       timeoutMs: HOLDER_TIMEOUT_MS + Math.ceil(body.length / COPY_BYTES_PER_MS),
     });
     if (response.status === 404) {
-      noBatchingUntilMs.set(node, performance.now() + NO_BATCHING_MS);
-      return batch.map(({ copy }) => sendSingle(copy));
+      this.#noBatchingUntilMs.set(node, performance.now() + NO_BATCHING_MS);
+      return batch.map(({ copy }) => this.#sendSingle(copy));
     }
     if (response.status !== 204) return batch.map(() => response);
     const statuses = (response.headers[STATUSES_HEADER] ?? '').split(',').map(Number);
     // 500 is an internal error on the holder, which may or may not have stored the copy.
     return batch.map((_, i) => ({ status: statuses[i] || 500, body: response.body }));
   }
-
-  function send(key: string, queue: HolderQueue): void {
-    const batch = queue.waiting;
-    queue.cancel?.();
-    Object.assign(queue, { waiting: [], waitingBytes: 0, cancel: null });
-    queue.inFlight += 1;
-    const responses =
-      batch.length === 1 ? sendSingle(batch[0]!.copy).then((response) => [response]) : sendBatch(batch);
-    for (const [i, { resolve }] of batch.entries()) resolve(responses.then((results) => results[i]!));
-    const onSettled = (): void => {
-      queue.inFlight -= 1;
-      if (queue.waiting.length > 0) send(key, queue);
-      else if (queue.inFlight === 0) queues.delete(key);
-    };
-    responses.then(onSettled, onSettled);
-  }
-
-  function schedule(key: string, queue: HolderQueue): void {
-    if (queue.inFlight > 0) {
-      const timer = setTimeout(send, BATCH_DELAY_MS, key, queue);
-      queue.cancel = () => clearTimeout(timer);
-    } else {
-      const immediate = setImmediate(send, key, queue); // Also collects the copies added during this turn of the event loop.
-      queue.cancel = () => clearImmediate(immediate);
-    }
-  }
-
-  return (copy) => {
-    const { node, epoch, body: bytes, sizeBytes, timeoutMs } = copy;
-    const cannotBatch = performance.now() < (noBatchingUntilMs.get(node) ?? 0);
-    const isSmall =
-      bytes instanceof Uint8Array && bytes.length === sizeBytes && sizeBytes <= COPIES_BYTES_MAX;
-    if (!isSmall || cannotBatch || copy.isOwned || timeoutMs < HOLDER_TIMEOUT_MS) return sendSingle(copy);
-    const key = `${node} ${epoch}`;
-    const queue = queues.get(key) ?? { waiting: [], waitingBytes: 0, inFlight: 0, cancel: null };
-    queues.set(key, queue);
-    if (queue.waiting.length === COPIES_MAX || queue.waitingBytes + sizeBytes > COPIES_BYTES_MAX)
-      send(key, queue);
-    return new Promise((resolve) => {
-      queue.waiting.push({ copy, bytes, resolve });
-      queue.waitingBytes += sizeBytes;
-      if (queue.cancel === null) schedule(key, queue);
-    });
-  };
 }

@@ -13,7 +13,7 @@ import {
 } from '#node/cluster/peer/link/peer-client.ts';
 import { type CopyRoutesPorts, copyRoutes } from '#node/cluster/shadow/holder/copy-routes.ts';
 import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
-import { createCopySender } from '#node/cluster/shadow/owner/copy-requests.ts';
+import { CopySender } from '#node/cluster/shadow/owner/copy-requests.ts';
 import {
   COPIES_HEADER,
   COPIES_MAX,
@@ -65,12 +65,13 @@ function createHolder(t: TestContext, ownId = '') {
 
 function createOwner(respond: Responder) {
   const methods: string[] = [];
-  const request = createCopySender({
+  const sender = new CopySender({
     request(_, options) {
       methods.push(options.method);
       return respond(options);
     },
   });
+  const request = sender.send.bind(sender);
   const copy = (messages: ReturnType<typeof buildMessages>, epoch = 1): Promise<(number | string)[]> =>
     Promise.all(
       messages.map(({ id, bytes }) =>
