@@ -2,17 +2,15 @@
  * Sends a join request to a cluster member. The token names the CA that the member must present, and is sent only after
  * that check: a first connection fetches the CA, and the request uses a second one that trusts only that CA.
  */
-import { createHash, X509Certificate } from 'node:crypto';
+
+import { X509Certificate } from 'node:crypto';
 import { connect as connectHttp2 } from 'node:http2';
-import { connect as connectTls, type DetailedPeerCertificate } from 'node:tls';
-import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
-import { isNameError } from '#node/cluster/membership/gateway-ports.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   type Candidate,
   type CheckRequest,
   type CheckResponse,
   checkResponseSchema,
-  type JoinRefusal,
   type JoinRequest,
   type JoinResponse,
   joinRefusalSchema,
@@ -24,11 +22,11 @@ import { nodeIdFromCertificate } from '#node/cluster/peer/link/peer-identity.ts'
 import { DEFAULT_CLUSTER_PORT } from '#node/platform/config/cluster-settings.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { retryWhileWorking } from '#node/platform/runtime/retry-while-working.ts';
-import { VERSION } from '#node/platform/runtime/version.ts';
 import type { JoinToken } from './join-token.ts';
+import { fetchPinnedCa } from './pinned-ca.ts';
+import { refusalError } from './refusal-error.ts';
 
 const PORT_MAX = 65_535;
-const CONNECT_TIMEOUT_MS = 10_000;
 const JOIN_TIMEOUT_MS = 60_000; // The member waits for the quorum and for signatures.
 const NO_QUORUM_WINDOW_MS = 30_000; // An election takes seconds.
 /** The member's processes cannot be seen from here, so the wait ends after ten times this without a new reason. */
@@ -131,13 +129,10 @@ async function sendOnce(
     const body = Buffer.from(JSON.stringify(request));
     const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/json' };
     const stream = session.request(headers);
-    const {
-      status,
-      headers: responseHeaders,
-      body: response,
-    } = await exchange(stream, { body, timeoutMs: JOIN_TIMEOUT_MS });
-    const parsed: unknown = JSON.parse(response.toString('utf8') || 'null');
-    if (status === 200) return { body: parsed, shadow: responseHeaders[SHADOW_HEADER] ?? null };
+    const response = await exchange(stream, { body, timeoutMs: JOIN_TIMEOUT_MS });
+    const { status } = response;
+    const parsed: unknown = JSON.parse(response.body.toString('utf8') || 'null');
+    if (status === 200) return { body: parsed, shadow: response.headers[SHADOW_HEADER] ?? null };
     const refusal = joinRefusalSchema.safeParse(parsed);
     if (refusal.data?.refusal === 'malformed') return null;
     if (refusal.success) throw refusalError(refusal.data.refusal, refusal.data.detail, request);
@@ -150,130 +145,5 @@ async function sendOnce(
     throw error;
   } finally {
     session.close();
-  }
-}
-
-/** Returns the server's CA as PEM if it is the one that the token names. */
-function fetchPinnedCa(host: string, port: number, token: JoinToken): Promise<string> {
-  return new Promise((resolve, reject) => {
-    // Nothing is sent over this connection. The presented chain is compared with the token.
-    const socket = connectTls({
-      host,
-      port,
-      rejectUnauthorized: false,
-      ALPNProtocols: ['h2'],
-      minVersion: 'TLSv1.3',
-    });
-    const fail = (error: ClusterError): void => {
-      socket.destroy();
-      reject(error);
-    };
-    const portHint =
-      port === DEFAULT_CLUSTER_PORT ? '' : ` The cluster port is normally ${DEFAULT_CLUSTER_PORT}.`;
-    const failUnreachable = (reason: string, code?: string): void => {
-      const remedy = isNameError(code)
-        ? `Add ${host} to DNS.`
-        : `Check that the gateway runs there, and allow TCP port ${port} from this machine to it.${portHint}`;
-      fail(
-        new ClusterError(
-          'unreachable',
-          `No member of a cluster answers on ${host}:${port}: ${reason}\n${remedy}`,
-        ),
-      );
-    };
-    socket.setTimeout(CONNECT_TIMEOUT_MS, () => failUnreachable(`silent for ${CONNECT_TIMEOUT_MS / 1000} s`));
-    socket.once('error', ({ message, code = '' }: NodeJS.ErrnoException) => {
-      const isOtherProtocol = code.startsWith('ERR_SSL_') || code === 'EPROTO';
-      if (!isOtherProtocol) return failUnreachable(message, code);
-      fail(
-        new ClusterError(
-          'unreachable',
-          `${host}:${port} is not a cluster port: another service answers there.\nUse the member's cluster port (cluster.peer.port, normally ${DEFAULT_CLUSTER_PORT}).`,
-        ),
-      );
-    });
-    socket.once('secureConnect', () => {
-      const presented = toDerChain(socket.getPeerCertificate(true));
-      const pinnedCa = presented.find(
-        (raw) => createHash('sha256').update(raw).digest('hex') === token.caSha256,
-      );
-      if (!pinnedCa) {
-        const message = `${host}:${port} belongs to another cluster than the token, or the connection is being intercepted. Nothing was sent to it. Removing a gateway invalidates earlier tokens: make a new one.${portHint}`;
-        fail(new ClusterError('foreign-authority', message));
-        return;
-      }
-      socket.destroy();
-      resolve(new X509Certificate(pinnedCa).toString());
-    });
-  });
-}
-
-function toDerChain(first: DetailedPeerCertificate): Buffer[] {
-  const chain: Buffer[] = [];
-  for (
-    let current: DetailedPeerCertificate | undefined = first;
-    current?.raw;
-    current = current.issuerCertificate
-  ) {
-    if (chain.some((raw) => raw.equals(current!.raw))) break;
-    chain.push(current.raw);
-  }
-  return chain;
-}
-
-function refusalError(refusal: JoinRefusal, detail: string, { atMs }: Candidate): ClusterError {
-  const refused = (message: string): ClusterError => new ClusterError('refused', message);
-  switch (refusal) {
-    case 'wrong-token':
-      return refused(
-        'The cluster does not know this token for this role: copy the whole token, or make a new one (sealgate cluster token; for a witness with --role witness, and sealgate witness join).',
-      );
-    case 'expired-token':
-      return refused(
-        'The token has expired, an hour after it was made. Make a new one: sealgate cluster token',
-      );
-    case 'used-token':
-      return refused('Another gateway has used this token. Make a new one: sealgate cluster token');
-    case 'clock':
-      return refused(
-        `The clock of this machine (${new Date(atMs).toISOString()}) differs by ${detail} s from the cluster's. Set it, then join.`,
-      );
-    case 'older-version':
-      return refused(
-        `This gateway is older (${VERSION}) than the cluster (${detail}). Upgrade it, then join.`,
-      );
-    case 'newer-version':
-      return refused(
-        `This gateway is newer (${VERSION}) than the cluster (${detail}). Upgrade the cluster first.`,
-      );
-    case 'other-engine':
-      return refused(
-        detail === 'external'
-          ? 'The database of the cluster is an external etcd: set cluster.external in sealgate.yaml as on the other gateways, then join with the same token.'
-          : 'etcd runs inside the gateways of this cluster: take cluster.external out of sealgate.yaml, then join with the same token.',
-      );
-    case 'not-a-voter':
-      return refused(`That gateway does not vote and cannot admit others. Ask one of: ${detail}`);
-    case 'no-security-module':
-      return refused(
-        'The cluster key lives in the security modules of the gateways, and the settings of this one name none. Run `sealgate hsm setup`, then join with the same token.',
-      );
-    case 'busy':
-      return new ClusterError(
-        'not-now',
-        'The cluster is busy with a switchover, or is replacing the keys that a removed gateway knows.',
-      );
-    case 'no-quorum':
-      return new ClusterError('no-quorum', `The cluster can make no changes now: ${detail}`);
-    case 'malformed':
-      return refused('The cluster did not understand the request; do both run the same version?');
-    case 'name-taken':
-    case 'removed-member':
-    case 'two-voters':
-    case 'even-voters':
-    case 'too-many-voters':
-    case 'no-standby-needed':
-    case 'external-engine':
-      return clusterRefusalError(refusal);
   }
 }

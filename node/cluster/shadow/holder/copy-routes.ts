@@ -19,7 +19,6 @@ import {
 import { findHandler, type Method, type Request, type Result } from '#node/platform/ipc/port.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import {
-  type AdoptedResponse,
   BODY_BYTES_MAX,
   COPIES_BYTES_MAX,
   COPIES_HEADER,
@@ -33,30 +32,21 @@ import {
   STATUSES_HEADER,
 } from '../protocol/shadow-protocol.ts';
 import type { Adoption } from './adoption.ts';
-import { type CopyBody, CopyError, type CopyStore } from './copy-store.ts';
-import { BEFORE_ALL_EPOCHS, type OwnerJournal } from './owner-journal.ts';
+import { AdoptionQueries, type AdoptionQueriesPorts, UNAVAILABLE } from './adoption-queries.ts';
+import { type CopyBody, CopyError } from './copy-store.ts';
+import { BEFORE_ALL_EPOCHS } from './owner-journal.ts';
 import type { StandbyTakeover } from './standby-takeover.ts';
-import type { Takeover } from './takeover.ts';
 import type { TakeoverPromises } from './takeover-promises.ts';
 
-export interface CopyRoutesPorts {
-  readonly self: () => string;
-  readonly store: CopyStore;
-  readonly getOwnerJournal: (owner: string) => OwnerJournal;
-  readonly takeover: Takeover;
+export interface CopyRoutesPorts extends AdoptionQueriesPorts {
   readonly standby: Pick<StandbyTakeover, 'respond' | 'recordContact'>;
   readonly promises: TakeoverPromises;
   readonly adoption: Pick<Adoption, 'adoptByIds'>;
   /** The message is in the local spool, or may turn out to be. */
   readonly isInLocalSpool: (id: string) => boolean;
-  /** This gateway owns the message and has not finished it. */
-  readonly owns: (id: string) => boolean;
   /** Called when another gateway was restored from a backup and has therefore lost copies of our messages. */
   readonly onRestored: () => void;
 }
-
-/** A handler returns this for a 503. */
-const UNAVAILABLE = Symbol('unavailable');
 
 type Response<Name extends Method<ShadowPort>> = Result<ShadowPort[Name]> | typeof UNAVAILABLE;
 
@@ -219,80 +209,6 @@ async function discardObsoleteCopies(
     if (stored.epoch >= epoch) continue;
     const unadopted = [...stored.ids].filter((id) => journal.getAdopter(id) === null);
     await store.discard(owner, unadopted);
-  }
-}
-
-/** Responds to the queries about which gateway has adopted a message. */
-class AdoptionQueries {
-  readonly #ports: CopyRoutesPorts;
-  /** Owners that have returned and asked what was adopted, with their epoch at that time. No more of their messages are granted. */
-  readonly #returnEpochs = new Map<string, number>();
-
-  constructor(ports: CopyRoutesPorts) {
-    this.#ports = ports;
-  }
-
-  /**
-   * Handles a returning owner's query. Every copy here from before its new epoch counts as adopted, even if it has not
-   * been moved yet. That is recorded before responding, because the owner drops those messages.
-   */
-  async listAdopted(
-    owner: string,
-    { since, epoch, ids }: Request<ShadowPort['adopted']>,
-  ): Promise<AdoptedResponse> {
-    const { store, getOwnerJournal, self } = this.#ports;
-    const journal = getOwnerJournal(owner);
-    this.#returnEpochs.set(owner, epoch);
-    const storedIds = new Set<string>();
-    for (const stored of store.listEpochs(owner)) {
-      if (stored.epoch >= epoch) continue;
-      for (const id of stored.ids) storedIds.add(id);
-    }
-    const presentIds = ids.filter((id) => storedIds.has(id));
-    await journal.recordAdopted(presentIds, epoch, self());
-    const adopted = journal.adoptedSince(since, ids);
-    const byNode = Map.groupBy(adopted, (id) => journal.getAdopter(id) ?? '');
-    byNode.delete(self());
-    const granted = [...byNode].map(([node, nodeIds]) => ({ node, ids: nodeIds }));
-    return { ids: adopted, claimants: journal.claimantsSince(since), granted };
-  }
-
-  /** Responds with 503 unless this gateway currently decides about these messages. */
-  async grant(
-    holder: string,
-    { of: owner, epoch, ids }: Request<ShadowPort['grant']>,
-    copyEpoch: number,
-  ): Promise<Response<'grant'>> {
-    const { store, getOwnerJournal, takeover, self } = this.#ports;
-    const state = takeover.getSpoolState(owner);
-    const isClaimant = state !== null && state.owner === self() && state.epoch === epoch;
-    if (!isClaimant || (this.#returnEpochs.get(owner) ?? 0) > epoch) return UNAVAILABLE;
-    const journal = getOwnerJournal(owner);
-    const storedIds = new Set<string>();
-    for (const stored of store.listEpochs(owner)) for (const id of stored.ids) storedIds.add(id);
-    const granted = ids.filter(
-      (id) => !storedIds.has(id) && (journal.getAdopter(id, copyEpoch) ?? holder) === holder,
-    );
-    await journal.recordAdopted(granted, epoch, holder, copyEpoch);
-    const grantedIds = new Set(granted);
-    return { granted, taken: ids.filter((id) => !grantedIds.has(id)) };
-  }
-
-  /** Responds with 503 until the takeover has processed all local copies of these messages. */
-  async listTakenOver({
-    of: owner,
-    since,
-    ids,
-  }: Request<ShadowPort['taken-over']>): Promise<Response<'taken-over'>> {
-    const { store, getOwnerJournal, owns } = this.#ports;
-    const isStored = (id: string): boolean => store.listEpochs(owner).some((stored) => stored.ids.has(id));
-    if (ids.some(isStored)) return UNAVAILABLE;
-    // The gateway that first took a message over may since have been removed, along with its journal.
-    const journal = getOwnerJournal(owner);
-    const taken = ids.filter(
-      (id) => journal.getAdopter(id, since) !== null || journal.unclaimed.has(id) || owns(id),
-    );
-    return { taken };
   }
 }
 

@@ -1,24 +1,18 @@
 /** This gateway as the owner of its spool: keeps copies of its messages on other gateways and controls what it may deliver. */
 
 import { join } from 'node:path';
-import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
-import { callGateway, callInBatches, shadowRequest } from '../protocol/call-gateway.ts';
+import { callGateway, callInBatches } from '../protocol/call-gateway.ts';
 import { createFencePublisher, type FencePublisher } from '../protocol/fence-file.ts';
 import { resolveShadowMode } from '../protocol/holder-choice.ts';
 import type { SidePorts } from '../protocol/shadow-ports.ts';
-import {
-  type AdoptedResponse,
-  type MessageState,
-  SHADOW_RESPONSES,
-  type UnclaimedRequest,
-  type UnclaimedResponse,
-} from '../protocol/shadow-protocol.ts';
+import type { MessageState } from '../protocol/shadow-protocol.ts';
 import { writeSpoolPolicy } from '../protocol/spool-policy.ts';
 import { fenceMarginMs } from '../protocol/timing.ts';
 import { Copier } from './copier.ts';
 import { Drain } from './drain.ts';
 import { GrantNotifier } from './grant-notifier.ts';
 import { HolderNotifier } from './holder-notifier.ts';
+import { queryAdopted, queryTakenOver, queryUnclaimed } from './holder-queries.ts';
 import { dropMessages, listLocalMessages } from './local-messages.ts';
 import { MessageRegistry } from './message-registry.ts';
 import { loadOperatorActions } from './operator-actions.ts';
@@ -258,58 +252,4 @@ export class OwnerSide {
       onSettled: () => this.reconciler.scheduleReconcile(),
     });
   }
-}
-
-/** Returns null without a response. An earlier release adopts nothing without a claim. */
-async function queryUnclaimed(
-  { client }: SidePorts,
-  node: string,
-  request: UnclaimedRequest,
-): Promise<UnclaimedResponse | null> {
-  const response = await client.request(node, shadowRequest('unclaimed', request)).catch(() => null);
-  if (response?.status === 404) return { afterMs: null, round: '', isReady: true, messages: [] };
-  if (response?.status !== 200) return null;
-  return SHADOW_RESPONSES.unclaimed.safeParse(parseJsonOrNull(response.body.toString('utf8'))).data ?? null;
-}
-
-/** Returns null until every other gateway has responded. */
-async function queryTakenOver(
-  { client, view }: SidePorts,
-  formerNode: string,
-  since: number,
-  ids: readonly string[],
-): Promise<string[] | null> {
-  const { members = [], self } = view() ?? {};
-  const others = members.filter(({ node, role }) => node !== self && role !== 'witness');
-  if (others.some(({ alive }) => !alive)) return null;
-  const responses = await Promise.all(
-    others.map(({ node }) =>
-      callInBatches(ids, async (chunk) => {
-        const query = { of: formerNode, since, ids: chunk };
-        return (await callGateway(client, node, 'taken-over', query))?.taken ?? null;
-      }),
-    ),
-  );
-  return responses.includes(null) ? null : [...new Set(responses.flatMap((taken) => taken ?? []))];
-}
-
-/** Queries which of our messages were adopted while this gateway was offline. Returns null without a response. */
-async function queryAdopted(
-  { client }: SidePorts,
-  node: string,
-  since: number,
-  epoch: number,
-  ids: readonly string[],
-): Promise<AdoptedResponse | null> {
-  const responses = await callInBatches(ids, async (chunk) => {
-    const query = { since, epoch, ids: chunk };
-    const response = await callGateway(client, node, 'adopted', query);
-    return response && [response];
-  });
-  if (responses === null) return null;
-  return {
-    ids: responses.flatMap((response) => response.ids),
-    claimants: [...new Set(responses.flatMap((response) => response.claimants))],
-    granted: responses.flatMap((response) => response.granted),
-  };
 }
