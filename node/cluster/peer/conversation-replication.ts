@@ -61,16 +61,6 @@ interface Replication {
   close(): void;
 }
 
-interface Target {
-  readonly node: string;
-  /** The files that this gateway may not have in full. */
-  readonly pending: Set<string>;
-  /** The sizes of its files; null if they must be requested. */
-  sizes: Record<string, number> | null;
-  isSending: boolean;
-  isFailing: boolean;
-}
-
 export function replicateConversations(ports: ReplicationPorts): Replication {
   const { folder, isTakeoverPending, log } = ports;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
@@ -144,51 +134,69 @@ class MarkSender {
 
   enqueue(names: readonly string[]): void {
     for (const node of this.#ports.gateways() ?? []) {
-      const target: Target = this.#targets.get(node) ?? {
-        node,
-        pending: new Set(),
-        sizes: null,
-        isSending: false,
-        isFailing: false,
-      };
+      const target = this.#targets.get(node) ?? new Target(this.#ports, node);
       this.#targets.set(node, target);
-      for (const name of names) target.pending.add(name);
-      if (!target.isSending) void this.#sendPending(target);
+      target.enqueue(names);
     }
   }
 
   compareAll(): void {
-    for (const target of this.#targets.values()) target.sizes = null;
+    for (const target of this.#targets.values()) target.forgetSizes();
     this.enqueue([...fileSizes(this.#ports.folder).keys()].filter((name) => !isExpired(name, Date.now())));
   }
+}
 
-  async #sendPending(target: Target): Promise<void> {
-    const { node, pending } = target;
-    target.isSending = true;
+/** Sends files to one gateway, one at a time. */
+class Target {
+  readonly #ports: ReplicationPorts;
+  readonly #node: string;
+  /** The files that the gateway may not have in full. */
+  readonly #pending = new Set<string>();
+  /** The sizes of its files; null if they must be requested. */
+  #sizes: Record<string, number> | null = null;
+  #isSending = false;
+  #isFailing = false;
+
+  constructor(ports: ReplicationPorts, node: string) {
+    this.#ports = ports;
+    this.#node = node;
+  }
+
+  enqueue(names: readonly string[]): void {
+    for (const name of names) this.#pending.add(name);
+    if (!this.#isSending) void this.#sendPending();
+  }
+
+  forgetSizes(): void {
+    this.#sizes = null;
+  }
+
+  async #sendPending(): Promise<void> {
+    this.#isSending = true;
     try {
-      for (const name of pending) {
-        pending.delete(name);
-        if (await this.#sendFile(target, name)) await sleep(BATCH_DELAY_MS);
+      for (const name of this.#pending) {
+        this.#pending.delete(name);
+        if (await this.#sendFile(name)) await sleep(BATCH_DELAY_MS);
       }
-      target.isFailing = false;
+      this.#isFailing = false;
     } catch (error) {
-      if (!target.isFailing)
+      if (!this.#isFailing)
         this.#ports.log.warn(
-          { node, error: (error as Error).message },
+          { node: this.#node, error: (error as Error).message },
           'cannot copy protected conversations; will retry',
         );
-      target.isFailing = true;
-      target.sizes = null;
+      this.#isFailing = true;
+      this.#sizes = null;
       await sleep(BATCH_DELAY_MS);
     }
-    target.isSending = false;
+    this.#isSending = false;
   }
 
   /** Returns whether there was anything to send. */
-  async #sendFile(target: Target, name: string): Promise<boolean> {
-    const { node } = target;
-    target.sizes ??= (await fetchListing(this.#ports.client, node)).sizes;
-    const { sizes } = target;
+  async #sendFile(name: string): Promise<boolean> {
+    const node = this.#node;
+    this.#sizes ??= (await fetchListing(this.#ports.client, node)).sizes;
+    const sizes = this.#sizes;
     if (sizes === UNSUPPORTED_LISTING.sizes) return false;
     const path = join(this.#ports.folder, name);
     let offset = sizes[name] ?? 0;
