@@ -28,6 +28,7 @@ import {
 } from '#node/storage/ledger/wire.ts';
 
 const LARGE_SNAPSHOT_BYTES = 8 * 1024 * 1024; // Sending a snapshot leaves two copies in memory, so a larger one triggers garbage collection.
+const LONG_TAIL_EVENTS = 5_000n; // Sending this many leaves about 100 MB of garbage that an idle process would not collect.
 const GC_DELAY_MS = 1000;
 const CHECKPOINTS_MAX = 1000; // Per response, at about 300 bytes each.
 
@@ -111,7 +112,7 @@ class EventChunk {
   #bytes = 0;
   readonly #asRecords: boolean;
 
-  constructor(asRecords = false) {
+  constructor({ asRecords = false }: { readonly asRecords?: boolean | undefined }) {
     this.#asRecords = asRecords;
   }
 
@@ -135,7 +136,7 @@ async function readChunk(
   log: LocalLog,
   { from, limit, asRecords }: Request<LedgerCalls['read']>,
 ): Promise<WireEvents> {
-  const chunk = new EventChunk(asRecords);
+  const chunk = new EventChunk({ asRecords });
   if (limit <= 0) return chunk.take();
   for await (const event of log.read(from, from + BigInt(limit) - 1n)) if (chunk.add(event)) break;
   return chunk.take();
@@ -146,14 +147,12 @@ async function pushStream(
   { stream, asRecords }: Request<LedgerStreams['readStream']>,
   push: Push,
 ): Promise<void> {
-  const chunk = new EventChunk(asRecords);
+  const chunk = new EventChunk({ asRecords });
   for await (const event of log.readStream(stream)) {
     if (chunk.add(event)) await push({ events: chunk.take(), caughtUp: false });
   }
   if (chunk.events.length > 0) await push({ events: chunk.take(), caughtUp: true });
 }
-
-const LONG_TAIL_EVENTS = 5_000n; // Sending this many leaves about 100 MB of garbage that an idle process would not collect.
 
 async function pushTail(
   log: LocalLog,
@@ -161,7 +160,7 @@ async function pushTail(
   push: Push,
   signal: AbortSignal,
 ): Promise<void> {
-  const chunk = new EventChunk(asRecords);
+  const chunk = new EventChunk({ asRecords });
   if (from > log.status().localHead) await push({ events: chunk.take(), caughtUp: true });
   let isFarBehind = log.status().localHead - from > LONG_TAIL_EVENTS;
   const subscription = log.subscribe(from, async (event) => {

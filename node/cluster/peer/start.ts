@@ -16,6 +16,7 @@ import { startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { fetchUncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
 import { startShadow } from '#node/cluster/shadow/start-shadow.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
@@ -57,12 +58,12 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     await startShadow({ settings, layout, log, cluster, ledger, client, isUnresponsive }),
   );
   const pushedTraces = shutdown.add(pushedTracesRoute(layout.traceReplicas));
-  const gateways = (): string[] | null => view && listOtherGateways(view).map(({ node }) => node);
+  const otherGateways = (): string[] | null => view && listOtherGateways(view).map(({ node }) => node);
   const conversations = shutdown.add(
     replicateConversations({
       folder: layout.conversations,
       client,
-      gateways,
+      gateways: otherGateways,
       isTakeoverPending: shadow.isTakeoverPending,
       log,
     }),
@@ -105,14 +106,10 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     log,
   });
   log.info({ address, port: server.port }, 'listening for other gateways');
-  let currentTls = loadGatewayTls(layout);
-  function reloadCertificates(): void {
-    const tls = loadGatewayTls(layout);
-    if (tls.cert === currentTls.cert && tls.ca === currentTls.ca) return;
-    currentTls = tls;
+  const reloadCertificates = createCertificateReloader(layout, () => {
     client.reconnect();
     server.closeUntrustedSessions();
-  }
+  });
   // Callers stop first, then the listener that other gateways use.
   for (const resource of [server, proxyServer, subscription]) shutdown.add(resource);
   shutdown.add(
@@ -126,3 +123,14 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   shutdown.add(() => setTimeout(client.close, STOP_GRACE_MS).unref());
   return shutdown;
 };
+
+/** Returns a function that calls `onChange` if the certificate or the CAs have changed since its last call. */
+function createCertificateReloader(layout: Layout, onChange: () => void): () => void {
+  let currentTls = loadGatewayTls(layout);
+  return () => {
+    const tls = loadGatewayTls(layout);
+    if (tls.cert === currentTls.cert && tls.ca === currentTls.ca) return;
+    currentTls = tls;
+    onChange();
+  };
+}

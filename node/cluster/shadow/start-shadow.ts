@@ -55,7 +55,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     poll(TICK_MS, () => spool.tickPair(), onError),
     poll(DUPLICATES_TICK_MS, () => duplicates.save(), onError),
     poll(DUPLICATES_TICK_MS, () => duplicates.compareWhenDue(), onError),
-    poll(SWEEP_INTERVAL_MS, holder.sweepNotes, onError),
+    poll(SWEEP_INTERVAL_MS, holder.sweepJournals, onError),
   ];
 
   return {

@@ -88,10 +88,8 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
   notify('a new generation: fetching newer events from the reachable gateways');
   // Peers come first, because they hold only committed events. The local etcd's uncommitted entries count only if they
   // continue from there.
-  const includeUncommitted = await importFromGateways(
-    ports,
-    await findReachablePeers(ports, listSurvivors(ports, dead)),
-  );
+  const peers = await findReachablePeers(ports, listSurvivors(ports, dead));
+  const includeUncommitted = await importFromGateways(ports, peers);
   ports.markIrreversible();
   const newCas = isExternal ? cluster.authorities : await createEtcdCas(ports, cluster.authorities);
   const oldEtcdPorts = { ...ports, authorities: newCas, includeUncommitted };

@@ -294,9 +294,7 @@ function restoreOfflineJournal({ offlineJournal }: Layout, archivedLedger: strin
 function installKeys(layout: Layout): void {
   const from = joiningFolder(layout);
   mkdirSync(layout.keys, { recursive: true, mode: FOLDER_MODE });
-  const copies = [
-    [nodeKeyFile(from), nodeKeyFile(layout.keys)],
-    ...JOINER_CERTIFICATES.map((name) => [keyFile(from, name), keyFile(layout.cluster, name)]),
-  ] as [string, string][];
-  for (const [source, destination] of copies) writeDurable(destination, readFileSync(source));
+  writeDurable(nodeKeyFile(layout.keys), readFileSync(nodeKeyFile(from)));
+  for (const name of JOINER_CERTIFICATES)
+    writeDurable(keyFile(layout.cluster, name), readFileSync(keyFile(from, name)));
 }

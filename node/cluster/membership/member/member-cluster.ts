@@ -4,6 +4,7 @@
  *
  * Without a quorum the last view is kept, with `quorum: false` and the reason.
  */
+
 import type { LogStatus } from '#consensus/event-log.ts';
 import {
   type KeyValue,
@@ -12,6 +13,7 @@ import {
   QuorumError,
   type Watch,
 } from '#consensus/key-value-quorum.ts';
+import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import {
   ACK_PREFIX,
   ADMITTED_PREFIX,
@@ -259,34 +261,12 @@ export class MemberCluster implements ClusterPort {
   #view(): ClusterView {
     const { gateways, clusterId, node } = this.#options;
     const status = this.#options.status();
-    const getSpoolClaim = (gateway: string): SpoolClaim =>
-      parseSpoolClaim(this.#quorumValues.get(SPOOL_PREFIX + gateway)) ?? initialClaim(gateway);
     const removed = gateways.cluster.status === 'formed' ? gateways.cluster.removed : [];
-    const isAlive = (gateway: string): boolean => this.#quorumValues.has(ALIVE_PREFIX + gateway);
     const formerMembers = removed.map((gateway) => {
-      const { epoch, owner } = getSpoolClaim(gateway);
-      return { node: gateway, alive: isAlive(gateway), spoolEpoch: epoch, spoolOwner: owner };
+      const { epoch, owner } = this.#getSpoolClaim(gateway);
+      return { node: gateway, alive: this.#isAlive(gateway), spoolEpoch: epoch, spoolOwner: owner };
     });
-    const members = gateways.members.map((member): ClusterMember => {
-      const spool = getSpoolClaim(member.node);
-      const published =
-        this.#quorumValues.get(NODE_PREFIX + member.node) ??
-        this.#quorumValues.get(ADMITTED_PREFIX + member.node);
-      return {
-        node: member.node,
-        name: member.name,
-        role: member.role,
-        site: member.site,
-        peerAddress: member.peerAddress,
-        alive: isAlive(member.node),
-        spoolEpoch: spool.epoch,
-        spoolOwner: spool.owner,
-        ackedPosition: parseAckedPosition(this.#quorumValues.get(ACK_PREFIX + member.node)),
-        twinHosts: parseDuplicateHosts(this.#quorumValues.get(DUPLICATE_NODE_PREFIX + member.node)),
-        version: parseNodeVersion(published),
-        maxLogFormat: member.node === node ? maxReadableFormat() : parseReadableFormat(published),
-      };
-    });
+    const members = gateways.members.map((member) => this.#describeMember(member));
     return {
       mode: status.mode,
       clusterId,
@@ -302,6 +282,35 @@ export class MemberCluster implements ClusterPort {
       leaseUntilNs:
         this.#lease.id !== null && this.#lease.id === this.#leaseAtLastPoll ? this.#lease.untilNs : 0n,
     };
+  }
+
+  #describeMember(member: ClusterMemberState): ClusterMember {
+    const spool = this.#getSpoolClaim(member.node);
+    const published =
+      this.#quorumValues.get(NODE_PREFIX + member.node) ??
+      this.#quorumValues.get(ADMITTED_PREFIX + member.node);
+    return {
+      node: member.node,
+      name: member.name,
+      role: member.role,
+      site: member.site,
+      peerAddress: member.peerAddress,
+      alive: this.#isAlive(member.node),
+      spoolEpoch: spool.epoch,
+      spoolOwner: spool.owner,
+      ackedPosition: parseAckedPosition(this.#quorumValues.get(ACK_PREFIX + member.node)),
+      twinHosts: parseDuplicateHosts(this.#quorumValues.get(DUPLICATE_NODE_PREFIX + member.node)),
+      version: parseNodeVersion(published),
+      maxLogFormat: member.node === this.#options.node ? maxReadableFormat() : parseReadableFormat(published),
+    };
+  }
+
+  #getSpoolClaim(gateway: string): SpoolClaim {
+    return parseSpoolClaim(this.#quorumValues.get(SPOOL_PREFIX + gateway)) ?? initialClaim(gateway);
+  }
+
+  #isAlive(gateway: string): boolean {
+    return this.#quorumValues.has(ALIVE_PREFIX + gateway);
   }
 }
 

@@ -45,6 +45,7 @@ import { CaRenewalJob, type RenewalPorts } from './renew-authorities.ts';
 
 const POLL_MS = 2000;
 const STOP_TIMEOUT_MS = 10_000;
+const VOTERS_TO_SPARE_ONE = 3; // With fewer, the others are no majority.
 
 export interface ReconcilerPorts extends RenewalPorts, KeyRotationPorts, EtcdMembersPorts {
   readonly keys: RenewalPorts['keys'] & KeyRotationPorts['keys'];
@@ -212,7 +213,7 @@ export class Reconciler {
 
   /** Abandons unusable etcd data so that it is copied again, provided the others have a majority to copy from. */
   async #abandonCorruptData({ generation, members }: FormedCluster): Promise<boolean> {
-    if (!this.#health.isCorrupt || members.filter(isVoting).length < 3) return false;
+    if (!this.#health.isCorrupt || members.filter(isVoting).length < VOTERS_TO_SPARE_ONE) return false;
     await this.#requireMajority(); // Without one, this data may still be needed.
     const aside = archiveEtcdData(this.#ports.layout, generation);
     this.#health.recordRebuild();

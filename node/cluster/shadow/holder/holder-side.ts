@@ -19,7 +19,7 @@ export interface HolderSide {
   readonly standby: StandbyTakeover;
   readonly getOwnerJournal: (owner: string) => OwnerJournal;
   readonly routes: readonly PeerRoute[];
-  sweepNotes(): Promise<void>;
+  sweepJournals(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -48,19 +48,7 @@ export function createHolderSide(
     self,
     store,
     getOwnerJournal,
-    async requestGrant(claimant, owner, epoch, ids, copyEpoch) {
-      const chunks = await callInBatches(ids, async (chunk) => {
-        const query = { of: owner, epoch, ids: chunk };
-        const response = await callGateway(client, claimant, 'grant', query, { segment: copyEpoch });
-        return response && [response];
-      });
-      return (
-        chunks && {
-          granted: chunks.flatMap((grant) => grant.granted),
-          taken: chunks.flatMap((grant) => grant.taken),
-        }
-      );
-    },
+    requestGrant: createGrantRequester(client),
     admit,
     getOperatorActions: (id) => loadOperatorActions(ports.ledger, id),
     getRecordedHolds: (id) => loadRecordedHolds(ports.ledger, id),
@@ -116,7 +104,7 @@ export function createHolderSide(
       adoption,
       ...ownerCallbacks,
     }),
-    async sweepNotes() {
+    async sweepJournals() {
       for (const owner of store.ownersOnDisk()) getOwnerJournal(owner).sweep((id) => store.has(owner, id));
     },
     async stop() {
@@ -125,5 +113,22 @@ export function createHolderSide(
       for (const journal of journals.values()) await journal.close();
       await store.close();
     },
+  };
+}
+
+/** Requests grants in batches, and combines the responses. The result is null if one of them is missing. */
+function createGrantRequester(client: SidePorts['client']): AdoptionPorts['requestGrant'] {
+  return async (claimant, owner, epoch, ids, copyEpoch) => {
+    const grants = await callInBatches(ids, async (chunk) => {
+      const query = { of: owner, epoch, ids: chunk };
+      const response = await callGateway(client, claimant, 'grant', query, { segment: copyEpoch });
+      return response && [response];
+    });
+    return (
+      grants && {
+        granted: grants.flatMap((grant) => grant.granted),
+        taken: grants.flatMap((grant) => grant.taken),
+      }
+    );
   };
 }

@@ -180,6 +180,7 @@ export class StandbyTakeover {
       await journal.recordOwnerSupport();
       if (decision && decision.round === this.#rounds.get(owner) && !isOutdated(owner, epoch)) {
         const isUndecided = (id: string): boolean => journal.unclaimed.has(id);
+        // The decision is worded from the owner's point of view.
         const returned = decision.mine.filter(isUndecided);
         const kept = decision.yours.filter(isUndecided);
         await journal.recordKept(kept, epoch, this.#self());
@@ -191,7 +192,7 @@ export class StandbyTakeover {
       const round = newRoundId();
       this.#rounds.set(owner, round);
       const ids = [...journal.unclaimed].slice(0, UNCLAIMED_MAX);
-      const waiting = new Set(ids.length === 0 ? [] : this.#ports.listCopyIds(owner));
+      const unmovedIds = new Set(ids.length === 0 ? [] : this.#ports.listCopyIds(owner));
       const states = ids.length === 0 ? [] : await getMessageStates(ids);
       const limitMs = takeoverAfterMs();
       return {
@@ -200,7 +201,7 @@ export class StandbyTakeover {
         isReady: settledEpoch() === yourEpoch,
         messages: ids.map((id, i) => ({
           id,
-          state: waiting.has(id) ? 'unknown' : states[i]!,
+          state: unmovedIds.has(id) ? 'unknown' : states[i]!,
           wasOnHold: [...extractOnHoldParts(journal.getProgress(id)?.left ?? [])],
         })),
       };

@@ -77,11 +77,11 @@ export class Drain {
   readonly #markerFile: string;
   readonly #handoverFile: string;
   #handover: Handover | null;
-  #draining: boolean;
+  #isDraining: boolean;
   #sinceMs = performance.now();
   #lastPollMs = Number.NEGATIVE_INFINITY;
   #holderRemovedMs: number | null = null;
-  #handedOver = 0;
+  #handedOverCount = 0;
   #blockedReason = '';
   /** Messages that were idle at the last poll. */
   #idle = new Set<string>();
@@ -92,14 +92,14 @@ export class Drain {
     this.#ports = ports;
     this.#markerFile = join(ports.layout.shadow, 'draining');
     this.#handoverFile = join(ports.layout.shadow, 'handing.json');
-    this.#draining = existsSync(this.#markerFile);
+    this.#isDraining = existsSync(this.#markerFile);
     this.#holds = new DrainHolds(ports.layout, join(ports.layout.shadow, 'on-hold.json'));
     this.#runLevel = watchRunLevel(ports.layout, ports.log);
     this.#handover = readHandover(this.#handoverFile);
   }
 
   get isDraining(): boolean {
-    return this.#draining;
+    return this.#isDraining;
   }
 
   /** The message's handover has been requested but not yet confirmed. */
@@ -113,12 +113,12 @@ export class Drain {
   }
 
   begin(): void {
-    if (this.#draining) return;
+    if (this.#isDraining) return;
     mkdirSync(this.#ports.layout.shadow, { recursive: true, mode: FOLDER_MODE });
     writeFileSync(this.#markerFile, '', { mode: FILE_MODE });
-    this.#draining = true;
+    this.#isDraining = true;
     this.#sinceMs = performance.now();
-    this.#handedOver = 0;
+    this.#handedOverCount = 0;
     this.#idle.clear();
     this.#ports.log.warn('draining: handing over messages and accepting no new mail');
     this.#ports.onChange();
@@ -126,9 +126,9 @@ export class Drain {
 
   /** Resumes local processing, except for messages that another gateway may have taken. */
   end(): void {
-    if (!this.#draining) return;
+    if (!this.#isDraining) return;
     rmSync(this.#markerFile, { force: true });
-    this.#draining = false;
+    this.#isDraining = false;
     this.#blockedReason = '';
     this.#ports.log.warn('accepting mail again');
     this.#ports.onChange();
@@ -137,19 +137,19 @@ export class Drain {
   /** Right after the drain starts, waits until no more mail can be accepted before counting. */
   async state(): Promise<DrainState> {
     const unsettledMs = this.#sinceMs + SETTLE_MS - performance.now();
-    if (this.#draining && unsettledMs > 0) await sleep(unsettledMs);
+    if (this.#isDraining && unsettledMs > 0) await sleep(unsettledMs);
     const locations = await listMessageLocations(this.#ports.layout);
     const { inPipeline, queued, quarantined } = locations;
     const isStalledByRunLevel = inPipeline.size + queued.size > 0 && this.#runLevel() === 'stopped';
     // A holder that has not been notified that a message is done would deliver it again when this gateway stops.
     const copied = [...this.#ports.registry.entries()].flatMap(([id, { holder }]) => (holder ? [id] : []));
     return {
-      draining: this.#draining,
+      draining: this.#isDraining,
       left: new Set([...inPipeline, ...queued, ...quarantined, ...copied]).size,
       inLine: inPipeline.size,
       queued: queued.size,
       held: quarantined.size,
-      handedOver: this.#handedOver,
+      handedOver: this.#handedOverCount,
       waitsFor: this.#blockedReason || (isStalledByRunLevel ? RUN_LEVEL_STOPPED_REASON : ''),
     };
   }
@@ -158,7 +158,8 @@ export class Drain {
   async tick(): Promise<void> {
     if (performance.now() - this.#lastPollMs < POLL_MS) return;
     if (this.#handover !== null) await this.#completeHandover(this.#handover);
-    if (!this.#draining) this.#holds.release((queueId) => !this.isHandingOver(extractSpoolId(queueId) ?? ''));
+    if (!this.#isDraining)
+      this.#holds.release((queueId) => !this.isHandingOver(extractSpoolId(queueId) ?? ''));
     else if (this.#handover === null) await this.#poll();
     this.#lastPollMs = performance.now();
   }
@@ -265,7 +266,7 @@ export class Drain {
     for (const id of ids) if (!takenIds.has(id) && registry.get(id)) registry.register(id, null);
     rmSync(this.#handoverFile, { force: true });
     this.#handover = null;
-    this.#handedOver += taken.length;
+    this.#handedOverCount += taken.length;
     log.info({ holder, mails: taken.length }, 'messages were handed over');
   }
 }

@@ -162,9 +162,9 @@ export class OwnSpool {
   /** Called when etcd or a holder reports that another gateway has taken over. */
   onDeposed(epoch: number, owner: string): void {
     if (this.#state === null || epoch <= this.#state.epoch) return;
-    if (this.#state.returning !== null && !this.#state.returning.renewed) {
-      if (this.#state.returning.claimants.includes(owner)) return;
-    }
+    const { returning } = this.#state;
+    const isKnown = returning !== null && !returning.renewed && returning.claimants.includes(owner);
+    if (isKnown) return;
     this.#ports.log.warn({ epoch, owner }, 'the spool of this gateway was taken over');
     this.#markReturning([owner], { renewed: false });
     this.publish();
@@ -226,9 +226,9 @@ export class OwnSpool {
     if (this.#state === null) return '';
     const { returning, epoch } = this.#state;
     if (returning !== null && !returning.renewed) return UNMATCHED_PREFIX;
-    return returning !== null || this.#dropped.size + this.#idsBeforeRemoval.size > 0
-      ? this.#prefix(epoch)
-      : '';
+    const hasMessagesInDoubt =
+      returning !== null || this.#dropped.size > 0 || this.#idsBeforeRemoval.size > 0;
+    return hasMessagesInDoubt ? this.#prefix(epoch) : '';
   }
 
   #prefix(epoch: number): string {
@@ -391,8 +391,11 @@ export class OwnSpool {
     }
     if (unresponsive.length === 0) return adopted;
     const takenOver = await Promise.all(unresponsive.map((node) => this.#ports.takeOver(node)));
-    if (takenOver.includes(false)) this.#waitedMs = 0;
-    if (takenOver.includes(false) || this.#waitedMs < this.#ports.graceMs) return null;
+    if (takenOver.includes(false)) {
+      this.#waitedMs = 0;
+      return null;
+    }
+    if (this.#waitedMs < this.#ports.graceMs) return null;
     const retained = oldIds.filter((id) => !adopted.has(id));
     for (const node of unresponsive) await this.#ports.retainMessages(node, retained);
     this.#ports.onPossibleDuplicates(retained);

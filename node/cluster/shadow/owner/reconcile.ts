@@ -38,6 +38,7 @@ import {
 const COPY_CONCURRENCY = 4; // In addition to the copies of incoming messages.
 /** Pause between comparisons, per message: about twenty times the cost of reading its state. */
 const PAUSE_NS_PER_MESSAGE = 200_000n;
+const READ_CHUNK_BYTES = 256 * 1024;
 const UNCOPIED_GRACE_MS = 2000; // A message that has just moved gets its copy within this time.
 
 export interface CopyReconcilerPorts {
@@ -61,6 +62,7 @@ export class CopyReconciler {
   readonly #ports: CopyReconcilerPorts;
   /** Copies of messages that are not here, by `<node> <id>`, and when each was first seen. */
   #orphans = new Map<string, bigint>();
+  /** The next comparison comes early, to confirm the orphans that the last one found. */
   #isSecondPass = false;
   /** Messages that were being received at the last scan. They are registered only once they are accepted. */
   #arriving: ReadonlySet<string> = new Set();
@@ -69,14 +71,15 @@ export class CopyReconciler {
   /** Messages that cannot be copied for lack of an original; checked again at the next comparison. */
   readonly #withoutOriginal = new Set<string>();
   #folderMtimes = '';
-  #compareRequested = false;
+  #isCompareRequested = false;
+  /** The earliest time for a requested comparison. */
   #earliestNs = 0n;
   /** Messages whose holder was lost, with that holder. It gets a discard once there is a new holder or the message is done. */
   readonly #lostHolders = new Map<string, string>();
   #isComplete = false;
   #dueNs = 0n;
-  #comparing = false;
-  #copying = false;
+  #isComparing = false;
+  #isCopying = false;
   #isStopped = false;
 
   constructor(ports: CopyReconcilerPorts) {
@@ -97,7 +100,7 @@ export class CopyReconciler {
 
   /** Brings the next comparison forward. */
   scheduleReconcile(): void {
-    this.#compareRequested = true;
+    this.#isCompareRequested = true;
   }
 
   /** After this, a scan in progress removes nothing, because the registry no longer learns of new messages. */
@@ -114,10 +117,10 @@ export class CopyReconciler {
       .join();
     if (mtimes !== this.#folderMtimes) this.scheduleReconcile();
     this.#folderMtimes = mtimes;
-    const isDue = nowNs() >= this.#dueNs || (this.#compareRequested && nowNs() >= this.#earliestNs);
-    if (this.#comparing || !isDue) return;
-    this.#comparing = true;
-    this.#compareRequested = false;
+    const isDue = nowNs() >= this.#dueNs || (this.#isCompareRequested && nowNs() >= this.#earliestNs);
+    if (this.#isComparing || !isDue) return;
+    this.#isComparing = true;
+    this.#isCompareRequested = false;
     try {
       await this.compare();
     } catch (error) {
@@ -126,7 +129,7 @@ export class CopyReconciler {
       this.#isSecondPass = this.#orphans.size > 0 && !this.#isSecondPass;
       const waitMs = this.#isComplete && !this.#isSecondPass ? RECONCILE_INTERVAL_MS : RECONCILE_RETRY_MS;
       this.#dueNs = nowNs() + msToNs(waitMs);
-      this.#comparing = false;
+      this.#isComparing = false;
     }
   }
 
@@ -134,7 +137,7 @@ export class CopyReconciler {
   async compare(): Promise<void> {
     const { registry, view } = this.#ports;
     const startedNs = this.#ports.nowNs();
-    this.#dueNs = startedNs;
+    this.#dueNs = startedNs; // So that a `reset` during the comparison can be detected below.
     await this.#scanDisk(startedNs);
     const pauseNs = msToNs(RECONCILE_INTERVAL_MIN_MS) + BigInt(registry.size) * PAUSE_NS_PER_MESSAGE;
     this.#earliestNs = this.#ports.nowNs() + pauseNs;
@@ -154,7 +157,8 @@ export class CopyReconciler {
       }
     }
     this.#orphans = orphans;
-    if (allResponded && this.#dueNs !== 0n) this.#isComplete = true;
+    const wasReset = this.#dueNs === 0n;
+    if (allResponded && !wasReset) this.#isComplete = true;
   }
 
   async #scanDisk(startedNs: bigint): Promise<void> {
@@ -282,7 +286,7 @@ export class CopyReconciler {
     if (!message || message.hasQuarantinedPart) removePriorProgress(layout, id);
     this.#discardAtLostHolder(id, null);
     registry.forget(id);
-    originals.release(id, this.#copying);
+    originals.release(id, this.#isCopying);
   }
 
   #onCopied(id: string, holder: string): void {
@@ -321,8 +325,8 @@ export class CopyReconciler {
 
   /** Copies the messages without a holder, as long as one is available. Never rejects. */
   async repairCopies(): Promise<void> {
-    if (this.#copying || !this.#ports.copier.canCopy()) return;
-    this.#copying = true;
+    if (this.#isCopying || !this.#ports.copier.canCopy()) return;
+    this.#isCopying = true;
     try {
       const uncopied = [...this.#ports.registry.entries()].filter(([, { holder }]) => holder === null);
       const ids = uncopied.map(([id]) => id);
@@ -335,7 +339,7 @@ export class CopyReconciler {
     } catch (error) {
       this.#ports.log.warn({ error: (error as Error).message }, 'messages without a copy: not copied yet');
     } finally {
-      this.#copying = false;
+      this.#isCopying = false;
     }
   }
 
@@ -353,7 +357,7 @@ export class CopyReconciler {
     if (size === undefined) return;
     // Open it immediately, because the pipeline renames the file when it has finished.
     const body = (): ReturnType<typeof createReadStream> =>
-      createReadStream(path, { fd: openSync(path, 'r'), highWaterMark: 256 * 1024 });
+      createReadStream(path, { fd: openSync(path, 'r'), highWaterMark: READ_CHUNK_BYTES });
     const message = this.#ports.registry.get(id);
     const { neverCopied = false } = message ?? {};
     if (message) message.neverCopied = false;
