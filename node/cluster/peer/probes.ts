@@ -44,37 +44,28 @@ export function createGatewayProbes(
   view: () => ClusterView | null,
 ): { readonly route: PeerRoute; readonly job: Job; latest(): readonly Probe[] } {
   const runLevel = watchRunLevel(layout, log);
-  /** The last reading of each clock, with our monotonic time, so that it stays valid if our clock is set. */
-  const readings = new Map<string, { readonly remoteMs: number; readonly elapsedMs: number }>();
+  const clocks = new RemoteClocks();
   let probes: readonly Probe[] = [];
-
-  function clockOffset(node: string): number | null {
-    const reading = readings.get(node);
-    const ageMs = performance.now() - (reading?.elapsedMs ?? 0);
-    return reading && ageMs < CLOCK_READING_TTL_MS ? Math.round(reading.remoteMs + ageMs - Date.now()) : null;
-  }
+  let published = { atMs: 0, offsetsMs: [] as number[] };
 
   async function probe(node: string): Promise<Probe> {
     const sentMs = performance.now();
     const request = { method: 'GET', path: '/probe', timeoutMs: TIMEOUT_MS } as const;
     const response = await client.request(node, request).catch(() => null);
-    const remoteMs = Date.parse(response?.headers.date ?? '') + HALF_SECOND_MS;
-    const roundTripMs = performance.now() - sentMs;
-    // The round trip exceeds the timeout only if this process was stalled.
-    if (!Number.isNaN(remoteMs) && roundTripMs <= TIMEOUT_MS)
-      readings.set(node, { remoteMs, elapsedMs: sentMs + roundTripMs / 2 });
+    clocks.record(node, response?.headers.date ?? '', sentMs);
     const report =
       reportSchema.safeParse(parseJsonOrNull(response?.body.toString('utf8') ?? '')).data ?? null;
-    return { node, isResponsive: response !== null, clockOffsetMs: clockOffset(node), report };
+    return { node, isResponsive: response !== null, clockOffsetMs: clocks.offsetMs(node), report };
   }
-
-  let published = { atMs: 0, offsetsMs: [] as number[] };
 
   async function run(): Promise<void> {
     const current = view();
     if (current === null) return;
     probes = await Promise.all(listOtherGateways(current).map(({ node }) => probe(node)));
-    const offsetsMs = probes.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []);
+    publishOffsets(probes.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []));
+  }
+
+  function publishOffsets(offsetsMs: number[]): void {
     const atMs = Date.now();
     const hasChanged =
       offsetsMs.length !== published.offsetsMs.length ||
@@ -99,4 +90,25 @@ export function createGatewayProbes(
     job: { name: 'probe the other gateways', intervalMs: INTERVAL_MS, run, runAtStart: true, detached: true },
     latest: () => probes,
   };
+}
+
+/** The last reading of each gateway's clock. It is kept with our monotonic time, so that it stays valid if our clock is set. */
+class RemoteClocks {
+  readonly #readings = new Map<string, { readonly remoteMs: number; readonly monotonicMs: number }>();
+
+  /** `date` is the field of a response that has just arrived, to a request sent at the monotonic time `sentMs`. */
+  record(node: string, date: string, sentMs: number): void {
+    const remoteMs = Date.parse(date) + HALF_SECOND_MS;
+    const roundTripMs = performance.now() - sentMs;
+    // The round trip exceeds the timeout only if this process was stalled.
+    if (!Number.isNaN(remoteMs) && roundTripMs <= TIMEOUT_MS)
+      this.#readings.set(node, { remoteMs, monotonicMs: sentMs + roundTripMs / 2 });
+  }
+
+  /** How far its clock is ahead of ours; null without a recent reading. */
+  offsetMs(node: string): number | null {
+    const reading = this.#readings.get(node);
+    const ageMs = performance.now() - (reading?.monotonicMs ?? 0);
+    return reading && ageMs < CLOCK_READING_TTL_MS ? Math.round(reading.remoteMs + ageMs - Date.now()) : null;
+  }
 }

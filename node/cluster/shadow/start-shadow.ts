@@ -18,7 +18,7 @@ import { DuplicateFinder } from './duplicates/duplicate-finder.ts';
 import { createAdoptionCleanup } from './holder/adoption-cleanup.ts';
 import { createHolderSide, type HolderSide } from './holder/holder-side.ts';
 import { DrainTrigger } from './owner/drain-trigger.ts';
-import { createHolderReachability, createLostHolderDetector } from './owner/holder-availability.ts';
+import { createLostHolderDetector, HolderReachability } from './owner/holder-availability.ts';
 import { findOriginalFile } from './owner/local-messages.ts';
 import { OwnerSide } from './owner/owner-side.ts';
 import { type DeliveredNotification, serveProgress } from './owner/progress-server.ts';
@@ -96,7 +96,7 @@ class ReplicatedSpool {
   readonly #ports: SidePorts;
   readonly #admit: ReturnType<typeof createAdoptionCleanup>;
   readonly #drainTrigger: DrainTrigger;
-  readonly #reachability: ReturnType<typeof createHolderReachability>;
+  readonly #reachability: HolderReachability;
   readonly #checkHolders: (view: ClusterView | null) => void;
   #view: ClusterView | null = null;
   #adoptedCount = 0;
@@ -116,7 +116,7 @@ class ReplicatedSpool {
     const { ownSpool, drain, reconciler } = this.owner;
     this.#admit = createAdoptionCleanup(ports.layout, ownSpool);
     this.#drainTrigger = new DrainTrigger(drain, () => performance.now());
-    this.#reachability = createHolderReachability({
+    this.#reachability = new HolderReachability({
       ...this.#ports,
       isRequired: () => this.#isCopyRequired(),
     });

@@ -62,69 +62,82 @@ export interface PeerClientOptions {
 }
 
 export function createPeerClient(options: PeerClientOptions): PeerClient {
-  const sessions = new Map<string, { session: ClientHttp2Session; address: string }>();
-  /** Includes replaced connections whose requests have not finished. */
-  const openSessions = new Set<ClientHttp2Session>();
-  let isClosed = false;
-  const probedSessions = new WeakSet<ClientHttp2Session>();
+  const pool = new SessionPool(options);
+  return {
+    async request(node, request) {
+      const session = pool.getSession(node);
+      const { ':path': _, ...headers } = request.headers ?? {};
+      const stream = session.request({ ...headers, ':method': request.method, ':path': request.path });
+      return exchange(stream, request).catch((error: PeerError) => {
+        if (error.code === 'timeout') pool.dropIfDead(session);
+        throw error;
+      });
+    },
+    reconnect: () => pool.reconnect(),
+    close: () => pool.close(),
+  };
+}
 
-  function getSession(node: string): ClientHttp2Session {
-    if (isClosed) throw new PeerError('unreachable', 'the client is closed', true);
-    const address = options.resolveAddress(node);
+/** Keeps one connection to each gateway, and replaces it when it has ended or the address has changed. */
+class SessionPool {
+  readonly #options: PeerClientOptions;
+  readonly #sessions = new Map<string, { session: ClientHttp2Session; address: string }>();
+  /** Includes replaced connections whose requests have not finished. */
+  readonly #openSessions = new Set<ClientHttp2Session>();
+  readonly #probedSessions = new WeakSet<ClientHttp2Session>();
+  #isClosed = false;
+
+  constructor(options: PeerClientOptions) {
+    this.#options = options;
+  }
+
+  getSession(node: string): ClientHttp2Session {
+    if (this.#isClosed) throw new PeerError('unreachable', 'the client is closed', true);
+    const address = this.#options.resolveAddress(node);
     if (!address) throw new PeerError('unknown-node', `no address of ${node}`);
-    const existing = sessions.get(node);
+    const existing = this.#sessions.get(node);
     if (existing && existing.address === address && !existing.session.closed && !existing.session.destroyed)
       return existing.session;
     existing?.session.close();
-    const session = dial(node, address, options.tls());
-    sessions.set(node, { session, address });
+    const session = dial(node, address, this.#options.tls());
+    this.#sessions.set(node, { session, address });
     const evict = (): void => {
-      if (sessions.get(node)?.session === session) sessions.delete(node);
+      if (this.#sessions.get(node)?.session === session) this.#sessions.delete(node);
     };
     session.on('error', evict);
     session.on('goaway', evict);
     session.on('close', evict);
-    openSessions.add(session);
-    session.on('close', () => openSessions.delete(session));
+    this.#openSessions.add(session);
+    session.on('close', () => this.#openSessions.delete(session));
     return session;
   }
 
   /** TCP would take up to two minutes to notice that a partition has healed. A new connection notices at once. */
-  function dropIfDead(session: ClientHttp2Session): void {
-    if (session.destroyed || session.closed || probedSessions.has(session)) return;
-    probedSessions.add(session);
+  dropIfDead(session: ClientHttp2Session): void {
+    if (session.destroyed || session.closed || this.#probedSessions.has(session)) return;
+    this.#probedSessions.add(session);
     const timer = setTimeout(
       () => session.destroy(),
       session.connecting ? CONNECT_TIMEOUT_MS : PING_TIMEOUT_MS,
     ).unref();
     const onAlive = (): void => {
       clearTimeout(timer);
-      probedSessions.delete(session);
+      this.#probedSessions.delete(session);
     };
     if (session.connecting) session.once('connect', onAlive);
     else session.ping(onAlive);
   }
 
-  return {
-    async request(node, request) {
-      const session = getSession(node);
-      const { ':path': _, ...headers } = request.headers ?? {};
-      const stream = session.request({ ...headers, ':method': request.method, ':path': request.path });
-      return exchange(stream, request).catch((error: PeerError) => {
-        if (error.code === 'timeout') dropIfDead(session);
-        throw error;
-      });
-    },
-    reconnect() {
-      for (const { session } of sessions.values()) session.close(); // Closes once its requests have finished.
-      sessions.clear();
-    },
-    close() {
-      isClosed = true;
-      for (const session of openSessions) session.destroy();
-      sessions.clear();
-    },
-  };
+  reconnect(): void {
+    for (const { session } of this.#sessions.values()) session.close(); // Closes once its requests have finished.
+    this.#sessions.clear();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const session of this.#openSessions) session.destroy();
+    this.#sessions.clear();
+  }
 }
 
 function dial(node: string, address: string, tls: PeerTls): ClientHttp2Session {
