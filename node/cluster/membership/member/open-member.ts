@@ -9,29 +9,24 @@
  * A generation is the life of one etcd cluster; recovering from a lost majority starts the next.
  */
 
-import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import type { OpenedLedger, RecoverRequest } from '#node/cluster/administration/port.ts';
+import type { OpenedLedger } from '#node/cluster/administration/port.ts';
 import { loadGatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import {
   type ClusterFile,
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { etcdHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { adoptGeneration, archiveDivergedLog } from '#node/cluster/membership/generation/adopt-generation.ts';
-import { beginGeneration } from '#node/cluster/membership/generation/begin-generation.ts';
 import { findNewerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { createPeerClient, type PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { createKeysClient } from '#node/pki/keys/client.ts';
-import { pause } from '#node/platform/runtime/pause.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
-import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { loadKeyRing } from './member-log.ts';
-import { openReadOnly, type ReadOnlyLedger } from './open-read-only.ts';
+import { openReadOnly } from './open-read-only.ts';
+import { openRecovering } from './open-recovering.ts';
 import { runMember } from './run-member.ts';
 
-const RETRY_MS = 5000; // Retry interval for starting or adopting a generation.
+const RETRY_MS = 5000; // Retry interval for adopting a generation.
 
 export async function openMember(
   context: ProcessContext,
@@ -44,14 +39,14 @@ export async function openMember(
   const client = createMembersClient(context);
   const { ring, head } = await loadKeyRing(layout.ledger, identity, file);
   const openFenced = async (reason: string): Promise<OpenedLedger> =>
-    withClient(client, await openReadOnly(context, identity, file, ring, ['fenced', reason]));
+    withClient(client, await openReadOnly(context, identity, file, ring, { writeBlocker: 'fenced', reason }));
   const openRemoved = async (removalReason: string): Promise<OpenedLedger> => {
     writeClusterFile(layout, { ...file, removed: removalReason });
     return openFenced(removalReason);
   };
   if (file.removed !== '') return openFenced(file.removed);
   if (file.recovering && file.generation < file.recovering.generation) {
-    return openRecovering(context, identity, file, { ring, client, reopen });
+    return withClient(client, await openRecovering({ context, identity, file, ring, client, reopen }));
   }
   const newer = file.pending ? null : await findNewerGeneration(client, file);
   if (!newer) return runMember({ context, identity, file, ring, client, reopen });
@@ -68,7 +63,10 @@ export async function openMember(
     return openMember(context, identity, adopted, reopen);
   }
   const waitReason = `generation ${newer.generation} of the cluster has begun; its gateways cannot take this one in yet`;
-  const readOnly = await openReadOnly(context, identity, file, ring, ['fenced', waitReason]);
+  const readOnly = await openReadOnly(context, identity, file, ring, {
+    writeBlocker: 'fenced',
+    reason: waitReason,
+  });
   const retry = setTimeout(reopen, RETRY_MS);
   return withClient(client, {
     ...readOnly,
@@ -96,85 +94,4 @@ function withClient(client: PeerClient, opened: OpenedLedger): OpenedLedger {
       await opened.close();
     },
   };
-}
-
-/** Opens the ledger read-only, creates the new generation in the background, and reopens once it has started. */
-async function openRecovering(
-  context: ProcessContext,
-  identity: LedgerIdentity,
-  file: ClusterFile,
-  { ring, client, reopen }: { ring: ClusterKeyRing; client: PeerClient; reopen: () => void },
-): Promise<OpenedLedger> {
-  const reason = 'a new generation is being created';
-  const readOnly = await openReadOnly(context, identity, file, ring, ['no-quorum', reason]);
-  const keys = createKeysClient(context.layout);
-  const stop = new AbortController();
-  // An attempt before a restart may already have passed the point of no return.
-  const isVoter = file.members.some(({ node, role }) => node === file.node && role === 'voter');
-  let isIrreversible = isVoter && !etcdHasData(context.layout, file.generation);
-  const running = beginWithRetries(readOnly);
-
-  function markIrreversible(): void {
-    if (stop.signal.aborted) throw new Error('it was cancelled');
-    isIrreversible = true;
-  }
-
-  async function cancelRecovery({ cancel }: RecoverRequest): Promise<void> {
-    if (!cancel) throw new ClusterError('no-quorum', 'a new generation is being created');
-    if (isIrreversible) {
-      throw new ClusterError(
-        'refused',
-        'It is too late: the old etcd has been set aside and the new one is starting.',
-      );
-    }
-    stop.abort();
-    writeClusterFile(context.layout, { ...file, recovering: null });
-    reopen();
-  }
-
-  async function beginWithRetries({ local, setReason: notify }: ReadOnlyLedger): Promise<void> {
-    const { settings, layout, log } = context;
-    while (!stop.signal.aborted) {
-      try {
-        await beginGeneration({
-          settings,
-          layout,
-          log,
-          keys,
-          client,
-          local,
-          ring,
-          file,
-          notify,
-          markIrreversible,
-          signer: identity.signer,
-        });
-        reopen();
-        return;
-      } catch (error) {
-        const problem = (error as Error).message;
-        log.error({ problem }, 'the new generation has not begun yet');
-        notify(`a new generation is being created; retrying after an error: ${problem}`);
-      }
-      await pause(RETRY_MS, stop.signal);
-    }
-  }
-
-  return withClient(client, {
-    ...readOnly,
-    administration: {
-      ...readOnly.administration,
-      recover: cancelRecovery,
-      details: async () => ({
-        ...(await readOnly.administration.details()),
-        canCancelRecovery: !isIrreversible,
-      }),
-    },
-    async close() {
-      stop.abort();
-      keys.close();
-      await running;
-      await readOnly.close();
-    },
-  });
 }

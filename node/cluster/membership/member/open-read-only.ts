@@ -1,12 +1,14 @@
 /** Opens a read-only ledger for a member that must not append, because a new generation is being created or it was removed. */
+
 import { type AppendResult, LogError, type LogStatus, type WriteBlocker } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { EMPTY_CLUSTER_DETAILS, type OpenedLedger } from '#node/cluster/administration/port.ts';
-import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import type { ClusterFile, KnownMember } from '#node/cluster/membership/cluster-file.ts';
+import type { Refusal } from '#node/cluster/membership/join-protocol.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import type { ClusterMember, ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 
@@ -22,7 +24,7 @@ export async function openReadOnly(
   identity: LedgerIdentity,
   file: ClusterFile,
   ring: ClusterKeyRing,
-  [writeBlocker, initialReason]: readonly [WriteBlocker, string],
+  { writeBlocker, reason: initialReason }: { readonly writeBlocker: WriteBlocker; readonly reason: string },
 ): Promise<ReadOnlyLedger> {
   const { clusterId, signer } = identity;
   const local = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.lookUpKey });
@@ -36,20 +38,7 @@ export async function openReadOnly(
     quorum: false,
     reason,
     superseded: writeBlocker === 'fenced',
-    members: file.members.map(({ node, name, role, site, peerAddress }) => ({
-      node,
-      name,
-      role,
-      site,
-      peerAddress,
-      alive: node === file.node,
-      spoolEpoch: 1,
-      spoolOwner: node,
-      ackedPosition: null,
-      twinHosts: [],
-      version: '',
-      maxLogFormat: 1,
-    })),
+    members: file.members.map((member) => toClusterMember(member, file.node)),
     formerMembers: [],
     departure: ring.gateways.departure,
     spoolEpoch: 1,
@@ -58,6 +47,11 @@ export async function openReadOnly(
   const rejectNoQuorum = async (): Promise<never> => {
     throw new ClusterError('no-quorum', reason);
   };
+  const refuseNoQuorum = async (): Promise<Refusal> => ({
+    kind: 'refused',
+    refusal: 'no-quorum',
+    detail: reason,
+  });
   const cluster: ClusterPort = {
     view: async () => view(),
     follow(listener) {
@@ -78,9 +72,9 @@ export async function openReadOnly(
     administration: {
       formCluster: rejectNoQuorum,
       createToken: rejectNoQuorum,
-      admit: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
-      checkAdmission: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
-      readmit: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
+      admit: refuseNoQuorum,
+      checkAdmission: refuseNoQuorum,
+      readmit: refuseNoQuorum,
       remove: rejectNoQuorum,
       recover: rejectNoQuorum,
       details: async () => ({ ...EMPTY_CLUSTER_DETAILS, progress: [reason], settling: reason }),
@@ -91,6 +85,24 @@ export async function openReadOnly(
       for (const listener of listeners) listener(view());
     },
     close: () => local.close(),
+  };
+}
+
+/** Without a quorum only the cluster file is known, so the remaining fields have their initial values. */
+function toClusterMember({ node, name, role, site, peerAddress }: KnownMember, self: string): ClusterMember {
+  return {
+    node,
+    name,
+    role,
+    site,
+    peerAddress,
+    alive: node === self,
+    spoolEpoch: 1,
+    spoolOwner: node,
+    ackedPosition: null,
+    twinHosts: [],
+    version: '',
+    maxLogFormat: 1,
   };
 }
 
