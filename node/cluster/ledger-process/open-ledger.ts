@@ -4,31 +4,15 @@
  */
 
 import { LevelEventLog } from '#consensus/level-event-log.ts';
-import { Lock } from '#domain/kernel/lock.ts';
-import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import {
-  type ClusterAdministration,
-  EMPTY_CLUSTER_DETAILS,
-  type OpenedLedger,
-} from '#node/cluster/administration/port.ts';
+import type { OpenedLedger } from '#node/cluster/administration/port.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { discardFormation, endFormation } from '#node/cluster/membership/generation/formation.ts';
-import type { FormClusterPorts } from '#node/cluster/membership/member/form-cluster.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
-import { bracketHost } from '#node/platform/config/bracket-host.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { VERSION } from '#node/platform/runtime/version.ts';
-import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import {
-  assertLogReadable,
-  createGatedAppend,
-  maxReadableFormat,
-} from '#node/storage/ledger/log/format-gate.ts';
+import { assertLogReadable, createGatedAppend } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
-
-const FIRST_EPOCH = 1;
+import { createStandaloneAdministration, createStandaloneCluster } from './standalone-cluster.ts';
 
 /** `reopen` is called when the cluster file has changed. */
 export async function openLedger(
@@ -79,77 +63,5 @@ async function openStandalone(
       keys.close();
       await log.close();
     },
-  };
-}
-
-/** ClusterPort of a standalone gateway. Nothing can be taken over, and it leads every background job. */
-function createStandaloneCluster(settings: Settings, { clusterId, node }: LedgerIdentity): ClusterPort {
-  const { address, port, advertise } = settings.cluster.peer;
-  const view: ClusterView = {
-    mode: 'single',
-    clusterId,
-    generation: 1,
-    self: node,
-    quorum: true,
-    reason: '',
-    members: [
-      {
-        node,
-        name: settings.node,
-        role: 'voter',
-        site: settings.cluster.site,
-        peerAddress: advertise ?? `${bracketHost(address)}:${port}`,
-        alive: true,
-        spoolEpoch: FIRST_EPOCH,
-        spoolOwner: node,
-        ackedPosition: null,
-        twinHosts: [],
-        version: VERSION,
-        maxLogFormat: maxReadableFormat(),
-      },
-    ],
-    formerMembers: [],
-    departure: null,
-    spoolEpoch: FIRST_EPOCH,
-    leaseUntilNs: null,
-  };
-  return {
-    view: async () => view,
-    follow(listener) {
-      listener(view);
-      return { done: new Promise(() => {}), stop() {} };
-    },
-    claimSpool: async (owner) => ({ claimed: false, epoch: FIRST_EPOCH, owner }),
-    renewSpool: async () => ({ renewed: false, epoch: FIRST_EPOCH, owner: node }),
-    isLeader: async () => true,
-  };
-}
-
-/** ClusterAdministration of a standalone gateway, which can only form a cluster. */
-function createStandaloneAdministration(ports: FormClusterPorts, reopen: () => void): ClusterAdministration {
-  const forming = new Lock(); // A caller that was killed may repeat its request while the first one still runs.
-  const rejectNotMember = async (): Promise<never> => {
-    throw new ClusterError(
-      'not-member',
-      'This gateway is not a member of a cluster: sealgate cluster init, or join.',
-    );
-  };
-  return {
-    async formCluster(settings, meta) {
-      // Loaded lazily, because it pulls in the etcd client.
-      const { formCluster } = await import('#node/cluster/membership/member/form-cluster.ts');
-      try {
-        await forming.run(() => formCluster(ports, settings, meta));
-      } finally {
-        if (readClusterFile(ports.layout)) reopen();
-      }
-    },
-    createToken: rejectNotMember,
-    admit: rejectNotMember,
-    checkAdmission: rejectNotMember,
-    remove: rejectNotMember,
-    readmit: rejectNotMember,
-    recover: rejectNotMember,
-    details: async () => EMPTY_CLUSTER_DETAILS,
   };
 }

@@ -6,28 +6,23 @@
  * process on the same data directory fails on LevelDB's lock.
  */
 
-import type { LocalLog } from '#consensus/local-log.ts';
 import { OFFLINE_LOG_FORMAT } from '#domain/cluster/offline-changes.ts';
-import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { ClusterCalls, OpenedLedger } from '#node/cluster/administration/port.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
 import { wasJoinInterrupted } from '#node/cluster/membership/join/pending-join.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
-import { type Scheduler, startJobs } from '#node/platform/runtime/scheduler.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { currentLogFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { type LedgerIdentity, loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import type { LedgerStreams } from '#node/storage/ledger/wire.ts';
 import { publishHead } from '#node/storage/spool/published-head.ts';
+import { scheduleScrubs, watchStatus } from './log-monitoring.ts';
 import { openOfflineJournal } from './offline-journal.ts';
 import { openLedger } from './open-ledger.ts';
 import { createLedgerService } from './serve-ledger.ts';
 
-const SCRUB_INTERVAL_MS = 6 * HOUR_MS; // Finds damage within a shift, while the newest backup is still intact.
-const SCRUB_INITIAL_DELAY_MS = 10_000; // Lets the other processes start first.
-const STATUS_INTERVAL_MS = 1000;
 const MAJORITY_POLL_MS = 500;
 const REOPEN_DELAY_MS = 500; // Lets the triggering call return first, and coalesces several triggers.
 
@@ -43,12 +38,12 @@ export const start: StartProcess = async (context) => {
   }
   const identity = loadIdentity(layout.ledger, settings.node);
   let running = openAndServe(context, identity, reopen);
-  let stopping = false;
+  let isStopping = false;
   let reopenTimer: NodeJS.Timeout | null = null;
 
   /** Reopens everything, as after a restart, when the gateway's cluster state has changed. Callers wait and retry. */
   function reopen(): void {
-    if (stopping || reopenTimer) return;
+    if (isStopping || reopenTimer) return;
     reopenTimer = setTimeout(reopenNow, REOPEN_DELAY_MS);
   }
 
@@ -56,7 +51,7 @@ export const start: StartProcess = async (context) => {
     reopenTimer = null;
     running = running
       .then((previous) => previous.stop())
-      .then(() => (stopping ? { stop: async () => {} } : openAndServe(context, identity, reopen)));
+      .then(() => (isStopping ? { stop: async () => {} } : openAndServe(context, identity, reopen)));
     running.catch((error: Error) => {
       log.fatal({ error: error.message }, 'the event log cannot be opened again');
       process.exit(1); // The supervisor restarts the process.
@@ -66,7 +61,7 @@ export const start: StartProcess = async (context) => {
   await running;
   return {
     async stop() {
-      stopping = true;
+      isStopping = true;
       if (reopenTimer) clearTimeout(reopenTimer);
       await (await running).stop();
     },
@@ -113,7 +108,7 @@ async function openAndServe(
     layout.ledgerSocket,
     createLedgerService({ ...opened, append }, journal, identity, onError),
   );
-  const statusTimer = watchStatus(events, log);
+  const statusWatcher = watchStatus(events, log);
   const scrubber = scheduleScrubs(events, log);
   log.info(
     { node: identity.node, clusterId: identity.clusterId, mode, head: String(localHead) },
@@ -121,7 +116,7 @@ async function openAndServe(
   );
   return {
     async stop() {
-      void statusTimer.stop();
+      void statusWatcher.stop();
       scrubber.stop();
       await server.close();
       headPublisher.stop();
@@ -138,48 +133,4 @@ async function canAllGatewaysRead(format: number, { log, cluster }: OpenedLedger
   return (await cluster.view()).members.every(
     ({ role, maxLogFormat }) => role === 'witness' || maxLogFormat >= format,
   );
-}
-
-/** Logs why appends are rejected, each time the reason changes. */
-function watchStatus(events: LocalLog, log: Log): Scheduler {
-  let lastReason = '';
-  const check = (): void => {
-    const { reason, damagedAt } = events.status();
-    if (reason === lastReason) return;
-    lastReason = reason;
-    if (reason === '') log.info('event log accepts appends again');
-    else
-      log.error(
-        { reason, damagedAt: damagedAt === null ? null : String(damagedAt) },
-        'event log rejects appends',
-      );
-  };
-  return startJobs(log, [
-    { name: 'watch the event log', intervalMs: STATUS_INTERVAL_MS, run: check, runAtStart: true },
-  ]);
-}
-
-function scheduleScrubs(events: LocalLog, log: Log): { stop(): void } {
-  let timer: NodeJS.Timeout | null = null;
-  let stopped = false;
-  const schedule = (delayMs: number): void => {
-    timer = setTimeout(() => void run(), delayMs).unref();
-  };
-  const run = async (): Promise<void> => {
-    try {
-      const { checkedTo, damage, repaired } = await events.scrub({ throttled: true });
-      if (repaired) log.warn({ notice: repaired }, 'event log: repaired by the scrub');
-      if (!damage) log.info({ checkedTo: String(checkedTo) }, 'event log scrubbed, no damage found');
-    } catch (error) {
-      if (!stopped) log.warn({ error: (error as Error).message }, 'scrub of the event log was interrupted');
-    }
-    if (!stopped) schedule(SCRUB_INTERVAL_MS);
-  };
-  schedule(SCRUB_INITIAL_DELAY_MS);
-  return {
-    stop() {
-      stopped = true;
-      if (timer) clearTimeout(timer);
-    },
-  };
 }
