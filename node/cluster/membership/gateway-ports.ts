@@ -17,19 +17,25 @@ export interface LocalPort extends GatewayPort {
 }
 
 export function listGatewayPorts(settings: Settings): LocalPort[] {
-  const { cluster, receive, webmail, portal, publish, web, service } = settings;
+  const { cluster, webmail, service } = settings;
   const { peer, etcd } = cluster;
   const [host, peerPort] = splitAddress(ownAddresses(settings).peerAddress);
   const ports: LocalPort[] = [
     { purpose: 'peer', host, port: Number(peerPort), address: peer.address, localPort: peer.port },
   ];
-  const add = (purpose: GatewayPort['purpose'], address: string, port: number, portHost = host): number =>
-    ports.push({ purpose, host: portHost, port, address, localPort: port });
   if (!cluster.external)
     for (const port of [etcd.clientPort, etcd.peerPort])
-      add('etcd', etcd.address, port, etcd.advertiseHost ?? etcd.address);
-  if (webmail?.builtIn) add('webmail-link', peer.address, webmail.linkPort);
+      ports.push(toLocalPort('etcd', etcd.advertiseHost ?? etcd.address, etcd.address, port));
+  if (webmail?.builtIn) ports.push(toLocalPort('webmail-link', host, peer.address, webmail.linkPort));
   // A drill connects to the virtual IP addresses, and so to the gateway that holds them.
+  if (service.addresses.length > 0) ports.push(...listDrillPorts(settings, host));
+  return ports;
+}
+
+function listDrillPorts(
+  { cluster, receive, webmail, portal, publish, web }: Settings,
+  peerHost: string,
+): LocalPort[] {
   const services = [
     ['smtp', receive.listeners.find(({ zone }) => zone === 'outside')],
     ['recipients', webmail?.builtIn ? webmail : undefined],
@@ -37,13 +43,23 @@ export function listGatewayPorts(settings: Settings): LocalPort[] {
     ['recipients', publish],
     ['admin-ui', web],
   ] as const;
-  for (const [purpose, listener] of service.addresses.length > 0 ? services : []) {
-    if (!listener || isLoopback(listener.address)) continue;
+  return services.flatMap(([purpose, listener]) => {
+    if (!listener || isLoopback(listener.address)) return [];
     const { address, port } = listener;
-    if (isWildcard(address)) add(purpose, peer.address, port);
-    else add(purpose, address, port, address);
-  }
-  return ports;
+    return isWildcard(address)
+      ? toLocalPort(purpose, peerHost, cluster.peer.address, port)
+      : toLocalPort(purpose, address, address, port);
+  });
+}
+
+/** Other gateways connect to `host`, and this one listens on `address`. */
+function toLocalPort(
+  purpose: GatewayPort['purpose'],
+  host: string,
+  address: string,
+  port: number,
+): LocalPort {
+  return { purpose, host, port, address, localPort: port };
 }
 
 export const isNameError = (code: string | undefined): boolean =>

@@ -13,7 +13,12 @@ const MAGIC = 0xed0cdaed;
 const HEADER_BYTES = 16;
 const ELEMENT_BYTES = 16;
 const BUCKET_BYTES = 16;
+/** Field offsets, in bytes. */
 const META = { magic: 16, pageBytes: 24, root: 32, transaction: 64, end: 72 };
+const PAGE = { flags: 8, count: 10, overflow: 12 };
+const BRANCH_ELEMENT = { keyOffset: 0, keyLength: 4, child: 8 };
+const LEAF_ELEMENT = { keyOffset: 4, keyLength: 8, valueLength: 12 };
+/** Page flags. */
 const BRANCH = 1;
 const LEAF = 2;
 const DEPTH_MAX = 16; // The pages of a damaged file can form a cycle.
@@ -29,7 +34,7 @@ export function readBoltValue(path: string, bucketName: string, key: string): Bu
     const isSecondNewer = second.readBigUInt64LE(META.transaction) > first.readBigUInt64LE(META.transaction);
     const readPage = (id: bigint): Buffer => {
       const position = Number(id) * pageBytes;
-      const overflow = readBytes(file, position, HEADER_BYTES).readUInt32LE(12);
+      const overflow = readBytes(file, position, HEADER_BYTES).readUInt32LE(PAGE.overflow);
       return readBytes(file, position, (1 + overflow) * pageBytes);
     };
     const root = (isSecondNewer ? second : first).subarray(META.root);
@@ -56,25 +61,27 @@ function lookUp(bucket: Buffer, key: Buffer, readPage: (id: bigint) => Buffer): 
   for (let depth = 0; depth < DEPTH_MAX && pageFlags(page) === BRANCH; depth++) {
     const child = pageElements(page).findLast((element) => branchKey(element).compare(key) <= 0);
     if (!child) return null;
-    page = readPage(child.readBigUInt64LE(8));
+    page = readPage(child.readBigUInt64LE(BRANCH_ELEMENT.child));
   }
   if (pageFlags(page) !== LEAF) return null;
   for (const element of pageElements(page)) {
-    const keyStart = element.readUInt32LE(4);
-    const valueStart = keyStart + element.readUInt32LE(8);
+    const keyStart = element.readUInt32LE(LEAF_ELEMENT.keyOffset);
+    const valueStart = keyStart + element.readUInt32LE(LEAF_ELEMENT.keyLength);
     if (element.subarray(keyStart, valueStart).equals(key))
-      return element.subarray(valueStart, valueStart + element.readUInt32LE(12));
+      return element.subarray(valueStart, valueStart + element.readUInt32LE(LEAF_ELEMENT.valueLength));
   }
   return null;
 }
 
-const pageFlags = (page: Buffer): number => page.readUInt16LE(8);
+const pageFlags = (page: Buffer): number => page.readUInt16LE(PAGE.flags);
 
 /** Each extends to the end of the page, because its key offset is relative to the element. */
 const pageElements = (page: Buffer): Buffer[] =>
-  Array.from({ length: page.readUInt16LE(10) }, (_, i) => page.subarray(HEADER_BYTES + i * ELEMENT_BYTES));
+  Array.from({ length: page.readUInt16LE(PAGE.count) }, (_, i) =>
+    page.subarray(HEADER_BYTES + i * ELEMENT_BYTES),
+  );
 
 function branchKey(element: Buffer): Buffer {
-  const start = element.readUInt32LE(0);
-  return element.subarray(start, start + element.readUInt32LE(4));
+  const start = element.readUInt32LE(BRANCH_ELEMENT.keyOffset);
+  return element.subarray(start, start + element.readUInt32LE(BRANCH_ELEMENT.keyLength));
 }

@@ -48,15 +48,17 @@ export class EtcdMembers {
 
   async reconcile(administration: EtcdAdministration, desired: DesiredMembers): Promise<void> {
     await this.#grantAdministratorAccess(administration, desired.members);
-    const peers = new Set(desired.members.filter(isVoting).map(({ etcdPeer }) => etcdPeer));
+    const desiredPeers = new Set(desired.members.filter(isVoting).map(({ etcdPeer }) => etcdPeer));
     const members = await administration.members();
     const learner = members.find((member) => member.learner);
     this.#step = learner ? 'a new voter is copying the etcd data' : '';
     if (learner) await this.#promote(administration, learner);
     else await addWitness(administration, desired.members, members);
     const voting = members.filter((member) => !member.learner);
-    const hasAllVoters = [...peers].every((peer) => voting.some(({ peerUrls }) => peerUrls.includes(peer)));
-    const surplus = nextMemberToRemove(members, peers, desired.members);
+    const hasAllVoters = [...desiredPeers].every((peer) =>
+      voting.some(({ peerUrls }) => peerUrls.includes(peer)),
+    );
+    const surplus = nextMemberToRemove(members, desiredPeers, desired.members);
     // Add before removing, so that there are never too few voters. A dead member is the exception: it does not vote,
     // and etcd accepts no new member while it is listed.
     if (surplus && (hasAllVoters || (await isDead(administration, surplus, desired.members)))) {
@@ -110,10 +112,10 @@ export class EtcdMembers {
 /** Picks removed members before demoted ones, since the removed may be dead and cannot help the quorum for the next removal. */
 function nextMemberToRemove(
   members: readonly Member[],
-  voting: ReadonlySet<string>,
+  desiredPeers: ReadonlySet<string>,
   knownMembers: readonly ClusterMemberState[],
 ): Member | null {
-  const surplus = members.filter(({ peerUrls }) => !peerUrls.some((peer) => voting.has(peer)));
+  const surplus = members.filter(({ peerUrls }) => !peerUrls.some((peer) => desiredPeers.has(peer)));
   const isKnown = ({ peerUrls }: Member): boolean =>
     knownMembers.some(({ etcdPeer }) => peerUrls.includes(etcdPeer));
   return surplus.find((member) => !isKnown(member)) ?? surplus[0] ?? null;
@@ -148,13 +150,13 @@ export function toNamedMembers(
 /** A witness cannot add itself. It starts once it finds itself in the member list. */
 async function addWitness(
   administration: EtcdAdministration,
-  desired: readonly ClusterMemberState[],
+  knownMembers: readonly ClusterMemberState[],
   etcdMembers: readonly Member[],
 ): Promise<void> {
-  const isKnown = ({ etcdPeer }: ClusterMemberState): boolean =>
+  const isListed = ({ etcdPeer }: ClusterMemberState): boolean =>
     etcdMembers.some(({ peerUrls }) => peerUrls.includes(etcdPeer));
-  const pendingWitness = desired.find((member) => member.role === 'witness' && !isKnown(member));
+  const pendingWitness = knownMembers.find((member) => member.role === 'witness' && !isListed(member));
   // Add it after the gateways, because with one voter and a witness the loss of either would block changes.
-  const areVotersListed = desired.filter(({ role }) => role === 'voter').every(isKnown);
+  const areVotersListed = knownMembers.filter(({ role }) => role === 'voter').every(isListed);
   if (pendingWitness && areVotersListed) await administration.addLearner(pendingWitness.etcdPeer);
 }

@@ -23,6 +23,9 @@ const POLL_MS = 50;
 const LOG_TAIL_CHARS = 256 * 1024; // A panic writes the stacks of several hundred goroutines.
 const BROKEN_DATA_PATTERN =
   /is out of range|corrupt|crc mismatch|checksum|unexpected EOF|invalid database|file size too small|failed to (?:read|open|recover|load)\b.*\b(?:wal|snap|db|database|backend)/i;
+/** Field numbers in proc(5) stat. */
+const STATE_FIELD = 3;
+const START_TIME_FIELD = 22;
 const MESSAGE_CHARS_MAX = 300; // One line of status output.
 
 export interface EtcdProcess {
@@ -161,14 +164,12 @@ export async function stopEtcd(folder: string, graceMs: number): Promise<boolean
   return true;
 }
 
-/**
- * In proc(5) stat, the state is field 3 and the start time (clock ticks since boot) is field 22. Returns null if the
- * process is gone or has exited.
- */
+/** The start time in clock ticks since boot. Returns null if the process is gone or has exited. */
 function readStartTime(pid: number): string | null {
   const stat = readOrEmpty(`/proc/${pid}/stat`);
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return stat === '' || fields[0] === 'Z' || fields[0] === 'X' ? null : (fields[19] ?? null);
+  const [state, ...fields] = stat.slice(stat.lastIndexOf(')') + 2).split(' '); // The name before it may contain spaces.
+  const hasExited = stat === '' || state === 'Z' || state === 'X';
+  return hasExited ? null : (fields[START_TIME_FIELD - STATE_FIELD - 1] ?? null);
 }
 
 function openLog(path: string): number {

@@ -73,19 +73,17 @@ export async function adoptGeneration(
     archiveEtcdData(layout, file.generation);
     writeCertificates(layout.cluster, decodeCertificates(admission.certificates));
     writeCas(layout.cluster, admission.authorities, admission.alsoTrusted);
-    const aside = onChain
-      ? null
-      : {
-          folder: join(layout.diverged, `gen${file.generation}-${Date.now()}`),
-          node: file.node,
-          generation: file.generation,
-        };
+    const aside = onChain ? null : describeDivergedLog(layout, file);
     const { members } = admission;
     const next: ClusterFile = { ...file, generation, members, aside, recovering: null, pending: null };
     writeClusterFile(layout, next);
     return next;
   }
   return null;
+}
+
+function describeDivergedLog({ diverged }: Layout, { node, generation }: ClusterFile): ClusterFile['aside'] {
+  return { folder: join(diverged, `gen${generation}-${Date.now()}`), node, generation };
 }
 
 /** Moves the old log to the directory named in the cluster file. Does nothing if that already exists. */

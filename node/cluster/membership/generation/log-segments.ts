@@ -13,6 +13,7 @@ import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
+const READ_EVENTS = 300; // One ledger chunk.
 const SEGMENT_EVENTS = 10_000;
 const SEGMENT_BYTES = 16 * 1024 * 1024; // Four ledger chunks. Several copies are in memory at once.
 const SEGMENT_BYTES_MAX = SEGMENT_BYTES + 8 * 1024 * 1024; // The last chunk may exceed the limit.
@@ -52,8 +53,6 @@ async function readSegment(ledger: Pick<LedgerPort, 'read'>, from: Position): Pr
   }
   return Buffer.concat(chunks);
 }
-
-const READ_EVENTS = 300; // One ledger chunk.
 
 /** Yields one gateway's event records from `from` to its head. Rejects with PeerError or on an invalid response. */
 export async function* fetchLogRecords(

@@ -30,31 +30,31 @@ export class ClusterKeyRotation {
 
   /** Rejects with errors from the log, etcd or the `keys` process. Unfinished work is retried at the next poll. */
   async reconcile(cluster: FormedCluster): Promise<void> {
-    await this.#replace(cluster);
+    await this.#rotate(cluster);
     await this.#refreshSecrets(cluster);
   }
 
   /** Replaces the cluster key if a removed gateway knows it. */
-  async #replace({ members, removed }: FormedCluster): Promise<void> {
+  async #rotate({ members, removed }: FormedCluster): Promise<void> {
     const { gateways, keys, ledger } = this.#ports;
     const file = this.#ports.file();
     const lastRemoved = removed.at(-1);
     const isNeeded = members.some(({ node }) => node === file.node) && gateways.needsKeyRotation;
     if (!isNeeded || lastRemoved === undefined || !(await this.#ports.isLeader('key-replacement'))) return;
-    const replacement = `after-${removed.length}`;
+    const rotation = `after-${removed.length}`;
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
     const holders = listClusterKeyHolders(members, keyStore);
     await keys.rotateClusterKey({
-      replacement,
+      replacement: rotation,
       keyVersion: secretsVersion(keyStore, removed.length),
       holders,
     });
     const atMs = Date.now();
-    const meta = { requestId: `key-replacement|${replacement}`, actor: `node/${file.node}`, atMs };
-    const command = { type: 'RecordKeyRotation', rotation: replacement, at: atMs } as const;
+    const meta = { requestId: `key-replacement|${rotation}`, actor: `node/${file.node}`, atMs };
+    const command = { type: 'RecordKeyRotation', rotation, at: atMs } as const;
     const reason = `${lastRemoved} was removed`;
     await execute(ledger, clusterDecider, CLUSTER_STREAM, command, { ...meta, reason });
-    this.#ports.log.info({ replacement }, 'the cluster key was replaced');
+    this.#ports.log.info({ replacement: rotation }, 'the cluster key was replaced');
   }
 
   /** Loads the new version of the secrets that another gateway may have created after a removal, so that messages are sealed to it. */

@@ -45,12 +45,7 @@ export async function loadMemberDetails(ports: DetailsPorts): Promise<ClusterDet
   const statuses = administration ? await loadEtcdMembers(ports, administration) : null;
   const etcdMembers = statuses?.map(({ member }) => member) ?? [];
   const warnings = new Set<string>();
-  const advice = new Set<string>();
-  for (const { version } of etcdMembers) {
-    const parsedVersion = parseEtcdVersion(version);
-    const verdict = parsedVersion ? checkVersion(parsedVersion) : null;
-    if (verdict && verdict.verdict !== 'ok') advice.add(verdict.reason);
-  }
+  const advice = listVersionAdvice(etcdMembers);
   // Storage cannot be read without a majority, so do not keep the operator waiting for it.
   const storage =
     statuses && view.quorum
@@ -70,13 +65,24 @@ export async function loadMemberDetails(ports: DetailsPorts): Promise<ClusterDet
     external,
     storage,
     warnings: [...warnings],
-    advice: [...advice],
+    advice,
     etcdFault,
     progress,
     settling: voterStep,
     canCancelRecovery: false,
     hasFormerVoter: await hasFormerVoter(ports, administration),
   };
+}
+
+/** Why any of the etcd versions in use should be replaced, each reason once. */
+function listVersionAdvice(etcdMembers: readonly EtcdMember[]): string[] {
+  const advice = new Set<string>();
+  for (const { version } of etcdMembers) {
+    const parsedVersion = parseEtcdVersion(version);
+    const check = parsedVersion ? checkVersion(parsedVersion) : null;
+    if (check && check.verdict !== 'ok') advice.add(check.reason);
+  }
+  return [...advice];
 }
 
 /** A gateway that has stopped voting archives its etcd data once the others have removed its member. */

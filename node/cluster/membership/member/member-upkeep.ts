@@ -98,7 +98,7 @@ async function publishAddress({ context, ring, ledger, file }: RunningMember): P
   const { settings, log: logger } = context;
   const recorded = ring.gateways.members.find(({ node }) => node === file().node);
   try {
-    if (await publishOwnAddress(ledger, settings, recorded, Date.now()))
+    if (await recordAddressChange(ledger, settings, recorded, Date.now()))
       logger.info({}, 'published a new address');
   } catch (error) {
     logger.warn({ error: (error as Error).message }, 'could not publish the new address of this gateway yet');
@@ -106,13 +106,13 @@ async function publishAddress({ context, ring, ledger, file }: RunningMember): P
 }
 
 /**
- * Publishes this gateway's peer address and site when its settings differ from the log. The etcd addresses stay
+ * Records this gateway's peer address and site when its settings differ from the log. The etcd addresses stay
  * unchanged, because etcd's certificates and member list contain them (docs/operations/clustering.md, Move a gateway).
  *
  * `recorded` is the member as recorded in the log. Returns true if a change was recorded. Rejects with the log's
  * errors.
  */
-async function publishOwnAddress(
+async function recordAddressChange(
   ledger: Pick<LedgerPort, 'readStream' | 'append'>,
   settings: Settings,
   recorded: ClusterMemberState | undefined,

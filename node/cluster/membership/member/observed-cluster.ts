@@ -41,14 +41,20 @@ export function toObservedCluster(
 }
 
 /** `position` is the last event that the member reports as stored. */
-export function toObservedMembers(
-  facts: ClusterSnapshot,
-): (ObservedMember & { readonly position: bigint | null })[] {
-  const { view, log, etcdMembers } = facts;
+export function toObservedMembers({
+  view,
+  log,
+  etcdMembers,
+}: ClusterSnapshot): (ObservedMember & { readonly position: bigint | null })[] {
   const isPartitioned = log.writeBlocker === 'no-quorum' || log.writeBlocker === 'fenced';
   const storedPosition = ({ node, ackedPosition }: ClusterMember): bigint | null =>
     node === view.self ? log.localHead : ackedPosition;
-  const head = view.members.map(storedPosition).reduce<bigint>((a, b) => (b !== null && b > a ? b : a), 0n);
+  const head = view.members
+    .map(storedPosition)
+    .reduce<bigint>(
+      (highest, position) => (position !== null && position > highest ? position : highest),
+      0n,
+    );
   return view.members.map((member) => {
     const { node, name, role } = member;
     const etcdMember = etcdMembers.find((candidate) => candidate.node === node);

@@ -59,7 +59,7 @@ export class ReplacementJob {
     const isGone = this.#isGone(cluster, replacement);
     const progress = replacementProgress(cluster, replacement);
     const atMs = Date.now();
-    const command = this.#nextCommand(progress.now, replacement, isGone, atMs);
+    const command = this.#nextCommand(progress.now, replacement, { isGone, at: atMs });
     if (command === null) return;
     const meta: CommandMeta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs };
     if (command === 'end') {
@@ -87,8 +87,7 @@ export class ReplacementJob {
   #nextCommand(
     { stage }: ReplacementStage,
     { node, role, withoutDrain }: Replacement,
-    isGone: boolean,
-    at: number,
+    { isGone, at }: { readonly isGone: boolean; readonly at: number },
   ): ClusterCommand | 'end' | null {
     if (stage === 'done') return 'end';
     if (stage !== 'remove') return null;

@@ -178,16 +178,18 @@ export class DuplicateFinder {
 function findDuplicates(lists: readonly (readonly Delivery[])[], sinceMs: number): Set<string> {
   const repeated = new Set<string>();
   for (const list of lists) {
-    const latest = Map.groupBy(
-      list.filter(({ atMs }) => atMs > sinceMs),
-      ({ id }) => id,
-    );
-    if (latest.size === 0) continue;
-    for (const { id, to } of lists.filter((other) => other !== list).flat())
-      if (latest.get(id)?.some((delivery) => delivery.to.some((digest) => to.includes(digest))))
-        repeated.add(id);
+    const recent = list.filter(({ atMs }) => atMs > sinceMs);
+    if (recent.length === 0) continue;
+    const recentById = Map.groupBy(recent, ({ id }) => id);
+    const deliveredElsewhere = lists.filter((other) => other !== list).flat();
+    for (const other of deliveredElsewhere) {
+      if (recentById.get(other.id)?.some((delivery) => shareRecipient(delivery, other)))
+        repeated.add(other.id);
+    }
   }
   // The last part of an ID sorts by the time of acceptance.
   const time = (id: string): string => id.slice(id.lastIndexOf('.'));
   return new Set([...repeated].sort((a, b) => (time(a) < time(b) ? 1 : -1)));
 }
+
+const shareRecipient = (a: Delivery, b: Delivery): boolean => a.to.some((digest) => b.to.includes(digest));

@@ -27,7 +27,8 @@ export function createAdoptionCleanup(
 ): (ids: readonly string[]) => Promise<Admission> {
   const lastCommandMs = new Map<string, number>();
 
-  function isDue(key: string): boolean {
+  /** Returns true, and records the attempt, unless one was made recently for this spool id or queue id. */
+  function claimAttempt(key: string): boolean {
     if (lastCommandMs.has(key)) return false;
     lastCommandMs.set(key, performance.now());
     return true;
@@ -36,7 +37,7 @@ export function createAdoptionCleanup(
   return async (ids) => {
     for (const [key, atMs] of lastCommandMs)
       if (performance.now() - atMs > COMMAND_RETRY_MS) lastCommandMs.delete(key);
-    await ownSpool.removeDroppedRemnants(ids.filter((id) => ownSpool.isDropped(id) && isDue(id)));
+    await ownSpool.removeDroppedRemnants(ids.filter((id) => ownSpool.isDropped(id) && claimAttempt(id)));
     const withOriginal = new Set(ids.filter((id) => findOriginalFile(layout, id) !== null));
     const queued = new Set(listFileNames(layout.queueReady).map(extractSpoolId));
     const cleared = new Set(ids.filter((id) => !withOriginal.has(id) && !queued.has(id)));
@@ -44,7 +45,7 @@ export function createAdoptionCleanup(
     const staleQueueIds = [...readRemovedQueueIds(layout)].filter((queueId) =>
       cleared.has(extractSpoolId(queueId) ?? ''),
     );
-    const queueIds = staleQueueIds.filter(isDue);
+    const queueIds = staleQueueIds.filter(claimAttempt);
     if (queueIds.length > 0)
       submitQueueCommand(layout, { command: 'forget', queueIds, by: 'cluster' }, Date.now());
     for (const queueId of staleQueueIds) cleared.delete(extractSpoolId(queueId) ?? '');

@@ -138,16 +138,9 @@ export class Adoption {
       await journal.recordAdopted(batch, claimEpoch, this.#ports.self());
       const actions = await Promise.all(batch.map(this.#ports.getOperatorActions));
       const holds = await Promise.all(batch.map(this.#ports.getRecordedHolds));
-      const messages = batch.map((spoolId, i): Progress => {
-        const { recipients = [], left = [] } = journal.getProgress(spoolId) ?? {};
-        const { deleted, deletedQueueIds, released } = actions[i]!;
-        const holdMarkers = holds[i]!.length > 0 ? [onHoldMarker(holds[i]!)] : [];
-        return {
-          spoolId,
-          recipients: [...recipients, ...deleted],
-          left: [...left, ...deletedQueueIds, ...released, ...holdMarkers],
-        };
-      });
+      const messages = batch.map((id, i) =>
+        combineProgress(id, journal.getProgress(id), actions[i]!, holds[i]!),
+      );
       this.#ports.onAdopting(messages);
       for (const [i, message] of messages.entries()) {
         const { bounced } = actions[i]!;
@@ -173,4 +166,20 @@ export class Adoption {
     await this.#ports.store.discard(owner, grant.taken);
     return [...alreadyAdopted, ...grant.granted];
   }
+}
+
+/** Adds what operators have recorded in the event log to the progress that the owner has reported. */
+function combineProgress(
+  spoolId: string,
+  reported: Progress | null,
+  { deleted, deletedQueueIds, released }: OperatorActions,
+  holds: readonly string[],
+): Progress {
+  const { recipients = [], left = [] } = reported ?? {};
+  const holdMarkers = holds.length > 0 ? [onHoldMarker(holds)] : [];
+  return {
+    spoolId,
+    recipients: [...recipients, ...deleted],
+    left: [...left, ...deletedQueueIds, ...released, ...holdMarkers],
+  };
 }

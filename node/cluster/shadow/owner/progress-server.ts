@@ -106,20 +106,17 @@ class NotificationReceiver {
   apply(notifications: readonly ProgressNotification[]): void {
     const { registry, reconciler } = this.#ports;
     for (const notification of notifications) {
+      const { type, spoolId } = notification;
       if (notification.type === 'delivered') this.#ports.onDelivered(notification);
       const result = registry.apply(notification);
       if (result === 'done') {
-        this.#changed.delete(notification.spoolId);
-        reconciler.onMessageDone(notification.spoolId);
-      } else if (
-        result === 'progress' &&
-        notification.type === 'decided' &&
-        this.#isOnlyQueued(notification.spoolId)
-      )
-        this.#scheduleOutcome(notification.spoolId);
-      else if (result === 'progress') this.#changed.add(notification.spoolId);
-      if (notification.type === 'dequeued' && registry.get(notification.spoolId)?.hasQuarantinedPart)
-        reconciler.scheduleReconcile();
+        this.#changed.delete(spoolId);
+        reconciler.onMessageDone(spoolId);
+      } else if (result === 'progress') {
+        if (type === 'decided' && this.#isOnlyQueued(spoolId)) this.#scheduleOutcome(spoolId);
+        else this.#changed.add(spoolId);
+      }
+      if (type === 'dequeued' && registry.get(spoolId)?.hasQuarantinedPart) reconciler.scheduleReconcile();
     }
     // Send progress once per batch, since most messages finish before the holder needs it.
     for (const id of this.#changed) reconciler.sendProgress(id);

@@ -9,6 +9,8 @@ import { hash } from 'node:crypto';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
+const GATEWAYS_TO_REQUIRE_COPY = 3;
+
 export function rankHolders(view: ClusterView, isBackingOff: (node: string) => boolean): string[] {
   const { departure } = view;
   const leaving = departure?.givenUp === '' ? departure.node : null;
@@ -40,7 +42,7 @@ export function resolveShadowMode(
 ): 'require' | 'prefer' | 'off' {
   if (setting !== 'auto') return setting;
   const gateways = view.members.filter(({ role }) => role !== 'witness').length;
-  return gateways >= 3 ? 'require' : 'prefer';
+  return gateways >= GATEWAYS_TO_REQUIRE_COPY ? 'require' : 'prefer';
 }
 
 /** The members of a pair without a witness; null for any other cluster. */

@@ -17,8 +17,11 @@ const uncopiedSchema = z.object({
 
 export type UncopiedMessages = z.infer<typeof uncopiedSchema>;
 
-export const describeUncopyable = (count: number): string =>
-  `${count === 1 ? '1 message' : `${count} messages`} cannot be copied (queued before the cluster existed or was fully upgraded, or with spool.shadow: off): deliver, bounce or delete ${count === 1 ? 'it' : 'them'}`;
+export function describeUncopyable(count: number): string {
+  const messages = count === 1 ? '1 message' : `${count} messages`;
+  const pronoun = count === 1 ? 'it' : 'them';
+  return `${messages} cannot be copied (queued before the cluster existed or was fully upgraded, or with spool.shadow: off): deliver, bounce or delete ${pronoun}`;
+}
 
 export function uncopiedRoute(ports: {
   uncopied(): string[];
