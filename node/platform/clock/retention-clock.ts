@@ -15,56 +15,76 @@ const SAVE_INTERVAL_MS = 7 * DAY_MS; // Rarely, so that the disk of an idle gate
 
 const stateSchema = z.object({ trustedMs: z.number(), jumpedToMs: z.number().nullable() });
 
-export interface RetentionClock {
+type SavedState = z.infer<typeof stateSchema>;
+
+export class RetentionClock {
+  readonly #path: string;
+  readonly #elapsedMs: () => number;
+  #saved: SavedState | null;
+  #trustedMs: number | null;
+  #jumpedToMs: number | null;
+  /** The monotonic time of `#trustedMs`; null if that is from before the start. */
+  #trustedElapsedMs: number | null = null;
+
+  constructor(path: string, elapsedMs: () => number) {
+    this.#path = path;
+    this.#elapsedMs = elapsedMs;
+    this.#saved = readJsonFile(path, stateSchema);
+    this.#trustedMs = this.#saved?.trustedMs ?? null;
+    this.#jumpedToMs = this.#saved?.jumpedToMs ?? null;
+  }
+
   /** Whether data may be deleted on the assumption that it is now `nowMs`. Call it regularly. */
-  allowsDeletion(nowMs: number): boolean;
+  allowsDeletion(nowMs: number): boolean {
+    this.#jumpedToMs = this.#findCurrentJump(nowMs);
+    if (this.#jumpedToMs === null) {
+      this.#trustedMs = nowMs;
+      this.#trustedElapsedMs = this.#elapsedMs();
+    }
+    this.#save({ trustedMs: this.#trustedMs ?? nowMs, jumpedToMs: this.#jumpedToMs });
+    return this.#jumpedToMs === null;
+  }
+
   /** When deletion resumes, or null if it is not paused. */
-  pausedUntilMs(): number | null;
+  pausedUntilMs(): number | null {
+    return this.#jumpedToMs === null ? null : this.#jumpedToMs + PAUSE_MS;
+  }
+
+  /** The time that the clock jumped to, if that still pauses deletion. */
+  #findCurrentJump(nowMs: number): number | null {
+    if (this.#jumpedToMs !== null) {
+      const sinceJumpMs = nowMs - this.#jumpedToMs;
+      const wasClockSetAgain = sinceJumpMs < -HOUR_MS || sinceJumpMs > DOWNTIME_MS_MAX;
+      if (!wasClockSetAgain) return sinceJumpMs >= PAUSE_MS ? null : this.#jumpedToMs;
+    }
+    return this.#isJump(nowMs) ? nowMs : null;
+  }
+
+  #isJump(nowMs: number): boolean {
+    if (this.#trustedMs === null) return false;
+    const advanceMs = nowMs - this.#trustedMs;
+    if (this.#trustedElapsedMs === null) return advanceMs > DOWNTIME_MS_MAX;
+    return advanceMs > this.#elapsedMs() - this.#trustedElapsedMs + STEP_MS_MAX;
+  }
+
+  #save(state: SavedState): void {
+    const saved = this.#saved;
+    const isUpToDate =
+      saved?.jumpedToMs === state.jumpedToMs &&
+      Math.abs(state.trustedMs - saved.trustedMs) < SAVE_INTERVAL_MS;
+    if (isUpToDate) return;
+    try {
+      replaceFile(this.#path, JSON.stringify(state), FILE_MODE);
+      this.#saved = state;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error; // Expiry frees space.
+    }
+  }
 }
 
 export function createRetentionClock(
   path: string,
   elapsedMs = (): number => performance.now(),
 ): RetentionClock {
-  let saved = readJsonFile(path, stateSchema);
-  let trustedMs = saved?.trustedMs ?? null;
-  let jumpedToMs = saved?.jumpedToMs ?? null;
-  /** The monotonic time of `trustedMs`; null if that is from before the start. */
-  let trustedElapsedMs: number | null = null;
-
-  function isJump(nowMs: number): boolean {
-    if (trustedMs === null) return false;
-    if (trustedElapsedMs === null) return nowMs - trustedMs > DOWNTIME_MS_MAX;
-    return nowMs - trustedMs > elapsedMs() - trustedElapsedMs + STEP_MS_MAX;
-  }
-
-  function save(state: z.infer<typeof stateSchema>): void {
-    if (
-      saved?.jumpedToMs === state.jumpedToMs &&
-      Math.abs(state.trustedMs - saved.trustedMs) < SAVE_INTERVAL_MS
-    )
-      return;
-    try {
-      replaceFile(path, JSON.stringify(state), FILE_MODE);
-      saved = state;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error; // Expiry frees space.
-    }
-  }
-
-  return {
-    allowsDeletion(nowMs) {
-      const sinceJumpMs = nowMs - (jumpedToMs ?? nowMs);
-      const wasClockSetAgain = sinceJumpMs < -HOUR_MS || sinceJumpMs > DOWNTIME_MS_MAX;
-      if (jumpedToMs === null || wasClockSetAgain) jumpedToMs = isJump(nowMs) ? nowMs : null;
-      else if (sinceJumpMs >= PAUSE_MS) jumpedToMs = null;
-      if (jumpedToMs === null) {
-        trustedMs = nowMs;
-        trustedElapsedMs = elapsedMs();
-      }
-      save({ trustedMs: trustedMs ?? nowMs, jumpedToMs });
-      return jumpedToMs === null;
-    },
-    pausedUntilMs: () => (jumpedToMs === null ? null : jumpedToMs + PAUSE_MS),
-  };
+  return new RetentionClock(path, elapsedMs);
 }
