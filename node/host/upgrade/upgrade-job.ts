@@ -8,6 +8,7 @@ import {
   type UpgradeCommand,
   type UpgradeStep,
 } from '#domain/cluster/upgrade.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { runUpgradeStep, type StepOutcome, type StepPorts } from './upgrade-steps.ts';
 
 /** How long a step must keep succeeding before it is recorded, since a process in a crash loop is still up at some polls. */
@@ -40,32 +41,46 @@ export class UpgradeJob {
       : watchPeer(currentGateway.node, ports)
     ).catch(({ message }: Error): StepOutcome => ({ kind: 'waiting', reason: message }));
     this.waitsFor = isThisGateway && outcome.kind !== 'done' ? outcome.reason : '';
-    const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
-    if (this.#lastOutcome.revision !== revision || this.#lastOutcome.kind !== outcome.kind)
-      this.#lastOutcome = { revision, kind: outcome.kind, sinceMs: ports.nowMs() };
-    const elapsedMs = ports.nowMs() - this.#lastOutcome.sinceMs;
-    const at = Date.now();
-    if (outcome.kind === 'done') {
-      const mode = outcome.mode ?? upgrade.way;
-      if (mode && elapsedMs >= (STABLE_AFTER_MS[step] ?? 0))
-        await ports.record({ type: 'AdvanceUpgrade', revision, way: mode, at });
-    } else if (
-      outcome.kind === 'failed' ||
-      (outcome.kind === 'waiting' && this.#isOverdue(upgrade, ports, elapsedMs))
-    ) {
-      const timeoutNote = outcome.kind === 'waiting' ? `, after ${Math.round(timeoutMs / 60_000)} min` : '';
-      const cause = `${outcome.reason.slice(0, CAUSE_CHARS_MAX)}${timeoutNote}`;
-      await ports.record({ type: 'StopUpgrade', revision, cause, at });
-    }
+    const elapsedMs = this.#trackOutcome(upgrade.revision, outcome, ports);
+    const command = decideCommand(upgrade, outcome, elapsedMs, ports.node);
+    if (command) await ports.record(command);
   }
 
-  /** A new version that flaps, or keeps restarting this process, must not reset the timeout. */
-  #isOverdue(upgrade: Upgrade, { node }: UpgradeJobPorts, elapsedMs: number): boolean {
-    const isVerifying =
-      getUpgradingGateway(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
-    const { at, patienceMs: timeoutMs } = upgrade; // legacy name
-    return (isVerifying ? Date.now() - at : elapsedMs) > timeoutMs;
+  /** Returns how long the polls have had this kind of outcome. */
+  #trackOutcome(revision: number, { kind }: StepOutcome, ports: UpgradeJobPorts): number {
+    if (this.#lastOutcome.revision !== revision || this.#lastOutcome.kind !== kind)
+      this.#lastOutcome = { revision, kind, sinceMs: ports.nowMs() };
+    return ports.nowMs() - this.#lastOutcome.sinceMs;
   }
+}
+
+/** What to record for an outcome that has lasted `elapsedMs`, or null to keep polling. `node` is this gateway. */
+function decideCommand(
+  upgrade: Upgrade,
+  outcome: StepOutcome,
+  elapsedMs: number,
+  node: string,
+): UpgradeCommand | null {
+  const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
+  const at = Date.now();
+  if (outcome.kind === 'done') {
+    const mode = outcome.mode ?? upgrade.way;
+    const isStable = elapsedMs >= (STABLE_AFTER_MS[step] ?? 0);
+    return mode && isStable ? { type: 'AdvanceUpgrade', revision, way: mode, at } : null;
+  }
+  const hasTimedOut = outcome.kind === 'waiting' && isOverdue(upgrade, node, elapsedMs);
+  if (outcome.kind !== 'failed' && !hasTimedOut) return null;
+  const timeoutNote = hasTimedOut ? `, after ${Math.round(timeoutMs / MINUTE_MS)} min` : '';
+  const cause = `${outcome.reason.slice(0, CAUSE_CHARS_MAX)}${timeoutNote}`;
+  return { type: 'StopUpgrade', revision, cause, at };
+}
+
+/** A new version that flaps, or keeps restarting this process, must not reset the timeout. */
+function isOverdue(upgrade: Upgrade, node: string, elapsedMs: number): boolean {
+  const isVerifying =
+    getUpgradingGateway(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
+  const { at, patienceMs: timeoutMs } = upgrade; // legacy name
+  return (isVerifying ? Date.now() - at : elapsedMs) > timeoutMs;
 }
 
 async function watchPeer(node: string, { isResponding, name }: UpgradeJobPorts): Promise<StepOutcome> {
