@@ -39,13 +39,18 @@ export class BackupsProjection extends StateProjection<BackupsState> {
     const index = runs.findIndex((run) => run.name === name);
     const run = evolve(backupDecider, runs[index] ?? null, event);
     if (!run) return;
-    if (index >= 0) this.state = { planState, runs: runs.with(index, { ...run, name }) };
-    else {
-      const lastTested = this.findLastTested(run.gateway);
-      const excessRuns = this.listByGateway(run.gateway).slice(RUNS_MAX - 1);
-      const retained = runs.filter((item) => item === lastTested || !excessRuns.includes(item));
-      this.state = { planState, runs: [{ ...run, name }, ...retained] };
-    }
+    const namedRun = { ...run, name };
+    this.state = {
+      planState,
+      runs: index >= 0 ? runs.with(index, namedRun) : [namedRun, ...this.#listRetainedRuns(run.gateway)],
+    };
+  }
+
+  /** The runs that remain when this gateway adds one. Its last tested backup always does. */
+  #listRetainedRuns(gateway: string): NamedRun[] {
+    const lastTested = this.findLastTested(gateway);
+    const excessRuns = this.listByGateway(gateway).slice(RUNS_MAX - 1);
+    return this.state.runs.filter((run) => run === lastTested || !excessRuns.includes(run));
   }
 
   get planState(): BackupPlanState | null {

@@ -7,6 +7,11 @@ import { Buffer } from 'node:buffer';
 
 const BYTES_MIN = 64 * 1024;
 const NUMBER_BYTES = 3; // Enough for the length of any string in an event.
+// The positions of the numbers in a row's header.
+const COUNT_INDEX = 0;
+const FINGERPRINT_SIZE_INDEX = 1;
+const OTHER_SIZE_INDEX = 2;
+const FIRST_LENGTH_INDEX = 3;
 const HEX = /^(?:[0-9a-f]{2})*$/;
 
 /**
@@ -28,11 +33,7 @@ export class PackedStrings {
     const header = [lengths.length, fingerprintBytes * 2 + Number(isHex), otherBytes, ...lengths];
     const offset = this.#used;
     this.#used += header.length * NUMBER_BYTES + fingerprintBytes + otherBytes;
-    if (this.#used > this.#bytes.length) {
-      const grown = Buffer.alloc(Math.max(this.#bytes.length * 2, this.#used));
-      grown.set(this.#bytes);
-      this.#bytes = grown;
-    }
+    this.#growToFit();
     let position = offset;
     for (const number of header) position = this.#bytes.writeUIntLE(number, position, NUMBER_BYTES);
     position += this.#bytes.write(fingerprintText, position, isHex ? 'hex' : 'utf8');
@@ -42,16 +43,18 @@ export class PackedStrings {
 
   /** The row's fingerprints, followed by its other strings. */
   at(offset: number): string[] {
-    const count = this.#readNumber(offset, 0);
-    const fingerprintHeader = this.#readNumber(offset, 1);
-    const fingerprintsStart = offset + (3 + count) * NUMBER_BYTES;
+    const count = this.#readNumber(offset, COUNT_INDEX);
+    const fingerprintHeader = this.#readNumber(offset, FINGERPRINT_SIZE_INDEX);
+    const fingerprintsStart = offset + (FIRST_LENGTH_INDEX + count) * NUMBER_BYTES;
     const othersStart = fingerprintsStart + (fingerprintHeader >> 1);
+    const othersEnd = othersStart + this.#readNumber(offset, OTHER_SIZE_INDEX);
+    const isHex = (fingerprintHeader & 1) === 1;
     const joined =
-      this.#bytes.toString(fingerprintHeader & 1 ? 'hex' : 'utf8', fingerprintsStart, othersStart) +
-      this.#bytes.toString('utf8', othersStart, othersStart + this.#readNumber(offset, 2));
+      this.#bytes.toString(isHex ? 'hex' : 'utf8', fingerprintsStart, othersStart) +
+      this.#bytes.toString('utf8', othersStart, othersEnd);
     const texts: string[] = [];
     for (let index = 0, start = 0; index < count; index++) {
-      const end = start + this.#readNumber(offset, 3 + index);
+      const end = start + this.#readNumber(offset, FIRST_LENGTH_INDEX + index);
       texts.push(joined.slice(start, end));
       start = end;
     }
@@ -66,6 +69,13 @@ export class PackedStrings {
     this.#bytes = Buffer.alloc(Math.max(saved.length, BYTES_MIN));
     this.#bytes.set(saved);
     this.#used = saved.length;
+  }
+
+  #growToFit(): void {
+    if (this.#used <= this.#bytes.length) return;
+    const grown = Buffer.alloc(Math.max(this.#bytes.length * 2, this.#used));
+    grown.set(this.#bytes);
+    this.#bytes = grown;
   }
 
   #readNumber(offset: number, index: number): number {

@@ -16,11 +16,12 @@ export function chooseHolders(
   const candidates = available
     .filter((gateway) => gateway !== owner)
     .sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
-  const chooseBeside = (first: SurveyedGateway): SurveyedGateway[] => {
+  const chooseSecond = (first: SurveyedGateway): SurveyedGateway[] => {
     const others = candidates.filter((gateway) => gateway !== first);
     const withSpace = others.filter(({ inventory }) => !inventory?.isFull);
-    return [...withSpace.filter(({ site }) => site !== first.site), ...withSpace, ...others].slice(0, 1);
+    const second = withSpace.find(({ site }) => site !== first.site) ?? withSpace[0] ?? others[0];
+    return second ? [second] : [];
   };
-  const holders = chooseBeside(owner);
-  return available.includes(owner) ? holders : [...holders, ...holders.flatMap(chooseBeside)];
+  const holders = chooseSecond(owner);
+  return available.includes(owner) ? holders : [...holders, ...holders.flatMap(chooseSecond)];
 }

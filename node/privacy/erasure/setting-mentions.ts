@@ -35,18 +35,23 @@ export async function settingStillMentions(
   if (stream === SHARED_SETTINGS_STREAM)
     return mentions(foldStream(sharedSettingsDecider, await ledger.readStream(stream)).values);
   if (mentions(stream)) return true;
+  return streamStateMentions(await ledger.readStream(stream), mentions);
+}
+
+/** Whether the state that a stream's events lead to has a mention. */
+function streamStateMentions(events: Iterable<StoredEvent>, mentions: (value: unknown) => boolean): boolean {
   const models = new ReadModels();
-  const latest = new Map<StoredEvent['kind'], boolean>();
+  const latestMentionsByKind = new Map<StoredEvent['kind'], boolean>();
   let isProjected = false;
-  for (const event of await ledger.readStream(stream)) {
+  for (const event of events) {
     const payload = parseCanonicalJson(event.payload) as object;
     const isMentioned = mentions(payload);
     // A CA certificate is signed, so its subject cannot be edited.
     if (isMentioned && 'der' in payload) return true;
-    latest.set(event.kind, isMentioned);
+    latestMentionsByKind.set(event.kind, isMentioned);
     models.applyProvisional({ ...event, reason: '' });
     isProjected ||= isMentioned && mentions(models.saveRows());
   }
   // The streams that no projection folds record their whole value each time.
-  return isProjected ? mentions(models.saveRows()) : [...latest.values()].includes(true);
+  return isProjected ? mentions(models.saveRows()) : [...latestMentionsByKind.values()].includes(true);
 }

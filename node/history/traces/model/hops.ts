@@ -25,7 +25,20 @@ function parseTls(text: string | null): Hop['tls'] {
 }
 
 /** Lists only completed transfers of the message itself. The record of a deferral does not say whether TLS was used. */
-export function buildHops({ received, decided, notice, sent }: MessageRecords): Hop[] {
+export function buildHops(records: MessageRecords): Hop[] {
+  if (records.notice?.result) return [];
+  return [...listIncomingHops(records), ...listOutgoingHops(records)];
+}
+
+function listIncomingHops({ received, decided }: MessageRecords): Hop[] {
+  // A message written in webmail or the reply portal did not arrive by SMTP.
+  if (!received || decided?.verdict.writtenIn) return [];
+  const { atMs, helo, peer, recipients, tls } = received;
+  const host = `${helo}[${peer}]`;
+  return [{ direction: 'in', atMs, host, recipients, tls: parseTls(tls), verifiedBy: null }];
+}
+
+function listOutgoingHops({ decided, notice, sent }: MessageRecords): Hop[] {
   const copies = decided?.recipients.flatMap((recipient) => recipient.copies) ?? [];
   const protections = new Map(copies.map(({ queueId, protection }) => [queueId, protection]));
   const verificationMethod = ({ queueId, proof: recordedMethod, tls }: SendRecord): Hop['verifiedBy'] => {
@@ -33,25 +46,18 @@ export function buildHops({ received, decided, notice, sent }: MessageRecords): 
     if (protections.get(queueId) === 'webmail') return 'fingerprint'; // A webmail server's certificate is always pinned.
     return VERIFICATION_METHODS.find((method) => method === recordedMethod) ?? null;
   };
-  if (notice?.result) return [];
-  const hops = (notice ? noticeRecords({ notice, sent }) : sent)
-    .filter(
-      ({ event, queueId }) =>
-        event === 'delivered' && (decided ? protections.has(queueId) : !isDelayNoticeId(queueId)),
-    )
-    .map(
-      (record): Hop => ({
-        direction: 'out',
-        atMs: record.atMs,
-        host: record.nextHop,
-        recipients: record.recipients,
-        tls: parseTls(record.tls),
-        verifiedBy: verificationMethod(record),
-      }),
-    );
-  // A message written in webmail or the reply portal did not arrive by SMTP.
-  if (!received || decided?.verdict.writtenIn) return hops;
-  const { atMs, helo, peer, recipients, tls } = received;
-  const host = `${helo}[${peer}]`;
-  return [{ direction: 'in', atMs, host, recipients, tls: parseTls(tls), verifiedBy: null }, ...hops];
+  const isMessageCopy = (queueId: string): boolean =>
+    decided ? protections.has(queueId) : !isDelayNoticeId(queueId);
+  const sendRecords = notice ? noticeRecords({ notice, sent }) : sent;
+  const deliveries = sendRecords.filter(
+    ({ event, queueId }) => event === 'delivered' && isMessageCopy(queueId),
+  );
+  return deliveries.map((record) => ({
+    direction: 'out',
+    atMs: record.atMs,
+    host: record.nextHop,
+    recipients: record.recipients,
+    tls: parseTls(record.tls),
+    verifiedBy: verificationMethod(record),
+  }));
 }

@@ -32,17 +32,18 @@ export async function writeCopiedRows(store: Store, rows: readonly Row[]): Promi
     const previous = stored[index];
     if (previous === value || !COPIED_TRACE_PREFIXES.some((prefix) => key.startsWith(prefix))) continue;
     changedKeys.push(key);
-    if (!key.startsWith(MESSAGE)) writes.push({ type: 'put', key, value });
-    else
+    if (key.startsWith(MESSAGE)) {
       messages.set(key.slice(MESSAGE.length), {
         previous: previous === undefined ? null : JSON.parse(previous),
         parts: JSON.parse(value),
         text: value,
       });
+    } else {
+      writes.push({ type: 'put', key, value });
+    }
   }
   if (changedKeys.length === 0) return;
-  const [key, value] = await createChangeRow(store, changedKeys);
-  await writeAll(store, [...writes, ...buildMessageWrites(messages), { type: 'put', key, value }], {
-    sync: true,
-  });
+  const [changeKey, changeValue] = await createChangeRow(store, changedKeys);
+  const changeWrite: Write = { type: 'put', key: changeKey, value: changeValue };
+  await writeAll(store, [...writes, ...buildMessageWrites(messages), changeWrite], { sync: true });
 }

@@ -19,9 +19,9 @@ export function indexKeys(
   return [`time!${timeKey}`, ...[...terms].map((term) => termPrefix(term) + timeKey)];
 }
 
-/** The same for a row `mail!<id>`. */
-export const storedIndexKeys = (key: string, parts: string): string[] =>
-  indexKeys(JSON.parse(parts), key.slice('mail!'.length));
+/** The index keys of a stored row `mail!<id>`, whose value is `json`. */
+export const storedIndexKeys = (key: string, json: string): string[] =>
+  indexKeys(JSON.parse(json), key.slice('mail!'.length));
 
 /** These keys are shared between messages, so they are not deleted along with one. */
 export const collectAddressKeys = (keys: readonly string[]): Set<string> =>
